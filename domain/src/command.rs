@@ -6,6 +6,7 @@
 
 mod areas;
 mod batch;
+mod description;
 mod envelope;
 mod imported;
 mod provisional;
@@ -26,6 +27,7 @@ use crate::{
 use minicbor::{Decode, Encode};
 
 pub use self::batch::{Batch, Grouping, Part};
+pub use self::description::Description;
 pub use self::envelope::Envelope;
 pub use crate::agenda::{Earlier, GivenBooking, Overlap, Returned, Slot};
 pub use crate::audit::ReadNote;

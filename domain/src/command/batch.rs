@@ -122,7 +122,7 @@ impl Rule for Batch {
 
     fn check_limits(&self) -> Result<(), Rejection> {
         hold((1..=Self::PARTS_MAX).contains(&self.parts.len()), Field::Kind)?;
-        hold(self.commands().all(Command::fits_a_batch), Field::Kind)?;
+        hold(self.commands().all(|command| command.description().fits_a_batch), Field::Kind)?;
         hold(self.grouping == Grouping::Each || self.requests() == 0, Field::Kind)
     }
 
@@ -133,27 +133,6 @@ impl Rule for Batch {
 }
 
 impl Command {
-    /// Nodes look for changes of members, keys and levels in whole entries, so a batch takes only the clinic's work.
-    fn fits_a_batch(&self) -> bool {
-        matches!(
-            self,
-            Self::RegisterPatient { .. }
-                | Self::AmendPatient { .. }
-                | Self::Book { .. }
-                | Self::MoveAppointment { .. }
-                | Self::ChangeAppointmentState { .. }
-                | Self::AmendAppointment(_)
-                | Self::AddRecord { .. }
-                | Self::AmendRecord { .. }
-                | Self::WithdrawRecord(_)
-                | Self::GrantConsent { .. }
-                | Self::RevokeConsent { .. }
-                | Self::AbandonUpload { .. }
-                | Self::Import { .. }
-                | Self::Deliver { .. }
-        )
-    }
-
     /// Every command that this one carries, through a batch, a delivery or an import; or else this one.
     pub fn all_carried_mut(&mut self) -> Vec<&mut Self> {
         let Self::Batch(batch) = self else { return vec![self.carried_mut()] };

@@ -1,8 +1,7 @@
-//! Which commands a unit may take while it is cut off, and how a delivery carries one.
+//! How a delivery carries a command that a unit took while it was cut off.
 
 use super::{Batch, Command};
-use crate::people::{Authenticate, Change, Manage, Step};
-use crate::provisional::Manner;
+use crate::provisional::{Action, Manner};
 use crate::time::ClusterTime;
 use minicbor::decode::Error;
 use minicbor::{Decode, Decoder};
@@ -13,24 +12,7 @@ const CARRIERS: [u32; 3] = [95, 100, Batch::NUMBER];
 impl Command {
     /// `None` for a command that always needs a majority.
     pub fn provisional_manner(&self) -> Option<Manner> {
-        Some(match self {
-            Self::RegisterPatient { .. }
-            | Self::Book { .. }
-            | Self::AddRecord { .. }
-            | Self::GrantConsent { .. }
-            | Self::RevokeConsent { .. }
-            | Self::BreakGlass(_) => Manner::Adds,
-            Self::AmendPatient { .. }
-            | Self::MoveAppointment { .. }
-            | Self::ChangeAppointmentState { .. }
-            | Self::AmendAppointment(_)
-            | Self::AmendRecord { .. }
-            | Self::WithdrawRecord(_)
-            | Self::ManagePerson(Manage(_, Change::End)) => Manner::Changes,
-            Self::Authenticate(Authenticate(_, Step::SignIn { .. } | Step::Fail | Step::SignOut(_)))
-            | Self::NoteName(_) => Manner::Records,
-            _ => return None,
-        })
+        self.description().outbox.map(Action::manner)
     }
 
     /// The command that a delivery or an import carries, or this one.

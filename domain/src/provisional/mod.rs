@@ -8,6 +8,7 @@
 //! A request with a result is never delivered again. Results stay for good, like the trail, so an old outbox can be imported at
 //! any time. The outbox itself belongs to one node, and no rule sees it (docs/decisions/provisional.md).
 
+mod action;
 mod deliver;
 mod home;
 mod note;
@@ -18,6 +19,7 @@ pub(crate) mod rows;
 pub(crate) use deliver::Deliver;
 pub(crate) use rights::scope;
 
+pub use action::Action;
 pub use deliver::{Manner, Origin, has_lost_access};
 pub use home::ServeUnit;
 pub use note::{Held, NoteDelivery, STEPS_MAX, Verdict};

@@ -38,3 +38,4 @@ mod trail;
 mod upgrade;
 mod upkeep;
 mod world;
+mod writes;

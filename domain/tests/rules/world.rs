@@ -404,6 +404,19 @@ pub(crate) fn command_of(raw: [u8; 8]) -> Command {
     }
 }
 
+/// The command as the only part of a batch.
+pub(crate) fn in_batch(command: Command) -> Command {
+    let part = command::Part::Write { role: entitled(&command).role, builds_on: None, command: Box::new(command) };
+    Command::Batch(command::Batch { grouping: command::Grouping::Each, parts: vec![part] })
+}
+
+/// The command as request `n` of the outbox of unit 1.
+pub(crate) fn from_outbox(n: u64, command: Command) -> Command {
+    let (request, made_at) = (request(n), time(START));
+    let origin = provisional::Origin { request, tag: tag(1), unit: unit(1), made_at, certificate: String::new() };
+    Command::Deliver { origin, command: Box::new(command) }
+}
+
 /// One of every command.
 pub(crate) fn samples() -> Vec<Command> {
     let content = sealed("content");

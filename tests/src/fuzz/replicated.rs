@@ -18,6 +18,10 @@ fn golden(kind: &str) -> Vec<(Vec<u8>, Vec<u8>)> {
         include_str!("../../../domain/tests/privacy.golden"),
         include_str!("../../../domain/tests/computers.golden"),
     ];
+    lines_of(&files, kind)
+}
+
+fn lines_of(files: &[&str], kind: &str) -> Vec<(Vec<u8>, Vec<u8>)> {
     let bytes = |text: &str| -> Vec<u8> {
         let digit = |c: &u8| char::from(*c).to_digit(16).and_then(|digit| u8::try_from(digit).ok()).unwrap_or(0);
         text.as_bytes().chunks(2).map(|pair| pair.iter().fold(0, |byte, c| byte << 4 | digit(c))).collect()
@@ -27,12 +31,29 @@ fn golden(kind: &str) -> Vec<(Vec<u8>, Vec<u8>)> {
     lines.map(|line| line.split_once(' ').unwrap_or((line, ""))).map(|(name, of)| (bytes(name), bytes(of))).collect()
 }
 
+/// The command alone, and inside each carrier that its description names.
+fn on_each_path(command: Command, request: u64) -> Vec<Command> {
+    let (described, import) = (command.description(), ImportId::from_bytes([1; 16]));
+    let mut all = vec![command.clone()];
+    all.extend(described.fits_a_batch.then(|| world::in_batch(command.clone())));
+    all.extend(described.outbox.map(|_| world::from_outbox(request, command.clone())));
+    all.extend(described.deeds.iter().map(|deed| command.clone().for_import(import, *deed)));
+    all
+}
+
 /// A log entry.
 pub(super) mod envelope {
     use super::*;
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
-        golden("envelope").into_iter().map(|(_, bytes)| bytes).collect()
+        let mut world = world::World::empty();
+        // Every command has a line there. It is encoded as a row is, without the row's first byte.
+        let version = codec::encode_row(&0_u8)[0];
+        let released = lines_of(&[include_str!("../../../domain/tests/released.golden")], "command").into_iter();
+        let commands = released.map(|(bytes, _)| codec::decode_row(&[&[version], &bytes[..]].concat()).unwrap());
+        let carried = commands.flat_map(|command| on_each_path(command, 1));
+        let made = carried.map(|command| codec::encode_envelope(&world.envelope(command)));
+        golden("envelope").into_iter().map(|(_, bytes)| bytes).chain(made).collect()
     }
 
     pub(crate) fn run(data: &[u8]) {
@@ -196,12 +217,16 @@ pub(super) mod apply {
         let bookings = (0..20_u8).flat_map(|n| step(0, n)).collect::<Vec<_>>();
         let images = [8, 10, 13, 14, 17, 18, 21, 22, 23].into_iter().flat_map(|kind| step(kind, 1));
         let images = [1_u8, 3].into_iter().chain(images).collect();
-        all.chain([[[0, 5].as_slice(), &bookings].concat(), images]).collect()
+        let carried = (0..20_u8).flat_map(|n| [0xa0, n, 0, n, n, 1, n, 0, n, 1]);
+        let carried = [2_u8, 3].into_iter().chain(carried).collect();
+        all.chain([[[0, 5].as_slice(), &bookings].concat(), images, carried]).collect()
     }
 
-    fn worlds() -> &'static [World; 2] {
-        static WORLDS: OnceLock<[World; 2]> = OnceLock::new();
-        WORLDS.get_or_init(|| [World::new(), world::imaging()])
+    fn worlds() -> &'static [World; 3] {
+        static WORLDS: OnceLock<[World; 3]> = OnceLock::new();
+        WORLDS.get_or_init(|| {
+            [World::new(), world::imaging(), world::with_stores(World::begun_at(upgrade::LEVEL_NEWEST))]
+        })
     }
 
     fn step(world: &mut World, input: &mut Input<'_>, log: &[Envelope]) -> Envelope {
@@ -233,13 +258,17 @@ pub(super) mod apply {
                 bytes[at] ^= raw[7];
                 codec::decode_envelope(&bytes).unwrap_or(good)
             }
+            (10, _) => {
+                let mut paths = on_each_path(world::mixed_command_of(raw), what.into());
+                world.envelope(paths.swap_remove(usize::from(what) % paths.len()))
+            }
             _ => world.envelope(world::mixed_command_of(raw)),
         }
     }
 
     pub(crate) fn run(data: &[u8]) {
         let mut input = Input(data);
-        let mut world = worlds()[usize::from(input.byte() % 2)].clone();
+        let mut world = worlds()[usize::from(input.byte() % 3)].clone();
         let group = 1 + usize::from(input.byte() % 8);
         let start = world.rows.clone();
         let first = world.index + 1;

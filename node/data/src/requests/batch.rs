@@ -26,7 +26,7 @@ pub enum BatchDraft {
 impl BatchDraft {
     fn object(&self) -> Option<Object> {
         match self {
-            Self::Write(draft) => draft.object(),
+            Self::Write(draft) => draft.description().object,
             Self::Import(ImportDraft::Put { id, .. }) => Some(Object::Appointment(*id)),
             Self::Import(_) => None,
         }
@@ -35,11 +35,9 @@ impl BatchDraft {
     /// The objects whose rows its sealing may read: its own, and the patient that it names.
     fn needs(&self) -> impl Iterator<Item = Object> + use<> {
         let patient = match self {
-            Self::Write(
-                Draft::Book { patient, .. } | Draft::Record { patient, .. } | Draft::Consent { patient, .. },
-            ) => Some(*patient),
+            Self::Write(draft) => draft.description().patient,
             Self::Import(ImportDraft::Put { booking, .. }) => Some(booking.patient),
-            _ => None,
+            Self::Import(_) => None,
         };
         self.object().into_iter().chain(patient.map(Object::Patient))
     }

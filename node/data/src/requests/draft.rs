@@ -3,7 +3,9 @@
 use super::content::{DemographicsContent, DirectoryContent};
 use minicbor::{Decode, Encode};
 use plantao_domain::Command;
-use plantao_domain::command::{AppointmentState, Purpose, Slot};
+use plantao_domain::audit::Object;
+use plantao_domain::command::{AppointmentState, Description, Purpose, Slot};
+use plantao_domain::provisional::Action;
 use plantao_domain::*;
 use plantao_domain::{agenda, directory, people};
 
@@ -238,4 +240,52 @@ pub enum Draft {
     /// A block, and its reason.
     #[n(20)]
     Block(#[n(0)] agenda::BlockTime, #[n(1)] String),
+}
+
+impl Draft {
+    /// The description of the command that sealing makes of it. Debug builds compare the two at each write.
+    #[deny(clippy::wildcard_enum_match_arm)]
+    pub(crate) fn description(&self) -> Description {
+        use plantao_domain::imports::Deed::{Retract, Undo, Write};
+        let (creation, change) = (Description::creation, Description::change);
+        match *self {
+            Self::Patient { id, .. } => creation(Action::RegisterPatient, Object::Patient(id), id).imported(&[Write]),
+            Self::AmendPatient { id, seen_version, .. } => {
+                change(Action::AmendPatient, Object::Patient(id), seen_version).imported(&[Write, Undo])
+            }
+            Self::Book { id, patient, .. } => creation(Action::Book, Object::Appointment(id), patient),
+            Self::Move { id, seen_version, .. } => change(Action::Move, Object::Appointment(id), seen_version),
+            Self::State { id, seen_version, .. } => change(Action::ChangeState, Object::Appointment(id), seen_version),
+            Self::Service { id, seen_version, .. } => {
+                change(Action::AmendBooking, Object::Appointment(id), seen_version)
+            }
+            Self::Record { id, patient, .. } => {
+                creation(Action::AddRecord, Object::Record(id), patient).imported(&[Write])
+            }
+            Self::AmendRecord { id, seen_version, .. } => {
+                change(Action::AmendRecord, Object::Record(id), seen_version).imported(&[Write, Undo])
+            }
+            Self::WithdrawRecord { id, seen_version, undo, .. } => {
+                let deeds: &[_] = if undo { &[Write, Undo] } else { &[Write, Retract, Undo] };
+                change(Action::WithdrawRecord, Object::Record(id), seen_version).imported(deeds)
+            }
+            Self::Consent { id, patient, .. } => {
+                creation(Action::GrantConsent, Object::Consent(id), patient).imported(&[Write])
+            }
+            Self::RevokeConsent { id, seen_version, .. } => {
+                change(Action::RevokeConsent, Object::Consent(id), seen_version).imported(&[Write, Retract, Undo])
+            }
+            Self::BreakGlass(patient, _) => Description::provisional(Action::Emergency, Object::Patient(patient)),
+            Self::WithdrawFile(..) => Description::ALONE.imported(&[Undo]),
+            Self::Block(ref blocking, _) => Command::BlockTime(blocking.clone()).description(),
+            Self::Plain(ref command) => command.description(),
+            Self::Unit { .. }
+            | Self::Practitioner { .. }
+            | Self::Room { .. }
+            | Self::Invite(..)
+            | Self::AmendPerson(..)
+            | Self::Rename(..)
+            | Self::Hold(..) => Description::ALONE,
+        }
+    }
 }

@@ -184,10 +184,11 @@ impl Requests {
 
     /// Seals a draft. Needs the root key.
     pub(super) async fn command(&self, draft: Draft) -> Result<Command, Error> {
+        let description = draft.description();
         match self.seal_draft(draft).await {
             // A write needs an outcome. Clients repeat one that gets the status of a failed read.
             Err(Error::Erased) => Err(Error::Rejected(Rejection::PatientErased, self.consensus().progress().index)),
-            sealed => sealed,
+            sealed => sealed.inspect(|command| debug_assert_eq!(command.description(), description)),
         }
     }
 

@@ -64,7 +64,24 @@ impl Wanted {
             })) => {
                 (self.is_confirmed, self.sets.confirmation) = (*is, true);
             }
-            _ => {}
+            Draft::Unit { .. }
+            | Draft::Practitioner { .. }
+            | Draft::Room { .. }
+            | Draft::Patient { .. }
+            | Draft::AmendPatient { .. }
+            | Draft::Record { .. }
+            | Draft::AmendRecord { .. }
+            | Draft::WithdrawRecord { .. }
+            | Draft::Consent { .. }
+            | Draft::RevokeConsent { .. }
+            | Draft::WithdrawFile(..)
+            | Draft::Plain(..)
+            | Draft::Invite(..)
+            | Draft::AmendPerson(..)
+            | Draft::Rename(..)
+            | Draft::BreakGlass(..)
+            | Draft::Hold(..)
+            | Draft::Block(..) => {}
         }
     }
 

@@ -146,7 +146,22 @@ fn beside_the_other(item: &PendingRow, mut draft: Draft) -> Draft {
             *id = RecordId::from_bytes(own);
         }
         Draft::Consent { id, .. } | Draft::RevokeConsent { id, .. } => *id = ConsentId::from_bytes(own),
-        _ => {}
+        Draft::AmendPatient { .. }
+        | Draft::Unit { .. }
+        | Draft::Practitioner { .. }
+        | Draft::Room { .. }
+        | Draft::Book { .. }
+        | Draft::Move { .. }
+        | Draft::State { .. }
+        | Draft::Service { .. }
+        | Draft::WithdrawFile(..)
+        | Draft::Plain(..)
+        | Draft::Invite(..)
+        | Draft::AmendPerson(..)
+        | Draft::Rename(..)
+        | Draft::BreakGlass(..)
+        | Draft::Hold(..)
+        | Draft::Block(..) => {}
     }
     draft
 }

@@ -3,125 +3,52 @@
 use crate::requests::Draft;
 use plantao_domain::audit::Object;
 use plantao_domain::command::Slot;
-use plantao_domain::provisional::Topic;
 use plantao_domain::{Command, PatientId, View, ViewFault, rows};
 
-/// What a provisional request does.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Action {
-    RegisterPatient,
-    AmendPatient,
-    Book,
-    Move,
-    ChangeState,
-    AmendBooking,
-    AddRecord,
-    AmendRecord,
-    WithdrawRecord,
-    GrantConsent,
-    RevokeConsent,
-    AddFile,
-    Emergency,
-    EndAccess,
-    /// Also a failed one, an unlock and a sign-out.
-    SignIn,
-    NoteName,
-}
-
-impl Action {
-    /// As operators and scripts read it.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::RegisterPatient => "register_patient",
-            Self::AmendPatient => "amend_patient",
-            Self::Book => "book",
-            Self::Move => "move",
-            Self::ChangeState => "change_state",
-            Self::AmendBooking => "amend_booking",
-            Self::AddRecord => "add_record",
-            Self::AmendRecord => "amend_record",
-            Self::WithdrawRecord => "withdraw_record",
-            Self::GrantConsent => "grant_consent",
-            Self::RevokeConsent => "revoke_consent",
-            Self::AddFile => "add_file",
-            Self::Emergency => "emergency",
-            Self::EndAccess => "end_access",
-            Self::SignIn => "sign_in",
-            Self::NoteName => "note_name",
-        }
-    }
-
-    /// Of the pending item that it becomes if it is refused; `None` if it never becomes one.
-    pub(super) const fn topic(self) -> Option<Topic> {
-        Some(match self {
-            Self::RegisterPatient | Self::AmendPatient => Topic::Patient,
-            Self::Book | Self::Move | Self::ChangeState | Self::AmendBooking => Topic::Booking,
-            Self::AddRecord | Self::AmendRecord | Self::WithdrawRecord | Self::Emergency => Topic::Chart,
-            Self::GrantConsent | Self::RevokeConsent => Topic::Chart,
-            Self::AddFile => Topic::File,
-            Self::EndAccess => Topic::Access,
-            Self::SignIn | Self::NoteName => return None,
-        })
-    }
-}
+pub use plantao_domain::provisional::Action;
 
 impl Draft {
     /// `None` for a draft that always needs a majority. The object is the one that the trail names.
     pub(super) fn shape(&self) -> Option<(Action, Object)> {
-        Some(match self {
-            Self::Patient { id, .. } => (Action::RegisterPatient, Object::Patient(*id)),
-            Self::AmendPatient { id, .. } => (Action::AmendPatient, Object::Patient(*id)),
-            Self::Book { id, .. } => (Action::Book, Object::Appointment(*id)),
-            Self::Move { id, .. } => (Action::Move, Object::Appointment(*id)),
-            Self::State { id, .. } => (Action::ChangeState, Object::Appointment(*id)),
-            Self::Service { id, .. } => (Action::AmendBooking, Object::Appointment(*id)),
-            Self::Record { id, .. } => (Action::AddRecord, Object::Record(*id)),
-            Self::AmendRecord { id, .. } => (Action::AmendRecord, Object::Record(*id)),
-            Self::WithdrawRecord { id, .. } => (Action::WithdrawRecord, Object::Record(*id)),
-            Self::Consent { id, .. } => (Action::GrantConsent, Object::Consent(*id)),
-            Self::RevokeConsent { id, .. } => (Action::RevokeConsent, Object::Consent(*id)),
-            Self::BreakGlass(patient, _) => (Action::Emergency, Object::Patient(*patient)),
-            Self::Plain(command) if command.provisional_manner().is_some() => match command {
-                Command::AmendAppointment(amend) => (Action::AmendBooking, Object::Appointment(amend.appointment)),
-                Command::ManagePerson(manage) => (Action::EndAccess, Object::Person(manage.0)),
-                Command::Authenticate(authenticate) => (Action::SignIn, Object::Person(authenticate.0)),
-                Command::NoteName(name) => (Action::NoteName, Object::Person(name.0)),
-                _ => return None,
-            },
-            _ => return None,
-        })
-    }
-
-    /// The object of a draft that may be provisional or part of a batch.
-    pub(in crate::requests) fn object(&self) -> Option<Object> {
-        self.shape().map(|(_, object)| object)
+        let description = self.description();
+        let action = description.outbox.filter(|action| !matches!(self, Self::Plain(_)) || may_be_plain(*action));
+        action.zip(description.object)
     }
 
     /// Whether it makes version 1 of its object.
     pub(super) fn is_creation(&self) -> bool {
-        matches!(self, Self::Patient { .. } | Self::Book { .. } | Self::Record { .. } | Self::Consent { .. })
+        self.description().is_creation
     }
 
     /// The slot that it asks for.
     pub fn slot(&self) -> Option<Slot> {
         match self {
             Self::Book { slot, .. } | Self::Move { slot, .. } => Some(*slot),
-            _ => None,
+            Self::Unit { .. }
+            | Self::Practitioner { .. }
+            | Self::Room { .. }
+            | Self::Patient { .. }
+            | Self::AmendPatient { .. }
+            | Self::State { .. }
+            | Self::Service { .. }
+            | Self::Record { .. }
+            | Self::AmendRecord { .. }
+            | Self::WithdrawRecord { .. }
+            | Self::Consent { .. }
+            | Self::RevokeConsent { .. }
+            | Self::WithdrawFile(..)
+            | Self::Plain(..)
+            | Self::Invite(..)
+            | Self::AmendPerson(..)
+            | Self::Rename(..)
+            | Self::BreakGlass(..)
+            | Self::Hold(..)
+            | Self::Block(..) => None,
         }
     }
 
     pub(super) fn seen_version(&self) -> Option<u32> {
-        match self {
-            Self::AmendPatient { seen_version, .. }
-            | Self::Move { seen_version, .. }
-            | Self::State { seen_version, .. }
-            | Self::Service { seen_version, .. }
-            | Self::AmendRecord { seen_version, .. }
-            | Self::WithdrawRecord { seen_version, .. }
-            | Self::RevokeConsent { seen_version, .. } => Some(*seen_version),
-            Self::Plain(Command::AmendAppointment(amend)) => Some(amend.seen_version),
-            _ => None,
-        }
+        self.description().seen_version
     }
 
     pub(super) fn set_seen_version(&mut self, version: u32) {
@@ -136,8 +63,42 @@ impl Draft {
                 (*seen_version, *document_of) = (version, version)
             }
             Self::Plain(Command::AmendAppointment(amend)) => amend.seen_version = version,
-            _ => {}
+            Self::Unit { .. }
+            | Self::Practitioner { .. }
+            | Self::Room { .. }
+            | Self::Patient { .. }
+            | Self::Book { .. }
+            | Self::Record { .. }
+            | Self::Consent { .. }
+            | Self::WithdrawFile(..)
+            | Self::Plain(..)
+            | Self::Invite(..)
+            | Self::AmendPerson(..)
+            | Self::Rename(..)
+            | Self::BreakGlass(..)
+            | Self::Hold(..)
+            | Self::Block(..) => {}
         }
+    }
+}
+
+/// Whether an outbox takes the action as a finished command. The others are sealed at delivery, for the version that
+/// their object has then.
+const fn may_be_plain(action: Action) -> bool {
+    match action {
+        Action::AmendBooking | Action::EndAccess | Action::SignIn | Action::NoteName => true,
+        Action::RegisterPatient
+        | Action::AmendPatient
+        | Action::Book
+        | Action::Move
+        | Action::ChangeState
+        | Action::AddRecord
+        | Action::AmendRecord
+        | Action::WithdrawRecord
+        | Action::GrantConsent
+        | Action::RevokeConsent
+        | Action::AddFile
+        | Action::Emergency => false,
     }
 }
 
@@ -154,11 +115,101 @@ pub(super) fn head(view: &dyn View, object: Object) -> Result<Option<(u32, Patie
 
 /// Whose data a draft concerns.
 pub(super) fn patient_of(view: &dyn View, draft: &Draft, object: Object) -> Result<Option<PatientId>, ViewFault> {
-    Ok(match draft {
-        Draft::Patient { id: patient, .. }
-        | Draft::Book { patient, .. }
-        | Draft::Record { patient, .. }
-        | Draft::Consent { patient, .. } => Some(*patient),
-        _ => head(view, object)?.map(|(_, patient)| patient),
+    Ok(match draft.description().patient {
+        None => head(view, object)?.map(|(_, patient)| patient),
+        named => named,
     })
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use plantao_domain::agenda::Amendment;
+    use plantao_domain::records::Withdraw;
+    use std::collections::BTreeSet;
+
+    /// The tests of the domain keep a sample of each command in this file.
+    fn commands() -> impl Iterator<Item = Command> {
+        let golden = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/../../domain/tests/released.golden"));
+        golden.lines().filter_map(|line| line.strip_prefix("command ")).map(|hex| {
+            let bytes = (0..hex.len()).step_by(2).map(|at| u8::from_str_radix(&hex[at..at + 2], 16).unwrap());
+            minicbor::decode(&Vec::from_iter(bytes)).unwrap()
+        })
+    }
+
+    /// The draft that is sealed to this command, with empty content.
+    fn draft_of(command: Command) -> Draft {
+        let (reason, document, encaixe_reason) = (String::new(), Vec::new(), None);
+        match command {
+            Command::RegisterUnit { unit: id, slug, .. } => Draft::Unit { id, slug, content: Default::default() },
+            Command::RegisterPractitioner { practitioner: id, unit, .. } => {
+                Draft::Practitioner { id, unit, content: Default::default() }
+            }
+            Command::RegisterRoom { room: id, unit, .. } => Draft::Room { id, unit, content: Default::default() },
+            Command::RegisterPatient { patient: id, unit, .. } => {
+                Draft::Patient { id, unit, content: Default::default() }
+            }
+            Command::AmendPatient { patient: id, seen_version, .. } => {
+                Draft::AmendPatient { id, seen_version, content: Default::default(), reason }
+            }
+            Command::Book { appointment: id, patient, slot, .. } => {
+                Draft::Book { id, patient, slot, encaixe_reason, document }
+            }
+            Command::MoveAppointment { appointment: id, seen_version, slot, .. } => {
+                Draft::Move { id, seen_version, slot, encaixe_reason }
+            }
+            Command::ChangeAppointmentState { appointment: id, seen_version, state, .. } => {
+                Draft::State { id, seen_version, state, reason }
+            }
+            Command::AmendAppointment(amend) if matches!(amend.amendment, Amendment::Service(_)) => {
+                Draft::Service { id: amend.appointment, seen_version: amend.seen_version, service: String::new() }
+            }
+            Command::AddRecord { record: id, patient, unit, kind, authored_at, .. } => {
+                Draft::Record { id, patient, unit, kind, authored_at, document }
+            }
+            Command::AmendRecord { record: id, seen_version, .. } => {
+                Draft::AmendRecord { id, seen_version, reason, document }
+            }
+            Command::WithdrawRecord(Withdraw { record: id, seen_version, undo, .. }) => {
+                Draft::WithdrawRecord { id, seen_version, reason, undo, document_of: seen_version }
+            }
+            Command::GrantConsent { consent: id, patient, unit, purposes, valid_from, valid_until, .. } => {
+                Draft::Consent { id, patient, unit, purposes, valid_from, valid_until, document }
+            }
+            Command::RevokeConsent { consent: id, seen_version, .. } => {
+                Draft::RevokeConsent { id, seen_version, reason }
+            }
+            Command::WithdrawFile(withdraw) => Draft::WithdrawFile(withdraw.image, reason),
+            Command::InvitePerson(invite) => Draft::Invite(invite, Default::default()),
+            Command::AmendPerson(amend) => Draft::AmendPerson(amend, None),
+            Command::Rename(rename) => Draft::Rename(rename.entry, String::new()),
+            Command::BreakGlass(glass) => Draft::BreakGlass(glass.0, reason),
+            Command::SetHold(hold) => Draft::Hold(hold.0, reason),
+            Command::BlockTime(blocking) => Draft::Block(blocking, reason),
+            other => Draft::Plain(other),
+        }
+    }
+
+    #[test]
+    fn each_draft_is_described_as_its_command_and_takes_another_version_in_an_outbox() {
+        let mut sampled = BTreeSet::new();
+        for command in commands() {
+            let stored = minicbor::to_vec(draft_of(command.clone())).unwrap();
+            // A draft is stored as `[number, [fields…]]`.
+            sampled.insert(minicbor::decode::<u8>(&stored[1..]).unwrap());
+            let (mut draft, described) = (minicbor::decode::<Draft>(&stored).unwrap(), command.description());
+            assert_eq!(draft.description(), described, "{command:?}");
+            assert_eq!(draft.shape().map(|(action, _)| action), described.outbox, "{command:?}");
+            if described.outbox.is_some() {
+                draft.set_seen_version(77);
+                assert_eq!(draft.seen_version(), described.seen_version.and(Some(77)), "{command:?}");
+            }
+        }
+        let is_variant = |number: &u8| {
+            let without_fields = minicbor::to_vec((number, [0_u8; 0])).unwrap();
+            !minicbor::decode::<Draft>(&without_fields).is_err_and(|fault| fault.is_unknown_variant())
+        };
+        assert_eq!(sampled, (0..=u8::MAX).filter(is_variant).collect(), "each draft needs an arm in `draft_of`");
+    }
 }

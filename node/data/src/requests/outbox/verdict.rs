@@ -97,7 +97,21 @@ impl Requests {
             Draft::Plain(Command::ManagePerson(manage)) => {
                 Ok(rows::person(view, manage.0)?.is_some_and(|row| row.ended_at.is_some()))
             }
-            _ => Ok(false),
+            Draft::Unit { .. }
+            | Draft::Practitioner { .. }
+            | Draft::Room { .. }
+            | Draft::Patient { .. }
+            | Draft::Book { .. }
+            | Draft::Record { .. }
+            | Draft::Consent { .. }
+            | Draft::WithdrawFile(..)
+            | Draft::Plain(..)
+            | Draft::Invite(..)
+            | Draft::AmendPerson(..)
+            | Draft::Rename(..)
+            | Draft::BreakGlass(..)
+            | Draft::Hold(..)
+            | Draft::Block(..) => Ok(false),
         };
         match holds {
             Err(error) if error.is_final() => Ok(false),

@@ -252,7 +252,17 @@ fn step(requests: &Requests, entry: Entry) -> Checked<v1::PendingStep> {
             Draft::Book { encaixe_reason, .. } | Draft::Move { encaixe_reason, .. } => {
                 step.reason = encaixe_reason.unwrap_or_default();
             }
-            _ => {}
+            Draft::Unit { .. }
+            | Draft::Practitioner { .. }
+            | Draft::Room { .. }
+            | Draft::Service { .. }
+            | Draft::WithdrawFile(..)
+            | Draft::Plain(..)
+            | Draft::Invite(..)
+            | Draft::AmendPerson(..)
+            | Draft::Rename(..)
+            | Draft::Hold(..)
+            | Draft::Block(..) => {}
         },
     }
     Ok(step)

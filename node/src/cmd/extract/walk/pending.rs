@@ -90,7 +90,16 @@ impl Walk<'_> {
             Draft::BreakGlass(_, reason) => json!({ "reason": reason }),
             Draft::Plain(Command::ManagePerson(manage)) => json!({ "person": manage.0.to_string() }),
             // No other request becomes a pending item.
-            _ => json!({}),
+            Draft::Unit { .. }
+            | Draft::Practitioner { .. }
+            | Draft::Room { .. }
+            | Draft::WithdrawFile(..)
+            | Draft::Plain(..)
+            | Draft::Invite(..)
+            | Draft::AmendPerson(..)
+            | Draft::Rename(..)
+            | Draft::Hold(..)
+            | Draft::Block(..) => json!({}),
         }
     }
 
@@ -120,6 +129,21 @@ fn document(draft: &Draft) -> &[u8] {
         | Draft::Record { document, .. }
         | Draft::AmendRecord { document, .. }
         | Draft::Consent { document, .. } => document,
-        _ => &[],
+        Draft::Unit { .. }
+        | Draft::Practitioner { .. }
+        | Draft::Room { .. }
+        | Draft::Move { .. }
+        | Draft::State { .. }
+        | Draft::Service { .. }
+        | Draft::WithdrawRecord { .. }
+        | Draft::RevokeConsent { .. }
+        | Draft::WithdrawFile(..)
+        | Draft::Plain(..)
+        | Draft::Invite(..)
+        | Draft::AmendPerson(..)
+        | Draft::Rename(..)
+        | Draft::BreakGlass(..)
+        | Draft::Hold(..)
+        | Draft::Block(..) => &[],
     }
 }

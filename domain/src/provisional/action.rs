@@ -1,0 +1,74 @@
+//! The kinds of work that a unit takes while it is cut off.
+
+use super::{Manner, Topic};
+
+/// What a provisional request does.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[expect(missing_docs, reason = "the names say it")]
+pub enum Action {
+    RegisterPatient,
+    AmendPatient,
+    Book,
+    Move,
+    ChangeState,
+    AmendBooking,
+    AddRecord,
+    AmendRecord,
+    WithdrawRecord,
+    GrantConsent,
+    RevokeConsent,
+    AddFile,
+    Emergency,
+    EndAccess,
+    /// Also a failed one, an unlock and a sign-out.
+    SignIn,
+    NoteName,
+}
+
+impl Action {
+    /// As operators and scripts read it.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::RegisterPatient => "register_patient",
+            Self::AmendPatient => "amend_patient",
+            Self::Book => "book",
+            Self::Move => "move",
+            Self::ChangeState => "change_state",
+            Self::AmendBooking => "amend_booking",
+            Self::AddRecord => "add_record",
+            Self::AmendRecord => "amend_record",
+            Self::WithdrawRecord => "withdraw_record",
+            Self::GrantConsent => "grant_consent",
+            Self::RevokeConsent => "revoke_consent",
+            Self::AddFile => "add_file",
+            Self::Emergency => "emergency",
+            Self::EndAccess => "end_access",
+            Self::SignIn => "sign_in",
+            Self::NoteName => "note_name",
+        }
+    }
+
+    /// What delivery does with it if its author has lost their access.
+    pub(crate) const fn manner(self) -> Manner {
+        match self {
+            Self::RegisterPatient | Self::Book | Self::AddRecord | Self::AddFile => Manner::Adds,
+            Self::GrantConsent | Self::RevokeConsent | Self::Emergency => Manner::Adds,
+            Self::AmendPatient | Self::Move | Self::ChangeState | Self::AmendBooking => Manner::Changes,
+            Self::AmendRecord | Self::WithdrawRecord | Self::EndAccess => Manner::Changes,
+            Self::SignIn | Self::NoteName => Manner::Records,
+        }
+    }
+
+    /// Of the pending item that it becomes if it is refused; `None` if it never becomes one.
+    pub const fn topic(self) -> Option<Topic> {
+        Some(match self {
+            Self::RegisterPatient | Self::AmendPatient => Topic::Patient,
+            Self::Book | Self::Move | Self::ChangeState | Self::AmendBooking => Topic::Booking,
+            Self::AddRecord | Self::AmendRecord | Self::WithdrawRecord | Self::Emergency => Topic::Chart,
+            Self::GrantConsent | Self::RevokeConsent => Topic::Chart,
+            Self::AddFile => Topic::File,
+            Self::EndAccess => Topic::Access,
+            Self::SignIn | Self::NoteName => return None,
+        })
+    }
+}

@@ -1,0 +1,106 @@
+//! One sample of each command, sent alone, in a batch, from an outbox and in an import.
+
+use crate::released::{cbor, number, numbers, stories};
+use crate::world::*;
+use plantao_domain::imports::Deed;
+use plantao_domain::outcome::Field;
+use plantao_domain::upgrade::{LEVEL_NEWEST, LevelRow};
+use plantao_domain::*;
+use std::collections::BTreeSet;
+
+const DEEDS: [Deed; 3] = [Deed::Write, Deed::Retract, Deed::Undo];
+
+/// Each sample with the network just before it, raised to the newest level.
+fn each_sample(mut check: impl FnMut(&World, &Command)) {
+    let mut seen = BTreeSet::new();
+    let level = LevelRow { level: LEVEL_NEWEST, raised_at: time(START), by: actor(1), reason: String::new() };
+    for (world, commands) in stories() {
+        let mut world = if world.index == 0 { World::new() } else { world };
+        for command in commands {
+            let mut raised = world.clone();
+            raised.rows.write(&Changes::from([(rows::level_key(), Some(codec::encode_row(&level)))]));
+            check(&raised, &command);
+            if let Some(opposite) = opposite(command.clone()) {
+                check(&raised, &opposite);
+            }
+            seen.insert(number(&cbor(&command)));
+            world.send(command);
+        }
+    }
+    assert_eq!(seen, numbers::<Command>(), "each command needs a sample in `stories`");
+}
+
+/// The other form of a command whose paths depend on a field.
+fn opposite(mut command: Command) -> Option<Command> {
+    match &mut command {
+        Command::MergePatients(merge) => merge.undo ^= true,
+        Command::WithdrawRecord(withdraw) => withdraw.undo ^= true,
+        Command::BlockTime(blocking) => blocking.remove ^= true,
+        Command::ManagePerson(manage) => manage.1 = people::Change::End,
+        _ => return None,
+    }
+    Some(command)
+}
+
+/// The answer to `carrier`, or `None` if it does not take such a command.
+fn carried(world: &World, command: &Command, carrier: impl FnOnce(Command) -> Command) -> Option<Outcome> {
+    let outcome = world.clone().send_as(entitled(command), carrier(command.clone()));
+    assert_ne!(outcome, rejected(Rejection::Denied), "{command:?}");
+    (outcome != rejected(Rejection::Invalid { field: Field::Kind })).then_some(outcome)
+}
+
+fn delivered(command: Command) -> Command {
+    from_outbox(u64::MAX, command)
+}
+
+fn deeds_that_take(world: &World, command: &Command) -> Vec<Deed> {
+    let import = ImportId::from_bytes([0xee; 16]);
+    DEEDS.into_iter().filter(|deed| carried(world, command, |it| it.for_import(import, *deed)).is_some()).collect()
+}
+
+/// Old and new nodes must agree on what a batch, a delivery and an import take.
+#[test]
+fn each_command_takes_the_paths_of_the_golden_file() {
+    let mut lines = BTreeSet::new();
+    each_sample(|world, command| {
+        let mut line: String = format!("{command:?}").chars().take_while(char::is_ascii_alphabetic).collect();
+        line.extend(carried(world, command, in_batch).map(|_| " batch"));
+        let manner = carried(world, command, delivered).and(command.provisional_manner());
+        line.extend(manner.map(|manner| format!(" outbox:{manner:?}")));
+        line.extend(deeds_that_take(world, command).iter().map(|deed| format!(" import:{deed:?}")));
+        lines.insert(line + "\n");
+    });
+    let text = format!("what may carry each command; lines may only be added\n{}", String::from_iter(lines));
+    assert!(text == include_str!("../paths.golden"), "the file now:\n{text}");
+}
+
+#[test]
+fn each_command_is_carried_as_its_description_says_and_gets_the_answer_that_it_gets_alone() {
+    each_sample(|world, command| {
+        let (described, alone) = (command.description(), world.clone().send(command.clone()));
+        let batched = carried(world, command, in_batch).map(|outcome| match outcome {
+            Outcome::Batch(mut parts) => parts.remove(0).into(),
+            other => other,
+        });
+        assert_eq!(batched.as_ref(), described.fits_a_batch.then_some(&alone), "{command:?}");
+        assert_eq!(carried(world, command, delivered).as_ref(), described.outbox.and(Some(&alone)), "{command:?}");
+        assert_eq!(deeds_that_take(world, command), described.deeds, "{command:?}");
+    });
+}
+
+#[test]
+fn each_description_names_the_object_the_patient_and_the_version_of_the_trail() {
+    each_sample(|world, command| {
+        let (mut world, described) = (world.clone(), command.description());
+        assert!(described.outbox.is_none() || described.object.is_some(), "{command:?}");
+        let Some(object) = described.object else { return };
+        let envelope = world.envelope(command.clone());
+        let Applied { outcome, audit, .. } = world.apply(&envelope);
+        let entry = audit.iter().find(|entry| entry.object == object).unwrap_or_else(|| panic!("{command:?}"));
+        assert!(described.patient.is_none() || described.patient == entry.patient, "{command:?}");
+        let before = described.seen_version.or(described.is_creation.then_some(0));
+        if let (Outcome::Confirmed { version, changed: true, .. }, Some(before)) = (outcome, before) {
+            assert_eq!(version, before + 1, "{command:?}");
+        }
+    });
+}
