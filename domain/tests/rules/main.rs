@@ -4,6 +4,7 @@
 
 mod agenda;
 mod amendments;
+mod approvals;
 mod archive;
 mod batches;
 mod bytes;
@@ -38,3 +39,4 @@ mod trail;
 mod upgrade;
 mod upkeep;
 mod world;
+mod writes;

@@ -1,5 +1,5 @@
 //! Tracks which links between nodes work, from this node's own calls and from the others' reports. It repairs nothing.
-//! `greetings` makes the calls.
+//! `link_probe` makes the calls.
 //!
 //! ```text
 //! every second: Hello, from a voter to every member, from a learner to every voter
