@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # `docs/equipe/screenshots.sh BIN_DIR [OUT_DIR]` takes the pictures of the staff guides from a demo of its own.
 # BIN_DIR holds plantaod, plantao-web and plantao. OUT_DIR is docs/equipe/imagens by default.
-# `.ci/run browser` installs the tools. The script fails, and leaves OUT_DIR alone, if a page does not show what its guide says.
+# `.ci/run tools` installs the tools. The script fails, and leaves OUT_DIR alone, if a page does not show what its guide says.
 set -euo pipefail
 
 fail() {
@@ -20,7 +20,7 @@ for program in plantaod plantao-web plantao; do
     [[ -x $bin/$program ]] || fail "$bin has no $program; build it with: cargo build --workspace --bins"
 done
 PATH=$bin:${PLANTAO_CI_TOOLS:-${XDG_CACHE_HOME:-$HOME/.cache}/plantao-ci}/browser/node_modules/.bin:$PATH
-hash node chromium certutil playwright-core pgrep || fail "a tool is missing; install it with: .ci/run browser"
+hash node chromium certutil playwright-core pgrep || fail "a tool is missing; install it with: .ci/run tools"
 # The caller's settings could point the programs at a real network.
 unset "${!PLANTAO_@}"
 

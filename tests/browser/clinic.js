@@ -1,5 +1,5 @@
 // What the scenes share: the network that world.json describes, and a client without JavaScript.
-// tests/it/pages.rs and docs/equipe/screenshots.sh write that file.
+// tests/it/clinic/pages.rs and docs/equipe/screenshots.sh write that file.
 
 import assert from "node:assert/strict";
 import { execSync } from "node:child_process";
@@ -40,12 +40,13 @@ export async function until(condition) {
 }
 
 /**
- * Other tests share the processors, so times get slack unless PLANTAO_STRICT is set.
+ * Only a benchmark holds a time limit, because it has the machine to itself. PLANTAO_STRICT takes its slack away.
  * @param {string} what @param {number} ms @param {number} goal
  */
 export function within(what, ms, goal) {
   console.log(`${what}: ${Math.round(ms)} ms (goal ${goal})`);
-  assert(ms <= goal + (process.env.PLANTAO_STRICT ? 0 : Math.min(4 * goal, 3_000)), what);
+  if (process.env.PLANTAO_STRICT) assert(ms <= goal, what);
+  else if (process.env.PLANTAO_FULL_SIZE) assert(ms <= goal + Math.min(4 * goal, 3_000), what);
 }
 
 /** What an authenticator shows now, or some steps later. @param {string} key */

@@ -1,9 +1,9 @@
 //! A configuration that cannot be right is refused before a port or a directory is opened: each fault with its key and
 //! its line, all at once, exit code 2.
 
-use crate::tidy::root;
-use crate::world::PROGRAM;
+use crate::support::world::PROGRAM;
 use plantao_client::pki::Terms;
+use plantao_tidy::root;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;

@@ -1,7 +1,7 @@
 //! The wire contract of a released version holds for ever: no field, value or method of the golden descriptor may be
 //! removed, renumbered, renamed or given another type; a new one is added to the golden copy in the same change.
 
-use crate::tidy::root;
+use plantao_tidy::root;
 use prost::Message as _;
 use prost_types::field_descriptor_proto::{Label, Type};
 use prost_types::{DescriptorProto, FileDescriptorSet};

@@ -1,10 +1,11 @@
 //! What is deployed fits together: alerts, their pages and the metrics; the board; the unit; images and manifests; packages.
 //! Tools of the field (promtool, systemd-analyze) are used where they are, and where they are not, the test says so.
 
-use crate::tidy::root;
-use crate::world::{PROGRAM, TOOL, World};
+use crate::support::world::{PROGRAM, TOOL, World};
 use plantao_node::telemetry::metrics;
+use plantao_test_needs::has_tools;
 use plantao_tests::wait::until;
+use plantao_tidy::root;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -40,21 +41,11 @@ fn alerts() -> BTreeSet<String> {
     found
 }
 
-/// Runs a tool of the field; `None`, said aloud, where it is not installed.
-#[expect(clippy::print_stdout, reason = "a test that is skipped says why")]
-fn tool(name: &str, arguments: &[&str], directory: &Path) -> Option<Output> {
-    match Command::new(name).args(arguments).current_dir(directory).output() {
-        Ok(output) => Some(output),
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
-            println!("skipped: {name} is not installed on this machine");
-            None
-        }
-        Err(error) => panic!("{name}: {error}"),
-    }
-}
-
+/// Runs a tool of the field, where it is installed.
+#[track_caller]
 fn assert_succeeds(name: &str, arguments: &[&str], directory: &Path) {
-    if let Some(output) = tool(name, arguments, directory) {
+    if has_tools(name) {
+        let output = Command::new(name).args(arguments).current_dir(directory).output().unwrap();
         let told = [output.stdout, output.stderr].concat();
         assert!(output.status.success(), "{name} {arguments:?}:\n{}", String::from_utf8_lossy(&told));
     }
@@ -383,4 +374,16 @@ pub(crate) async fn a_probe_tells_a_node_that_runs_from_one_that_does_not(world:
         let elsewhere = probe(node.config(), &["--set", "listen.metrics=127.0.0.1:1"]);
         assert_eq!(elsewhere.status.code(), Some(1), "{}", String::from_utf8_lossy(&elsewhere.stderr));
     }
+}
+
+#[test]
+fn every_metric_is_described_and_every_described_metric_exists() {
+    let page = read("docs/metrics.md");
+    let described: BTreeSet<&str> =
+        page.lines().filter_map(|line| line.strip_prefix("| `plantao_")?.split('`').next()).collect();
+    let declared: BTreeSet<&str> = metrics::ALL
+        .iter()
+        .map(|(name, _, _)| name.strip_prefix("plantao_").expect("names begin with plantao_"))
+        .collect();
+    assert_eq!(declared, described, "names in node/data/src/metrics.rs and rows of docs/metrics.md");
 }

@@ -2,12 +2,13 @@
 //! every example program. Their commands run against a real network, also when the first node of their list is lost.
 //! `.ci/run` puts the tools of each language on `PATH`; if one is missing, the test says so.
 
-use crate::gallery::png;
-use crate::quorum::commands;
-use crate::tidy::root;
-use crate::world::{TOOL, World};
+use crate::cluster::quorum::commands;
+use crate::support::gallery::png;
+use crate::support::world::{TOOL, World};
+use plantao_test_needs::{has_python, has_tools, skip};
 use plantao_tests::network::text;
 use plantao_tests::wait::PATIENCE;
+use plantao_tidy::root;
 use std::collections::BTreeSet;
 use std::env;
 use std::fs;
@@ -83,7 +84,6 @@ struct Desk {
 }
 
 impl Desk {
-    #[expect(clippy::print_stdout, reason = "a test that is skipped says why")]
     fn new(world: &World) -> Self {
         let directory = world.network.directory().join("integrator");
         fs::create_dir_all(directory.join("bin")).unwrap();
@@ -106,21 +106,10 @@ impl Desk {
                 symlink(path.parent().unwrap(), directory.join("node_modules")).unwrap();
                 there.extend(["npm", "node"]);
             }
-            None => println!("skipped: TypeScript: no node_modules/.bin with tsc is on PATH"),
+            None => skip("it needs a node_modules/.bin with tsc on PATH"),
         }
-        let runs = |program: &str, arguments: &[&str]| {
-            Command::new(program).args(arguments).output().is_ok_and(|output| output.status.success())
-        };
-        if runs("python3", &["-c", "import grpc, grpc_tools"]) {
-            there.push("python3");
-        } else {
-            println!("skipped: Python: python3 on PATH has no grpcio and grpcio-tools");
-        }
-        if runs("grpcurl", &["--version"]) {
-            there.push("sh");
-        } else {
-            println!("skipped: grpcurl is not on PATH");
-        }
+        there.extend(has_python("grpc, grpc_tools").then_some("python3"));
+        there.extend(has_tools("grpcurl").then_some("sh"));
         let address = |name: &str| world.network.node(name).public();
         let addresses = [
             ("centro.example:7400", address("centro")),

@@ -1,8 +1,8 @@
 //! `docs/json.md` says of every document that programs read which keys it has: held against the golden files, against the
 //! sources, and against what commands print.
 
-use crate::tidy::texts;
 use plantao_tests::json_tables::{Tables, holds};
+use plantao_tidy::texts;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::process::Command;

@@ -1,71 +1,39 @@
-//! The promises of the README, each against real nodes, real files and real sockets; and what holds the tree in shape.
+//! The promises of the README, each against real nodes, real files and real sockets.
 //!
 //! A network of three processes takes seconds to make, so promises that do not disturb each other share one: each
 //! `#[tokio::test]` below is one network and the list of what is held on it, in order.
+//!
+//! Further sequences are marked as the tier `long`, which `tests/run long` runs (docs/testing.md).
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on says where")]
 
-mod access;
-mod addresses;
-mod agenda;
 mod archive;
-mod background;
-mod bad_input;
-mod batches;
-mod bench;
-mod certificates;
-mod clocks;
+mod clinic;
+mod cluster;
 mod configuration;
 mod contracts;
-mod copies;
 mod cut_off;
-mod damaged_log;
+mod demo;
 mod deploy;
-mod disk_space;
-mod faults;
 mod first_day;
 mod fuzz;
-mod gallery;
-mod image_faults;
-mod image_keeping;
-mod image_refusals;
 mod images;
-mod import;
-mod import_service;
 mod integrate;
 mod json_tables;
-mod layers;
-mod lead;
-mod links;
-mod machine;
-mod manual;
-mod members;
 mod moving_in;
-mod pages;
-mod people;
 mod planted;
 mod privacy;
-mod proof;
 mod protect;
 mod public_paths;
-mod quorum;
-mod raw;
-mod released;
-mod requests;
-mod secrecy;
-mod see;
-mod starting;
-mod survivor;
-mod tidy;
-mod trail;
-mod truth;
-mod undo;
-mod unknown_fields;
-mod upgrade;
-mod upload_steps;
-mod wiped;
-mod world;
+mod status;
+mod support;
 
-use world::World;
+use clinic::{access, agenda, bad_input, import, requests, secrecy, trail, undo, unknown_fields};
+use cluster::{
+    addresses, bench, certificates, clocks, copies, damaged_log, disk_space, doctor, faults, lead, links, machine,
+    members, quorum, starting, survivor, upgrade, wiped,
+};
+use images::{image_faults, image_keeping, image_refusals, proof, storing, upload_steps};
+use support::world::World;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_healthy_network_keeps_its_promises() {
@@ -109,6 +77,7 @@ async fn what_was_changed_by_mistake_comes_back() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn the_lead_of_a_network_moves() {
     let mut world = World::start(&[]).await;
     lead::the_lead_moves_under_load_and_no_write_fails(&world).await;
@@ -122,6 +91,7 @@ async fn the_lead_of_a_network_moves() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn the_addresses_of_a_network_change() {
     let mut world = World::start(&[]).await;
     addresses::a_node_with_a_new_address_is_found_by_itself(&mut world).await;
@@ -135,16 +105,16 @@ async fn the_addresses_of_a_network_change() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_network_keeps_images() {
     let mut world = World::start(&[]).await;
-    images::what_was_sent_is_read_back_byte_for_byte_from_each_unit(&world).await;
-    images::a_screen_gets_a_small_picture(&world).await;
-    images::each_kind_of_image_is_taken_as_what_it_is_and_as_nothing_else(&world).await;
-    images::an_image_of_several_parts_is_one_image(&world).await;
+    storing::what_was_sent_is_read_back_byte_for_byte_from_each_unit(&world).await;
+    storing::a_screen_gets_a_small_picture(&world).await;
+    storing::each_kind_of_image_is_taken_as_what_it_is_and_as_nothing_else(&world).await;
+    storing::an_image_of_several_parts_is_one_image(&world).await;
     image_refusals::what_is_no_image_is_refused(&world).await;
     image_refusals::a_consent_that_is_revoked_closes_the_image(&world).await;
     image_refusals::only_whoever_may_sees_an_image(&world).await;
     image_refusals::whoever_reads_an_image_is_in_the_trail(&world).await;
-    images::a_bad_copy_is_found_by_its_reader_and_healed(&world).await;
-    images::many_uploads_at_once_end_well(&world).await;
+    storing::a_bad_copy_is_found_by_its_reader_and_healed(&world).await;
+    storing::many_uploads_at_once_end_well(&world).await;
     proof::copies_on_one_disk_are_not_three(&world).await;
     image_faults::an_acknowledged_image_survives_the_node_that_took_it(&mut world).await;
     image_faults::an_upload_goes_on_where_it_was_cut_through_any_node(&mut world).await;
@@ -164,6 +134,7 @@ async fn a_network_proves_its_copies() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn a_network_in_trouble_keeps_images() {
     let mut world = World::start(&[]).await;
     image_faults::a_full_disk_is_told_and_costs_nothing_else(&mut world).await;
@@ -178,6 +149,7 @@ async fn a_network_in_trouble_keeps_images() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn a_node_comes_back_as_an_old_copy() {
     let mut world = World::start(&[]).await;
     copies::quick_restarts_are_not_refused(&mut world).await;
@@ -187,6 +159,7 @@ async fn a_node_comes_back_as_an_old_copy() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn two_machines_run_as_one_node() {
     let mut world = World::start(&[]).await;
     copies::of_two_machines_with_one_identity_the_connected_one_stays(&mut world).await;
@@ -194,6 +167,7 @@ async fn two_machines_run_as_one_node() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn nodes_with_many_rows_start() {
     let mut world = World::start(&[]).await;
     starting::a_program_that_knows_a_starting_node_alone_goes_on_working(&mut world).await;
@@ -205,6 +179,7 @@ async fn nodes_with_many_rows_start() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn a_network_runs_out_of_room() {
     let mut world = World::start(&[]).await;
     disk_space::the_lead_goes_where_there_is_room(&mut world).await;
@@ -215,14 +190,15 @@ async fn a_network_runs_out_of_room() {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_operator_sees_a_network() {
     let mut world = World::start(&[]).await;
-    see::the_doctor_finds_nothing_bad_in_a_healthy_network(&world).await;
-    see::health_and_endpoint_tell_who_works_and_who_leads(&world).await;
-    see::the_status_tells_ages_and_whose_view_it_is(&world).await;
+    doctor::the_doctor_finds_nothing_bad_in_a_healthy_network(&world).await;
+    doctor::health_and_endpoint_tell_who_works_and_who_leads(&world).await;
+    doctor::the_status_tells_ages_and_whose_view_it_is(&world).await;
     bench::a_benchmark_writes_nothing_into_a_network_of_patients(&world).await;
-    see::a_node_that_is_down_is_found_and_told(&mut world).await;
+    doctor::a_node_that_is_down_is_found_and_told(&mut world).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn a_machine_misbehaves() {
     let mut world = World::start(&[]).await;
     machine::a_disk_that_is_full_or_cannot_be_written_costs_one_node(&mut world).await;
@@ -260,6 +236,7 @@ async fn a_network_in_trouble_keeps_its_promises() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn a_network_that_lost_its_majority_goes_on_by_the_runbook() {
     let mut world = World::start(&[]).await;
     let lost = quorum::two_units_burn_with_what_only_they_had(&mut world).await;
@@ -269,6 +246,7 @@ async fn a_network_that_lost_its_majority_goes_on_by_the_runbook() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn a_network_changes_its_certificates() {
     let mut world = World::start(&[]).await;
     certificates::nodes_renew_where_the_authority_is_kept(&world).await;
@@ -280,6 +258,7 @@ async fn a_network_changes_its_certificates() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn a_network_changes_its_members() {
     let mut world = World::start(&[]).await;
     upgrade::a_new_network_begins_at_the_newest_level(&world).await;
@@ -304,6 +283,7 @@ async fn a_network_is_upgraded_node_by_node() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn a_survivor_is_told_to_go_on() {
     let mut world = World::start(&[]).await;
     survivor::while_a_majority_answers_nobody_is_told_to_go_on_alone(&mut world).await;
@@ -312,18 +292,21 @@ async fn a_survivor_is_told_to_go_on() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn members_lose_their_disks() {
     let mut world = World::start(&[]).await;
     wiped::a_leader_and_then_a_follower_lose_their_disks(&mut world).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn a_network_replaces_a_voter_by_itself() {
     let mut world = World::start(&["members.replace_silent_after=20s"]).await;
     wiped::a_voter_that_stays_silent_is_replaced_by_itself(&mut world).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn entries_of_the_log_rot() {
     let mut world = World::start(&[]).await;
     damaged_log::a_network_goes_on_without_one_log_and_stops_without_two(&mut world).await;

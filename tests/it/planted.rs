@@ -1,8 +1,8 @@
 //! Mistakes on purpose are for `chaos` alone: no program that a clinic runs can make one.
 
-use crate::tidy::texts;
-use crate::world::{PROGRAM, TOOL};
+use crate::support::world::{PROGRAM, TOOL};
 use plantao_domain::planted::MARK;
+use plantao_tidy::texts;
 use std::path::Path;
 
 fn can_make_mistakes(program: &Path) -> bool {

@@ -387,7 +387,6 @@ fn unmount(serving: fuser::BackgroundSession) {
 }
 
 /// A disk mounted at `at`; `None`, and why, where that cannot be had.
-#[expect(clippy::print_stderr, reason = "why nothing was tested")]
 fn mount(places: &Path, seed: u64) -> Option<(Arc<Disk>, PathBuf, fuser::BackgroundSession)> {
     let [at, objects] = ["mounted", "objects"].map(|name| places.join(name));
     [&at, &objects].iter().for_each(|path| fs::create_dir(path).unwrap());
@@ -396,7 +395,7 @@ fn mount(places: &Path, seed: u64) -> Option<(Arc<Disk>, PathBuf, fuser::Backgro
         Ok(session) => Some((disk, at, session.spawn().unwrap())),
         Err(error) if rustix::process::geteuid().is_root() && Path::new("/dev/fuse").exists() => panic!("{error}"),
         Err(error) => {
-            eprintln!("left out: a file system cannot be mounted here: {error}");
+            plantao_test_needs::skip(&format!("no FUSE file system can be mounted here: {error}"));
             None
         }
     }

@@ -1,9 +1,9 @@
 //! A copy in a bucket of a real S3 server: SeaweedFS, if `weed` is on the path.
 
 use super::{Clinic, Process};
-use crate::machine::skip;
 use plantao_client::archive::DAY_MS;
 use plantao_client::time::{parse_rfc3339, unix_ms};
+use plantao_test_needs::skip;
 use plantao_tests::network::text;
 use plantao_tests::wait::until;
 use std::process::{Command, Stdio};

@@ -1,10 +1,11 @@
 //! `plantao archive` with disks.
 
 use super::{Clinic, RECORD_TEXT};
-use crate::machine::{Disk, skip};
-use crate::quorum::commands;
-use crate::world::PEOPLE;
+use crate::cluster::machine::Disk;
+use crate::cluster::quorum::commands;
+use crate::support::world::PEOPLE;
 use plantao_client::archive::Files as _;
+use plantao_test_needs::skip;
 use plantao_tests::network::text;
 use plantao_tests::scan::Scanner;
 use plantao_tests::wait::until;

@@ -1,10 +1,10 @@
 //! Backup disks as loop devices: missing, cloned, foreign, and plugged in by somebody who has no terminal.
 
 use crate::first_day::site::{Running, Site};
-use crate::machine::skip;
-use crate::truth::alerts::{expect, mail_server};
+use crate::status::alerts::{expect, mail_server};
 use plantao_client::AdminNode;
 use plantao_proto::admin::v1;
+use plantao_test_needs::{has_python, skip};
 use serde_json::Value;
 
 const ATTACH: &str = "plantao archive attach /media/cofre/plantao";
@@ -78,6 +78,9 @@ fn copies(site: &Site, medium: &str) -> Vec<Value> {
 
 #[test]
 fn a_backup_goes_to_a_known_disk_and_to_nothing_that_stands_in_for_it() {
+    if !has_python("socketserver") {
+        return;
+    }
     let mut site = Site::new();
     let prepare = "mkdir -p /media/cofre && for disk in a b foreign; do truncate -s 24M $disk && mkfs.ext4 -q $disk; done \
                    && command -v curl && mount -o loop a /media/cofre && umount /media/cofre";

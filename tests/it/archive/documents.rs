@@ -1,8 +1,8 @@
 //! Documents from the command line: stored once, withdrawn or removed, and found again in an archive.
 
 use super::Clinic;
-use crate::gallery::{self, MIB};
-use crate::world::{SOFTWARE, code, id};
+use crate::support::gallery::{self, MIB};
+use crate::support::world::{SOFTWARE, code, id};
 use bytes::Bytes;
 use futures_util::TryStreamExt as _;
 use plantao_client::Id;

@@ -1,7 +1,7 @@
 //! Drills that do not pass, and those that nobody asks for.
 
 use super::Clinic;
-use crate::machine::{FAKETIME, skip};
+use crate::cluster::machine::{FAKETIME, has_faketime};
 use plantao_proto::admin::v1::{DrillScenario, StartDrillRequest};
 use plantao_tests::wait::until_within;
 use std::time::Duration;
@@ -35,8 +35,8 @@ pub(crate) async fn a_drill_tells_an_old_copy_and_a_damaged_one(clinic: &Clinic)
 }
 
 pub(crate) async fn a_month_later_drills_run_by_themselves_and_the_disk_is_missed(clinic: &mut Clinic) {
-    if !std::path::Path::new(FAKETIME).exists() {
-        return skip(&format!("{FAKETIME} is not on this machine (Debian's package faketime)"));
+    if !has_faketime() {
+        return;
     }
     clinic.output(0, "plantao pki issue --dir autoridade --out longo --name longo --role operator --days 90");
     let tool = |words| format!("plantao --cert longo/longo.crt --key longo/longo.key {words}");

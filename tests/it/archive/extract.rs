@@ -1,8 +1,8 @@
 //! `plantaod extract`: for people, for `plantao import`, and from copies that no node could start on.
 
 use super::{Clinic, RECORD_TEXT, START};
-use crate::undo::{amend, shift};
-use crate::world::{DAY, PEOPLE, PROGRAM, SOFTWARE};
+use crate::clinic::undo::{amend, shift};
+use crate::support::world::{DAY, PEOPLE, PROGRAM, SOFTWARE};
 use plantao_node::local_network::NodeSpec;
 use plantao_tests::network::Network;
 

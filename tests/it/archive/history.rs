@@ -1,8 +1,8 @@
 //! What a node's own archive holds.
 
 use super::{Clinic, START};
-use crate::undo::{cancel, now, shift};
-use crate::world::{DAY, MINUTE, PEOPLE, id};
+use crate::clinic::undo::{cancel, now, shift};
+use crate::support::world::{DAY, MINUTE, PEOPLE, id};
 use plantao_client::archive::{Catalog, FileKind, Grant, Head, Place, Signer, Survey};
 use plantao_client::time::parse_rfc3339;
 use plantao_domain::{AppointmentId, rows};

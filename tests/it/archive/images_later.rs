@@ -1,8 +1,8 @@
 //! After the loss of all nodes the clinic works before its images have arrived, and booked patients get theirs first.
 
 use super::Clinic;
-use crate::gallery;
-use crate::world::{DAY, booking, id};
+use crate::support::gallery;
+use crate::support::world::{DAY, booking, id};
 use plantao_proto::admin::v1::ListMissingChunksRequest;
 use plantao_proto::public::v1::{ListAccessesRequest, MediaType};
 use plantao_tests::network::text;
@@ -10,6 +10,7 @@ use plantao_tests::wait::until;
 use std::time::SystemTime;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn the_clinic_works_while_its_images_are_on_the_disk_and_booked_patients_get_theirs_first() {
     let mut clinic = Clinic::start(&[]).await;
     let (world, tomorrow) = (&clinic.world, clinic.world.patients[2]);

@@ -11,10 +11,10 @@ mod images_later;
 mod model;
 pub(crate) mod restore;
 
-use crate::gallery::{self, MIB};
-use crate::quorum::Desk;
-use crate::undo::book_day;
-use crate::world::{DAY, NOON, World, id};
+use crate::clinic::undo::book_day;
+use crate::cluster::quorum::Desk;
+use crate::support::gallery::{self, MIB};
+use crate::support::world::{DAY, NOON, World, id};
 use bytes::Bytes;
 use plantao_client::Id;
 use plantao_proto::public::v1::MediaType;

@@ -4,7 +4,7 @@
 //! they named. `PLANTAO_MODEL_SEEDS=1..20` draws other lives, and `PLANTAO_MODEL_PROGRAMS=DIR` tests other programs.
 
 use crate::first_day::site::Site;
-use crate::gallery;
+use crate::support::gallery;
 use plantao_client::time::{format_rfc3339, parse_rfc3339, unix_ms};
 use rustix::process::Signal;
 use serde_json::Value;
@@ -395,11 +395,12 @@ fn live(steps: &[Step]) -> Life {
 
 #[test]
 #[expect(clippy::print_stdout, reason = "a failed test shows how to repeat it")]
+#[ignore = "tier long"]
 fn whatever_happens_to_a_backup_success_means_that_it_restores() {
     let seeds = std::env::var("PLANTAO_MODEL_SEEDS").unwrap_or_else(|_| "1..1".to_owned());
     let (first, last) = seeds.split_once("..").unwrap();
     for seed in first.parse::<u64>().unwrap()..=last.parse().unwrap() {
-        println!("PLANTAO_MODEL_SEEDS={seed}..{seed} cargo test -p plantao-tests --test it model::whatever");
+        println!("PLANTAO_MODEL_SEEDS={seed}..{seed} tests/run model::whatever");
         let mut life = Life::new(seed);
         for step in [Step::Grow, Step::Write(Role::Real), Step::Attach(Role::Real, 0)] {
             life.take(step);
@@ -414,6 +415,7 @@ fn whatever_happens_to_a_backup_success_means_that_it_restores() {
 }
 
 #[test]
+#[ignore = "tier long"]
 fn a_rehearsal_never_wins_unseen_and_each_branch_can_be_restored() {
     use {Role::*, Step::*};
     let mut life = live(&[Attach(Real, 0), Restore(Spare, 0, When::Newest), Attach(Spare, 0)]);
@@ -449,6 +451,7 @@ fn a_rehearsal_never_wins_unseen_and_each_branch_can_be_restored() {
 }
 
 #[test]
+#[ignore = "tier long"]
 fn two_restores_from_one_disk_are_never_mixed() {
     use {Role::*, Step::*};
     let first =
@@ -458,12 +461,14 @@ fn two_restores_from_one_disk_are_never_mixed() {
 }
 
 #[test]
+#[ignore = "tier long"]
 fn replaced_machines_leave_no_gap() {
     use {Role::*, Step::*};
     live(&[Grow, Write(Real), Attach(Real, 0), Replace, Attach(Real, 0)]);
 }
 
 #[test]
+#[ignore = "tier long"]
 fn a_short_file_is_copied_again() {
     use {Role::*, Step::*};
     live(&[Attach(Real, 0), Spoil(0), Attach(Real, 0)]);

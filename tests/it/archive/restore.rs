@@ -1,10 +1,10 @@
 //! `plantaod restore`: a network from one disk and the paper.
 
 use super::{Clinic, Process, RECORD_TEXT, START};
-use crate::gallery;
-use crate::quorum::commands;
-use crate::undo::{agenda, amend, cancel, now, record};
-use crate::world::PEOPLE;
+use crate::clinic::undo::{agenda, amend, cancel, now, record};
+use crate::cluster::quorum::commands;
+use crate::support::gallery;
+use crate::support::world::PEOPLE;
 use futures_util::TryStreamExt as _;
 use plantao_client::archive::{Catalog, Grant, Head, Place, Signer, Survey};
 use plantao_client::services::LINEARIZABLE;

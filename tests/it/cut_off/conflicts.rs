@@ -5,7 +5,7 @@ use super::{
     demographics, desk, discard, inside, moving, new_booking, new_patient, note, outside, pending, provisional,
     reconnect, record, registration, slot,
 };
-use crate::world::{World, booking, code, id};
+use crate::support::world::{World, booking, code, id};
 use plantao_client::{Error, Id};
 use plantao_node::local_network::checks::overlaps;
 use plantao_proto::public::v1::{self as wire, AppointmentState, PendingAction, PendingTopic, ResultState};

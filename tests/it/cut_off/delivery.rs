@@ -2,13 +2,14 @@
 
 use super::{
     ISLAND, OTHERS, appointment, assert_nothing_pending, assert_results, changing, cut, delay, desk, moving,
-    new_booking, new_patient, note, provisional, reconnect, record, registration, report, results, size, slot, trail,
+    new_booking, new_patient, note, provisional, reconnect, record, registration, report, results, slot, trail,
 };
-use crate::machine::lead_to;
-use crate::world::{World, booking, code, id};
+use crate::cluster::machine::lead_to;
+use crate::support::world::{World, booking, code, id};
 use plantao_client::Id;
 use plantao_client::retry::RetryPolicy;
 use plantao_proto::public::v1::{self as wire, AppointmentState, ResultState};
+use plantao_tests::benchmark::{size, within};
 use plantao_tests::wait::until;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -136,7 +137,7 @@ pub(super) async fn mixed_requests_cross_a_slow_link(world: &World) {
     delay(world, Duration::from_millis(50));
     let took = reconnect(world).await;
     report(&format!("{count} mixed requests crossed a link of 50 ms in {took:.1?}"));
-    assert!(took < Duration::from_secs(180), "{took:?}");
+    within("the delivery", took, Duration::from_secs(180));
     delay(world, Duration::ZERO);
 
     for (patient, booked, noted, requests) in &visits {

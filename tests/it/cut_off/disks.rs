@@ -4,13 +4,14 @@ use super::files::keep;
 use super::{
     ISLAND, MANAGER, accepting, apply, appointment, assert_nothing_pending, assert_results, cut, delay, desk, moving,
     new_booking, new_patient, note, outbox_directory, outside, pending, provisional, reconnect, record, report,
-    restart, size, slot,
+    restart, slot,
 };
-use crate::gallery::{MIB, consent, dicom, read_request, reads_back};
-use crate::world::World;
+use crate::support::gallery::{MIB, consent, dicom, read_request, reads_back};
+use crate::support::world::World;
 use plantao_client::{AdminNode, Id};
 use plantao_proto::admin::v1::{ImportOutboxRequest, ImportResult, MirrorState};
 use plantao_proto::public::v1::{self as wire, PendingTopic, ResultState};
+use plantao_tests::benchmark::size;
 use plantao_tests::wait::until;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -80,7 +81,7 @@ pub(super) async fn a_rescued_outbox_is_delivered_through_another_unit(world: &m
     let patient = new_patient(world).await;
     let agreed = consent(world, patient).await;
     cut(world).await;
-    let booked = crate::world::booking(patient, slot(world, 30, 0));
+    let booked = crate::support::world::booking(patient, slot(world, 30, 0));
     let first = provisional(desk(world).book(booked.clone()).await);
     provisional(desk(world).move_appointment(moving(&booked, first.version, slot(world, 30, 1))).await);
     let (image, bytes) = keep(world, &desk(world), (patient, agreed), dicom(3, MIB + 5)).await;
@@ -88,7 +89,7 @@ pub(super) async fn a_rescued_outbox_is_delivered_through_another_unit(world: &m
 
     let (copy, centro) = (copy_outbox(world, "rescued"), world.through("centro"));
     assert_eq!(import(&world.network.admin("centro"), &copy).await, [ImportResult::Taken; 3]);
-    until("the photograph", || crate::gallery::get(&centro, read_request(image))).await;
+    until("the photograph", || crate::support::gallery::get(&centro, read_request(image))).await;
     reads_back(world, image, &bytes, &["centro"]).await;
 
     // The computer is repaired after all, and offers the same requests.

@@ -4,8 +4,8 @@ use super::{
     CLINICIAN, ISLAND, apply, assert_nothing_pending, assert_results, cut, desk, discard, inside, new_patient, note,
     outbox_directory, outside, pending, provisional, reconnect, record, registration, trail,
 };
-use crate::gallery::{MIB, consent, dicom, get, image, put, read_request, reads_back, shown};
-use crate::world::{World, id};
+use crate::support::gallery::{MIB, consent, dicom, get, image, put, read_request, reads_back, shown};
+use crate::support::world::{World, id};
 use bytes::Bytes;
 use plantao_client::images::{NewImage, provisional_request_id, sha256_of};
 use plantao_client::{Cluster, Id};

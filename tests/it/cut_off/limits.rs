@@ -2,12 +2,13 @@
 
 use super::{
     ISLAND, accepting, assert_nothing_pending, assert_results, cut, cut_links, desk, impatient, new_patient, reconnect,
-    report, restart, size, slot,
+    report, restart, slot,
 };
-use crate::world::{World, booking};
+use crate::support::world::{World, booking};
 use plantao_client::{Cluster, Error, Id};
 use plantao_proto::admin::v1::OutboxState;
 use plantao_proto::public::v1::{self as wire, ResultState};
+use plantao_tests::benchmark::size;
 use std::ops::Range;
 use std::time::{Duration, Instant};
 

@@ -13,11 +13,12 @@ mod ops;
 mod people;
 mod restore;
 
-use crate::world::{DAY, MINUTE, NOON, World, booking, id};
+use crate::support::world::{DAY, MINUTE, NOON, World, booking, id};
 use futures_util::TryStreamExt as _;
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, Error, Id, Written};
 use plantao_proto::public::v1::{self as wire, ResultState};
+use plantao_tests::benchmark::size;
 use plantao_tests::wait::{PATIENCE, until, until_within};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -31,6 +32,7 @@ const CLINICIAN: &str = "jardins/clinician/helena";
 const MANAGER: &str = "rede/manager/renata";
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn a_network_notices_that_a_unit_is_cut_off() {
     let world = World::start(&[]).await;
     noticing::a_follower_and_a_leader_work_and_the_others_are_warned_within_15_seconds(&world).await;
@@ -59,6 +61,7 @@ async fn provisional_work_is_delivered_exactly_once() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn an_outbox_survives_accidents() {
     let mut world = World::start(&[SOON]).await;
     disks::kills_lose_nothing_and_an_import_repeats_nothing(&mut world).await;
@@ -68,6 +71,7 @@ async fn an_outbox_survives_accidents() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn people_work_in_a_unit_that_is_cut_off() {
     let mut world = World::start(&[SOON]).await;
     people::work_of_those_who_lost_their_access_is_reviewed(&world).await;
@@ -78,6 +82,7 @@ async fn people_work_in_a_unit_that_is_cut_off() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn an_outbox_has_limits() {
     let mut world = World::start(&[SOON]).await;
     limits::a_full_outbox_is_as_fast_as_an_empty_one_and_refuses_the_next_request(&mut world).await;
@@ -85,14 +90,10 @@ async fn an_outbox_has_limits() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn a_network_at_level_4_takes_no_provisional_work() {
     let world = World::start(&[SOON, "upgrade.level_max=4"]).await;
     limits::an_opted_in_call_gets_the_answer_of_any_other(&world).await;
-}
-
-/// The size of a trial in every run, and in the gate for a release.
-pub(crate) fn size(quick: usize, full: usize) -> usize {
-    if std::env::var_os("PLANTAO_FULL_SIZE").is_some() { full } else { quick }
 }
 
 #[expect(clippy::print_stdout, reason = "docs/performance-tasks.md takes its figures from here")]

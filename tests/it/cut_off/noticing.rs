@@ -4,11 +4,12 @@ use super::{
     ISLAND, appointment, assert_nothing_pending, assert_results, cut, desk, impatient, inside, new_patient,
     provisional, reconnect, report, slot,
 };
-use crate::machine::lead_to;
-use crate::world::{NOON, World, booking, code, id};
+use crate::cluster::machine::lead_to;
+use crate::support::world::{NOON, World, booking, code, id};
 use plantao_client::Error;
 use plantao_client::services::{LINEARIZABLE, LOCAL};
 use plantao_proto::public::v1::{self as wire, ResultState};
+use plantao_tests::benchmark::within;
 use plantao_tests::wait::until;
 use std::time::{Duration, Instant};
 
@@ -38,7 +39,7 @@ pub(super) async fn a_follower_and_a_leader_work_and_the_others_are_warned_withi
         assert_eq!(silent.unit_id, world.jardins.unit.to_wire());
         let warned = began.elapsed();
         report(&format!("{leader} led: booked after {worked:.1?}, the other unit was warned after {warned:.1?}"));
-        assert!(warned < NOTICED_WITHIN, "{warned:?}");
+        within("the warning", warned, NOTICED_WITHIN);
         assert_eq!(silent_units(world.centro.slot(0, NOON, 15)).await, []);
         let confirmed = other.book(booking(patient, slot(world, day, 1))).await.unwrap();
         assert!(confirmed.unit_is_silent && !confirmed.is_provisional, "{confirmed:?}");

@@ -4,10 +4,10 @@ use super::{
     ISLAND, MANAGER, SOON, appointment, cut, desk, inside, moving, new_booking, new_patient, note, outbox_directory,
     provisional, reconnect, record, restart, slot,
 };
-use crate::gallery::{MIB, dicom};
-use crate::secrecy::metrics;
-use crate::undo;
-use crate::world::{Place, World, booking};
+use crate::clinic::secrecy::metrics;
+use crate::clinic::undo;
+use crate::support::gallery::{MIB, dicom};
+use crate::support::world::{Place, World, booking};
 use plantao_client::Id;
 use plantao_node::local_network::NodeSpec;
 use plantao_proto::public::v1::AppointmentState;
@@ -29,6 +29,7 @@ const SLOT: &str = "--unit jardins --practitioner jardins-prof-0 --room jardins-
                     --start 2027-03-08T09:00-03:00 --end 2027-03-08T09:30-03:00";
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn operators_and_scripts_see_what_waits() {
     let mut world = World::start(&[SOON, NOTICE_SOON]).await;
     // This mail server never answers, so `notice show` lists every message.

@@ -6,10 +6,10 @@ use super::{
     discard, inside, new_booking, new_patient, note, outside, pending, provisional, reconnect, record, registration,
     restart, slot, wait_for_outbox,
 };
-use crate::gallery::{consent, dicom, get, number, read_request};
-use crate::machine::{FAKETIME, skip};
-use crate::raw;
-use crate::world::{MINUTE, World, booking, code, id};
+use crate::cluster::machine::{FAKETIME, has_faketime};
+use crate::support::gallery::{consent, dicom, get, number, read_request};
+use crate::support::raw;
+use crate::support::world::{MINUTE, World, booking, code, id};
 use bytes::Bytes;
 use plantao_client::services::{Acting, secret};
 use plantao_client::{Cluster, Error};
@@ -17,7 +17,6 @@ use plantao_proto::provisional::{KEY, OPT_IN};
 use plantao_proto::public::v1::session_service_client::SessionServiceClient;
 use plantao_proto::public::v1::{self as wire, AppointmentState, PendingTopic, PersonState};
 use plantao_tests::wait::{PATIENCE, until};
-use std::path::Path;
 use tonic::{Request, Status};
 
 const PAGE: &str = "rede/web/pagina";
@@ -174,14 +173,6 @@ pub(super) async fn a_clock_that_is_set_back_does_not_extend_the_time(world: &mu
     restart_with_clock(world, "-60", &SHORT).await;
     assert_eq!(code(sign_in(world, "vera", PASSWORD).await), 2112);
     assert_eq!(code(desk(world).register_patient(registration(world, id(), "Telma Rios")).await), 2112);
-}
-
-fn has_faketime() -> bool {
-    let is_there = Path::new(FAKETIME).exists();
-    if !is_there {
-        skip(&format!("{FAKETIME} is not on this machine (Debian's package faketime)"));
-    }
-    is_there
 }
 
 async fn restart_with_clock(world: &mut World, offset: &str, settings: &[&str]) {

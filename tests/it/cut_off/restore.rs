@@ -4,8 +4,8 @@ use super::{
     CLINICIAN, ISLAND, OTHERS, apply, appointment, cut, desk, new_booking, new_patient, note, outside, pending,
     provisional, reconnect, record, results, slot,
 };
-use crate::quorum::Desk;
-use crate::world::{World, booking};
+use crate::cluster::quorum::Desk;
+use crate::support::world::{World, booking};
 use plantao_proto::public::v1::{self as wire, PendingTopic, ResultState};
 use plantao_tests::network::text;
 use plantao_tests::wait::until;

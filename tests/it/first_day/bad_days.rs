@@ -2,7 +2,7 @@
 
 use super::site::{Site, eventually};
 use super::{OFFICE, program};
-use crate::machine::FAKETIME;
+use crate::cluster::machine::FAKETIME;
 use plantao_client::transport::{Credentials, CredentialsPaths};
 use rustix::process::Signal;
 use std::fs;
@@ -32,6 +32,7 @@ fn page_works(site: &mut Site, machine: &str) {
 }
 
 #[test]
+#[ignore = "tier long"]
 fn installations_are_finished_the_root_is_changed_and_machines_leave_with_their_keys() {
     let mut site = Site::new();
     setup_is_finished_by_repeating_it(&mut site);

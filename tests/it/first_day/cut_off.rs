@@ -3,10 +3,11 @@
 use super::OFFICE;
 use super::internet::Internet;
 use super::site::Site;
-use crate::machine::skip;
-use crate::pages::{BROWSER, has_tools, play_on};
+use crate::clinic::pages::{BROWSER, play_on};
+use plantao_test_needs::{has_tools, skip};
 
 #[test]
+#[ignore = "tier long"]
 fn a_unit_without_internet_keeps_working_in_a_browser_and_people_resolve_its_conflicts() {
     let Some(mut internet) = Internet::new() else { return skip("it needs root, iproute2, nftables and conntrack") };
     if !has_tools(BROWSER) {

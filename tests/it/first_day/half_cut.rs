@@ -3,15 +3,20 @@
 use super::internet::Internet;
 use super::site::{Site, eventually};
 use super::{OFFICE, program};
-use crate::machine::skip;
-use crate::truth::alerts::SERVER;
+use crate::status::alerts::SERVER;
+use plantao_test_needs::{has_python, skip};
+use plantao_tests::benchmark::within;
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
 const UNITS: [&str; 2] = ["centro", "jardins"];
 
 #[test]
+#[ignore = "tier long"]
 fn both_units_work_through_a_half_cut_link_and_everything_names_it() {
+    if !has_python("socketserver") {
+        return;
+    }
     let Some(mut internet) = Internet::new() else { return skip("it needs root, iproute2, nftables and conntrack") };
     (1..).zip(["centro", "jardins", "cofre", OFFICE]).for_each(|(host, machine)| internet.only_ipv6(machine, host));
     let mut site = Site::on(internet);
@@ -43,7 +48,7 @@ fn both_units_work_through_a_half_cut_link_and_everything_names_it() {
         0,
         "",
     );
-    assert!(cut.elapsed() < Duration::from_secs(15), "{:?}", cut.elapsed());
+    within("the way around the cut", cut.elapsed(), Duration::from_secs(15));
 
     let said = site.until(OFFICE, "plantao status --check", 4, "⇄");
     assert!(said.contains("o tráfego passa por cofre") && !said.contains("não responde"), "{said}");

@@ -9,8 +9,10 @@ mod nat;
 pub(crate) mod site;
 mod undo;
 
-use crate::machine::{FAKETIME, skip};
+use crate::cluster::machine::{FAKETIME, has_faketime};
 use plantao_client::pki::{Authority, Error, Passphrase, Request, Terms};
+use plantao_test_needs::has_tools;
+use plantao_tests::benchmark::within;
 use rustix::process::Signal;
 use site::{Site, transcript};
 use std::fs;
@@ -39,7 +41,7 @@ fn the_manual_leads_from_empty_machines_through_every_disaster() {
         OFFICE,
         &format!("plantao pki renew software --out . --now && ! sha256sum -c sums && {software} unit list"),
     );
-    if site.spawn(OFFICE, "command -v openssl").end().0 == 0 {
+    if has_tools("openssl") {
         site.follow(include_str!("../../../docs/operations/certificates.md"));
         let names = site.run("jardins", "openssl x509 -in tls/node.crt -noout -ext subjectAltName");
         assert!(names.contains(&site.address("jardins")) && names.contains("DNS:localhost"), "{names}");
@@ -103,10 +105,11 @@ fn a_revoked_key_ends_everywhere(site: &mut Site) {
     site.run(OFFICE, "plantao pki revoke perdido --yes");
     site.start("jardins");
     (1..=3).for_each(|node| drop(site.until(OFFICE, &at(node), 0, "")));
-    assert!(revoked.elapsed() < Duration::from_secs(60));
+    within("the revocation", revoked.elapsed(), Duration::from_secs(60));
 }
 
 #[test]
+#[ignore = "tier long"]
 fn only_confirmed_machines_join_and_their_number_decides_the_voters() {
     let mut site = Site::installed();
     site.until("centro", "plantaod setup", 1, "já tem um nó");
@@ -140,9 +143,10 @@ fn only_confirmed_machines_join_and_their_number_decides_the_voters() {
 }
 
 #[test]
+#[ignore = "tier long"]
 fn after_two_unattended_years_everything_that_kept_calling_can_book() {
-    if !fs::exists(FAKETIME).unwrap() {
-        return skip(&format!("{FAKETIME} is not on this machine (Debian's package faketime)"));
+    if !has_faketime() {
+        return;
     }
     let mut site = Site::new();
     let clock = site.path("clock");

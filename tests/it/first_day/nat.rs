@@ -3,9 +3,9 @@
 use super::internet::{Internet, PRIVATE};
 use super::site::Site;
 use super::{OFFICE, program};
-use crate::gallery::dicom;
-use crate::machine::skip;
-use crate::truth::alerts::SERVER;
+use crate::status::alerts::SERVER;
+use crate::support::gallery::dicom;
+use plantao_test_needs::{has_python, skip};
 use rustix::process::Signal;
 use serde_json::json;
 use std::fs;
@@ -15,6 +15,9 @@ const HUB_LOST: &str = include_str!("../../../docs/operations/ponto-central.md")
 
 #[test]
 fn units_behind_separate_cgnats_are_installed_and_get_through_every_failure() {
+    if !has_python("socketserver") {
+        return;
+    }
     let Some(mut internet) = Internet::new() else { return skip("it needs root, iproute2, nftables and conntrack") };
     internet.public("cofre", 3);
     internet.public("cofre2", 4);

@@ -1,7 +1,7 @@
 //! Machines that are directories with a loopback address or a network namespace each, and a reader that follows a page of the manual on them.
 
 use super::internet::{IPV6, Internet, VPN};
-use crate::world::{PROGRAM, TOOL};
+use crate::support::world::{PROGRAM, TOOL};
 use plantao_tests::wait::PATIENCE;
 use rustix::process::{Pid, Signal, kill_process};
 use std::collections::BTreeMap;

@@ -3,6 +3,7 @@
 use super::*;
 use plantao_client::import::Decision;
 use plantao_client::synthetic::cpf;
+use plantao_tests::benchmark::is_full_size;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 

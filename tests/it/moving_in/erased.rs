@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::privacy::{People, QUICK, wait_for_report};
-use crate::world::code;
+use crate::support::world::code;
 use futures_util::StreamExt;
 use plantao_client::archive::{ErasedKey, ErasureList};
 use plantao_client::import::{Decision, UndoMode, undo_import};
@@ -18,6 +18,7 @@ const AGENDA: &str = "Código;Data;Hora;Código do paciente;Profissional;Status\
                       a;20/02/2001;09:00;1;Dr. Antigo;Atendido\nb;20/02/2001;10:00;3;Dr. Antigo;Atendido\n";
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn an_erased_patient_stays_erased() {
     let world = World::start(&[QUICK, "outbox.after=2s"]).await;
     let (software, people, options) = (world.through("centro"), People::of(&world).await, of_source("antigo"));
@@ -45,7 +46,7 @@ async fn an_erased_patient_stays_erased() {
     })
     .await;
     until("the deletion of the rows", || async {
-        let left = crate::world::appointments(&software, world.centro.unit).await;
+        let left = crate::support::world::appointments(&software, world.centro.unit).await;
         if left.iter().any(|one| one.patient_id == anselmo.to_wire()) { Err("a booking is left") } else { Ok(()) }
     })
     .await;
@@ -110,8 +111,10 @@ async fn a_hidden_patient_counts_as_erased(
         if matches!(&outbox, Ok(Some(outbox)) if outbox.accepting) { Ok(()) } else { Err(outbox) }
     })
     .await;
-    let note =
-        v1::AddRecordRequest { unit_id: world.jardins.unit.to_wire(), ..world.record(crate::world::id(), anselmo) };
+    let note = v1::AddRecordRequest {
+        unit_id: world.jardins.unit.to_wire(),
+        ..world.record(crate::support::world::id(), anselmo)
+    };
     assert!(island.add_record(note).await.unwrap().is_provisional);
     let load = v1::LoadErasureListRequest { list: list.text().into() };
     let loaded = until("the majority to load it", || officer.load_erasure_list(load.clone())).await;
@@ -150,7 +153,7 @@ fn key_of_only_file(world: &World) -> Option<[u8; 16]> {
 }
 
 async fn register(world: &World, name: &str, cpf: String) -> Id {
-    let (id, birth_date) = (crate::world::id(), "1952-02-02".to_owned());
+    let (id, birth_date) = (crate::support::world::id(), "1952-02-02".to_owned());
     let demographics = Some(v1::Demographics { name: name.to_owned(), cpf, birth_date, ..Default::default() });
     let (patient_id, unit_id) = (id.to_wire(), world.centro.unit.to_wire());
     let request = v1::RegisterPatientRequest { header: None, patient_id, unit_id, demographics };

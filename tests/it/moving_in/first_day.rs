@@ -1,7 +1,7 @@
 //! The first import: untidy values, an ordinary agenda, and old photographs.
 
 use super::*;
-use crate::gallery::png;
+use crate::support::gallery::png;
 use plantao_client::import::intake::Export;
 use plantao_client::import::{ImportError, IssueKind};
 use plantao_client::services::LINEARIZABLE;
@@ -57,7 +57,7 @@ pub(super) async fn a_front_desks_spreadsheets_go_in_as_the_dry_run_said(world: 
 pub(super) async fn only_overlaps_within_one_source_become_encaixes_and_only_with_the_right(world: &World) {
     let (software, manager) = (world.through("centro"), world.network.client("centro/manager/gerencia", &["centro"]));
     let staffs = world.centro.slot(0, at("2077-03-01T11:00:00-03:00"), 30);
-    software.book(crate::world::booking(world.patients[0], staffs)).await.unwrap();
+    software.book(crate::support::world::booking(world.patients[0], staffs)).await.unwrap();
     let agenda = "Data;Início;Fim;Paciente;Profissional\n\
                   01/03/2077;09:00;09:30;Wanda Xavier;Profissional 0\n\
                   01/03/2077;09:15;09:45;Yuri Zanetti;Profissional 0\n\

@@ -10,7 +10,7 @@ mod nightly;
 mod pressure;
 mod rights;
 
-use crate::world::{DAY, World};
+use crate::support::world::{DAY, World};
 use futures_util::TryStreamExt;
 use plantao_client::import::{ImportOptions, ImportReport, Importer, Tally};
 use plantao_client::{Cluster, Id};
@@ -39,10 +39,6 @@ async fn a_clinic_moves_in() {
     pressure::a_folder_that_changes_stops_its_import(&world).await;
     pressure::a_million_rows_need_at_most_300_mib(&world).await;
     world.network.digests_agree().await;
-}
-
-fn is_full_size() -> bool {
-    std::env::var_os("PLANTAO_FULL_SIZE").is_some()
 }
 
 /// An export that a test writes and rewrites.

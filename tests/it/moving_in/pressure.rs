@@ -1,9 +1,10 @@
 //! Imports that meet each other, a folder that is still being written, and a million rows.
 
 use super::*;
-use crate::world::SOFTWARE;
+use crate::support::world::SOFTWARE;
 use plantao_client::import::{Phase, Progress};
 use plantao_client::synthetic::cpf;
+use plantao_tests::benchmark::is_full_size;
 use std::fmt::Write as _;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
@@ -70,7 +71,7 @@ pub(super) async fn a_million_rows_need_at_most_300_mib(world: &World) {
             "json",
             folder.0.path().to_str().unwrap(),
         ];
-        let mut tool = crate::undo::command(world, SOFTWARE, &words);
+        let mut tool = crate::clinic::undo::command(world, SOFTWARE, &words);
         let (mut child, started) = (tool.stdout(Stdio::null()).spawn().unwrap(), Instant::now());
         let mut peak_kib = 0;
         let status = loop {

@@ -1,8 +1,8 @@
 //! The patients of these tests, and the checks that both an erasure and a rotation must pass.
 
 use crate::archive::Clinic;
-use crate::gallery;
-use crate::world::{DAY, NOON, World, id};
+use crate::support::gallery;
+use crate::support::world::{DAY, NOON, World, id};
 use bytes::Bytes;
 use futures_util::{StreamExt as _, stream};
 use plantao_client::images::NewImage;

@@ -4,8 +4,8 @@
 use super::People;
 use super::charts::{UNITS, name, read_name, register, registration};
 use crate::archive::Clinic;
-use crate::gallery::{self, MIB};
-use crate::world::{DAY, MINUTE, NOON, PEOPLE, World, booking, code, id};
+use crate::support::gallery::{self, MIB};
+use crate::support::world::{DAY, MINUTE, NOON, PEOPLE, World, booking, code, id};
 use bytes::Bytes;
 use futures_util::{StreamExt as _, stream};
 use plantao_client::archive::sha256;
@@ -16,6 +16,8 @@ use plantao_client::services::LINEARIZABLE;
 use plantao_client::time::format_rfc3339;
 use plantao_client::{Cluster, Id};
 use plantao_proto::public::v1::{self as wire, CopyRequestStage, MediaType};
+use plantao_test_needs::has_python;
+use plantao_tests::benchmark::{is_full_size, within};
 use plantao_tests::network::text;
 use plantao_tests::wait::until;
 use serde_json::json;
@@ -57,7 +59,7 @@ struct Chart {
 
 impl Chart {
     async fn write(world: &World) -> Self {
-        let is_full = std::env::var_os("PLANTAO_FULL_SIZE").is_some();
+        let is_full = is_full_size();
         let (records, images, image_bytes) = if is_full { (5_000, 128, 8 * MIB) } else { (300, 2, MIB + 7) };
         let (software, main, duplicate) = (world.through("centro"), id(), id());
         for (patient, place) in [(main, world.centro), (duplicate, world.jardins)] {
@@ -189,7 +191,7 @@ async fn stage(officer: &Cluster) -> CopyRequestStage {
 /// Exports with the tool. Gives its time, and its peak memory in MiB.
 async fn export_with_tool(world: &World, number: u32, to: &Path) -> (Duration, u64) {
     let words = ["privacy", "copy", "export", &number.to_string(), "--to", to.to_str().unwrap()];
-    let mut tool = crate::undo::command(world, CLINICIAN, &words);
+    let mut tool = crate::clinic::undo::command(world, CLINICIAN, &words);
     let (mut child, started) = (tool.stdout(Stdio::null()).spawn().unwrap(), Instant::now());
     let mut peak_kib = 0;
     while child.try_wait().unwrap().is_none() {
@@ -236,11 +238,14 @@ async fn a_copy_is_whole_holds_nobody_else_and_is_exported_only_by_its_clinician
     let figures =
         format!("a copy of {} records and {size_mib} MiB: {time:.1?}, {peak_mib} MiB of memory", chart.records);
     writeln!(io::stderr(), "{figures}").unwrap();
-    assert!(time <= Duration::from_secs(60) && (1..=100).contains(&peak_mib), "{figures}");
+    within("the export", time, Duration::from_secs(60));
+    assert!((1..=100).contains(&peak_mib), "{figures}");
     assert_eq!(stage(&officer).await, CopyRequestStage::AwaitsDelivery);
-    let read = std::process::Command::new("python3").args(["-c", READ_ZIP]).arg(&path).output().unwrap();
-    assert!(read.status.success(), "{}", text(&read));
-    chart.is_whole_in(&world, &serde_json::from_slice(&read.stdout).unwrap());
+    if has_python("zipfile") {
+        let read = std::process::Command::new("python3").args(["-c", READ_ZIP]).arg(&path).output().unwrap();
+        assert!(read.status.success(), "{}", text(&read));
+        chart.is_whole_in(&world, &serde_json::from_slice(&read.stdout).unwrap());
+    }
 
     let summary = export(clinician, number, io::sink(), |_| {}).await.unwrap();
     let (records, images) = (chart.records as u64 + 1, chart.files.len() as u64 - 1);
@@ -262,6 +267,7 @@ async fn table_of_node(officer: &Cluster, number: u32, scope: wire::IncidentScop
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn a_disk_gives_the_same_affected_patients_as_the_network_and_nothing_else() {
     const EXTRACT: &str = "plantaod extract --from disco --recovery-file papel.txt --affected";
     let clinic = Clinic::start(&[]).await;

@@ -1,7 +1,7 @@
 //! The officer's desk on real nodes: alerts over a failover, the patients of an incident, statistics and countries.
 
 use super::People;
-use crate::world::{DAY, MINUTE, NOON, World, booking, code, id};
+use crate::support::world::{DAY, MINUTE, NOON, World, booking, code, id};
 use plantao_client::{Cluster, Id};
 use plantao_proto::admin::v1::Mail;
 use plantao_proto::public::v1::{self as wire, AlertKind, DutyKind};

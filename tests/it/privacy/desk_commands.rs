@@ -2,7 +2,7 @@
 //! Every JSON document is compared with `docs/json.md`.
 
 use crate::first_day::site::{Running, Site, eventually};
-use crate::machine::skip;
+use plantao_test_needs::has_tools;
 use plantao_tests::json_tables::holds;
 use serde_json::{Value, json};
 use std::fs;
@@ -18,6 +18,7 @@ const SETUP: &str =
 struct Desk(Site);
 
 #[test]
+#[ignore = "tier long"]
 fn the_tool_does_the_work_of_the_whole_desk() {
     let mut desk = Desk::installed();
     desk.a_place_abroad_needs_a_basis();
@@ -171,8 +172,8 @@ impl Desk {
 
     /// Runs the `openssl` command that the tool prints, on the report and on a changed one.
     fn verify(&self, command: &str) {
-        if self.0.spawn(FIRST, "command -v openssl").end().0 != 0 {
-            return skip("openssl is not installed");
+        if !has_tools("openssl") {
+            return;
         }
         let said = self.0.run(FIRST, &format!("{OFFICER} privacy {command} --out provas"));
         let verify = said[said.find("openssl pkeyutl").unwrap()..].lines().next().unwrap();

@@ -4,15 +4,16 @@ use super::charts::{self, LONG_AGO, NODES, OPERATOR, SETTINGS, UNITS, Visit, ext
 use super::search::{Find, Opened, Search, files};
 use super::{People, wait_for_erasure, wait_for_report};
 use crate::archive::{Clinic, Process};
-use crate::cut_off::{report, size};
-use crate::gallery;
-use crate::machine::skip;
-use crate::undo::now;
-use crate::world::{World, code, id};
+use crate::clinic::undo::now;
+use crate::cut_off::report;
+use crate::support::gallery;
+use crate::support::world::{World, code, id};
 use plantao_client::services::LOCAL;
 use plantao_client::time::parse_rfc3339;
 use plantao_client::{Cluster, Id};
 use plantao_proto::public::v1::{self as wire, ErasureStage, PlaceState};
+use plantao_test_needs::{has_python, has_tools};
+use plantao_tests::benchmark::{size, within};
 use plantao_tests::wait::until;
 use std::collections::BTreeSet;
 use std::fs;
@@ -140,7 +141,7 @@ impl Trial {
         }
         let took = began.elapsed();
         report(&format!("both units refused an erased patient within {took:?}"));
-        assert!(took < Duration::from_secs(size(5, 1) as u64), "{took:?}");
+        within("hiding the patient", took, Duration::from_secs(1));
         for unit in UNITS {
             let software = self.world().through(unit);
             for patient in &self.erased {
@@ -242,8 +243,8 @@ impl Trial {
         assert_eq!(Vec::from_iter(signed.places.iter().map(|place| place.state())), [PlaceState::Clean; 4]);
 
         clinic.output(0, &charts::tool(self.world(), &format!("erasure report {number} --out laudo")));
-        if !clinic.desk.run(self.world(), "openssl version").status.success() {
-            return skip("openssl is not installed");
+        if !has_tools("openssl") {
+            return;
         }
         let file = format!("laudo/erasure-{number}.json");
         let verify = format!("openssl pkeyutl -verify -rawin -pubin -inkey {file}.pub -sigfile {file}.sig -in {file}");
@@ -371,8 +372,7 @@ fn python(clinic: &Clinic) -> Command {
 
 /// A real SMTP server with the address and the certificate of `centro`, to which the network sends its notices.
 async fn mail_server(clinic: &Clinic) -> Option<Process> {
-    if !python(clinic).args(["-c", "import aiosmtpd"]).output().is_ok_and(|output| output.status.success()) {
-        skip("Python's aiosmtpd is not installed");
+    if !has_python("aiosmtpd") {
         return None;
     }
     let peer = clinic.world.network.node("centro").peer();

@@ -10,7 +10,7 @@ pub(crate) mod rotation;
 mod runbooks;
 mod search;
 
-use crate::world::World;
+use crate::support::world::World;
 use bytes::Bytes;
 use plantao_client::services::{Acting, LINEARIZABLE};
 use plantao_client::{Cluster, Id};

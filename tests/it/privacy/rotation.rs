@@ -4,10 +4,10 @@ use super::charts::{self, DRILLS, LONG_AGO, NODES, OPERATOR, SETTINGS, UNITS, Vi
 use super::search::{Opened, Search, files};
 use super::{People, wait_for_report, wait_for_rotation};
 use crate::archive::{Clinic, Process};
-use crate::cut_off::{report, size};
-use crate::gallery;
-use crate::undo::now;
-use crate::world::{NOON, SOFTWARE, World, id};
+use crate::clinic::undo::now;
+use crate::cut_off::report;
+use crate::support::gallery;
+use crate::support::world::{NOON, SOFTWARE, World, id};
 use plantao_client::{Cluster, Id};
 use plantao_domain::rows::{self, KeyOwner};
 use plantao_domain::{PatientId, RecordId};
@@ -17,6 +17,7 @@ use plantao_node::local_network::checks::look_for;
 use plantao_node::local_network::load::{Load, LoadOptions, Work};
 use plantao_proto::admin::v1::{CheckPaperRequest, ProposeRotationRequest, ProposeRotationResponse};
 use plantao_proto::public::v1::{self as wire, PlaceKind, PlaceState, RotationStage};
+use plantao_tests::benchmark::{size, within};
 use plantao_tests::wait::until;
 use std::collections::BTreeSet;
 use std::fs;
@@ -51,6 +52,7 @@ async fn a_network_changes_its_keys_twice_and_loses_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn writes_go_on_during_a_rotation() {
     let world = World::start(&[]).await;
     let (people, patients) = (People::of(&world).await, charts::register(&world, size(600, 100_000)).await);
@@ -80,8 +82,7 @@ async fn writes_go_on_during_a_rotation() {
     report(&format!(
         "{count} patients: rewrapped in {rewrapped:?}, purged in {purged:?}; writes paused {pause:?} at most"
     ));
-    // Other tests share the machine with the quick run.
-    assert!(pause <= Duration::from_secs(size(15, 3) as u64), "{pause:?}");
+    within("the longest pause of writes", pause, Duration::from_secs(3));
     assert_eq!((ledger.failed, ledger.undecided.len()), (0, 0), "{:?}", ledger.first_failure);
 
     let software = world.through("jardins");

@@ -10,6 +10,8 @@ use plantao_client::connect::ConnectOptions;
 use plantao_client::transport::{Credentials, CredentialsPaths};
 use plantao_client::{Cluster, Id};
 use plantao_proto::public::v1::ErasureStage;
+use plantao_test_needs::has_tools;
+use plantao_tests::benchmark::is_full_size;
 use rustix::process::Signal;
 use std::fs;
 use std::time::SystemTime;
@@ -36,6 +38,7 @@ struct Clinic {
 }
 
 #[test]
+#[ignore = "tier long"]
 fn the_runbooks_about_keys_and_old_disks_work_as_written() {
     let mut clinic = Clinic::installed();
     let erased = clinic.register("Ana Prado");
@@ -100,7 +103,7 @@ fn the_paper_and_the_stick_are_lost(clinic: &mut Clinic, page: &str) {
     assert!(clinic.site.run(OFFICE, "plantao member list").contains("moema"));
 
     // Each loss takes half a minute, and this one differs only in a flag.
-    if std::env::var_os("PLANTAO_FULL_SIZE").is_some() {
+    if is_full_size() {
         clinic.site.run(OFFICE, "rm -r /media/autoridade/*");
         let (until_finished, _) = page.split_once("### 4.").unwrap();
         clinic.follow(&until_finished.replace("--paper-lost", "--stick-lost"));
@@ -130,7 +133,7 @@ fn old_disks_are_disposed_of(clinic: &mut Clinic) {
     site.follow(check);
 
     let report = page!("erase", "eliminar");
-    if site.spawn(OFFICE, "command -v openssl").end().0 == 0 {
+    if has_tools("openssl") {
         site.follow(report);
     }
     let extract =

@@ -13,6 +13,7 @@ use std::process::{Command, Output, Stdio};
 const ADD: &str = "add caixa --unit centro";
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn passwords_come_only_with_a_manager_and_no_command_reports_what_it_did_not_do() {
     let office = Office::start(&[]).await;
     let people = People::of(&office.clinic.world).await;

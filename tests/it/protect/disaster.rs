@@ -15,6 +15,7 @@ fn one<'a>(list: &'a Value, field: &str, value: &str) -> &'a Value {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn one_disk_and_the_paper_bring_a_computer_back_after_all_nodes_are_lost() {
     let Some(restic) = restics().into_iter().next() else { return };
     let mut office = Office::start(&[NO_MANAGER, "chunks.simulated_media=true"]).await;

@@ -5,6 +5,7 @@ use plantao_proto::public::v1::BackupState;
 use plantao_tests::network::text;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn the_last_good_backup_restores_past_junk_and_without_its_unit() {
     let Some(restic) = restics().pop() else { return };
     let mut office = Office::start(&[NO_MANAGER]).await;

@@ -1,8 +1,9 @@
 //! The ordinary life of a repository, with each version of restic.
 
-use super::{Computer, MIB, NO_MANAGER, Office, is_full_size, restics};
+use super::{Computer, MIB, NO_MANAGER, Office, restics};
 use crate::archive::Process;
 use plantao_proto::public::v1::{self as wire, BackupState};
+use plantao_tests::benchmark::is_full_size;
 use plantao_tests::network::text;
 use plantao_tests::wait::until;
 use std::io::{BufRead as _, BufReader};

@@ -9,6 +9,7 @@ use std::time::Duration;
 const OTHERS: [&str; 2] = ["jardins", "cofre"];
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn after_the_loss_of_a_pack_nothing_is_protected_until_the_index_is_repaired() {
     let Some(restic) = restics().pop() else { return };
     let mut office = Office::start(&[NO_MANAGER]).await;

@@ -13,10 +13,10 @@ mod scripts;
 mod speed;
 
 use crate::archive::{Clinic, Process};
-use crate::machine::skip;
 use plantao_client::Cluster;
 use plantao_client::services::LINEARIZABLE;
 use plantao_proto::public::v1::{self as wire, BackupState};
+use plantao_test_needs::has;
 use plantao_tests::network::text;
 use plantao_tests::wait::{PATIENCE, until, until_within};
 use std::fs;
@@ -35,19 +35,11 @@ const NO_MANAGER: &str = "privacy.confirm_handovers=false";
 /// Copies to other sites wait.
 const NO_LINK: &str = "links.bulk=else none";
 
-fn is_full_size() -> bool {
-    std::env::var_os("PLANTAO_FULL_SIZE").is_some()
-}
-
 /// The restic programs that run here. Says so if the test is skipped for lack of one.
 fn restics() -> Vec<String> {
     let named = std::env::var("PLANTAO_RESTIC").unwrap_or_else(|_| "restic".to_owned());
-    let runs = |program: &&str| Command::new(program).arg("version").output().is_ok();
-    let found: Vec<String> = named.split(':').filter(runs).map(str::to_owned).collect();
-    if found.is_empty() {
-        skip("it needs restic; `.ci/run test` installs it");
-    }
-    found
+    let runs = |program: &&str| has(program, Command::new(program).arg("version").output().is_ok());
+    named.split(':').filter(runs).map(str::to_owned).collect()
 }
 
 /// A clinic whose two units have a page.

@@ -1,15 +1,16 @@
 //! What a computer must not do gets a clear refusal, and changes nothing.
 
 use super::{Computer, FULL_DISK, MIB, Office};
-use crate::pages::has_tools;
 use crate::privacy::rotation::{propose, type_back};
 use crate::privacy::{People, wait_for_rotation};
-use crate::world::code;
+use crate::support::world::code;
 use plantao_proto::public::v1::{self as wire, RotationStage};
+use plantao_test_needs::has_tools;
 use plantao_tests::network::text;
 use plantao_tests::wait::until;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn a_computer_needs_a_manager_keeps_to_its_own_repository_and_loses_its_account_in_a_rotation() {
     if !has_tools("curl") {
         return;
@@ -44,7 +45,7 @@ async fn a_computer_needs_a_manager_keeps_to_its_own_repository_and_loses_its_ac
 
     // A full disk stops neither the clinic nor a restore.
     let world = &office.clinic.world;
-    world.through("centro").add_record(world.record(crate::world::id(), world.patients[0])).await.unwrap();
+    world.through("centro").add_record(world.record(crate::support::world::id(), world.patients[0])).await.unwrap();
     office.answers(&computer, &format!("--range 1048570-2097155 --output part {pack}"), 206, "");
     office.clinic.output(0, "tail -c +1048571 pack | head -c 1048586 | cmp - part");
     office.answers(&other, "--request POST failed", 507, "PLT-1905");

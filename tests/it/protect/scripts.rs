@@ -2,8 +2,8 @@
 
 use super::{NO_MANAGER, Office, restics};
 use crate::archive::Process;
-use crate::machine::skip;
 use plantao_proto::public::v1::{self as wire, BackupState};
+use plantao_test_needs::{has, skip};
 use plantao_tests::network::text;
 use plantao_tests::wait::until;
 use std::fs;
@@ -28,6 +28,7 @@ struct Host {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn databases_that_the_script_backed_up_come_back_after_they_were_dropped() {
     let (restics, mut host) = (restics(), Host::new());
     let needs = "curl flock runuser initdb pg_dump mariadbd mariadb-install-db mariadb-dump gbak isql-fb";
@@ -97,6 +98,7 @@ async fn databases_that_the_script_backed_up_come_back_after_they_were_dropped()
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn the_script_reports_each_failure_keeps_its_list_when_renewed_and_prunes_as_advised() {
     let (restics, host) = (restics(), Host::new());
     if restics.is_empty() || !host.has("curl flock") {
@@ -188,7 +190,7 @@ impl Host {
         let is_missing =
             |program: &&str| !self.shell(&format!("command -v {program}")).output().unwrap().status.success();
         let missing = programs.split(' ').find(is_missing);
-        missing.inspect(|program| skip(&format!("it needs {program}; `.ci/run test` installs it"))).is_none()
+        missing.inspect(|program| skip(&format!("it needs {program}"))).is_none()
     }
 
     fn use_restic(&self, program: &str) {

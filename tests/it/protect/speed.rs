@@ -2,8 +2,8 @@
 
 #![allow(clippy::print_stdout, reason = "the figures of docs/performance-tasks.md")]
 
-use super::{Computer, NO_LINK, NO_MANAGER, Office, SMALL_DISK, is_full_size, restics};
-use crate::world::{DAY, MINUTE, NOON, booking};
+use super::{Computer, NO_LINK, NO_MANAGER, Office, SMALL_DISK, restics};
+use crate::support::world::{DAY, MINUTE, NOON, booking};
 use plantao_proto::public::v1::BackupState;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
@@ -13,10 +13,8 @@ const BYTES: u64 = 2_000_000_000;
 const PAUSE: Duration = Duration::from_millis(10);
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "step protect"]
 async fn a_page_is_at_least_half_as_fast_as_a_local_directory() {
-    if !is_full_size() {
-        return;
-    }
     let mut office = Office::start(&[NO_MANAGER]).await;
     let mut bookings = Bookings { made: 0 };
     office.write("dados/banco.fdb", BYTES);

@@ -100,8 +100,7 @@ mod tests {
     /// What `docs/operations/proof.md` tells auditors to do.
     #[test]
     fn openssl_alone_verifies_a_signature() {
-        if Command::new("openssl").arg("version").output().is_err() {
-            eprintln!("skipped: there is no openssl on this machine");
+        if !plantao_test_needs::has_tools("openssl") {
             return;
         }
         let home = tempfile::tempdir().unwrap();

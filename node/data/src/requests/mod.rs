@@ -89,7 +89,7 @@ struct Inner {
     parts: Parts,
     permits: Semaphore,
     index: search::Index,
-    earlier: clock_ahead::DecidedRequestsCache,
+    earlier: pipeline::clock_ahead::DecidedRequestsCache,
     sessions: sessions::Local,
 }
 
@@ -101,7 +101,7 @@ impl Requests {
             permits,
             index: search::Index::default(),
             sessions: sessions::Local::default(),
-            earlier: clock_ahead::DecidedRequestsCache::default(),
+            earlier: pipeline::clock_ahead::DecidedRequestsCache::default(),
         };
         Self(Arc::new(inner), None)
     }

@@ -238,9 +238,9 @@ fn a_disk_that_is_really_full_is_told_and_served() {
                 let told = String::from_utf8_lossy(&output.stdout).into_owned();
                 assert!(told.contains("the small disk was filled"), "{told}");
             }
-            Ok(output) if output.stdout.is_empty() => println!("no small disk can be mounted here"),
+            Ok(output) if output.stdout.is_empty() => plantao_test_needs::skip("no small disk can be mounted here"),
             Ok(output) => panic!("{}", String::from_utf8_lossy(&output.stdout)),
-            Err(error) => println!("no small disk can be mounted here: {error}"),
+            Err(error) => plantao_test_needs::skip(&format!("it needs unshare: {error}")),
         }
         return;
     };

@@ -1,0 +1,434 @@
+//! Who may do what, on the wire: every role against the table of `domain::access`, and every certificate that is not one
+//! for the port it comes to.
+
+use crate::support::raw;
+use crate::support::world::{DAY, NOON, World, booking, id};
+use plantao_client::identity::Kind;
+use plantao_client::pki::{Authority, SignedLeaf, Signer, UncheckedLeaf, Usage};
+use plantao_client::{Cluster, Error, Id};
+use plantao_domain::access::{Scope, scope};
+use plantao_domain::audit::{Action, Module};
+use plantao_domain::command::Role;
+use plantao_proto::admin::v1::GetStatusRequest;
+use plantao_proto::admin::v1::cluster_service_client::ClusterServiceClient;
+use plantao_proto::public::v1 as wire;
+use plantao_proto::public::v1::agenda_service_client::AgendaServiceClient;
+use plantao_tests::network::CLUSTER;
+use plantao_tests::transport::Probe;
+use std::path::Path;
+use std::time::{Duration, SystemTime};
+use tonic::Code;
+
+fn role_of(kind: Kind) -> Option<Role> {
+    Some(match kind {
+        Kind::Web => return None,
+        Kind::Reception => Role::Reception,
+        Kind::Clinician => Role::Clinician,
+        Kind::Finance => Role::Finance,
+        Kind::Manager => Role::Manager,
+        Kind::Operator => Role::Operator,
+        Kind::Auditor => Role::Auditor,
+        Kind::Dpo => Role::Dpo,
+        Kind::Integration => Role::Integration,
+    })
+}
+
+/// What the deeds below work on, in one unit.
+struct Things {
+    unit: Id,
+    patient: Id,
+    record: Id,
+    consent: Id,
+    place: crate::support::world::Place,
+}
+
+/// One deed of each kind that the table tells apart on the public plane. Each is made to fail harmlessly after the right was
+/// looked at, or to do something that is in nobody's way.
+const DEEDS: [(Module, Action); 32] = [
+    (Module::Directory, Action::Create),
+    (Module::Patients, Action::Read),
+    (Module::Patients, Action::Create),
+    (Module::Patients, Action::Amend),
+    (Module::Agenda, Action::Read),
+    (Module::Agenda, Action::Create),
+    (Module::Agenda, Action::Encaixe),
+    (Module::Records, Action::Read),
+    (Module::Records, Action::Create),
+    (Module::Consents, Action::Read),
+    (Module::Consents, Action::Create),
+    (Module::Audit, Action::Read),
+    (Module::Pending, Action::Confirm),
+    (Module::Privacy, Action::Read),
+    (Module::Privacy, Action::Review),
+    (Module::Privacy, Action::Amend),
+    (Module::Privacy, Action::Discard),
+    (Module::Privacy, Action::Restore),
+    (Module::Privacy, Action::Move),
+    (Module::Privacy, Action::Create),
+    (Module::Keys, Action::Discard),
+    (Module::Backups, Action::Read),
+    (Module::Backups, Action::Create),
+    (Module::Backups, Action::Amend),
+    (Module::Backups, Action::Withdraw),
+    (Module::Backups, Action::Reset),
+    (Module::Backups, Action::Confirm),
+    (Module::Backups, Action::ChangeState),
+    (Module::Backups, Action::Restore),
+    (Module::Backups, Action::Review),
+    (Module::Backups, Action::Discard),
+    (Module::Backups, Action::HandKey),
+];
+
+const UNKNOWN: u32 = 1201;
+const INVALID: u32 = 1401;
+const NEEDS_OWN_SESSION: u32 = 1811;
+const NOT_THIS_STEP: u32 = 1840;
+
+fn some_demographics() -> wire::Demographics {
+    wire::Demographics { name: "Pessoa de Teste".to_owned(), ..wire::Demographics::default() }
+}
+
+async fn attempt(who: &Cluster, deed: (Module, Action), on: &Things, n: i64) -> Result<(), Error> {
+    let unit_id = on.unit.to_wire();
+    let slot = on.place.slot(1, NOON + 30 * DAY + n * 60 * crate::support::world::MINUTE, 30);
+    match deed {
+        (Module::Directory, _) => {
+            let room = wire::Room {
+                id: id().to_wire(),
+                unit_id,
+                name: "Sala".to_owned(),
+                label: String::new(),
+                ..Default::default()
+            };
+            who.register_room(wire::RegisterRoomRequest { header: None, room: Some(room) }).await.map(drop)
+        }
+        (Module::Patients, Action::Read) => {
+            let request = wire::GetPatientRequest { read: None, patient_id: on.patient.to_wire(), version: 0 };
+            who.get_patient(request).await.map(drop)
+        }
+        (Module::Patients, Action::Create) => {
+            let request = wire::RegisterPatientRequest {
+                header: None,
+                patient_id: id().to_wire(),
+                unit_id,
+                demographics: Some(some_demographics()),
+            };
+            who.register_patient(request).await.map(drop)
+        }
+        (Module::Patients, _) => {
+            let request = wire::AmendPatientRequest {
+                header: None,
+                patient_id: on.patient.to_wire(),
+                seen_version: 99,
+                demographics: Some(some_demographics()),
+            };
+            who.amend_patient(request).await.map(drop)
+        }
+        (Module::Agenda, Action::Read) => {
+            let request = wire::ListAppointmentsRequest {
+                read: None,
+                of: Some(wire::list_appointments_request::Of::UnitId(unit_id)),
+                from_ms: NOON,
+                to_ms: NOON + DAY,
+                page: None,
+            };
+            who.list_appointments(request).await.map(drop)
+        }
+        (Module::Agenda, action) => {
+            let mut request = booking(on.patient, slot);
+            if action == Action::Encaixe {
+                request.encaixe_reason = "motivo".to_owned();
+            }
+            who.book(request).await.map(drop)
+        }
+        (Module::Records, Action::Read) => {
+            let request = wire::GetRecordRequest { read: None, record_id: on.record.to_wire(), version: 0 };
+            who.get_record(request).await.map(drop)
+        }
+        (Module::Records, _) => who.add_record(a_record(on.patient, on.unit, id())).await.map(drop),
+        (Module::Consents, Action::Read) => {
+            let request = wire::GetConsentRequest { read: None, consent_id: on.consent.to_wire() };
+            who.get_consent(request).await.map(drop)
+        }
+        (Module::Consents, _) => who.grant_consent(a_consent(on.patient, on.unit, id())).await.map(drop),
+        (Module::Audit, _) => {
+            let request = wire::ListEntriesRequest { unit_id, ..wire::ListEntriesRequest::default() };
+            who.list_entries(request).await.map(drop)
+        }
+        (Module::Pending, _) => {
+            who.list_pending(wire::ListPendingRequest { unit_id, ..Default::default() }).await.map(drop)
+        }
+        (Module::Privacy, Action::Read) => who.list_erasures(wire::ListErasuresRequest::default()).await.map(drop),
+        (Module::Privacy, Action::Review) => who.list_holds(wire::ListHoldsRequest::default()).await.map(drop),
+        (Module::Privacy, Action::Amend) => {
+            who.set_retention(wire::SetRetentionRequest { header: None, chart_years: 20 }).await.map(drop)
+        }
+        (Module::Privacy, Action::Discard) => {
+            refused_with(UNKNOWN, who.cancel_erasure(wire::CancelErasureRequest { header: None, number: 9_999 }).await)
+        }
+        (Module::Privacy, Action::Move) => {
+            let basis = Some(wire::TransferBasis { country: "PT".into(), basis: "adequação".into() });
+            who.set_transfer_basis(wire::SetTransferBasisRequest { header: None, basis }).await.map(drop)
+        }
+        (Module::Privacy, Action::Create) => {
+            let request = wire::OpenIncidentRequest { id: id().to_wire(), title: "teste".into(), ..Default::default() };
+            who.open_incident(request).await.map(drop)
+        }
+        (Module::Privacy, _) => {
+            let request = wire::ReleasePatientRequest { header: None, patient_id: on.patient.to_wire() };
+            refused_with(NOT_THIS_STEP, who.release_patient(request).await)
+        }
+        (Module::Keys, _) => {
+            let request = wire::CancelRotationRequest { header: None, rotation_id: id().to_wire() };
+            refused_with(NOT_THIS_STEP, who.cancel_rotation(request).await)
+        }
+        (Module::Backups, action) => attempt_on_computer(who, action, on.unit).await,
+        other => unreachable!("no deed for {other:?}"),
+    }
+}
+
+/// The computer does not exist, so it belongs to no unit. The rules' own tests try the computers of another unit.
+async fn attempt_on_computer(who: &Cluster, action: Action, unit: Id) -> Result<(), Error> {
+    let (header, name) = (None, "nenhum".to_owned());
+    let answer = match action {
+        Action::Read => return who.list_computers(wire::ListComputersRequest::default()).await.map(drop),
+        Action::Create => {
+            let without_quota = wire::AddComputerRequest { name, unit_id: unit.to_wire(), ..Default::default() };
+            return refused_with(INVALID, who.add_computer(without_quota).await);
+        }
+        Action::Confirm => {
+            let request = wire::ConfirmHandoverRequest { header, name, number: 1 };
+            return refused_with(NEEDS_OWN_SESSION, who.confirm_handover(request).await);
+        }
+        Action::HandKey => return refused_with(UNKNOWN, who.collect_secrets(name).await),
+        Action::Amend => who.change_computer(wire::ChangeComputerRequest { name, ..Default::default() }).await,
+        Action::Reset => who.renew_account(wire::RenewAccountRequest { header, name }).await,
+        Action::Withdraw => who.remove_computer(wire::RemoveComputerRequest { header, name }).await,
+        Action::ChangeState => who.allow_pruning(wire::AllowPruningRequest { header, name, for_ms: 1 }).await,
+        Action::Restore => who.restore_deleted(wire::RestoreDeletedRequest { header, name, since_ms: 0 }).await,
+        Action::Review => who.ask_handover(wire::AskHandoverRequest { header, name }).await,
+        Action::Discard => who.decline_handover(wire::DeclineHandoverRequest { header, name, number: 1 }).await,
+        other => unreachable!("no deed for {other:?}"),
+    };
+    refused_with(UNKNOWN, answer)
+}
+
+/// Only the page serves restic. No role even gets as far as the check of an account.
+async fn assert_repositories_are_denied(who: &Cluster, kind: Kind) {
+    let answers = [
+        who.offer_repositories(wire::OfferRepositoriesRequest::default()).await.map(drop),
+        who.list_repository(wire::ListRepositoryRequest::default()).await.map(drop),
+        who.read_repository_file(wire::ReadRepositoryFileRequest::default()).await.map(drop),
+        who.admit_repository_file(wire::AdmitRepositoryFileRequest::default()).await.map(drop),
+        who.put_repository_file(wire::AdmitRepositoryFileRequest::default(), vec!["x".into()]).await.map(drop),
+        who.delete_repository_file(wire::DeleteRepositoryFileRequest::default()).await.map(drop),
+        who.report_failed_backup(wire::ReportFailedBackupRequest::default()).await.map(drop),
+    ];
+    assert_eq!(answers.map(|answer| answer.err().and_then(|error| error.code())), [Some(1001); 7], "{kind}");
+}
+
+/// A refusal by the rule itself shows that the right was there.
+fn refused_with<T>(code: u32, answer: Result<T, Error>) -> Result<(), Error> {
+    answer.map(drop).or_else(|error| if error.code() == Some(code) { Ok(()) } else { Err(error) })
+}
+
+fn a_record(patient: Id, unit: Id, record: Id) -> wire::AddRecordRequest {
+    wire::AddRecordRequest {
+        header: None,
+        record_id: record.to_wire(),
+        patient_id: patient.to_wire(),
+        unit_id: unit.to_wire(),
+        kind: "Observation".to_owned(),
+        authored_ms: NOON,
+        document: b"{\"resourceType\":\"Observation\"}".to_vec().into(),
+    }
+}
+
+fn a_consent(patient: Id, unit: Id, consent: Id) -> wire::GrantConsentRequest {
+    wire::GrantConsentRequest {
+        header: None,
+        consent_id: consent.to_wire(),
+        patient_id: patient.to_wire(),
+        unit_id: unit.to_wire(),
+        purposes: vec![wire::Purpose::Treatment.into()],
+        valid_from_ms: NOON,
+        valid_until_ms: 0,
+        document: b"{}".to_vec().into(),
+    }
+}
+
+pub(crate) async fn every_role_has_the_rights_of_the_table_and_no_other(world: &World) {
+    let software = world.through("centro");
+    let mut things = Vec::new();
+    for place in [world.centro, world.jardins] {
+        let (patient, record, consent) = (id(), id(), id());
+        let request = wire::RegisterPatientRequest {
+            header: None,
+            patient_id: patient.to_wire(),
+            unit_id: place.unit.to_wire(),
+            demographics: Some(some_demographics()),
+        };
+        software.register_patient(request).await.unwrap();
+        software.add_record(a_record(patient, place.unit, record)).await.unwrap();
+        software.grant_consent(a_consent(patient, place.unit, consent)).await.unwrap();
+        things.push(Things { unit: place.unit, patient, record, consent, place });
+    }
+    let (mut wrong, mut n, mut denied) = (Vec::new(), 0, 0);
+    for (kind, role) in Kind::ALL.into_iter().filter_map(|kind| Some((kind, role_of(kind)?))) {
+        // Through the other unit's node: rights follow the certificate, not the place.
+        let who = world.network.client(&format!("centro/{kind}/tabela"), &["jardins"]);
+        assert_repositories_are_denied(&who, kind).await;
+        for (at, on) in things.iter().enumerate() {
+            for deed in DEEDS {
+                n += 1;
+                let right = scope(role, deed.0, deed.1);
+                let expected = match right {
+                    Scope::Network => true,
+                    Scope::OwnUnit if deed.0 == Module::Backups => true,
+                    // From format level 4 on, a patient is amended in the unit of the caller.
+                    Scope::OwnUnit => at == 0 || deed == (Module::Patients, Action::Amend),
+                    Scope::Nowhere => false,
+                };
+                let (allowed, said) = match attempt(&who, deed, on, n).await {
+                    Ok(()) => (true, "done".to_owned()),
+                    Err(error) if error.code() == Some(1001) => (false, "denied".to_owned()),
+                    // The amendment of an old version, which shows that the right was there.
+                    Err(error) if error.code() == Some(1203) => (true, "done".to_owned()),
+                    Err(error) => (!expected, error.to_string()),
+                };
+                denied += usize::from(!allowed);
+                if allowed != expected {
+                    let whose = if at == 0 { "own unit" } else { "other unit" };
+                    wrong.push(format!("{kind} {deed:?} {whose}: {right:?} in the table, but {said}"));
+                }
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "{} of {n}:\n{}", wrong.len(), wrong.join("\n"));
+    assert!(denied > 100, "only {denied} of {n} were denied");
+}
+
+pub(crate) async fn finance_reads_the_times_of_an_agenda_and_none_of_its_texts(world: &World) {
+    let (software, start) = (world.through("centro"), NOON + 150 * DAY);
+    let (slot, document) = (world.centro.slot(0, start, 30), br#"{"description":"Botox"}"#.to_vec().into());
+    let booked = wire::BookRequest { document, ..booking(world.patients[0], slot.clone()) };
+    let appointment_id = booked.appointment_id.clone();
+    software.book(booked).await.unwrap();
+    let cancel = wire::ChangeAppointmentStateRequest {
+        header: None,
+        appointment_id: appointment_id.clone(),
+        seen_version: 1,
+        state: wire::AppointmentState::Cancelled.into(),
+        reason: "alergia a Botox".to_owned(),
+    };
+    software.change_appointment_state(cancel).await.unwrap();
+    let block = wire::Block {
+        id: id().to_wire(),
+        resource: Some(wire::Resource { kind: wire::ResourceKind::Room.into(), id: slot.room_id }),
+        start_ms: slot.start_ms,
+        end_ms: slot.end_ms,
+        reason: "reservada para Botox".to_owned(),
+    };
+    software.block_time(wire::BlockTimeRequest { block: Some(block), ..Default::default() }).await.unwrap();
+
+    for (role, may) in [("reception", true), ("finance", false)] {
+        let who = world.network.client(&format!("centro/{role}/tabela"), &["centro"]);
+        let get = |content| wire::GetAppointmentRequest { read: None, appointment_id: appointment_id.clone(), content };
+        who.get_appointment(get(false)).await.unwrap();
+        let refusal = who.get_appointment(get(true)).await.err().and_then(|error| error.code());
+        assert_eq!(refusal, (!may).then_some(1001), "{role}");
+        let versions = wire::ListAppointmentVersionsRequest { read: None, appointment_id: appointment_id.clone() };
+        let versions = who.list_appointment_versions(versions).await.unwrap().versions;
+        let day =
+            wire::OpenAgendaRequest { read: None, unit_id: slot.unit_id.clone(), from_ms: start, to_ms: start + DAY };
+        let day = who.open_agenda(day).await.unwrap();
+        for text in [&versions[0].reason, &day.items[0].service, &day.blocks[0].reason] {
+            assert_eq!(text.contains("Botox"), may, "{role}: {text}");
+        }
+    }
+}
+
+fn leaf(authority: &Authority, uri: String, change: impl FnOnce(&mut UncheckedLeaf)) -> SignedLeaf {
+    let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap().as_secs();
+    let now = i64::try_from(now).unwrap();
+    let mut leaf = UncheckedLeaf {
+        uris: vec![uri],
+        names: Vec::new(),
+        not_before: now - 3600,
+        not_after: now + 3600,
+        usages: vec![Usage::Client],
+        signer: Signer::Root,
+    };
+    change(&mut leaf);
+    authority.sign_unchecked(&leaf).unwrap()
+}
+
+pub(crate) async fn a_certificate_for_another_port_or_network_or_time_gets_nowhere(world: &World) {
+    let network = &world.network;
+    let node = network.node("centro");
+    let (public, admin) = (node.public(), node.admin());
+    let directory = network.directory().join("bad");
+    std::fs::create_dir(&directory).unwrap();
+    let list = || wire::ListAppointmentsRequest {
+        of: Some(wire::list_appointments_request::Of::UnitId(world.centro.unit.to_wire())),
+        to_ms: 1,
+        ..wire::ListAppointmentsRequest::default()
+    };
+    let before = world.listing().await;
+
+    // On the wrong port, a good certificate is told so.
+    let (certificate, key) = network.credentials("centro/reception/balcao");
+    let status = ClusterServiceClient::new(raw::with_files(network, &certificate, &key, &admin))
+        .get_status(GetStatusRequest {})
+        .await
+        .unwrap_err();
+    assert_eq!(status.code(), Code::PermissionDenied, "{status}");
+    assert!(status.message().contains("public port"), "{status}");
+    let status = AgendaServiceClient::new(raw::with_files(network, &certificate, &key, &node.peer()))
+        .list_appointments(list())
+        .await
+        .unwrap_err();
+    assert_eq!(status.code(), Code::PermissionDenied, "{status}");
+    let (certificate, key) = (node.tls_dir().join("node.crt"), node.tls_dir().join("node.key"));
+    let status = AgendaServiceClient::new(raw::with_files(network, &certificate, &key, &public))
+        .list_appointments(list())
+        .await
+        .unwrap_err();
+    assert_eq!(status.code(), Code::PermissionDenied, "{status}");
+
+    // Of another network, over, not yet begun, signed by itself, without an identity: no connection at all.
+    let cluster = CLUSTER.parse().unwrap();
+    let foreign = Authority::create(&cluster, &directory.join("foreign"), SystemTime::now()).unwrap();
+    let who = format!("spiffe://{CLUSTER}/unit/rede/integration/software");
+    let hour = 3600;
+    let bad = [
+        ("foreign", leaf(&foreign, who.clone(), |_| {})),
+        ("expired", leaf(network.authority(), who.clone(), |leaf| leaf.not_after -= 2 * hour)),
+        ("early", leaf(network.authority(), who.clone(), |leaf| leaf.not_before += 2 * hour)),
+        ("itself", leaf(network.authority(), who.clone(), |leaf| leaf.signer = Signer::Itself)),
+        ("nobody", leaf(network.authority(), "https://example.org/".to_owned(), |_| {})),
+        ("elsewhere", leaf(network.authority(), who.replace(CLUSTER, "outra"), |_| {})),
+    ];
+    for (name, leaf) in bad {
+        let (certificate, key) = raw::write_leaf(&directory, name, &leaf);
+        let refused = handshake(Some((&certificate, &key)), &public).await;
+        assert!(refused.is_err(), "{name} got through: {refused:?}");
+    }
+    assert!(handshake(None, &public).await.is_err(), "no certificate got through");
+    // The probe itself gets through with a good one, or the refusals above would mean nothing.
+    let (certificate, key) = network.credentials(crate::support::world::SOFTWARE);
+    handshake(Some((&certificate, &key)), &public).await.unwrap();
+
+    assert_eq!(world.listing().await, before, "and the node is well");
+}
+
+/// Whether the server at `address` talks to whoever offers this certificate and key, or none.
+async fn handshake(files: Option<(&Path, &Path)>, address: &str) -> Result<(), String> {
+    let (certificate, key) =
+        files.map_or((None, None), |(certificate, key)| (Some(certificate.into()), Some(key.into())));
+    let probe = Probe { certificate, key };
+    match tokio::time::timeout(Duration::from_secs(30), probe.first_bytes(address)).await {
+        Ok(said) => said,
+        Err(_) => Err("silence".to_owned()),
+    }
+}

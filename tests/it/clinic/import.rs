@@ -1,0 +1,82 @@
+//! Patients under the labels of their sources, on real nodes: whose id says nothing, and whose chart stays their own.
+
+use crate::support::world::{SOFTWARE, World};
+use plantao_client::id::{Id, LabelKind, id_for_label};
+use plantao_client::import::Importer;
+use plantao_client::services::LINEARIZABLE;
+use plantao_proto::public::v1::{Demographics, GetPatientRequest, ListRecordsRequest, RegisterPatientRequest};
+use std::fs;
+use std::path::Path;
+
+fn named(name: &str, birth_date: &str) -> Demographics {
+    Demographics { name: name.to_owned(), birth_date: birth_date.to_owned(), ..Demographics::default() }
+}
+
+/// A source may number its patients by CPF. All CPFs can be hashed in minutes, so nothing on a disk may be the hash of one.
+pub(crate) async fn the_id_of_a_patient_does_not_tell_the_label(world: &World) {
+    let label = ["39053344705".to_owned()];
+    let public = id_for_label(LabelKind::Patient, &label[0]);
+    let mut ids = Vec::new();
+    for node in ["centro", "jardins"] {
+        ids.extend(world.through(node).patient_ids(&label, LINEARIZABLE).await.unwrap());
+    }
+    assert!(ids[0] == ids[1] && ids[0] != public, "{ids:?}");
+    let register = |id: Id| RegisterPatientRequest {
+        header: None,
+        patient_id: id.to_wire(),
+        unit_id: world.centro.unit.to_wire(),
+        demographics: Some(named("Sebastiana Arruda", "1961-07-09")),
+    };
+    let software = world.network.client(SOFTWARE, &["centro", "jardins"]);
+    assert!(software.register_patient(register(ids[0])).await.unwrap().changed);
+    // A program of the first version registers the hash of the label. Whoever had a chart before keeps it.
+    assert!(software.register_patient(register(public)).await.unwrap().changed);
+    assert_eq!(software.patient_ids(&label, LINEARIZABLE).await.unwrap(), [ids[0]]);
+    let older = ["11-2-b".to_owned()];
+    let public = id_for_label(LabelKind::Patient, &older[0]);
+    assert!(software.register_patient(register(public)).await.unwrap().changed);
+    assert_eq!(software.patient_ids(&older, LINEARIZABLE).await.unwrap(), [public]);
+    // A UUID is itself.
+    assert_eq!(software.patient_ids(&[public.to_string()], LINEARIZABLE).await.unwrap(), [public]);
+    for bad in [Vec::new(), vec![String::new()], vec!["a\nb".to_owned()], vec!["x".repeat(161)]] {
+        let request = plantao_proto::public::v1::ResolvePatientLabelsRequest { read: None, labels: bad };
+        assert_eq!(crate::support::world::code(software.resolve_patient_labels(request).await), 1401);
+    }
+}
+
+fn source(directory: &Path, name: &str, birth_date: &str, text: &str) {
+    let organization = r#""managingOrganization":{"reference":"Organization/centro"}"#;
+    let patient = format!(
+        "{{\"resourceType\":\"Patient\",\"id\":\"1\",\"name\":[{{\"text\":\"{name}\"}}],\"birthDate\":\"{birth_date}\",{organization}}}\n"
+    );
+    let record = format!(
+        "{{\"resourceType\":\"Observation\",\"id\":\"{birth_date}\",\"subject\":{{\"reference\":\"Patient/1\"}},\"valueString\":\"{text}\"}}\n"
+    );
+    fs::write(directory.join("patients.ndjson"), patient).unwrap();
+    fs::write(directory.join("records.ndjson"), record).unwrap();
+}
+
+pub(crate) async fn an_import_gets_into_nobody_elses_chart_and_tells_what_differs(world: &World) {
+    let software = world.through("centro");
+    let directory = tempfile::tempdir().unwrap();
+    let import = async || Importer::new(&software).run(directory.path(), &|_| {}).await.unwrap();
+    source(directory.path(), "Otacílio Prado", "1950-02-03", "sem queixas");
+    let report = import().await;
+    assert!(report.is_clean() && report.records.new == 1, "{report:?}");
+    assert!(import().await.nothing_changed());
+
+    source(directory.path(), "Otacílio Prado Neto", "1950-02-03", "dor lombar");
+    let report = import().await;
+    assert_eq!((report.patients.different, report.records.different, report.issue_count), (1, 1, 2), "{report:?}");
+
+    source(directory.path(), "Marinalva Teles", "1988-11-12", "gestante");
+    let report = import().await;
+    assert_eq!((report.patients.held_back, report.records.held_back, report.records.new), (1, 1, 0), "{report:?}");
+
+    let id = software.patient_ids(&["1".to_owned()], LINEARIZABLE).await.unwrap()[0];
+    let request = GetPatientRequest { read: None, patient_id: id.to_wire(), version: 0 };
+    let who = software.get_patient(request).await.unwrap().patient.unwrap().demographics.unwrap();
+    assert_eq!(who.name, "Otacílio Prado", "nothing was replaced");
+    let request = ListRecordsRequest { patient_id: id.to_wire(), ..Default::default() };
+    assert_eq!(software.list_records(request).await.unwrap().records.len(), 1);
+}

@@ -1,0 +1,337 @@
+//! The node's side of an import, through raw calls: what it tells of a source's items, what it marks, and what an undo takes back.
+
+use crate::support::gallery::{dicom, image, put};
+use crate::support::world::{DAY, MINUTE, NOON, PEOPLE, World, appointments, booking, code, id};
+use bytes::Bytes;
+use plantao_client::images::sha256_of;
+use plantao_client::{Cluster, Id};
+use plantao_proto::public::v1::{self as wire, AppointmentState, ItemKind, UndoStep};
+use std::collections::BTreeMap;
+
+const SOURCE: &str = "antigo";
+const CPF: &str = "46258753906";
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
+async fn a_network_marks_imports_and_undoes_them() {
+    let world = World::start(&[]).await;
+    a_comparison_tells_a_correction_from_work_of_the_staff(&world).await;
+    a_comparison_names_who_holds_a_slot(&world).await;
+    an_undone_import_leaves_nothing_in_use_and_the_next_one_starts_afresh(&world).await;
+    an_undo_brings_back_what_an_update_changed_as_far_as_the_caller_may(&world).await;
+    imports_are_listed_for_those_who_import_and_for_operators(&world).await;
+    calls_without_an_import_or_of_a_bad_form_are_refused(&world).await;
+    world.network.digests_agree().await;
+}
+
+fn note(import: Id) -> wire::NoteImportRequest {
+    let import = wire::Import { id: import.to_wire(), source: SOURCE.to_owned(), ..Default::default() };
+    wire::NoteImportRequest { header: None, import: Some(import) }
+}
+
+async fn announce(world: &World) -> (Id, Cluster) {
+    let (import, software) = (id(), world.through("centro"));
+    software.note_import(note(import)).await.unwrap();
+    (import, software.importing(import))
+}
+
+fn query(world: &World, kind: ItemKind, id: Id, content: &[u8]) -> wire::ItemQuery {
+    let (unit_id, sha256) = (world.centro.unit.to_wire(), Bytes::copy_from_slice(&sha256_of(content)));
+    wire::ItemQuery { kind: kind.into(), id: id.to_wire(), unit_id, sha256, ..Default::default() }
+}
+
+async fn compare(cluster: &Cluster, query: wire::ItemQuery) -> wire::ItemFinding {
+    let request = wire::CompareItemsRequest { read: None, source: SOURCE.to_owned(), items: vec![query] };
+    cluster.compare_items(request).await.unwrap().findings.remove(0)
+}
+
+/// Whether it is the same, and whether the staff changed it.
+async fn verdict(cluster: &Cluster, query: wire::ItemQuery) -> (bool, bool) {
+    let found = compare(cluster, query).await;
+    assert!(found.exists, "{found:?}");
+    (found.is_same, found.is_changed_by_staff)
+}
+
+type Counts = BTreeMap<(ItemKind, UndoStep), u64>;
+
+async fn all_parts(cluster: &Cluster, import: Id, dry_run: bool) -> Counts {
+    let (mut counts, mut token) = (Counts::new(), Bytes::new());
+    loop {
+        let request = wire::UndoImportRequest { import_id: import.to_wire(), dry_run, token };
+        let part = cluster.undo_import(request).await.unwrap();
+        part.counts.iter().for_each(|one| *counts.entry((one.kind(), one.step())).or_default() += one.count);
+        token = part.next_token;
+        if token.is_empty() {
+            return counts;
+        }
+    }
+}
+
+async fn undo(cluster: &Cluster, import: Id) -> Counts {
+    let foreseen = all_parts(cluster, import, true).await;
+    assert_eq!(all_parts(cluster, import, false).await, foreseen);
+    foreseen
+}
+
+fn demographics(name: &str, cpf: &str) -> Option<wire::Demographics> {
+    let document = Bytes::copy_from_slice(name.as_bytes());
+    Some(wire::Demographics { name: name.to_owned(), cpf: cpf.to_owned(), document, ..Default::default() })
+}
+
+async fn register(world: &World, cluster: &Cluster, patient: Id, name: &str, cpf: &str) {
+    let (patient_id, unit_id) = (patient.to_wire(), world.centro.unit.to_wire());
+    let request =
+        wire::RegisterPatientRequest { header: None, patient_id, unit_id, demographics: demographics(name, cpf) };
+    assert!(cluster.register_patient(request).await.unwrap().changed);
+}
+
+async fn amend(cluster: &Cluster, record: Id, seen_version: u32, document: &'static [u8]) {
+    let (record_id, reason, document) = (record.to_wire(), "correção".to_owned(), Bytes::from_static(document));
+    cluster
+        .amend_record(wire::AmendRecordRequest { header: None, record_id, seen_version, reason, document })
+        .await
+        .unwrap();
+}
+
+fn visit(world: &World, patient: Id, start_ms: i64, service: &str) -> wire::Booking {
+    wire::Booking {
+        patient_id: patient.to_wire(),
+        slot: Some(world.centro.slot(0, start_ms, 30)),
+        state: AppointmentState::Booked.into(),
+        confirmed: false,
+        service: service.to_owned(),
+    }
+}
+
+fn putting(appointment: Id, seen_version: u32, booking: &wire::Booking) -> wire::PutAppointmentRequest {
+    let (appointment_id, booking) = (appointment.to_wire(), Some(booking.clone()));
+    wire::PutAppointmentRequest { appointment_id, seen_version, booking, ..Default::default() }
+}
+
+fn of_booking(world: &World, appointment: Id, booking: &wire::Booking) -> wire::ItemQuery {
+    wire::ItemQuery { booking: Some(booking.clone()), ..query(world, ItemKind::Appointment, appointment, b"") }
+}
+
+fn block(world: &World, block: Id, start_ms: i64) -> wire::Block {
+    let room = wire::Resource { kind: wire::ResourceKind::Room.into(), id: world.centro.rooms[0].to_wire() };
+    let reason = "reforma".to_owned();
+    wire::Block { id: block.to_wire(), resource: Some(room), start_ms, end_ms: start_ms + 60 * MINUTE, reason }
+}
+
+fn blocking(block: &wire::Block) -> wire::BlockTimeRequest {
+    wire::BlockTimeRequest { block: Some(block.clone()), ..Default::default() }
+}
+
+async fn a_comparison_tells_a_correction_from_work_of_the_staff(world: &World) {
+    let ((_, importer), staff, record) = (announce(world).await, world.through("jardins"), id());
+    let of = |document: &[u8]| query(world, ItemKind::Record, record, document);
+    assert!(!compare(&importer, of(b"{}")).await.exists);
+    importer.add_record(world.record(record, world.patients[0])).await.unwrap();
+    let found = compare(&staff, of(b"{}")).await;
+    assert_eq!((found.is_of_source, found.record_kind.as_str(), found.authored_ms), (true, "Observation", NOON));
+    assert_eq!(verdict(&staff, of(b"{}")).await, (true, false));
+    amend(&importer, record, 1, b"[2]").await;
+    assert_eq!(verdict(&staff, of(b"{}")).await, (false, false));
+    amend(&staff, record, 2, b"[3]").await;
+    for (document, is_same) in [(b"[2]", true), (b"[3]", true), (b"[4]", false)] {
+        assert_eq!(verdict(&staff, of(document)).await, (is_same, true));
+    }
+    for outsider in ["centro/manager/gerente", "jardins/clinician/medica"] {
+        let elsewhere = wire::ItemQuery { unit_id: world.jardins.unit.to_wire(), ..of(b"[3]") };
+        let found = compare(&world.network.client(outsider, &["centro"]), elsewhere).await;
+        assert_eq!(found, wire::ItemFinding { is_denied: true, ..Default::default() });
+    }
+
+    let (kind, reason) = (ItemKind::Record.into(), "de outro paciente".to_owned());
+    let retraction = wire::RetractItemRequest { header: None, kind, id: record.to_wire(), seen_version: 3, reason };
+    importer.retract_item(retraction).await.unwrap();
+    let successor = compare(&staff, of(b"{}")).await;
+    assert!(!successor.exists && successor.id != record.to_wire(), "{successor:?}");
+
+    let namesake = wire::ItemQuery { cpf: PEOPLE[1].1.to_owned(), ..query(world, ItemKind::Patient, id(), b"") };
+    assert_eq!(compare(&staff, namesake).await.cpf_holder_id, world.patients[1].to_wire());
+    let objection = query(world, ItemKind::Objection, world.patients[2], b"");
+    assert!(!compare(&staff, objection.clone()).await.exists);
+    let (patient_id, unit_id) = (objection.id.clone(), objection.unit_id.clone());
+    importer.note_objection(wire::NoteObjectionRequest { header: None, patient_id, unit_id }).await.unwrap();
+    assert!(compare(&staff, objection).await.exists);
+}
+
+async fn a_comparison_names_who_holds_a_slot(world: &World) {
+    let ((_, importer), [imported, closed]) = (announce(world).await, [id(), id()]);
+    let first = visit(world, world.patients[0], NOON, "Consulta");
+    importer.put_appointment(putting(imported, 0, &first)).await.unwrap();
+    assert_eq!(verdict(&importer, of_booking(world, imported, &first)).await, (true, false));
+    let corrected = wire::Booking { service: "Retorno".to_owned(), confirmed: true, ..first };
+    assert_eq!(verdict(&importer, of_booking(world, imported, &corrected)).await, (false, false));
+    assert_eq!(importer.put_appointment(putting(imported, 1, &corrected)).await.unwrap().version, 2);
+    assert!(!importer.put_appointment(putting(imported, 2, &corrected)).await.unwrap().changed);
+    assert_eq!(verdict(&importer, of_booking(world, imported, &corrected)).await, (true, false));
+
+    let by_staff = booking(world.patients[1], world.centro.slot(0, NOON + 30 * MINUTE, 15));
+    world.through("centro").book(by_staff.clone()).await.unwrap();
+    let repair = block(world, closed, NOON + 45 * MINUTE);
+    importer.block_time(blocking(&repair)).await.unwrap();
+    let of_block = wire::ItemQuery { block: Some(repair), ..query(world, ItemKind::Block, closed, b"") };
+    assert_eq!(verdict(&importer, of_block).await, (true, false));
+    let rival = visit(world, world.patients[2], NOON + 20 * MINUTE, "");
+    let holders = compare(&importer, of_booking(world, id(), &rival)).await.holders;
+    let of_room = holders.iter().filter(|holder| holder.resource() == wire::ResourceKind::Room);
+    let of_room: Vec<_> = of_room.map(|holder| (holder.id.clone(), holder.is_block, holder.is_of_source)).collect();
+    let expected =
+        [(closed.to_wire(), true, true), (imported.to_wire(), false, true), (by_staff.appointment_id, false, false)];
+    assert_eq!(of_room, expected);
+    assert_eq!(code(importer.put_appointment(putting(id(), 0, &rival)).await), 1204);
+}
+
+async fn an_undone_import_leaves_nothing_in_use_and_the_next_one_starts_afresh(world: &World) {
+    const RECORDS: u64 = 70;
+    let (software, before) = (world.through("jardins"), world.listing().await);
+    let resolve = async || {
+        let request = wire::ResolvePatientLabelsRequest { read: None, labels: vec!["ficha-7".to_owned()] };
+        let ids = software.resolve_patient_labels(request).await.unwrap().patient_ids;
+        Id::from_bytes(ids[0][..].try_into().unwrap())
+    };
+    let ((import, importer), patient, consent) = (announce(world).await, resolve().await, id());
+    register(world, &importer, patient, "Odete Importada", CPF).await;
+    let records = (0..RECORDS).map(|_| importer.add_record(world.record(id(), patient)));
+    futures_util::future::try_join_all(records).await.unwrap();
+    let grant = wire::GrantConsentRequest {
+        consent_id: consent.to_wire(),
+        patient_id: patient.to_wire(),
+        unit_id: world.centro.unit.to_wire(),
+        purposes: vec![wire::Purpose::ClinicalImages.into()],
+        document: Bytes::from_static(b"{}"),
+        ..Default::default()
+    };
+    importer.grant_consent(grant).await.unwrap();
+    importer.put_appointment(putting(id(), 0, &visit(world, patient, NOON + DAY, ""))).await.unwrap();
+    importer.block_time(blocking(&block(world, id(), NOON + 2 * DAY))).await.unwrap();
+    // A small file goes in one call, and a large one in steps.
+    for bytes in [dicom(1, 300), dicom(2, 9 << 20)] {
+        let new = image(world, patient, consent, wire::MediaType::Dicom);
+        put(&importer, &new, &bytes).await.unwrap();
+        assert_eq!(verdict(&software, query(world, ItemKind::Image, new.image_id, &bytes)).await, (true, false));
+    }
+    assert_eq!(verdict(&software, query(world, ItemKind::Consent, consent, b"{}")).await, (true, false));
+
+    use ItemKind::{Appointment, Block, Consent, Image, Patient, Record};
+    let expected = [(Patient, 1), (Record, RECORDS), (Consent, 1), (Appointment, 1), (Block, 1), (Image, 2)];
+    assert_eq!(
+        undo(&software, import).await,
+        expected.map(|(kind, count)| ((kind, UndoStep::Withdrawn), count)).into()
+    );
+    assert_eq!(undo(&software, import).await, Counts::new());
+    assert_eq!(world.listing().await, before);
+    let by = Some(wire::find_patients_request::By::Name("Odete".to_owned()));
+    assert_eq!(software.find_patients(wire::FindPatientsRequest { read: None, by }).await.unwrap().patients, []);
+    assert_eq!(code(software.add_record(world.record(id(), patient)).await), 1240);
+    assert_eq!(code(importer.add_record(world.record(id(), world.patients[0])).await), 1830);
+
+    let successor = resolve().await;
+    assert_eq!(compare(&software, query(world, Patient, patient, b"")).await.id, successor.to_wire());
+    register(world, &announce(world).await.1, successor, "Odete Importada", CPF).await;
+    assert_eq!(resolve().await, successor);
+}
+
+async fn an_undo_brings_back_what_an_update_changed_as_far_as_the_caller_may(world: &World) {
+    let ((_, first), [patient, record, early, late]) = (announce(world).await, [id(), id(), id(), id()]);
+    register(world, &first, patient, "Nair Antes", "").await;
+    first.add_record(world.record(record, patient)).await.unwrap();
+    let at = |patient, hours: i64| visit(world, patient, NOON + 3 * DAY + hours * 60 * MINUTE, "Consulta");
+    first.put_appointment(putting(early, 0, &at(patient, 0))).await.unwrap();
+    first.put_appointment(putting(late, 0, &at(world.patients[0], 1))).await.unwrap();
+    let slots = async || {
+        Vec::from_iter(appointments(&first, world.centro.unit).await.into_iter().map(|one| (one.id, one.slot)))
+    };
+    let before = slots().await;
+
+    let (update, second) = announce(world).await;
+    let (patient_id, demographics) = (patient.to_wire(), demographics("Nair Depois", ""));
+    second
+        .amend_patient(wire::AmendPatientRequest { header: None, patient_id, seen_version: 1, demographics })
+        .await
+        .unwrap();
+    amend(&second, record, 1, b"[2]").await;
+    let parked = wire::Booking { state: AppointmentState::Cancelled.into(), ..at(patient, 0) };
+    for request in
+        [putting(early, 1, &parked), putting(late, 1, &at(world.patients[0], 0)), putting(early, 2, &at(patient, 1))]
+    {
+        second.put_appointment(request).await.unwrap();
+    }
+
+    let manager = world.network.client("centro/manager/gerente", &["jardins"]);
+    let denied = ((ItemKind::Record, UndoStep::LeftDenied), 1);
+    let restored = |kind, count| ((kind, UndoStep::Restored), count);
+    assert_eq!(
+        undo(&manager, update).await,
+        [restored(ItemKind::Patient, 1), restored(ItemKind::Appointment, 2), denied].into()
+    );
+    assert_eq!(undo(&second, update).await, [restored(ItemKind::Record, 1)].into());
+    assert_eq!(slots().await, before);
+    for (kind, id, old, new) in
+        [(ItemKind::Patient, patient, "Nair Antes", "Nair Depois"), (ItemKind::Record, record, "{}", "[2]")]
+    {
+        assert_eq!(verdict(&first, query(world, kind, id, old.as_bytes())).await, (true, false));
+        assert_eq!(verdict(&first, query(world, kind, id, new.as_bytes())).await, (false, false));
+    }
+}
+
+async fn imports_are_listed_for_those_who_import_and_for_operators(world: &World) {
+    let (import, importer) = announce(world).await;
+    importer.add_record(world.record(id(), world.patients[0])).await.unwrap();
+    let exported_ms = NOON - 3_000 * DAY;
+    let end = wire::Import {
+        is_finished: true,
+        problems: 3,
+        every_ms: Some(DAY),
+        exported_ms,
+        ..note(import).import.unwrap()
+    };
+    importer.note_import(wire::NoteImportRequest { header: None, import: Some(end) }).await.unwrap();
+
+    let list = async |identity, size, token| {
+        let request = wire::ListImportsRequest { read: None, page: Some(wire::Page { size, token }) };
+        world.network.client(identity, &["jardins"]).list_imports(request).await
+    };
+    let page = list("rede/operator/plantonista", 1, Bytes::new()).await.unwrap();
+    let newest = &page.imports[0];
+    assert_eq!((&newest.id, newest.is_finished, newest.problems, newest.created), (&import.to_wire(), true, 3, 1));
+    let source = wire::RegularSource { name: SOURCE.to_owned(), every_ms: DAY, last_ms: exported_ms, is_late: true };
+    assert_eq!(page.sources, [source]);
+    let rest = list("centro/manager/gerente", 100, page.next_page_token).await.unwrap();
+    assert_eq!((rest.imports.len(), rest.imports.iter().filter(|one| one.undone_ms > 0).count()), (6, 2));
+    assert_eq!(list("jardins/manager/gerente", 100, Bytes::new()).await.unwrap().imports, []);
+    assert_eq!(code(list("centro/finance/caixa", 100, Bytes::new()).await), 1001);
+
+    let request = wire::UndoImportRequest { import_id: import.to_wire(), ..Default::default() };
+    for (identity, expected) in [("rede/operator/plantonista", 1001), ("jardins/manager/gerente", 1201)] {
+        assert_eq!(code(world.network.client(identity, &["centro"]).undo_import(request.clone()).await), expected);
+    }
+}
+
+async fn calls_without_an_import_or_of_a_bad_form_are_refused(world: &World) {
+    let software = world.through("centro");
+    let new = putting(id(), 0, &visit(world, world.patients[0], NOON + 9 * DAY, ""));
+    assert_eq!(code(software.put_appointment(new.clone()).await), 1401);
+    assert_eq!(code(software.importing(id()).put_appointment(new).await), 1830);
+
+    let request =
+        wire::AddRecordRequest { header: software.new_header().ok(), ..world.record(id(), world.patients[0]) };
+    software.add_record(request.clone()).await.unwrap();
+    assert_eq!(code(announce(world).await.1.add_record(request).await), 1102, "in an import it is another request");
+
+    let good = query(world, ItemKind::Record, id(), b"");
+    let bad = [
+        vec![good.clone(); 501],
+        vec![wire::ItemQuery { kind: ItemKind::Appointment.into(), ..good.clone() }],
+        vec![wire::ItemQuery { sha256: Bytes::from_static(b"short"), ..good }],
+    ];
+    for items in bad {
+        assert_eq!(code(software.compare_items(wire::CompareItemsRequest { items, ..Default::default() }).await), 1401);
+    }
+    let named = wire::Import { source: "Maria da Silva".to_owned(), ..note(id()).import.unwrap() };
+    assert_eq!(code(software.note_import(wire::NoteImportRequest { header: None, import: Some(named) }).await), 1401);
+    let request = wire::UndoImportRequest { import_id: id().to_wire(), dry_run: true, token: Bytes::from_static(b"x") };
+    assert_eq!(code(software.undo_import(request).await), 1401);
+}

@@ -1,0 +1,147 @@
+//! The pages of a network that was installed by the manual. The scenes are in `tests/browser`.
+
+use plantao_test_needs::has_tools;
+use std::time::{Duration, Instant};
+
+use crate::first_day::site::Site;
+use crate::first_day::{OFFICE, program};
+
+pub(crate) const BROWSER: &str = "node chromium certutil playwright-core";
+
+fn play(scene: &str, needs: &str) {
+    if has_tools(needs) {
+        play_on(Site::installed(), scene, serde_json::json!({}));
+    }
+}
+
+/// For a scene that ends with a unit which only reads.
+fn play_without_provisional_work(scene: &str) {
+    if has_tools(BROWSER) {
+        let mut site = Site::new();
+        site.environment = vec![("PLANTAO_OUTBOX_ACCEPT_FOR", "0s".into())];
+        site.follow(include_str!("../../../docs/operations/instalar.md"));
+        play_on(site, scene, serde_json::json!({}));
+    }
+}
+
+/// `more` adds to the scene's `world.json`.
+#[expect(clippy::print_stdout, reason = "a scene prints its figures")]
+pub(crate) fn play_on(mut site: Site, scene: &str, more: serde_json::Value) {
+    let mut world = serde_json::json!({
+        "software": program(&site, "software", "--role integration").replace(" --timeout 5", ""),
+        "hosts": {"centro": site.address("centro"), "jardins": site.address("jardins")},
+        "nodes": site.nodes,
+        "pages": {"centro": site.pages[0], "jardins": site.pages[1]},
+    });
+    world.as_object_mut().unwrap().extend(serde_json::from_value::<serde_json::Map<_, _>>(more).unwrap());
+    std::fs::write(site.path(OFFICE).join("world.json"), world.to_string()).unwrap();
+    let script = plantao_tidy::root().join("tests/browser").join(scene);
+    let mut playing = site.spawn(OFFICE, &format!("timeout 600 node '{}'", script.display()));
+    playing.wait();
+    println!("{}", playing.succeed());
+}
+
+#[test]
+#[ignore = "tier long"]
+fn a_browser_works_through_a_failover_and_prints_when_it_is_cut_off() {
+    play("day.js", BROWSER);
+}
+
+#[test]
+#[ignore = "tier long"]
+fn a_browser_adds_photographs_consents_and_documents_and_twenty_phones_fit_in_memory() {
+    play("files.js", "node chromium certutil playwright-core openssl");
+}
+
+#[test]
+fn a_whole_day_needs_no_terminal_while_the_leader_is_killed_twice() {
+    play("workday.js", BROWSER);
+}
+
+#[test]
+#[ignore = "tier long"]
+fn a_chart_hides_nothing_and_loses_no_typed_text() {
+    play_without_provisional_work("chart.js");
+}
+
+#[test]
+#[ignore = "tier long"]
+fn each_change_of_the_agenda_is_confirmed_and_can_be_undone() {
+    play_without_provisional_work("agenda.js");
+}
+
+#[test]
+fn each_role_reaches_its_pages_and_nothing_else() {
+    play("rights.js", "node");
+}
+
+#[test]
+#[ignore = "tier long"]
+fn links_use_the_address_that_the_operator_named_for_the_persons_unit() {
+    let mut site = Site::new();
+    let said = site.follow(
+        "```console\ncentro# plantaod setup --network clinica --name centro --authority /media/autoridade --page-host centro.example\n```",
+    );
+    assert!(said.contains("http://centro.example:7480"), "{said}");
+    site.join(site.spawn("centro", "plantao member add jardins"), "jardins", "--page-host jardins.example");
+    for unit in ["centro", "jardins"] {
+        site.run("centro", &format!("plantao unit add {unit} --name Unidade"));
+        // A node learns the address of its page from the page's first call, a moment after `join` has ended.
+        let deadline = Instant::now() + plantao_tests::wait::PATIENCE;
+        for attempt in 0.. {
+            let invite = format!("plantao person invite de.{unit}.{attempt} --name Ana --role reception --unit {unit}");
+            let said = site.run("centro", &invite);
+            if said.matches(".example:7443").count() == 2 {
+                assert!(said.contains(&format!("https://{unit}.example:7443/convite/")), "{said}");
+                break;
+            }
+            assert!(Instant::now() < deadline, "it names the other page too: {said}");
+            std::thread::sleep(Duration::from_millis(500));
+        }
+    }
+}
+
+#[test]
+#[ignore = "tier long"]
+fn a_manager_keeps_units_rooms_and_people_up_to_date() {
+    play("upkeep.js", BROWSER);
+}
+
+#[test]
+#[ignore = "tier long"]
+fn staff_preview_import_and_undo_a_file_within_their_own_rights() {
+    play("import.js", BROWSER);
+}
+
+#[test]
+#[ignore = "tier long"]
+fn the_officer_and_a_manager_erase_patients_and_confirm_a_rotation() {
+    if has_tools(&format!("{BROWSER} openssl")) {
+        let mut site = Site::new();
+        site.environment = vec![("PLANTAO_PRIVACY_MINUTE", "1ms".into())];
+        site.follow(include_str!("../../../docs/operations/instalar.md"));
+        play_on(site, "privacy.js", serde_json::json!({}));
+    }
+}
+
+#[test]
+fn the_officer_takes_an_incident_from_its_alert_to_the_closed_file_and_does_each_other_duty() {
+    play("incident.js", &format!("{BROWSER} openssl python3"));
+}
+
+#[test]
+#[ignore = "tier long"]
+fn a_manager_decides_handovers_and_follows_the_backups_of_computers() {
+    if has_tools(&format!("{BROWSER} restic")) {
+        let mut site = Site::new();
+        site.environment = vec![("PLANTAO_CHUNKS_BACKUP_RESERVE", "0 MiB".into())];
+        site.follow(include_str!("../../../docs/operations/instalar.md"));
+        play_on(site, "computers.js", serde_json::json!({}));
+    }
+}
+
+#[test]
+#[ignore = "tier long"]
+fn pages_stay_small_and_quick_for_fifty_browsers() {
+    play("load.js", "node");
+}

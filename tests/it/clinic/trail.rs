@@ -1,0 +1,220 @@
+//! What happened is told: to another screen at once and exactly, and to the auditor whatever it was.
+
+use crate::support::world::{DAY, NOON, World, booking, id};
+use futures_util::{StreamExt, TryStreamExt};
+use plantao_client::services::{WatchError, WatchEvent};
+use plantao_client::{Cluster, Id};
+use plantao_proto::public::v1 as wire;
+use plantao_tests::wait::{PATIENCE, until};
+use tokio::time::timeout;
+
+/// The first `count` changes of the agenda of `unit` from `from_index` on.
+pub(crate) async fn changes(cluster: &Cluster, from_index: u64, unit: Id, count: usize) -> Vec<wire::Change> {
+    let request =
+        wire::WatchRequest { from_index, unit_id: unit.to_wire(), modules: vec![wire::Module::Agenda.into()] };
+    let mut stream = Box::pin(cluster.watch(request));
+    let mut found = Vec::new();
+    while found.len() < count {
+        match timeout(PATIENCE, stream.next()).await.expect("a change in time").expect("no end").unwrap() {
+            WatchEvent::Change(change) => found.push(change),
+            WatchEvent::Started { .. } | WatchEvent::Progress { .. } | WatchEvent::Resumed { .. } => {}
+        }
+    }
+    found
+}
+
+pub(crate) async fn another_screen_sees_each_booking_once_and_in_order(world: &World) {
+    let (centro, jardins) = (world.through("centro"), world.through("jardins"));
+    let start = NOON + 50 * DAY;
+    let unit = world.jardins.unit;
+    let book =
+        |n: i64| booking(world.patients[0], world.jardins.slot(0, start + n * 60 * crate::support::world::MINUTE, 30));
+    let first = centro.book(book(0)).await.unwrap();
+
+    // The watch stands on one node, the bookings come through the other.
+    let watching = tokio::spawn({
+        let jardins = jardins.clone();
+        async move { changes(&jardins, first.index, unit, 5).await }
+    });
+    let mut wanted = vec![first.index];
+    for n in 1..5 {
+        wanted.push(centro.book(book(n)).await.unwrap().index);
+    }
+    let seen = watching.await.unwrap();
+    assert_eq!(seen.iter().map(|change| change.index).collect::<Vec<_>>(), wanted);
+    assert!(seen.iter().all(|change| change.unit_id == unit.to_wire() && change.module() == wire::Module::Agenda));
+
+    // Whoever comes back at an index, to another node, is told the same from there on.
+    let again = changes(&centro, wanted[2], unit, 3).await;
+    assert_eq!(again, seen[2..]);
+    a_watch_begins_at_the_next_index_and_not_beyond(&[&centro, &jardins], wanted[4]).await;
+    a_watch_that_would_show_nothing_is_refused(world).await;
+}
+
+/// What a watch from `from_index` on says first.
+async fn first_of(cluster: &Cluster, from_index: u64) -> Result<WatchEvent, WatchError> {
+    let mut stream = Box::pin(cluster.watch(wire::WatchRequest { from_index, ..Default::default() }));
+    timeout(PATIENCE, stream.next()).await.expect("a word in time").expect("no end")
+}
+
+/// After a quorum recovery the log may end before what a program has seen: it must hear so instead of waiting for ever.
+async fn a_watch_begins_at_the_next_index_and_not_beyond(nodes: &[&Cluster], last: u64) {
+    for cluster in nodes {
+        let next = first_of(cluster, last + 1).await;
+        assert!(matches!(next, Ok(WatchEvent::Started { from_index }) if from_index == last + 1), "{next:?}");
+        for beyond in [last + 1_000_000, u64::MAX] {
+            let refused = first_of(cluster, beyond).await;
+            let again = match refused {
+                Err(WatchError::Compacted { list_from_index }) => list_from_index,
+                other => panic!("{other:?}"),
+            };
+            assert!(again > last && again < beyond, "{again}");
+        }
+    }
+}
+
+async fn a_watch_that_would_show_nothing_is_refused(world: &World) {
+    let refused = |cluster: Cluster, modules: Vec<i32>| async move {
+        let mut stream = Box::pin(cluster.watch(wire::WatchRequest { modules, ..Default::default() }));
+        match timeout(PATIENCE, stream.next()).await.expect("a word in time").expect("no end") {
+            Err(WatchError::Lost(error)) => error.code(),
+            other => panic!("{other:?}"),
+        }
+    };
+    assert_eq!(refused(world.network.client("rede/auditor/auditoria", &["centro"]), Vec::new()).await, Some(1001));
+    assert_eq!(refused(world.through("centro"), vec![wire::Module::Audit.into()]).await, Some(1001));
+}
+
+pub(crate) async fn whoever_reads_a_record_is_in_the_trail(world: &World) {
+    let software = world.through("centro");
+    let (record, document) = (id(), b"{\"resourceType\":\"Observation\",\"note\":\"x\"}".to_vec());
+    let request = wire::AddRecordRequest {
+        header: None,
+        record_id: record.to_wire(),
+        patient_id: world.patients[1].to_wire(),
+        unit_id: world.centro.unit.to_wire(),
+        kind: "Observation".to_owned(),
+        authored_ms: NOON,
+        document: document.clone().into(),
+    };
+    software.add_record(request).await.unwrap();
+    let amended = wire::AmendRecordRequest {
+        header: None,
+        record_id: record.to_wire(),
+        seen_version: 1,
+        reason: "outra leitura".to_owned(),
+        document: document.clone().into(),
+    };
+    software.amend_record(amended).await.unwrap();
+    let clinician = world.network.client("centro/clinician/consultorio-7", &["centro"]);
+    let read = wire::GetRecordRequest { read: None, record_id: record.to_wire(), version: 0 };
+    let answer = clinician.get_record(read).await.unwrap();
+    assert_eq!(&answer.document[..], &document[..], "to the byte");
+    let denied = world.network.client("centro/reception/balcao", &["centro"]);
+    let read = wire::GetRecordRequest { read: None, record_id: record.to_wire(), version: 0 };
+    assert_eq!(crate::support::world::code(denied.get_record(read).await), 1001);
+
+    let auditor = world.network.client("rede/auditor/auditoria", &["jardins"]);
+    let actor = |who: &str| {
+        let identity = format!("spiffe://{}/unit/{who}", plantao_tests::network::CLUSTER);
+        identity.parse::<plantao_client::identity::Identity>().unwrap().actor_id()
+    };
+    // Of the version that was shown: a node that had an older one when it was asked has noted that as well.
+    let entry_of = |who: [u8; 16], version: u32| {
+        let auditor = auditor.clone();
+        async move {
+            let request =
+                wire::ListEntriesRequest { actor_id: who.to_vec().into(), page_size: 500, ..Default::default() };
+            let entries = auditor.list_entries(request).await.map_err(|error| error.to_string())?.entries;
+            let is_it = |entry: &&wire::AuditEntry| entry.object_id == record.to_wire() && entry.version == version;
+            entries.iter().find(is_it).cloned().ok_or_else(|| format!("{} other entries", entries.len()))
+        }
+    };
+    // From the node's journal into the log, and so to the other unit.
+    let entry = until("the read in the trail", || entry_of(actor("centro/clinician/consultorio-7"), 2)).await;
+    assert_eq!((entry.refusal, entry.module()), (0, wire::Module::Records));
+    assert_eq!(entry.patient_id, world.patients[1].to_wire());
+    let entry = until("the refused read in the trail", || entry_of(actor("centro/reception/balcao"), 0)).await;
+    assert_eq!(entry.refusal, 1001, "nothing was shown");
+
+    for node in ["centro", "jardins"] {
+        let auditor = world.network.client("rede/auditor/auditoria", &[node]);
+        let trail = auditor.verify_trail(wire::VerifyTrailRequest { read: None }).await.unwrap();
+        assert!(trail.whole && trail.entries > 10, "{node}: {trail:?}");
+    }
+}
+
+/// More than one page of them, written in another order.
+pub(crate) async fn all_records_of_a_patient_come_by_authored_time_and_each_is_in_the_trail(world: &World) {
+    const COUNT: i64 = 130;
+    let (software, patient) = (world.through("centro"), world.patients[1]);
+    let authored = |nth: i64| NOON + 1 + nth * 37 % COUNT;
+    let written = futures_util::stream::iter(0..COUNT).map(|nth| {
+        let request = wire::AddRecordRequest { authored_ms: authored(nth), ..world.record(id(), patient) };
+        let (software, record) = (software.clone(), request.record_id.clone());
+        async move { software.add_record(request).await.map(|_| (authored(nth), record)) }
+    });
+    let mut written: Vec<_> = written.buffered(16).try_collect().await.unwrap();
+    written.sort();
+
+    let clinician = world.network.client("centro/clinician/consultorio-8", &["centro"]);
+    let request = wire::ReadRecordsRequest { read: None, patient_id: patient.to_wire() };
+    let read = clinician.read_records(request).await.unwrap();
+    let heads = read.map_ok(|record| record.head.unwrap()).map_ok(|head| (head.authored_ms, head.id));
+    let read: Vec<_> = heads.try_collect().await.unwrap();
+    assert!(read.is_sorted_by_key(|(authored_ms, _)| *authored_ms));
+    let read: Vec<_> = read.into_iter().filter(|one| written.contains(one)).collect();
+    assert_eq!(read, written);
+
+    let identity = format!("spiffe://{}/unit/centro/clinician/consultorio-8", plantao_tests::network::CLUSTER);
+    let actor = identity.parse::<plantao_client::identity::Identity>().unwrap().actor_id();
+    let auditor = world.network.client("rede/auditor/auditoria", &["jardins"]);
+    until("every read in the trail", || async {
+        let request =
+            wire::ListEntriesRequest { actor_id: actor.to_vec().into(), page_size: 500, ..Default::default() };
+        let entries = auditor.list_entries(request).await.map_err(|error| error.to_string())?.entries;
+        let missing = written.iter().filter(|(_, id)| !entries.iter().any(|entry| entry.object_id == *id)).count();
+        if missing == 0 { Ok(()) } else { Err(format!("{missing} are not there")) }
+    })
+    .await;
+}
+
+pub(crate) async fn health_and_metrics_tell_what_they_should(world: &World) {
+    let (certificate, key) = world.network.credentials(crate::support::world::SOFTWARE);
+    for node in world.network.nodes() {
+        let channel = crate::support::raw::with_files(&world.network, &certificate, &key, &node.public());
+        // A sealed node refuses every write and every record: programs are to go elsewhere.
+        let serves = if node.spec().keyed { 1 } else { 2 };
+        let health = |service: &str| {
+            let request = [&[10, service.len() as u8], service.as_bytes()].concat();
+            crate::support::raw::call(channel.clone(), "/grpc.health.v1.Health/Check", request.into())
+        };
+        for (service, expected) in
+            [("", serves), ("plantao.public.v1.PatientService", serves), ("plantao.public.v1.AuditService", 1)]
+        {
+            let answer = health(service).await.unwrap();
+            assert_eq!(&answer[..], [8, expected], "{}: {service}", node.name());
+        }
+        assert!(health("plantao.admin.v1.ClusterService").await.is_err(), "a service of another port");
+        // The gauges of copies appear with a node's first look at what it should hold.
+        until("every described metric is served", || async {
+            let text = String::from_utf8(crate::clinic::secrecy::metrics(&node.metrics())).unwrap();
+            let names = plantao_node::telemetry::metrics::ALL.iter().map(|(name, ..)| *name);
+            let missing: Vec<&str> = names.filter(|name| !text.contains(&format!("\n{name}"))).collect();
+            if missing.is_empty() { Ok(()) } else { Err(format!("{} does not serve {missing:?}", node.name())) }
+        })
+        .await;
+    }
+}
+
+/// `error` means that a person must act; in a healthy network nobody must.
+pub(crate) fn nobody_had_to_be_woken(world: &World) {
+    for node in world.network.nodes() {
+        let log = world.network.log(node.name());
+        assert!(log.lines().count() > 2, "{} logs nothing", node.name());
+        for line in log.lines() {
+            let parsed: serde_json::Value = serde_json::from_str(line).expect("a log line is JSON");
+            assert!(parsed["level"] != "ERROR", "{}: {line}", node.name());
+        }
+    }
+}

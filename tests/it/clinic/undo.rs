@@ -1,0 +1,252 @@
+//! Somebody changed what should have stayed, with a good certificate. It comes back: once, as it was, with what was made since
+//! still there. `first_day/undo.rs` follows the runbook.
+
+use crate::support::world::{DAY, MINUTE, NOON, TOOL, World, appointments, booking, id};
+use plantao_client::services::LINEARIZABLE;
+use plantao_client::{Cluster, Id};
+use plantao_proto::public::v1::{self as wire, Appointment, AppointmentState, Slot};
+use plantao_tests::json_tables::told;
+use plantao_tests::network::{CLUSTER, text};
+use serde_json::Value;
+use std::process::{Command, Output};
+use std::time::{Duration, SystemTime};
+
+const START: i64 = NOON + 300 * DAY;
+/// Who does the damage, and who repairs it.
+const CULPRIT: &str = "rede/integration/descuidado";
+const REPAIR: &str = "rede/integration/reparo";
+
+/// The tool with these words, as somebody who works there.
+fn tool(world: &World, who: &str, words: &[&str]) -> Output {
+    command(world, who, words).output().unwrap()
+}
+
+pub(crate) fn command(world: &World, who: &str, words: &[&str]) -> Command {
+    let (certificate, key) = world.network.credentials(who);
+    let endpoints = ["centro", "jardins"].map(|name| world.network.node(name).public()).join(",");
+    let mut tool = Command::new(TOOL);
+    tool.env_clear().env("PLANTAO_CLUSTER", CLUSTER).env("PLANTAO_ENDPOINTS", endpoints);
+    tool.env("PLANTAO_CA", world.network.roots()).env("PLANTAO_CERT", certificate).env("PLANTAO_KEY", key);
+    tool.args(words).args(["--no-input", "--timeout", "60"]);
+    tool
+}
+
+fn json(world: &World, who: &str, code: i32, words: &[&str]) -> Value {
+    let output = tool(world, who, &[words, &["-o", "json"]].concat());
+    assert_eq!(output.status.code(), Some(code), "{words:?}: {}", text(&output));
+    told(&output)
+}
+
+/// A time of the network that everything until now belongs to, and nothing after.
+pub(crate) async fn now(world: &World) -> String {
+    let software = world.through("centro");
+    let page = wire::ListUnitsRequest { read: Some(LINEARIZABLE), page: None };
+    let at_ms = software.list_units(page).await.unwrap().as_of.unwrap().time_ms;
+    let clock_ms = || {
+        let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap();
+        i64::try_from(since.as_millis()).unwrap()
+    };
+    let at_ms = at_ms.max(clock_ms());
+    while clock_ms() <= at_ms + 1 {
+        tokio::time::sleep(Duration::from_millis(1)).await;
+    }
+    plantao_client::time::format_rfc3339(at_ms).unwrap()
+}
+
+/// The bookings of the first unit from a day on, without their versions.
+pub(crate) async fn agenda(world: &World, from_ms: i64) -> Vec<Appointment> {
+    let all = appointments(&world.through("jardins"), world.centro.unit).await;
+    let of_test =
+        all.into_iter().filter(|one| (from_ms..from_ms + 7 * DAY).contains(&one.slot.as_ref().unwrap().start_ms));
+    of_test.map(|one| Appointment { version: 0, ..one }).collect()
+}
+
+pub(crate) async fn book_day(world: &World, day_ms: i64, count: i64) -> Vec<Id> {
+    let software = world.through("centro");
+    let mut ids = Vec::new();
+    for nth in 0..count {
+        let patient = world.patients[usize::try_from(nth % 3).unwrap()];
+        let request = booking(patient, world.centro.slot(0, day_ms + nth * 30 * MINUTE, 30));
+        ids.push(Id::from_wire(&request.appointment_id).unwrap());
+        software.book(request).await.unwrap();
+    }
+    ids
+}
+
+pub(crate) async fn shift(software: &Cluster, appointment: Id, seen_version: u32, slot: Slot) {
+    let request = wire::MoveAppointmentRequest {
+        header: None,
+        appointment_id: appointment.to_wire(),
+        seen_version,
+        slot: Some(slot),
+        encaixe_reason: String::new(),
+    };
+    software.move_appointment(request).await.unwrap();
+}
+
+pub(crate) async fn cancel(software: &Cluster, appointment: Id, seen_version: u32) {
+    let request = wire::ChangeAppointmentStateRequest {
+        header: None,
+        appointment_id: appointment.to_wire(),
+        seen_version,
+        state: AppointmentState::Cancelled.into(),
+        reason: "engano".into(),
+    };
+    software.change_appointment_state(request).await.unwrap();
+}
+
+pub(crate) async fn record(world: &World, record: Id) -> Vec<u8> {
+    let request = wire::GetRecordRequest { read: Some(LINEARIZABLE), record_id: record.to_wire(), version: 0 };
+    world.through("jardins").get_record(request).await.unwrap().document.to_vec()
+}
+
+pub(crate) async fn amend(software: &Cluster, record: Id) {
+    let request = wire::AmendRecordRequest {
+        header: None,
+        record_id: record.to_wire(),
+        seen_version: 1,
+        reason: "x".into(),
+        document: b"XXXX".to_vec().into(),
+    };
+    software.amend_record(request).await.unwrap();
+}
+
+/// All bookings of a day exchange their slots in one circle, some are cancelled, records and a patient are overwritten, and one
+/// booking is invented. Afterwards somebody else books.
+pub(crate) async fn what_one_certificate_did_is_undone_and_nothing_else(world: &World) {
+    let ids = book_day(world, START, 12).await;
+    let records = [id(), id(), id()];
+    for one in records {
+        world.through("centro").add_record(world.record(one, world.patients[0])).await.unwrap();
+    }
+    let (before, at) = (agenda(world, START).await, now(world).await);
+
+    let culprit = world.network.client(CULPRIT, &["centro"]);
+    let slot = |nth: i64| world.centro.slot(0, START + nth * 30 * MINUTE, 30);
+    shift(&culprit, ids[0], 1, world.centro.slot(0, START + 2 * DAY, 30)).await;
+    for (one, freed) in ids[1..9].iter().zip(0..) {
+        shift(&culprit, *one, 1, slot(freed)).await;
+    }
+    shift(&culprit, ids[0], 2, slot(8)).await;
+    for one in &ids[9..] {
+        cancel(&culprit, *one, 1).await;
+    }
+    for one in records {
+        amend(&culprit, one).await;
+    }
+    let renamed = wire::AmendPatientRequest {
+        header: None,
+        patient_id: world.patients[2].to_wire(),
+        seen_version: 1,
+        demographics: Some(wire::Demographics { name: "XXXX".into(), ..Default::default() }),
+    };
+    culprit.amend_patient(renamed).await.unwrap();
+    culprit.book(booking(world.patients[0], world.centro.slot(1, START + DAY, 30))).await.unwrap();
+    let later = booking(world.patients[1], world.centro.slot(1, START + DAY + 60 * MINUTE, 30));
+    world.through("centro").book(later.clone()).await.unwrap();
+
+    let scope = ["--changed-by", CULPRIT, "--since", &at];
+    let plan = json(world, REPAIR, 0, &[&["restore", "plan"], &scope[..]].concat());
+    assert_eq!((&plan["returns"], &plan["cancels"], &plan["left"]), (&16.into(), &1.into(), &0.into()), "{plan}");
+    assert!(plan.to_string().contains("Iracema Tupinambá Furtado") && plan.to_string().contains("XXXX"), "{plan}");
+    assert_ne!(record(world, records[0]).await, b"{}", "a plan writes nothing");
+
+    // Reception sees what it may not repair, and who may.
+    let seen = json(world, "centro/reception/balcao", 0, &[&["restore", "plan"], &scope[..]].concat());
+    assert_eq!((&seen["denied"][0]["module"], &seen["denied"][0]["count"]), (&"records".into(), &3.into()), "{seen}");
+    assert!(seen["denied"][0]["roles"].to_string().contains("clinician"), "{seen}");
+
+    let apply = [&["restore", "apply"], &scope[..], &["--reason", "acidente"]].concat();
+    let refused = tool(world, REPAIR, &apply);
+    assert_eq!(refused.status.code(), Some(2), "{}", text(&refused));
+    let other = tool(world, REPAIR, &[&apply[..], &["--yes", "--plan", "00000000"]].concat());
+    assert_eq!(other.status.code(), Some(6), "{}", text(&other));
+    let number = &plan["plan"].as_str().unwrap()[..8];
+    let done = json(world, REPAIR, 0, &[&apply[..], &["--yes", "--plan", number]].concat());
+    assert_eq!((&done["restored"]["appointments"], &done["restored"]["records"]), (&13.into(), &3.into()), "{done}");
+    assert_eq!((&done["restored"]["patients"], &done["returns"]), (&1.into(), &0.into()), "{done}");
+
+    let after = agenda(world, START).await;
+    let (kept, new): (Vec<_>, Vec<_>) = after.into_iter().partition(|one| before.iter().any(|old| old.id == one.id));
+    assert_eq!(kept, before);
+    let held: Vec<_> = new.iter().filter(|one| one.state() == AppointmentState::Booked).map(|one| &one.id).collect();
+    assert_eq!(held, [&later.appointment_id], "what somebody else booked stays, what was invented is cancelled");
+    for one in records {
+        assert_eq!(record(world, one).await, b"{}");
+    }
+    let again = json(world, REPAIR, 0, &[&apply[..], &["--yes"]].concat());
+    assert_eq!((&again["returns"], &again["restored"]["appointments"]), (&0.into(), &0.into()), "{again}");
+
+    let history = json(world, REPAIR, 0, &["agenda", "history", &ids[11].to_string()]);
+    let versions = history["versions"].as_array().unwrap();
+    let told: Vec<_> =
+        versions.iter().map(|one| (one["state"].as_str().unwrap(), one["reason"].as_str().unwrap())).collect();
+    assert_eq!(told, [("booked", "acidente"), ("cancelled", "engano"), ("booked", "")], "{history}");
+    assert_eq!((&versions[0]["restored_version"], &history["older_missing"]), (&1.into(), &false.into()), "{history}");
+    world.network.digests_agree().await;
+}
+
+pub(crate) async fn a_restore_that_makes_no_sense_is_refused(world: &World) {
+    let plan = |words: &[&str]| tool(world, REPAIR, &[&["restore", "plan"], words, &["-o", "json"]].concat());
+    for (words, exit, said) in [
+        (&["--unit", "centro", "--at", "2999-01-01 08:00"][..], 2, "PLT-2653"),
+        (&["--at", "2026-01-01 08:00"], 2, "PLT-9033"),
+        (&["--appointment", &id().to_string(), "--at", "2026-01-01 08:00"], 7, ""),
+        (&["--changed-by", "ninguem", "--since", "2026-01-01 08:00"], 2, "PLT-9125"),
+        (&["--changed-by", "centro/reception/ninguem", "--since", "2026-01-01 08:00"], 2, "PLT-9125"),
+        (&["--changed-by", &id().to_string(), "--since", "2026-01-01 08:00"], 2, "PLT-9125"),
+        (&["--unit", "centro", "--at", "01/01/26 08:00"], 2, "PLT-9010"),
+    ] {
+        let output = plan(words);
+        assert_eq!(output.status.code(), Some(exit), "{words:?}: {}", text(&output));
+        assert!(text(&output).contains(said), "{words:?}: {}", text(&output));
+    }
+    // Nothing changed since: no fault.
+    let at = now(world).await;
+    let nothing = json(world, REPAIR, 0, &["restore", "plan", "--unit", "jardins", "--at", &at]);
+    assert_eq!(nothing["items"], Value::Array(Vec::new()));
+    let operator = tool(world, "rede/operator/plantonista", &["restore", "plan", "--unit", "centro", "--at", &at]);
+    assert_eq!(operator.status.code(), Some(8), "{}", text(&operator));
+}
+
+/// The old slot was given to somebody else meanwhile: that booking stays, and the other is listed.
+pub(crate) async fn a_slot_that_was_given_away_is_a_conflict(world: &World) {
+    let day = START + 10 * DAY;
+    let ids = book_day(world, day, 3).await;
+    let at = now(world).await;
+    for one in &ids {
+        cancel(&world.through("centro"), *one, 1).await;
+    }
+    let taken = booking(world.patients[2], world.centro.slot(0, day, 30));
+    world.through("centro").book(taken.clone()).await.unwrap();
+    let date = plantao_client::time::format_rfc3339(day).unwrap()[..10].to_owned();
+    let words = ["restore", "apply", "--day", &date, "--at", &at, "--reason", "engano", "--yes"];
+    let done = json(world, "centro/reception/balcao", 3, &words);
+    assert_eq!(done["restored"]["appointments"], 2, "{done}");
+    let conflict = done["items"].as_array().unwrap().iter().find(|one| one["obstacle"] == "slot_taken").unwrap();
+    let holder = Id::from_wire(&taken.appointment_id).unwrap().to_string();
+    assert_eq!((&conflict["id"], &conflict["holder_appointment_id"]), (&ids[0].to_string().into(), &holder.into()));
+}
+
+/// Two people press the button at the same moment.
+pub(crate) async fn two_restores_at_once_do_everything_once(world: &World) {
+    let day = START + 20 * DAY;
+    let ids = book_day(world, day, 16).await;
+    let (before, at) = (agenda(world, day).await, now(world).await);
+    for one in &ids {
+        cancel(&world.through("centro"), *one, 1).await;
+    }
+    let words = ["restore", "apply", "--unit", "centro", "--at", &at, "--reason", "engano", "--yes", "-o", "json"];
+    let outputs = std::thread::scope(|scope| {
+        let both =
+            ["rede/integration/um", "rede/integration/dois"].map(|who| scope.spawn(move || tool(world, who, &words)));
+        both.map(|one| one.join().unwrap())
+    });
+    for output in outputs {
+        assert_eq!(output.status.code(), Some(0), "{}", text(&output));
+    }
+    assert_eq!(agenda(world, day).await, before);
+    let all = appointments(&world.through("centro"), world.centro.unit).await;
+    let ours = all.iter().filter(|one| ids.iter().any(|id| id.to_wire() == one.id));
+    assert!(ours.clone().count() == ids.len() && ours.clone().all(|one| one.version == 3), "{all:?}");
+}

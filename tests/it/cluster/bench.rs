@@ -1,0 +1,69 @@
+//! `plantao bench` writes patients that nobody can delete, so it runs only where every node says that the network is a trial.
+
+use crate::support::world::{SOFTWARE, TOOL, World};
+use plantao_client::config::{Context, Contexts};
+use plantao_client::services::LINEARIZABLE;
+use plantao_proto::public::v1::ListUnitsRequest;
+use plantao_tests::network::CLUSTER;
+use plantao_tests::wait::until;
+use std::process::Output;
+use std::time::Duration;
+use tokio::process::Command;
+use tokio::time::timeout;
+
+/// A measurement of one second by the tool, as a person with both identities runs it; `nodes` are those that are asked.
+async fn bench(world: &World, nodes: &[&str], language: &str) -> Output {
+    let network = &world.network;
+    let ((cert, key), (admin_cert, admin_key)) =
+        (network.credentials(SOFTWARE), network.credentials("rede/operator/plantao"));
+    let context = Context {
+        cluster: CLUSTER.to_owned(),
+        label: String::new(),
+        endpoints: vec![network.node("centro").public()],
+        admin_endpoints: nodes.iter().map(|name| network.node(name).admin()).collect(),
+        ca: network.roots(),
+        cert,
+        key,
+        admin_cert: Some(admin_cert),
+        admin_key: Some(admin_key),
+        ..Context::default()
+    };
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("config.toml");
+    let contexts = Contexts { current: Some("rede".to_owned()), contexts: [("rede".to_owned(), context)].into() };
+    contexts.save(&file).unwrap();
+    let mut command = Command::new(TOOL);
+    command.env_clear().arg("--config").arg(&file).args(["--lang", language, "bench", "write"]);
+    command.args(["--clients", "2", "--seconds", "1", "--warmup", "0", "--quiet"]).kill_on_drop(true);
+    timeout(Duration::from_secs(60), command.output()).await.unwrap().unwrap()
+}
+
+async fn units(world: &World) -> usize {
+    let request = ListUnitsRequest { read: Some(LINEARIZABLE), page: None };
+    world.through("centro").list_units(request).await.unwrap().units.len()
+}
+
+pub(crate) async fn a_benchmark_writes_nothing_into_a_network_of_patients(world: &World) {
+    let before = units(world).await;
+    for (language, why) in [("en", "nodes without chunks.simulated_media"), ("pt-br", "nós sem chunks.simulated_media")]
+    {
+        let refused = bench(world, &["centro", "jardins", "cofre"], language).await;
+        let told = String::from_utf8_lossy(&refused.stderr);
+        assert_eq!(refused.status.code(), Some(6), "{told}");
+        assert!(told.contains("PLT-9037") && told.contains(why) && told.contains("cofre"), "{told}");
+    }
+    assert_eq!(units(world).await, before);
+}
+
+pub(crate) async fn a_benchmark_runs_where_every_node_is_on_trial(world: &World) {
+    let before = units(world).await;
+    let refused = bench(world, &["centro", "jardins"], "en").await;
+    assert_eq!(refused.status.code(), Some(6), "a node that was not asked counts as one with patients");
+    assert_eq!(units(world).await, before);
+    until("a measurement", async || {
+        let done = bench(world, &["centro", "jardins", "cofre"], "en").await;
+        if done.status.success() { Ok(()) } else { Err(String::from_utf8_lossy(&done.stderr).into_owned()) }
+    })
+    .await;
+    assert!(units(world).await > before);
+}

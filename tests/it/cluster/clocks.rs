@@ -1,0 +1,64 @@
+//! All clocks of a network are wrong at once: after a power cut, by one time server, or because machines of one template read their
+//! hardware clock in the wrong zone.
+
+use crate::cluster::lead::tool;
+use crate::cluster::machine::{FAKETIME, has_faketime};
+use crate::support::world::{World, id};
+use plantao_client::Id;
+use plantao_proto::public::v1::RequestHeader;
+use plantao_tests::wait::until;
+use std::time::SystemTime;
+
+const NODES: [&str; 3] = ["centro", "jardins", "cofre"];
+
+/// Stops all nodes and starts them again, through `words`.
+async fn restart(world: &mut World, words: &[&str]) {
+    for node in NODES {
+        world.network.stop(node).await;
+        world.network.start_through(node, words);
+    }
+    for node in NODES {
+        world.network.run_node(node).await;
+    }
+}
+
+/// As programs make it that know nothing of the network's clock.
+fn header() -> Option<RequestHeader> {
+    let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap();
+    let not_after_ms = i64::try_from(since.as_millis()).unwrap() + 20_000;
+    Some(RequestHeader { request_id: Id::random().unwrap().to_wire(), not_after_ms })
+}
+
+pub(crate) async fn clocks_that_were_hours_ahead_stop_no_write(world: &mut World) {
+    if !has_faketime() {
+        return;
+    }
+    let preload = format!("LD_PRELOAD={FAKETIME}");
+    restart(world, &["env", &preload, "FAKETIME=+8h", "FAKETIME_DONT_FAKE_MONOTONIC=1"]).await;
+    // Beside these nodes the clock of every program is eight hours slow: the client library learns the network's.
+    let (slow, record) = (world.through("centro"), id());
+    until("a record by a slow clock", || async {
+        let added = slow.add_record(world.record(record, world.patients[0])).await;
+        added.map(drop).map_err(|error| error.to_string())
+    })
+    .await;
+
+    restart(world, &[]).await;
+    let through = world.through("jardins");
+    until("a record by the right clock", || async {
+        let request =
+            plantao_proto::public::v1::AddRecordRequest { header: header(), ..world.record(id(), world.patients[0]) };
+        through.add_record(request).await.map(drop).map_err(|error| error.to_string())
+    })
+    .await;
+    for command in ["status", "doctor"] {
+        until("an operator to see it", || async {
+            let (code, said) = tool(&world.network, &[command]).await;
+            let is_told =
+                said.contains("the network's time is 7 h 5") && said.contains(" ahead of the clocks, until 20");
+            if is_told { Ok(()) } else { Err(format!("{command}: {code} {said}")) }
+        })
+        .await;
+    }
+    world.network.digests_agree().await;
+}

@@ -1,0 +1,21 @@
+//! Nodes, links, disks and clocks fail, members change, and the network goes on.
+
+pub(crate) mod addresses;
+pub(crate) mod bench;
+pub(crate) mod certificates;
+pub(crate) mod clocks;
+pub(crate) mod copies;
+pub(crate) mod damaged_log;
+pub(crate) mod disk_space;
+pub(crate) mod doctor;
+pub(crate) mod faults;
+pub(crate) mod lead;
+pub(crate) mod links;
+pub(crate) mod machine;
+pub(crate) mod members;
+pub(crate) mod quorum;
+pub(crate) mod released;
+pub(crate) mod starting;
+pub(crate) mod survivor;
+pub(crate) mod upgrade;
+pub(crate) mod wiped;

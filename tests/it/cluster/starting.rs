@@ -1,0 +1,354 @@
+//! A node with many rows takes seconds to verify them after a start. Meanwhile it votes, passes requests of programs on to another
+//! node, and applies nothing. Here the rows are few, and the engine under them reads them only when it is told to.
+
+use crate::support::world::{DAY, MINUTE, NOON, SOFTWARE, World, appointments, booking, id};
+use plantao_domain::view::Order;
+use plantao_domain::{PatientId, rows};
+use plantao_node::app::{App, Platform, Storage};
+use plantao_node::config::{Config, Sources, load};
+use plantao_node::consensus::Role;
+use plantao_node::storage::state::engine::{Engine, EngineError, RawBatch, RawView, Visit};
+use plantao_node::storage::state::{OpenEngine, engines};
+use plantao_proto::public::v1 as wire;
+use plantao_tests::wait::{PATIENCE, until};
+use std::collections::BTreeMap;
+use std::ops::Deref;
+use std::path::Path;
+use std::process::Stdio;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{Arc, Condvar, Mutex, OnceLock};
+use std::time::Duration;
+use tokio::process::Command;
+use tokio::task::JoinHandle;
+use tokio::time::timeout;
+
+/// What the engines of one node do.
+#[derive(Default)]
+struct Slow {
+    /// Ranges wait for it.
+    released: Mutex<bool>,
+    changed: Condvar,
+    /// An engine loses the next row that a range finds, for good.
+    loses_one: AtomicBool,
+    /// Each read of a patient's row takes a while.
+    dawdles: AtomicBool,
+    written: AtomicUsize,
+    opened: AtomicUsize,
+}
+
+impl Slow {
+    fn release(&self) {
+        *self.released.lock().unwrap() = true;
+        self.changed.notify_all();
+    }
+
+    fn engines(self: &Arc<Self>) -> OpenEngine {
+        let (slow, open) = (Arc::clone(self), engines());
+        Arc::new(move |kind, directory| {
+            slow.opened.fetch_add(1, Ordering::SeqCst);
+            let engine = SlowEngine { engine: open(kind, directory)?, slow: Arc::clone(&slow), lost: OnceLock::new() };
+            Ok(Box::new(engine) as Box<dyn Engine>)
+        })
+    }
+}
+
+/// Held by the test: if it fails, nobody waits for ever.
+struct Held(Arc<Slow>);
+
+impl Deref for Held {
+    type Target = Slow;
+
+    fn deref(&self) -> &Slow {
+        &self.0
+    }
+}
+
+impl Drop for Held {
+    fn drop(&mut self) {
+        self.release();
+    }
+}
+
+struct SlowEngine {
+    engine: Box<dyn Engine>,
+    slow: Arc<Slow>,
+    /// The key of the row that no range of this engine gives any more.
+    lost: OnceLock<Vec<u8>>,
+}
+
+impl RawView for SlowEngine {
+    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, EngineError> {
+        let patient = rows::patient_key(PatientId::from_bytes([0; 16]));
+        if self.slow.dawdles.load(Ordering::SeqCst) && key.first() == patient.first() {
+            std::thread::sleep(Duration::from_millis(500));
+        }
+        self.engine.get(key)
+    }
+
+    fn range(&self, from: &[u8], to: &[u8], order: Order, visit: Visit<'_>) -> Result<(), EngineError> {
+        let released = self.slow.released.lock().unwrap();
+        drop(self.slow.changed.wait_while(released, |released| !*released).unwrap());
+        self.engine.range(from, to, order, &mut |key, value| {
+            if self.slow.loses_one.swap(false, Ordering::SeqCst) {
+                self.lost.set(key.to_vec()).unwrap();
+            }
+            self.lost.get().is_some_and(|lost| lost == key) || visit(key, value)
+        })
+    }
+}
+
+impl Engine for SlowEngine {
+    fn write(&self, batch: RawBatch) -> Result<(), EngineError> {
+        self.slow.written.fetch_add(1, Ordering::SeqCst);
+        self.engine.write(batch)
+    }
+
+    fn sync(&self) -> Result<(), EngineError> {
+        self.engine.sync()
+    }
+
+    fn health(&self) -> Result<(), EngineError> {
+        self.engine.health()
+    }
+}
+
+/// One process has one set of metrics, and several nodes are in this one.
+fn config(file: &Path) -> Config {
+    let mut config = load(&Sources { file, environment: &BTreeMap::new(), flags: &[] }).unwrap();
+    config.listen.metrics = None;
+    config
+}
+
+/// Starts a stopped node in this process, on engines that wait.
+fn start(world: &World, node: &str) -> (Held, JoinHandle<App>) {
+    let slow = Arc::new(Slow::default());
+    let platform = Platform { storage: Storage::Engines(slow.engines()), ..Platform::default() };
+    let config = config(world.network.node(node).config());
+    world.network.links().is(node, std::process::id());
+    let name = node.to_owned();
+    let starting = tokio::spawn(async move {
+        App::start(&config, &platform).await.unwrap_or_else(|error| panic!("{name} does not start: {error:#}"))
+    });
+    (Held(slow), starting)
+}
+
+async fn started(starting: JoinHandle<App>) -> App {
+    timeout(PATIENCE, starting).await.expect("it starts once its rows are verified").unwrap()
+}
+
+/// What `grpc.health.v1.Health/Check` answers with.
+const SERVING: [u8; 2] = [8, 1];
+const NOT_SERVING: [u8; 2] = [8, 2];
+
+async fn health(world: &World, node: &str) -> Vec<u8> {
+    let (certificate, key) = world.network.credentials(SOFTWARE);
+    let channel =
+        crate::support::raw::with_files(&world.network, &certificate, &key, &world.network.node(node).public());
+    crate::support::raw::call(channel, "/grpc.health.v1.Health/Check", Vec::new().into()).await.unwrap().to_vec()
+}
+
+/// A booking through this node alone, which must be in the agenda that it shows then.
+async fn a_booking_goes_through(world: &World, node: &str, minute: i64) {
+    let request = booking(world.patients[0], world.centro.slot(0, NOON + 90 * DAY + minute * MINUTE, 10));
+    let appointment = request.appointment_id.clone();
+    let software = world.through(node);
+    until(&format!("a booking through {node}"), || software.book(request.clone())).await;
+    let there = appointments(&software, world.centro.unit).await;
+    assert!(there.iter().any(|one| one.id == appointment), "{node} does not show it");
+}
+
+/// Commits that openraft must not queue for a node that applies none: behind 1,024 of them it answers nobody.
+const STEPS: usize = 1_100;
+
+pub(crate) async fn a_program_that_knows_a_starting_node_alone_goes_on_working(world: &mut World) {
+    // In order, so that its rows say what they are at.
+    world.network.stop("centro").await;
+    a_booking_goes_through(world, "jardins", 0).await;
+    let (slow, starting) = start(world, "centro");
+    a_booking_goes_through(world, "centro", 20).await;
+    // Content too, which needs the rights of the program itself.
+    let record = world.record(id(), world.patients[1]);
+    world.through("centro").add_record(record.clone()).await.unwrap();
+    let request = wire::GetRecordRequest { read: None, record_id: record.record_id.clone(), version: 0 };
+    let read = world.through("centro").get_record(request).await.unwrap();
+    assert_eq!(read.document, record.document);
+    // It says that it is no whole node yet.
+    assert_eq!(health(world, "centro").await, NOT_SERVING);
+    let refusal = world.network.admin("centro").get_status().await.unwrap_err();
+    assert_eq!(refusal.code(), Some(2106));
+    assert!(refusal.to_string().contains(" % done"), "{refusal}");
+
+    // It votes: without the third node, nothing is written but with its word.
+    world.network.kill("cofre").await;
+    let jardins = world.through("jardins");
+    for _ in 0..STEPS {
+        jardins.add_record(world.record(id(), world.patients[1])).await.unwrap();
+    }
+    a_booking_goes_through(world, "centro", 40).await;
+    assert!(!starting.is_finished());
+    assert_eq!(slow.written.load(Ordering::SeqCst), 0, "nothing is applied to rows that are not verified");
+
+    slow.release();
+    let app = started(starting).await;
+    a_booking_goes_through(world, "centro", 60).await;
+    assert!(slow.written.load(Ordering::SeqCst) > 0, "it applies now");
+    assert_eq!(health(world, "centro").await, SERVING);
+    app.stop().await;
+    world.network.run_node("cofre").await;
+    world.network.run_node("centro").await;
+    world.network.digests_agree().await;
+}
+
+pub(crate) async fn rows_that_are_found_damaged_late_are_rebuilt(world: &mut World) {
+    world.network.stop("centro").await;
+    let (slow, starting) = start(world, "centro");
+    a_booking_goes_through(world, "centro", 80).await;
+    let before = slow.opened.load(Ordering::SeqCst);
+    slow.loses_one.store(true, Ordering::SeqCst);
+    slow.release();
+    let app = started(starting).await;
+    assert_eq!(slow.opened.load(Ordering::SeqCst), before + 1, "made anew, once");
+    a_booking_goes_through(world, "centro", 100).await;
+    app.stop().await;
+    world.network.run_node("centro").await;
+    world.network.digests_agree().await;
+}
+
+/// Slow rows stand for a large number of patients.
+pub(crate) async fn a_node_that_still_indexes_sends_searches_on(world: &mut World) {
+    let jardins = world.through("jardins");
+    for number in 0..200 {
+        let demographics = wire::Demographics { name: format!("Zuleica Prado {number}"), ..Default::default() };
+        let request = wire::RegisterPatientRequest {
+            header: None,
+            patient_id: id().to_wire(),
+            unit_id: world.jardins.unit.to_wire(),
+            demographics: Some(demographics),
+        };
+        jardins.register_patient(request).await.unwrap();
+    }
+    world.network.digests_agree().await;
+    world.network.stop("centro").await;
+    let (slow, starting) = start(world, "centro");
+    slow.dawdles.store(true, Ordering::SeqCst);
+    slow.release();
+    let app = started(starting).await;
+    let by = wire::find_patients_request::By::Name("zuleica 199".to_owned());
+    let search = wire::FindPatientsRequest { read: None, by: Some(by) };
+
+    let both = world.network.client(SOFTWARE, &["centro", "jardins"]);
+    assert_eq!(both.find_patients(search.clone()).await.unwrap().patients.len(), 1);
+    let centro = world.through("centro");
+    until("a refusal that names the index", || async {
+        match centro.find_patients(search.clone()).await {
+            Err(error) if error.code() == Some(2107) => Ok(()),
+            other => Err(format!("{other:?}")),
+        }
+    })
+    .await;
+    slow.dawdles.store(false, Ordering::SeqCst);
+    let found = until("the complete index", || centro.find_patients(search.clone())).await;
+    assert_eq!(found.patients.len(), 1);
+    app.stop().await;
+    world.network.run_node("centro").await;
+}
+
+pub(crate) async fn a_node_that_dies_while_it_verifies_starts_again(world: &mut World) {
+    world.network.stop("centro").await;
+    for minute in [120, 140] {
+        let mut process = Command::new(std::env::current_exe().unwrap())
+            .args(["cluster::starting::a_node_to_kill", "--exact", "--nocapture"])
+            .env(TO_KILL, world.network.node("centro").config())
+            .stdout(Stdio::null())
+            .kill_on_drop(true)
+            .spawn()
+            .unwrap();
+        world.network.links().is("centro", process.id().unwrap());
+        // Both others are needed for it, so entries are in the log that the state does not have.
+        world.network.kill("cofre").await;
+        a_booking_goes_through(world, "centro", minute).await;
+        process.kill().await.unwrap();
+        world.network.run_node("cofre").await;
+    }
+    world.network.run_node("centro").await;
+    world.network.digests_agree().await;
+}
+
+/// Names the configuration of the node that [`a_node_to_kill`] is.
+const TO_KILL: &str = "PLANTAO_TESTS_NODE_TO_KILL";
+
+/// A process of the test above: a node that never gets through its rows.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_to_kill() {
+    let Some(file) = std::env::var_os(TO_KILL) else { return };
+    let config = config(Path::new(&file));
+    let platform = Platform { storage: Storage::Engines(Arc::new(Slow::default()).engines()), ..Platform::default() };
+    let ended = App::start(&config, &platform).await.map(drop);
+    panic!("its rows were never read: {ended:?}");
+}
+
+/// The rows on disk are older than the log, and no leader is there to say how far that is committed.
+pub(crate) async fn a_node_that_starts_without_a_link_has_all_that_it_had(world: &mut World) {
+    a_booking_goes_through(world, "jardins", 180).await;
+    let before = world.network.status("jardins").await.unwrap().applied_index;
+    ["centro", "cofre"].iter().for_each(|other| world.network.links().cut("jardins", other));
+    until("the node to be alone for a while", || async {
+        let condition = world.through("jardins").get_condition(wire::GetConditionRequest::default()).await.unwrap();
+        if !condition.confirmed && condition.lasting_ms > 2_000 { Ok(()) } else { Err(condition.lasting_ms) }
+    })
+    .await;
+    world.network.kill("jardins").await;
+    let (slow, starting) = start(world, "jardins");
+    until("the node to verify its rows", || async {
+        match world.network.admin("jardins").get_status().await {
+            Err(error) if error.code() == Some(2106) => Ok(()),
+            other => Err(format!("{other:?}")),
+        }
+    })
+    .await;
+    slow.release();
+    let app = started(starting).await;
+    until("the rows to catch up with the log", || async {
+        let applied = app.consensus().progress().index;
+        if applied >= before { Ok(()) } else { Err((applied, before)) }
+    })
+    .await;
+    app.stop().await;
+    world.network.links().mend();
+    world.network.run_node("jardins").await;
+    world.network.digests_agree().await;
+}
+
+/// Nobody can lead or answer before the first is verified, and then that one does.
+pub(crate) async fn when_all_start_at_once_the_first_that_is_verified_leads(world: &mut World) {
+    world.network.kill_all().await;
+    let (slow_centro, centro) = start(world, "centro");
+    let (slow_jardins, jardins) = start(world, "jardins");
+    let (slow_cofre, cofre) = start(world, "cofre");
+    for node in ["centro", "jardins", "cofre"] {
+        until("a starting node to say how far it is", || async {
+            match world.network.admin(node).get_status().await {
+                Err(error) if error.code() == Some(2106) => Ok(()),
+                other => Err(format!("{other:?}")),
+            }
+        })
+        .await;
+    }
+    slow_jardins.release();
+    let first = started(jardins).await;
+    until("the verified node to lead", || async {
+        let status = first.consensus().status();
+        if status.role == Role::Leader { Ok(()) } else { Err(status) }
+    })
+    .await;
+    a_booking_goes_through(world, "centro", 160).await;
+    slow_centro.release();
+    slow_cofre.release();
+    for app in [started(centro).await, started(cofre).await, first] {
+        app.stop().await;
+    }
+    for node in ["centro", "jardins", "cofre"] {
+        world.network.run_node(node).await;
+    }
+    world.network.digests_agree().await;
+}

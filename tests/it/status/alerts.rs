@@ -1,0 +1,142 @@
+//! Alerts reach each recipient, cover the web pages, and tell of changes that could hide a take-over.
+
+use super::leader;
+use crate::first_day::site::{Running, Site, eventually};
+use crate::first_day::{OFFICE, program};
+use plantao_test_needs::has_python;
+use rustix::process::{Pid, Signal, kill_process};
+
+/// Writes `RECIPIENT SUBJECT` to `mails`. While the file `full` exists, it defers `ti` at once and `rh` after the data.
+pub(crate) const SERVER: &str = r#"
+import email, email.policy, os, socketserver, sys
+class Session(socketserver.StreamRequestHandler):
+    def handle(self):
+        say, to = lambda text: self.wfile.write(text.encode() + b"\r\n"), []
+        say("220 x")
+        for line in self.rfile:
+            command, is_full = line.decode(), os.path.exists("full")
+            if command.startswith("RCPT") and "<ti@" in command and is_full:
+                say("452 mailbox full")
+            elif command.startswith("DATA"):
+                say("354 x")
+                data = b"".join(iter(self.rfile.readline, b".\r\n"))
+                if "rh" in to and is_full:
+                    say("451 later")
+                    continue
+                subject = email.message_from_bytes(data, policy=email.policy.default)["subject"]
+                with open("mails", "a", encoding="utf-8") as mails:
+                    mails.writelines(f"{one} {subject}\n" for one in to)
+                say("250 x")
+            else:
+                to += [command.split("<")[1].split("@")[0]] if command.startswith("RCPT") else []
+                say("250 x")
+socketserver.ThreadingTCPServer((sys.argv[1], 2525), Session).serve_forever()
+"#;
+
+/// Starts that server on `centro`.
+pub(crate) fn mail_server(site: &Site) -> Running {
+    std::fs::write(site.path("centro/server.py"), SERVER).unwrap();
+    site.spawn("centro", "exec python3 server.py 10.0.0.1")
+}
+
+/// Who has received a message with these words, in alphabetical order and with repeats.
+fn recipients(site: &Site, words: &str) -> String {
+    let mails = std::fs::read_to_string(site.path("centro/mails")).unwrap_or_default();
+    let lines = mails.lines().filter(|line| line.contains(words));
+    let mut found: Vec<&str> = lines.filter_map(|line| line.split(' ').next()).collect();
+    found.sort_unstable();
+    found.join(" ")
+}
+
+#[track_caller]
+pub(crate) fn expect(site: &Site, words: &str, expected: &str) {
+    eventually(|| {
+        Some(recipients(site, words))
+            .filter(|found| found == expected)
+            .ok_or_else(|| format!("{words}: {}", recipients(site, words)))
+    });
+}
+
+fn start_page(site: &mut Site) {
+    let process = site.run("jardins", "set -a; . ./web.env; $(readlink -f ../plantaod | sed 's|plantaod\\([^/]*\\)$|plantao-web\\1|') >>web.log 2>&1 & echo $!");
+    site.pages.push(process.trim().parse().unwrap());
+}
+
+fn kill_page(site: &mut Site) {
+    kill_process(Pid::from_raw(site.pages.pop().unwrap()).unwrap(), Signal::KILL).unwrap();
+}
+
+fn a_late_source_warns_until_it_comes_or_is_given_up(site: &Site) {
+    let import = format!("{} import", program(site, "noturno", "--role integration"));
+    site.run(
+        OFFICE,
+        "printf 'Nome;Nascimento\\nHelena Prado;04/03/1980\\n' >pacientes.csv; touch -d '2 hours ago' pacientes.csv",
+    );
+    for source in ["norte", "sul"] {
+        site.run(OFFICE, &format!("{import} --unit centro --source {source} --every 1h pacientes.csv"));
+    }
+    site.until(OFFICE, "plantao status --check", 4, "de sul está atrasada; os dados já guardados não são afetados");
+    expect(site, "] a importação periódica de norte", "dona rh ti");
+    expect(site, "] a importação periódica de sul", "dona rh ti");
+
+    site.run(OFFICE, &format!("touch pacientes.csv && {import} --unit centro --source norte --update pacientes.csv"));
+    site.run(OFFICE, &format!("{import} --source sul --every 0s"));
+    expect(site, "Resolvido: a importação periódica de norte", "dona rh ti");
+    expect(site, "Resolvido: a importação periódica de sul", "dona rh ti");
+}
+
+#[test]
+fn every_recipient_hears_once_of_a_dead_page_a_reset_manager_and_the_end_of_mail() {
+    if !has_python("socketserver") {
+        return;
+    }
+    let mut site = Site::new();
+    site.environment = vec![("PLANTAO_NOTICES_AFTER", "1s".into()), ("PLANTAO_NOTICES_PAGE_SILENCE", "4s".into())];
+    site.follow(include_str!("../../../docs/operations/instalar.md"));
+    site.run("centro", "touch full");
+    let _server = mail_server(&site);
+    site.until(OFFICE, "plantao notice set --to dona@c.example", 2, "--smtp");
+    site.run(
+        OFFICE,
+        "plantao notice set --smtp 10.0.0.1:2525 --security none --from a@c.example --to ti@c.example,rh@c.example,dona@c.example \
+         && plantao notice set --contact 'TI: 5555-0199'",
+    );
+    site.until(OFFICE, "plantao notice test", 6, "ti@c.example");
+    site.until("jardins", "cat $(find . -name pages)", 0, ":7443");
+    site.until(OFFICE, "plantao notice retire-page jardins", 6, "PLT-2346");
+
+    let next = if leader(&site) == "centro" { "jardins" } else { "centro" };
+    kill_page(&mut site);
+    site.until(OFFICE, "plantao status --check", 4, ":7443 parou");
+    site.until(OFFICE, "plantao doctor", 4, "D26");
+    expect(&site, "] a página de jardins", "dona");
+    site.run(OFFICE, "plantao person reset renata");
+    expect(&site, "gerência foi redefinida", "dona");
+    site.until(OFFICE, "plantao events", 0, "PLT-2344");
+
+    // The next leader knows who has been served.
+    site.until(OFFICE, &format!("plantao switchover --to {next} --yes --reason teste"), 0, "");
+    site.run("centro", "rm full");
+    expect(&site, "] a página de jardins", "dona rh ti");
+    expect(&site, "gerência foi redefinida", "dona rh ti");
+    start_page(&mut site);
+    expect(&site, "Resolvido: a página de jardins", "dona rh ti");
+
+    a_late_source_warns_until_it_comes_or_is_given_up(&site);
+
+    // A page that runs, but that the nodes refuse.
+    site.run(OFFICE, "plantao maintenance start --until 1h --reason teste --yes");
+    let identity = site.run("jardins", "cut -d ' ' -f 2 $(find . -name pages)");
+    site.run(OFFICE, &format!("plantao pki revoke {} --yes", identity.trim().rsplit('/').next().unwrap()));
+    site.until(OFFICE, "plantao status --check", 4, ":7443 parou");
+    site.until("jardins", "grep 'cannot use its node' web.log", 0, "revoked");
+    site.run(OFFICE, "plantao notice retire-page jardins && plantao maintenance stop --yes");
+    site.until(OFFICE, "plantao status --check", 0, "");
+
+    site.run(OFFICE, "plantao notice set --to outro@c.example && plantao notice set --off");
+    expect(&site, "foi alterada", "dona rh ti");
+    expect(&site, "foram desligados", "outro");
+    expect(&site, "] a página de jardins", "dona rh ti");
+    let mail = &site.json(OFFICE, "plantao notice show")["mail"];
+    assert_eq!([&mail["server"], &mail["contact"]], ["", "TI: 5555-0199"]);
+}

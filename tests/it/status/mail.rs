@@ -1,0 +1,165 @@
+//! E-mail, against a real SMTP server with STARTTLS or implicit TLS.
+
+use super::leader;
+use crate::cluster::machine::{FAKETIME, has_faketime};
+use crate::first_day::OFFICE;
+use crate::first_day::site::{Running, Site, eventually};
+use plantao_test_needs::has_python;
+use rustix::process::Signal;
+use std::time::Duration;
+
+const READ: &str = r#"python3 -c '
+import email, email.policy, glob, os
+for name in sorted(glob.glob("box/new/*"), key=os.path.getmtime):
+    message = email.message_from_binary_file(open(name, "rb"), policy=email.policy.default)
+    print(message["subject"], "|", *message.get_content().split())'"#;
+
+const HANDLER: &str = r#"
+import aiosmtpd.handlers
+class Box(aiosmtpd.handlers.Mailbox):
+    async def handle_RCPT(self, server, session, envelope, address, options):
+        if address.startswith("saiu@"):
+            return "550 no such mailbox"
+        envelope.rcpt_tos.append(address)
+        return "250 OK"
+"#;
+
+/// Speaks TLS from the first byte, and wants the password in the file `senha`.
+const IMPLICIT_TLS: &str = r#"
+import aiosmtpd.controller, aiosmtpd.handlers, aiosmtpd.smtp, pathlib, signal, ssl, sys
+def check(server, session, envelope, mechanism, login):
+    wanted = (b"avisos", pathlib.Path("senha").read_bytes().strip())
+    return aiosmtpd.smtp.AuthResult(success=(login.login, login.password) == wanted, handled=False)
+tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+tls.load_cert_chain("tls/node.crt", "tls/node.key")
+aiosmtpd.controller.Controller(
+    aiosmtpd.handlers.Mailbox("box"), hostname=sys.argv[1], port=int(sys.argv[2]), server_hostname="smtp", ssl_context=tls,
+    authenticator=check, auth_required=True, auth_require_tls=False, ready_timeout=60,
+).start()
+print("listens now", flush=True)
+signal.pause()
+"#;
+
+fn server(site: &Site) -> Running {
+    std::fs::write(site.path("centro/handler.py"), HANDLER).unwrap();
+    site.spawn(
+        "centro",
+        "python3 -m aiosmtpd -n -l 10.0.0.1:2525 --tlscert tls/node.crt --tlskey tls/node.key -c handler.Box box",
+    )
+}
+
+/// Exactly these messages arrive, in this order. Empties the box.
+#[track_caller]
+fn expect(site: &Site, subjects: &[&str]) -> String {
+    eventually(|| {
+        Some(site.run("centro", READ))
+            .filter(|mail| mail.lines().count() >= subjects.len())
+            .ok_or(format!("no {subjects:?}"))
+    });
+    // A message too many would come within this time.
+    std::thread::sleep(Duration::from_secs(4));
+    let mail = site.run("centro", &format!("{READ}; rm -f box/new/*"));
+    let fits = mail.lines().zip(subjects).all(|(line, subject)| {
+        line.starts_with(&format!("[estetica-sul] {subject}")) && line.ends_with("TI: 5555-0100")
+    });
+    assert!(fits && mail.lines().count() == subjects.len(), "{subjects:?}:\n{mail}");
+    mail
+}
+
+#[test]
+#[ignore = "tier long"]
+fn port_465_speaks_tls_at_once_and_a_password_changes_alone() {
+    let mut site = Site::new();
+    if !has_python("aiosmtpd") {
+        return;
+    }
+    site.follow(
+        "```console\ncentro# plantaod setup --network clinica --name centro --authority /media/autoridade\n```",
+    );
+    // Only root may listen on that port. Any other needs the flag.
+    let may_listen = std::net::TcpListener::bind((site.address("centro"), 465)).is_ok();
+    let (port, security) = if may_listen { (465, "") } else { (4650, "--security tls") };
+    std::fs::write(site.path("centro/server.py"), IMPLICIT_TLS).unwrap();
+    let smtp = site.spawn("centro", &format!("echo velha >senha; exec python3 server.py 10.0.0.1 {port}"));
+    smtp.word_after("listens");
+
+    let set = format!("plantao notice set --smtp 10.0.0.1:{port} {security} --from a@c.example --to dona@c.example");
+    site.until("centro", "plantao notice set --password-file senha", 2, "--smtp");
+    site.until("centro", &format!("{set},ti.c.example"), 2, r#"não é válido: "ti.c.example""#);
+    site.until("centro", &format!("{set} && plantao notice test"), 6, "autoridade desconhecida");
+    site.until(
+        "centro",
+        &format!("{set} --smtp-ca tls/ca.crt && plantao notice set --password-file senha"),
+        2,
+        "--user",
+    );
+    site.run("centro", "plantao notice set --user avisos --password-file senha && plantao notice test");
+    site.until("centro", "echo nova >senha; plantao notice test", 6, "535");
+    site.run("centro", "plantao notice set --password-file senha && plantao notice test");
+    assert_eq!(site.run("centro", READ).matches("Teste de aviso").count(), 2);
+}
+
+#[test]
+#[ignore = "tier long"]
+fn an_incident_costs_one_message_and_its_end_another() {
+    let mut site = Site::new();
+    if !has_python("aiosmtpd") {
+        return;
+    }
+    site.environment.push(("PLANTAO_NOTICES_AFTER", "10s".into()));
+    site.follow(include_str!("../../../docs/operations/instalar.md"));
+    let smtp = server(&site);
+    let set = "plantao notice set --smtp 10.0.0.1:2525 --from plantao@clinica.example --to dona@clinica.example --contact 'TI: 5555-0100'";
+    site.run(OFFICE, set);
+    site.until(OFFICE, "plantao notice test", 6, "autoridade desconhecida");
+    site.run(
+        OFFICE,
+        &format!(
+            "{set} --smtp-ca estetica-sul/ca.crt && plantao notice test && plantao notice test --report --node cofre"
+        ),
+    );
+    let report = expect(&site, &["Teste de aviso", "Relatório de"]);
+    assert!(
+        ["3-2-1): Cumprida", "simulado", "RPO", "RTO", "sem gravar", "Certificados"]
+            .iter()
+            .all(|topic| report.contains(topic)),
+        "{report}"
+    );
+
+    site.run(OFFICE, &format!("{set} --smtp-ca estetica-sul/ca.crt --to saiu@clinica.example"));
+    site.until(OFFICE, "plantao notice show | grep -c 'foi alterada'", 0, "1");
+    site.until(OFFICE, "plantao notice test", 6, "550");
+    expect(&site, &["a configuração dos avisos por e-mail foi alterada", "Teste de aviso"]);
+    let dead = leader(&site);
+    site.stop(&dead, Signal::KILL);
+    assert!(expect(&site, &[&format!("{dead} não responde")]).contains("A clínica pode trabalhar? Sim"));
+
+    // The message waits for the server, and outlives the leader that wrote it.
+    drop(smtp);
+    site.start(&dead);
+    site.until(OFFICE, "plantao notice show", 0, "Aguardando envio: Resolvido");
+    let author = leader(&site);
+    site.stop(&author, Signal::KILL);
+    site.start(&author);
+    let _smtp = server(&site);
+    expect(&site, &[&format!("Resolvido: {dead}")]);
+
+    ["centro", "jardins"].into_iter().for_each(|unit| site.stop(unit, Signal::KILL));
+    expect(&site, &["cofre perdeu o contato com centro, jardins"]);
+    // The off-site node remembers its alarm over a restart.
+    site.stop("cofre", Signal::KILL);
+    ["centro", "jardins", "cofre"].into_iter().for_each(|node| site.start(node));
+    expect(&site, &["Resolvido: cofre perdeu"]);
+
+    if has_faketime() {
+        ["centro", "jardins", "cofre"].into_iter().for_each(|node| site.stop(node, Signal::KILL));
+        site.environment = vec![
+            ("LD_PRELOAD", FAKETIME.into()),
+            ("FAKETIME", "+31d".into()),
+            ("FAKETIME_DONT_FAKE_MONOTONIC", "1".into()),
+        ];
+        ["centro", "jardins", "cofre"].into_iter().for_each(|node| site.start(node));
+        site.environment.clear();
+        expect(&site, &["Relatório de"]);
+    }
+}

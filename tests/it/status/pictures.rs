@@ -1,0 +1,143 @@
+//! `image put` takes what cameras, scanners and CDs hold, with their dates, and keeps other people's exams out of a chart.
+
+use crate::first_day::OFFICE;
+use crate::first_day::site::Site;
+use serde_json::Value;
+
+/// A JPEG without pixels, whose EXIF says 15 March 2024, 10:20:30.
+const PHOTOGRAPH: &[u8] =
+    b"\xff\xd8\xff\xe1\0\x48Exif\0\0MM\0*\0\0\0\x08\0\x01\x87\x69\0\x04\0\0\0\x01\0\0\0\x1a\0\0\0\0\
+    \0\x01\x90\x03\0\x02\0\0\0\x14\0\0\0\x2c\0\0\0\x002024:03:15 10:20:30\0\xff\xd9";
+const TIFF: &[u8] = b"MM\0*\0\0\0\x0c....\0\x01\x01\x11\0\x03\0\0\0\x02\0\x08\0\x0a\0\0\0\0";
+const BMP: &[u8] =
+    b"BM\x3a\0\0\0\0\0\0\0\x36\0\0\0\x28\0\0\0\x01\0\0\0\x01\0\0\0\x01\0\x18\0\0\0\0\0....................rgb.";
+
+/// An exam of 2 May 2023, without a preamble. `name` has an even length.
+fn exam(name: &str) -> Vec<u8> {
+    let elements = [(8_u16, 0x05_u16, "ISO_IR 100"), (8, 0x20, "20230502"), (8, 0x30, "081500"), (0x10, 0x10, name)];
+    let encoded = elements.map(|(group, element, value)| {
+        let length = u32::try_from(value.len()).unwrap();
+        [&group.to_le_bytes(), &element.to_le_bytes(), length.to_le_bytes().as_slice(), value.as_bytes()].concat()
+    });
+    encoded.concat()
+}
+
+struct Desk<'a> {
+    site: &'a Site,
+    tool: &'a str,
+}
+
+impl Desk<'_> {
+    fn write(&self, name: &str, bytes: &[u8]) {
+        let path = self.site.path(OFFICE).join(name);
+        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+        std::fs::write(path, bytes).unwrap();
+    }
+
+    #[track_caller]
+    fn ends(&self, line: &str, exit: i32, words: &str) {
+        let (found, said) = self.site.spawn(OFFICE, &format!("{} {line}", self.tool)).end();
+        assert!(found == exit && said.contains(words), "{line}: {found}: {said}");
+    }
+
+    #[track_caller]
+    fn put(&self, rest: &str, exit: i32, words: &str) {
+        self.ends(&format!("image put --patient helena --consent h {rest}"), exit, words);
+    }
+
+    fn list(&self, line: &str, key: &str) -> Vec<Value> {
+        self.site.json(OFFICE, &format!("{} {line}", self.tool))[key].as_array().unwrap().clone()
+    }
+
+    /// One field of each image of a kind, by date.
+    fn stored(&self, kind: &str, field: &str) -> Vec<String> {
+        let images = self.list("image list --patient helena", "images");
+        let of_kind = images.iter().filter(|image| image["image_kind"] == kind);
+        of_kind.map(|image| image[field].as_str().unwrap().to_owned()).collect()
+    }
+}
+
+/// `tool` has the role `integration`, and the unit `centro` is in Manaus.
+pub(super) fn check(site: &Site, tool: &str) {
+    let desk = Desk { site, tool };
+    desk.write("helena.json", "\u{feff}{\"name\": \"Helena Prado\", \"birth_date\": \"1980-03-04\"}".as_bytes());
+    desk.ends("patient register --id helena --unit centro --from helena.json", 0, "");
+    a_large_scan_becomes_the_term_of_its_consent(&desk);
+    a_photograph_has_the_cameras_date_unless_it_is_stored_already(&desk);
+    scanners_formats_go_in_and_others_get_advice(&desk);
+    a_cd_goes_in_only_if_it_is_the_patients(&desk);
+    an_imported_photograph_without_a_consent_is_for_treatment_only(&desk);
+}
+
+fn a_large_scan_becomes_the_term_of_its_consent(desk: &Desk<'_>) {
+    desk.write("termo.pdf", &b"%PDF-1.7".repeat(40_000));
+    let grant = "consent grant --id h --patient helena --unit centro --purpose clinical-images --from 2026-01-01";
+    desk.ends(&format!("{grant} --document termo.pdf"), 0, "plantao file get");
+    let (files, consents) =
+        (desk.list("file list --patient helena", "files"), desk.list("consent list --patient helena", "consents"));
+    assert_eq!([&files[0]["consent_id"], &files[0]["bytes"]], [&consents[0]["id"], &320_000.into()]);
+}
+
+fn a_photograph_has_the_cameras_date_unless_it_is_stored_already(desk: &Desk<'_>) {
+    desk.write("foto.jpg", PHOTOGRAPH);
+    desk.put("--kind new foto.jpg", 0, "");
+    // Earlier versions took the date of the file.
+    desk.site.run(OFFICE, "touch -d 2026-02-01T12:00:00Z foto.jpg");
+    desk.put("--kind old foto.jpg --taken 2026-02-01T12:00:00Z", 0, "");
+    desk.put("--kind named foto.jpg --taken 2026-02-01T12:00:00Z --id foto", 0, "");
+    for rest in ["--kind new", "--kind old", "--kind named --id foto"] {
+        desk.put(&format!("{rest} foto.jpg"), 0, "");
+    }
+    assert_eq!(desk.stored("new", "taken"), ["2024-03-15T14:20:30.000Z"]);
+    assert_eq!([desk.stored("old", "taken"), desk.stored("named", "taken")], [["2026-02-01T12:00:00.000Z"]; 2]);
+}
+
+fn scanners_formats_go_in_and_others_get_advice(desk: &Desk<'_>) {
+    for (name, bytes) in
+        [("a.tif", TIFF), ("b.bmp", BMP), ("c.png", &crate::support::gallery::png(100)), ("d.gif", b"GIF89a....")]
+    {
+        desk.write(name, bytes);
+    }
+    desk.site.run(OFFICE, "touch -d 2026-01-01 a.tif; touch -d 2026-01-02 b.bmp; touch -d 2026-01-03 c.png");
+    desk.put("--kind scan a.tif b.bmp c.png", 0, "");
+    assert_eq!(desk.stored("scan", "media_type"), ["image/tiff", "image/bmp", "image/png"]);
+    desk.put("d.gif", 1, "converta a imagem");
+    desk.ends("file put a.tif --patient helena --kind other", 0, "");
+
+    let ids = desk.stored("scan", "id");
+    desk.ends(&format!("image get {} --thumbnail", ids.join(" ")), 7, "PLT-1628");
+    assert!(desk.site.path(OFFICE).join(format!("{}.thumbnail.jpg", ids[2])).exists());
+    desk.ends(&format!("image get {}", ids[0]), 0, "");
+    assert_eq!(std::fs::read(desk.site.path(OFFICE).join(format!("{}.tif", ids[0]))).unwrap(), TIFF);
+}
+
+fn a_cd_goes_in_only_if_it_is_the_patients(desk: &Desk<'_>) {
+    desk.write("cd/1/IM1", &exam("PRADO^HELENA"));
+    desk.write("cd/2/IM1", &exam("DIAS^RUI"));
+    desk.write("cd/1/DICOMDIR", &[[0; 128].as_slice(), b"DICM"].concat());
+    desk.put("--kind cd cd --ignore-dicom-patient", 6, "PLT-9121");
+    desk.put("--kind cd cd/1/IM1 cd/2/IM1", 6, "PLT-9122");
+    assert_eq!(desk.stored("cd", "id"), [""; 0]);
+    desk.put("--kind cd cd/1", 0, "índice do CD");
+    assert_eq!(desk.stored("cd", "taken"), ["2023-05-02T12:15:00.000Z"]);
+    desk.put("--kind cd cd/2 --ignore-dicom-patient", 0, "");
+    desk.write("coded", &exam("Samples^US12"));
+    desk.put("--kind cd coded", 0, "não confirma");
+    assert_eq!(desk.stored("cd", "media_type"), ["application/dicom"; 3]);
+}
+
+fn an_imported_photograph_without_a_consent_is_for_treatment_only(desk: &Desk<'_>) {
+    desk.write("old/patients.ndjson", br#"{"resourceType":"Patient","id":"olga","name":[{"text":"Olga Nunes"}]}"#);
+    desk.write("old/images.csv", b"path,patient_id\nfoto.jpg,olga\n");
+    desk.write("old/foto.jpg", PHOTOGRAPH);
+    desk.ends("import --unit centro old", 0, "");
+    let image = desk.list("image list --patient olga", "images").remove(0);
+    assert_eq!(image["treatment_only"], true);
+    desk.ends("image list --patient olga", 0, "sem consentimento registrado");
+    let get = format!("image get {} --force", image["id"].as_str().unwrap());
+    desk.ends(&get, 0, "só para o tratamento");
+
+    desk.ends("consent grant --id o --patient olga --unit centro --purpose clinical-images --from 2026-01-01 --term termo.pdf", 0, "");
+    desk.ends("consent revoke o --seen-version 1 --reason pedido", 0, "");
+    desk.ends(&get, 8, "PLT-1301");
+}

@@ -1,0 +1,5 @@
+//! What tests start from. No test lives here.
+
+pub(crate) mod gallery;
+pub(crate) mod raw;
+pub(crate) mod world;

@@ -1,0 +1,20 @@
+//! Sizes and times. A test shares the machine with others, so it asserts no speed. The release gate runs some tests again as
+//! *benchmarks*: one at a time, at full size, and with their time limits. It sets `PLANTAO_FULL_SIZE` for that.
+
+use std::time::Duration;
+
+/// Whether this run is a benchmark.
+pub fn is_full_size() -> bool {
+    std::env::var_os("PLANTAO_FULL_SIZE").is_some()
+}
+
+/// The size of a trial in a test, and in a benchmark.
+pub fn size(quick: usize, full: usize) -> usize {
+    if is_full_size() { full } else { quick }
+}
+
+/// Holds a time limit in a benchmark. A step in `.ci/steps` must run the calling test as one.
+#[track_caller]
+pub fn within(what: &str, took: Duration, limit: Duration) {
+    assert!(!is_full_size() || took <= limit, "{what} took {took:.1?}, and the limit is {limit:.1?}");
+}

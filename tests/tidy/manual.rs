@@ -1,0 +1,98 @@
+//! The shape of the manual: pages that are short enough, each in one language, and the operator's pages in both languages.
+
+use plantao_tidy::{assert_none, outside_fences, texts};
+use std::collections::BTreeMap;
+
+/// About 900 words make a page. Longer pages are split.
+const PAGE_WORDS_MAX: usize = 1_150;
+/// Readers look things up in these pages and do not read them through.
+const REFERENCES: &[&str] = &[
+    "docs/errors.md",
+    "docs/formats.md",
+    "docs/json.md",
+    "docs/operations/glossario.md",
+    "docs/operations/glossary.md",
+];
+const TO_PORTUGUESE: &str = "[Em português](";
+const TO_ENGLISH: &str = "[In English](";
+
+/// The pages below `folder`, by their path below it.
+fn pages(folder: &str) -> BTreeMap<String, String> {
+    let pages = texts().into_iter().filter(|(path, _)| path.ends_with(".md"));
+    pages.filter_map(|(path, text)| Some((path.strip_prefix(folder)?.to_owned(), text))).collect()
+}
+
+/// The words of `text` that are not code.
+fn prose(text: &str) -> Vec<String> {
+    let text = outside_fences(text);
+    let parts = text.lines().flat_map(|line| line.split('`').step_by(2));
+    let words = parts.flat_map(str::split_whitespace).filter(|word| word.chars().any(char::is_alphabetic));
+    words.map(str::to_lowercase).collect()
+}
+
+#[test]
+fn no_page_is_too_long_to_read_through() {
+    assert_eq!(prose("One `a b` two | -- |\n```\nthree\n```"), ["one", "two"]);
+    let lengths = pages("docs/").into_iter().map(|(path, text)| (format!("docs/{path}"), prose(&text).len()));
+    let long = lengths.filter(|(path, words)| *words > PAGE_WORDS_MAX && !REFERENCES.contains(&path.as_str()));
+    assert_none("split these pages", &long.map(|(path, words)| format!("{path}: {words} words")).collect::<Vec<_>>());
+}
+
+/// The commands that a page tells its reader to type, without the choice of a language.
+fn commands(page: &str) -> Vec<String> {
+    let command = |line: &str| {
+        let (prompt, command) = line.trim_start().split_once(' ')?;
+        let machine = prompt.strip_suffix(['$', '#'])?;
+        let is_prompt = prompt == "$" || !machine.is_empty() && machine.chars().all(char::is_alphanumeric);
+        is_prompt.then(|| command.split("  #").next().unwrap_or_default().replace(" --lang en", "").trim().to_owned())
+    };
+    page.lines().filter_map(command).collect()
+}
+
+/// The page that the link `[text](page)` below the title leads to.
+fn twin<'a>(page: &'a str, link: &str) -> Option<&'a str> {
+    page.lines().filter(|line| !line.is_empty()).nth(1)?.strip_prefix(link)?.strip_suffix(')')
+}
+
+#[test]
+fn every_page_for_operators_has_a_twin_with_the_same_commands() {
+    assert_eq!(commands("# Title\n$ a --lang en  # why\ncentro# b\nsaid"), ["a", "b"]);
+    let mut pages = pages("docs/operations/");
+    // The pages of the alerts are in two folders, which `deploy.rs` compares.
+    pages.retain(|name, _| !name.contains('/'));
+    assert!(pages.contains_key("install.md") && pages.contains_key("emergency.md"));
+    let mut found = Vec::new();
+    for (name, page) in &pages {
+        let links = [(TO_PORTUGUESE, TO_ENGLISH), (TO_ENGLISH, TO_PORTUGUESE)];
+        let other = links
+            .into_iter()
+            .find_map(|(there, back)| pages.get(twin(page, there)?).filter(|other| twin(other, back) == Some(name)));
+        match other {
+            None => found.push(format!("{name}: the line below the title links no twin that links back")),
+            Some(other) if commands(other) != commands(page) => {
+                found.push(format!("{name}: other commands than its twin"))
+            }
+            Some(_) => {}
+        }
+    }
+    assert_none("English and Portuguese pages differ", &found);
+}
+
+#[test]
+fn no_page_changes_its_language() {
+    const ENGLISH: &[&str] = &["the", "and", "that", "with", "is", "of", "you"];
+    const PORTUGUESE: &[&str] = &["que", "não", "uma", "para", "com", "você", "é"];
+    // Labels and messages may be quoted in the other language; a sentence has more of its little words.
+    let speaks =
+        |words: &[&str], line: &str| prose(line).iter().filter(|word| words.contains(&word.as_str())).count() > 2;
+    assert!(speaks(ENGLISH, "The node is the leader.") && !speaks(PORTUGUESE, "The page says *não é*."));
+    let mut found = Vec::new();
+    for (path, page) in pages("docs/").into_iter().filter(|(path, _)| !REFERENCES.contains(&&*format!("docs/{path}"))) {
+        let is_portuguese =
+            path.starts_with("equipe/") || path.contains("/alertas/") || twin(&page, TO_ENGLISH).is_some();
+        let foreign = if is_portuguese { ENGLISH } else { PORTUGUESE };
+        let page = outside_fences(&page);
+        found.extend(page.lines().filter(|line| speaks(foreign, line)).map(|line| format!("docs/{path}: {line}")));
+    }
+    assert_none("a sentence in the other language", &found);
+}

@@ -1,0 +1,390 @@
+//! What a machine can hold of the style and of the shape of the tree: one owner for each foreign idea, no trace of a
+//! machine, documents that point to things that exist. `layers.rs` has the arrows between crates and modules.
+//!
+//! Every rule here first proves, on a made-up text, that it would find what it forbids.
+
+use plantao_tidy::{assert_none, code_of, is_word, outside_fences, root, sources, texts};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Whether `code` has `word` as a word of its own.
+fn has_word(code: &str, word: &str) -> bool {
+    code.match_indices(word).any(|(at, _)| {
+        let bytes = code.as_bytes();
+        let before = at.checked_sub(1).and_then(|at| bytes.get(at));
+        !before.is_some_and(|byte| is_word(*byte)) && !bytes.get(at + word.len()).is_some_and(|byte| is_word(*byte))
+    })
+}
+
+/// Whether `code` reaches into the crate `name`: by a path, or by `use name as …`.
+fn names_crate(code: &str, name: &str) -> bool {
+    has_word(code, &format!("{name}::"))
+        || code.contains(&format!("{name}::"))
+            && code.match_indices(&format!("{name}::")).any(|(at, _)| at == 0 || !is_word(code.as_bytes()[at - 1]))
+        || has_word(code, &format!("use {name}"))
+}
+
+#[test]
+fn the_reader_of_rust_keeps_code_and_drops_the_rest() {
+    let text = "use sled::Db; // sled::a\n/* fjall:: /* x */ */ let a = \"rustls::\\\"b\"; r#\"tokio::\"#; '\"'; b'\\n'; x::<'a>";
+    let code = code_of(text);
+    assert!(names_crate(&code, "sled"), "{code}");
+    for gone in ["sled::a", "fjall", "rustls", "tokio"] {
+        assert!(!code.contains(gone), "{gone}: {code}");
+    }
+    assert!(code.contains("x::<'a>"), "{code}");
+    assert!(!names_crate("unsled::Db", "sled") && !names_crate("use sledge;", "sled"));
+    assert!(names_crate("use sled;", "sled") && names_crate("(openraft::Raft", "openraft"));
+}
+
+/// Each foreign crate and the only places that may name it, as beginnings of paths (`/name/`: anywhere in the path).
+const OWNERS: &[(&str, &[&str])] = &[
+    ("sled", &["node/store/src/storage/state_sled.rs"]),
+    ("fjall", &["node/store/src/storage/state_fjall.rs"]),
+    ("raft_log", &["node/store/src/storage/wal.rs", "node/store/src/storage/wal/"]),
+    ("openraft", &["node/raft/src/consensus/"]),
+    ("aes_gcm", &["node/store/src/crypto/"]),
+    (
+        "ring",
+        &[
+            "node/store/src/crypto/aead.rs",
+            "node/store/src/crypto/factors.rs",
+            "client/core/src/archive/signature.rs",
+            "client/core/src/pki/vault.rs",
+            "web/src/upload/spool.rs",
+            "/transport/",
+        ],
+    ),
+    ("x25519_dalek", &["node/store/src/crypto/"]),
+    ("object_store", &["client/core/src/archive/bucket/"]),
+    ("reqwest", &["client/core/src/archive/bucket/"]),
+    ("argon2", &["node/store/src/crypto/"]),
+    ("hkdf", &["node/store/src/crypto/"]),
+    ("lettre", &["node/services/src/notices/smtp.rs"]),
+    ("rustls", &["/transport/", "/transport.rs"]),
+    ("tokio_rustls", &["/transport/", "/transport.rs"]),
+    ("rcgen", &["client/core/src/pki/"]),
+    ("minicbor", &["domain/", "node/"]),
+    ("fuser", &["chaos/src/disk/"]),
+    ("turmoil", &["chaos/src/sim/"]),
+    ("mad_turmoil", &["chaos/src/sim_main.rs"]),
+];
+
+#[test]
+fn every_foreign_idea_has_one_owner() {
+    let mut found = Vec::new();
+    for (path, code) in sources() {
+        for (name, owners) in OWNERS {
+            let owned = owners.iter().any(|owner| match owner.starts_with('/') {
+                true => path.contains(*owner),
+                false => path.starts_with(owner),
+            });
+            if !owned && names_crate(&code, name) {
+                found.push(format!("{path} names {name}"));
+            }
+        }
+    }
+    assert_none("a foreign crate is named outside its owner", &found);
+}
+
+/// Files that name a generated message and a type of the rules and translate nothing: the composition root, and what passes
+/// sealed envelopes on. The list only shrinks: an entry that is not needed any more fails the test too.
+const NAME_BOTH: &[&str] = &["node/raft/src/consensus/forward.rs"];
+
+#[test]
+fn only_convert_files_name_both_the_wire_and_the_rules() {
+    let both: BTreeSet<String> = sources()
+        .into_iter()
+        .filter(|(path, _)| path.starts_with("node/") || path.starts_with("client/") || path.starts_with("cli/"))
+        .filter(|(path, _)| !path.contains("convert") && !path.ends_with("peer_wire.rs") && !path.contains("/tests"))
+        .filter(|(_, code)| names_crate(code, "plantao_proto") && names_crate(code, "plantao_domain"))
+        .map(|(path, _)| path)
+        .collect();
+    let allowed: BTreeSet<String> = NAME_BOTH.iter().map(ToString::to_string).collect();
+    assert_eq!(both, allowed, "files that name both plantao_proto and plantao_domain");
+}
+
+#[test]
+fn the_rules_are_pure() {
+    let foreign = [
+        "SystemTime",
+        "Instant",
+        "HashMap",
+        "HashSet",
+        "f32",
+        "f64",
+        "tokio",
+        "getrandom",
+        "thread",
+        "Mutex",
+        "static mut",
+    ];
+    let modules = ["std::fs", "std::net", "std::env", "std::io", "std::process", "std::time"];
+    let mut found = Vec::new();
+    for (path, code) in sources().into_iter().filter(|(path, _)| path.starts_with("domain/src/")) {
+        let words = foreign.iter().filter(|word| has_word(&code, word));
+        found
+            .extend(words.chain(modules.iter().filter(|name| code.contains(**name))).map(|it| format!("{path}: {it}")));
+    }
+    assert_none("the domain reaches for time, chance, the outside or an order that is not ours", &found);
+}
+
+/// Each block of the page begins with the file that it is from; a line `// …` stands for what is left out.
+#[test]
+fn add_a_command_shows_the_code_as_it_is() {
+    let page = std::fs::read_to_string(root().join("docs/add-a-command.md")).unwrap();
+    let blocks: Vec<&str> = page.split("```rust\n").skip(1).filter_map(|rest| rest.split("```").next()).collect();
+    assert!(!blocks.is_empty(), "the page has no example");
+    let mut found = Vec::new();
+    for block in blocks {
+        let (file, code) = block.strip_prefix("// ").and_then(|block| block.split_once('\n')).unwrap();
+        let source = std::fs::read_to_string(root().join(file)).unwrap_or_default();
+        let lines: Vec<&str> = code.lines().collect();
+        for excerpt in lines.split(|line| line.trim() == "// …") {
+            let excerpt = excerpt.join("\n");
+            if !source.contains(&excerpt) {
+                found.push(format!("{file} has no\n{excerpt}"));
+            }
+        }
+    }
+    assert_none("docs/add-a-command.md shows code that is not there", &found);
+}
+
+#[test]
+fn nothing_is_left_undone_in_the_code() {
+    // Cut in two, so that this file does not find itself.
+    let undone = [concat!("to", "do!("), concat!("unimple", "mented!("), concat!("db", "g!(")];
+    let mut found = Vec::new();
+    for (path, code) in sources() {
+        found.extend(undone.iter().filter(|word| code.contains(**word)).map(|word| format!("{path}: {word}")));
+    }
+    assert_none("unfinished code", &found);
+
+    let mark = concat!("TO", "DO");
+    let mut found = Vec::new();
+    for (path, text) in texts() {
+        for (number, line) in text.lines().enumerate() {
+            let names_an_issue = line.contains(&format!("{mark}(#"));
+            if has_word(line, mark) && !names_an_issue && !path.starts_with("tests/it/") {
+                found.push(format!("{path}:{}", number + 1));
+            }
+        }
+    }
+    assert_none("a mark of work to be done names its issue", &found);
+}
+
+/// Cargo's mark for tests that run only on request must name who runs them, and only `tests/it` has such tests.
+#[test]
+fn a_gate_runs_every_test_that_cargo_leaves_out() {
+    let marks = ["tier long", "step protect", "step upgrade"].map(|gate| format!(" = \"{gate}\"]"));
+    let mut found = Vec::new();
+    for (path, text) in texts().into_iter().filter(|(path, _)| path.ends_with(".rs")) {
+        let reasons = text.lines().filter_map(|line| line.trim().strip_prefix(concat!("#[ig", "nore")));
+        let is_run = |reason: &str| path.starts_with("tests/it/") && marks.iter().any(|mark| mark == reason);
+        found.extend(reasons.filter(|reason| !is_run(reason)).map(|reason| format!("{path}:{reason}")));
+    }
+    assert_none("a test that no gate runs", &found);
+}
+
+/// A path of one machine in `line`.
+fn machine_path(line: &str) -> Option<&'static str> {
+    [concat!("/wo", "rk/"), concat!("/ro", "ot/"), concat!("/ho", "me/")].into_iter().find(|path| line.contains(path))
+}
+
+#[test]
+fn no_file_names_a_path_of_one_machine() {
+    assert!(machine_path(concat!("x = \"/wo", "rk/main\"")).is_some());
+    let mut found = Vec::new();
+    for (path, text) in texts() {
+        for (number, line) in text.lines().enumerate() {
+            if let Some(what) = machine_path(line) {
+                found.push(format!("{path}:{} has {what}", number + 1));
+            }
+        }
+    }
+    assert_none("a path of one machine", &found);
+}
+
+#[test]
+fn every_module_says_what_lives_in_it() {
+    let test_file = |path: &str| path.contains("/tests/") || path.ends_with("tests.rs");
+    let found: Vec<String> = texts()
+        .into_iter()
+        .filter(|(path, _)| path.ends_with(".rs") && !test_file(path))
+        .filter(|(_, text)| !text.starts_with("//!"))
+        .map(|(path, _)| path)
+        .collect();
+    assert_none("a file that does not start with //!", &found);
+}
+
+/// The anchor that a heading gets.
+fn anchor(heading: &str) -> String {
+    let kept = heading.trim().to_lowercase();
+    let kept = kept.chars().filter(|c| c.is_alphanumeric() || matches!(c, ' ' | '-' | '_'));
+    kept.map(|c| if c == ' ' { '-' } else { c }).collect()
+}
+
+#[test]
+fn links_of_the_documents_lead_somewhere() {
+    assert_eq!(anchor("PLT-1204: the slot is taken"), "plt-1204-the-slot-is-taken");
+    let pages: BTreeMap<String, String> = texts()
+        .into_iter()
+        .filter(|(path, _)| path.ends_with(".md"))
+        .map(|(path, text)| (path, outside_fences(&text)))
+        .collect();
+    let anchors = |page: &str| -> BTreeSet<String> {
+        page.lines().filter(|line| line.starts_with('#')).map(|line| anchor(line.trim_start_matches('#'))).collect()
+    };
+    let (mut found, mut count) = (Vec::new(), 0);
+    for (path, page) in &pages {
+        let directory = root().join(path).parent().unwrap().to_path_buf();
+        for (at, _) in page.match_indices("](") {
+            let target: String = page[at + 2..].chars().take_while(|c| !matches!(c, ')' | '\n')).collect();
+            if target.contains("://") || target.starts_with("mailto:") {
+                continue;
+            }
+            count += 1;
+            let (file, place) = target.split_once('#').unwrap_or((target.as_str(), ""));
+            let file = if file.is_empty() { root().join(path) } else { directory.join(file) };
+            if !file.exists() {
+                found.push(format!("{path}: {target} is not there"));
+            } else if !place.is_empty() {
+                let text = outside_fences(&std::fs::read_to_string(&file).unwrap());
+                if !anchors(&text).contains(place) {
+                    found.push(format!("{path}: {target} has no such heading"));
+                }
+            }
+        }
+    }
+    assert!(count > 0, "no link was looked at");
+    assert_none("a link to nowhere", &found);
+}
+
+/// The pages of `docs/decisions` that `text` names by their whole path.
+fn decisions_in(text: &str) -> BTreeSet<String> {
+    const FOLDER: &str = "docs/decisions/";
+    text.match_indices(FOLDER)
+        .filter_map(|(at, _)| {
+            let rest = &text[at + FOLDER.len()..];
+            let name = rest.split(|c: char| !(c.is_ascii_alphanumeric() || c == '-')).next()?;
+            rest[name.len()..].starts_with(".md").then(|| format!("{FOLDER}{name}.md"))
+        })
+        .collect()
+}
+
+#[test]
+fn every_decision_that_is_named_has_a_page() {
+    // Cut in two, so that this file does not find itself.
+    let made_up = concat!("(docs/deci", "sions/raft-log.md), see docs/deci", "sions/ and docs/deci", "sions/no.txt");
+    assert_eq!(decisions_in(made_up), BTreeSet::from([concat!("docs/deci", "sions/raft-log.md").to_owned()]));
+    let (mut found, mut count) = (Vec::new(), 0);
+    for (path, text) in texts() {
+        let named = decisions_in(&text);
+        count += named.len();
+        found.extend(named.iter().filter(|page| !root().join(page).exists()).map(|page| format!("{path}: {page}")));
+    }
+    assert!(count > 20, "only {count} pages are named");
+    assert_none("a page of decisions that does not exist", &found);
+}
+
+/// What stands between backticks in `page` and looks like a path of this tree.
+fn paths_in(page: &str) -> BTreeSet<&str> {
+    const FOLDERS: &[&str] =
+        &["chaos/", "cli/", "client/", "deploy/", "docs/", "domain/", "node/", "proto/", "tests/", "text/", "web/"];
+    let is_path = |word: &&str| {
+        let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '/' | '.' | '_' | '-');
+        FOLDERS.iter().any(|folder| word.starts_with(folder)) && word.chars().all(plain)
+    };
+    page.lines().flat_map(|line| line.split('`').skip(1).step_by(2)).filter(is_path).collect()
+}
+
+#[test]
+fn paths_that_the_documents_name_exist() {
+    let made_up = "Held by `node/src/no.rs` and `plantao node list`, not node/src; `tests/it/{a,b}.rs`";
+    assert_eq!(paths_in(made_up), BTreeSet::from(["node/src/no.rs"]));
+    let (mut found, mut count) = (Vec::new(), 0);
+    for (path, text) in texts().into_iter().filter(|(path, _)| path.ends_with(".md")) {
+        let page = outside_fences(&text);
+        let named = paths_in(&page);
+        count += named.len();
+        found.extend(named.iter().filter(|named| !root().join(named).exists()).map(|named| format!("{path}: {named}")));
+    }
+    assert!(count > 50, "only {count} paths are named");
+    assert_none("a path in a document that does not exist", &found);
+}
+
+/// Every `PLT-nnnn` in `text`.
+fn codes_in(text: &str) -> BTreeSet<u32> {
+    text.match_indices("PLT-")
+        .filter_map(|(at, _)| {
+            let digits = text.get(at + 4..at + 8)?;
+            let longer = text[at + 8..].starts_with(|c: char| c.is_ascii_digit());
+            (!longer).then(|| digits.parse().ok()).flatten()
+        })
+        .collect()
+}
+
+/// Every decimal number of four digits in `code`.
+fn numbers_in(code: &str) -> BTreeSet<u32> {
+    code.split(|c: char| !(c.is_ascii_alphanumeric() || matches!(c, '_' | '.')))
+        .filter(|word| word.len() == 4)
+        .filter_map(|word| word.parse().ok())
+        .collect()
+}
+
+/// The files that give codes their numbers, and what stands before one; nowhere else is one made.
+const CODE_FILES: &[(&str, &str)] = &[
+    ("domain/src/outcome/codes.rs", "=>"),
+    ("node/data/src/images/repositories/error.rs", "=>"),
+    ("node/services/src/computers.rs", "warn("),
+    ("node/data/src/requests/pipeline/error.rs", "=>"),
+    ("node/data/src/images/error.rs", "=>"),
+    ("node/services/src/lead/error.rs", "=>"),
+    ("node/store/src/storage/recovery.rs", "=>"),
+    ("node/src/cmd/quorum/error.rs", "=>"),
+    ("node/services/src/members/check.rs", "=>"),
+    ("proto/src/strict.rs", "=>"),
+    ("node/services/src/admin/cluster.rs", "warn("),
+    ("node/services/src/admin/archive/warnings.rs", "warn("),
+    ("node/services/src/admin/outbox/warnings.rs", "warn("),
+    ("node/services/src/admin/certificates/mod.rs", "warn("),
+    ("node/services/src/admin/keys/warnings.rs", "warn("),
+    ("node/raft/src/transport/install.rs", "=>"),
+    ("node/services/src/admin/copies.rs", "u32 ="),
+    ("node/services/src/join/convert.rs", "u16 ="),
+    ("node/store/src/storage/level.rs", "=>"),
+    ("node/services/src/survivor.rs", "=>"),
+    ("node/services/src/upgrade.rs", "=>"),
+    ("client/intake/src/fault.rs", "=> ("),
+    ("client/src/import/ledger.rs", "Some("),
+    ("cli/src/failure.rs", "=>"),
+    ("cli/src/cmd/import/failures.rs", "=>"),
+    ("cli/src/cmd/bench.rs", "code:"),
+    ("cli/src/cmd/restore/mod.rs", "u32 ="),
+    ("node/services/src/health/events.rs", "u32 ="),
+    ("node/services/src/health/sensitive.rs", "u32 ="),
+    ("cli/src/exit.rs", "u32 ="),
+    ("node/services/src/admin/notices/mod.rs", "u16 ="),
+    ("node/raft/src/transport/plane.rs", "to_owned(),"),
+];
+
+#[test]
+fn every_code_is_explained_and_every_explained_code_exists() {
+    assert_eq!(codes_in("PLT-1204, PLT-12040 and PLT-9001."), BTreeSet::from([1204, 9001]));
+    assert_eq!(numbers_in("Self::A => 1204, x.1205 warn(2301, b) 12_34"), BTreeSet::from([1204, 2301]));
+    let page = std::fs::read_to_string(root().join("docs/errors.md")).unwrap();
+    let entries = page.lines().filter(|line| line.starts_with("### PLT-") || line.starts_with("| PLT-"));
+    let explained: BTreeSet<u32> = entries.filter_map(|line| codes_in(&line[..12]).into_iter().next()).collect();
+    let sources = sources();
+    let mut made = BTreeSet::new();
+    for (file, before) in CODE_FILES {
+        let code = sources.get(*file).unwrap_or_else(|| panic!("{file} is not there"));
+        let after = code.split(before).skip(1).map(|rest| rest.trim_start().chars().take(5).collect::<String>());
+        let numbers: BTreeSet<u32> = after.flat_map(|number| numbers_in(&number)).collect();
+        assert!(!numbers.is_empty(), "no code is made in {file} any more");
+        made.extend(numbers);
+    }
+    let missing: Vec<String> = made.difference(&explained).map(|code| format!("PLT-{code:04}")).collect();
+    assert_none("codes without an entry in docs/errors.md", &missing);
+    let stale: Vec<String> = explained.difference(&made).map(|code| format!("PLT-{code:04}")).collect();
+    assert_none("entries of docs/errors.md for codes that nothing gives", &stale);
+}
