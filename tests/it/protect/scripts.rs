@@ -3,7 +3,7 @@
 use super::{NO_MANAGER, Office, restics};
 use crate::archive::Process;
 use plantao_proto::public::v1::{self as wire, BackupState};
-use plantao_test_needs::{has, skip};
+use plantao_test_needs::skip;
 use plantao_tests::network::text;
 use plantao_tests::wait::until;
 use std::fs;
