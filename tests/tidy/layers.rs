@@ -165,7 +165,13 @@ fn imports_of(path: &str, code: &str) -> BTreeSet<String> {
     // Tests may use the modules above their own.
     let code = code.split("mod tests {").next().unwrap_or_default();
     let depth = path.trim_end_matches("/mod.rs").split('/').count();
-    &names_after("crate::", code) | &names_after(&"super::".repeat(depth), code)
+    // Inside a module that the file writes out, the first `super` is the file itself.
+    let (mut is_inside, mut flat) = (false, String::new());
+    for line in code.split_inclusive('\n') {
+        is_inside = line != "}\n" && (is_inside || line.contains("mod ") && line.ends_with("{\n"));
+        flat += &line.replacen("super::", "", usize::from(is_inside));
+    }
+    &names_after("crate::", code) | &names_after(&"super::".repeat(depth), &flat)
 }
 
 /// The arrows that are left after removing, again and again, each module that imports nothing or that nothing imports.
@@ -190,6 +196,7 @@ fn modules_of_the_domain_and_of_the_node_import_each_other_in_no_cycle() {
     let code = "use crate::{a::{b, c}, d}; super::super::e::f(); use super::g; mod tests { use crate::h; }";
     assert_eq!(imports_of("x/y.rs", code), of(&["a", "d", "e"]));
     assert_eq!(imports_of("x/mod.rs", "use super::g;"), of(&["g"]));
+    assert_eq!(imports_of("x.rs", "mod y {\nuse super::A;\nuse super::super::b;\n}\nuse super::c;"), of(&["b", "c"]));
     let made_up = [("top", &["a"][..]), ("a", &["b"]), ("b", &["a", "ground"]), ("ground", &[])];
     assert_eq!(cycles(made_up.map(|(name, imports)| (name.to_owned(), of(imports))).into()), ["a → b", "b → a"]);
 
