@@ -84,7 +84,7 @@ pub(crate) async fn a_full_disk_keeps_what_it_had(clinic: &Clinic) {
 
 /// The kernel's own driver is missing on many machines, so a driver in user space mounts a real FAT32 image.
 pub(crate) fn a_fat32_disk_is_refused_on_the_first_day(clinic: &Clinic) {
-    let mount = "mkdir fat && truncate -s 64M fat.img && mkfs.vfat -F 32 fat.img && \
+    let mount = "PATH=$PATH:/usr/sbin && mkdir fat && truncate -s 64M fat.img && mkfs.vfat -F 32 fat.img && \
                  (mount -o loop fat.img fat || fusefat -o rw+ fat.img fat) >/dev/null 2>&1 && mountpoint fat";
     if !clinic.desk.run(&clinic.world, mount).status.success() {
         return skip("FAT32 needs root, dosfstools, and the kernel's vfat or fusefat");

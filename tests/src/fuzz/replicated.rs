@@ -51,7 +51,7 @@ pub(super) mod envelope {
         // Every command has a line there. It is encoded as a row is, without the row's first byte.
         let version = codec::encode_row(&0_u8)[0];
         let released = lines_of(&[include_str!("../../../domain/tests/released.golden")], "command").into_iter();
-        let commands = released.map(|(bytes, _)| codec::decode_row(&[&[version], &bytes[..]].concat()).unwrap());
+        let commands = released.map(|(_, bytes)| codec::decode_row(&[&[version], &bytes[..]].concat()).unwrap());
         let carried = commands.flat_map(|command| on_each_path(command, 1));
         let made = carried.map(|command| codec::encode_envelope(&world.envelope(command)));
         golden("envelope").into_iter().map(|(_, bytes)| bytes).chain(made).collect()
