@@ -521,4 +521,8 @@ pub enum Rejection {
     #[n(172)]
     #[error("this person or certificate is no active clinician")]
     NoClinician,
+    /// That person holds the link of an invitation, or knows the passphrase of a rotation.
+    #[n(173)]
+    #[error("the person who asked for this has left, or has lost the role")]
+    FirstPersonLeft,
 }

@@ -3,6 +3,7 @@
 
 use super::rows::{self, PersonRow};
 use crate::id::ActorId;
+use crate::level::{LEVEL_APPROVALS, level};
 use crate::outcome::Rejection;
 use crate::rule::{Case, Stop};
 use crate::terms::{Actor, Role};
@@ -52,14 +53,24 @@ pub(crate) fn is_entitled(view: &dyn View, id: ActorId, roles: &[Role]) -> Resul
     Ok(rows::person(view, id)?.is_some_and(|row| has_any_role(&row, roles)))
 }
 
+/// Refuses the second step if the first person is no longer entitled. A step by a certificate has no person to check.
+pub(crate) fn check_first_person(view: &dyn View, first: &Actor) -> Result<(), Stop> {
+    let has_lapsed =
+        is_signed_in(first) && level(view)? >= LEVEL_APPROVALS && !is_entitled(view, first.id, &[first.role])?;
+    if has_lapsed { Err(Rejection::FirstPersonLeft.into()) } else { Ok(()) }
+}
+
 /// Refuses a person who is no longer entitled to their role. Also refuses a certificate, and a person whom a program
 /// names: one human can hold several of those.
 pub(crate) fn check_own_session(view: &dyn View, actor: &Actor) -> Result<(), Stop> {
-    let is_signed_in = actor.through.is_some_and(|through| !through.is_asserted);
-    if !is_signed_in {
+    if !is_signed_in(actor) {
         return Err(Rejection::NeedsOwnSession.into());
     }
     if is_entitled(view, actor.id, &[actor.role])? { Ok(()) } else { Err(Rejection::Denied.into()) }
+}
+
+fn is_signed_in(actor: &Actor) -> bool {
+    actor.through.is_some_and(|through| !through.is_asserted)
 }
 
 fn has_any_role(row: &PersonRow, roles: &[Role]) -> bool {

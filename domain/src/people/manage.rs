@@ -1,6 +1,6 @@
 //! Giving and ending access.
 
-use super::approval::{Party, check_another_person};
+use super::approval::{Party, check_another_person, check_first_person};
 use super::duties::{Duties, includes};
 use super::is_staff;
 use super::rows::{self, Access, PEOPLE_MAX, PersonRow, Ticket, later};
@@ -144,6 +144,7 @@ impl Rule for Manage {
             Change::Confirm => {
                 if let Some(first) = row.awaits_second_to {
                     check_another_person(case, Party::Caller(first))?;
+                    check_first_person(case.view, &first)?;
                 }
                 PersonRow { awaits_second_to: None, ..row }
             }

@@ -19,7 +19,8 @@ pub(crate) mod rows;
 mod sign_in;
 
 pub(crate) use approval::{
-    Party, SUPERVISORS, check_another_person, check_another_reviewer, check_own_session, is_entitled,
+    Party, SUPERVISORS, check_another_person, check_another_reviewer, check_first_person, check_own_session,
+    is_entitled,
 };
 pub(crate) use manage::expose_all;
 pub(crate) use rights::scope;

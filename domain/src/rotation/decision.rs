@@ -143,6 +143,7 @@ impl Rule for Confirm {
         if row.confirmed_by.is_some() {
             return Ok(Done::unchanged(row.epoch));
         }
+        people::check_first_person(case.view, &row.proposed_by)?;
         let (mut edit, mut due_minute) = (Edit::new(case.view), 0);
         if row.cause != Cause::Exposed {
             due_minute = waits::due_after(case.view, WAIT_DAYS)?;

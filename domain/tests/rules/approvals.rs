@@ -49,8 +49,8 @@ fn approvals(level: u32) -> Vec<Approval> {
     let review_glass = Command::ReviewEmergency(ReviewEmergency(time(clinic.now + 1000), person(OWNER)));
     let new_keys = vec![rotation::propose(2, Cause::Exposed), rotation::type_paper(2)];
     let table = [
-        (Manager, vec![invite(9, &[Dpo], &[])], manage(9, Change::Confirm), None),
-        (Manager, vec![manage(2, Change::Reset(tag(9)))], manage(2, Change::Confirm), None),
+        (Manager, vec![invite(9, &[Dpo], &[])], manage(9, Change::Confirm), Some(6)),
+        (Manager, vec![manage(2, Change::Reset(tag(9)))], manage(2, Change::Confirm), Some(6)),
         (Manager, vec![assign(2, &[Manager], &[])], settle(2, &[Manager], &[], false), Some(5)),
         (Dpo, vec![lift()], lift(), Some(6)),
         (Dpo, vec![erasure::ask(&[4], Basis::Request)], erasure::confirm(2), Some(5)),
@@ -59,7 +59,7 @@ fn approvals(level: u32) -> Vec<Approval> {
         (Manager, vec![], manage(OWNER, Change::Keep), Some(5)),
         (Clinician, vec![glass], review_glass, None),
         (Clinician, vec![], Command::ReviewAlert(ReviewAlert(1, sealed("motivo"))), None),
-        (Operator, new_keys, rotation::confirm(2), None),
+        (Operator, new_keys, rotation::confirm(2), Some(6)),
         (Operator, vec![computers::ask()], computers::decide(1, true), None),
     ];
     let begun = table.map(|(role, first_steps, second_step, lapses_from)| {
@@ -109,6 +109,18 @@ fn the_step_of_a_dismissed_first_person_lapses_as_the_table_says() {
             assert_eq!(has_lapsed, lapses_from.is_some_and(|from| level >= from), "level {level}: {second_step:?}");
         }
     }
+}
+
+/// The refusal that confirming a dismissed person's invitation gets.
+pub(crate) fn lapsed_invitation() -> Rejection {
+    let (mut world, inviter) = (clinic(6), signed_in(OWNER, Manager));
+    assert_eq!(world.send_as(inviter, invite(9, &[Dpo], &[])), confirmed(1, true));
+    dismiss(&mut world, inviter);
+    assert_eq!(world.send_as(manager(), manage(9, Change::Confirm)), rejected(Rejection::FirstPersonLeft));
+    // The remedy that the refusal names.
+    assert_eq!(world.send_as(manager(), manage(9, Change::Reset(tag(8)))), confirmed(1, true));
+    assert_eq!(world.send_as(signed_in(3, Manager), manage(9, Change::Confirm)), confirmed(1, true));
+    Rejection::FirstPersonLeft
 }
 
 #[test]

@@ -204,7 +204,7 @@ fn more_outcomes() -> Vec<Outcome> {
     refusals.extend(crate::erasure::refusals());
     refusals.extend(crate::upkeep::refusals());
     refusals.extend(crate::computers::refusals());
-    refusals.push(Rejection::BatchBroken);
+    refusals.extend([Rejection::BatchBroken, Rejection::FirstPersonLeft]);
     refusals.extend(crate::oversight::REFUSALS);
     refusals.extend([Rejection::NotOnePerson, Rejection::SignInRefused, Rejection::NeedsSecondPerson]);
     refusals.extend(what.map(|what| Rejection::Unknown { what }));
