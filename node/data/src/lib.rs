@@ -13,3 +13,6 @@ pub mod images;
 pub mod metrics;
 pub mod proof;
 pub mod requests;
+
+#[cfg(test)]
+mod samples;

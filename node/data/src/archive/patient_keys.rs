@@ -73,14 +73,34 @@ pub(super) fn digest_gain(key: &[u8], value: &[u8]) -> Option<[u8; 32]> {
 mod tests {
     use super::*;
     use crate::requests::node_envelope;
+    use crate::samples::sample_commands;
     use plantao_domain::command::{Batch, Grouping, Part};
-    use plantao_domain::{Actor, ActorId, ClusterTime, ImportId, KeyId, NodeId, PatientId, Role, UnitId};
+    use plantao_domain::{Actor, ActorId, ClusterTime, Envelope, ImportId, KeyId, NodeId, PatientId, Role, UnitId};
     use plantao_node_base::entropy::SystemEntropy;
+
+    fn envelope(command: Command) -> Envelope {
+        let actor = Actor { id: ActorId::default(), role: Role::Reception, unit: None, through: None };
+        node_envelope(NodeId(1), actor, command, ClusterTime::default(), &SystemEntropy)
+    }
+
+    #[test]
+    fn each_command_that_carries_a_key_gives_it_up_or_has_only_lasting_keys() {
+        let mut carriers = 0;
+        for command in sample_commands().filter(|command| format!("{command:?}").contains("WrappedKey")) {
+            let has_only_lasting_keys = match &command {
+                Command::CreateCluster { .. } | Command::RegisterUnit { .. } => true,
+                Command::RewrapKeys(rewrap) => rewrap.0.iter().all(|(owner, _)| !owner.is_destroyable()),
+                _ => false,
+            };
+            let (_, taken) = take_from_envelope(&codec::encode_envelope(&envelope(command.clone()))).unwrap();
+            assert_eq!(taken.is_empty(), has_only_lasting_keys, "{command:?}");
+            carriers += 1;
+        }
+        assert!(carriers >= 5, "only {carriers} samples carry a key");
+    }
 
     #[test]
     fn no_key_of_a_patient_stays_in_an_archived_batch() {
-        let actor = Actor { id: ActorId::default(), role: Role::Reception, unit: None, through: None };
-        let envelope = |command| node_envelope(NodeId(1), actor, command, ClusterTime::default(), &SystemEntropy);
         let register = |n: u8| Command::RegisterPatient {
             patient: PatientId::from_bytes([n; 16]),
             unit: UnitId::default(),

@@ -125,18 +125,10 @@ pub(super) fn patient_of(view: &dyn View, draft: &Draft, object: Object) -> Resu
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
+    use crate::samples::sample_commands;
     use plantao_domain::agenda::Amendment;
     use plantao_domain::records::Withdraw;
     use std::collections::BTreeSet;
-
-    /// The tests of the domain keep a sample of each command in this file.
-    fn commands() -> impl Iterator<Item = Command> {
-        let golden = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/../../domain/tests/released.golden"));
-        golden.lines().filter_map(|line| line.strip_prefix("command ")).map(|hex| {
-            let bytes = (0..hex.len()).step_by(2).map(|at| u8::from_str_radix(&hex[at..at + 2], 16).unwrap());
-            minicbor::decode(&Vec::from_iter(bytes)).unwrap()
-        })
-    }
 
     /// The draft that is sealed to this command, with empty content.
     fn draft_of(command: Command) -> Draft {
@@ -194,7 +186,7 @@ mod tests {
     #[test]
     fn each_draft_is_described_as_its_command_and_takes_another_version_in_an_outbox() {
         let mut sampled = BTreeSet::new();
-        for command in commands() {
+        for command in sample_commands() {
             let stored = minicbor::to_vec(draft_of(command.clone())).unwrap();
             // A draft is stored as `[number, [fields…]]`.
             sampled.insert(minicbor::decode::<u8>(&stored[1..]).unwrap());
