@@ -29,6 +29,16 @@ export const origin = (unit) => world.origins?.[unit] ?? `https://${world.hosts[
 /** @type {(minutes: number) => string} */
 export const clock = (minutes) => new Date(minutes * 60_000).toISOString().slice(11, 16);
 
+/** @param {string} line */
+export function succeeds(line) {
+  try {
+    run(line);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 /** Returns the milliseconds until the condition held. @param {() => unknown} condition */
 export async function until(condition) {
   const began = Date.now();

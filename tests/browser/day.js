@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { bookAnyway, browser, click, find, open, require, sees, submit } from "./chromium.js";
-import { Client, DAY, HOSTILE, PASSWORD, chart, clock, code, managersLink, origin, run, seats, until, within, world } from "./clinic.js";
+import { Client, DAY, HOSTILE, PASSWORD, chart, clock, code, managersLink, origin, run, seats, succeeds, until, within, world } from "./clinic.js";
 
 const pictures = process.env.PLANTAO_SCREENSHOTS;
 
@@ -142,7 +142,7 @@ for (const [address, expected] of Object.entries({ [agenda("centro")]: 100, [`${
 }
 
 // The leader dies: both desks go on, the leader's own through the other unit.
-run("plantao switchover --to centro --reason teste --yes");
+await until(() => succeeds("plantao switchover --to centro --reason teste --yes"));
 await manager.goto(`${origin("centro")}/agendamento?paciente=${patients[3]}&dia=${DAY}&profissional=${all[0].profissional}`);
 process.kill(world.nodes.centro, "SIGKILL");
 await bookAnyway(manager, { hora: "15:00" });

@@ -6,7 +6,7 @@ import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { audit, bookAnyway, browser, click, fill, find, sees, signIn, submit } from "./chromium.js";
-import { Client, managersLink, origin, run, until, world } from "./clinic.js";
+import { Client, managersLink, origin, succeeds, until, world } from "./clinic.js";
 
 const PDF = Buffer.from("%PDF-1.4\n1 0 obj <<>> endobj\ntrailer <<>>\n%%EOF\n");
 const NOTE = "Primeira sessão de laser na face direita.\nLeve eritema, sem bolhas.";
@@ -32,16 +32,6 @@ async function killLeader(node) {
     process.on("exit", () => child.kill("SIGKILL"));
     await until(() => succeeds("plantao digest"));
   };
-}
-
-/** @param {string} line */
-function succeeds(line) {
-  try {
-    run(line);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 /** @param {import("./chromium.js").Page} page @param {string} name */

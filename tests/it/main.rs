@@ -82,6 +82,7 @@ async fn the_lead_of_a_network_moves() {
     let mut world = World::start(&[]).await;
     lead::the_lead_moves_under_load_and_no_write_fails(&world).await;
     lead::a_plan_for_another_leader_is_refused(&world).await;
+    lead::of_two_operators_with_one_plan_one_moves_the_lead(&world).await;
     lead::the_tool_moves_the_lead_and_shows_it(&world).await;
     lead::the_lead_goes_where_operators_want_it(&world).await;
     lead::in_a_pause_nobody_leads_before_an_operator_says_so(&mut world).await;

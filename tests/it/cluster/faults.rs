@@ -16,7 +16,11 @@ use std::path::{Path, PathBuf};
 use std::process::Output;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::time::{Duration, SystemTime};
+use std::time::{Duration, Instant, SystemTime};
+
+/// What a node that stops logs about its lead.
+const LEADS_NO_MORE: &str = "this node does not lead";
+const NO_SUCCESSOR: &str = "nobody is there to take the lead";
 
 /// Books in a day of its own and looks whether the leader's side has it.
 async fn a_booking_goes_through(world: &World, node: &str, seen_by: &str, start: i64) {
@@ -50,53 +54,51 @@ pub(crate) async fn with_the_link_between_the_units_cut_both_go_on_through_the_t
 }
 
 pub(crate) async fn a_node_that_is_told_to_stop_hands_over_and_says_so(world: &mut World) {
-    // A machine that stands still for an election's time spoils a handover, and the node says so: not three times.
-    let mut handed_over = false;
-    for attempt in 0..3 {
+    let deadline = Instant::now() + PATIENCE;
+    for hour in 0.. {
         let leader = world.network.leader().await;
         let before = world.network.log(&leader).len();
         world.network.stop(&leader).await;
-        let log = world.network.log(&leader);
-        let said = &log[before..];
+        let said = world.network.log(&leader).split_off(before);
         for words in ["stopping", "flushed", "node stopped"] {
             assert!(said.contains(words), "{leader} does not say {words:?}: {said}");
         }
-        handed_over = !said.contains("was not handed over");
-        let next = world.network.leader().await;
-        assert_ne!(next, leader);
+        assert_ne!(world.network.leader().await, leader);
         let other = if leader == "centro" { "jardins" } else { "centro" };
-        a_booking_goes_through(world, other, other, NOON + 71 * DAY + attempt * 60 * MINUTE).await;
+        a_booking_goes_through(world, other, other, NOON + 71 * DAY + hour * 60 * MINUTE).await;
         world.network.run_node(&leader).await;
         world.network.digests_agree().await;
-        if handed_over {
-            break;
+        if said.contains(LEADS_NO_MORE) {
+            return;
         }
+        // A node that stops waits only briefly for a successor. Only a successor that was too slow excuses it.
+        let was_too_slow = [NO_SUCCESSOR, "does not answer", "in time"].iter().any(|words| said.contains(words));
+        assert!(was_too_slow && Instant::now() < deadline, "{leader} did not hand over: {said}");
     }
-    assert!(handed_over, "no leader that was told to stop could hand over");
 }
 
 pub(crate) async fn the_last_node_of_a_network_waits_for_nobody(world: &mut World) {
-    let mut why = String::new();
-    for _ in 0..5 {
+    let deadline = Instant::now() + PATIENCE;
+    loop {
         crate::images::upload_steps::lead(world, "centro").await;
         let before = world.network.log("centro").len();
         for name in ["jardins", "cofre", "centro"] {
             world.network.stop(name).await;
         }
-        let log = world.network.log("centro");
-        let said = &log[before..];
-        assert!(!said.contains("was not handed over"), "it waited for a node that was gone: {said}");
+        let said = world.network.log("centro").split_off(before);
         for name in ["centro", "jardins", "cofre"] {
             world.network.run_node(name).await;
         }
         world.network.digests_agree().await;
-        if said.contains("nobody is there to take the lead") {
+        if said.contains(NO_SUCCESSOR) {
             return;
         }
-        // Alone for some seconds it gives up the lead by itself, and the machine may have stood still for so long.
-        why = said.to_owned();
+        // A leader that is alone for some seconds gives up the lead by itself. Then the preparation has failed.
+        assert!(
+            said.contains(LEADS_NO_MORE) && Instant::now() < deadline,
+            "it waited for a node that was gone: {said}"
+        );
     }
-    panic!("it had no lead to hand over, each time: {why}");
 }
 
 pub(crate) async fn a_node_that_was_away_catches_up_from_a_snapshot(world: &mut World) {
@@ -342,9 +344,9 @@ pub(crate) async fn a_read_is_answered_only_when_it_is_written_down(world: &mut 
         move || fs::File::open(segment)
     });
     let pipe = tokio::time::timeout(PATIENCE, opened).await.expect("the node to write").unwrap().unwrap();
-    let deadline = std::time::Instant::now() + PATIENCE;
+    let deadline = Instant::now() + PATIENCE;
     while !world.network.fell("jardins") {
-        assert!(std::time::Instant::now() < deadline, "it goes on without a journal");
+        assert!(Instant::now() < deadline, "it goes on without a journal");
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
     drop(pipe);

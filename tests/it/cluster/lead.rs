@@ -100,7 +100,7 @@ pub(crate) async fn the_lead_moves_under_load_and_no_write_fails(world: &World) 
     let mut terms = BTreeSet::new();
     for to in ["jardins", "centro", "jardins"] {
         // Whoever leads already hands over to nobody.
-        let other = if to == "centro" { "jardins" } else { "centro" };
+        let other = other_unit(to);
         if network.leader().await == to {
             switch(network, other, "antes do teste").await;
         }
@@ -127,65 +127,73 @@ pub(crate) async fn the_lead_moves_under_load_and_no_write_fails(world: &World) 
     }
 }
 
-pub(crate) async fn a_plan_for_another_leader_is_refused(world: &World) {
-    // With an election in between, on a machine that stood still, it is another network; not so each time.
-    let mut why = Vec::new();
-    for _ in 0..3 {
-        match stale_and_double_plans(&world.network).await {
-            Ok(()) => return,
-            Err(error) => why.push(error),
-        }
-    }
-    panic!("{why:?}");
+/// The leader's name and number, the number of the other unit, and the term.
+async fn roles(network: &Network) -> (String, u64, u64, u64) {
+    let leader = network.leader().await;
+    let status = network.status(&leader).await.unwrap();
+    let other = number(network, other_unit(&leader)).await;
+    (leader, status.node_id, other, status.term)
 }
 
-async fn stale_and_double_plans(network: &Network) -> Result<(), String> {
-    let leader = network.leader().await;
-    let other = if leader == "centro" { "jardins" } else { "centro" };
-    let (leads, follows) = (number(network, &leader).await, number(network, other).await);
-    let request = |to: u64, expect: u64| TransferLeadershipRequest {
-        to_node_id: to,
-        expect_leader_id: expect,
-        reason: "dois operadores".to_owned(),
-        failback: false,
-    };
-    let plans = [
-        // The operator saw another leader; only a leader hands over; there is no node 9.
-        (&*leader, request(leads, follows), 2608),
-        (other, request(follows, 0), 2601),
-        (&*leader, request(9, leads), 2602),
-    ];
-    for (node, plan, expected) in plans {
-        match network.admin(node).transfer_leadership(plan).await {
-            Err(error) if error.code() == Some(expected) => {}
-            result => return Err(format!("{expected} of {node}: {result:?}")),
-        }
-    }
-    if network.leader().await != leader {
-        return Err("a plan that was refused was tried".to_owned());
-    }
+fn other_unit(node: &str) -> &'static str {
+    if node == "centro" { "jardins" } else { "centro" }
+}
 
-    // Two operators at once, with the same plan: one of them does it, the other learns that it is done.
-    until("both voters to be ready", || async {
-        let status = network.status(&leader).await.map_err(|error| error.to_string())?;
-        let heard =
-            |id| status.members.iter().any(|one| one.node_id == id && one.last_contact_ms.is_some_and(|ms| ms < 500));
-        if heard(follows) || network.leader().await != leader { Ok(()) } else { Err(format!("{:?}", status.members)) }
+/// Whether the nodes have elected a leader by themselves after this term. A plan made in that term then proves nothing.
+async fn has_elected_since(network: &Network, term: u64) -> bool {
+    let (leader, .., now) = roles(network).await;
+    noted(network, &leader, now).await;
+    let changes = history(network, &leader).await.unwrap();
+    changes.iter().any(|change| change.term > term && change.kind() == LeadKind::Automatic)
+}
+
+fn plan(to_node_id: u64, expect_leader_id: u64) -> TransferLeadershipRequest {
+    TransferLeadershipRequest { to_node_id, expect_leader_id, reason: "dois operadores".to_owned(), failback: false }
+}
+
+pub(crate) async fn a_plan_for_another_leader_is_refused(world: &World) {
+    let network = &world.network;
+    until("three plans without an election in between", || async {
+        let (leader, leads, follows, term) = roles(network).await;
+        // The operator saw another leader; only a leader hands over; there is no node 9.
+        let plans =
+            [(&*leader, plan(leads, follows)), (other_unit(&leader), plan(follows, 0)), (&*leader, plan(9, leads))];
+        let mut codes = Vec::new();
+        for (node, plan) in plans {
+            codes.push(network.admin(node).transfer_leadership(plan).await.err().and_then(|error| error.code()));
+        }
+        let leader_after = network.leader().await;
+        if has_elected_since(network, term).await {
+            return Err("an election");
+        }
+        assert_eq!((codes, leader_after), (vec![Some(2608), Some(2601), Some(2602)], leader));
+        Ok(())
     })
     .await;
-    let (one, two) = (network.admin(&leader), network.admin(&leader));
-    let plan = || request(follows, leads);
-    let both = tokio::join!(one.transfer_leadership(plan()), two.transfer_leadership(plan()));
-    let both = [both.0, both.1];
-    let as_planned = |result: &Result<TransferLeadershipResponse, Error>| match result {
-        Ok(done) => (done.from_node_id, done.to_node_id) == (leads, follows),
-        Err(error) => [Some(2601), Some(2608)].contains(&error.code()),
-    };
-    if !both.iter().all(as_planned) || !both.iter().any(Result::is_ok) {
-        return Err(format!("{both:?}"));
-    }
-    let now = network.leader().await;
-    if now == other { Ok(()) } else { Err(format!("{now} leads")) }
+}
+
+pub(crate) async fn of_two_operators_with_one_plan_one_moves_the_lead(world: &World) {
+    let network = &world.network;
+    until("a follower that is ready, and no election", || async {
+        let (leader, leads, follows, term) = roles(network).await;
+        let (one, two) = (network.admin(&leader), network.admin(&leader));
+        let both =
+            tokio::join!(one.transfer_leadership(plan(follows, leads)), two.transfer_leadership(plan(follows, leads)));
+        let both = [both.0, both.1]
+            .map(|result| result.map(|done| (done.from_node_id, done.to_node_id)).map_err(|error| error.code()));
+        let leader_after = network.leader().await;
+        // The follower was silent, behind, or too slow to take over.
+        let was_not_ready = both.iter().any(|result| matches!(result, Err(Some(2603 | 2604 | 2606))));
+        if was_not_ready || has_elected_since(network, term).await {
+            return Err(both);
+        }
+        let moved = Ok((leads, follows));
+        let is_as_planned = |result| result == moved || matches!(result, Err(Some(2601 | 2608)));
+        assert!(both.contains(&moved) && both.into_iter().all(is_as_planned), "{both:?}");
+        assert_eq!(leader_after, other_unit(&leader));
+        Ok(())
+    })
+    .await;
 }
 
 pub(crate) async fn a_leader_that_dies_is_in_the_history_and_no_leader_is_told(world: &mut World) {
@@ -318,7 +326,7 @@ pub(crate) async fn the_lead_goes_where_operators_want_it(world: &World) {
         if now == drained { Err(now) } else { Ok(()) }
     })
     .await;
-    let other = if drained == "centro" { "jardins" } else { "centro" };
+    let other = other_unit(&drained);
     let change = until("the drain in the history", || async {
         let found = history(network, other).await.map_err(|error| error.to_string())?;
         let found = found.into_iter().find(|change| change.cause() == LeadCause::Drain);
@@ -379,7 +387,7 @@ pub(crate) async fn in_a_pause_nobody_leads_before_an_operator_says_so(world: &m
         switch(network, "centro", "antes do teste").await;
     }
     let died = network.leader().await;
-    let next = if died == "centro" { "jardins" } else { "centro" };
+    let next = other_unit(&died);
     let now_ms = network.status(next).await.unwrap().now_ms;
     let too_long = set(network, Change::PauseUntilMs(now_ms + 25 * 3_600_000)).await;
     assert_eq!(too_long.unwrap_err().code(), Some(1702));

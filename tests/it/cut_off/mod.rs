@@ -61,7 +61,6 @@ async fn provisional_work_is_delivered_exactly_once() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "tier long"]
 async fn an_outbox_survives_accidents() {
     let mut world = World::start(&[SOON]).await;
     disks::kills_lose_nothing_and_an_import_repeats_nothing(&mut world).await;

@@ -6,9 +6,11 @@ use super::{OFFICE, program};
 use crate::status::alerts::SERVER;
 use crate::support::gallery::dicom;
 use plantao_test_needs::{has_python, skip};
+use plantao_tests::benchmark::within;
 use rustix::process::Signal;
 use serde_json::json;
 use std::fs;
+use std::time::Duration;
 
 const MANUAL: &str = include_str!("../../../docs/operations/atras-de-nat.md");
 const HUB_LOST: &str = include_str!("../../../docs/operations/ponto-central.md");
@@ -122,7 +124,7 @@ fn a_photograph_reaches_the_other_unit(site: &Site, software: &str) {
     );
     let mut sending = site.spawn("centro", &put);
     let queue_ms = site.internet().queue_on_a_slow_line("centro", || drop(sending.succeed()));
-    assert!(queue_ms < 150, "a heartbeat would have waited {queue_ms} ms behind the photograph");
+    within("a heartbeat's wait behind the photograph", Duration::from_millis(queue_ms), Duration::from_millis(150));
     site.run("jardins", &format!("mkdir fotos && {software} image get exame --out fotos"));
     let received = fs::read_dir(site.path("jardins").join("fotos")).unwrap().next().unwrap().unwrap();
     assert!(fs::read(received.path()).unwrap() == sent);

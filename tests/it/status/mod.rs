@@ -43,8 +43,9 @@ fn status_says_nothing_false_during_twenty_kills_and_twenty_switchovers() {
     site.run(OFFICE, "for n in $(seq 60); do plantao room add sala-$n --unit centro --name Sala || exit; done");
     let watch = site.spawn(OFFICE, "plantao status -w 1 -o jsonl");
     let screen = site.spawn(OFFICE, "plantao status -W");
-    let mut seen = String::new();
+    let (mut seen, mut longest_round) = (String::new(), Duration::ZERO);
     for round in 0..20 {
+        let began = Instant::now();
         let dying = leader(&site);
         // A killed process is replaced within milliseconds; only a silent one shows the election.
         site.signal(&dying, if round % 5 == 0 { Signal::STOP } else { Signal::KILL });
@@ -56,7 +57,10 @@ fn status_says_nothing_false_during_twenty_kills_and_twenty_switchovers() {
         let other = if leader(&site) == "centro" { "jardins" } else { "centro" };
         let moved = site.until(OFFICE, &format!("plantao switchover --to {other} --reason teste --yes"), 0, "");
         assert!(!moved.contains("PLT-2303") && !moved.contains("PLT-2304") && !moved.contains("QUÓRUM"), "{moved}");
+        longest_round = longest_round.max(began.elapsed());
     }
+    // Each round begins with a healthy network, so no node has been behind for longer than two of them.
+    let behind_ms_max = u64::try_from(2 * longest_round.as_millis()).unwrap();
     seen += &watch.text();
     for line in seen.lines() {
         let status: Value = serde_json::from_str(line).unwrap();
@@ -66,7 +70,10 @@ fn status_says_nothing_false_during_twenty_kills_and_twenty_switchovers() {
             "{line}"
         );
         let node = &status["node"];
-        assert!(node["lag_entries"].as_u64() < Some(50) && node["observed_rpo_ms"].as_u64() < Some(15_000), "{line}");
+        assert!(
+            node["lag_entries"].as_u64() < Some(50) && node["observed_rpo_ms"].as_u64() < Some(behind_ms_max),
+            "{line}"
+        );
         assert!(status["situation"] != "ok" || node["alive"] == true, "{line}");
     }
     assert!(seen.contains("electing"));

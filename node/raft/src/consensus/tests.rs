@@ -157,60 +157,27 @@ async fn a_node_that_was_away_too_long_gets_a_snapshot() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn leadership_goes_to_a_voter_that_can_take_it_and_to_no_other() {
-    for _ in 0..10 {
-        if Box::pin(leadership_goes_where_it_can()).await {
-            return;
-        }
-    }
-    panic!("each time somebody was elected in between");
-}
-
-/// `false` when an election came in between, as on a machine that stands still for longer than the leader's lease: then
-/// others lead than this means.
-async fn leadership_goes_where_it_can() -> bool {
     let mut cluster = Cluster::start(&MIXED).await;
-    let leader = cluster.leader().await;
-    let [first, second] = [1, 2, 3].into_iter().filter(|id| *id != leader).collect::<Vec<_>>()[..] else {
-        panic!("three nodes");
-    };
+    let [leader, first, second] = [1, 2, 3];
+    cluster.lead_without_elections(leader).await;
     let handle = |cluster: &Cluster, node: u64| cluster.nodes[&node].consensus.clone();
-    let term = cluster.term();
     // A follower hears of its leader a moment after the others have voted.
-    eventually("a leader that is known", || handle(&cluster, first).leader().is_some()).await;
+    eventually("a leader that is known", || handle(&cluster, first).leader() == Some(leader)).await;
     let to_another = handle(&cluster, first).transfer_leader(second, deadline()).await;
-    let to_nobody = handle(&cluster, leader).transfer_leader(9, deadline()).await;
-    eventually("heartbeats", || {
-        let status = handle(&cluster, leader).status();
-        let ready = status.member(first).is_some_and(|member| member.silent_for.is_some());
-        ready && status.lag(first) == Some(0) || cluster.term() != term
-    })
-    .await;
-    if cluster.term() != term {
-        cluster.stop_all().await;
-        return false;
-    }
     assert_eq!(to_another, Err(TransferError::NotLeader { leader: Some(leader) }));
-    assert_eq!(to_nobody, Err(TransferError::NotVoter { node: 9 }));
+    assert_eq!(transfer_while_leading(&handle(&cluster, leader), 9).await, Err(TransferError::NotVoter { node: 9 }));
 
     cluster.lead(first).await;
     cluster.write(leader, 1).await;
 
     cluster.stop(second).await;
-    // Of the two that are left, who was the leader may be so again.
-    cluster.lead(first).await;
-    let term = cluster.term();
     eventually("the dead one to be noticed", || {
         let status = handle(&cluster, first).status();
         let silent = status.member(second).and_then(|member| member.silent_for);
-        silent.is_none_or(|silent| silent > Timers::Wan.heartbeat() * 4) || cluster.term() != term
+        silent.is_none_or(|silent| silent > Timers::Wan.heartbeat() * 4)
     })
     .await;
-    let refused = handle(&cluster, first).transfer_leader(second, deadline()).await;
-    // Were it tried, or the other one silent for too long, it would lead no more.
-    if cluster.term() != term || !handle(&cluster, first).leads() {
-        cluster.stop_all().await;
-        return false;
-    }
+    let refused = transfer_while_leading(&handle(&cluster, first), second).await;
     assert_eq!(refused, Err(TransferError::Unreachable { node: second }));
     // The other one may not have answered for a moment.
     let end = deadline();
@@ -220,7 +187,17 @@ async fn leadership_goes_where_it_can() -> bool {
         tokio::time::sleep(Timers::Wan.heartbeat()).await;
     }
     cluster.stop_all().await;
-    true
+}
+
+/// A leader that no majority has answered lately says that it does not lead. On a busy machine that passes.
+async fn transfer_while_leading(leader: &Consensus, to: u64) -> Result<(), TransferError> {
+    loop {
+        eventually("a majority's answer", || leader.leads()).await;
+        match leader.transfer_leader(to, deadline()).await {
+            Err(TransferError::NotLeader { .. }) => tokio::task::yield_now().await,
+            result => return result,
+        }
+    }
 }
 
 /// Those who went a moment ago still look alive by their last answer; who stops after them must not wait for them.
@@ -271,36 +248,21 @@ async fn a_keyless_leader_hands_over_to_a_keyed_one() {
 /// The link between the two units is cut in one direction: the follower still hears the leader, and cannot reach it.
 #[tokio::test(flavor = "multi_thread")]
 async fn where_the_way_to_the_leader_is_cut_another_voter_forwards() {
-    for _ in 0..10 {
-        if Box::pin(another_voter_forwards()).await {
-            return;
-        }
-    }
-    panic!("each time somebody was elected in between");
-}
-
-/// `false` when an election came in between, as on a machine that stands still for longer than the leader's lease: then
-/// another link than the way to the leader may be cut.
-async fn another_voter_forwards() -> bool {
     let mut cluster = Cluster::start(&MIXED).await;
-    let leader = cluster.leader().await;
-    let term = cluster.term();
-    let follower = if leader == 2 { 1 } else { 2 };
+    let (leader, follower) = (1, 2);
     cluster.stop(follower).await;
     let proxy = cluster.put_proxy(follower, leader).await;
     cluster.restart(follower).await;
+    cluster.lead_without_elections(leader).await;
     cluster.write(follower, 1).await;
     proxy.cut();
     for number in 2..12 {
         cluster.write(follower, number).await;
         assert!(cluster.read(follower, number).await);
     }
-    let followed = cluster.nodes[&follower].consensus.leader();
-    let calm = cluster.term() == term;
-    assert!(!calm || followed == Some(leader), "it follows {followed:?} and not {leader}");
+    assert_eq!(cluster.nodes[&follower].consensus.leader(), Some(leader));
     cluster.equal().await;
     cluster.stop_all().await;
-    calm
 }
 
 #[tokio::test(flavor = "multi_thread")]

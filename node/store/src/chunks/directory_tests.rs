@@ -503,23 +503,16 @@ fn everything_at_once_gives_good_bytes_or_none() {
     }
 }
 
-/// A hundred thousand chunks must be cheap to start with. Their files are empty here: only names and sizes are read.
+/// The files are empty, because a start reads only names and sizes. `chaos many-chunks` measures the speed.
 #[test]
-#[allow(clippy::print_stdout)]
-fn a_start_with_many_chunks_is_quick() {
+fn a_start_finds_every_chunk_without_reading_it() {
     let home = tempfile::tempdir().unwrap();
     drop(testing::open(home.path()));
     for number in 0..5_000_u32 {
         let id = ChunkId::from_bytes(*blake3::hash(&number.to_le_bytes()).as_bytes());
         fs::File::create(testing::path_of(home.path(), &id)).unwrap();
     }
-    let started = Instant::now();
-    let directory = testing::open(home.path());
-    assert_eq!(directory.figures().held.count, 5_000);
-    let took = started.elapsed();
-    println!("start with 5,000 chunks: {took:?}");
-    // This is for what grows with the square; the machine may stand still meanwhile.
-    assert!(took < Duration::from_secs(60), "{took:?}");
+    assert_eq!(testing::open(home.path()).figures().held.count, 5_000);
 }
 
 /// Somebody removed files by hand: nothing reads them for weeks, and the list must not promise them until then.

@@ -317,6 +317,13 @@ impl Cluster {
         }
     }
 
+    /// Makes `node` lead until the test hands the lead over: no node stands for election, however slow the machine is.
+    pub(super) async fn lead_without_elections(&self, node: u64) {
+        self.leader().await;
+        self.nodes.values().for_each(|node| node.consensus.set_elections(false));
+        self.lead(node).await;
+    }
+
     /// Waits until every running node has applied what the furthest has, and compares their digests.
     pub(super) async fn equal(&self) {
         let index = self.nodes.values().map(|node| node.consensus.progress().index).max().unwrap();

@@ -95,10 +95,10 @@ async fn a_handover_that_nobody_takes_ends_with_a_leader_though_nobody_stands_by
         let term = cluster.term();
         link.cut();
         let leader = &cluster.nodes[&1].consensus;
-        let begun = Instant::now();
-        let ended = leader.transfer_leader(2, deadline()).await;
+        let deadline = deadline();
+        let ended = leader.transfer_leader(2, deadline).await;
         if let Err(TransferError::TimedOut { .. }) = ended {
-            assert!(begun.elapsed() < Duration::from_secs(20), "it waited for nothing: {:?}", begun.elapsed());
+            assert!(Instant::now() < deadline, "only the caller's deadline ended the handover");
             break;
         }
         // The machine stood still, and they were elected in between.
