@@ -135,6 +135,9 @@ impl Report {
             let told: Vec<String> = self.disks.iter().map(|(name, count)| format!("{name} {count}")).collect();
             say(&format!("  disks: {}", told.join(", ")));
         }
+        for fault in &self.without {
+            say(&format!("  left out: {fault}"));
+        }
         for violation in findings.violations.iter().take(SHOWN_MAX) {
             say(&format!("  {}: {}", violation.check, violation.what));
         }
