@@ -1,8 +1,9 @@
-//! `chaos mutants`: is every mistake on purpose caught? For each bug of `plantao_domain::planted` seeds of the simulated world run
-//! until one of them ends in a violation, and a table says which check it was. The first few seeds, and every seed that caught a
-//! bug, must pass without one: a check that always cries proves nothing.
+//! `chaos mutants` proves that the checks can fail. For each planted bug it runs simulated seeds until the check that is meant for
+//! that bug finds a violation. Another check's finding does not count, because it may be an accident. The first few seeds, and every
+//! seed that caught a bug, must pass without one: a check that always fails proves nothing.
 
-use crate::faults::{Kind, Profile};
+mod traps;
+
 use crate::simulated::{SEED_TIME_MAX, Told, nodes_of, one};
 use anyhow::ensure;
 use plantao_chaos_common::ground::{Ground, beside, exit, say, until_signal};
@@ -14,28 +15,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
-
-/// Faults under which most bugs are looked for. Named, so that another kind does not change what a seed shows.
-const FAULTS: [Kind; 10] = [
-    Kind::Kill,
-    Kind::KillAll,
-    Kind::Pause,
-    Kind::Isolate,
-    Kind::OneWay,
-    Kind::Cut,
-    Kind::Flap,
-    Kind::Clock,
-    Kind::Rot,
-    Kind::Switchover,
-];
-
-/// For mistakes in delivery. A unit is cut off again and again, often just when an answer is on its way.
-const CUTS: [Kind; 1] = [Kind::Isolate];
-/// For an outbox that is not durable: power must fail while requests wait.
-const CUTS_AND_POWER: [Kind; 3] = [Kind::Isolate, Kind::Kill, Kind::KillAll];
-
-/// For a chunk that is deleted too early. Nodes delete only while they have a leader, so nothing may take that away for long.
-const SWITCHOVERS: [Kind; 1] = [Kind::Switchover];
+use traps::{Trap, Weather};
 
 /// Which bugs, and how many seeds each gets.
 #[derive(Debug, clap::Args)]
@@ -43,18 +23,12 @@ pub(crate) struct Mutants {
     /// Only these. Default: all.
     #[arg(long = "bug", value_name = "NAME,…", value_delimiter = ',', value_parser = named)]
     bugs: Vec<Bug>,
-    /// The first seed.
+    /// The first seed, after the one that caught the bug last.
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// A bug that is not caught in so many has survived.
+    /// A bug has survived if its check finds nothing in this many seeds.
     #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(u64).range(1..=10_000))]
     seeds: u64,
-    /// Seconds with faults, for each seed.
-    #[arg(long, value_name = "S", default_value_t = 60, value_parser = clap::value_parser!(u64).range(1..=3_600))]
-    duration: u64,
-    /// How faults come.
-    #[arg(long, value_enum, default_value_t = Profile::Storm)]
-    profile: Profile,
     /// Voters; of several numbers each seed takes one. With five, two can be behind or cut off, and some mistakes show only then.
     #[arg(long, value_name = "N,…", value_delimiter = ',', default_value = "3,5", value_parser = clap::value_parser!(u64).range(3..=5))]
     nodes: Vec<u64>,
@@ -71,30 +45,14 @@ pub(crate) struct Mutants {
     ground: Ground,
 }
 
-/// How faults come, which, and whether every photographer is careless.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-struct Weather {
-    profile: &'static str,
-    faults: &'static [Kind],
-    all_careless: bool,
-}
-
 /// A seed, and the faults that it chooses from.
 type Run = (u64, Weather);
 
 impl Mutants {
-    /// The faults under which a bug shows. The first seeds without a bug get the usual ones.
-    fn weather_of(&self, bug: Option<Bug>) -> Weather {
-        let (profile, faults): (Profile, &[Kind]) = match bug {
-            Some(Bug::EpochIgnored) => (Profile::Calm, &SWITCHOVERS),
-            // Conflicts need a majority that goes on while one node is cut off, and a storm of cuts leaves none.
-            Some(Bug::ProvisionalVersionPlain | Bug::ForecastKeyKept | Bug::TrailNotSearched) => {
-                (Profile::Standard, &CUTS)
-            }
-            Some(Bug::OutboxNotSynced) => (self.profile, &CUTS_AND_POWER),
-            _ => (self.profile, &FAULTS),
-        };
-        Weather { profile: profile.name(), faults, all_careless: bug == Some(Bug::EpochIgnored) }
+    /// The seeds for one bug, in the order in which they run.
+    fn seeds(&self, trap: Trap) -> impl Iterator<Item = u64> + use<> {
+        let others = (self.seed..).filter(move |seed| *seed != trap.seed);
+        [trap.seed].into_iter().chain(others).take(usize::try_from(self.seeds).unwrap_or(usize::MAX))
     }
 
     /// A line of progress, for people only.
@@ -124,15 +82,17 @@ struct Fate {
     bug: &'static str,
     place: &'static str,
     what: &'static str,
-    /// Names of the checks that found something in that seed; none: it survived.
-    caught_by: Vec<String>,
-    /// The seed that showed it.
+    /// The check that is meant for it.
+    check: &'static str,
+    /// The other checks that found something in any of its seeds.
+    other_checks: BTreeSet<String>,
+    /// The seed in which its check found it; `None` if it survived.
     seed: Option<u64>,
     /// Seeds that ran.
     seeds: u64,
     /// Of these, how many did not get to an end that shows anything.
     failures: u64,
-    /// The first thing that was found.
+    /// The first violation that its check found.
     first: String,
 }
 
@@ -157,14 +117,14 @@ async fn all(arguments: &Mutants) -> anyhow::Result<ExitCode> {
     ensure!(is_planted, "{} can make no mistake: {hint}", program.display());
     let permits = Arc::new(Semaphore::new(usize::try_from(arguments.jobs)?));
     let first_seeds = (arguments.seed..).take(usize::try_from(arguments.controls)?);
-    let controls: BTreeSet<Run> = first_seeds.map(|seed| (seed, arguments.weather_of(None))).collect();
+    let controls: BTreeSet<Run> = first_seeds.map(|seed| (seed, Weather::STORM)).collect();
     control(arguments, &program, &permits, &controls).await?;
     let bugs = if arguments.bugs.is_empty() { Bug::ALL } else { &arguments.bugs };
     let mut under_way = JoinSet::new();
     for (nth, bug) in bugs.iter().copied().enumerate() {
-        let seeds = (arguments.seed..).take(usize::try_from(arguments.seeds)?);
+        let trap = Trap::of(bug);
         let commands =
-            seeds.map(|seed| (seed, words(arguments, (seed, arguments.weather_of(Some(bug))), Some(bug)))).collect();
+            arguments.seeds(trap).map(|seed| (seed, words(arguments, (seed, trap.weather), Some(bug)))).collect();
         let (program, permits) = (program.clone(), Arc::clone(&permits));
         under_way.spawn(async move {
             let _permit = permits.acquire_owned().await?;
@@ -178,7 +138,7 @@ async fn all(arguments: &Mutants) -> anyhow::Result<ExitCode> {
         fates.insert(nth, fate);
     }
     let bugs: Vec<Fate> = fates.into_values().collect();
-    let run_of = |fate: &Fate| Some((fate.seed?, arguments.weather_of(Bug::named(fate.bug))));
+    let run_of = |fate: &Fate| Some((fate.seed?, Trap::of(Bug::named(fate.bug)?).weather));
     let catching: BTreeSet<Run> = bugs.iter().filter_map(run_of).collect();
     control(arguments, &program, &permits, &(&catching - &controls)).await?;
     let controls = controls.union(&catching).count();
@@ -218,46 +178,30 @@ async fn control(
 }
 
 fn words(arguments: &Mutants, (seed, weather): Run, bug: Option<Bug>) -> Vec<String> {
-    let Weather { profile, faults, all_careless } = weather;
-    let nodes = nodes_of(&arguments.nodes, seed).to_string();
-    let (seed, seconds) = (seed.to_string(), arguments.duration.to_string());
+    let Weather { profile, faults, seconds, all_careless } = weather;
+    let [nodes, seed, seconds] = [nodes_of(&arguments.nodes, seed), seed, seconds].map(|number| number.to_string());
     let mut words =
         ["--seed", &seed, "--nodes", &nodes, "--seconds", &seconds, "--profile", profile].map(str::to_owned).to_vec();
-    words.extend(["--healing", "8", "--first-only", "--faults"].map(str::to_owned));
+    words.extend(["--healing", "8", "--faults"].map(str::to_owned));
     words.push(faults.iter().map(|kind| kind.name()).collect::<Vec<_>>().join(","));
     words.extend(all_careless.then(|| "--careless".to_owned()));
-    words.extend(bug.into_iter().flat_map(|bug| ["--bug".to_owned(), bug.name().to_owned()]));
+    words.extend(
+        bug.into_iter().flat_map(|bug| ["--bug", bug.name(), "--until", Trap::of(bug).check].map(str::to_owned)),
+    );
     words
 }
 
 /// Seed after seed until one shows it.
 async fn hunt(bug: Bug, program: PathBuf, commands: Vec<(u64, Vec<String>)>) -> Fate {
-    let mut fate = Fate {
-        bug: bug.name(),
-        place: bug.place(),
-        what: bug.what(),
-        caught_by: Vec::new(),
-        seed: None,
-        seeds: 0,
-        failures: 0,
-        first: String::new(),
-    };
+    let mut fate = Fate::of(bug);
     for (seed, words) in commands {
         fate.seeds += 1;
         match one(program.clone(), words, seed, SEED_TIME_MAX).await {
             Ok(told) if told.verdict == "violation" => {
-                fate.seed = Some(seed);
-                let found = told.report["findings"]["violations"].as_array();
-                for violation in found.into_iter().flatten() {
-                    let check = violation["check"].as_str().unwrap_or_default().to_owned();
-                    if !fate.caught_by.contains(&check) {
-                        fate.caught_by.push(check);
-                    }
-                    if fate.first.is_empty() {
-                        fate.first = violation["what"].as_str().unwrap_or_default().to_owned();
-                    }
+                fate.note(seed, &told.report);
+                if fate.seed.is_some() {
+                    return fate;
                 }
-                return fate;
             }
             Ok(told) if told.verdict == "pass" => {}
             // Nothing is shown either way.
@@ -268,14 +212,39 @@ async fn hunt(bug: Bug, program: PathBuf, commands: Vec<(u64, Vec<String>)>) -> 
 }
 
 impl Fate {
+    fn of(bug: Bug) -> Self {
+        Self {
+            bug: bug.name(),
+            place: bug.place(),
+            what: bug.what(),
+            check: Trap::of(bug).check,
+            other_checks: BTreeSet::new(),
+            seed: None,
+            seeds: 0,
+            failures: 0,
+            first: String::new(),
+        }
+    }
+
+    fn note(&mut self, seed: u64, report: &serde_json::Value) {
+        for violation in report["findings"]["violations"].as_array().into_iter().flatten() {
+            let text = |key: &str| violation[key].as_str().unwrap_or_default().to_owned();
+            if text("check") != self.check {
+                self.other_checks.insert(text("check"));
+            } else if self.seed.is_none() {
+                (self.seed, self.first) = (Some(seed), text("what"));
+            }
+        }
+    }
+
     fn line(&self) -> String {
+        let Self { bug, check, other_checks, seeds, failures, first, .. } = self;
         match self.seed {
-            Some(seed) => {
-                format!("{} caught at seed {seed} by {}: {}", self.bug, self.caught_by.join(", "), self.first)
-            }
-            None => {
-                format!("{} SURVIVED {} seeds, {} of them failures of the harness", self.bug, self.seeds, self.failures)
-            }
+            Some(seed) => format!("{bug} caught at seed {seed} by {check}: {first}"),
+            None => format!(
+                "{bug} SURVIVED the check {check} in {seeds} seeds, {failures} of them failures of the harness; \
+                 other checks that found something: {other_checks:?}"
+            ),
         }
     }
 }
@@ -285,14 +254,33 @@ impl Table {
     fn say(&self) {
         say("| bug | where | what goes wrong | caught by | seed | after |");
         say("|---|---|---|---|---|---|");
-        for Fate { bug, place, what, caught_by, seed, seeds, .. } in &self.bugs {
+        for Fate { bug, place, what, check, seed, seeds, .. } in &self.bugs {
             let seed = seed.map_or_else(|| "**survived**".to_owned(), |seed| seed.to_string());
-            say(&format!("| {bug} | `{place}` | {what} | {} | {seed} | {seeds} |", caught_by.join(", ")));
+            say(&format!("| {bug} | `{place}` | {what} | {check} | {seed} | {seeds} |"));
         }
         let all = self.bugs.len();
         say(&format!("{} of {all} caught; {} seeds without a bug passed", self.caught, self.controls));
         if !self.survived.is_empty() {
             say(&format!("survived: {}", self.survived.join(", ")));
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn only_the_check_that_is_meant_for_a_bug_catches_it() {
+        let report = |checks: &[&str]| {
+            let violations = Vec::from_iter(checks.iter().map(|check| json!({ "check": check, "what": check })));
+            json!({ "findings": { "violations": violations } })
+        };
+        let mut fate = Fate::of(Bug::CheckpointUnsynced);
+        fate.note(1, &report(&["rot"]));
+        assert!(fate.line().contains("SURVIVED") && fate.line().contains("rot"), "{}", fate.line());
+        fate.note(2, &report(&["digest", "durable checkpoint"]));
+        assert_eq!((fate.seed, fate.first.as_str()), (Some(2), "durable checkpoint"));
     }
 }

@@ -47,7 +47,7 @@ pub(crate) struct Violation {
 /// What checks found and how much they looked at: a check that saw nothing has proved nothing.
 #[derive(Clone, Debug, Default, Serialize)]
 pub(crate) struct Findings {
-    /// The first ones.
+    /// The first ones, and the first of each check.
     pub(crate) violations: Vec<Violation>,
     /// All of them.
     pub(crate) count: u64,
@@ -79,9 +79,14 @@ impl Findings {
     /// Notes something that must never happen.
     pub(crate) fn add(&mut self, check: &'static str, what: impl Into<String>) {
         self.count += 1;
-        if self.violations.len() < TOLD_MAX {
+        if self.violations.len() < TOLD_MAX || !self.has(check) {
             self.violations.push(Violation { check, what: what.into() });
         }
+    }
+
+    /// Whether this check has found something.
+    pub(crate) fn has(&self, check: &str) -> bool {
+        self.violations.iter().any(|violation| violation.check == check)
     }
 
     /// Notes it where `holds` is false.

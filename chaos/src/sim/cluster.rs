@@ -197,6 +197,11 @@ impl Running {
         &*self.state
     }
 
+    /// The index up to which the node says that its rows are durable.
+    pub(super) fn checkpointed(&self) -> u64 {
+        self.state.checkpointed().map_or(0, |id| id.index)
+    }
+
     /// Index that the rows are at, their digest and the digest of all answers so far.
     pub(crate) fn digests(&self) -> (u64, ([u8; 32], [u8; 32])) {
         let meta = self.state.meta();

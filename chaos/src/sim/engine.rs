@@ -8,6 +8,7 @@ use rand::RngExt;
 use rand::rngs::StdRng;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// In each directory that was opened: its rows are known here. Gone with the directory, as an engine's files are.
@@ -21,6 +22,12 @@ struct Contents {
     synced: Arc<Rows>,
     /// Written after the sync.
     since: Vec<RawBatch>,
+}
+
+#[derive(Debug, Default)]
+struct Disk {
+    directories: Mutex<BTreeMap<PathBuf, Shared>>,
+    syncs: AtomicU64,
 }
 
 fn write(rows: &mut Rows, batch: &RawBatch) {
@@ -40,11 +47,16 @@ fn lock(shared: &Shared) -> MutexGuard<'_, Contents> {
 
 /// The engine directories of one node. They outlive the node.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct EngineDisk(Arc<Mutex<BTreeMap<PathBuf, Shared>>>);
+pub(crate) struct EngineDisk(Arc<Disk>);
 
 impl EngineDisk {
     fn directories(&self) -> MutexGuard<'_, BTreeMap<PathBuf, Shared>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.directories.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// How often the node has synced any of its engines.
+    pub(crate) fn syncs(&self) -> u64 {
+        self.0.syncs.load(Ordering::Relaxed)
     }
 
     pub(crate) fn lose_power(&self, random: &mut StdRng) {
@@ -100,11 +112,15 @@ impl EngineDisk {
             std::fs::write(&mark, b"").map_err(EngineError::fault)?;
             directories.insert(directory.to_owned(), Shared::default());
         }
-        Ok(SimulatedEngine(Arc::clone(directories.entry(directory.to_owned()).or_default())))
+        let contents = Arc::clone(directories.entry(directory.to_owned()).or_default());
+        Ok(SimulatedEngine { contents, disk: Arc::clone(&self.0) })
     }
 }
 
-struct SimulatedEngine(Shared);
+struct SimulatedEngine {
+    contents: Shared,
+    disk: Arc<Disk>,
+}
 
 struct View(Arc<Rows>);
 
@@ -126,7 +142,7 @@ impl RawView for View {
 
 impl SimulatedEngine {
     fn view(&self) -> View {
-        View(Arc::clone(&lock(&self.0).rows))
+        View(Arc::clone(&lock(&self.contents).rows))
     }
 }
 
@@ -142,16 +158,17 @@ impl RawView for SimulatedEngine {
 
 impl Engine for SimulatedEngine {
     fn write(&self, batch: RawBatch) -> Result<(), EngineError> {
-        let mut contents = lock(&self.0);
+        let mut contents = lock(&self.contents);
         write(Arc::make_mut(&mut contents.rows), &batch);
         contents.since.push(batch);
         Ok(())
     }
 
     fn sync(&self) -> Result<(), EngineError> {
-        let mut contents = lock(&self.0);
+        let mut contents = lock(&self.contents);
         contents.synced = Arc::clone(&contents.rows);
         contents.since.clear();
+        self.disk.syncs.fetch_add(1, Ordering::Relaxed);
         Ok(())
     }
 

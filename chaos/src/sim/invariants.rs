@@ -35,6 +35,8 @@ pub(crate) struct Invariants {
     /// Digests of the rows and of the answers at each index.
     digests: BTreeMap<u64, ([u8; 32], [u8; 32])>,
     last: BTreeMap<u64, Status>,
+    /// The index of each node's checkpoint and the number of its engine's syncs, at the last tick.
+    checkpoints: BTreeMap<u64, (u64, u64)>,
     /// How often each machine had started at the last tick.
     starts: BTreeMap<u64, u64>,
     /// Terms and nodes that led: openraft's votes are ordered by both, so a term may have two leaders, and the one with the
@@ -89,6 +91,7 @@ impl Invariants {
             self.never_goes_back(id, &status, findings);
             self.durable_majority(cluster, &status, findings);
             self.logs_match(cluster, &status, findings);
+            self.checkpoint_is_synced(id, running[&id].checkpointed(), cluster.machines[&id].engine.syncs(), findings);
             let (index, digests) = running[&id].digests();
             let agreed = *self.digests.entry(index).or_insert(digests);
             self.require(agreed == digests, "digest", findings, || {
@@ -198,6 +201,16 @@ impl Invariants {
         self.compared.insert(id, upto);
         self.require(differing.is_none(), "log matching", findings, || {
             format!("n{id} holds another entry than the committed one: {differing:?}")
+        });
+    }
+
+    /// A checkpoint lets Raft purge the log, so the rows must be synced before it advances. The simulation does both in one tick.
+    fn checkpoint_is_synced(&mut self, id: u64, index: u64, syncs: u64, findings: &mut Findings) {
+        let before = self.checkpoints.insert(id, (index, syncs)).filter(|_| self.last.contains_key(&id));
+        let is_unsynced =
+            before.is_some_and(|(index_before, syncs_before)| index > index_before && syncs == syncs_before);
+        self.require(!is_unsynced, "durable checkpoint", findings, || {
+            format!("n{id} wrote a checkpoint at {index} without a sync of its rows")
         });
     }
 

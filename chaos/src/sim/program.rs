@@ -54,9 +54,9 @@ struct Arguments {
     /// A directory for the history, the faults, a picture and the report.
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
-    /// End at the first violation that shows while it runs.
-    #[arg(long)]
-    first_only: bool,
+    /// End as soon as this check finds a violation.
+    #[arg(long, value_name = "CHECK")]
+    until: Option<String>,
     /// Logs of the nodes, on standard error.
     #[arg(long)]
     logs: bool,
@@ -113,7 +113,7 @@ pub fn main<Replaced>(replace: impl FnOnce(u64) -> Replaced) -> ExitCode {
         healing: Duration::from_secs(arguments.healing) * arguments.pace,
         trace: arguments.trace,
         out: arguments.out,
-        first_only: arguments.first_only,
+        until: arguments.until,
     };
     if let Some(line_kbit) = arguments.uplink {
         return match super::uplink::run(&plan.options, line_kbit) {

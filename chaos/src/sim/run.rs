@@ -111,8 +111,8 @@ pub(crate) struct Plan {
     pub(crate) out: Option<PathBuf>,
     /// Without faults, under load: the network has to become whole within its first half.
     pub(crate) healing: Duration,
-    /// Goes no further than the first violation that a tick shows.
-    pub(crate) first_only: bool,
+    /// The run ends at the first tick at which this check has found something.
+    pub(crate) until: Option<String>,
 }
 
 /// The simulated world as programs see it.
@@ -147,7 +147,7 @@ struct Run {
     end: Rc<RefCell<Findings>>,
     /// The history with the provisional calls closed; `None` if the run did not get that far.
     settled: Rc<RefCell<Option<Vec<Call>>>>,
-    first_only: bool,
+    until: Option<String>,
     /// When faults began, when the last was gone, and when programs stopped; 0 where it did not come to that.
     began_ns: u64,
     healed_ns: u64,
@@ -175,7 +175,7 @@ pub(crate) fn run(plan: &Plan) -> anyhow::Result<Report> {
         desk: Desk::default(),
         end: Rc::default(),
         settled: Rc::default(),
-        first_only: plan.first_only,
+        until: plan.until.clone(),
         began_ns: 0,
         healed_ns: 0,
         ended_ns: 0,
@@ -414,7 +414,8 @@ impl Run {
             self.steady_time.look(&self.cluster, self.sim.elapsed(), &mut self.findings);
         }
         self.trace.tick(self.sim.elapsed(), self.invariants.nodes()).context("the trace cannot be written")?;
-        anyhow::ensure!(!self.first_only || self.findings.count == 0, "a violation is enough");
+        let is_found = self.until.as_ref().is_some_and(|check| self.findings.has(check));
+        anyhow::ensure!(!is_found, "the check that was waited for has found a violation");
         Ok(ended)
     }
 

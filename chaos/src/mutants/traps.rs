@@ -1,0 +1,129 @@
+//! For each planted bug: the check that is meant to find it, and the faults under which it shows.
+
+use crate::faults::{Kind, Profile};
+use plantao_domain::planted::Bug;
+
+/// The faults and the workload of a run.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(super) struct Weather {
+    pub(super) profile: &'static str,
+    /// Named one by one, so that a new kind of fault does not change what a seed shows.
+    pub(super) faults: &'static [Kind],
+    /// Simulated seconds with faults.
+    pub(super) seconds: u64,
+    /// Whether every photographer leaves most uploads unfinished.
+    pub(super) all_careless: bool,
+}
+
+impl Weather {
+    pub(super) const STORM: Self = Self {
+        profile: Profile::Storm.name(),
+        faults: &[
+            Kind::Kill,
+            Kind::KillAll,
+            Kind::Pause,
+            Kind::Isolate,
+            Kind::OneWay,
+            Kind::Cut,
+            Kind::Flap,
+            Kind::Clock,
+            Kind::Rot,
+            Kind::Switchover,
+        ],
+        seconds: 60,
+        all_careless: false,
+    };
+
+    /// For a bug that needs only work, and no failure.
+    const CALM: Self = Self { profile: Profile::Calm.name(), faults: &[Kind::Switchover], seconds: 10, ..Self::STORM };
+    /// For a chunk that is deleted too early. Nodes delete only while they have a leader, so nothing may take that away for long.
+    const CARELESS: Self = Self { seconds: 60, all_careless: true, ..Self::CALM };
+    /// For mistakes in delivery. Conflicts need a majority that goes on while one node is cut off, and a storm leaves none.
+    const CUTS: Self = Self { profile: Profile::Standard.name(), faults: &[Kind::Isolate], ..Self::STORM };
+    /// For an outbox that is not durable: power must fail while requests wait.
+    const CUTS_AND_POWER: Self = Self { faults: &[Kind::Isolate, Kind::Kill, Kind::KillAll], ..Self::STORM };
+}
+
+/// How one bug is caught.
+#[derive(Clone, Copy)]
+pub(super) struct Trap {
+    /// The name under which the check reports a violation.
+    pub(super) check: &'static str,
+    pub(super) weather: Weather,
+    /// The seed that runs first, because it caught the bug last. A change to the node may move that, which costs only time.
+    pub(super) seed: u64,
+}
+
+impl Trap {
+    pub(super) const fn of(bug: Bug) -> Self {
+        let (check, weather, seed) = match bug {
+            // Consensus
+            Bug::AckBeforeFlush => ("durable majority", Weather::STORM, 1),
+            Bug::VoteNotSaved => ("durable votes", Weather::STORM, 1),
+            Bug::VoteForgotten => ("stopped", Weather::STORM, 1),
+            Bug::LastEntryDropped => ("stopped", Weather::STORM, 1),
+            Bug::TruncateSkipped => ("stopped", Weather::STORM, 1),
+            Bug::CommitSavedTooFar => ("log matching", Weather::STORM, 1),
+            Bug::CommitOnArrival => ("leader completeness", Weather::STORM, 1),
+            Bug::VoteForShorterLog => ("leader completeness", Weather::STORM, 1),
+            Bug::LeaderRestored => ("log matching", Weather::STORM, 1),
+            Bug::ReadOnOwnWord => ("order", Weather::STORM, 1),
+            Bug::LostIsNotDone => ("honest", Weather::STORM, 1),
+            Bug::RetryUnderNewId => ("acknowledged", Weather::STORM, 1),
+            Bug::OwnJumpIgnored => ("steady time", Weather::STORM, 1),
+            // State
+            Bug::FollowerSkips => ("digest", Weather::CALM, 1),
+            Bug::ConfirmedNotWritten => ("linearizable", Weather::CALM, 1),
+            Bug::GroupSeesOldRows => ("digest", Weather::CALM, 1),
+            Bug::InstallSkipped => ("digest", Weather::STORM, 1),
+            Bug::SnapshotSkipsOne => ("digest", Weather::STORM, 1),
+            Bug::RowCacheStale => ("end", Weather::CALM, 1),
+            Bug::WindowCacheStale => ("linearizable", Weather::CALM, 1),
+            Bug::DigestForgotten => ("digest", Weather::STORM, 1),
+            Bug::BatchTorn => ("digest", Weather::CALM, 1),
+            Bug::CheckpointUnsynced => ("durable checkpoint", Weather::CALM, 1),
+            // Images
+            Bug::ReceiptBeforeSync => ("two sites", Weather::CALM, 1),
+            Bug::NameNotSynced => ("two sites", Weather::CALM, 1),
+            Bug::ScrubBlind => ("rot", Weather::STORM, 1),
+            Bug::RepairForgets => ("copies of images", Weather::STORM, 1),
+            Bug::EpochIgnored => ("two sites", Weather::CARELESS, 1),
+            Bug::OneSiteEnough => ("two sites", Weather::STORM, 1),
+            Bug::NamedUnlinked => ("images", Weather::CARELESS, 1),
+            // Rules
+            Bug::OverlapRoom => ("double booking", Weather::CALM, 1),
+            Bug::OverlapProfessional => ("double booking", Weather::CALM, 1),
+            Bug::OverlapPatient => ("double booking", Weather::CALM, 1),
+            Bug::ClosedInterval => ("linearizable", Weather::CALM, 1),
+            Bug::CancelledHolds => ("linearizable", Weather::CALM, 1),
+            Bug::MoveKeepsOldSlot => ("linearizable", Weather::CALM, 1),
+            Bug::StaleBooking => ("linearizable", Weather::CALM, 1),
+            Bug::StaleRecord => ("linearizable", Weather::CALM, 1),
+            Bug::OutcomeNotKept => ("repetition", Weather::CALM, 1),
+            Bug::OutcomePurgedEarly => ("repetition", Weather::CALM, 1),
+            Bug::RepeatRefused => ("repetition", Weather::CALM, 1),
+            Bug::ExpiredApplied => ("late", Weather::STORM, 1),
+            Bug::AuditRowMissing => ("trail", Weather::CALM, 1),
+            Bug::AuditChainBroken => ("trail", Weather::CALM, 1),
+            // Keys and erasure
+            Bug::RewrapSkipsKey => ("key lost", Weather::STORM, 1),
+            Bug::EraseTakesAnother => ("unconfirmed erasure", Weather::STORM, 1),
+            // Reads and answers
+            Bug::ReadWithoutIndex => ("order", Weather::CALM, 1),
+            Bug::ReadWithoutWaiting => ("order", Weather::CALM, 1),
+            Bug::ReadNotNoted => ("noted", Weather::CALM, 1),
+            Bug::AgendaOfTwoTimes => ("reads", Weather::CALM, 1),
+            Bug::AsOfAhead => ("reads", Weather::CALM, 1),
+            Bug::OlderVersionShown => ("reads", Weather::CALM, 1),
+            Bug::WatchSkips => ("watch", Weather::CALM, 1),
+            Bug::RefusalAsDone => ("acknowledged", Weather::CALM, 1),
+            Bug::EarlierIndexTold => ("acknowledged", Weather::CALM, 1),
+            Bug::ProvisionalVersionPlain => ("rules", Weather::CUTS, 1),
+            Bug::ForecastKeyKept => ("notes", Weather::CUTS, 1),
+            Bug::TrailNotSearched => ("once", Weather::CUTS, 1),
+            Bug::OutboxNotSynced => ("outbox lost", Weather::CUTS_AND_POWER, 1),
+            Bug::ContentNotSealed => ("plaintext", Weather::CALM, 1),
+        };
+        Self { check, weather, seed }
+    }
+}
