@@ -21,9 +21,8 @@ const NODES_EACH: usize = 5;
 const PIECE: usize = 4_096;
 /// The stream of the seed that says from where.
 const STREAM: u64 = 1 << 36;
-/// The pauses that an image gets until all its copies are there and good. After one image has used them up, the others get none:
-/// the run would otherwise end as one that does not finish, and name no image.
-const PAUSES_MAX: u32 = 180;
+/// How often it is asked whether all copies are there and good, with a pause before each.
+const TRIES: u32 = 180;
 const PAUSE: Duration = Duration::from_millis(500);
 
 /// How often each image was shown, by the network's own account.
@@ -61,11 +60,17 @@ pub(crate) fn check_looks(album: &Album, noted: &Noted, lies: &[Lie], findings: 
 
 /// What every node shows when all is over. What was never acknowledged is there on all nodes or on none.
 ///
+/// The check ends with the first bad image. Each one costs a long wait, so the run would otherwise be reported as one that does
+/// not end, and name no image.
+///
 /// # Errors
 /// A node is not among the endpoints.
 pub(crate) async fn check_all(end: &End<'_>, findings: &mut Findings) -> anyhow::Result<()> {
-    let (mut chance, mut pauses) = (Chance::of(end.seed, STREAM), PAUSES_MAX);
+    let (mut chance, violations_before) = (Chance::of(end.seed, STREAM), findings.count);
     for (nth, (image, stored)) in end.album.stored().into_iter().enumerate() {
+        if findings.count > violations_before {
+            break;
+        }
         let bytes = stored.bytes(end.seed);
         let mut sights = Vec::new();
         for (name, address) in end.nodes.iter().cycle().skip(nth).take(end.nodes.len().min(NODES_EACH)) {
@@ -82,11 +87,7 @@ pub(crate) async fn check_all(end: &End<'_>, findings: &mut Findings) -> anyhow:
         findings.require(is_one, "images", || format!("image {image} is {sights:?}"));
         if sights.first() == Some(&Sight::Right) {
             findings.images_kept += 1;
-            let least = end.holders.min(COPIES);
-            if let Err(last) = copies(&end.programs, image, least, pauses).await {
-                findings.add("copies of images", format!("image {image} has not {least} good copies in time: {last}"));
-                pauses = 0;
-            }
+            copies(&end.programs, image, end.holders.min(COPIES), findings).await;
         }
     }
     Ok(())
@@ -110,22 +111,24 @@ async fn last_look(only: &Cluster, image: Id, stored: &Bytes, part: &Range<usize
     sight
 }
 
-/// Repair brings every copy in time, and each node reads its own again and finds it good. The error is the last answer.
-async fn copies(cluster: &Cluster, image: Id, least: usize, mut pauses: u32) -> Result<(), String> {
-    loop {
+/// Repair brings every copy in time, and each node reads its own again and finds it good.
+async fn copies(cluster: &Cluster, image: Id, least: usize, findings: &mut Findings) {
+    let mut last = String::new();
+    for _ in 0..TRIES {
         let request = v1::VerifyImageRequest { read: Some(LINEARIZABLE), image_id: image.to_wire() };
-        let last = match cluster.verify_image(request).await {
+        match cluster.verify_image(request).await {
             Ok(told) => {
                 // A copy without its receipt came by the way, for whoever looked at it, and nobody keeps it.
                 let is_good = |copy: &&v1::ImageCopy| copy.receipt && copy.good > 0 && copy.bad + copy.unknown == 0;
-                if told.whole && told.copies.iter().filter(is_good).count() >= least {
-                    return Ok(());
+                let good = told.copies.iter().filter(is_good).count();
+                if told.whole && good >= least {
+                    return;
                 }
-                format!("{told:?}")
+                last = format!("{told:?}");
             }
-            Err(error) => error.to_string(),
-        };
-        pauses = pauses.checked_sub(1).ok_or(last)?;
+            Err(error) => last = error.to_string(),
+        }
         tokio::time::sleep(PAUSE).await;
     }
+    findings.add("copies of images", format!("image {image} has not {least} good copies in time: {last}"));
 }

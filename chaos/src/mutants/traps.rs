@@ -38,8 +38,14 @@ impl Weather {
     const CALM: Self = Self { profile: Profile::Calm.name(), faults: &[Kind::Switchover], seconds: 10, ..Self::STORM };
     /// For a chunk that is deleted too early. Nodes delete only while they have a leader, so nothing may take that away for long.
     const CARELESS: Self = Self { seconds: 60, all_careless: true, ..Self::CALM };
-    /// For mistakes in delivery. Conflicts need a majority that goes on while one node is cut off, and a storm leaves none.
+    /// For mistakes in delivery, and stale reads. Both need a majority that goes on while one node is cut off, and a storm leaves none.
     const CUTS: Self = Self { profile: Profile::Standard.name(), faults: &[Kind::Isolate], ..Self::STORM };
+    /// For a repeated request. The run is short, because the rows of a request that is applied twice soon stop the nodes.
+    const LOST_ANSWERS: Self = Self { faults: &[Kind::Isolate, Kind::Pause], seconds: 10, ..Self::STORM };
+    /// For a node that needs a snapshot.
+    const AWAY: Self = Self { profile: Profile::Away.name(), seconds: 30, ..Self::CUTS };
+    const CLOCKS: Self = Self { faults: &[Kind::Clocks], ..Self::STORM };
+    const ROT: Self = Self { faults: &[Kind::Rot], seconds: 20, ..Self::STORM };
     /// For an outbox that is not durable: power must fail while requests wait.
     const CUTS_AND_POWER: Self = Self { faults: &[Kind::Isolate, Kind::Kill, Kind::KillAll], ..Self::STORM };
 }
@@ -63,21 +69,21 @@ impl Trap {
             Bug::VoteForgotten => ("stopped", Weather::STORM, 1),
             Bug::LastEntryDropped => ("stopped", Weather::STORM, 1),
             Bug::TruncateSkipped => ("stopped", Weather::STORM, 1),
-            Bug::CommitSavedTooFar => ("log matching", Weather::STORM, 1),
-            Bug::CommitOnArrival => ("leader completeness", Weather::STORM, 1),
+            Bug::CommitSavedTooFar => ("saved commit", Weather::CALM, 1),
+            Bug::CommitOnArrival => ("leader completeness", Weather::STORM, 2),
             Bug::VoteForShorterLog => ("leader completeness", Weather::STORM, 1),
             Bug::LeaderRestored => ("log matching", Weather::STORM, 1),
-            Bug::ReadOnOwnWord => ("order", Weather::STORM, 1),
+            Bug::ReadOnOwnWord => ("linearizable", Weather::CUTS, 1),
             Bug::LostIsNotDone => ("honest", Weather::STORM, 1),
             Bug::RetryUnderNewId => ("acknowledged", Weather::STORM, 1),
-            Bug::OwnJumpIgnored => ("steady time", Weather::STORM, 1),
+            Bug::OwnJumpIgnored => ("steady time", Weather::CLOCKS, 1),
             // State
             Bug::FollowerSkips => ("digest", Weather::CALM, 1),
             Bug::ConfirmedNotWritten => ("linearizable", Weather::CALM, 1),
             Bug::GroupSeesOldRows => ("digest", Weather::CALM, 1),
-            Bug::InstallSkipped => ("digest", Weather::STORM, 1),
+            Bug::InstallSkipped => ("digest", Weather::AWAY, 1),
             Bug::SnapshotSkipsOne => ("digest", Weather::STORM, 1),
-            Bug::RowCacheStale => ("end", Weather::CALM, 1),
+            Bug::RowCacheStale => ("linearizable", Weather::CALM, 1),
             Bug::WindowCacheStale => ("linearizable", Weather::CALM, 1),
             Bug::DigestForgotten => ("digest", Weather::STORM, 1),
             Bug::BatchTorn => ("digest", Weather::CALM, 1),
@@ -85,11 +91,11 @@ impl Trap {
             // Images
             Bug::ReceiptBeforeSync => ("two sites", Weather::CALM, 1),
             Bug::NameNotSynced => ("two sites", Weather::CALM, 1),
-            Bug::ScrubBlind => ("rot", Weather::STORM, 1),
+            Bug::ScrubBlind => ("rot", Weather::ROT, 1),
             Bug::RepairForgets => ("copies of images", Weather::STORM, 1),
-            Bug::EpochIgnored => ("two sites", Weather::CARELESS, 1),
-            Bug::OneSiteEnough => ("two sites", Weather::STORM, 1),
-            Bug::NamedUnlinked => ("images", Weather::CARELESS, 1),
+            Bug::EpochIgnored => ("receipts", Weather::CARELESS, 4),
+            Bug::OneSiteEnough => ("two sites", Weather::STORM, 2),
+            Bug::NamedUnlinked => ("receipts", Weather::CARELESS, 4),
             // Rules
             Bug::OverlapRoom => ("double booking", Weather::CALM, 1),
             Bug::OverlapProfessional => ("double booking", Weather::CALM, 1),
@@ -100,13 +106,13 @@ impl Trap {
             Bug::StaleBooking => ("linearizable", Weather::CALM, 1),
             Bug::StaleRecord => ("linearizable", Weather::CALM, 1),
             Bug::OutcomeNotKept => ("repetition", Weather::CALM, 1),
-            Bug::OutcomePurgedEarly => ("repetition", Weather::CALM, 1),
+            Bug::OutcomePurgedEarly => ("once", Weather::LOST_ANSWERS, 1),
             Bug::RepeatRefused => ("repetition", Weather::CALM, 1),
-            Bug::ExpiredApplied => ("late", Weather::STORM, 1),
+            Bug::ExpiredApplied => ("once", Weather::STORM, 1),
             Bug::AuditRowMissing => ("trail", Weather::CALM, 1),
             Bug::AuditChainBroken => ("trail", Weather::CALM, 1),
             // Keys and erasure
-            Bug::RewrapSkipsKey => ("key lost", Weather::STORM, 1),
+            Bug::RewrapSkipsKey => ("key lost", Weather::CALM, 1),
             Bug::EraseTakesAnother => ("unconfirmed erasure", Weather::STORM, 1),
             // Reads and answers
             Bug::ReadWithoutIndex => ("order", Weather::CALM, 1),

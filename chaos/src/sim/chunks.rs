@@ -3,7 +3,7 @@
 
 use super::cluster::Cluster;
 use crate::checks::Findings;
-use plantao_domain::rows::{self, ImageRow};
+use plantao_domain::rows::{self, ImageRow, PartOf};
 use plantao_domain::{ChunkId, ImageId, View};
 use plantao_node::chunks::FileObserver;
 use rand::RngExt;
@@ -129,12 +129,21 @@ impl ChunkDisk {
         files.durable.iter().any(|path| path.file_name().is_some_and(|it| it == name) && path.exists())
             || files.taken.contains(OsStr::new(name))
     }
+
+    /// The names of the durable files that the node has deleted.
+    fn deleted(&self) -> Vec<String> {
+        let files = self.lock();
+        let names = files.durable.iter().filter(|path| !path.exists()).filter_map(|path| path.file_name());
+        names.filter(|name| !files.taken.contains(*name)).map(|name| name.to_string_lossy().into_owned()).collect()
+    }
 }
 
-/// No image is there before its bytes are durable on two sites.
+/// No image is there before its bytes are durable on two sites, and no node deletes a copy that the image was committed with.
 #[derive(Default)]
 pub(crate) struct TwoSites {
     seen: BTreeSet<ImageId>,
+    /// A node's number and a chunk's name, for each receipt that an image had when it first showed.
+    receipts: BTreeSet<(u64, String)>,
 }
 
 /// Sites that every chunk of an image is durable on when the image shows.
@@ -157,6 +166,7 @@ impl TwoSites {
                 if !self.seen.insert(image) {
                     continue;
                 }
+                self.note_receipts(view, &row);
                 let chunks = chunks_of(view, &row);
                 findings.require(!chunks.is_empty(), "two sites", || format!("n{id}: image {image} has no chunk"));
                 for chunk in chunks {
@@ -166,6 +176,24 @@ impl TwoSites {
                         format!("n{id} shows image {image}, of which a chunk is durable on {sites} sites")
                     });
                 }
+            }
+        }
+        for (id, machine) in cluster.machines.iter() {
+            for name in machine.chunks.deleted() {
+                let has_receipt = self.receipts.remove(&(machine.number(), name.clone()));
+                findings.require(!has_receipt, "receipts", || {
+                    format!("n{id} has deleted chunk {name}, which an image needs")
+                });
+            }
+        }
+    }
+
+    fn note_receipts(&mut self, view: &dyn View, image: &ImageRow) {
+        for (part, row) in rows::parts(view, image.upload, None, usize::MAX).unwrap_or_default() {
+            let receipts = rows::receipts(view, PartOf { upload: image.upload, part }).unwrap_or_default();
+            // A receipt from before the chunk's last burial promises nothing.
+            for (node, _) in receipts.into_iter().filter(|(_, receipt)| receipt.gc_epoch >= row.epoch) {
+                self.receipts.extend(row.chunks.iter().map(|entry| (node.0, entry.chunk.to_string())));
             }
         }
     }

@@ -3,10 +3,15 @@
 use super::cluster::Cluster;
 use super::log::Contents;
 use crate::checks::Findings;
+use crate::checks::needles::Needle;
+use crate::workload::NEEDLE;
 use plantao_node::consensus::status::{Role, Status};
 use plantao_node::storage::wal::{EntryId, LogEntry};
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hasher};
+use std::sync::LazyLock;
+
+static PLAINTEXT: LazyLock<Needle> = LazyLock::new(|| Needle::of(NEEDLE));
 
 /// An entry, with its content.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -90,6 +95,7 @@ impl Invariants {
             self.leader_has_all(cluster, &status, findings);
             self.never_goes_back(id, &status, findings);
             self.durable_majority(cluster, &status, findings);
+            self.saved_commit(cluster, id, &status, findings);
             self.logs_match(cluster, &status, findings);
             self.checkpoint_is_synced(id, running[&id].checkpointed(), cluster.machines[&id].engine.syncs(), findings);
             let (index, digests) = running[&id].digests();
@@ -181,7 +187,18 @@ impl Invariants {
         });
     }
 
-    /// What one node holds committed at an index, every node does.
+    /// A start applies the log up to the commit that it has noted, without asking anybody. The status may be older than that note,
+    /// so this requires only what holds for every list of voters: two disks.
+    fn saved_commit(&mut self, cluster: &Cluster, id: u64, status: &Status, findings: &mut Findings) {
+        let Some(entry) = cluster.machines[&id].log.lock().image.committed else { return };
+        let voters = status.members.iter().filter(|member| member.voter).count();
+        let held = cluster.machines.values().filter(|machine| machine.log.lock().has_kept(entry)).count();
+        self.require(held >= 2 || voters <= 1 || status.changing, "saved commit", findings, || {
+            format!("n{id} noted {entry} as committed, which is on {held} disks")
+        });
+    }
+
+    /// What one node holds committed at an index, every node does, and it is sealed.
     fn logs_match(&mut self, cluster: &Cluster, status: &Status, findings: &mut Findings) {
         // What a follower is told to be committed may lie beyond what it shares with its leader; what it applied does not.
         let upto = if status.role == Role::Leader { status.committed_index } else { status.applied_index };
@@ -192,6 +209,9 @@ impl Invariants {
         }
         let mut differing = None;
         for (&index, entry) in cluster.machines[&id].log.lock().image.entries.range(from..=upto) {
+            // The search at the end of the run sees only the entries that were not purged.
+            let is_open = !self.committed.contains_key(&index) && PLAINTEXT.is_in(&entry.payload);
+            findings.require(!is_open, "plaintext", || format!("n{id}: in entry {index} of the log"));
             let entry = Committed::of(entry);
             let agreed = *self.committed.entry(index).or_insert(entry);
             if agreed != entry {

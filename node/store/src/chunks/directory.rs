@@ -385,7 +385,7 @@ impl ChunkDirectory {
     /// As [`Self::get`].
     pub fn check(&self, id: ChunkId) -> Result<Vec<u8>, GetError> {
         let bytes = match self.held.get(&id) {
-            Some(held) if planted(Bug::ScrubBlind) => vec![0; held.bytes as usize],
+            Some(_) if planted(Bug::ScrubBlind) => fs::read(self.layout.chunk(&id)).unwrap_or_default(),
             _ => self.fetch(id, Source::Disk)?,
         };
         let _lock = self.lock(&id);
