@@ -161,7 +161,8 @@ impl Site {
         Ok(join_all(asked).await.into_iter().flatten().flatten().collect())
     }
 
-    /// Whether every node runs, is what it is to be, and is not far behind, and nobody else is a member.
+    /// Whether every node runs, is what it is to be, and is not far behind, and nobody else is a member. A unit must also have
+    /// its root key: that is handed over once, so a fault that swallows the answer leaves the unit sealed until somebody types the paper.
     fn is_whole(&self, statuses: &[admin::GetStatusResponse]) -> bool {
         let leaders = statuses.iter().filter(|status| status.role() == admin::NodeRole::Leader);
         let Some(leader) = leaders.max_by_key(|status| status.term) else { return false };
@@ -170,7 +171,9 @@ impl Site {
             let member = leader.members.iter().find(|member| member.node_id == id);
             member.is_some_and(|member| (member.role() == admin::NodeRole::Learner) != voter)
         };
+        let is_unit = |id: u64| nodes.iter().any(|node| node.id() == id && node.spec().keyed);
         statuses.len() == nodes.len()
+            && statuses.iter().all(|status| status.unsealed || !is_unit(status.node_id))
             && leader.members.len() == nodes.len()
             && nodes.iter().all(|node| is_settled(node.id(), node.spec().voter))
             && statuses.iter().all(|status| status.applied_index + BEHIND_MAX >= leader.committed_index)
