@@ -45,5 +45,8 @@ fn the_release_gate_goes_on_after_a_failure_and_resumes_on_the_same_tree_only() 
 
     assert_eq!(release("touch new; echo 'kill -9 $$' >target/two"), "one two false");
     assert_eq!(release("rm target/two"), "two three true");
+
+    // Ctrl-C reaches the gate, and a tool that answers it with an ordinary failure.
+    assert_eq!(release("touch newer; echo 'kill -INT $$; false' >target/two"), "one two false");
     assert!(!shell("bash .ci/run four").0);
 }
