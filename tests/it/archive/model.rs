@@ -473,3 +473,17 @@ fn a_short_file_is_copied_again() {
     use {Role::*, Step::*};
     live(&[Attach(Real, 0), Spoil(0), Attach(Real, 0)]);
 }
+
+#[test]
+#[ignore = "tier long"]
+fn attach_names_no_time_that_rests_on_a_rotten_file_of_an_earlier_history() {
+    use {Role::*, Step::*};
+    let mut life = live(&[Write(Real), Attach(Real, 0), Attach(Real, 1), Restore(Real, 1, When::Newest)]);
+    life.site.run(LAPTOP, "shred -x -n 1 /media/0/archive/*/snapshots/*.plt");
+    let told = life.told(&life.office(Real), "plantao archive attach /media/0").unwrap();
+    let (named, timeline) = (periods(&told["restore"]["periods"]), life.histories[1].clone());
+    for (ms, state) in timeline.0.into_iter().filter(|(ms, _)| holds(&named, *ms)) {
+        assert_eq!(life.read(0, Some(ms)), Ok(state), "attach named {told}");
+    }
+    assert_eq!(named.len(), 1, "{told}");
+}

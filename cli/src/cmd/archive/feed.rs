@@ -11,9 +11,7 @@ use crate::failure::Failure;
 use crate::session::Session;
 use indicatif::ProgressBar;
 use plantao_client::AdminNode;
-use plantao_client::archive::{
-    self, ArchiveCopy, Catalog, Error, Head, History, OtherHistories, Place, Progress, Recheck,
-};
+use plantao_client::archive::{self, ArchiveCopy, Catalog, Error, Head, History, OtherHistories, Place, Progress};
 use plantao_proto::admin::v1::{self, ArchiveState, GetArchiveResponse};
 use plantao_text::Lang;
 use plantao_text::archive::ArchiveSay;
@@ -194,7 +192,7 @@ impl Fed {
 
 /// What the copy restores, and the damaged files that the state of `catalog` does not need.
 async fn read_back(place: &Place, catalog: &Catalog) -> Result<(Holding, Vec<String>), Error> {
-    let (found, series) = (archive::verify(place, Recheck::Names, &|_, _| ()).await?, catalog.head.series());
+    let (found, series) = (archive::verify_after_run(place, catalog).await?, catalog.head.series());
     let is_ours = |one: &&History| one.catalogs.iter().any(|ours| ours.head == catalog.head);
     let lost_head = || Error::Damaged { path: format!("{series}/{}", catalog.head.path()) };
     let ours = found.histories.all().iter().find(is_ours).ok_or_else(lost_head)?;

@@ -48,7 +48,7 @@ pub use place::{Entry, Files, Place, enclosing_copy, names_a_bucket};
 pub use signature::{PublicKey, Signer};
 pub use sums::{Digest, sha256};
 pub use survey::Survey;
-pub use verify::{Verification, verify};
+pub use verify::{Verification, verify, verify_after_run};
 
 /// No file of an archive is longer, so each is read, verified and written as a whole.
 pub const FILE_BYTES_MAX: u64 = 8 << 20;

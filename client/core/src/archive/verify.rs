@@ -8,7 +8,7 @@ use super::history::Histories;
 use super::name::chunk_path;
 use super::place::{Files as _, Place};
 use super::sums::sha256;
-use super::survey::Survey;
+use super::survey::{Survey, split_series};
 use std::collections::BTreeMap;
 
 /// What a check found.
@@ -33,6 +33,25 @@ pub struct Verification {
 pub async fn verify(
     place: &Place,
     recheck: Recheck,
+    on_file: &(dyn Fn(u64, u64) + Sync),
+) -> Result<Verification, Error> {
+    check(place, &|_| recheck == Recheck::Content, on_file).await
+}
+
+/// Checks a copy that was just brought up to `fed`. On a disk, that run has read the series of `fed`, and this reads the other
+/// series, because the periods of a replaced machine or an earlier history rest on them. All else counts by name and length.
+///
+/// # Errors
+/// As [`verify`].
+pub async fn verify_after_run(place: &Place, fed: &Catalog) -> Result<Verification, Error> {
+    let ours = fed.head.series();
+    let must_read = |path: &str| !place.is_bucket() && split_series(path).is_some_and(|(series, _)| series != ours);
+    check(place, &must_read, &|_, _| ()).await
+}
+
+async fn check(
+    place: &Place,
+    must_read: &(dyn Fn(&str) -> bool + Sync),
     on_file: &(dyn Fn(u64, u64) + Sync),
 ) -> Result<Verification, Error> {
     let Survey { mut catalogs, damaged_heads: mut damaged, entries } = Survey::of(place).await?;
@@ -76,14 +95,15 @@ pub async fn verify(
     };
     for (path, digest, listed) in listed {
         let found = entries.get(&path).map(|entry| entry.bytes);
-        let is_good = recheck == Recheck::Names && looks_whole(Lengths { listed, found })
+        let is_good = !must_read(&path) && looks_whole(Lengths { listed, found })
             || place.read_verified(&path, &digest).await?.is_some();
         note(path, is_good);
     }
     for (id, lengths) in chunks {
-        let is_good = recheck == Recheck::Names && looks_whole(lengths)
-            || place.read(&chunk_path(&id)).await?.is_some_and(|bytes| blake3::hash(&bytes) == id);
-        note(chunk_path(&id), is_good);
+        let path = chunk_path(&id);
+        let is_good = !must_read(&path) && looks_whole(lengths)
+            || place.read(&path).await?.is_some_and(|bytes| blake3::hash(&bytes) == id);
+        note(path, is_good);
     }
     let mut histories = Histories::of(catalogs);
     histories.forget_files(&damaged);
