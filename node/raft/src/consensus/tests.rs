@@ -161,8 +161,6 @@ async fn leadership_goes_to_a_voter_that_can_take_it_and_to_no_other() {
     let [leader, first, second] = [1, 2, 3];
     cluster.lead_without_elections(leader).await;
     let handle = |cluster: &Cluster, node: u64| cluster.nodes[&node].consensus.clone();
-    // A follower hears of its leader a moment after the others have voted.
-    eventually("a leader that is known", || handle(&cluster, first).leader() == Some(leader)).await;
     let to_another = handle(&cluster, first).transfer_leader(second, deadline()).await;
     assert_eq!(to_another, Err(TransferError::NotLeader { leader: Some(leader) }));
     assert_eq!(transfer_while_leading(&handle(&cluster, leader), 9).await, Err(TransferError::NotVoter { node: 9 }));

@@ -317,11 +317,14 @@ impl Cluster {
         }
     }
 
-    /// Makes `node` lead until the test hands the lead over: no node stands for election, however slow the machine is.
+    /// Makes `node` the leader that all know, until the test hands the lead over. No node stands for election, however slow the machine is.
     pub(super) async fn lead_without_elections(&self, node: u64) {
         self.leader().await;
         self.nodes.values().for_each(|node| node.consensus.set_elections(false));
         self.lead(node).await;
+        // A follower hears of its leader a moment after the others have voted.
+        eventually("a leader that all know", || self.nodes.values().all(|one| one.consensus.leader() == Some(node)))
+            .await;
     }
 
     /// Waits until every running node has applied what the furthest has, and compares their digests.

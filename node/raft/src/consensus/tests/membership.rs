@@ -20,9 +20,8 @@ fn voters(consensus: &Consensus) -> Vec<u64> {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_vote_is_taken_given_and_handed_on_and_the_node_stays() {
     let cluster = Cluster::start(&MIXED).await;
-    let leader = cluster.leader().await;
-    let others: Vec<u64> = [1, 2, 3].into_iter().filter(|id| *id != leader).collect();
-    let (first, second) = (others[0], others[1]);
+    let [leader, first, second] = [1, 2, 3];
+    cluster.lead_without_elections(leader).await;
     let consensus = cluster.nodes[&leader].consensus.clone();
     let refused = cluster.nodes[&first].consensus.demote(second, deadline()).await;
     assert_eq!(refused, Err(ChangeError::NotLeader { leader: Some(leader) }));
