@@ -27,7 +27,7 @@ pub use error::Error;
 pub use layout::{Endpoints, Engine, NodeSpec, Timers};
 pub use links::{Links, Route};
 pub use node::Node;
-pub use process::{Ready, owner_ended, parse_ready, resident_bytes};
+pub use process::{Ready, open_to_owner, owner_ended, parse_ready, resident_bytes};
 
 use layout::{Description, NodeFiles};
 use plantao_client_core::config::{Context, Contexts};

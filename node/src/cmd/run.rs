@@ -26,6 +26,7 @@ pub struct Run {
 /// The node does not start, or stops by itself.
 pub async fn run(arguments: &Run) -> anyhow::Result<()> {
     crate::crypto::process::close_to_others().context("core dumps cannot be turned off")?;
+    crate::local_network::open_to_owner().context("the demo's relays cannot be allowed to see this node's sockets")?;
     let file = arguments.config.config.clone();
     let config = arguments.config.load().map_err(|error| ownership::explain(error, &file))?;
     ownership::check(&config, &file)?;

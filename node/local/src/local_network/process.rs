@@ -37,6 +37,18 @@ pub struct Ready {
     pub peer: String,
 }
 
+/// In a node of a local network: lets the process that started it see its sockets, by which a relay knows who calls. Any other
+/// node stays closed to other processes, and so does one of root, who sees those sockets anyway.
+///
+/// # Errors
+/// The system refuses.
+pub fn open_to_owner() -> std::io::Result<()> {
+    if std::env::var_os(OWNER_VARIABLE).is_some() && !rustix::process::geteuid().is_root() {
+        rustix::process::set_dumpable_behavior(rustix::process::DumpableBehavior::Dumpable)?;
+    }
+    Ok(())
+}
+
 /// In a node of a local network: returns when the process that started it is gone. In any other node it never returns.
 /// The nodes have process groups of their own, so without this a `kill -9` of the demo would leave them running.
 pub async fn owner_ended() {
