@@ -25,8 +25,9 @@ fn the_release_gate_goes_on_after_a_failure_and_resumes_on_the_same_tree_only() 
         let output = shell.env("ROOT", root()).env("STEPS", STEPS).output().unwrap();
         (output.status.success(), String::from_utf8(output.stdout).unwrap())
     };
+    // A shell cannot trap Ctrl-C if it inherits that as ignored, as it does below a background job.
     let release = |before: &str| {
-        let (passed, _) = shell(&format!("{before}; : >target/ran; bash .ci/run release"));
+        let (passed, _) = shell(&format!("{before}; : >target/ran; env --default-signal=INT bash .ci/run release"));
         format!("{}{passed}", shell("cat target/ran").1)
     };
     let (is_made, commit) = shell(
