@@ -53,9 +53,13 @@ pub(crate) async fn the_doctor_finds_nothing_bad_in_a_healthy_network(world: &Wo
             let reached = found.checks.iter().any(|check| (check.id.as_str(), check.case.as_str()) == ("D11", "ok"));
             let bad: Vec<_> =
                 found.checks.iter().filter(|check| check.verdict() == CheckVerdict::Bad).map(named).collect();
-            // The disk that tests run on may be full, or in memory; the network has no say in it.
-            let bad: Vec<_> =
-                bad.into_iter().filter(|one| !["D02", "D03", "D05"].iter().any(|id| one.starts_with(id))).collect();
+            // The disk that tests run on may be full, or in memory; the network has no say in it. Without root, the nodes of a
+            // test stay dumpable for the relays.
+            let is_excused = |one: &str| {
+                ["D02", "D03", "D05"].iter().any(|id| one.starts_with(id))
+                    || one.starts_with("D23 dumps") && !rustix::process::geteuid().is_root()
+            };
+            let bad: Vec<_> = bad.into_iter().filter(|one| !is_excused(one)).collect();
             if !bad.is_empty() || !reached {
                 return Err(format!("{name}: {bad:?}"));
             }
