@@ -1,6 +1,6 @@
 //! `chaos` as a program: its commands, and what it ends with.
 
-use crate::{links, mutants, races, relay, relayed, run};
+use crate::{half_dead, links, mutants, races, relay, relayed, run};
 use clap::{Parser, Subcommand};
 use plantao_chaos_common::ground::{self, CommandRun};
 use plantao_chaos_common::wires;
@@ -23,6 +23,7 @@ const EXAMPLES: &str = "Examples:
   chaos run --world sim --seeds 100 --twice 10  a hundred simulated networks, ten of them twice
   chaos run --layout nat                        the same faults with both units behind NAT (needs root)
   chaos mutants                                 does every mistake on purpose get caught?
+  chaos half-dead --pairs 5                     hanging disks, dead name servers, reset clocks: is what we say true?
   chaos failover                                kill -9 of the leader, 20 times, wan timers
   chaos failover --timers lan --json lan.json   the same on lan timers, figures into a file
   chaos power --times 200                       no power on any node, unsynced writes lost, 200 times (needs root)
@@ -48,6 +49,8 @@ enum Command {
     Run(run::Run),
     /// Mistakes on purpose, one at a time: which check catches each, and at which seed?
     Mutants(mutants::Mutants),
+    /// Machines that answer and cannot work: do `status`, the pages and the e-mails tell the truth?
+    HalfDead(half_dead::HalfDead),
     /// Kill -9 the leader under load, again and again: how long do writes fail?
     Failover(failover::Failover),
     /// Cut the power of all nodes at once under load, again and again: is an acknowledged write ever lost?
@@ -92,6 +95,7 @@ pub async fn main() -> ExitCode {
     let running: CommandRun<'_> = match &command {
         Command::Run(arguments) => Box::pin(run::run(arguments)),
         Command::Mutants(arguments) => Box::pin(mutants::run(arguments)),
+        Command::HalfDead(arguments) => Box::pin(half_dead::run(arguments)),
         Command::Failover(arguments) => failover::run(arguments),
         Command::Power(arguments) => power::run(arguments),
         Command::Races(arguments) => Box::pin(races::run(arguments)),

@@ -8,6 +8,7 @@ mod commands;
 mod directories;
 mod disk;
 mod faults;
+mod half_dead;
 mod history;
 mod links;
 mod model;

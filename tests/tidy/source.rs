@@ -347,6 +347,7 @@ const CODE_FILES: &[(&str, &str)] = &[
     ("node/services/src/admin/archive/warnings.rs", "warn("),
     ("node/services/src/admin/outbox/warnings.rs", "warn("),
     ("node/services/src/admin/certificates/mod.rs", "warn("),
+    ("node/services/src/admin/half_dead.rs", "warn("),
     ("node/services/src/admin/keys/warnings.rs", "warn("),
     ("node/raft/src/transport/install.rs", "=>"),
     ("node/services/src/admin/copies.rs", "u32 ="),

@@ -33,6 +33,7 @@ static SUBJECTS: &[(&str, &str, &str)] = &[
     ("D25", "criptografia do disco", "volume of the data"),
     ("D26", "página web", "web page"),
     ("D27", "trabalho sem internet", "work without internet"),
+    ("D28", "servidor de nomes", "name server"),
     ("D31", "seu certificado", "own credentials"),
     ("D32", "seu relógio", "own clock"),
     ("D33", "endereços", "endpoints"),
@@ -56,6 +57,12 @@ static OF_NODES: &[(&str, &str, &str, &str)] = &[
         "off",
         "o relógio de {0} difere {1} ms; limite: {2} ms",
         "acerte a hora dos dois computadores: timedatectl timesync-status",
+    ),
+    (
+        "D01",
+        "reset",
+        "o relógio deste computador está atrasado pelo menos {0} min",
+        "acerte a hora (timedatectl) e troque a bateria do relógio se isso se repetir a cada falta de energia",
     ),
     (
         "D01",
@@ -228,6 +235,13 @@ static OF_NODES: &[(&str, &str, &str, &str)] = &[
         "este nó está sem a chave raiz: vota, mas não mostra dados de pacientes",
         "conecte a chave raiz e reinicie o nó",
     ),
+    (
+        "D14",
+        "missed-rotation",
+        "o nó perdeu uma troca de chaves e não mostra dados de pacientes",
+        "se nenhuma outra unidade tem a chave nova, digite a senha de papel nova: systemctl stop plantaod && plantaod unseal && \
+         systemctl start plantaod",
+    ),
     ("D15", "ok", "os {0} arquivos de chaves estão no lugar certo", ""),
     (
         "D15",
@@ -376,6 +390,19 @@ static OF_NODES: &[(&str, &str, &str, &str)] = &[
         "mirror",
         "não é possível gravar o espelho da caixa de saída",
         "confira o disco e as permissões de outbox.mirror",
+    ),
+    ("D28", "ok", "nomes de outros nós resolvidos sem demora: {0}", ""),
+    (
+        "D28",
+        "slow",
+        "o servidor de nomes leva mais de um segundo para resolver {0}",
+        "é provável que um dos servidores de nomes deste computador esteja fora do ar: resolvectl status, ou /etc/resolv.conf",
+    ),
+    (
+        "D28",
+        "fail",
+        "o servidor de nomes não dá endereço para {0}; o nó usa o último que funcionou",
+        "confira os servidores de nomes deste computador (resolvectl status) e o registro DNS desse nome",
     ),
 ];
 

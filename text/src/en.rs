@@ -153,6 +153,7 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::StateBehind => "behind",
         Word::StateNoLeader => "no leader",
         Word::StateSealed => "sealed",
+        Word::StateDiskFails => "disk fails",
         Word::StateSilent => "silent",
         Word::StateUpToDate => "up to date",
         Word::Stored => "stored",
@@ -240,7 +241,7 @@ pub(crate) fn say(say: &Say) -> String {
             )
         }
         Say::NodeSealed { node } => {
-            format!("▲ {node}: sealed, serves no content → give it its root slot and restart plantaod there")
+            format!("▲ {node}: sealed, serves no content → plantao doctor says how to open it")
         }
         Say::Electing => "▲ electing a leader: writes continue in a few seconds, and nothing is lost".to_owned(),
         Say::NoLeader => {

@@ -3,6 +3,11 @@
 crate::sentences::sentences! {
     unit_answers(name) = "  {name}: responde", "  {name}: answers";
     unit_is_silent(name) = "  {name}: NÃO responde", "  {name}: does NOT answer";
+    one_holder(name, absent) =
+        "▲ Só o computador de {name} vai ter a nova chave. Se ele se perder antes de {absent} voltar, nenhuma unidade abre \
+         pacientes até alguém digitar a nova senha de papel em uma delas (plantaod unseal). Deixe o papel ao alcance.",
+        "▲ Only the computer of {name} will hold the new key. If it is lost before {absent} returns, no unit opens a patient \
+         until somebody types the new paper passphrase at one of them (plantaod unseal). Keep the paper within reach.";
     units_get_key() =
         "Estas unidades vão receber a nova chave raiz. Se alguma foi roubada, pare e remova-a antes: plantao member remove NOME",
         "These units will get the new root key. If one was stolen, stop and remove it first: plantao member remove NAME";

@@ -24,6 +24,7 @@ pub mod exits;
 pub mod faults;
 pub mod help;
 pub mod histories;
+pub mod hub;
 pub mod images;
 pub mod import;
 pub mod install;

@@ -27,6 +27,11 @@ crate::sentences::sentences! {
         "The root key on the old machine of {name} is valid until you change the keys. It opens the data on that machine and \
          the backups. Erase its disk and its key stick; after a theft, tell the data protection officer today, and change the \
          keys → plantao keys rotate";
+    still_sealed(names) =
+        "■ O computador entrou, mas há unidades sem a chave raiz, que não abrem pacientes: {names} → digite a senha de papel em \
+         uma delas: systemctl stop plantaod && plantaod unseal && systemctl start plantaod",
+        "■ The machine has joined, but these units lack the root key and open no patient: {names} → type the paper passphrase \
+         at one of them: systemctl stop plantaod && plantaod unseal && systemctl start plantaod";
     browsers_trust_anew(name) =
         "A página de {name} tem um raiz.crt novo: instale-o nos navegadores da unidade.",
         "The page of {name} has a new raiz.crt: install it in the unit's browsers.";

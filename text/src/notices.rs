@@ -91,6 +91,20 @@ impl Trouble {
         }
     }
 
+    /// Nodes answer, and too few of them can store a write.
+    #[must_use]
+    pub fn writes_stall(bad_disks: &[String], silent: &[String]) -> Self {
+        let disks = bad_disks.iter().map(|name| format!(" O disco de {name} está cheio, travado ou com erro."));
+        let silent = silent.iter().map(|name| format!(" {name} não responde."));
+        Self {
+            title: "a rede não está confirmando gravações".to_owned(),
+            can_work: "Só em modo provisório, onde a página diz PODE TRABALHAR. Onde ela não salva, anote em papel. Nenhum dado \
+                       confirmado se perdeu."
+                .to_owned(),
+            what_to_do: format!("Chame a TI agora (PLT-2309).{}\nplantao status", String::from_iter(disks.chain(silent))),
+        }
+    }
+
     /// The sender has lost the node through which it reached the other units.
     #[must_use]
     pub fn lost_hub(sender: &str, hub: &str) -> Self {
@@ -166,7 +180,14 @@ impl Trouble {
         let place = node.map(|node| format!("{node}: ")).unwrap_or_default();
         Self {
             title: format!("{place}{} (PLT-{code})", faults::what(Lang::PtBr, code, message)),
-            can_work: if code == 2105 { "Só para consulta: anote em papel." } else { "Sim." }.to_owned(),
+            can_work: match code {
+                2105 => "Só para consulta: anote em papel.",
+                2001 | 2002 => "Só se outra unidade tiver a chave. Onde a página diz LIGUE PARA A TI, o trabalho parou: anote em papel.",
+                2308 => "Sim, pelos outros computadores. Se mais um parar, pode ser que nada seja confirmado.",
+                2313 => "Sim, nas outras unidades.",
+                _ => "Sim.",
+            }
+            .to_owned(),
             what_to_do: format!("Encaminhe à TI: {}", faults::help(Lang::PtBr, code, help)),
         }
     }

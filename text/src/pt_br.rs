@@ -155,6 +155,7 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::StateBehind => "atrasado",
         Word::StateNoLeader => "sem líder",
         Word::StateSealed => "sem chave",
+        Word::StateDiskFails => "disco com falha",
         Word::StateSilent => "sem resposta",
         Word::StateUpToDate => "em dia",
         Word::Stored => "guardada",
@@ -260,9 +261,7 @@ pub(crate) fn say(say: &Say) -> String {
             )
         }
         Say::NodeSealed { node } => {
-            format!(
-                "▲ {node} está sem a chave raiz e não mostra dados de pacientes → conecte a chave e reinicie o plantaod"
-            )
+            format!("▲ {node} está sem a chave raiz e não mostra dados de pacientes → plantao doctor diz como abri-lo")
         }
         Say::Electing => "▲ Elegendo líder: as gravações continuam em alguns segundos, e nada se perde.".to_owned(),
         Say::NoLeader => {

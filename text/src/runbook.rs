@@ -3,6 +3,7 @@
 //! parses each command.
 
 mod data;
+mod hub;
 
 use super::pt_br::count;
 
@@ -36,6 +37,8 @@ pub struct Network {
     pub contacts: Vec<String>,
     /// Number of the node that leads; none leads while there is no majority.
     pub leader: Option<u64>,
+    /// Number of the node without which the units do not reach each other.
+    pub hub: Option<u64>,
     /// By number.
     pub places: Vec<Place>,
 }
@@ -82,7 +85,10 @@ impl Network {
 /// All pages, in the order in which they are read.
 pub fn pages(network: &Network) -> Vec<Page> {
     let mut pages = vec![first(network), notice(network), planned(network)];
-    pages.extend(network.places.iter().map(|place| lost(network, place)));
+    let lost = |place: &Place| {
+        if Some(place.number) == network.hub { hub::lost(network, place) } else { lost(network, place) }
+    };
+    pages.extend(network.places.iter().map(lost));
     pages.extend([majority(network), data::undo(network), data::everything_lost(network), data::ransomware(network)]);
     pages
 }
@@ -192,7 +198,7 @@ fn first(network: &Network) -> Page {
         next.unwrap_or_else(|| "–".to_owned()),
         count(network.voters() as u64, "votante", "votantes"),
         network.majority(),
-        bears(network.voters(), network.majority()),
+        bears(network.voters(), network.majority()) + &hub::exception(network),
         contacts(network),
         access = access(network.places.last()),
     );
@@ -352,7 +358,7 @@ fn majority(network: &Network) -> Page {
     let revocations: String = network.places.iter().map(revocation).collect();
     let body = format!(
         "A rede tem {} e só grava se pelo menos {} funcionarem. A agenda continua disponível para consulta em cada nó que \
-         funciona.\n\n{list}\n\
+         funciona.\n\n{list}\n{hub}\
          ## Quem age\nDuas pessoas juntas: a operação e quem responde pela rede.\n\n{}\n\
          ## Tenha à mão\nO pendrive da autoridade certificadora e a senha de papel. Sem eles, nenhum computador novo entra na \
          rede. Se o seu computador não tem acesso, informe o endereço do nó que sobrou: `{access}`.\n\n\
@@ -383,6 +389,7 @@ fn majority(network: &Network) -> Page {
         contacts(network),
         network.majority(),
         access = access(voters.first().copied()),
+        hub = hub::before_recovery(network),
     );
     page("maioria-perdida.md".to_owned(), "A maioria dos nós parou".to_owned(), network, &body)
 }

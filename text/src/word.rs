@@ -149,6 +149,7 @@ pub enum Word {
     StateBehind,
     StateNoLeader,
     StateSealed,
+    StateDiskFails,
     StateSilent,
     StateUpToDate,
     // States of appointments.

@@ -19,6 +19,8 @@ pub(crate) struct Banner {
     text: String,
     /// When provisional work ends, if that is soon.
     warning: String,
+    /// Why the day that is shown as today may be wrong.
+    date: &'static str,
     /// The caption of a link to *Pendências*.
     pending: String,
 }
@@ -26,11 +28,25 @@ pub(crate) struct Banner {
 impl Banner {
     pub(crate) fn of(visit: &Visit) -> Option<Self> {
         let (sight, now_ms) = (&visit.call.sight, when::now_ms());
-        match (visit.standing(), sight.outbox_of(&visit.unit.id)) {
+        let banner = match (visit.standing(), sight.outbox_of(&visit.unit.id)) {
             (Standing::Provisional, Some(outbox)) => Some(Self::provisional(outbox, &visit.zone, now_ms)),
-            (Standing::Works, outbox) => Self::returned(outbox?, visit.unit.pending, &visit.zone, now_ms),
+            (Standing::Works, outbox) => {
+                outbox.and_then(|outbox| Self::returned(outbox, visit.unit.pending, &visit.zone, now_ms))
+            }
             _ => Some(Self::read_only(visit)),
+        };
+        let banner = if sight.has_internet { banner.map(Self::of_the_network) } else { banner };
+        match (banner, sight.date_warning()) {
+            (banner, "") => banner,
+            (Some(banner), date) => Some(Self { date, ..banner }),
+            (None, date) => Some(Self { tone: "warn", title: date.to_owned(), ..Self::default() }),
         }
+    }
+
+    /// The same words for an outage in which the line worked.
+    fn of_the_network(self) -> Self {
+        let title = self.title.replace("Sem internet", "A rede não confirma gravações").replace("A internet", "A rede");
+        Self { title, text: self.text.replace("a internet voltar", "a rede voltar"), ..self }
     }
 
     fn provisional(outbox: &OutboxCondition, zone: &Zone, now_ms: i64) -> Self {

@@ -25,6 +25,7 @@ mod privacy_tasks;
 mod problem;
 mod receipts;
 mod restic;
+mod saved_time;
 mod sight;
 mod standing;
 mod transport;

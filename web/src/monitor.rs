@@ -2,15 +2,17 @@
 //! use the best one. Pages stay with a node that holds provisional work, because no other node can show that work.
 
 use crate::options::Options;
+use crate::saved_time::SavedTime;
 use crate::sight::{Sight, waiting_in};
 use crate::standing::Standing;
+use crate::when::{self, FLOOR};
 use anyhow::{Context as _, ensure};
 use futures_util::future::join_all;
 use plantao_client::config::Ports;
 use plantao_client::identity::Kind;
 use plantao_client::pki::RootFollower;
 use plantao_client::retry::RetryPolicy;
-use plantao_client::transport::{ClientTls, Credentials, CredentialsPaths, Distrust, TlsVersions};
+use plantao_client::transport::{ClientTls, Credentials, CredentialsError, CredentialsPaths, Distrust, TlsVersions};
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_proto::public::v1::{BackupDisk, GetConditionRequest, GetConditionResponse};
 use std::collections::BTreeMap;
@@ -50,6 +52,7 @@ pub(crate) struct Monitor {
     /// Older nodes refuse a request with the address, so the page sends it only to a node that offered to watch.
     is_watched: bool,
     fault: Option<Fault>,
+    time: SavedTime,
 }
 
 /// A time in which the own node gives no answer.
@@ -60,10 +63,11 @@ struct Fault {
 
 impl Monitor {
     pub(crate) async fn start(options: &Options) -> anyhow::Result<(Self, watch::Receiver<Sight>)> {
-        let tls = ClientTls::new(load(&options.credentials())?, TlsVersions::Only13);
+        let time = SavedTime::recall(options.dir.join("time"));
+        let tls = ClientTls::new(load(&options.credentials())?, TlsVersions::Only13).with_floor(FLOOR.clone());
         let (sight, receiver) = watch::channel(Sight {
             standing: Standing::Down,
-            since_ms: crate::when::now_ms(),
+            since_ms: when::now_ms(),
             data_ms: 0,
             name: String::new(),
             contact: String::new(),
@@ -71,6 +75,9 @@ impl Monitor {
             other_units: Vec::new(),
             disk: BackupDisk::Unspecified,
             outbox: None,
+            has_internet: false,
+            has_bad_disk: false,
+            is_date_unchecked: false,
             node_id: 0,
             nodes: connect(&tls, &options.node)?,
             own_node: connect_for_backups(&tls, &options.node)?,
@@ -92,6 +99,7 @@ impl Monitor {
             address: options.origin("").trim_start_matches("https://").to_owned(),
             is_watched: false,
             fault: None,
+            time,
         };
         monitor.publish_remembered();
         monitor.look().await;
@@ -132,7 +140,7 @@ impl Monitor {
     async fn follow_root(&self, follower: &mut RootFollower) -> anyhow::Result<()> {
         let current = self.tls.credentials();
         let Ok(answer) = self.node(0)?.follow_root(follower.request(&current)?).await else { return Ok(()) };
-        if let Some(credentials) = follower.take(&current, &answer, SystemTime::now())? {
+        if let Some(credentials) = follower.take(&current, &answer, when::now())? {
             crate::log(format_args!("the root changes: certificate {} is in use", credentials.leaf().serial));
             self.tls.replace(Arc::new(credentials));
             // Open connections would go on showing the old certificate.
@@ -148,7 +156,7 @@ impl Monitor {
         let mut answers = vec![own.ok()];
         let disk = answers[0].as_ref().map(GetConditionResponse::backup_disk).unwrap_or_default();
         self.sight.send_if_modified(|sight| std::mem::replace(&mut sight.disk, disk) != disk);
-        if let Some(own) = &answers[0] {
+        if let Some(own) = answers[0].as_ref().filter(|own| !own.passed_on) {
             self.remember(own);
         }
         let needs_others = match &answers[0] {
@@ -171,6 +179,7 @@ impl Monitor {
         match self.choose(&answers) {
             Some((at, answer)) => {
                 (self.heard, self.index) = (Instant::now(), answer.index);
+                self.time.follow(answer.time_floor_ms);
                 self.publish(at, answer);
             }
             None if self.heard.elapsed() > SILENCE_MAX => self.publish(0, &GetConditionResponse::default()),
@@ -237,7 +246,7 @@ impl Monitor {
     }
 
     fn publish(&self, at: usize, answer: &GetConditionResponse) {
-        let (standing, now_ms) = (standing_at(at, answer), crate::when::now_ms());
+        let (standing, now_ms) = (standing_at(at, answer), when::now_ms());
         self.sight.send_if_modified(|sight| {
             let is_new = sight.standing != standing;
             if is_new {
@@ -247,6 +256,11 @@ impl Monitor {
                     _ => now_ms.saturating_sub_unsigned(if knows_since { answer.lasting_ms } else { 0 }),
                 };
             }
+            if standing != Standing::Works {
+                // A leader reports that writes work again a moment before this node sees it.
+                sight.has_internet = answer.writes_stall || (sight.has_internet && !is_new);
+            }
+            (sight.has_bad_disk, sight.is_date_unchecked) = (answer.own_disk_fails, answer.date_unchecked);
             let has_new_outbox = sight.outbox != answer.outbox;
             (sight.outbox, sight.node_id) = (answer.outbox.clone(), answer.node_id);
             (sight.standing, sight.best, sight.data_ms) =
@@ -303,7 +317,8 @@ fn standing_at(at: usize, answer: &GetConditionResponse) -> Standing {
 
 /// Whether the node can show changes that no other node has.
 fn holds_work(node: &GetConditionResponse) -> bool {
-    node.outbox.as_ref().is_some_and(|outbox| waiting_in(outbox) > 0) && Standing::of(node) != Standing::Down
+    let is_of_use = !node.passed_on && Standing::of(node) != Standing::Down;
+    node.outbox.as_ref().is_some_and(|outbox| waiting_in(outbox) > 0) && is_of_use
 }
 
 const fn reason(distrust: Distrust) -> &'static str {
@@ -320,7 +335,12 @@ const fn reason(distrust: Distrust) -> &'static str {
 
 fn load(paths: &CredentialsPaths) -> anyhow::Result<Arc<Credentials>> {
     let advice = "the page needs a certificate of the role web (plantao pki issue --name web --role web --out DIR)";
-    let credentials = Credentials::load(paths, SystemTime::now()).context(advice)?;
+    let (credentials, _, floor) =
+        Credentials::load_after(FLOOR.get(), paths, SystemTime::now()).map_err(|error| match error {
+            CredentialsError::NotYetValid { .. } | CredentialsError::RootsExpired { .. } => anyhow::Error::new(error),
+            error => anyhow::Error::new(error).context(advice),
+        })?;
+    FLOOR.set(floor);
     ensure!(credentials.leaf().identity.kind() == Some(Kind::Web), advice);
     Ok(Arc::new(credentials))
 }

@@ -21,6 +21,12 @@ pub(crate) struct Sight {
     pub(crate) disk: BackupDisk,
     /// Of the node that answers the pages. `None` if it never takes provisional work.
     pub(crate) outbox: Option<OutboxCondition>,
+    /// The current or last outage is one of the network's disks, not of this unit's line.
+    pub(crate) has_internet: bool,
+    /// The disk of the node that answers the pages hangs or refuses writes.
+    pub(crate) has_bad_disk: bool,
+    /// No other computer has confirmed the date since that node started.
+    pub(crate) is_date_unchecked: bool,
     pub(crate) node_id: u64,
     /// The own node comes first.
     pub(crate) nodes: Cluster,
@@ -77,6 +83,18 @@ impl Sight {
 
     /// The sentence below the standing's word.
     pub(crate) fn meaning(&self) -> &'static str {
+        match self.standing {
+            Standing::Down if self.has_bad_disk => {
+                return "O disco deste computador não está funcionando. Anote os atendimentos em papel.";
+            }
+            Standing::Provisional if self.has_internet => {
+                return "A rede não está confirmando gravações. O que você fizer fica salvo nesta unidade e segue sozinho depois.";
+            }
+            Standing::CutOff if self.has_internet => {
+                return "A rede não está confirmando gravações. Consulte a agenda, anote as mudanças em papel e avise a TI.";
+            }
+            _ => {}
+        }
         match self.outbox.as_ref().filter(|_| self.standing == Standing::CutOff && self.best == 0) {
             Some(outbox) if outbox.cut_off_since_ms == 0 => {
                 "Sem contato com as outras unidades. Se continuar assim, você poderá trabalhar em modo provisório em instantes."
@@ -86,6 +104,22 @@ impl Sight {
                  Anote as mudanças em papel e avise a TI."
             }
             _ => self.standing.meaning(),
+        }
+    }
+
+    /// The warning that the day shown as today may be an earlier one. Empty if another computer has confirmed the date.
+    pub(crate) fn date_warning(&self) -> &'static str {
+        match (self.standing == Standing::Works && !self.is_date_unchecked, when::is_clock_behind()) {
+            (false, true) => {
+                "O relógio deste computador está errado, e o dia mostrado como hoje pode já ter passado. Confira a data da agenda."
+            }
+            (true, true) => {
+                "O relógio deste computador está errado. A página usa a hora das outras unidades. Avise a TI."
+            }
+            _ if self.is_date_unchecked && self.standing != Standing::Down => {
+                "Nenhum outro computador conferiu o relógio deste. Confira se a data da agenda é mesmo a de hoje."
+            }
+            _ => "",
         }
     }
 

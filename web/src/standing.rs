@@ -23,7 +23,8 @@ impl Standing {
         let age_ms = if node.confirmed { 0 } else { node.lasting_ms.max(node.data_age_ms) };
         let outbox = node.outbox.as_ref();
         match age_ms {
-            _ if !node.unsealed => Self::Down,
+            _ if !node.unsealed || node.own_disk_fails => Self::Down,
+            _ if node.own_disk_full && age_ms <= DATA_AGE_MS_MAX => Self::DisksFull,
             _ if outbox.is_some_and(|outbox| outbox.accepting) => Self::Provisional,
             _ if outbox.is_some_and(|outbox| outbox.signs_in) => Self::CutOff,
             ..ELECTION_MS if node.disks_full => Self::DisksFull,

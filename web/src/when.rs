@@ -5,8 +5,16 @@ use crate::problem::Problem;
 use jiff::civil::{Date, DateTime, Time};
 use jiff::tz::TimeZone;
 use jiff::{Span, Timestamp};
-use plantao_client::time::{ZONE_DEFAULT, find_zone};
+use plantao_client::time::{ZONE_DEFAULT, find_zone, unix_ms};
+use plantao_client::transport::TimeFloor;
 use std::ops::{Deref, Range};
+use std::sync::LazyLock;
+use std::time::{Duration, SystemTime};
+
+/// The last time that the network agreed on. The monitor keeps it up to date.
+pub(crate) static FLOOR: LazyLock<TimeFloor> = LazyLock::new(TimeFloor::default);
+/// Less than this changes no day's agenda for long.
+const BEHIND_MIN: Duration = Duration::from_secs(3_600);
 
 const WEEKDAYS: [&str; 7] = ["segunda", "terça", "quarta", "quinta", "sexta", "sábado", "domingo"];
 const MONTHS: [&str; 12] = [
@@ -117,7 +125,17 @@ impl Zone {
 }
 
 pub(crate) fn now_ms() -> i64 {
-    Timestamp::now().as_millisecond()
+    unix_ms(now())
+}
+
+/// The later of this computer's clock and the last time that the network agreed on.
+pub(crate) fn now() -> SystemTime {
+    FLOOR.raise(SystemTime::now())
+}
+
+/// Whether this computer's clock is plainly behind, as after the loss of its battery.
+pub(crate) fn is_clock_behind() -> bool {
+    now().duration_since(SystemTime::now()).is_ok_and(|behind| behind >= BEHIND_MIN)
 }
 
 pub(crate) fn add_days(day: Date, days: i8) -> Date {

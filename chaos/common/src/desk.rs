@@ -1,6 +1,6 @@
 //! One reception desk: a unit with a professional, a room and a patient that nobody else uses, for single timed writes.
 
-use plantao_client_core::{Cluster, Id};
+use plantao_client_core::{Cluster, Id, Written};
 use plantao_proto::public::v1;
 use std::cell::Cell;
 
@@ -44,6 +44,11 @@ impl Desk {
 
     /// Books the next free slot.
     pub async fn book(&self) -> anyhow::Result<()> {
+        self.book_through(&self.cluster).await.map(drop)
+    }
+
+    /// The same through other connections.
+    pub async fn book_through(&self, cluster: &Cluster) -> anyhow::Result<Written> {
         let start_ms = FIRST_SLOT_MS + self.booked.replace(self.booked.get() + 1) * SLOT_MS;
         let request = v1::BookRequest {
             appointment_id: Id::random()?.to_wire(),
@@ -51,7 +56,7 @@ impl Desk {
             slot: Some(v1::Slot { start_ms, end_ms: start_ms + SLOT_MS, ..self.slot.clone() }),
             ..Default::default()
         };
-        Ok(self.cluster.book(request).await.map(drop)?)
+        Ok(cluster.book(request).await?)
     }
 
     pub async fn add_record(&self, document_bytes: usize) -> anyhow::Result<()> {

@@ -45,6 +45,14 @@ pub struct Standing {
     _temporary: Option<tempfile::TempDir>,
 }
 
+impl Standing {
+    /// The same program, and a directory for one of several networks.
+    #[must_use]
+    pub fn within(&self, name: &str) -> Self {
+        Self { program: self.program.clone(), directory: self.directory.join(name), _temporary: None }
+    }
+}
+
 impl Ground {
     /// Finds the program and a directory.
     pub fn stand(&self) -> anyhow::Result<Standing> {

@@ -13,6 +13,8 @@ use tokio::process::Command;
 pub struct Operator {
     program: PathBuf,
     contexts: PathBuf,
+    /// What starts it on another computer, such as `ip netns exec NAME`.
+    words: Vec<String>,
 }
 
 /// How one command went.
@@ -27,12 +29,18 @@ pub struct Told {
 impl Operator {
     /// Of a network that [`LocalNetwork::create`] made.
     pub fn of(network: &LocalNetwork, program: &Path) -> Self {
-        Self { program: program.to_owned(), contexts: network.contexts_file() }
+        Self { program: program.to_owned(), contexts: network.contexts_file(), words: Vec::new() }
+    }
+
+    /// The same on the computer that these words lead to.
+    #[must_use]
+    pub fn through(self, words: Vec<String>) -> Self {
+        Self { words, ..self }
     }
 
     /// Runs one command to its end.
     pub async fn run<A: AsRef<OsStr>>(&self, arguments: &[A]) -> anyhow::Result<Told> {
-        let mut process = Command::new(&self.program);
+        let mut process = command(&self.words, &self.program);
         // What the caller's own environment says is not meant for this network.
         for (name, _) in
             std::env::vars_os().filter(|(name, _)| name.to_str().is_some_and(|it| it.starts_with("PLANTAO_")))
@@ -60,6 +68,14 @@ impl Operator {
         }
         Ok(told)
     }
+}
+
+/// `program`, started by way of `words`.
+pub fn command(words: &[String], program: &Path) -> Command {
+    let Some((first, rest)) = words.split_first() else { return Command::new(program) };
+    let mut command = Command::new(first);
+    command.args(rest).arg(program);
+    command
 }
 
 /// The most resident memory that a node had since its start, in bytes (`VmHWM`).

@@ -146,6 +146,11 @@ impl Wires {
         Ipv4Addr::new(198, 18, self.net, u8::try_from(at + 1).unwrap_or(u8::MAX))
     }
 
+    /// Address of this program on the bridge.
+    pub const fn own_address(&self) -> Ipv4Addr {
+        Ipv4Addr::new(198, 18, self.net, 254)
+    }
+
     /// What starts a program in the namespace of the node at position `at`.
     pub fn words(&self, at: usize) -> Vec<String> {
         let namespace = self.namespaces.get(at).cloned().unwrap_or_default();

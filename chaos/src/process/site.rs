@@ -35,7 +35,7 @@ const SETTINGS: [&str; 4] = [
 /// What fills it.
 const BALLAST: &str = "ballast";
 /// How long a sync of a healthy disk takes, as `chaos-disk` is told: a power cut has to find some under way.
-const HEALTHY: &str = "sync-ms 0 3";
+pub(crate) const HEALTHY: &str = "sync-ms 0 3";
 /// Where Debian keeps it.
 const FAKETIME: &[&str] = &[
     "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1",
@@ -144,6 +144,8 @@ pub(crate) struct Site {
     disks: Vec<Disk>,
     /// By node.
     clocks: Vec<Option<PathBuf>>,
+    /// By node: what starts a program on its computer, with its clock.
+    pub(crate) words: Vec<Vec<String>>,
 }
 
 impl Site {
@@ -152,12 +154,20 @@ impl Site {
     /// # Errors
     /// [`Cannot`] where namespaces and filters are not to be had.
     pub(crate) async fn wired(standing: &Standing, what: &str) -> anyhow::Result<Self> {
+        Self::able_to(FILTERED, standing, what).await
+    }
+
+    /// One that is equipped for these kinds of faults and no others, for the command `what`.
+    ///
+    /// # Errors
+    /// [`Cannot`] where one of them cannot be made.
+    pub(crate) async fn able_to(kinds: &[Kind], standing: &Standing, what: &str) -> anyhow::Result<Self> {
         let means = Means::find(&[], Layout::Direct)?;
-        if let Some(lack) = means.lacks(Kind::Isolate) {
+        if let Some(lack) = kinds.iter().find_map(|kind| means.lacks(*kind)) {
             return Err(Cannot::Refused { command: what.to_owned(), said: format!("it needs {lack}") }.into());
         }
-        let means = Means { wanted: FILTERED.to_vec(), clock: None, ..means };
-        Self::make(standing, &means, 0).await
+        let clock = means.clock.clone().filter(|_| kinds.contains(&Kind::Clock));
+        Self::make(standing, &Means { wanted: kinds.to_vec(), clock, ..means }, 0).await
     }
 
     /// Makes and starts it.
@@ -165,21 +175,24 @@ impl Site {
         let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
         let options = NetworkOptions::clinic(standing.program.clone(), cluster, Timers::Wan);
         let directory = &standing.directory;
+        let empty = |network, wires| Self {
+            network,
+            program: standing.program.clone(),
+            layout: means.layout,
+            relays: Vec::new(),
+            wires,
+            lossy: Vec::new(),
+            disks: Vec::new(),
+            clocks: Vec::new(),
+            words: Vec::new(),
+        };
         if !means.is_root {
-            let network = LocalNetwork::create(directory, &options).await?;
-            let clocks = vec![None; network.nodes().len()];
-            let (relays, lossy, disks) = (Vec::new(), Vec::new(), Vec::new());
-            let program = standing.program.clone();
-            return Ok(Self { network, program, layout: means.layout, relays, wires: None, lossy, disks, clocks });
+            return Ok(empty(LocalNetwork::create(directory, &options).await?, None));
         }
         let count = u8::try_from(options.nodes.len())?;
-        // The last one is left over, for a copy of a node.
+        // The last one is left over, for a copy of a node or for the operator.
         let wires = Wires::lay(0, count + 1, None)?;
-        let network = LocalNetwork::begin(directory, &options)?;
-        let (relays, lossy, disks, clocks) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
-        let program = standing.program.clone();
-        let mut site =
-            Self { network, program, layout: means.layout, relays, wires: Some(wires), lossy, disks, clocks };
+        let mut site = empty(LocalNetwork::begin(directory, &options)?, Some(wires));
         let is_lossy = means.kinds().into_iter().any(Kind::needs_lossy_disk);
         for (at, spec) in options.nodes.into_iter().enumerate() {
             if is_lossy || means.kinds().iter().any(|kind| matches!(kind, Kind::DiskFull | Kind::DiskLow)) {
@@ -209,6 +222,7 @@ impl Site {
             if site.clocks[at].is_some() {
                 site.set_clock(at, 0)?;
             }
+            site.words.push(words.clone());
             site.network.start_through(at, words)?;
             site.network.admit(at).await?;
             site.network.start(at).await?;
@@ -242,7 +256,7 @@ impl Site {
     }
 
     /// Gives the lossy disk of a node an order; tells the numbers of its answer.
-    pub(super) fn order(&mut self, at: usize, line: &str) -> anyhow::Result<BTreeMap<String, u64>> {
+    pub(crate) fn order(&mut self, at: usize, line: &str) -> anyhow::Result<BTreeMap<String, u64>> {
         self.lossy.get_mut(at).context("no disk that takes orders")?.order(line)
     }
 
@@ -286,7 +300,7 @@ impl Site {
     }
 
     /// So far ahead is the clock of a node from now on; its process sees it within a second.
-    pub(super) fn set_clock(&self, at: usize, offset_ms: i64) -> anyhow::Result<()> {
+    pub(crate) fn set_clock(&self, at: usize, offset_ms: i64) -> anyhow::Result<()> {
         let file = self.clocks.get(at).and_then(Option::as_ref).context("no clock")?;
         let sign = if offset_ms < 0 { '-' } else { '+' };
         let (seconds, millis) = (offset_ms.unsigned_abs() / 1_000, offset_ms.unsigned_abs() % 1_000);

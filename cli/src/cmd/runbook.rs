@@ -57,6 +57,11 @@ pub(crate) async fn run(args: RunbookArgs, session: &Session) -> Result<Exit, Fa
         let why = asked.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default();
         return Err(Failure::Connect { why });
     };
+    let known = crate::context::resolve(&session.global)?.context.nodes;
+    let seen = status::Status::merge(&asked);
+    let hubs = seen.iter().flat_map(|seen| seen.hubs(&[])).filter(|hub| hub.strands.is_none());
+    let named = hubs.filter_map(|hub| Some(seen.as_ref()?.find(&hub.name)?.node_id)).next();
+    network.hub = named.or(seen.and_then(|seen| seen.lost_hub(&known)));
     network.label = label;
     network.contacts = contacts;
     network.made = session.zone.second(when::now_ms(), Lang::PtBr);
@@ -112,6 +117,7 @@ fn network(answers: &[GetStatusResponse]) -> Option<Network> {
         made: String::new(),
         contacts: Vec::new(),
         leader: leading.map(|leader| leader.node_id),
+        hub: None,
         places,
     })
 }

@@ -56,6 +56,15 @@ const LINK_CUT: u32 = 2305;
 /// The servers' warnings of an old copy, and of two machines under one number.
 const OLD_COPY: u32 = 2321;
 const TWICE: u32 = 2322;
+/// The servers' warnings that most disks are nearly full, and that writes are not confirmed.
+const WRITES_STOP: [u32; 2] = [2105, 2309];
+/// The servers' warnings of a member's disk. Every node gives them.
+const DISK_LOW: u32 = 2306;
+const DISK_FAILS: u32 = 2308;
+/// A node's warning that its hub is silent, or only a stand-in.
+const HUB_LOST: u32 = 2314;
+/// A sealed node's warning that only the paper opens it.
+const NEEDS_PAPER: u32 = 2002;
 
 /// How often.
 #[derive(Debug, Args)]
@@ -80,6 +89,9 @@ pub(crate) async fn run(args: StatusArgs, session: &Session) -> Result<Exit, Fai
         let (asked, computers) = ask::with_computers(&cluster, session).await;
         let Some(mut status) = Status::merge(&asked) else {
             let why = asked.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default();
+            if let Some(hub) = pairs::only_hub(&known) {
+                plantao_text::hub::lost(session.out.lang, hub).lines().for_each(|line| session.out.line(line));
+            }
             // A picture that repeats outlives a blackout; a single one does not.
             if pause.is_none() {
                 return Err(Failure::Connect { why });
@@ -94,8 +106,8 @@ pub(crate) async fn run(args: StatusArgs, session: &Session) -> Result<Exit, Fai
         status.stale = session.global.stale;
         let now_ms = when::now_ms();
         let mut report = status.view(&View { lang: session.out.lang, zone: &session.zone, label: &label, now_ms });
-        if status.has_lost_all_relays(&known) {
-            report.table.footer.push(plantao_text::links::out_of_sight(session.out.lang));
+        if let Some(hub) = status.lost_hub(&known).filter(|_| status.leader.is_none()) {
+            report.table.footer.extend(plantao_text::hub::lost(session.out.lang, hub).lines().map(str::to_owned));
         }
         protect::view::add_to_status(&mut report, &Reader::of(session), &computers);
         session.out.report(&report)?;
@@ -206,6 +218,8 @@ impl Status {
                     silence: None,
                     member: Member {
                         behind_ms: lag::behind_ms(member, has.unwrap_or(0), last_log_index),
+                        disk_fails: (answers.iter().flat_map(|one| &one.members))
+                            .any(|seen| seen.node_id == member.node_id && seen.disk_fails),
                         ..member.clone()
                     },
                     own,
@@ -269,10 +283,25 @@ impl Status {
 
     /// How many nodes more may be lost, whichever they are; `None`: there is no quorum.
     pub(crate) fn spare(&self) -> Option<usize> {
-        self.topology().spare()
+        let spare = self.topology().spare()?;
+        let warned = self.nodes.iter().filter_map(|node| node.own.as_ref()).flat_map(|own| &own.warnings);
+        if warned.into_iter().any(|warning| WRITES_STOP.contains(&warning.code)) {
+            return Some(0);
+        }
+        // Only a unit with the root key can write for a patient.
+        let units = || self.nodes.iter().filter(|node| node.member.keyed);
+        let serves =
+            |node: &&Node| node.alive && !node.member.disk_fails && node.own.as_ref().is_none_or(|own| own.unsealed);
+        Some(if units().count() > 1 { spare.min(units().filter(serves).count().saturating_sub(1)) } else { spare })
     }
 
-    /// The same by the number of voters that answer, whatever their links.
+    /// The units that answer and lack the root key.
+    pub(crate) fn sealed_units(&self) -> Vec<String> {
+        let is_sealed = |node: &&Node| node.member.keyed && node.own.as_ref().is_some_and(|own| !own.unsealed);
+        self.nodes.iter().filter(is_sealed).map(Node::name).collect()
+    }
+
+    /// How many more may be lost by the number of voters that answer, whatever their links.
     pub(crate) fn spare_voters(&self) -> Option<usize> {
         self.alive.checked_sub(self.voters / 2 + 1)
     }
@@ -383,11 +412,13 @@ impl Status {
             }
             let Some(own) = &node.own else { continue };
             // The off-site node has no root key, and is never meant to have one.
-            if node.member.keyed && !own.unsealed {
+            if node.member.keyed && !own.unsealed && own.warnings.iter().all(|warning| warning.code != NEEDS_PAPER) {
                 warnings.push(Say::NodeSealed { node: name.clone() });
             }
             for warning in own.warnings.iter().filter(|warning| match warning.code {
                 LINK_CUT => false,
+                // The last line says it, in the reader's language.
+                HUB_LOST => self.leader.is_some(),
                 // The first line says it for all, and a node may have answered a moment before the election ended.
                 KNOWS_NO_LEADER => self.is_stranded(node),
                 // A new leader has not heard yet what the nodes have told this command.
@@ -399,7 +430,9 @@ impl Status {
                 _ => true,
             }) {
                 // Every node tells of a machine that it refuses. What a node says of itself ("this …") is told for each.
-                if matches!(warning.code, TWICE | OLD_COPY) && !warning.message.starts_with("this ") {
+                if matches!(warning.code, TWICE | OLD_COPY | DISK_LOW | DISK_FAILS | HUB_LOST)
+                    && !warning.message.starts_with("this ")
+                {
                     let is_told =
                         |told: &Say| matches!(told, Say::ServerWarning { message, .. } if *message == warning.message);
                     if warnings.iter().any(is_told) {

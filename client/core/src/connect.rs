@@ -267,7 +267,8 @@ impl Cluster {
                 Ok(AdminNode { endpoint, policy: options.retry.clone() })
             })
             .collect::<Result<_, OpenError>>()?;
-        let shared = Shared { endpoints, admin, policy: options.retry.clone(), clock: NetworkClock::default() };
+        let shared =
+            Shared { endpoints, admin, policy: options.retry.clone(), clock: NetworkClock::above(tls.floor().clone()) };
         Ok(Self {
             shared: Arc::new(shared),
             current: Arc::default(),

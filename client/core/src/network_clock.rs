@@ -6,6 +6,7 @@ use crate::connect::Cluster;
 use crate::error::{CODE_LIFETIME_TOO_LONG, Error, Refusal};
 use crate::retry::WRITE_LIFETIME_MAX;
 use crate::time::unix_ms;
+use crate::transport::TimeFloor;
 use plantao_proto::public::v1::RequestHeader;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
@@ -15,16 +16,26 @@ use std::time::SystemTime;
 #[derive(Clone, Default, Debug)]
 pub(crate) struct NetworkClock {
     behind_ms: Arc<AtomicI64>,
+    floor: TimeFloor,
 }
 
 impl NetworkClock {
+    /// This computer's clock counts as at least `floor`.
+    pub(crate) fn above(floor: TimeFloor) -> Self {
+        Self { floor, ..Self::default() }
+    }
+
+    fn own_ms(&self) -> i64 {
+        unix_ms(self.floor.raise(SystemTime::now()))
+    }
+
     /// Milliseconds UTC now.
     pub(crate) fn now_ms(&self) -> i64 {
-        unix_ms(SystemTime::now()).saturating_add(self.behind_ms.load(Ordering::Relaxed))
+        self.own_ms().saturating_add(self.behind_ms.load(Ordering::Relaxed))
     }
 
     fn learn(&self, network_ms: i64) {
-        let behind_ms = network_ms.saturating_sub(unix_ms(SystemTime::now()));
+        let behind_ms = network_ms.saturating_sub(self.own_ms());
         self.behind_ms.store(behind_ms, Ordering::Relaxed);
         tracing::warn!(behind_ms, "this computer's clock is not the network's; the request is dated again");
     }

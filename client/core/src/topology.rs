@@ -22,6 +22,8 @@ pub struct Topology {
     voters: BTreeSet<u64>,
     /// For each running node, itself and the nodes that it is linked to.
     linked: BTreeMap<u64, BTreeSet<u64>>,
+    /// Running voters that cannot store entries. They still relay.
+    unfit: BTreeSet<u64>,
     /// Some pair of running nodes lacks a link. Otherwise only the number of voters matters.
     has_gaps: bool,
 }
@@ -47,13 +49,19 @@ impl Topology {
                 |other: u64| (voters.contains(one) || voters.contains(&other)) && !gaps.contains(&(*one, other));
             others.extend(running.iter().filter(|other| own.contains(&(*one, **other)) || is_presumed(**other)));
         }
-        Self { voters, linked, has_gaps: !gaps.is_empty() }
+        Self { voters, linked, unfit: BTreeSet::new(), has_gaps: !gaps.is_empty() }
+    }
+
+    /// The same network, in which these nodes run and cannot store entries.
+    #[must_use]
+    pub fn with_unfit(self, unfit: impl IntoIterator<Item = u64>) -> Self {
+        Self { unfit: unfit.into_iter().collect(), ..self }
     }
 
     /// How many more nodes may fail, whichever they are, while a majority still works. `None`: too few voters run.
     #[must_use]
     pub fn spare(&self) -> Option<usize> {
-        let running = self.linked.keys().filter(|node| self.voters.contains(node)).count();
+        let running = self.linked.keys().filter(|node| self.counts(node)).count();
         let by_number = running.checked_sub(self.voters.len() / 2 + 1)?;
         if !self.has_gaps {
             return Some(by_number);
@@ -86,8 +94,12 @@ impl Topology {
         self
     }
 
+    fn counts(&self, node: &u64) -> bool {
+        self.voters.contains(node) && !self.unfit.contains(node)
+    }
+
     fn is_majority(&self, nodes: &BTreeSet<u64>) -> bool {
-        2 * nodes.intersection(&self.voters).count() > self.voters.len()
+        2 * nodes.iter().filter(|node| self.counts(node)).count() > self.voters.len()
     }
 
     /// Whether a majority works after `failed` and any `count` further nodes have failed.
@@ -116,7 +128,7 @@ impl Topology {
     /// For each running voter, the nodes that it would serve as the leader.
     fn served_by_each_voter<'a>(&'a self, failed: &'a [u64]) -> impl Iterator<Item = BTreeSet<u64>> + 'a {
         let around = move |node: u64| self.linked[&node].iter().copied().filter(move |other| !failed.contains(other));
-        let leaders = self.linked.keys().filter(move |node| self.voters.contains(node) && !failed.contains(node));
+        let leaders = self.linked.keys().filter(move |node| self.counts(node) && !failed.contains(node));
         leaders.map(move |leader| around(*leader).flat_map(around).collect())
     }
 }
@@ -149,6 +161,12 @@ mod tests {
         assert_eq!(told(behind_nat(20, 5, &[3])), (Some(0), vec![3]));
         assert_eq!(told(behind_nat(20, 5, &[3, 20])), (Some(1), vec![]));
         assert_eq!(told(behind_nat(20, 5, &[3, 19, 20])), (Some(2), vec![]));
+    }
+
+    #[test]
+    fn a_voter_that_stores_nothing_is_no_spare_and_still_relays() {
+        let spare = |public: &[u64], unfit: &[u64]| behind_nat(3, 3, public).with_unfit(unfit.to_vec()).spare();
+        assert_eq!([spare(&[1, 2, 3], &[1]), spare(&[1, 2, 3], &[1, 2]), spare(&[3], &[3])], [Some(0), None, Some(0)]);
     }
 
     #[test]

@@ -8,13 +8,18 @@ use crate::services::Written;
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use plantao_proto::limits::{BATCH_WRITE_OVERHEAD_BYTES, BATCH_WRITES_MAX};
 use plantao_proto::public::v1::batch_write::Write;
-use plantao_proto::public::v1::{BatchMode, BatchWrite, WriteBatchRequest};
+use plantao_proto::public::v1::{BatchMode, BatchWrite, GetConditionRequest, WriteBatchRequest};
 use std::collections::VecDeque;
-use tokio::sync::{mpsc, oneshot};
-use tokio::time::Instant;
+use std::time::Duration;
+use tokio::sync::{mpsc, oneshot, watch};
+use tokio::time::{Instant, sleep, timeout};
 
 /// PLT-1104: another write of the batch named the same object, and was refused.
 const BATCH_BROKEN: u32 = 1104;
+
+/// Between two questions whether a voter is late, and how long one may take.
+const ASK_EVERY: Duration = Duration::from_millis(500);
+const ANSWER_TIME_MAX: Duration = Duration::from_secs(3);
 
 /// `None`: the write must go alone, because the node's refusal may be due to another write.
 type Answer = Option<Result<Written, Error>>;
@@ -26,7 +31,13 @@ pub(super) struct Gatherer(mpsc::Sender<Waiting>);
 impl Gatherer {
     pub(super) fn start(cluster: Cluster) -> Self {
         let (queue, waiting) = mpsc::channel(BATCH_WRITES_MAX);
-        tokio::spawn(run(cluster, waiting));
+        let (voters, is_held) = watch::channel(false);
+        tokio::spawn(async move {
+            tokio::select! {
+                () = run(&cluster, waiting, &is_held) => {}
+                () = follow_voters(cluster.spread(0), voters) => {}
+            }
+        });
         Self(queue)
     }
 
@@ -37,7 +48,16 @@ impl Gatherer {
     }
 }
 
-async fn run(cluster: Cluster, mut queue: mpsc::Receiver<Waiting>) {
+/// Holds batches back while a voter applies them late. It would be of no use as a spare if it fell ever further behind.
+async fn follow_voters(cluster: Cluster, is_held: watch::Sender<bool>) {
+    loop {
+        sleep(ASK_EVERY).await;
+        let answer = timeout(ANSWER_TIME_MAX, cluster.get_condition(GetConditionRequest::default())).await;
+        is_held.send_replace(matches!(answer, Ok(Ok(condition)) if !condition.slow_voter.is_empty()));
+    }
+}
+
+async fn run(cluster: &Cluster, mut queue: mpsc::Receiver<Waiting>, is_held: &watch::Receiver<bool>) {
     let (mut waiting, mut calls, mut pace) = (VecDeque::new(), FuturesUnordered::new(), Pace::new());
     loop {
         let mut arrived = Vec::new();
@@ -60,7 +80,11 @@ async fn run(cluster: Cluster, mut queue: mpsc::Receiver<Waiting>) {
         waiting.retain(|(_, reply)| !reply.is_closed());
         while calls.len() < pace.calls_max(Instant::now()) && !waiting.is_empty() {
             let (count, bytes) = fitting(waiting.iter().map(|(write, _)| write.encoded_len()), pace.bytes_max());
-            calls.push(send(&cluster, waiting.drain(..count).collect(), bytes));
+            let (batch, mut is_held) = (waiting.drain(..count).collect(), is_held.clone());
+            calls.push(async move {
+                drop(is_held.wait_for(|is_held| !is_held).await.map(drop));
+                send(cluster, batch, bytes).await
+            });
         }
     }
 }

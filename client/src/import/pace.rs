@@ -15,6 +15,8 @@ use tokio::time::Instant;
 const UNNOTICED: Duration = Duration::from_millis(100);
 /// The least by which a batch may grow.
 const STEP_BYTES: usize = 512;
+/// While nobody else writes, batches are no smaller. On a busy machine every call is late, and they would shrink to a few writes.
+const QUIET_BYTES_MIN: usize = 16 << 10;
 /// The network is busy if it had this many gaps within [`BUSY_FOR`]. The nodes' own entries are rarer.
 const BUSY_GAPS: usize = 10;
 const BUSY_FOR: Duration = Duration::from_secs(2);
@@ -61,7 +63,8 @@ impl Pace {
         self.fastest = self.fastest.min(batch.took);
         let in_time = (self.fastest * 2).max(if self.is_busy(now) { Duration::ZERO } else { UNNOTICED });
         if batch.took > in_time {
-            self.bytes_max = self.bytes_max.min(batch.bytes) * 3 / 4;
+            let floor = if self.is_busy(now) { 0 } else { QUIET_BYTES_MIN };
+            self.bytes_max = (self.bytes_max.min(batch.bytes) * 3 / 4).max(floor);
         } else if batch.bytes * 2 >= self.bytes_max {
             // A batch that was nearly empty says nothing about a larger one.
             self.bytes_max = (self.bytes_max.max(batch.bytes) * 5 / 4 + STEP_BYTES).min(BATCH_BYTES_MAX);
@@ -100,8 +103,14 @@ mod tests {
 
     #[test]
     fn a_batch_on_a_slow_line_takes_two_or_three_round_trips() {
-        let (longest, ..) = settled(80, 100, 0);
+        let (longest, ..) = settled(80, 400, 0);
         assert!((160..240).contains(&longest.as_millis()), "{longest:?}");
+    }
+
+    #[test]
+    fn late_answers_shrink_a_batch_only_to_its_floor_while_nobody_else_writes() {
+        let (_, pace, _) = settled(2, 10, 0);
+        assert_eq!(pace.bytes_max(), QUIET_BYTES_MIN);
     }
 
     #[test]

@@ -10,6 +10,7 @@
 
 mod archive_socket;
 mod background;
+mod budgets;
 mod listeners;
 mod opening;
 mod platform;

@@ -3,6 +3,7 @@
 //! ```text
 //! spawn(future)          one future ─► a task
 //! blocking(f)            one piece of work ─► tokio's blocking threads
+//! may_block(f)           a call that is usually quick ─► this thread, while another one takes over its other tasks
 //! Worker::start(queue)   everything of one queue, in order ─► a thread of its own
 //! ```
 //! A simulation has one thread and its own clock. There both forms run inline as tasks
@@ -15,10 +16,12 @@ use std::any::Any;
 use std::io;
 use std::marker::PhantomData;
 use std::pin::Pin;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::task::{Context, Poll};
 use std::thread::JoinHandle as ThreadHandle;
 use std::time::Duration;
+use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::sync::mpsc;
 use tokio::task::{AbortHandle, JoinError, JoinHandle, JoinSet};
 
@@ -83,6 +86,25 @@ pub fn blocking_in<T: Send + 'static>(set: &mut JoinSet<T>, work: impl FnOnce() 
     };
 }
 
+/// Runs a call that may wait for a disk, from code that is not async. If this thread runs tasks, another thread takes them over
+/// meanwhile, so that heartbeats never wait for the call.
+pub fn may_block<T>(call: impl FnOnce() -> T) -> T {
+    /// Each waiting call keeps a thread. Above this number, calls hold up other tasks, which slows down new requests.
+    const WAITING_MAX: usize = 64;
+    static WAITING: AtomicUsize = AtomicUsize::new(0);
+    struct Waiting;
+    impl Drop for Waiting {
+        fn drop(&mut self) {
+            WAITING.fetch_sub(1, Ordering::Relaxed);
+        }
+    }
+    if !Handle::try_current().is_ok_and(|runtime| runtime.runtime_flavor() == RuntimeFlavor::MultiThread) {
+        return call();
+    }
+    let (others, _waiting) = (WAITING.fetch_add(1, Ordering::Relaxed), Waiting);
+    if others < WAITING_MAX { tokio::task::block_in_place(call) } else { call() }
+}
+
 /// Lets others have the processor for so long, from a thread that may wait; no time passes in a simulation.
 pub fn rest(time: Duration) {
     if !is_inline() {
@@ -95,7 +117,7 @@ pub fn blocking_future<T: Send + 'static>(future: impl Future<Output = T> + Send
     if is_inline() {
         return spawn(future);
     }
-    let runtime = tokio::runtime::Handle::current();
+    let runtime = Handle::current();
     blocking(move || runtime.block_on(future))
 }
 

@@ -50,7 +50,7 @@ impl Leases {
         let follow = async {
             let mut seen = None;
             loop {
-                self.admissions.set_leader(self.requests.consensus().status().leader);
+                self.admissions.set_way_to_leader(self.way_to_leader());
                 seen = self.load(seen).ok();
                 sleep(FOLLOW_EVERY).await;
             }
@@ -65,6 +65,16 @@ impl Leases {
             }
         };
         tokio::join!(follow, report);
+    }
+
+    /// The leader finds no relay to a node that refuses the Hellos of that relay, and could then never bring it the missing lease.
+    fn way_to_leader(&self) -> Vec<u64> {
+        let consensus = self.requests.consensus();
+        let Some(leader) = consensus.status().leader else { return Vec::new() };
+        let links = consensus.reachability().links(&[], std::time::Instant::now());
+        // Only this node's own link counts, because any member can make up a report about another one.
+        let own = links.iter().find(|link| (link.from, link.to) == (consensus.node(), leader));
+        own.and_then(|link| link.way.relay()).into_iter().chain([leader]).collect()
     }
 
     async fn report(&self, reported: &mut Reported) -> Result<(), Error> {

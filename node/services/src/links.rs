@@ -21,16 +21,17 @@ pub(crate) fn cut_pairs(links: &[Link]) -> impl Iterator<Item = (&Link, bool)> {
 }
 
 /// A node counts as running if this one reaches it, or knows that only the link to it is cut.
-pub(crate) fn topology(status: &Status, links: &[Link]) -> Topology {
+pub(crate) fn topology(consensus: &Consensus, status: &Status, links: &[Link]) -> Topology {
     let own = links.iter().filter(|link| link.from == status.node && (link.reachable || link.cut));
     let running = own.map(|link| link.to).chain([status.node]).collect();
     Topology::new(voters(status), &running, &links.iter().map(|link| wire(link, 0)).collect::<Vec<_>>())
+        .with_unfit(voters(status).into_iter().filter(|voter| consensus.stores_nothing(*voter)))
 }
 
 /// The nodes whose failure would cut others off, by name.
-pub(crate) fn hubs(status: &Status, links: &[Link]) -> Vec<Hub> {
+pub(crate) fn hubs(consensus: &Consensus, status: &Status, links: &[Link]) -> Vec<Hub> {
     let names = |nodes: Vec<u64>| nodes.into_iter().map(|node| name(status, node)).collect();
-    let hubs = topology(status, links).hubs().into_iter();
+    let hubs = topology(consensus, status, links).hubs().into_iter();
     hubs.map(|hub| Hub { name: name(status, hub.node), strands: hub.strands.map(names) }).collect()
 }
 

@@ -1,4 +1,5 @@
-//! Measures when this node cannot confirm a read, and reports each such time to the log afterwards.
+//! Measures when this node cannot work with the network, and reports each such time to the log afterwards.
+//! It can work if a read is confirmed, the leader gets writes done, and its own disk answers.
 //!
 //! The file `confirmed` carries the measurement over a restart. It is not synced, so after a power cut an outage may look up to
 //! half a minute longer than it was. The file `confirmed.waited` has that time plus the running time since, which no clock
@@ -8,7 +9,9 @@ use plantao_client_core::identity::Identity;
 use plantao_domain::notices::Outage;
 use plantao_domain::upgrade::LEVEL_PEOPLE;
 use plantao_domain::{ClusterTime, Command, Interval};
+use plantao_node_base::work::{TaskHandle, blocking};
 use plantao_node_data::requests::{Requests, propose_as_node};
+use plantao_node_raft::consensus::DiskFault;
 use std::os::unix::fs::{FileExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -65,7 +68,7 @@ impl Outages {
     pub(crate) fn condition(&self) -> Condition {
         let state = self.state();
         let waited = state.waiting_since.map_or(Duration::ZERO, |since| since.elapsed());
-        let working = state.working_since.filter(|_| waited <= OUTAGE_MIN).map(|since| since.elapsed());
+        let working = state.working_since.filter(|_| waited <= self.pause_max()).map(|since| since.elapsed());
         Condition {
             is_confirmed: working.is_some(),
             lasting: working.unwrap_or(waited),
@@ -87,33 +90,51 @@ impl Outages {
         tokio::join!(self.measure(measured), report);
     }
 
-    async fn measure(&self, measured: mpsc::Sender<Outage>) {
+    /// On long lines every read takes some round trips.
+    fn pause_max(&self) -> Duration {
+        OUTAGE_MIN + self.requests.consensus().round_trips().longest() * 3
+    }
+
+    async fn works(&self) -> bool {
         let consensus = self.requests.consensus();
+        let read = timeout(TRY_TIME_MAX - OUTAGE_MIN + self.pause_max(), self.requests.up_to_date()).await;
+        // A full disk still serves reads, and the page names it as the reason.
+        let disk_works = consensus.disk_fault(consensus.node()).is_none_or(|fault| fault == DiskFault::Full);
+        matches!(read, Ok(Ok(_))) && !consensus.writes_stall() && disk_works
+    }
+
+    async fn measure(&self, measured: mpsc::Sender<Outage>) {
+        let (consensus, mut files) = (self.requests.consensus(), Files::default());
         loop {
             let (mut saved, mut has_waited) = (Instant::now(), self.state().working_since.is_none());
-            while !matches!(timeout(TRY_TIME_MAX, self.requests.up_to_date()).await, Ok(Ok(_))) {
+            while !self.works().await {
                 sleep(LOOK_EVERY).await;
                 let confirmed_at = self.state().confirmed_at.filter(|_| saved.elapsed() >= TRY_EVERY);
                 if let Some(at) = confirmed_at {
                     let waited_ms = i64::try_from(self.requests.running_unconfirmed().as_millis()).unwrap_or(i64::MAX);
-                    save_number(waited_file(&self.file), at.millis().saturating_add(waited_ms)).await;
+                    let file = waited_file(&self.file);
+                    files.change(move || write_number(&file, at.millis().saturating_add(waited_ms))).await;
                     (saved, has_waited) = (Instant::now(), true);
                 }
-            }
-            if has_waited {
-                let file = waited_file(&self.file);
-                let _ = plantao_node_base::work::blocking(move || std::fs::remove_file(file)).await;
             }
             let (confirmed, now) = (Instant::now(), consensus.time());
             if let Some(outage) = self.end_wait(now) {
                 let _ = measured.try_send(outage);
             }
             self.requests.note_confirmed(now);
-            save_number(self.file.clone(), now.millis()).await;
+            let file = self.file.clone();
+            let save = move || {
+                write_number(&file, now.millis());
+                if has_waited {
+                    let _ = std::fs::remove_file(waited_file(&file));
+                }
+            };
+            files.change(save).await;
             let silence = loop {
                 sleep(LOOK_EVERY).await;
                 let silence = consensus.leader_contact().unwrap_or(Duration::MAX).min(confirmed.elapsed());
-                if silence > HEARTBEAT_LATE || confirmed.elapsed() >= TRY_EVERY {
+                if silence > HEARTBEAT_LATE + consensus.round_trips().longest() * 2 || confirmed.elapsed() >= TRY_EVERY
+                {
                     break silence;
                 }
             };
@@ -127,7 +148,7 @@ impl Outages {
         let mut state = self.state();
         let (waited, was_stopped) = (state.waiting_since.take()?.elapsed(), state.working_since.is_none());
         let before = state.confirmed_at.replace(end);
-        if waited <= OUTAGE_MIN && !was_stopped {
+        if waited <= self.pause_max() && !was_stopped {
             return None;
         }
         state.working_since = Some(Instant::now());
@@ -149,31 +170,41 @@ impl Outages {
     }
 }
 
+/// Changes the two files in order. The measurement waits only briefly for that, because the disk may be what hangs.
+#[derive(Default)]
+struct Files(Option<TaskHandle<()>>);
+
+impl Files {
+    /// Leaves the change out if an earlier one has not ended.
+    async fn change(&mut self, change: impl FnOnce() + Send + 'static) {
+        if self.is_idle().await {
+            self.0 = Some(blocking(change));
+        }
+    }
+
+    async fn is_idle(&mut self) -> bool {
+        let Some(under_way) = &mut self.0 else { return true };
+        timeout(LOOK_EVERY, under_way).await.is_ok()
+    }
+}
+
 fn waited_file(confirmed: &Path) -> PathBuf {
     confirmed.with_extension("waited")
 }
 
 /// The number is there twice, the second time inverted: a torn or zeroed file has none.
-fn read_number(file: &Path) -> Option<i64> {
+pub(crate) fn read_number(file: &Path) -> Option<i64> {
     match plantao_node_store::storage::fs::read_bounded(file, 16).ok()?.as_chunks().0 {
         [number, check] => Some(i64::from_be_bytes(*number)).filter(|number| *number == !i64::from_be_bytes(*check)),
         _ => None,
     }
 }
 
-/// A failure costs one measurement at most; other tasks report a failing disk.
-async fn save_number(file: PathBuf, number: i64) {
+/// A failure costs one measurement at most; other tasks report a failing disk. Blocks.
+pub(crate) fn write_number(file: &Path, number: i64) {
     let bytes = [number, !number].map(i64::to_be_bytes).concat();
-    let write = move || {
-        std::fs::File::options()
-            .create(true)
-            .truncate(false)
-            .write(true)
-            .mode(0o600)
-            .open(file)?
-            .write_all_at(&bytes, 0)
-    };
-    let _ = plantao_node_base::work::blocking(write).await;
+    let opened = std::fs::File::options().create(true).truncate(false).write(true).mode(0o600).open(file);
+    let _ = opened.and_then(|file| file.write_all_at(&bytes, 0));
 }
 
 pub(crate) fn earlier(time: ClusterTime, by: Duration) -> ClusterTime {

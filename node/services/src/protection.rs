@@ -68,7 +68,7 @@ impl Protection {
         computers.retain(|(_, standing)| standing.state != BackupState::Removed);
         let status = self.requests.consensus().status();
         Ok(Facts {
-            hubs: links::hubs(&status, &links::known(self.requests.consensus(), &status)),
+            hubs: links::hubs(self.requests.consensus(), &status, &links::known(self.requests.consensus(), &status)),
             people: (!everybody.is_empty() || people.emergencies > 0).then_some(people),
             copies,
             archived_ms: archive

@@ -118,6 +118,11 @@ tasks! {
     Oversight = "oversight", Restart, "raises alerts on unusual use, and reminds of deadlines";
     Purge = "purge", Restart, "removes destroyed keys from the files of this node";
     DiskSpace = "disk_space", Restart, "watches the space on the disk";
+    DiskProbe = "disk_probe", Restart, "times a write to the disk";
+    StalledLead = "stalled_lead", Restart, "gives the lead up if no write gets done";
+    StandIn = "stand_in", Restart, "finds a node for the callers while the disk is bad";
+    Names = "names", Restart, "saves the last good address of each name";
+    TimeFloor = "time_floor", Restart, "saves the last time that a majority agreed on";
     Events = "events", Restart, "records events";
     NodeMetrics = "node_metrics", Restart, "refreshes the metrics of the node";
     DiskMetrics = "disk_metrics", Restart, "refreshes the metrics of the disks";

@@ -31,6 +31,12 @@ pub const JOIN: &str = "Examples:
   plantaod join --peer cofre.example:7402 --token-file token --certificate new.crt --key new.key --recovery-file papel.txt
 Exit codes: 0 done, 1 refused or failed, 2 usage or configuration";
 
+/// Of `plantaod relay`.
+pub const RELAY: &str = "Examples:
+  plantaod relay ponte/node-3.crt --host cofre.example
+  plantaod relay ponte/node-3.crt --host cofre.example --port 7500 --country BR
+Exit codes: 0 done, 1 refused or failed, 2 usage or configuration";
+
 /// Of `plantaod check-config`.
 pub const CHECK_CONFIG: &str = "Examples:
   plantaod check-config --config /etc/plantao/plantaod.toml
@@ -75,7 +81,7 @@ Exit codes: 0 done, 1 failed, 2 usage, configuration or a time outside the archi
 
 /// Of `plantaod unseal`.
 pub const UNSEAL: &str = "Examples:
-  plantaod unseal --config centro/plantaod.toml --recovery-file papel.txt
+  plantaod unseal
   plantaod unseal --config /etc/plantao/plantaod.toml --recovery-file /media/backup/papel.txt
 Exit codes: 0 done, 1 failed, 2 usage or configuration";
 

@@ -17,6 +17,7 @@ pub mod join;
 mod late;
 pub mod log_copies;
 pub mod manual;
+mod node_directory;
 mod ownership;
 pub mod probe;
 mod program;

@@ -39,6 +39,9 @@ enum Command {
     /// Join a network with a one-use token.
     #[command(after_help = examples::JOIN)]
     Join(join::Join),
+    /// The hub of units behind NAT is lost: relay in its place, then join as its successor.
+    #[command(after_help = examples::RELAY)]
+    Relay(install::Relay),
     /// Check a configuration, or print the reference.
     #[command(after_help = examples::CHECK_CONFIG)]
     CheckConfig(check_config::CheckConfig),
@@ -90,7 +93,7 @@ impl Arguments {
     /// Scripts read the English of the older commands, so a pipe keeps it.
     fn console(&self) -> Console {
         let is_for_people = match &self.command {
-            Command::Setup(_) => true,
+            Command::Setup(_) | Command::Relay(_) => true,
             Command::Join(join) => join.is_invited(),
             Command::Quorum(_) | Command::Verify(_) | Command::Extract(_) | Command::Restore(_) => {
                 std::io::stdout().is_terminal()
@@ -130,6 +133,7 @@ pub fn main() -> ExitCode {
         Command::Run(arguments) => runtime.block_on(run::run(arguments)),
         Command::Init(arguments) => runtime.block_on(init::run(arguments)),
         Command::Join(arguments) => runtime.block_on(join::run(arguments, console)),
+        Command::Relay(arguments) => runtime.block_on(install::relay(arguments, console)),
         Command::Setup(arguments) => install::setup(arguments, console, runtime.handle()),
         Command::Probe(arguments) => probe::run(arguments),
         Command::Inspect(arguments) => inspect::inspect(arguments),

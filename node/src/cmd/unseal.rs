@@ -1,22 +1,20 @@
-//! `plantaod unseal`: a unit that has no root slot, or one that does not open any more, gets one from the paper passphrase.
+//! `plantaod unseal`: a unit that has no root key, or has missed a rotation, gets the key from the paper passphrase.
 //! The recovery slot is a row, so the unit must have run until it had caught up.
 
 use super::ConfigArguments;
-use super::ownership::KeepOwner;
-use crate::app::{owner, passphrase_cost, slot_secret, storage_key};
+use super::console::Console;
+use super::node_directory::{NodeDirectory, Reach};
+use crate::app::{passphrase_cost, slot_secret};
 use crate::crypto::slots::SlotPlace;
-use crate::crypto::{RecoveryPhrase, Slot, SlotFile, StorageSeal};
+use crate::crypto::{RecoveryPhrase, Slot, SlotFile};
 use crate::entropy::SystemEntropy;
 use crate::storage::fs::{DataDir, read_bounded};
-use crate::storage::identity::NodeIdentity;
-use crate::storage::rebuild::{self, Options as StateOptions};
-use crate::storage::snapshot::Snapshots;
 use anyhow::{Context, ensure};
 use plantao_client::text_file;
 use plantao_domain::rows;
-use std::io::Write;
+use plantao_text::install as say;
+use std::io::{IsTerminal as _, Write};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use zeroize::Zeroizing;
 
 /// A passphrase is a line.
@@ -28,9 +26,9 @@ const PHRASE_BYTES_MAX: u64 = 4096;
 pub struct Unseal {
     #[command(flatten)]
     config: ConfigArguments,
-    /// File with the paper passphrase; never an argument, where others could read it.
+    /// File with the paper passphrase; default: ask for it.
     #[arg(long, value_name = "FILE")]
-    recovery_file: PathBuf,
+    recovery_file: Option<PathBuf>,
 }
 
 /// The paper passphrase in a file.
@@ -51,32 +49,46 @@ pub(super) fn parse_phrase(text: &str) -> anyhow::Result<RecoveryPhrase> {
     RecoveryPhrase::parse(text.trim().trim_end_matches('.')).context("this is no paper passphrase")
 }
 
+/// `why` is the error if there is neither a file nor a terminal.
+pub(super) fn paper(file: Option<&Path>, why: &'static str, console: Console) -> anyhow::Result<RecoveryPhrase> {
+    if let Some(file) = file {
+        return read_phrase(file);
+    }
+    ensure!(std::io::stdin().is_terminal(), why);
+    let typed = Zeroizing::new(rpassword::prompt_password(say::ask_paper(console.lang))?);
+    parse_phrase(&typed)
+}
+
 /// Runs it.
 ///
 /// # Errors
 /// The directory is in use or is no unit's, or the passphrase is another network's; the slot is as before then.
 pub fn run(arguments: &Unseal) -> anyhow::Result<()> {
     let config = arguments.config.load()?;
-    let data = DataDir::new(&config.node.data_dir);
-    let _owner = KeepOwner::of(&data);
-    let _lock = data.lock().context("the directory is in use: stop the node first")?;
-    let identity = NodeIdentity::load(&data.identity()).context("this is not a node's directory")?;
+    let node = NodeDirectory::open(&config, "the directory is in use: stop the node first")?;
+    let identity = &node.identity;
     ensure!(identity.keyed, "node {} is off-site: it never holds the root key", identity.node);
     let source = config.slots.root.as_ref().context("slots.root is not configured: it says what wraps the root key")?;
-    let secret = slot_secret(&config, source)?;
-    let cost = passphrase_cost(&config)?;
-    let phrase = read_phrase(&arguments.recovery_file)?;
-    let key = storage_key(&config, &data, &identity)?;
-    let seal = Arc::new(StorageSeal::new(key, identity.cluster, identity.node, &SystemEntropy));
-    let snapshots = Snapshots::open(&data.snapshots(), seal.clone()).context("the snapshots cannot be read")?;
-    let options = StateOptions { dir: data.state(), owner: owner(&identity), engine: config.storage.engine, seal };
-    let state = rebuild::open(&options, &snapshots).context("the state cannot be opened")?.store;
-    let slot = rows::recovery_slot(&*state)?
+    let (secret, cost) = (slot_secret(&config, source)?, passphrase_cost(&config)?);
+    let phrase = paper(arguments.recovery_file.as_deref(), "add --recovery-file FILE", Console::current())?;
+    let (view, _) = node.rows(Reach::WholeLog)?;
+    let slot = rows::recovery_slot(&view)?
         .context("this node has no copy of the recovery slot yet: run it until it has caught up, then stop it")?;
-    let root = Slot::decode(&slot.0)?
-        .open_recovery(identity.cluster, &phrase)
-        .context("the paper passphrase does not open this network's recovery slot")?;
-    let file = SlotFile::new(&data.slots(), "root");
+    let root = Slot::decode(&slot.0)?.open_recovery(identity.cluster, &phrase).context(
+        "the paper passphrase does not open this network's recovery slot; use the newest paper, and if that is the one, let \
+         this node run until it has caught up",
+    )?;
+    let epoch = rows::cluster(&view)?.map_or(1, |row| row.epoch);
+    let frame = rows::epoch_key(&view, epoch)?.context("this node has no keys yet: run it until it has caught up")?;
+    root.unwrap_epoch(identity.cluster, epoch, &frame)
+        .context("the key of this paper does not open the network's data")?;
+
+    let slots = DataDir::new(&config.node.data_dir).slots();
+    let held = SlotFile::new(&slots, "root").load().ok();
+    let held = held.and_then(|loaded| loaded.slot.open_root(identity.cluster, identity.node, &secret).ok());
+    // The rows on the disk may still need the former key. The node drops it once they have passed the rotation.
+    let file =
+        SlotFile::new(&slots, if held.is_some_and(|held| held.id() != root.id()) { "root-next" } else { "root" });
     // Whatever is wrong with an old slot, the new one comes after it; one that cannot be read is replaced.
     let before = file.load().map_or(0, |loaded| loaded.slot.place().serial);
     let place = SlotPlace { cluster: identity.cluster, node: identity.node, serial: before.saturating_add(1) };

@@ -49,7 +49,7 @@ pub(crate) async fn the_doctor_finds_nothing_bad_in_a_healthy_network(world: &Wo
         for name in NODES {
             let found = network.admin(name).diagnose().await.map_err(|error| error.to_string())?;
             let ids: BTreeSet<_> = found.checks.iter().map(|check| check.id.as_str()).collect();
-            assert_eq!(ids.len(), 27, "{name}: {ids:?}");
+            assert_eq!(ids.len(), 28, "{name}: {ids:?}");
             let reached = found.checks.iter().any(|check| (check.id.as_str(), check.case.as_str()) == ("D11", "ok"));
             let bad: Vec<_> =
                 found.checks.iter().filter(|check| check.verdict() == CheckVerdict::Bad).map(named).collect();

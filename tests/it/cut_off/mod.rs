@@ -77,7 +77,7 @@ async fn people_work_in_a_unit_that_is_cut_off() {
     files::a_photograph_whose_consent_was_revoked_waits_for_a_person(&world).await;
     people::a_waiting_patient_keeps_the_chart_and_the_check_in(&world).await;
     people::ten_failures_lock_across_restarts(&mut world).await;
-    people::people_sign_in_after_60_hours_and_not_after_73(&mut world).await;
+    people::thirty_days_with_the_computer_off_do_not_count(&mut world).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

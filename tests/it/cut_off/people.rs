@@ -133,20 +133,21 @@ pub(super) async fn ten_failures_lock_across_restarts(world: &mut World) {
 }
 
 /// It leaves the island cut off.
-pub(super) async fn people_sign_in_after_60_hours_and_not_after_73(world: &mut World) {
+pub(super) async fn thirty_days_with_the_computer_off_do_not_count(world: &mut World) {
     if !has_faketime() {
         return;
     }
     hire(world, "vera").await;
     cut(world).await;
-    restart_with_clock(world, "+60h", &[]).await;
+    restart_with_clock(world, "+780h", &[]).await;
     accepting(world).await;
-    let reception = session(world, &sign_in_later(world, "vera", 60).await.unwrap());
-    let request = wire::RegisterPatientRequest { header: header_later(60), ..registration(world, id(), "Telma Rios") };
+    let reception = session(world, &sign_in_later(world, "vera", 30 * 24 + 60).await.unwrap());
+    let request =
+        wire::RegisterPatientRequest { header: header_later(30 * 24 + 60), ..registration(world, id(), "Telma Rios") };
     provisional(reception.register_patient(request).await);
 
-    restart_with_clock(world, "+73h", &[]).await;
-    assert_eq!(number(&sign_in_later(world, "vera", 73).await.unwrap_err()), Some("2112"));
+    restart_with_clock(world, "+793h", &[]).await;
+    assert_eq!(number(&sign_in_later(world, "vera", 30 * 24 + 73).await.unwrap_err()), Some("2112"));
     assert!(reception.list_patients(wire::ListPatientsRequest::default()).await.is_err());
 }
 

@@ -128,6 +128,15 @@ impl Internet {
         self.shell(&format!("{machine}-router"), &script);
     }
 
+    /// The provider gives the address of one public machine to another.
+    pub(crate) fn move_address(&self, from: &str, to: &str) {
+        self.shell(from, "ip address flush dev wan");
+        self.shell(to, &format!("ip address flush dev wan; ip address add {}/24 dev wan", self.address(from)));
+        for machine in self.addresses.keys() {
+            self.shell(machine, "ip neighbour flush all");
+        }
+    }
+
     /// The router of `machine` forwards the port for nodes, and no other.
     pub(crate) fn forward_port(&self, machine: &str) {
         let rule =

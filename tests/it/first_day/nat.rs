@@ -59,6 +59,52 @@ fn units_behind_separate_cgnats_are_installed_and_get_through_every_failure() {
     a_disk_brings_all_back(&mut site);
 }
 
+#[test]
+fn a_new_public_computer_replaces_a_lost_hub_and_nobody_visits_a_unit() {
+    let Some(mut internet) = Internet::new() else { return skip("it needs root, iproute2, nftables and conntrack") };
+    internet.public("cofre", 3);
+    internet.public("cofre2", 4);
+    internet.behind_nat("centro", 11, PRIVATE);
+    internet.behind_nat("jardins", 12, PRIVATE);
+    internet.behind_nat(OFFICE, 20, "192.168.0.20");
+    let mut site = Site::on(internet);
+    site.follow(MANUAL);
+    let software = set_up_clinic(&site);
+    both_work(&site, &software, ["centro", "jardins"], 8);
+    site.run(
+        OFFICE,
+        "plantao runbook --out roteiros && grep -q 'plantaod relay ponte/node-2.crt' roteiros/queda-cofre.md",
+    );
+
+    site.stop("cofre", Signal::KILL);
+    site.until("centro", "plantao status --check", 5, "plantao pki issue --node 2");
+    site.until(
+        "centro",
+        "plantao quorum recover --keep centro --reason teste --confirm estetica-sul",
+        2,
+        "--units-lost",
+    );
+
+    let [issue, relay] = ["plantao pki issue --node 2 --days 3 --out ponte", "plantaod relay ponte/node-2.crt --host"];
+    assert!(HUB_LOST.contains(issue) && HUB_LOST.contains(relay));
+    site.internet().move_address("cofre", "cofre2");
+    site.run(OFFICE, &format!("{issue} && mkdir ../cofre2 && mv ponte ../cofre2"));
+    let mut relaying = site.spawn("cofre2", &format!("exec {relay} 203.0.113.3"));
+    both_work(&site, &software, ["centro", "jardins"], 9);
+    site.until(OFFICE, "plantao status --check", 4, "PLT-2314");
+
+    let mut inviting = site.spawn(OFFICE, "plantao member replace cofre --invite --reason perdido --confirm cofre");
+    relaying.answer(&format!("plantaod join {}", inviting.word_after("plantaod join")));
+    inviting.answer(&relaying.word_after("Código"));
+    site.adopt("cofre2", &mut relaying);
+    relaying.succeed();
+    inviting.succeed();
+    both_work(&site, &software, ["centro", "jardins"], 10);
+    site.until(OFFICE, "plantao status --check", 0, "só se alcançam por meio de cofre");
+    site.until(OFFICE, "plantao digest", 0, "");
+    site.run("jardins", &format!("{software} agenda get v8-0 && {software} agenda get v9-0"));
+}
+
 fn the_hub_is_named(site: &Site) {
     let said = site.until(OFFICE, "plantao status --check", 0, "só se alcançam por meio de cofre");
     assert!(said.contains("encaminhe a porta 7402"), "{said}");

@@ -1,6 +1,7 @@
 //! The certificate that browsers see.
 
 use crate::options::Options;
+use crate::when;
 use anyhow::Context as _;
 use plantao_client::pki::BrowserCertificates;
 use plantao_client::transport::provider;
@@ -9,7 +10,7 @@ use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, Instant};
 use tokio_rustls::TlsAcceptor;
 
 const LOAD_EVERY: Duration = Duration::from_secs(60);
@@ -29,7 +30,7 @@ impl Certificate {
     pub(crate) fn open(options: &Options) -> anyhow::Result<Self> {
         let source = match options.certificate.clone().zip(options.key.clone()) {
             Some((chain, key)) => Source::Clinic { chain, key },
-            None => Source::Own(BrowserCertificates::open(&options.dir, &options.host, SystemTime::now())?),
+            None => Source::Own(BrowserCertificates::open(&options.dir, &options.host, when::now())?),
         };
         let acceptor =
             source.load().context("the certificate for browsers cannot be used: check --certificate and --key")?;
@@ -61,7 +62,7 @@ impl Source {
                 (CertificateDer::pem_file_iter(chain)?.collect::<Result<_, _>>()?, PrivateKeyDer::from_pem_file(key)?)
             }
             Self::Own(own) => (
-                vec![CertificateDer::from_pem_slice(own.certificate_pem(SystemTime::now()).as_bytes())?],
+                vec![CertificateDer::from_pem_slice(own.certificate_pem(when::now()).as_bytes())?],
                 PrivateKeyDer::from_pem_slice(own.key_pem.as_bytes())?,
             ),
         };

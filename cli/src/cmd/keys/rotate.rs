@@ -168,7 +168,15 @@ impl Run<'_> {
         }
         let silent = found.units.iter().filter(|unit| !unit.answers && !self.args.absent.contains(&unit.name));
         let names: Vec<&str> = silent.map(|unit| unit.name.as_str()).collect();
-        if names.is_empty() { Ok(()) } else { Err(Failure::UnitAbsent { names: names.join(", ") }) }
+        if !names.is_empty() {
+            return Err(Failure::UnitAbsent { names: names.join(", ") });
+        }
+        let (answering, absent): (Vec<_>, Vec<_>) = found.units.iter().partition(|unit| unit.answers);
+        if let ([only], [_, ..]) = (answering.as_slice(), absent.as_slice()) {
+            let absent = Vec::from_iter(absent.iter().map(|unit| unit.name.as_str())).join(", ");
+            session.out.line(&say::one_holder(lang, &only.name, absent));
+        }
+        Ok(())
     }
 
     /// For the proposal of an interrupted run. Returns whether the operator has its paper.

@@ -5,6 +5,7 @@ use super::invite::{self, CallArgs, Place};
 use super::{answers, change, find, leader, warn_of_outbox};
 use crate::authority::AuthorityArgs;
 use crate::cause::MAJORITY_WAIT;
+use crate::cmd::status::{self, Status};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::machine_keys::{MachineKeys, warn_of_own};
@@ -21,7 +22,10 @@ use plantao_proto::admin::v1::{
 use plantao_text::members::MembersSay;
 use plantao_text::{Named, Say, Word, install, machines};
 use serde_json::{Map, json};
+use std::time::Duration;
 
+/// A unit fetches the root key within a second of joining, and stretching a passphrase for its slot takes some more.
+const KEY_TIME_MAX: Duration = Duration::from_secs(30);
 const HOUR_MS: u64 = 3_600_000;
 
 /// For what kind of node.
@@ -109,7 +113,8 @@ pub(super) async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failur
         let question = if is_asked { Question::Ask } else { Question::Skip };
         let country = args.country.choose(name.as_str(), question, session).await?;
         let (place, authority) = (Place::New { keyed: !args.off_site, country }, args.authority.open(session)?);
-        return invite::run(name, place, &args.call, &authority, args.hours, session).await;
+        invite::run(name.clone(), place, &args.call, &authority, args.hours, session).await?;
+        return until_unsealed(|unit| unit == name.as_str(), session).await;
     }
     let (cluster, label) = session.admin()?;
     session.confirm(args.yes, &Say::Ask { label })?;
@@ -188,7 +193,24 @@ async fn by_invitation(args: ReplaceArgs, old: &NodeStanding, label: &str, sessi
     if old.keyed {
         session.out.remark(&machines::browsers_trust_anew(lang, &old.name));
     }
-    Ok(Exit::Done)
+    until_unsealed(|_| old.keyed, session).await
+}
+
+/// Waits until the units that answer and are `meant` have the root key. A unit without it cannot work.
+async fn until_unsealed(meant: impl Fn(&str) -> bool, session: &Session) -> Result<Exit, Failure> {
+    let began = tokio::time::Instant::now();
+    loop {
+        let sealed = Status::merge(&status::ask(&session.admin()?.0).await).map(|status| status.sealed_units());
+        let sealed = Vec::from_iter(sealed.into_iter().flatten().filter(|name| meant(name)));
+        if sealed.is_empty() {
+            return Ok(Exit::Done);
+        }
+        if began.elapsed() >= KEY_TIME_MAX {
+            session.out.line(&machines::still_sealed(session.out.lang, sealed.join(", ")));
+            return Ok(Exit::GoalNotMet);
+        }
+        tokio::time::sleep(Duration::from_millis(300)).await;
+    }
 }
 
 /// Asks the node itself: the leader may have heard it a moment before it was switched off.

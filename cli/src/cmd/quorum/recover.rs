@@ -1,13 +1,14 @@
 //! `plantao quorum recover`: a survivor that runs goes on alone. Whether it may is checked by that node, which asks the others
 //! itself; here what may be lost is shown, confirmed with the network's name, and followed until the node is back.
 
+use crate::cmd::status::{self, Status};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::{Items, Report, Table};
 use crate::session::Session;
 use crate::when;
 use clap::Args;
-use plantao_client::AdminNode;
+use plantao_client::{AdminNode, Cluster};
 use plantao_proto::admin::v1::{GetStatusResponse, NodeRole, RecoverQuorumRequest, RecoverQuorumResponse};
 use plantao_text::quorum::QuorumSay;
 use plantao_text::{Lang, Named, Say, Word};
@@ -30,6 +31,9 @@ pub(crate) struct RecoverArgs {
     /// Say whether it would be accepted, and do nothing
     #[arg(long)]
     dry_run: bool,
+    /// The units behind the silent hub are lost too; you have checked that on site
+    #[arg(long)]
+    units_lost: bool,
     /// Do not ask: the network's name once more
     #[arg(long, value_name = "NAME")]
     confirm: Option<String>,
@@ -39,6 +43,9 @@ pub(crate) struct RecoverArgs {
 pub(super) async fn run(args: RecoverArgs, session: &Session) -> Result<Exit, Failure> {
     let (cluster, label) = session.admin()?;
     let (node, before) = find(Session::nodes(&cluster), &args.keep).await?;
+    if !args.units_lost {
+        refuse_for_lost_hub(&cluster, session).await?;
+    }
     let request = RecoverQuorumRequest {
         node_id: before.node_id,
         cluster_name: before.cluster_name.clone(),
@@ -70,6 +77,17 @@ pub(super) async fn run(args: RecoverArgs, session: &Session) -> Result<Exit, Fa
     session.out.report(&report(lang, &before, &done, true))?;
     note(QuorumSay::Next);
     Ok(Exit::Done)
+}
+
+/// Units behind a lost hub may be running with confirmed writes of their own, which a recovery would discard.
+async fn refuse_for_lost_hub(cluster: &Cluster, session: &Session) -> Result<(), Failure> {
+    let known = crate::context::resolve(&session.global)?.context.nodes;
+    let Some(hub) = Status::merge(&status::ask(cluster).await).and_then(|status| status.lost_hub(&known)) else {
+        return Ok(());
+    };
+    plantao_text::hub::lost(session.out.lang, hub).lines().for_each(|line| session.out.line(line));
+    let why = "the other units may be running behind the silent hub; only if they are lost too, add --units-lost";
+    Err(Failure::BadValue { field: "--keep", why: why.to_owned() })
 }
 
 /// The node of that name or number, and what it says of itself. It must answer: nobody else can do it for it.

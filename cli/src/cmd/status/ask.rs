@@ -14,6 +14,8 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 /// A node that runs was heard within this time: a heartbeat's interval, and a slow line.
 pub(super) const FRESH_MS: u64 = 500;
+/// A clock is known to half a round trip. Above this, connecting to that node takes seconds.
+const SHORT_HALF_TRIP_MS: u64 = 200;
 /// How much longer than the admin ports a public port may take.
 const COMPUTERS_WAIT: Duration = Duration::from_secs(1);
 
@@ -27,7 +29,7 @@ pub(crate) struct Asked {
 
 /// In the order of the context.
 pub(crate) async fn ask(cluster: &Cluster) -> Vec<Asked> {
-    let asked = ask_once(cluster).await;
+    let asked = ask_once(cluster, Duration::ZERO).await;
     let answers: Vec<&GetStatusResponse> = asked.iter().filter_map(|one| one.answer.as_ref().ok()).collect();
     let is_hearsay =
         |node: u64, heard_ms: u64| node != 0 && heard_ms <= FRESH_MS && answers.iter().all(|one| one.node_id != node);
@@ -37,12 +39,14 @@ pub(crate) async fn ask(cluster: &Cluster) -> Vec<Asked> {
         }
         _ => is_hearsay(one.leader_id, one.leader_contact_ms),
     };
-    if answers.len() == asked.len() || !answers.iter().any(vouches) {
+    let half_trips_ms = answers.iter().flat_map(|one| &one.members).filter_map(|member| member.clock_uncertainty_ms);
+    let has_long_line = half_trips_ms.max().is_some_and(|ms| ms > SHORT_HALF_TRIP_MS);
+    if answers.len() == asked.len() || !(has_long_line || answers.iter().any(vouches)) {
         return asked;
     }
-    // A node died this instant, or only its admin port is closed to us. A second look tells which.
+    // A node died this instant, its line is long, or only its admin port is closed to us. A second look tells which.
     sleep(Duration::from_millis(FRESH_MS)).await;
-    ask_once(cluster).await
+    ask_once(cluster, if has_long_line { cluster.policy().read_deadline } else { Duration::ZERO }).await
 }
 
 /// As [`ask`], and the computers that make backups. Only the public port lists those, and a status must not depend on it.
@@ -57,7 +61,8 @@ pub(super) async fn with_computers(cluster: &Cluster, session: &Session) -> (Vec
     (asked, in_use.collect())
 }
 
-async fn ask_once(cluster: &Cluster) -> Vec<Asked> {
+/// Waits for the slower nodes for `patience_min` at least.
+async fn ask_once(cluster: &Cluster, patience_min: Duration) -> Vec<Asked> {
     let (nodes, began, policy) = (cluster.admin_nodes(), Instant::now(), cluster.policy());
     let mut asked: Vec<_> = nodes
         .iter()
@@ -65,11 +70,11 @@ async fn ask_once(cluster: &Cluster) -> Vec<Asked> {
         .collect();
     let mut asking: FuturesUnordered<_> =
         nodes.iter().enumerate().map(|(at, node)| async move { (at, node.get_status().await) }).collect();
-    let mut until = began + policy.attempt_timeout;
+    let mut until = began + policy.attempt_timeout.max(patience_min);
     while let Ok(Some((at, answer))) = timeout_at(until, asking.next()).await {
         asked[at].answer = answer.map_err(|error| chain(&error));
         if asked[at].answer.is_ok() {
-            let patience = hung_after(cluster, policy.read_deadline, began.elapsed());
+            let patience = hung_after(cluster, policy.read_deadline, began.elapsed()).max(patience_min);
             until = until.min(began + if has_majority(&asked) { patience } else { patience.max(MAJORITY_WAIT) });
         }
     }

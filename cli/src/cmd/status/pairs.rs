@@ -89,11 +89,15 @@ impl Status {
         self.hubs(&[]).iter().map(told).collect()
     }
 
-    /// Whether silent units may be running unseen, because the context reaches them only through nodes that are silent too.
-    pub(super) fn has_lost_all_relays(&self, known: &[KnownNode]) -> bool {
-        let is_silent = |known: &KnownNode| self.node(known.id).is_some_and(|node| !node.alive);
+    /// A silent hub, behind which silent units may be running unseen. The context knows it, or a unit that used it.
+    pub(crate) fn lost_hub(&self, known: &[KnownNode]) -> Option<u64> {
+        let is_silent = |id: u64| self.node(id).is_some_and(|node| !node.alive);
         let (behind_nat, relays): (Vec<&KnownNode>, Vec<&KnownNode>) = known.iter().partition(|node| node.behind_nat);
-        !relays.is_empty() && relays.into_iter().all(is_silent) && behind_nat.into_iter().any(is_silent)
+        let is_unseen =
+            relays.iter().all(|relay| is_silent(relay.id)) && behind_nat.iter().any(|unit| is_silent(unit.id));
+        let by_context = relays.last().filter(|_| is_unseen).map(|relay| relay.id);
+        let told = self.nodes.iter().filter_map(|node| node.own.as_ref()).map(|own| own.lost_hub_node_id);
+        by_context.or(told.filter(|hub| is_silent(*hub)).max())
     }
 
     pub(super) fn topology(&self) -> Topology {
@@ -101,6 +105,7 @@ impl Status {
         let voters = self.nodes.iter().filter(|node| votes(node.member.role())).map(id).collect();
         let running = self.nodes.iter().filter(|node| node.alive && !self.is_cut_off(node)).map(id).collect();
         Topology::new(voters, &running, self.links.values())
+            .with_unfit(self.nodes.iter().filter(|node| node.member.disk_fails).map(id))
     }
 
     /// Whether a node runs but reaches no other, so that the network cannot count on it.
@@ -132,5 +137,13 @@ impl Status {
         } else {
             relay.map_or(Way::Direct, |relay| Way::Relayed { relay })
         }
+    }
+}
+
+/// The only node that can be called, if the context knows units behind NAT.
+pub(super) fn only_hub(known: &[KnownNode]) -> Option<u64> {
+    match Vec::from_iter(known.iter().filter(|node| !node.behind_nat)).as_slice() {
+        [hub] if known.len() > 2 => Some(hub.id),
+        _ => None,
     }
 }

@@ -168,6 +168,7 @@ impl Status {
                 "name": node.member.name,
                 "role": role_name(node.role(self)),
                 "alive": node.alive,
+                "disk_fails": node.member.disk_fails,
                 "lag_entries": node.lag,
                 "lag_ms": node.member.behind_ms,
                 "observed_rpo_ms": node.member.behind_ms,
@@ -202,6 +203,7 @@ impl Node {
     fn state(&self, status: &Status) -> (Word, Tone) {
         match &self.own {
             None if !self.alive => (Word::StateSilent, Tone::Bad),
+            _ if self.member.disk_fails => (Word::StateDiskFails, Tone::Bad),
             Some(own) if self.member.keyed && !own.unsealed => (Word::StateSealed, Tone::Warn),
             _ if status.leader.is_none() || status.is_stranded(self) => (Word::StateNoLeader, Tone::Bad),
             _ if self.lag.is_some_and(|lag| lag > BEHIND_ENTRIES) => (Word::StateBehind, Tone::Warn),

@@ -6,6 +6,7 @@ use super::credentials::Credentials;
 use super::gather::Gathered;
 use super::guard::Guarded;
 use super::revocation::Revocations;
+use super::time_floor::TimeFloor;
 use super::verify::{ExpectedServer, NodeVerifier};
 use super::wire::{Later, Network, Stream};
 use super::{ALPN_H2, FRAME_BYTES_MAX, HEADER_BYTES_MAX, TlsVersions, provider};
@@ -22,9 +23,13 @@ use std::sync::{Arc, PoisonError, RwLock};
 use std::task::{Context, Poll};
 use std::time::Duration;
 use std::time::Instant;
+use tokio::time::{timeout, timeout_at};
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 use tonic::transport::{Channel, Endpoint};
+
+/// A handshake takes as long as connecting did, and three times as long on a line that loses a packet.
+const HANDSHAKE_ROUND_TRIPS: u32 = 3;
 
 /// The credentials of this program, shared by all its channels and replaced while they are in use.
 #[derive(Clone)]
@@ -33,6 +38,7 @@ pub struct ClientTls {
     revocations: Revocations,
     versions: TlsVersions,
     network: Network,
+    floor: TimeFloor,
 }
 
 struct Current {
@@ -50,7 +56,25 @@ impl ClientTls {
     /// Starts with `credentials`, at generation 0.
     pub fn new(credentials: Arc<Credentials>, versions: TlsVersions) -> Self {
         let current = Arc::new(RwLock::new(Current { credentials, generation: 0 }));
-        Self { current, revocations: Revocations::default(), versions, network: Network::System }
+        Self {
+            current,
+            revocations: Revocations::default(),
+            versions,
+            network: Network::System,
+            floor: TimeFloor::default(),
+        }
+    }
+
+    /// Judges certificates by the later of the clock and `floor`.
+    #[must_use]
+    pub fn with_floor(mut self, floor: TimeFloor) -> Self {
+        self.floor = floor;
+        self
+    }
+
+    /// The earliest time by which it judges certificates.
+    pub fn floor(&self) -> &TimeFloor {
+        &self.floor
     }
 
     /// Refuses servers whose certificates these lists name, and leaves them when they come to.
@@ -87,7 +111,7 @@ impl ClientTls {
     /// Whether the computer at `address` refuses connections, because no process listens there. Silence, other errors and an
     /// unknown name do not count. Nothing is sent.
     pub async fn is_refused_at(&self, address: &str, time_max: Duration) -> bool {
-        let dialled = tokio::time::timeout(time_max, self.network.connect(address, None)).await;
+        let dialled = timeout(time_max, self.network.connect(address, None)).await;
         matches!(dialled, Ok(Err(error)) if error.kind() == io::ErrorKind::ConnectionRefused)
     }
 
@@ -126,24 +150,27 @@ impl ClientTls {
         Ok(Guarded::new(stream, leaf.as_ref(), &self.revocations))
     }
 
-    /// Calls `target` at its address, within the time that `options` allow.
+    /// Calls `target` at its address, within the time that `options` allow. The lookup of a name has its own time, and a
+    /// long line gets more time for the handshake.
     ///
     /// # Errors
     /// See [`ConnectError`].
     pub async fn dial(&self, target: &Target, options: &ChannelOptions) -> Result<ClientConnection, ConnectError> {
-        let connecting = async {
-            let stream = self.network.connect(&target.address, options.send_buffer_bytes).await;
-            self.secure(stream.map_err(ConnectError::Tcp)?, target.expected).await
-        };
-        let time_max = options.connect_timeout;
-        tokio::time::timeout(time_max, connecting).await.map_err(|_| ConnectError::Timeout(time_max))?
+        self.network.look_up(&target.address).await;
+        let (began, time_max) = (tokio::time::Instant::now(), options.connect_timeout);
+        let connecting = timeout(time_max, self.network.connect(&target.address, options.send_buffer_bytes));
+        let stream = connecting.await.map_err(|_| ConnectError::Timeout(time_max))?.map_err(ConnectError::Tcp)?;
+        let time_max = time_max + began.elapsed() * HANDSHAKE_ROUND_TRIPS;
+        let securing = timeout_at(began + time_max, self.secure(stream, target.expected));
+        securing.await.map_err(|_| ConnectError::Timeout(time_max))?
     }
 
     /// The configuration for one connection to `expected`.
     fn configuration(&self, expected: ExpectedServer, protocol: &[u8]) -> Result<ClientConfig, rustls::Error> {
         let credentials = self.credentials();
         let cluster = credentials.leaf().identity.cluster().clone();
-        let verifier = NodeVerifier::new(credentials.roots(), self.revocations.clone(), cluster, expected);
+        let verifier =
+            NodeVerifier::new(credentials.roots(), self.revocations.clone(), self.floor.clone(), cluster, expected);
         let mut configuration = ClientConfig::builder_with_provider(provider())
             .with_protocol_versions(self.versions.as_rustls())?
             .dangerous()
@@ -169,7 +196,7 @@ pub struct Target {
 /// How a channel behaves. The defaults suit a program that talks to its unit's node.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ChannelOptions {
-    /// For TCP and TLS together.
+    /// For TCP and TLS together, on a short line.
     pub connect_timeout: Duration,
     /// Silence after which an HTTP/2 ping is sent, also while no request runs: a link that dies without a word is
     /// noticed within this plus `keep_alive_timeout`, where TCP alone would take minutes.

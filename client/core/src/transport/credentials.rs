@@ -190,6 +190,22 @@ impl Credentials {
         Self::from_pem(&certificate, &key, &roots, now)
     }
 
+    /// As [`Self::load`], as of the later of `clock` and a time that a majority once `confirmed`. Also returns the time that
+    /// counted, and `confirmed` unless it lies after the end of the credentials: the clocks were ahead then.
+    pub fn load_after(
+        confirmed: Option<SystemTime>,
+        paths: &CredentialsPaths,
+        clock: SystemTime,
+    ) -> Result<(Self, SystemTime, Option<SystemTime>), CredentialsError> {
+        let Some(later) = confirmed.filter(|confirmed| *confirmed > clock) else {
+            return Ok((Self::load(paths, clock)?, clock, confirmed));
+        };
+        match Self::load(paths, later) {
+            Ok(credentials) => Ok((credentials, later, confirmed)),
+            Err(_) => Ok((Self::load(paths, clock)?, clock, None)),
+        }
+    }
+
     /// Checks three PEM texts as of `now`. Total: any bytes give credentials or an error.
     pub fn from_pem(certificate: &[u8], key: &[u8], roots: &[u8], now: SystemTime) -> Result<Self, CredentialsError> {
         let seconds = unix_seconds(now);

@@ -17,8 +17,10 @@ mod gather;
 mod guard;
 mod line;
 pub(crate) mod marks;
+pub mod names;
 mod race;
 mod revocation;
+mod time_floor;
 pub mod tunnel;
 mod verify;
 mod wire;
@@ -41,6 +43,7 @@ pub use line::Line;
 pub use marks::Marks;
 pub use race::race;
 pub use revocation::{CertificateId, REVOCATION_BYTES_MAX, RevocationError, RevocationList, Revocations};
+pub use time_floor::TimeFloor;
 pub use verify::{ExpectedServer, ServerRefused};
 pub use wire::{Later, Listener, Network, Port, Socket, Sockets, Stream};
 

@@ -4,6 +4,7 @@
 use super::certificate::{Leaf, LeafError};
 use super::provider;
 use super::revocation::Revocations;
+use super::time_floor::TimeFloor;
 use crate::identity::{Identity, Slug};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::verify_server_cert_signed_by_trust_anchor;
@@ -54,6 +55,7 @@ pub enum ServerRefused {
 pub(super) struct NodeVerifier {
     roots: Arc<RootCertStore>,
     revocations: Revocations,
+    floor: TimeFloor,
     algorithms: WebPkiSupportedAlgorithms,
     cluster: Slug,
     expected: ExpectedServer,
@@ -63,10 +65,11 @@ impl NodeVerifier {
     pub(super) fn new(
         roots: Arc<RootCertStore>,
         revocations: Revocations,
+        floor: TimeFloor,
         cluster: Slug,
         expected: ExpectedServer,
     ) -> Self {
-        Self { roots, revocations, algorithms: provider().signature_verification_algorithms, cluster, expected }
+        Self { roots, revocations, floor, algorithms: provider().signature_verification_algorithms, cluster, expected }
     }
 
     fn identity(&self, leaf: &CertificateDer<'_>) -> Result<(), ServerRefused> {
@@ -100,7 +103,7 @@ impl ServerCertVerifier for NodeVerifier {
             let is_pinned = super::Fingerprint::of(end_entity).as_bytes().starts_with(&pin);
             return is_pinned.then(ServerCertVerified::assertion).ok_or_else(|| refuse(ServerRefused::NotPinned));
         }
-        let parsed = ParsedCertificate::try_from(end_entity)?;
+        let (parsed, now) = (ParsedCertificate::try_from(end_entity)?, self.floor.raise_unix(now));
         verify_server_cert_signed_by_trust_anchor(&parsed, &self.roots, intermediates, now, self.algorithms.all)?;
         if self.revocations.refuses(end_entity) {
             return Err(Error::InvalidCertificate(CertificateError::Revoked));

@@ -2,6 +2,7 @@
 //! the same on both. No other file opens a socket.
 
 use super::line::Line;
+use super::names;
 use super::race::race;
 use std::fmt;
 use std::future::Future;
@@ -95,10 +96,19 @@ impl Network {
             return Ok(Stream::Foreign(sockets.connect(address).await?));
         }
         // A name often has an IPv4 and an IPv6 address, and a router silently drops calls to one of them.
-        let addresses = tokio::net::lookup_host(address).await?;
-        let attempts = addresses.map(|address| Box::pin(connect_tcp(address, send_buffer_bytes)) as Later<'_, _>);
+        let attempt = |at: SocketAddr| -> Later<'_, _> {
+            Box::pin(async move { connect_tcp(at, send_buffer_bytes).await.inspect(|_| names::note_good(address, at)) })
+        };
+        let attempts = names::addresses(address).await.into_iter().map(attempt).collect();
         let no_address = || io::Error::new(io::ErrorKind::NotFound, "the name has no address");
-        race(attempts.collect(), ADDRESS_HEAD_START).await.map_err(|error| error.unwrap_or_else(no_address))
+        race(attempts, ADDRESS_HEAD_START).await.map_err(|error| error.unwrap_or_else(no_address))
+    }
+
+    /// Waits for the lookup of a name that has no known address yet. Call it before a time limit for connecting begins.
+    pub async fn look_up(&self, address: &str) {
+        if let Self::System = self {
+            names::wait_until_known(address).await;
+        }
     }
 }
 

@@ -8,12 +8,14 @@ use plantao_node_data::images::{deliver_files, register_store};
 use plantao_node_data::requests::outbox::deliver_requests;
 use plantao_node_data::requests::{index_patients, submit_reads};
 use plantao_node_raft::consensus::leader_tasks::{ClockWarning, LeaderTasks};
-use plantao_node_raft::consensus::{PeerAddresses, Tenures, checkpoints, snapshots, watch_links};
+use plantao_node_raft::consensus::{PeerAddresses, Tenures, checkpoints, snapshots, watch_lead, watch_links};
+use plantao_node_raft::disk_probe::probe_disk;
 use plantao_node_raft::disk_space::watch_disk_space;
 use plantao_node_services::compact::Compactor;
 use plantao_node_services::join::{RootKeyPeers, Unseal, fetch_root_key, seeds};
 use plantao_node_services::keys::KeyKeeper;
 use plantao_node_services::lead::{LeadPolicyDriver, note_tenures};
+use plantao_node_services::names;
 use plantao_node_services::oversight::Overseer;
 use plantao_node_services::privacy::{Purger, Steward};
 use plantao_node_services::tasks::{Supervisor, Task};
@@ -45,6 +47,12 @@ pub(super) fn keep_in_touch(tasks: &mut Supervisor, core: &Core, config: &Config
     let (directory, reserve, space) =
         (config.node.data_dir.clone(), config.storage.reserve_bytes, core.consensus.disk_space().clone());
     tasks.supervise(Task::DiskSpace, move || watch_disk_space(directory.clone(), reserve, space.clone()));
+    // A simulated node has no disk to time, and no name to look up.
+    if !plantao_client_core::work::is_inline() {
+        let (probe, consensus, names) = (core.data.disk_probe(), core.consensus.clone(), core.data.names());
+        tasks.supervise(Task::DiskProbe, move || probe_disk(probe.clone(), consensus.clone()));
+        tasks.supervise(Task::Names, move || names::keep(names.clone()));
+    }
     let (tls, interval) = (Arc::clone(&core.tls), config.tls.reload_interval);
     tasks.supervise(Task::Tls, move || Arc::clone(&tls).run(interval));
 }
@@ -132,6 +140,8 @@ impl App {
                 tokio::join!(leader.run(), tell_clock(clock));
             }
         });
+        let consensus = self.core.consensus.clone();
+        self.tasks.supervise(Task::StalledLead, move || watch_lead(consensus.clone()));
         let members = self.members.clone();
         self.tasks.supervise(Task::Members, move || members.clone().run());
     }

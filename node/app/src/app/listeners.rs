@@ -1,6 +1,7 @@
 //! The three listeners of a node. Each has a handler that is swapped: first the one of a starting node, then the node's services.
 //! Callers keep their connections across the swap. Each port is a task of `tasks`' list, and the node stops if one fails.
 
+use super::budgets::Budgets;
 use futures_util::future::BoxFuture;
 use http::{Request, Response};
 use plantao_node_raft::transport::{Acceptor, Plane, PlaneLayer, ServerLimits, server};
@@ -25,6 +26,7 @@ pub(super) struct Listeners {
     public: Listener,
     admin: Listener,
     peer: Listener,
+    budgets: Budgets,
     servers: Supervisor,
     report: TaskReport,
     stopping: CancellationToken,
@@ -34,7 +36,15 @@ impl Listeners {
     /// Bound ports behind which nobody answers yet. Their servers drain when `stopping` is cancelled, and `report` hears of one that
     /// ends before.
     pub(super) fn new([public, admin, peer]: [Listener; 3], report: TaskReport, stopping: CancellationToken) -> Self {
-        Self { public, admin, peer, servers: Supervisor::new(report.clone(), stopping.clone()), report, stopping }
+        Self {
+            public,
+            admin,
+            peer,
+            budgets: Budgets::new(),
+            servers: Supervisor::new(report.clone(), stopping.clone()),
+            report,
+            stopping,
+        }
     }
 
     /// What is known of the node's tasks.
@@ -49,17 +59,17 @@ impl Listeners {
 
     /// From now on `handler` gets each new request of programs; those that are under way end as they began.
     pub(super) fn public(&mut self, handler: Handler) {
-        self.public.open(handler, &mut self.servers, &self.stopping);
+        self.public.open(metered(&self.budgets, Plane::Public, handler), &mut self.servers, &self.stopping);
     }
 
     /// The same for operators.
     pub(super) fn admin(&mut self, handler: Handler) {
-        self.admin.open(handler, &mut self.servers, &self.stopping);
+        self.admin.open(metered(&self.budgets, Plane::Admin, handler), &mut self.servers, &self.stopping);
     }
 
     /// The same for nodes.
     pub(super) fn peer(&mut self, handler: Handler) {
-        self.peer.open(handler, &mut self.servers, &self.stopping);
+        self.peer.open(metered(&self.budgets, Plane::Peer, handler), &mut self.servers, &self.stopping);
     }
 
     /// Lets go of what answers. Callers are told to try another node until somebody answers again.
@@ -114,6 +124,14 @@ impl Listener {
             }
         });
     }
+}
+
+fn metered(budgets: &Budgets, plane: Plane, handler: Handler) -> Handler {
+    let budgets = budgets.clone();
+    Arc::new(move |request| match budgets.meter(plane, request) {
+        Ok(request) => handler(request),
+        Err(refusal) => Box::pin(std::future::ready(refusal.into_http())),
+    })
 }
 
 /// The services of a plane as a handler.

@@ -19,6 +19,7 @@ use plantao_node_raft::consensus::{
 };
 use plantao_node_raft::transport::{PeerChannels, TlsReloader};
 use plantao_node_services::keys::RootSlots;
+use plantao_node_services::{names, time_floor};
 use plantao_node_store::crypto::{
     Keyring, PassphraseCost, SlotFile, SlotSecret, SlotSource, SourceRules, StorageKey, StorageSeal,
 };
@@ -104,7 +105,8 @@ pub fn certificates(config: &Config, clock: &SharedClock) -> anyhow::Result<Arc<
         key: config.tls.key.clone(),
         roots: config.tls.roots.clone(),
     };
-    TlsReloader::start_with(paths, config.tls.revoked_file(), TlsVersions::Only13, clock.clone())
+    let confirmed = time_floor::saved(&DataDir::new(&config.node.data_dir));
+    TlsReloader::start_after(confirmed, paths, config.tls.revoked_file(), TlsVersions::Only13, clock.clone())
         .context("the certificates cannot be used")
 }
 
@@ -205,11 +207,12 @@ impl Core {
         // A mark that a crash or a snapshot left out is made now.
         levels.reach(level).map_err(too_old)?;
         let us = Affiliation { cluster: identity.cluster, incarnation: identity.incarnation, node: identity.node.0 };
-        let (clocks, pace) = (PeerClocks::new(clock.clone()), Pace::default());
+        let (clocks, pace) = (PeerClocks::new(clock.clone()), Pace::over(channels.tunnels().round_trips().clone()));
         let recognition = match begun {
             Some(begun) => Recognition::go_on(begun, &log, state.meta().applied),
             None => open_recognition(&data, &identity, config, &log, &state, &entropy).await?,
         };
+        names::recall(&data.names());
         announce_start(&data, &*state, &log, us, levels.newest(), &recognition, &channels).await?;
         let preferred = config.raft.prefer_leader && identity.keyed;
         let consensus = Consensus::start_node(RaftParts {
@@ -232,6 +235,7 @@ impl Core {
         })
         .await
         .context("replication does not start")?;
+        consensus.follow_floor(tls.floor().clone());
         let forwarder = Forwarder::new(consensus.clone(), us, channels.clone(), entropy.clone());
         let succession = Succession::new(consensus.clone(), us, channels.clone());
         let keyring = Arc::new(Keyring::sealed(identity.cluster, entropy.clone()));

@@ -2,7 +2,7 @@
 
 use super::App;
 use super::listeners::services as services_of;
-use super::relay::Relayed;
+use super::relay::{Relay, Relayed, around_bad_disk, find_stand_in};
 use crate::config::Config;
 use anyhow::Context;
 use plantao_node_data::archive::PeerArchiveService;
@@ -31,6 +31,7 @@ use plantao_node_services::protection::Protection;
 use plantao_node_services::survivor::Survivors;
 use plantao_node_services::tasks::Task;
 use plantao_node_services::telemetry::RequestMeter;
+use plantao_node_services::time_floor;
 use plantao_node_services::upgrade::Upgrades;
 use plantao_proto::admin::v1::archive_service_server::ArchiveServiceServer;
 use plantao_proto::admin::v1::certificate_service_server::CertificateServiceServer;
@@ -74,6 +75,7 @@ use plantao_proto::public::v1::record_service_server::RecordServiceServer;
 use plantao_proto::public::v1::repository_service_server::RepositoryServiceServer;
 use plantao_proto::public::v1::session_service_server::SessionServiceServer;
 use std::sync::Arc;
+use tokio::sync::watch;
 use tonic::service::Routes;
 use tonic_health::pb::health_server::HealthServer;
 use tonic_health::server::{HealthReporter, HealthService};
@@ -102,6 +104,12 @@ impl App {
         let notices =
             self.serve_admin(survivors, join.clone(), certificates.clone(), outages.clone(), config, started)?;
         let public = self.serve_public(config, health, &notices, certificates)?;
+        let parts =
+            (self.core.consensus.clone(), outages.clone(), Arc::clone(&self.core.tls), self.core.data.time_floor());
+        self.tasks.supervise(Task::TimeFloor, move || {
+            let (consensus, outages, tls, file) = parts.clone();
+            time_floor::keep(consensus, outages, tls, file)
+        });
         self.tasks.supervise(Task::Outages, move || outages.clone().run());
         self.tasks.supervise(Task::Notices, move || notices.clone().run());
         self.serve_peer(public, join);
@@ -161,8 +169,24 @@ impl App {
             )
             .add_service(ChangeServiceServer::new(services));
         let direct = ConditionServices { pages: Some(notices.pages.clone()), ..condition.clone() };
-        self.listeners.public(services_of(routes.clone().add_service(ConditionServiceServer::new(direct))));
+        let local = services_of(routes.clone().add_service(ConditionServiceServer::new(direct)));
+        let relay = self.find_stand_in();
+        self.listeners.public(around_bad_disk(local, self.core.consensus.clone(), relay));
         Ok(routes.add_service(ConditionServiceServer::new(condition)))
+    }
+
+    /// The way to a node that takes this one's callers while its disk is bad.
+    fn find_stand_in(&mut self) -> Relay {
+        let (us, channels, (found, target)) =
+            (self.core.affiliation(), self.core.channels.clone(), watch::channel(None));
+        // Nobody takes requests from a node without the root key.
+        if self.core.identity.keyed {
+            let (consensus, channels) = (self.core.consensus.clone(), channels.clone());
+            self.tasks.supervise(Task::StandIn, move || {
+                find_stand_in(consensus.clone(), us, channels.clone(), found.clone())
+            });
+        }
+        Relay::new(us, channels, target, self.core.state.trust())
     }
 
     fn serve_admin(

@@ -362,7 +362,7 @@ impl LeaderRouter {
             return self.here(question, deadline).await;
         }
         // A leader that is slow rather than cut off gets a copy more, no harm is done.
-        let patience = self.line.consensus.timers().election_max() * 2;
+        let patience = self.line.patience();
         let mut maybe = false;
         if !self.is_cut(leader) {
             match self.call(leader, question, 0, deadline.min(Instant::now() + patience)).await {
@@ -457,6 +457,11 @@ impl LeaderRouter {
 }
 
 impl PeerCaller {
+    /// How long one route may take. The way to the leader and back is one round trip, and the leader may need two more.
+    fn patience(&self) -> Duration {
+        self.consensus.timers().election_max() * 2 + self.consensus.round_trips().longest() * 3
+    }
+
     fn client(&self, node: u64) -> Option<(Client, Arc<Calls>)> {
         let member = self.consensus.member(node)?;
         let (channel, calls) = self.channels.channel_keeping(node, &member.peer_address, Lane::Forward).ok()?;
@@ -465,9 +470,8 @@ impl PeerCaller {
 
     async fn propose_many(&self, node: u64, envelopes: Vec<Bytes>) -> Answers {
         let (client, calls) = self.client(node).ok_or(Lost { maybe: false })?;
-        let patience = self.consensus.timers().election_max() * 2;
         let request = wire::ProposeManyRequest { header: Some(self.us.header(node)), envelopes };
-        match timeout(patience, calls.proposals.ask(Proposals(client), request)).await {
+        match timeout(self.patience(), calls.proposals.ask(Proposals(client), request)).await {
             Ok(Ok(response)) => Ok(response.answers.into_iter().map(convert::proposed).collect()),
             Ok(Err(status)) => Err(Lost { maybe: !never_taken(&status) }),
             Err(_) => Err(Lost { maybe: true }),

@@ -38,10 +38,12 @@ use super::state_machine::{Applier, Progress, StateMachine};
 use super::status::Status;
 use super::steady::Deadline;
 use super::types::{Applied, Member, PROPOSAL_BYTES_MAX, Proposal, Raft, TypeConfig};
+use crate::consensus::leadership::fitness::Fitness;
 use crate::consensus::leadership::row_verification::RowVerification;
 use crate::consensus::leadership::stalled_transfer::TransferState;
 use crate::consensus::leadership::tenure::LOOK_EVERY;
 use crate::consensus::time::cluster_time::Timekeeper;
+use crate::transport::RoundTrips;
 use plantao_node_base::clock::SharedClock;
 use plantao_node_store::storage::level::Levels;
 use plantao_node_store::storage::snapshot::{Snapshots, VerifiedSnapshot};
@@ -148,6 +150,7 @@ pub(super) struct Inner {
     pub(super) clocks: PeerClocks,
     reachability: Reachability,
     disk_space: DiskSpaceTable,
+    pub(super) fitness: Fitness,
     pub(super) starts: RowVerification,
     pub(super) pace: Pace,
     pub(super) recognition: Recognition,
@@ -198,12 +201,13 @@ impl Consensus {
             .map_err(|fatal| StartError::Raft(Box::new(fatal)))?;
         parts.recognition.follow(&raft);
         let consensus = Self(Arc::new(Inner {
-            reads: ReadRounds::of_leader(raft.clone(), parts.timers.election_max()),
+            reads: ReadRounds::of_leader(raft.clone(), parts.timers.election_max(), parts.pace.round_trips.clone()),
             raft,
             timers: parts.timers,
             clocks: parts.clocks,
             reachability: Reachability::new(parts.node),
             disk_space: parts.disk_space,
+            fitness: Fitness::default(),
             starts,
             pace: parts.pace,
             recognition: parts.recognition,
@@ -365,6 +369,11 @@ impl Consensus {
     /// Which links between nodes work, as far as this one was told.
     pub fn reachability(&self) -> &Reachability {
         &self.0.reachability
+    }
+
+    /// How long the lines between the nodes are.
+    pub fn round_trips(&self) -> &RoundTrips {
+        &self.0.pace.round_trips
     }
 
     /// Space on the disks below the nodes' logs, as far as this one was told.

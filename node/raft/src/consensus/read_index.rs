@@ -13,9 +13,9 @@ use std::time::Duration;
 use futures_util::StreamExt;
 use futures_util::future::{BoxFuture, FutureExt};
 use futures_util::stream::FuturesUnordered;
-use openraft::ReadPolicy;
 use openraft::async_runtime::WatchReceiver;
 use openraft::errors::{LinearizableReadError, RaftError};
+use openraft::{LinearizerOption, ReadPolicy};
 use plantao_domain::planted::{Bug, planted};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::AbortHandle;
@@ -23,6 +23,7 @@ use tokio::time::timeout;
 
 use super::state_machine::StateMachine;
 use super::types::Raft;
+use crate::transport::RoundTrips;
 use plantao_node_base::work;
 
 /// Readers that may wait for a round.
@@ -69,10 +70,10 @@ impl ReadRounds {
         Self { queue, task }
     }
 
-    /// Rounds of heartbeats, on the leader.
-    pub(super) fn of_leader(raft: Raft<StateMachine>, round_max: Duration) -> Self {
+    /// Rounds of heartbeats, on the leader. On a long line a round waits for the heartbeat under way, and then for its own.
+    pub(super) fn of_leader(raft: Raft<StateMachine>, round_max: Duration, round_trips: RoundTrips) -> Self {
         Self::start(move || {
-            let raft = raft.clone();
+            let (raft, round_max) = (raft.clone(), round_max + round_trips.longest() * 2);
             Box::pin(async move { confirm(&raft, round_max).await })
         })
     }
@@ -131,7 +132,8 @@ async fn confirm(raft: &Raft<StateMachine>, round_max: Duration) -> Index {
     if planted(Bug::ReadOnOwnWord) {
         return Ok(raft.metrics().borrow_watched().last_applied.map_or(0, |applied| applied.index));
     }
-    match timeout(round_max, raft.get_read_log_id(ReadPolicy::ReadIndex)).await {
+    let policy = LinearizerOption::from(ReadPolicy::ReadIndex).with_wait_timeout(round_max);
+    match timeout(round_max, raft.get_read_log_id(policy)).await {
         Ok(Ok((read, _))) => Ok(read.index()),
         Ok(Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(forward)))) => {
             Err(ReadError::NotLeader { leader: forward.leader_id })

@@ -15,7 +15,7 @@ use super::in_turn::{Answers, in_turn};
 use crate::consensus::convert::{links, wire_links, wire_proposed, wire_read};
 use crate::consensus::forward::HOPS_MAX;
 use crate::consensus::proposal_batch::GROUP_MAX;
-use crate::consensus::{DiskSpace, Forwarder, ProposeError};
+use crate::consensus::{DiskFault, DiskSpace, Forwarder, ProposeError};
 use plantao_node_store::storage::level::{LEVEL_FIRST, PROGRAM};
 
 /// How long a forwarded proposal is worked on, whatever its sender's patience: that ends the call from the other side.
@@ -149,6 +149,7 @@ impl ForwardService for PeerForwardService {
         let mut request = request.into_inner();
         let from = self.gate.admit(caller, request.header.as_ref())?;
         let consensus = self.forwarder.consensus();
+        consensus.round_trips().note_told(from, request.round_trip_ms);
         let standing = request.header.as_mut().and_then(|header| header.standing.take());
         let takes_part = !standing.as_ref().is_some_and(|standing| standing.suspended);
         let status = consensus.status();
@@ -160,7 +161,7 @@ impl ForwardService for PeerForwardService {
         let start_unsaved = !recognition.confirm_start(from, start_id).await;
         let now = std::time::Instant::now();
         if takes_part && objection.is_none() {
-            consensus.reachability().learn(links(request.links), now);
+            consensus.reachability().learn(links(request.links), consensus.round_trips().sent_at(from, now));
         }
         Ok(Response::new(wire::HelloResponse {
             node_id: consensus.node(),
@@ -178,6 +179,11 @@ impl ForwardService for PeerForwardService {
             verified_percent: consensus.verified_percent(consensus.node()),
             works_with: if status.leads() { recognition.works_with() } else { Vec::new() },
             start_unsaved,
+            disk_fault: DiskFault::to_wire(consensus.disk_fault(consensus.node())).into(),
+            writes_stall: status.leads() && consensus.writes_stall(),
+            gave_up_lead: consensus.gave_up_lead(),
+            round_trip_ms: consensus.round_trips().longest_own_ms(),
+            only_relays: false,
         }))
     }
 }

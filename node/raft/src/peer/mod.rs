@@ -5,9 +5,11 @@ pub mod forward_service;
 mod gate;
 mod in_turn;
 pub mod raft_service;
+mod stand_in;
 mod succession_service;
 
 pub use forward_service::PeerForwardService;
 pub use gate::{Caller, Gate};
 pub use raft_service::PeerRaftService;
+pub use stand_in::StandIn;
 pub use succession_service::PeerSuccessionService;

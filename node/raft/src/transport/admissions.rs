@@ -2,7 +2,7 @@
 //! keep them current.
 
 use plantao_client_core::identity::Identity;
-use plantao_client_core::transport::{Fingerprint, Leaf};
+use plantao_client_core::transport::{Fingerprint, Leaf, TimeFloor};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::time::Instant;
@@ -19,19 +19,26 @@ struct Known {
     /// Serial numbers with a running lease. `None` while the rows are verified after a start: the node then only votes, and the
     /// node to which it passes requests checks their certificates.
     valid: Option<BTreeSet<String>>,
-    leader: Option<u64>,
+    /// The leader, and the relay through which this node reaches it. Empty without a leader.
+    way_to_leader: Vec<u64>,
     used: BTreeMap<String, Arc<Leaf>>,
     invited: Vec<(Fingerprint, Instant)>,
+    floor: TimeFloor,
 }
 
 impl Admissions {
+    /// The earliest time by which callers' certificates are judged.
+    pub(super) fn floor(&self) -> TimeFloor {
+        self.known().floor.clone()
+    }
+
     /// Whether a request with this certificate may pass. Notes the use.
     pub(super) fn admit(&self, leaf: &Arc<Leaf>) -> bool {
         let mut known = self.known();
         let lacks_lease = leaf.marks.leased && known.valid.as_ref().is_some_and(|valid| !valid.contains(&leaf.serial));
         if let Identity::Node { id, .. } = leaf.identity {
             // A node that is behind lacks the row of a newer member, and may need that member to catch up.
-            return !lacks_lease || known.leader.is_none_or(|leader| leader == id);
+            return !lacks_lease || known.way_to_leader.is_empty() || known.way_to_leader.contains(&id);
         }
         if !leaf.identity.is_node() && known.used.len() < USED_MAX && !known.used.contains_key(&leaf.serial) {
             known.used.insert(leaf.serial.clone(), Arc::clone(leaf));
@@ -43,8 +50,8 @@ impl Admissions {
         self.known().valid = Some(valid);
     }
 
-    pub fn set_leader(&self, leader: Option<u64>) {
-        self.known().leader = leader;
+    pub fn set_way_to_leader(&self, nodes: Vec<u64>) {
+        self.known().way_to_leader = nodes;
     }
 
     /// The certificates of people and programs that called, without those that `is_wanted` drops for good.

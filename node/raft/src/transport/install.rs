@@ -9,7 +9,6 @@
 //! This module knows nothing of callers or RPCs.
 
 use super::reload::{Part, ReloadError, TlsReloader};
-use super::system_time;
 use super::tls::prepare;
 use plantao_client_core::pki::KeyRequest;
 use plantao_client_core::transport::{Credentials, CredentialsError, CredentialsPaths, Leaf, RevocationError};
@@ -120,7 +119,7 @@ impl TlsReloader {
     /// It is not for that key, not this node's, not under the roots in use, or no longer than the one in use.
     pub fn install_certificate(&self, request: &KeyRequest, certificate: &[u8]) -> Result<Leaf, InstallError> {
         self.change(Part::Credentials, || {
-            let now = system_time(self.clock.now());
+            let now = self.now();
             let roots = read(&self.paths.roots)?;
             let key = request.key_pem().as_bytes();
             let refused = |error| InstallError::Certificate(ReloadError::Credentials(error));
@@ -152,7 +151,7 @@ impl TlsReloader {
     /// This node's certificate, or that of a node which is connected now, is not good under them.
     pub fn install_roots(&self, roots: &[u8]) -> Result<(), InstallError> {
         self.change(Part::Credentials, || {
-            let now = system_time(self.clock.now());
+            let now = self.now();
             let (certificate, key) = (read(&self.paths.certificate)?, zeroize::Zeroizing::new(read(&self.paths.key)?));
             let credentials = Credentials::from_pem(&certificate, &key, roots, now).map_err(InstallError::Roots)?;
             let prepared =
@@ -176,7 +175,7 @@ impl TlsReloader {
             let credentials = self.client.credentials();
             let roots = credentials.root_certificates();
             let list = RevocationList::from_pem(lists, roots).map_err(InstallError::Revocations)?;
-            list.check_time(unix_seconds(system_time(self.clock.now()))).map_err(InstallError::Revocations)?;
+            list.check_time(unix_seconds(self.now())).map_err(InstallError::Revocations)?;
             list.check_succeeds(&self.revocations.current(), roots).map_err(InstallError::Revocations)?;
             let path = next(&self.revoked);
             write(&path, lists, 0o644)?;

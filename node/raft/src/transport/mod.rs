@@ -10,12 +10,14 @@
 
 mod acceptor;
 mod admissions;
+mod budget;
 mod install;
 mod limits;
 mod peers;
 mod plane;
 mod relayed_identity;
 mod reload;
+mod round_trips;
 mod settings;
 mod shares;
 mod tls;
@@ -30,12 +32,14 @@ pub use acceptor::{
     TunnelCall,
 };
 pub use admissions::Admissions;
+pub use budget::{Budget, BudgetLimits};
 pub use install::InstallError;
 pub use limits::{ServerLimits, server};
 pub use peers::{Lane, PeerChannels};
 pub use plane::{Plane, PlaneLayer, PlaneService, peer_identity};
 pub use reload::chain as error_chain;
 pub use reload::{REVOKED_FILE, ReloadError, ReloadStatus, Reloaded, TlsReloader};
+pub use round_trips::{ROUND_TRIP_MAX, RoundTrips};
 pub use settings::TlsSettings;
 pub use tls::{ServerTls, ServerTlsError};
 pub use tunnels::{Inlets, Map, Tunnels, Way};

@@ -3,17 +3,22 @@
 //! data flows. It is therefore safe to look for a node at any address. [`PeerChannels::send_to`] records where it was
 //! found.
 
+use super::ROUND_TRIP_MAX;
 use super::tunnels::{Tunnels, Way};
 use plantao_client_core::transport::{
-    ChannelError, ChannelOptions, ClientTls, ExpectedServer, Later, Target, channel_by, connect,
+    ChannelError, ChannelOptions, ClientTls, ConnectError, ExpectedServer, Later, Target, channel_by, connect,
 };
+use plantao_node_base::work;
 use std::any::Any;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
+use tokio::task::AbortHandle;
 use tonic::transport::Channel;
 
+/// The pings of every lane have time for this round trip, also with a lost packet.
+const PING_ROUND_TRIP_MAX: Duration = Duration::from_millis(300);
 /// Window and send buffer of a thin lane; the system doubles the latter for its own bookkeeping.
 const THIN_BYTES: u32 = 64 << 10;
 
@@ -60,11 +65,22 @@ impl Lane {
             send_buffer_bytes: (self == Self::Thin).then_some(THIN_BYTES),
         }
     }
+
+    /// A late ping ends the connection, and on a long line a new one takes longer than the voters wait for their leader.
+    fn options_on(self, is_long_line: bool) -> ChannelOptions {
+        let mut options = self.options();
+        if is_long_line {
+            options.keep_alive_timeout += ROUND_TRIP_MAX * 2;
+        }
+        options
+    }
 }
 
 struct Cached {
     address: String,
     generation: u64,
+    /// Whether its pings have time for a long line. A channel keeps that time, because changing it costs a new connection.
+    is_patient: bool,
     channel: Channel,
     /// The way of its latest connection.
     way: Arc<Mutex<Way>>,
@@ -75,6 +91,14 @@ struct Cached {
 impl Cached {
     fn way(&self) -> Way {
         *self.way.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+struct AbortOnDrop(AbortHandle);
+
+impl Drop for AbortOnDrop {
+    fn drop(&mut self) {
+        self.0.abort();
     }
 }
 
@@ -206,21 +230,23 @@ impl PeerChannels {
         lane: Lane,
         give: impl FnOnce(&mut Cached) -> T,
     ) -> Result<T, ChannelError> {
-        let generation = self.tunnels.tls().generation();
+        let (generation, is_patient) =
+            (self.tunnels.tls().generation(), self.tunnels.round_trips().to(node) > PING_ROUND_TRIP_MAX);
         let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         let Open { channels: cached, found: places } = &mut *open;
         let address = self.routes.get(&node).or_else(|| places.get(&node)).map_or(address, String::as_str);
         if let Some(found) = cached.get_mut(&(node, lane))
             && found.generation == generation
             && found.address == address
+            && (found.is_patient || !is_patient)
         {
             return Ok(give(found));
         }
         // Those of other lanes too: one that is seldom used would go on showing the old certificate for as long.
         cached.retain(|_, cached| cached.generation == generation);
         let way = Arc::new(Mutex::new(self.tunnels.way(node)));
-        let channel = self.open_channel(node, address, lane, Arc::clone(&way))?;
-        let mut entry = Cached { address: address.to_owned(), generation, channel, way, kept: None };
+        let channel = self.open_channel(node, address, lane.options_on(is_patient), Arc::clone(&way))?;
+        let mut entry = Cached { address: address.to_owned(), generation, is_patient, channel, way, kept: None };
         let given = give(&mut entry);
         cached.insert((node, lane), entry);
         Ok(given)
@@ -231,19 +257,26 @@ impl PeerChannels {
         &self,
         node: u64,
         address: &str,
-        lane: Lane,
+        options: ChannelOptions,
         taken: Arc<Mutex<Way>>,
     ) -> Result<Channel, ChannelError> {
-        let (tunnels, called) = (self.tunnels.clone(), address.to_owned());
+        let (tunnels, called, dialled) = (self.tunnels.clone(), address.to_owned(), options.clone());
         let dial = move || -> Later<'static, _> {
-            let (tunnels, called, taken) = (tunnels.clone(), called.clone(), Arc::clone(&taken));
-            Box::pin(async move {
-                let (connection, way) = tunnels.dial(node, &called, &lane.options()).await?;
+            let (tunnels, called, taken, options) =
+                (tunnels.clone(), called.clone(), Arc::clone(&taken), dialled.clone());
+            // In a task, because a channel advances a connection only while a call waits, and on a long line no call waits that long.
+            let dialling = work::spawn(async move {
+                let (connection, way) = tunnels.dial(node, &called, &options).await?;
                 *taken.lock().unwrap_or_else(PoisonError::into_inner) = way;
                 Ok(connection)
+            });
+            let guard = AbortOnDrop(dialling.abort_handle());
+            Box::pin(async move {
+                let _guard = guard;
+                dialling.await.map_err(|ended| ConnectError::Tcp(ended.into()))?
             })
         };
-        channel_by(Arc::new(dial), address, &lane.options())
+        channel_by(Arc::new(dial), address, &options)
     }
 
     /// Closes the channels to a node that was removed, once the calls on them have ended.

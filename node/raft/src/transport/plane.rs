@@ -124,7 +124,7 @@ impl PlaneLayer {
     /// Whether the certificate of an open connection is still good.
     #[allow(clippy::result_large_err)]
     pub(super) fn check_certificate(&self, peer: &PeerIdentity) -> Result<(), Status> {
-        let now = system_time(self.clock.now());
+        let now = self.tls.admissions().floor().raise(system_time(self.clock.now()));
         if unix_seconds(now) > peer.not_after {
             return Err(Status::unauthenticated("the certificate expired while connected; renew it and connect again"));
         }

@@ -11,7 +11,7 @@ use super::tls::{Prepared, ServerTls, ServerTlsError, prepare};
 use plantao_client_core::identity::Identity;
 use plantao_client_core::transport::{
     ClientTls, Credentials, CredentialsError, CredentialsPaths, REVOCATION_BYTES_MAX, RevocationError, RevocationList,
-    Revocations, TlsVersions, unix_seconds,
+    Revocations, TimeFloor, TlsVersions, unix_seconds,
 };
 use plantao_node_base::clock::SharedClock;
 use std::fmt;
@@ -19,7 +19,7 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 use tokio::sync::watch;
 use tracing::{error, info};
 
@@ -157,9 +157,21 @@ impl TlsReloader {
         versions: TlsVersions,
         clock: SharedClock,
     ) -> Result<Arc<Self>, ReloadError> {
-        let now = system_time(clock.now());
+        Self::start_after(None, paths, revoked, versions, clock)
+    }
+
+    /// As [`Self::start_with`], for a node that has saved a time which a majority `confirmed`.
+    pub fn start_after(
+        confirmed: Option<SystemTime>,
+        paths: CredentialsPaths,
+        revoked: PathBuf,
+        versions: TlsVersions,
+        clock: SharedClock,
+    ) -> Result<Arc<Self>, ReloadError> {
         super::install::finish(&paths).map_err(ReloadError::Installation)?;
-        let credentials = Arc::new(Credentials::load(&paths, now).map_err(ReloadError::Credentials)?);
+        let (credentials, now, confirmed) =
+            Credentials::load_after(confirmed, &paths, system_time(clock.now())).map_err(ReloadError::Credentials)?;
+        let credentials = Arc::new(credentials);
         let revocations = Revocations::default();
         match read_list(&revoked)?.map(|bytes| RevocationList::from_pem(&bytes, credentials.root_certificates())) {
             Some(Ok(list)) => revocations.replace(Arc::new(list)),
@@ -178,9 +190,29 @@ impl TlsReloader {
             list_failure: None,
             failures: 0,
         });
-        let client = ClientTls::new(credentials, versions).with_revocations(revocations.clone());
+        let floor = server.admissions().floor();
+        floor.set(confirmed);
+        let client = ClientTls::new(credentials, versions).with_revocations(revocations.clone()).with_floor(floor);
         let reloading = Mutex::default();
         Ok(Arc::new(Self { paths, revoked, versions, clock, client, server, revocations, reloading, status }))
+    }
+
+    /// The earliest time by which certificates are judged.
+    pub fn floor(&self) -> &TimeFloor {
+        self.client.floor()
+    }
+
+    /// A majority agrees that it is `now`. That cannot be true outside the life of this node's certificate, and is ignored then.
+    pub fn confirm_time(&self, now: SystemTime) {
+        let credentials = self.client.credentials();
+        if (credentials.leaf().not_before..=credentials.leaf().not_after).contains(&unix_seconds(now)) {
+            self.floor().set(Some(now));
+        }
+    }
+
+    /// The time by which certificates are judged.
+    pub(super) fn now(&self) -> SystemTime {
+        self.floor().raise(system_time(self.clock.now()))
     }
 
     /// For channels to others.
@@ -308,7 +340,7 @@ impl TlsReloader {
         let credentials = self.client.credentials();
         let roots = credentials.root_certificates();
         let list = RevocationList::from_pem(&bytes, roots).map_err(ReloadError::Revocations)?;
-        list.check_time(unix_seconds(system_time(self.clock.now()))).map_err(ReloadError::Revocations)?;
+        list.check_time(unix_seconds(self.now())).map_err(ReloadError::Revocations)?;
         if list == *current {
             return Ok(Reloaded::Unchanged);
         }
@@ -332,7 +364,7 @@ impl TlsReloader {
     }
 
     fn prepare(&self) -> Result<Option<(Credentials, Prepared)>, ReloadError> {
-        let now = system_time(self.clock.now());
+        let now = self.now();
         let credentials = Credentials::load(&self.paths, now).map_err(ReloadError::Credentials)?;
         let current = self.client.credentials();
         if credentials.certified_key().cert == current.certified_key().cert

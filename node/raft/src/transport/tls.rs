@@ -225,6 +225,7 @@ impl ClientCertVerifier for CallerVerifier {
         if Leaf::from_der(end_entity).is_ok_and(|leaf| self.admissions.is_invited(&leaf)) {
             return Ok(ClientCertVerified::assertion());
         }
+        let now = self.admissions.floor().raise_unix(now);
         let verified = self.webpki.verify_client_cert(end_entity, intermediates, now)?;
         if self.revocations.refuses(end_entity) {
             return Err(Error::InvalidCertificate(CertificateError::Revoked));

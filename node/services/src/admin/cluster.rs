@@ -78,11 +78,18 @@ impl AdminServices {
                 "look for what set the clocks wrong: timedatectl timesync-status",
             );
         }
-        if self.about.node.keyed && self.requests.keyring().is_sealed() {
+        if crate::keys::has_missed_rotation(&self.requests) {
+            warn(
+                2002,
+                "this unit missed a key rotation, and serves no content until it has the new key".to_string(),
+                "another unit gives it by itself; if none that has it runs, type the new paper passphrase on this computer: \
+                 systemctl stop plantaod && plantaod unseal && systemctl start plantaod",
+            );
+        } else if self.about.node.keyed && self.requests.keyring().is_sealed() {
             warn(
                 2001,
                 "this node is sealed: it serves no content".to_string(),
-                "give it the root slot's key and start it again",
+                "give it the root slot's key and start it again; if it has no root slot, stop it and run plantaod unseal",
             );
         }
         if !images.has_directory {
@@ -109,6 +116,7 @@ impl AdminServices {
                 "bring back the nodes that are away, with their disks: `plantao status` shows which",
             );
         }
+        super::half_dead::warnings(&self.requests, status, &mut warn);
         super::archive::warnings(&self.requests, &self.about.archiver.status(), &mut warn);
         super::outbox::warnings(&self.requests, &mut warn);
         super::keys::warnings(&self.requests, &mut warn);
@@ -124,7 +132,9 @@ impl AdminServices {
         if let Some(count) = crate::notices::overdue(&self.requests).filter(|_| status.leads()) {
             warn(2341, format!("the mail server has not accepted {count} notices"), "see why: plantao notice test");
         }
-        for address in self.about.pages.silent() {
+        // While its disk is bad, this node passes the calls of its page on and does not hear them.
+        let hears_pages = self.requests.consensus().disk_fault(status.node).is_none();
+        for address in self.about.pages.silent().into_iter().filter(|_| hears_pages) {
             warn(
                 2342,
                 format!("the page at {address} has stopped, or cannot use its node"),
@@ -198,7 +208,8 @@ impl v1::cluster_service_server::ClusterService for AdminServices {
         let members = status.members.iter().map(|member| {
             let described = described.iter().find(|(id, _)| id.0 == member.id).map(|(_, row)| &row.description);
             let behind = member.matched.map(|matched| self.timeline.behind(matched, Instant::now()));
-            convert::member(member, described, status.leader, behind)
+            let disk_fails = self.requests.consensus().disk_fault(member.id).is_some();
+            v1::Member { disk_fails, ..convert::member(member, described, status.leader, behind) }
         });
         let links = self.links(&status);
         let voter = status.members.iter().any(|member| member.id == me && member.voter);
@@ -234,6 +245,7 @@ impl v1::cluster_service_server::ClusterService for AdminServices {
             links: links.iter().map(|link| links::wire(link, now_ms)).collect(),
             images: Some(convert::images(&images)),
             lead: Some(lead),
+            lost_hub_node_id: self.requests.consensus().reachability().lost_relay().unwrap_or(0),
             format_level: self.requests.level().map_err(|error| status_of(&error))?,
             format_level_max: self.requests.consensus().levels().newest(),
         }))

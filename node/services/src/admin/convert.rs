@@ -106,6 +106,7 @@ pub(crate) fn member(
         clock_uncertainty_ms: member
             .clock
             .map(|clock| u64::try_from(clock.uncertainty.as_millis()).unwrap_or(u64::MAX)),
+        disk_fails: false,
     }
 }
 

@@ -5,6 +5,7 @@ mod certificates;
 mod cluster;
 pub(crate) mod convert;
 mod copies;
+mod half_dead;
 mod keys;
 mod lead;
 mod members;

@@ -2,6 +2,7 @@
 //! that older tools use. `grpc.health.v1` reports which of them are serving.
 
 use anyhow::Context;
+use plantao_node_base::work::blocking;
 use plantao_node_data::requests::Requests;
 use plantao_proto::public::v1;
 use std::sync::Arc;
@@ -52,7 +53,7 @@ pub fn add_reflection(routes: &mut RoutesBuilder, descriptors: &[&[u8]]) -> anyh
 /// The facts that decide which services are reported as serving.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct Condition {
-    /// Programs are to go elsewhere: an operator drained this node, or it stops.
+    /// Programs are to go elsewhere: an operator drained this node, its disk is bad, or it stops.
     leaves: bool,
     /// There is no root key here.
     sealed: bool,
@@ -92,10 +93,18 @@ impl Serving {
 
     /// Follows the state of the node, for as long as it runs.
     pub async fn follow(self, requests: Requests) {
-        let mut told = None;
+        let (mut told, mut drained, mut reading) = (None, false, None);
         loop {
-            let drained = requests.lead_policy().is_ok_and(|policy| policy.is_drained(requests.node()));
-            let leaves = drained || self.stops.load(Ordering::Relaxed);
+            // On another thread, because the read may wait for the very disk that this must report.
+            let read = reading.get_or_insert_with(|| {
+                let requests = requests.clone();
+                blocking(move || requests.lead_policy().is_ok_and(|policy| policy.is_drained(requests.node())))
+            });
+            if let Ok(read) = tokio::time::timeout(LOOK_EVERY, read).await {
+                (drained, reading) = (read.unwrap_or(drained), None);
+            }
+            let has_bad_disk = requests.consensus().disk_fault(requests.node().0).is_some();
+            let leaves = drained || has_bad_disk || self.stops.load(Ordering::Relaxed);
             let now = Condition { leaves, sealed: requests.keyring().is_sealed() };
             if told != Some(now) {
                 self.publish(now).await;

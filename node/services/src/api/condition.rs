@@ -7,6 +7,7 @@ use crate::pages::Pages;
 use crate::protection::Protection;
 use plantao_node_data::requests::Error;
 use plantao_node_data::requests::Requests;
+use plantao_node_raft::consensus::DiskFault;
 use plantao_node_store::storage::identity::NodeIdentity;
 use plantao_proto::public::v1::{self, get_condition_response::OtherUnit};
 use std::sync::Arc;
@@ -18,7 +19,7 @@ pub struct ConditionServices {
     pub node: Arc<NodeIdentity>,
     pub outages: Outages,
     pub protection: Protection,
-    /// `None` for calls that a starting node passes on, because their page belongs to that node.
+    /// `None` for calls that another node passes on, because their page belongs to that node.
     pub pages: Option<Pages>,
 }
 
@@ -40,9 +41,20 @@ impl v1::condition_service_server::ConditionService for ConditionServices {
         let follows = (1..index).contains(&after) && caller(&request)?.check_is_page().is_ok();
         let changed =
             follows.then(|| self.requests.changed_units(after, index)).transpose().map_err(refuse)?.unwrap_or_default();
+        let (passed_on, own_disk) = (self.pages.is_none(), consensus.disk_fault(self.node.node.0));
+        let mut outbox = super::outbox::condition(&self.requests).map_err(refuse)?;
+        // This node takes no provisional work of the caller's unit.
+        outbox.iter_mut().for_each(|outbox| outbox.accepting &= !passed_on);
         Ok(Response::new(v1::GetConditionResponse {
             index,
-            outbox: super::outbox::condition(&self.requests).map_err(refuse)?,
+            outbox,
+            passed_on,
+            own_disk_full: own_disk == Some(DiskFault::Full),
+            own_disk_fails: own_disk.is_some_and(|fault| fault != DiskFault::Full),
+            writes_stall: consensus.writes_stall(),
+            slow_voter: consensus.slow_voter().unwrap_or_default(),
+            time_floor_ms: consensus.floor_ms().unwrap_or(0),
+            date_unchecked: self.requests.is_date_unchecked(),
             watches_pages: self.pages.is_some(),
             page_address: self.pages.as_ref().and_then(|pages| pages.own_address(self.node.node.0)).unwrap_or_default(),
             changed_unit_ids: changed

@@ -58,6 +58,8 @@ cases! {
     CLOCK_OK = "D01", "ok", Ok, "clocks of {0} nodes agree within {1} ms", "";
     CLOCK_OFF = "D01", "off", Bad, "the clock of {0} differs by {1} ms, more than {2} ms are not tolerated",
         "look at the time service of both: timedatectl timesync-status";
+    CLOCK_RESET = "D01", "reset", Bad, "this computer's clock is behind by at least {0} min",
+        "set it (timedatectl), and replace its battery if that happens after each power cut";
     CLOCK_AHEAD = "D01", "ahead", Attention, "the network's time is {0} ahead of the clocks, until {1}; writes go on",
         "look for what set the clocks wrong: timedatectl timesync-status";
     CLOCK_DRIFTS = "D01", "drifts", Attention, "the clock of {0} differs by {1} ms",
@@ -126,7 +128,9 @@ cases! {
     SEAL_OK = "D14", "ok", Ok, "the root key is open", "";
     SEAL_KEYLESS = "D14", "keyless", Ok, "this node is to have no root key, and has none", "";
     SEAL_CLOSED = "D14", "closed", Bad, "the node is sealed: it votes, and serves no content",
-        "give it its root slot's key and start it again";
+        "give it its root slot's key and start it again; if it has no root slot, stop it and run plantaod unseal";
+    SEAL_MISSED = "D14", "missed-rotation", Bad, "the node missed a key rotation, and serves no content",
+        "if no other unit has the new key, type the new paper: systemctl stop plantaod && plantaod unseal && systemctl start plantaod";
     KEYS_OK = "D15", "ok", Ok, "{0} key sources are where they should be", "";
     KEYS_MISSING = "D15", "missing", Attention, "the key source of slots.{0} is not there: the next start fails",
         "mount its medium, and leave it there";
@@ -187,6 +191,11 @@ cases! {
         "restore its link; plantao outbox shows the reason";
     OUTBOX_MIRROR = "D27", "mirror", Attention, "the mirror of the outbox cannot be written",
         "check the disk and the permissions of outbox.mirror";
+    NAMES_OK = "D28", "ok", Ok, "names of other nodes that are looked up quickly: {0}", "";
+    NAMES_SLOW = "D28", "slow", Attention, "the name server needs more than a second for {0}",
+        "one of this computer's name servers is probably dead: resolvectl status, or /etc/resolv.conf";
+    NAMES_FAIL = "D28", "fail", Bad, "the name server gives no address for {0}; the node calls the last one that worked",
+        "check this computer's name servers (resolvectl status), and the DNS record of that name";
 }
 
 #[cfg(test)]
@@ -205,7 +214,7 @@ mod tests {
             assert!(!case.seen.ends_with('.') && !case.help.ends_with('.'), "{} {}", case.id, case.name);
         }
         let ids: BTreeSet<_> = CASES.iter().map(|case| case.id).collect();
-        assert_eq!(ids.len(), 27);
+        assert_eq!(ids.len(), 28);
     }
 
     #[test]

@@ -4,6 +4,7 @@
 use super::cases::{self, Case};
 use super::encryption::Encryption;
 use super::facts::{Facts, Volume, VolumeKind};
+use plantao_client_core::transport::names::Lookup;
 use plantao_node_data::requests::outbox::{Mirror, State};
 use plantao_node_raft::consensus::Suspension;
 use plantao_text::links::Hub;
@@ -18,6 +19,8 @@ const SPACE_ENOUGH_BYTES: u64 = 50 << 30;
 const SYNC_SLOW: Duration = Duration::from_millis(50);
 /// Half of the tolerated difference of clocks, at most so much, is worth a look.
 const CLOCK_DRIFT_MS_MAX: u64 = 1_000;
+/// Longer than a lookup over a satellite line.
+const LOOKUP_SLOW: Duration = Duration::from_secs(1);
 const ROOT_DAYS: i64 = 90;
 /// Notes of reads that may wait for a moment.
 const JOURNAL_WAITING_MAX: u64 = 1_000;
@@ -41,7 +44,7 @@ fn found<const N: usize>(case: &'static Case, values: [String; N]) -> Finding {
 
 /// Every finding, in the order of the checks.
 pub(super) fn all(facts: &Facts) -> Vec<Finding> {
-    let checks: [fn(&Facts) -> Vec<Finding>; 27] = [
+    let checks: [fn(&Facts) -> Vec<Finding>; 28] = [
         clocks,
         |facts| vec![space(facts)],
         |facts| vec![image_space(facts)],
@@ -69,8 +72,18 @@ pub(super) fn all(facts: &Facts) -> Vec<Finding> {
         encryption,
         pages,
         outbox,
+        names,
     ];
     checks.iter().flat_map(|check| check(facts)).collect()
+}
+
+fn names(facts: &Facts) -> Vec<Finding> {
+    let troubles = facts.lookups.iter().filter_map(|(name, lookup)| match lookup {
+        Lookup::Answered(took) if *took <= LOOKUP_SLOW => None,
+        Lookup::Answered(_) | Lookup::Waiting(_) => Some(found(&cases::NAMES_SLOW, [name.clone()])),
+        Lookup::Failed => Some(found(&cases::NAMES_FAIL, [name.clone()])),
+    });
+    or(troubles.collect(), found(&cases::NAMES_OK, [facts.lookups.len().to_string()]))
 }
 
 /// Those that were found, or the one that says that nothing was.
@@ -79,6 +92,9 @@ fn or(found: Vec<Finding>, fine: Finding) -> Vec<Finding> {
 }
 
 fn clocks(facts: &Facts) -> Vec<Finding> {
+    if let Some(behind) = facts.clock_behind {
+        return vec![found(&cases::CLOCK_RESET, [(behind.as_secs() / 60).to_string()])];
+    }
     let allowed = u64::try_from(facts.clock_skew_max.as_millis()).unwrap_or(u64::MAX);
     let drift = (allowed / 2).min(CLOCK_DRIFT_MS_MAX);
     // What a slow way there and back may account for is not held against a clock.
@@ -275,6 +291,9 @@ fn links(facts: &Facts) -> Vec<Finding> {
 }
 
 fn seal(facts: &Facts) -> Finding {
+    if facts.missed_rotation {
+        return found(&cases::SEAL_MISSED, []);
+    }
     let case = match (facts.keyed, facts.sealed) {
         (true, true) => &cases::SEAL_CLOSED,
         (true, false) => &cases::SEAL_OK,

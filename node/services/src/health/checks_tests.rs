@@ -54,6 +54,9 @@ fn good() -> Facts {
         images: Ok(volume(60 * GIB)),
         image_reserve_bytes: GIB,
         sync: Ok(Duration::from_millis(2)),
+        lookups: vec![("cofre.example:7402".to_owned(), Lookup::Answered(Duration::from_millis(700)))],
+        clock_behind: None,
+        missed_rotation: false,
         certificate_not_after: NOW + 60 * DAY_SECONDS,
         certificate_renewal_due: NOW + 30 * DAY_SECONDS,
         reload_failure: None,
@@ -130,6 +133,7 @@ fn every_fault_is_found_and_nothing_else_is() {
     type Change = Box<dyn FnOnce(&mut Facts)>;
     let faults: Vec<(&str, Change)> = vec![
         ("D01 off", Box::new(|facts| facts.clocks[0].offset_ms = -3_600_000)),
+        ("D01 reset", Box::new(|facts| facts.clock_behind = Some(Duration::from_secs(86_400)))),
         ("D01 drifts", Box::new(|facts| facts.clocks[0].offset_ms = 2_000)),
         ("D01 ahead", Box::new(|facts| facts.time_ahead = Some(ahead(8 * 3_600)))),
         ("D01 unknown", Box::new(|facts| facts.clocks.clear())),
@@ -197,6 +201,9 @@ fn every_fault_is_found_and_nothing_else_is() {
         ("D27 unreadable", Box::new(|facts| facts.outbox = State::Sealed)),
         ("D27 stopped", Box::new(|facts| facts.outbox = State::Full)),
         ("D27 mirror", Box::new(|facts| facts.mirror = Mirror::Failing)),
+        ("D14 missed-rotation", Box::new(|facts| (facts.sealed, facts.missed_rotation) = (true, true))),
+        ("D28 slow", Box::new(|facts| facts.lookups[0].1 = Lookup::Waiting(Duration::from_millis(1_500)))),
+        ("D28 fail", Box::new(|facts| facts.lookups[0].1 = Lookup::Failed)),
     ];
     for (expected, change) in faults {
         assert_eq!(told(change, &mut seen), [expected]);

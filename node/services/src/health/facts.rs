@@ -1,6 +1,7 @@
 //! The inputs of the `Diagnose` checks, as plain values. `machine` and `service` collect them.
 
 use super::encryption::Encryption;
+use plantao_client_core::transport::names::Lookup;
 use plantao_node_data::requests::outbox::{Mirror, State};
 use plantao_node_raft::consensus::{Ahead, Suspension};
 use plantao_node_store::crypto::SlotSource;
@@ -131,6 +132,10 @@ pub(super) struct Facts {
     pub(super) images: Result<Volume, String>,
     pub(super) image_reserve_bytes: u64,
     pub(super) sync: Result<Duration, String>,
+    /// The other members' addresses that are names.
+    pub(super) lookups: Vec<(String, Lookup)>,
+    /// Behind the last time that a majority agreed on.
+    pub(super) clock_behind: Option<Duration>,
     pub(super) certificate_not_after: i64,
     pub(super) certificate_renewal_due: i64,
     pub(super) reload_failure: Option<String>,
@@ -141,13 +146,14 @@ pub(super) struct Facts {
     /// The nodes whose failure would cut others off.
     pub(super) hubs: Vec<plantao_text::links::Hub>,
     pub(super) leader: Option<String>,
-    /// Voters, and those of them that this node reaches, itself included.
+    /// Voters, and those of them that this node reaches and that have a sound disk, itself included.
     pub(super) voters: usize,
     pub(super) voters_reached: usize,
     /// Nodes besides this one.
     pub(super) others: usize,
     pub(super) keyed: bool,
     pub(super) sealed: bool,
+    pub(super) missed_rotation: bool,
     pub(super) keys: Vec<KeySource>,
     pub(super) media: Option<Media>,
     pub(super) medium: String,

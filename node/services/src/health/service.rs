@@ -9,9 +9,12 @@ use super::{encryption, machine, media};
 use crate::about::About;
 use crate::telemetry::RequestCounts;
 use crate::units;
+use futures_util::future::join_all;
+use plantao_client_core::transport::names::{self, Lookup};
 use plantao_node_base::work;
 use plantao_node_data::images::keeping::Keeper;
 use plantao_node_data::requests::{Error, Requests};
+use plantao_node_raft::consensus::DiskFault;
 use plantao_node_raft::consensus::profile::snapshot_distance;
 use plantao_node_raft::consensus::{Link, Role, Status as RaftStatus};
 use plantao_proto::admin::v1;
@@ -31,6 +34,9 @@ const PAGE: usize = 64;
 const QUIET: Duration = Duration::from_secs(10);
 /// A diagnosis that is younger is given again: two operators at once load no disk twice.
 const DIAGNOSIS_AGE_MAX: Duration = Duration::from_secs(2);
+
+/// A lookup that takes longer is slow in any case, and the operator waits for the diagnosis.
+const LOOKUP_TIME_MAX: Duration = Duration::from_millis(1_500);
 
 /// The components that the health services use.
 pub struct Parts {
@@ -79,13 +85,21 @@ impl HealthServices {
         if self.parts.about.node.keyed && self.parts.requests.keyring().is_sealed() {
             fault(2001, "this node is sealed", "give it the root slot's key and start it again");
         }
+        if let Some(disk) = self.parts.requests.consensus().disk_fault(status.node) {
+            let code = if disk == DiskFault::Full { 2306 } else { 2308 };
+            fault(
+                code,
+                &format!("the disk of this node {}", disk.verb()),
+                "look at its space and its errors: plantao doctor",
+            );
+        }
         if self.parts.about.certificate.borrow().not_after < self.now_ms() / 1_000 {
             fault(2301, "this node's certificate has expired", "plantao pki renew");
         }
         faults
     }
 
-    fn facts(&self) -> Result<Facts, Status> {
+    fn facts(&self, lookups: Vec<(String, Lookup)>) -> Result<Facts, Status> {
         let Parts { requests, about, keeper, setup, .. } = &*self.parts;
         let (status, now) = (requests.consensus().status(), Instant::now());
         let name = |id: u64| status.member(id).map_or_else(|| id.to_string(), |member| member.member.name.clone());
@@ -93,6 +107,7 @@ impl HealthServices {
         let links = requests.consensus().reachability().links(&voters, now);
         let reached: BTreeSet<u64> =
             links.iter().filter(|link| link.from == status.node && link.reachable).map(|link| link.to).collect();
+        let counts = |id| (id == status.node || reached.contains(&id)) && !requests.consensus().stores_nothing(id);
         let link = |link: &Link| LinkSeen {
             from: name(link.from),
             to: name(link.to),
@@ -126,7 +141,13 @@ impl HealthServices {
             data: machine::volume(&setup.data_dir),
             images: machine::volume(&setup.chunk_dir),
             image_reserve_bytes: setup.chunk_reserve_bytes,
-            sync: machine::sync_time(&setup.data_dir),
+            sync: match requests.consensus().disk_fault(status.node) {
+                // A trial write would hang too.
+                Some(DiskFault::Hangs) => Err("the disk has not answered for seconds".to_owned()),
+                _ => machine::sync_time(&setup.data_dir),
+            },
+            lookups,
+            clock_behind: requests.consensus().clock_behind(),
             certificate_not_after: certificate.not_after,
             certificate_renewal_due: certificate.renewal_due,
             reload_failure: certificate.failure.map(|failure| failure.to_string()),
@@ -134,13 +155,14 @@ impl HealthServices {
             peer_listen: setup.peer_listen,
             peer_address: setup.peer_address.clone(),
             links: links.iter().map(link).collect(),
-            hubs: crate::links::hubs(&status, &links),
+            hubs: crate::links::hubs(requests.consensus(), &status, &links),
             leader: status.leader.map(name),
             voters: voters.len(),
-            voters_reached: voters.iter().filter(|id| **id == status.node || reached.contains(id)).count(),
+            voters_reached: voters.iter().filter(|id| counts(**id)).count(),
             others: status.members.iter().filter(|member| member.id != status.node).count(),
             keyed: about.node.keyed,
             sealed: requests.keyring().is_sealed(),
+            missed_rotation: crate::keys::has_missed_rotation(requests),
             keys: machine::key_sources(&setup.slots, &setup.data_dir),
             media,
             medium: setup.medium.clone(),
@@ -170,6 +192,17 @@ impl HealthServices {
             home_unit: home_unit.unwrap_or_default(),
             units_without_node: units::without_other_node(view, &status).map_err(unreadable)?,
         })
+    }
+
+    /// Looks up the names of the other members, all at once.
+    async fn time_lookups(&self) -> Vec<(String, Lookup)> {
+        let status = self.parts.requests.consensus().status();
+        let others = status.members.into_iter().filter(|member| member.id != status.node);
+        let lookups = others.map(async |member| {
+            let address = member.member.peer_address;
+            names::time_lookup(&address, LOOKUP_TIME_MAX).await.map(|lookup| (address, lookup))
+        });
+        join_all(lookups).await.into_iter().flatten().collect()
     }
 
     fn of(&self) -> v1::EventsOf {
@@ -253,7 +286,8 @@ impl v1::health_service_server::HealthService for HealthServices {
             return Ok(Response::new(answer.clone()));
         }
         let (this, began) = (self.clone(), Instant::now());
-        let looking = work::blocking(move || this.facts());
+        let lookups = self.time_lookups().await;
+        let looking = work::blocking(move || this.facts(lookups));
         let facts = looking.await.map_err(|_| Status::internal("looking was cut off; ask again"))??;
         let answer = v1::DiagnoseResponse {
             node_id: self.parts.about.node.node.0,

@@ -81,10 +81,9 @@ impl JoinServer {
         Ok(answer)
     }
 
-    /// Whether no member can hand over the root key, as after the loss of all units.
+    /// Whether no member can hand over the root key, as after the loss of all units that had it.
     fn lacks_root_key(&self) -> bool {
-        self.requests.keyring().is_sealed()
-            && !self.requests.consensus().status().members.iter().any(|member| member.member.keyed)
+        self.requests.keyring().is_sealed() && !crate::keys::has_giver(&self.requests).unwrap_or(false)
     }
 }
 

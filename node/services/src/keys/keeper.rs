@@ -53,6 +53,30 @@ pub(crate) fn may_fetch(view: &dyn View, node: NodeId, root: KeyId) -> Result<bo
     Ok([current, next].contains(&Some(root)) && held != Some(root) && !has_next && layout::units(view)?.contains(&node))
 }
 
+/// Whether this unit is sealed because the keys were changed while it was away.
+pub(crate) fn has_missed_rotation(requests: &Requests) -> bool {
+    let view = &**requests.state();
+    let current = WantedRoots::of(view).ok().and_then(|wanted| wanted.current);
+    requests.keyring().is_sealed() && current.is_some() && requests.keyring().has_any_root()
+}
+
+/// A unit behind NAT needs some seconds to become callable from a node that has just started.
+const GIVER_SILENT_MAX: Duration = Duration::from_secs(10);
+
+/// Whether another unit answers that has the root key in use, as far as the rows tell.
+pub(crate) fn has_giver(requests: &Requests) -> Result<bool, ViewFault> {
+    let (view, consensus) = (&**requests.state(), requests.consensus());
+    let WantedRoots { current, next } = WantedRoots::of(view)?;
+    for unit in consensus.status().members.iter().filter(|one| one.member.keyed && one.id != consensus.node()) {
+        let held = rows::root_held(view, NodeId(unit.id))?;
+        let has_key = current.is_none() || held == current || (next.is_some() && held == next);
+        if has_key && consensus.reachability().silent_for(unit.id).is_none_or(|silent| silent < GIVER_SILENT_MAX) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
 /// A step that needs the root key, and that any unit can take.
 #[derive(Clone, PartialEq, Eq)]
 enum Step {

@@ -11,6 +11,7 @@ use plantao_client_core::identity::Identity;
 use plantao_domain::rows::{self, Standing};
 use plantao_domain::upgrade::{LEVEL_HISTORIES, reached_at};
 use plantao_domain::{ClusterTime, Interval, NodeId, View};
+use plantao_node_data::requests::outbox::PROVISIONAL_SPAN_MAX;
 use plantao_node_data::requests::{Error, Requests};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -22,8 +23,6 @@ const LOOK_EVERY: Duration = Duration::from_secs(1);
 const NOTICED_AFTER: Duration = Duration::from_secs(3);
 /// The survivor of a recovery needs this long to report its own outage, which tells when the others were lost.
 const OUTAGE_REPORTED_AFTER: Duration = Duration::from_secs(5);
-/// The longest time for which a node takes provisional work.
-const ACCEPT_FOR_MAX: Duration = Duration::from_secs(7 * 86_400);
 
 /// What the leader's link to a member showed while that member still belonged to the network.
 #[derive(Clone, Copy)]
@@ -118,7 +117,7 @@ impl LostOutboxes {
                     return Ok(None);
                 }
                 let known = [majority_lost_at(view, end)?, reported].into_iter().flatten().min();
-                Some(known.unwrap_or(earlier(end, ACCEPT_FOR_MAX)))
+                Some(known.unwrap_or(earlier(end, PROVISIONAL_SPAN_MAX)))
             }
             (_, Some(Contact::Answers)) => None,
             (_, Some(Contact::SilentSince(seen))) => Some(reported.map_or(*seen, |since| since.min(*seen))),

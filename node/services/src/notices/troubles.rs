@@ -12,12 +12,12 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Warnings about the network: full disks, a forgotten or failing backup, a failed drill, the paper, the erasure list, and
+/// Warnings about the network: full and hanging disks, lapsed leases, a forgotten or failing backup, a failed drill, the paper, the erasure list, and
 /// the backups of computers.
-const OF_NETWORK: [u32; 15] =
-    [2105, 2306, 2334, 2335, 2336, 2337, 2338, 2339, 2351, 2352, 2360, 2361, 2362, 2363, 2364];
-/// Warnings of a node about itself: its key, its certificate, its outbox, its archive, its images.
-const OF_NODE: [u32; 9] = [2001, 2122, 2124, 2301, 2332, 2354, 3101, 3102, 3103];
+const OF_NETWORK: [u32; 17] =
+    [2105, 2306, 2308, 2313, 2334, 2335, 2336, 2337, 2338, 2339, 2351, 2352, 2360, 2361, 2362, 2363, 2364];
+/// Warnings of a node about itself: its key, its certificate, its clock, its outbox, its archive, its images.
+const OF_NODE: [u32; 11] = [2001, 2002, 2122, 2124, 2301, 2312, 2332, 2354, 3101, 3102, 3103];
 
 /// This node's warnings, as `plantao status` shows them.
 pub(crate) type Warnings = Arc<dyn Fn() -> Vec<Warning> + Send + Sync>;
@@ -91,7 +91,7 @@ pub(super) fn look(
         sight.troubles.insert(topic, (Trouble::late_source(&name), Duration::ZERO));
     }
     let links = links::known(consensus, &status);
-    let topology = links::topology(&status, &links);
+    let topology = links::topology(consensus, &status, &links);
     let name = |node| links::name(&status, node);
     for (link, _) in links::cut_pairs(&links) {
         let (one, other) = (link.from.min(link.to), link.from.max(link.to));
@@ -106,7 +106,8 @@ pub(super) fn look(
         sight.troubles.insert(format!("link-{one}-{other}"), (trouble, link.lasting));
     }
     let spare = topology.spare().unwrap_or(0);
-    let silent = links.iter().filter(|link| link.from == status.node && !link.reachable && !link.cut);
+    let is_silent = |link: &Link| (!link.reachable && !link.cut) || consensus.only_relays(link.to);
+    let silent = links.iter().filter(|link| link.from == status.node && is_silent(link));
     for (one, lasting) in silent.filter_map(|link| Some((status.member(link.to)?, link.lasting))) {
         let trouble = if one.member.keyed { Trouble::silent_unit } else { Trouble::silent_off_site };
         sight.troubles.insert(format!("silent-{}", one.id), (trouble(&one.member.name, spare), lasting));

@@ -1,4 +1,4 @@
-//! Sends notices while there is no majority, when no row can record what was sent.
+//! Sends notices while there is no majority, or none that can store entries, when no row can record what was sent.
 //!
 //! One of the nodes that reach each other sends: the off-site node, or else the one with the lowest number. A unit that
 //! is cut off cannot tell whether a leader already reports it, so it leaves the first 15 minutes to the off-site node.
@@ -11,6 +11,7 @@ use plantao_domain::notices::{Incident, Notice};
 use plantao_domain::upgrade::LEVEL_HISTORIES;
 use plantao_domain::{codec, rows};
 use plantao_node_data::requests::Error;
+use plantao_node_raft::consensus::MemberStatus;
 use plantao_node_store::storage::fs::{read_bounded, write_durably};
 use plantao_text::notices::Trouble;
 use std::path::Path;
@@ -104,9 +105,16 @@ fn trouble(notices: &Notices, lasting: Duration) -> Result<Option<Trouble>, Erro
         status.members.iter().partition(|one| consensus.reachability().silent_for(one.id).is_some());
     // Learners do not greet each other, so a learner of a unit never knows enough.
     let able = reached.into_iter().filter(|one| one.voter || !one.member.keyed);
-    let Some(own) = able.min_by_key(|one| (one.member.keyed, one.id)).filter(|one| one.id == status.node) else {
+    let rank = |one: &&MemberStatus| (consensus.stores_nothing(one.id), one.member.keyed, one.id);
+    let Some(own) = able.min_by_key(rank).filter(|one| one.id == status.node) else {
         return Ok(None);
     };
+    let names: Vec<String> = silent.iter().map(|one| one.member.name.clone()).collect();
+    let bad_disks = status.members.iter().filter(|one| consensus.disk_fault(one.id).is_some());
+    let bad_disks = Vec::from_iter(bad_disks.map(|one| one.member.name.clone()));
+    if consensus.writes_stall() || (status.leader.is_none() && !bad_disks.is_empty()) {
+        return Ok(Some(Trouble::writes_stall(&bad_disks, &names)));
+    }
     if let Some(relay) = consensus.reachability().lost_relay().filter(|_| status.leader.is_none()) {
         return Ok(Some(Trouble::lost_hub(&own.member.name, &crate::links::name(&status, relay))));
     }
@@ -119,6 +127,5 @@ fn trouble(notices: &Notices, lasting: Duration) -> Result<Option<Trouble>, Erro
         }
     }
     // A node that has a leader and only catches up is no news.
-    let names: Vec<String> = silent.iter().map(|one| one.member.name.clone()).collect();
     Ok(status.leader.is_none().then(|| Trouble::no_majority(&own.member.name, &names)))
 }

@@ -10,7 +10,6 @@
 mod affected;
 mod computer;
 mod convert;
-mod directory;
 mod identities;
 mod output;
 mod walk;
@@ -20,13 +19,13 @@ use super::unseal::read_phrase;
 use super::{ConfigArguments, erasures, histories};
 use crate::archive::{Erasures, ReadError, replay, scratch_state};
 use crate::cmd::console::Translated;
+use crate::cmd::node_directory::{NodeDirectory, Reach};
 use crate::crypto::archive_seal::ArchiveKeys;
 use crate::crypto::{Keyring, RootKey, Slot, chunk_id};
 use crate::entropy::SystemEntropy;
 use crate::requests::Plaintext;
 use crate::storage::fs::{create_dir_durably, read_bounded};
 use anyhow::{Context, ensure};
-use directory::NodeDirectory;
 use output::Output;
 use plantao_client::archive::{FILE_BYTES_MAX, chunk_path};
 use plantao_domain::{ChunkId, ClusterId, ClusterTime, Overlay, View, privacy, rows};
@@ -104,9 +103,12 @@ impl Extract {
     fn read_directory(&self) -> anyhow::Result<()> {
         let config = self.config.load()?;
         let phrase = read_phrase(&self.archive.recovery_file)?;
-        let node = NodeDirectory::open(&config)?;
+        let node = NodeDirectory::open(
+            &config,
+            "the directory is in use: stop the node first, or read its archive with --from",
+        )?;
         self.create_out()?;
-        let (view, tail) = node.rows()?;
+        let (view, tail) = node.rows(Reach::Committed)?;
         let slot = rows::recovery_slot(&view)?
             .context("this copy has no rows: use another one, or its archive with --from")?;
         let root = Slot::decode(&slot.0)?

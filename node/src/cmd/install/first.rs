@@ -2,7 +2,7 @@
 
 use super::machine::{Machine, MachineArguments, NOT_FINISHED, Purpose, Unfinished};
 use super::residence::Residence;
-use super::{defaults, invited, service};
+use super::{defaults, service};
 use crate::app::Platform;
 use crate::cmd::archived::{ArchiveArguments, past_time};
 use crate::cmd::console::Console;
@@ -80,7 +80,11 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
                 Residence::ask(&mut machine, config.node.country.parse()?, arguments.basis.clone(), console)?;
             machine.check_country(&config)?;
             let why = "the authority is encrypted and needs the paper passphrase: add --recovery-file FILE";
-            let phrase = invited::paper(arguments.recovery_file.as_deref().filter(|file| file.exists()), why, console)?;
+            let phrase = crate::cmd::unseal::paper(
+                arguments.recovery_file.as_deref().filter(|file| file.exists()),
+                why,
+                console,
+            )?;
             let medium = std::path::absolute(arguments.authority.as_ref().unwrap_or(&authority))?;
             let authority = Authority::open_with(&medium, Some(Passphrase::new(&phrase.to_text())))?;
             let starting = start(&machine, &config, &authority, &contexts, residence, console);

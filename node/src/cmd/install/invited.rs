@@ -2,13 +2,13 @@
 
 use super::called;
 use super::machine::{Machine, NOT_FINISHED, Purpose, Unfinished};
+use super::service::check_free;
 use crate::app::Platform;
 use crate::cmd::console::Console;
 use crate::cmd::join::make_directory;
-use crate::cmd::unseal::{parse_phrase, read_phrase};
+use crate::cmd::unseal::paper;
 use crate::config::Config;
 use crate::config::address::is_loopback;
-use crate::crypto::recovery_phrase::RecoveryPhrase;
 use crate::entropy::SystemEntropy;
 use crate::join::call_back::{self, Found};
 use crate::join::convert;
@@ -18,28 +18,41 @@ use plantao_client::config::Ports;
 use plantao_client::pki::{Invitation, KeyRequest, confirmation_code};
 use plantao_client::time::format_rfc3339;
 use plantao_client::transport::{ChannelOptions, ClientTls, channel, unix_seconds};
+use plantao_node_raft::peer::StandIn;
 use plantao_proto::peer::v1::join_service_client::JoinServiceClient;
 use plantao_proto::peer::v1::{ApplyRequest, ApplyResponse};
 use plantao_text::install as say;
-use std::io::IsTerminal as _;
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 use tokio::time::{Instant, sleep};
 use tonic::transport::Channel;
-use zeroize::Zeroizing;
 
 const ASK_EVERY: Duration = Duration::from_millis(300);
 /// A line may be down this long while the machine waits for the operator.
 const SILENCE_MAX: Duration = Duration::from_secs(30);
+/// In this time a change of members reaches all units, and the operator's command hears that its certificate has arrived.
+const SPREAD_TIME: Duration = Duration::from_secs(4);
 /// Beyond this a clock is wrong, not merely unsynchronised. `plantao doctor` reports smaller differences.
 const CLOCKS_APART_SECONDS_MAX: u64 = 300;
 
 pub(in crate::cmd) async fn join(
     invitation: &Invitation,
+    machine: Machine<'_>,
+    recovery_file: Option<&Path>,
+    console: Console,
+) -> anyhow::Result<()> {
+    join_through(&mut None, invitation, machine, recovery_file, console).await
+}
+
+/// A machine that stands in for a lost hub reaches the inviting node through that `stand_in`, which ends when the node needs the port.
+pub(super) async fn join_through(
+    stand_in: &mut Option<StandIn>,
+    invitation: &Invitation,
     mut machine: Machine<'_>,
     recovery_file: Option<&Path>,
     console: Console,
 ) -> anyhow::Result<()> {
+    machine.holds_peer_port = stand_in.is_some();
     if let Some(unfinished) = &machine.unfinished {
         ensure!(
             *unfinished == Unfinished::Join,
@@ -51,11 +64,18 @@ pub(in crate::cmd) async fn join(
             *name == invitation.name.as_str(),
             "this machine has joined as {name}: repeat the command with that name"
         );
+        if let Some(stand_in) = stand_in.take() {
+            free_port(stand_in, &config).await;
+        }
         start(&machine, &config).await?;
         console.say(say::finished(console.lang, name));
         return Ok(());
     }
-    let (tls, target, lang) = (tls(invitation, &mut machine, console)?, invitation.target(), console.lang);
+    let tls = match stand_in {
+        Some(stand_in) => tls_through(stand_in, invitation).await?,
+        None => tls(invitation, &mut machine, console)?,
+    };
+    let (target, lang) = (invitation.target(), console.lang);
     let options = ChannelOptions { request_timeout: Some(Duration::from_secs(10)), ..ChannelOptions::default() };
     let mut client = JoinServiceClient::new(channel(&tls, &target, &options)?);
     let offer = ask_for_offer(&mut client, invitation).await?;
@@ -65,7 +85,7 @@ pub(in crate::cmd) async fn join(
     let why = "no unit is left to hand over the root key: add --recovery-file FILE";
     let phrase = offer.needs_paper.then(|| paper(recovery_file, why, console)).transpose()?;
     let config = machine.prepare(&invitation.name, &ports, purpose)?;
-    let found = match invitation.is_called {
+    let found = match invitation.is_called || stand_in.is_some() {
         true => Found::Us,
         false => call_back::ask(config.listen.peer, &config.node.peer_address, &tls, &target, "", &SystemEntropy).await,
     };
@@ -106,6 +126,10 @@ pub(in crate::cmd) async fn join(
         machine.write_page(&config, &page_key, &answer.page_certificate_pem, &answer.roots_pem)?;
     }
     machine.commit(purpose, &Unfinished::Join)?;
+    if let Some(stand_in) = stand_in.take() {
+        wait_until_member(&stand_in, joined.identity.node.0).await;
+        free_port(stand_in, &config).await;
+    }
     start(&machine, &config).await?;
     console.say(say::joined(lang, &invitation.name, joined.identity.cluster_name));
     joined.rooted.context("the paper passphrase did not open the root key: stop the node and run `plantaod unseal`")
@@ -119,6 +143,31 @@ fn tls(invitation: &Invitation, machine: &mut Machine<'_>, console: Console) -> 
     let listener = machine.expect_call(&Ports::of_peer(&invitation.address).context("the invitation has no port")?)?;
     console.say(say::waiting_for_call(console.lang, &invitation.address));
     Ok(invitation.tls()?.with_network(called::network(listener)))
+}
+
+async fn tls_through(stand_in: &StandIn, invitation: &Invitation) -> anyhow::Result<ClientTls> {
+    let (tls, expected) = (invitation.tls()?, invitation.target().expected);
+    let way = stand_in.way_to(&tls, expected).await;
+    Ok(tls.with_network(way.context("the node that made the invitation is not connected to this machine")?))
+}
+
+/// The units have no majority between the end of the stand-in and the start of the node, and they use the node as a relay only if
+/// it is a member by then.
+async fn wait_until_member(stand_in: &StandIn, node: u64) {
+    let began = Instant::now();
+    while !stand_in.is_member(node) && began.elapsed() < SILENCE_MAX {
+        sleep(ASK_EVERY).await;
+    }
+    sleep(SPREAD_TIME).await;
+}
+
+/// The listener closes a moment after the stand-in has stopped.
+async fn free_port(stand_in: StandIn, config: &Config) {
+    let began = Instant::now();
+    stand_in.stop().await;
+    while check_free(&[config.listen.peer]).is_err() && began.elapsed() < SILENCE_MAX {
+        sleep(ASK_EVERY).await;
+    }
 }
 
 /// What the machine is invited as.
@@ -189,14 +238,4 @@ async fn wait_for_operator(
 fn failure(status: tonic::Status) -> anyhow::Error {
     let cause = std::iter::successors(std::error::Error::source(&status), |error| error.source()).last();
     anyhow!(cause.map_or_else(|| status.message().to_owned(), ToString::to_string))
-}
-
-/// `why` is the error if there is neither a file nor a terminal.
-pub(super) fn paper(file: Option<&Path>, why: &'static str, console: Console) -> anyhow::Result<RecoveryPhrase> {
-    if let Some(file) = file {
-        return read_phrase(file);
-    }
-    ensure!(std::io::stdin().is_terminal(), why);
-    let typed = Zeroizing::new(rpassword::prompt_password(say::ask_paper(console.lang))?);
-    parse_phrase(&typed)
 }

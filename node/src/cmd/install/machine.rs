@@ -102,6 +102,8 @@ pub(in crate::cmd) struct Machine<'a> {
     /// `None` while nobody has named it. The configuration then says Brazil.
     pub(super) country: Option<Country>,
     pub(super) unfinished: Option<Unfinished>,
+    /// This process listens on the peer port itself, until the node starts.
+    pub(super) holds_peer_port: bool,
     /// Only paths that held nothing before.
     written: Vec<PathBuf>,
     /// Without it, a forgotten `join` would remove the keys and data of a later one.
@@ -109,6 +111,10 @@ pub(in crate::cmd) struct Machine<'a> {
 }
 
 impl MachineArguments {
+    pub(super) fn has_host(&self) -> bool {
+        !self.host.is_empty()
+    }
+
     /// Refuses a machine that has a node already.
     pub(in crate::cmd) fn inspect<'a>(
         &'a self,
@@ -146,6 +152,7 @@ impl MachineArguments {
             called_at: None,
             country: self.country.clone(),
             unfinished,
+            holds_peer_port: false,
             written,
             lock: None,
         })
@@ -165,6 +172,11 @@ impl Machine<'_> {
         TcpListener::bind(listener).with_context(|| format!("{listener} cannot be opened: choose another --port"))?;
         self.called_at = Some(host);
         Ok(listener)
+    }
+
+    /// Where the node will listen for other nodes.
+    pub(super) fn peer_listener(&self) -> SocketAddr {
+        SocketAddr::new(self.listen_ip(self.arguments.host.first()), self.arguments.port + 2)
     }
 
     pub(super) fn ask_address(&mut self) -> anyhow::Result<Ports> {
@@ -213,7 +225,8 @@ impl Machine<'_> {
         }
         ensure!(config.node.data_dir == self.data, "node.data_dir cannot be set here: mount the disk at {DATA_DIR}");
         self.check_country(&config)?;
-        for address in [config.listen.public, config.listen.admin, config.listen.peer] {
+        let peer = Some(config.listen.peer).filter(|_| !self.holds_peer_port);
+        for address in [config.listen.public, config.listen.admin].into_iter().chain(peer) {
             TcpListener::bind(address).with_context(|| format!("{address} cannot be opened: choose another --port"))?;
         }
         self.written.push(self.data.clone());

@@ -12,6 +12,7 @@ mod first;
 mod invited;
 mod machine;
 mod page;
+mod relay;
 mod residence;
 mod service;
 
@@ -19,3 +20,4 @@ pub(super) use first::{Setup, setup};
 pub(super) use invited::join;
 pub(super) use machine::MachineArguments;
 pub(super) use page::page_program;
+pub(super) use relay::{Relay, relay};

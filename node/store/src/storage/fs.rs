@@ -217,6 +217,21 @@ impl DataDir {
         self.root.join("confirmed")
     }
 
+    /// The last time of day that a majority agreed on.
+    pub fn time_floor(&self) -> PathBuf {
+        self.root.join("time")
+    }
+
+    /// The file by which the node times its disk.
+    pub fn disk_probe(&self) -> PathBuf {
+        self.root.join("probe")
+    }
+
+    /// The last good address of each name.
+    pub fn names(&self) -> PathBuf {
+        self.root.join("names")
+    }
+
     /// The web pages that this node expects to call.
     pub fn pages(&self) -> PathBuf {
         self.root.join("pages")

@@ -1,5 +1,5 @@
-//! Requests of programs, passed on as they are: a node that verifies its rows after a start cannot serve them, and another can. So a
-//! program that knows this node alone goes on working.
+//! Requests of programs, passed on as they are: a node that verifies its rows after a start or has a bad disk cannot serve them,
+//! and another can. So a program that knows this node alone goes on working.
 //!
 //! ```text
 //! program ─ mTLS ─► starting node, public plane ─ mTLS, peer plane ─► verified node: member with keys? caller's certificate good?
@@ -10,9 +10,11 @@
 //! Only a node with the root key may relay requests. A relaying node could act as any program that called it and read what that
 //! program may read, which a node without keys must never be able to do. A request is relayed once.
 
+mod bad_disk;
 mod inbound;
 mod outbound;
 
+pub(super) use bad_disk::{around_bad_disk, find_stand_in};
 pub(super) use inbound::Relayed;
 pub(super) use outbound::{Relay, find_target, progress};
 

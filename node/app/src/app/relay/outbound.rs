@@ -27,7 +27,7 @@ const ANSWER_TIME_MAX: Duration = Duration::from_secs(1);
 const LANE: Lane = Lane::Bulk;
 
 /// Another node and its address.
-type Target = Option<(u64, String)>;
+pub(in crate::app) type Target = Option<(u64, String)>;
 
 /// Looks for a node that serves programs, the leader first, for as long as it is polled.
 pub(in crate::app) async fn find_target(
@@ -41,9 +41,9 @@ pub(in crate::app) async fn find_target(
         let others = status.members.iter().filter(|member| member.id != us.node && member.member.keyed);
         let asked = others.map(|member| {
             let (id, address) = (member.id, member.member.peer_address.clone());
-            let channels = channels.clone();
+            let (channels, time_max) = (channels.clone(), ANSWER_TIME_MAX + consensus.round_trips().to(id) * 2);
             async move {
-                let serves = timeout(ANSWER_TIME_MAX, serves(id, &address, us, &channels)).await;
+                let serves = timeout(time_max, serves(id, &address, us, &channels)).await;
                 serves.unwrap_or(false).then_some((id, address))
             }
         });
@@ -89,8 +89,13 @@ impl Relay {
         Self { us, channels, target, trust }
     }
 
+    pub(super) fn has_target(&self) -> bool {
+        self.target.borrow().is_some()
+    }
+
     fn nobody(&self) -> Response<Body> {
-        not_yet(format!("{}, and no other node can take the request", progress(&self.trust))).into_http()
+        let why = if self.trust.is_given() { "this node cannot serve now".to_owned() } else { progress(&self.trust) };
+        not_yet(format!("{why}, and no other node can take the request")).into_http()
     }
 
     /// Gives the answer of another node, or says why there is none.

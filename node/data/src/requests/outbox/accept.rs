@@ -227,6 +227,7 @@ impl Requests {
     fn check_room(&self, entry: &Entry) -> Result<(), Error> {
         let queue = self.outbox().queue();
         match entry.is_change() {
+            true if self.has_bad_disk() => Err(Error::OutboxFull { why: "is on a disk that is full or fails" }),
             true if queue.is_full(&self.outbox().settings) => Err(Error::OutboxFull { why: "has reached its limit" }),
             false if queue.sign_ins() >= SIGN_INS_MAX => Err(Error::OutboxFull { why: "holds too many sign-ins" }),
             _ => Ok(()),

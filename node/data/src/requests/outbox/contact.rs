@@ -1,5 +1,6 @@
 //! Whether this node has a majority, and for how long it has had none. The task that measures outages reports here.
 
+use super::settings::OFF_TIME_MAX;
 use super::{Requests, Round};
 use plantao_domain::ClusterTime;
 use std::time::Duration;
@@ -7,6 +8,9 @@ use tokio::time::Instant;
 
 /// A read that has waited longer is not merely on its way.
 const CONFIRMED_WITHIN: Duration = Duration::from_secs(2);
+
+/// A clock that is this far before the last entry may have been reset.
+const SET_BACK_MIN: Duration = Duration::from_secs(3_600);
 
 pub(super) struct Contact {
     /// Set while a read waits for its confirmation.
@@ -73,6 +77,21 @@ impl Requests {
         by_clock.max(i64::try_from(self.running_unconfirmed().as_millis()).unwrap_or(i64::MAX))
     }
 
+    /// The time without a majority that counts towards `outbox.accept_for`: all running time, and the time with the computer
+    /// off beyond [`OFF_TIME_MAX`].
+    pub(in crate::requests) fn cut_off_ms(&self) -> i64 {
+        let millis = |time: Duration| i64::try_from(time.as_millis()).unwrap_or(i64::MAX);
+        millis(self.running_unconfirmed()).max(self.data_age_ms().saturating_sub(millis(OFF_TIME_MAX)))
+    }
+
+    /// Whether only this computer's clock says what day it is. A clock that stood still while the computer was off looks right.
+    pub fn is_date_unchecked(&self) -> bool {
+        let was_confirmed = self.outbox().contact().was_confirmed;
+        // Network time ahead of the clocks that agree means that they were once ahead, or that all of them were reset.
+        let may_be_reset = || self.consensus().status().members.len() == 1 || self.consensus().clock_behind().is_some();
+        !was_confirmed || (self.consensus().ahead().is_some_and(|ahead| ahead.by >= SET_BACK_MIN) && may_be_reset())
+    }
+
     pub(super) fn confirmed_at(&self) -> ClusterTime {
         let confirmed_at = self.outbox().contact().confirmed_at;
         confirmed_at.unwrap_or_default().max(self.consensus().progress().time)
@@ -93,6 +112,6 @@ impl Requests {
     /// Whether a delivery is worth trying.
     pub(crate) fn has_majority(&self) -> bool {
         let contact = self.outbox().contact();
-        contact.was_confirmed && contact.waited() < CONFIRMED_WITHIN
+        contact.was_confirmed && contact.waited() < CONFIRMED_WITHIN + self.consensus().round_trips().longest() * 3
     }
 }

@@ -38,7 +38,7 @@ pub use pending::{Pending, PendingContent, PendingQuery};
 pub use plantao_node_store::outbox::Mirror;
 pub use report::{Listed, Report, RequestState, Round, State};
 pub use resolve::Resolution;
-pub use settings::OutboxSettings;
+pub use settings::{OutboxSettings, PROVISIONAL_SPAN_MAX};
 pub use shape::Action;
 
 pub(super) use accept::{Offer, Taken};

@@ -119,9 +119,9 @@ impl Requests {
             State::Sealed
         } else if is_refused || is_removed(view, self.node().0) {
             State::OldCopy
-        } else if is_alone && self.data_age_ms() > self.accept_for_ms() {
+        } else if is_alone && self.cut_off_ms() > self.accept_for_ms() {
             State::CutOffTooLong
-        } else if is_full {
+        } else if is_full || (self.is_cut_off() && self.has_bad_disk()) {
             State::Full
         } else if self.is_cut_off() {
             State::Accepting
@@ -129,6 +129,10 @@ impl Requests {
             State::Ready
         };
         Ok((state, unit))
+    }
+
+    pub(super) fn has_bad_disk(&self) -> bool {
+        self.consensus().disk_fault(self.node().0).is_some()
     }
 
     pub(in crate::requests) fn accept_for_ms(&self) -> i64 {
@@ -141,7 +145,8 @@ impl Requests {
         let ((state, unit), round) = (self.outbox_state()?, self.outbox().contact().round);
         let (now_ms, age_ms) = (self.consensus().time().millis(), self.data_age_ms());
         let since_ms = self.is_cut_off().then_some(now_ms.saturating_sub(age_ms));
-        let until_ms = since_ms.filter(|_| matches!(state, State::Accepting | State::Full));
+        let has_time = since_ms.is_some() && matches!(state, State::Accepting | State::Full);
+        let until_ms = has_time.then(|| now_ms.saturating_sub(self.cut_off_ms()));
         let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
         let queue = self.outbox().queue();
         let first_change = queue.requests.values().find(|waiting| waiting.entry.is_change());

@@ -5,8 +5,12 @@ use plantao_node_base::config::settings;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// For this long, a person who was dismissed elsewhere can still sign in at a unit that is cut off.
-pub(super) const ACCEPT_FOR_MAX: Duration = Duration::from_secs(7 * 86_400);
+/// For this much running time, a person who was dismissed elsewhere can still sign in at a unit that is cut off.
+const ACCEPT_FOR_MAX: Duration = Duration::from_secs(7 * 86_400);
+/// So much time with the computer off, in all since the last contact, does not count towards `accept_for`. It covers any holiday.
+pub(super) const OFF_TIME_MAX: Duration = Duration::from_secs(30 * 86_400);
+/// No node takes provisional work for longer after its last contact.
+pub const PROVISIONAL_SPAN_MAX: Duration = ACCEPT_FOR_MAX.saturating_add(OFF_TIME_MAX);
 
 settings! {
     /// What a unit may do while its node has no majority.
@@ -18,7 +22,7 @@ settings! {
         });
         /// The node takes provisional work once it has had no majority for this long.
         after: Duration = "after", default("\"10s\""), duration(Duration::from_secs(1)..=Duration::from_secs(3_600));
-        /// Provisional work and sign-ins end this long after the last majority. 0s turns both off.
+        /// Provisional work and sign-ins end this long after the last majority, not counting up to 30 days with the computer off. 0s turns both off.
         accept_for: Duration = "accept_for", default("\"72h\""), duration(Duration::ZERO..=ACCEPT_FOR_MAX);
         /// Requests that may wait.
         requests_max: u32 = "requests_max", default("20000"), number(1..=20_000);

@@ -1,7 +1,7 @@
 //! Which units may be booking provisionally right now. Other units are warned, never refused: a silent node may as well be dead,
 //! and its staff working through another one.
 
-use super::settings::ACCEPT_FOR_MAX;
+use super::settings::PROVISIONAL_SPAN_MAX;
 use crate::requests::{Error, Requests};
 use plantao_domain::command::Slot;
 use plantao_domain::outcome::What;
@@ -24,7 +24,7 @@ impl Requests {
     pub fn silent_units(&self, slot: &Slot) -> Result<BTreeMap<UnitId, Duration>, Error> {
         let (view, status) = (&**self.state(), self.consensus().status());
         let voters: Vec<u64> = status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
-        let lasting = SILENCE_MIN.min(self.outbox().settings.after)..=ACCEPT_FOR_MAX;
+        let lasting = SILENCE_MIN.min(self.outbox().settings.after)..=PROVISIONAL_SPAN_MAX;
         let mut units = BTreeMap::new();
         let links = self.consensus().reachability().links(&voters, Instant::now());
         // On slow lines a silent node's last report can look fresh, and its link merely cut.

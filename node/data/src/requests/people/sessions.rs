@@ -78,8 +78,9 @@ pub struct Call<'a> {
 
 impl Requests {
     pub fn session(&self, token: &Token) -> Result<(PersonRow, Ticket), Error> {
-        let age_ms_max = if self.is_local() { CUT_OFF_MS_MAX.max(self.accept_for_ms()) } else { CUT_OFF_MS_MAX };
-        let row = rows::person(self.view(), token.person)?.filter(|_| self.data_age_ms() <= age_ms_max);
+        let is_in_time =
+            self.data_age_ms() <= CUT_OFF_MS_MAX || (self.is_local() && self.cut_off_ms() <= self.accept_for_ms());
+        let row = rows::person(self.view(), token.person)?.filter(|_| is_in_time);
         row.and_then(|row| row.session(&token.digest, self.consensus().time()).map(|session| (row, session)))
             .ok_or(Error::NoSession)
     }

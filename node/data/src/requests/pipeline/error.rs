@@ -153,7 +153,7 @@ impl Error {
             }
             Self::NeedsMajority => "do it when the link is back, or through another unit",
             Self::OutboxFull { .. } => "work on paper until the link is back; `plantao outbox` shows what waits",
-            Self::CutOffTooLong => "restore the link, or raise outbox.accept_for; what waits stays in the outbox",
+            Self::CutOffTooLong => "restore the link; what waits stays in the outbox",
             Self::StillToCome { .. } => "give a time that is over",
             Self::OtherPlan => "look at the new plan, then apply that one: `plantao restore plan`",
             Self::NoCopy => {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use openraft::async_runtime::WatchReceiver;
 use openraft::errors::{Infallible, RaftError};
-use openraft::raft::AppendEntriesResponse;
+use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
 use plantao_proto::peer::v1 as wire;
 
 use super::convert::{self, ConvertError};
@@ -20,6 +20,9 @@ use crate::consensus::leadership::disk_space::DiskSpace;
 use crate::consensus::{Bug, planted};
 use plantao_node_store::storage::snapshot::VerifiedSnapshot;
 use plantao_node_store::storage::wal::EntryId;
+
+/// openraft stops answering when 1,024 steps wait for the state machine. Each step has an entry at least.
+const UNAPPLIED_MAX: u64 = 512;
 
 /// Why a call has no answer.
 #[derive(Debug, thiserror::Error)]
@@ -121,6 +124,17 @@ impl Consensus {
         Err(InboundError::Contradicts { from })
     }
 
+    /// Keeps the commit index from openraft while the storage engine is far behind, so that this node goes on storing entries and
+    /// voting. Returns the entry that is committed here if the request succeeds.
+    fn withhold_commit(&self, request: &mut AppendEntriesRequest<TypeConfig>) -> Option<LogId> {
+        let committed = self.0.raft.metrics().borrow_watched().local_committed.map_or(0, |id| id.index);
+        if committed.saturating_sub(self.progress().index) <= UNAPPLIED_MAX {
+            return None;
+        }
+        let matched = request.entries.last().map(|entry| entry.log_id).or(request.prev_log_id);
+        Some(std::cmp::min_by_key(request.leader_commit.take()?, matched?, |id| id.index))
+    }
+
     /// Entries or a heartbeat of node `from`.
     ///
     /// # Errors
@@ -142,6 +156,7 @@ impl Consensus {
             // openraft would queue each step of it to be applied, and stop answering once that queue is full. Heartbeats tell it again.
             request.leader_commit = None;
         }
+        let withheld = self.withhold_commit(&mut request);
         own(from, &request.vote)?;
         let previous = request.prev_log_id.as_ref().into_iter();
         let places = previous.chain(request.entries.iter().map(|entry| &entry.log_id)).map(entry_id);
@@ -153,6 +168,9 @@ impl Consensus {
             return Err(InboundError::DiskFull);
         }
         let response = stopped(self.0.raft.append_entries(request).await)?;
+        if let (AppendEntriesResponse::Success, Some(committed)) = (&response, withheld) {
+            self.0.recognition.note_committed(entry_id(&committed));
+        }
         if !matches!(response, AppendEntriesResponse::HigherVote(_)) {
             self.note_leader();
             steady.follow(heard, told_ms);

@@ -239,6 +239,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         if planted(Bug::VoteNotSaved) {
             return Ok(());
         }
+        let _write = self.pace.disk.begin();
         self.log.save_vote(ballot(vote)).await.map_err(failed)
     }
 
@@ -271,7 +272,11 @@ impl RaftLogStorage<TypeConfig> for LogStore {
             callback.io_completed(Ok(()));
             return done;
         }
-        let flushed = move |outcome: Result<(), WalError>| callback.io_completed(outcome.map_err(failed));
+        let write = self.pace.disk.begin();
+        let flushed = move |outcome: Result<(), WalError>| {
+            drop(write);
+            callback.io_completed(outcome.map_err(failed));
+        };
         self.log.append(entries, flushed).await.map_err(failed)?;
         if let Some(next_index) = next_index {
             self.pace.appended(next_index);

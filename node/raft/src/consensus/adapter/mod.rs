@@ -9,5 +9,6 @@ pub mod network;
 pub mod offline;
 pub mod pace;
 pub mod profile;
+mod runtime;
 pub mod state_machine;
 pub mod types;

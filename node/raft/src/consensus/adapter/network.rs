@@ -6,6 +6,7 @@
 //! Entries     log entries                   10 s, and carries what the link moves in about 200 ms, one entry at least
 //! Snapshot    parts of a snapshot           60 s without progress
 //! ```
+//! On a long line, the calls of the heartbeat lane get two round trips more.
 //! openraft would give entries the timeout of a heartbeat, and a slow link would then resend the same entries for ever.
 
 use std::sync::Arc;
@@ -166,6 +167,11 @@ impl Peer {
         Ok(client(channel.map_err(|error| unreachable(&error))?))
     }
 
+    /// The time limit of a heartbeat, a vote or a transfer.
+    fn time_for(&self, option: &RPCOption) -> Duration {
+        option.soft_ttl() + self.network.pace.round_trips.to(self.target) * 2
+    }
+
     fn header(&self) -> wire::PeerHeader {
         wire::PeerHeader { standing: self.network.recognition.standing(), ..self.network.us.header(self.target) }
     }
@@ -252,10 +258,13 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         option: RPCOption,
     ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
         let deadline = match self.lane {
-            Lane::Heartbeat => option.soft_ttl(),
+            Lane::Heartbeat => self.time_for(&option),
             _ => ENTRIES_DEADLINE,
         };
         self.network.recognition.takes_part().map_err(|suspended| unreachable(&suspended))?;
+        if self.network.pace.is_silent_in(request.vote.leader_id.term) {
+            return Err(unreachable(&std::io::Error::other("this leader gives way")));
+        }
         let (entries, bytes) = self.cut(&request)?;
         let count = entries.len();
         let steady = self.network.clocks.steady().clone();
@@ -316,7 +325,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         let message = convert::wire_vote_request(&request, self.header());
         let mut client = self.client(Lane::Heartbeat)?;
         let asked = self.before_asking(&request.vote);
-        let mut response = answer(option.soft_ttl(), client.vote(message)).await?;
+        let mut response = answer(self.time_for(&option), client.vote(message)).await?;
         self.admit(&asked, response.standing.take()).await?;
         convert::voted(response).map_err(|error| malformed(&error))
     }
@@ -330,7 +339,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         let message = convert::wire_vote_request(&request, self.header());
         let mut client = self.client(Lane::Heartbeat)?;
         let asked = self.before_asking(&request.vote);
-        let mut response = answer(option.soft_ttl(), client.pre_vote(message)).await?;
+        let mut response = answer(self.time_for(&option), client.pre_vote(message)).await?;
         self.admit(&asked, response.standing.take()).await?;
         convert::voted(response).map_err(|error| malformed(&error))
     }
@@ -342,7 +351,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
     ) -> Result<TransferLeaderResponse<TypeConfig>, RPCError<TypeConfig>> {
         let message = convert::wire_transfer(&request, self.header());
         let mut client = self.client(Lane::Heartbeat)?;
-        let response = answer(option.soft_ttl(), client.transfer_leader(message)).await?;
+        let response = answer(self.time_for(&option), client.transfer_leader(message)).await?;
         convert::transferred(response).map_err(|error| malformed(&error))
     }
 

@@ -8,15 +8,18 @@
 //! followers' work on them, mostly applying rows, takes CPU time from the leader's answer. Raft itself is unchanged:
 //! the node only polls for its next request a little later.
 
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use futures_util::{Stream, StreamExt, stream};
 use openraft::raft::AppendEntriesRequest;
 use tokio::sync::watch;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 use super::heartbeats::LearnerHeartbeats;
 use super::types::TypeConfig;
+use crate::consensus::leadership::disk_timer::DiskTimer;
+use crate::transport::RoundTrips;
 
 /// How much later than without this a follower may apply what nobody waits for.
 const HELD_MAX: Duration = Duration::from_millis(5);
@@ -34,9 +37,27 @@ struct State {
 pub struct Pace {
     state: watch::Sender<State>,
     pub(in crate::consensus) learners: LearnerHeartbeats,
+    pub(in crate::consensus) disk: DiskTimer,
+    pub(in crate::consensus) round_trips: RoundTrips,
+    /// The term in which this leader sends nothing, and until when.
+    silence: Arc<Mutex<Option<(u64, Instant)>>>,
 }
 
 impl Pace {
+    /// Shares the round trips with the transport.
+    pub fn over(round_trips: RoundTrips) -> Self {
+        Self { round_trips, ..Self::default() }
+    }
+
+    pub(in crate::consensus) fn fall_silent(&self, term: u64, until: Instant) {
+        *self.silence.lock().unwrap_or_else(PoisonError::into_inner) = Some((term, until));
+    }
+
+    pub(in crate::consensus) fn is_silent_in(&self, term: u64) -> bool {
+        let silence = *self.silence.lock().unwrap_or_else(PoisonError::into_inner);
+        silence.is_some_and(|(of, until)| of == term && Instant::now() < until)
+    }
+
     /// The log has entries up to the one before `next_index`.
     pub(in crate::consensus) fn appended(&self, next_index: u64) {
         self.state.send_modify(|state| state.next_index = next_index);
@@ -76,7 +97,6 @@ mod tests {
     use super::*;
     use crate::consensus::adapter::types::{Entry, EntryPayload, LeaderId, LogId, Vote};
     use futures_util::FutureExt;
-    use tokio::time::Instant;
 
     fn request(entries: &[u64]) -> AppendEntriesRequest<TypeConfig> {
         let leader_id = LeaderId { term: 1, node_id: 1 };

@@ -5,8 +5,7 @@ use std::fmt;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-/// The runtime that openraft spawns on. The one place to swap for a deterministic one in simulation.
-pub type Runtime = openraft_rt_tokio::TokioRuntime;
+pub use super::runtime::Runtime;
 
 openraft::declare_raft_types!(
     /// The types of our Raft group.

@@ -73,11 +73,13 @@ pub(in crate::consensus) struct OwnProgress {
     found: DiskProgress,
     raft: OnceLock<Watched>,
     held: Mutex<Option<EntryId>>,
+    /// A commit that openraft was not told of yet, because the storage engine is behind.
+    withheld: Mutex<Option<EntryId>>,
 }
 
 impl OwnProgress {
     pub(in crate::consensus) fn new(log: Log, found: DiskProgress) -> Self {
-        Self { log, found, raft: OnceLock::new(), held: Mutex::new(found.held) }
+        Self { log, found, raft: OnceLock::new(), held: Mutex::new(found.held), withheld: Mutex::default() }
     }
 
     /// From now on Raft says what is on disk.
@@ -95,13 +97,24 @@ impl OwnProgress {
         &self.log
     }
 
+    pub(in crate::consensus) fn note_committed(&self, committed: EntryId) {
+        self.log.save_committed(Some(committed));
+        let mut withheld = self.withheld.lock().unwrap_or_else(PoisonError::into_inner);
+        *withheld = Some(committed).max(*withheld);
+    }
+
+    fn withheld(&self) -> Option<EntryId> {
+        *self.withheld.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     /// The last entry that is committed here, on disk or not.
     pub(in crate::consensus) fn committed(&self) -> Option<EntryId> {
-        self.raft.get().and_then(|watched| watched().2).max(self.found.held)
+        self.raft.get().and_then(|watched| watched().2).max(self.withheld()).max(self.found.held)
     }
 
     pub(in crate::consensus) fn now(&self) -> DiskProgress {
         let (synced, vote, committed) = self.raft.get().map_or((None, None, None), |watched| watched());
+        let committed = committed.max(self.withheld());
         let mut held = self.held.lock().unwrap_or_else(PoisonError::into_inner);
         // A leader commits what a majority has on disk, and that majority may not include itself. A node that has an
         // entry on disk also has every committed entry of an earlier leader or index.

@@ -447,6 +447,11 @@ impl Recognition {
         }
     }
 
+    /// This entry of the log is committed, although openraft does not know it yet.
+    pub(in crate::consensus) fn note_committed(&self, committed: EntryId) {
+        self.0.progress.note_committed(committed);
+    }
+
     /// The last entry that is committed here.
     pub(in crate::consensus) fn committed(&self) -> Option<EntryId> {
         self.0.progress.committed()

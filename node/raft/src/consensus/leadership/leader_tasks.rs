@@ -11,7 +11,8 @@
 //!                               keyless, and a keyed voter could lead ────────────────────┴ for 2 s ─► transfer
 //!                               clock off, and no majority agrees on another ─► warn
 //! ```
-//! The last two reasons never move the lead to a voter with worse links (`leader_reach`).
+//! The last two reasons never move the lead to a voter with worse links (`leader_reach`). `stalled_lead` handles a leader
+//! that cannot write.
 
 use std::future::Future;
 use std::time::Duration;
@@ -32,6 +33,8 @@ const TICK: Duration = Duration::from_millis(500);
 const HYSTERESIS: Duration = Duration::from_secs(2);
 /// How long the preferred node must have stayed, with everything that the leader has.
 const PREFERRED_FOR: Duration = Duration::from_secs(10);
+/// A voter at the end of a longer line would slow every write down if it led.
+const FAR: Duration = Duration::from_millis(400);
 /// After a transfer that did not work.
 const RETRY_AFTER: Duration = Duration::from_secs(30);
 
@@ -87,7 +90,7 @@ impl HandoverDriver for Consensus {
     }
 }
 
-/// The voters that could take over, best first, the nodes that are low on disk space, and how the voters' links compare.
+/// The voters that could take over, best first, the nodes that are low on disk space or unfit, and how the voters' links compare.
 #[derive(Clone, Copy, Debug)]
 struct SuccessorOptions<'a> {
     able: &'a [u64],
@@ -187,9 +190,13 @@ impl<S: HandoverDriver> LeaderTasks<S> {
                 Verdict::Agrees => None,
                 Verdict::Off { offset_ms, .. } | Verdict::Disputed { offset_ms } => Some(ClockWarning { offset_ms }),
             });
-            let (able, wishes): (Vec<u64>, _) = (self.consensus.candidates(&status).collect(), self.consensus.wishes());
-            let low = self.consensus.disk_space().low(status.node, voters.into_iter(), std::time::Instant::now());
-            let field = SuccessorOptions { able: &able, low: &low, links: &history.compare(&status, &links) };
+            let able = self.consensus.candidates(&status).filter(|id| self.consensus.disk_fault(*id).is_none());
+            let (able, wishes): (Vec<u64>, _) = (able.collect(), self.consensus.wishes());
+            let mut low = self.consensus.disk_space().low(status.node, voters.into_iter(), std::time::Instant::now());
+            low.extend(able.iter().filter(|id| self.consensus.is_unfit_to_lead(**id)));
+            let mut links = history.compare(&status, &links);
+            links.worse.extend(able.iter().filter(|id| self.consensus.round_trips().to(**id) > FAR));
+            let field = SuccessorOptions { able: &able, low: &low, links: &links };
             let Some((to, cause)) = successor(&status, &verdict, field, &wishes, &orders) else {
                 due = None;
                 continue;

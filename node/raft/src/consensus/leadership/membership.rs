@@ -230,7 +230,8 @@ impl Consensus {
         able.sort_by_key(|member| {
             let drained = wishes.drained.contains(&member.id);
             let preferred = wishes.preferred == Some(member.id);
-            (drained, !preferred, !member.member.keyed, std::cmp::Reverse(member.matched), member.id)
+            let has_bad_disk = self.disk_fault(member.id).is_some();
+            (has_bad_disk, drained, !preferred, !member.member.keyed, std::cmp::Reverse(member.matched), member.id)
         });
         able.into_iter().map(|member| member.id).collect::<Vec<_>>().into_iter()
     }
@@ -238,7 +239,7 @@ impl Consensus {
     fn check_candidate(&self, status: &Status, node: u64) -> Result<(), TransferError> {
         let member = status.member(node).filter(|member| member.voter && node != status.node);
         let member = member.ok_or(TransferError::NotVoter { node })?;
-        let silent_max = self.0.timers.heartbeat() * 2 + Duration::from_millis(100);
+        let silent_max = self.0.timers.heartbeat() * 2 + Duration::from_millis(100) + self.round_trips().to(node) * 2;
         if member.silent_for.is_none_or(|silent| silent > silent_max) {
             return Err(TransferError::Unreachable { node });
         }

@@ -1,10 +1,13 @@
 //! Who leads and who votes: handovers, changes of membership, and what makes a node fit to lead.
 
 pub mod disk_space;
+pub(super) mod disk_timer;
+pub(super) mod fitness;
 pub(super) mod leader_reach;
 pub mod leader_tasks;
 pub mod membership;
 pub(super) mod row_verification;
+pub(super) mod stalled_lead;
 pub(super) mod stalled_transfer;
 pub(super) mod succession;
 pub(super) mod tenure;

@@ -51,6 +51,7 @@ pub(in crate::consensus) async fn ask(
         format_max: newest_level,
         links,
         objection,
+        round_trip_ms: channels.tunnels().round_trips().longest_own_ms(),
     };
     let answer = timeout_at(deadline, ForwardServiceClient::new(channel).hello(question)).await.ok()?;
     Some(answer.map(tonic::Response::into_inner))

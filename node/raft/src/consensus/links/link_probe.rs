@@ -130,7 +130,15 @@ async fn greet(
         let answer = hello::ask((peer, &other), us, newest, told(), &apart, deadline).await?.ok()?;
         Some((other, answer))
     };
-    let (answer, elsewhere) = tokio::join!(hello::ask((peer, &at), us, newest, told(), &channels, deadline), elsewhere);
+    let here = async {
+        let answer = hello::ask((peer, &at), us, newest, told(), &channels, deadline).await;
+        if let Some(Ok(answer)) = &answer {
+            consensus.round_trips().note(peer, sent.elapsed());
+            consensus.round_trips().note_told(peer, answer.round_trip_ms);
+        }
+        answer
+    };
+    let (answer, elsewhere) = tokio::join!(here, elsewhere);
     if let Some(Err(refusal)) = &answer {
         consensus.incarnations().learn(refusal);
     }
@@ -151,8 +159,9 @@ async fn greet(
     let way = if found.is_some() { Way::Direct } else { channels.way(peer, Lane::Forward) };
     links.note_way(peer, answered.then_some(way), now);
     if let Some(answer) = answer {
+        consensus.note_fitness(peer, &answer);
         if learns {
-            links.learn(convert::links(answer.links), now);
+            links.learn(convert::links(answer.links), consensus.round_trips().sent_at(peer, now));
         }
         consensus.disk_space().note(peer, answer.low_on_room, now);
         consensus.starts().note(peer, answer.verified_percent, now);

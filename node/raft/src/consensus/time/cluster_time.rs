@@ -18,10 +18,13 @@
 //!
 //! **Ahead.** Network time stands still until the clocks have caught up; `requests/pipeline/clock_ahead.rs` keeps writes going.
 
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
 
 use openraft::async_runtime::WatchReceiver;
+use plantao_client_core::time::unix_ms;
+use plantao_client_core::transport::TimeFloor;
 use plantao_domain::ClusterTime;
 use tokio::time::Instant;
 
@@ -34,6 +37,9 @@ use plantao_node_base::clock::SharedClock;
 const CLOCKS_TIME_MAX: Duration = Duration::from_millis(500);
 const CLOCKS_EVERY: Duration = Duration::from_millis(10);
 
+/// A clock that is this far before the last time that a majority agreed on is wrong, and not only inexact.
+const BEHIND_MIN: Duration = Duration::from_secs(3_600);
+
 /// The state from which one node computes network time.
 pub(in crate::consensus) struct Timekeeper {
     clock: SharedClock,
@@ -41,11 +47,12 @@ pub(in crate::consensus) struct Timekeeper {
     stamp_ms: AtomicI64,
     /// The term in which this node, leading, has listened for the others' clocks.
     listened_in: AtomicU64,
+    floor: OnceLock<TimeFloor>,
 }
 
 impl Timekeeper {
     pub(in crate::consensus) fn new(clock: SharedClock) -> Self {
-        Self { clock, stamp_ms: AtomicI64::new(i64::MIN), listened_in: AtomicU64::new(0) }
+        Self { clock, stamp_ms: AtomicI64::new(i64::MIN), listened_in: AtomicU64::new(0), floor: OnceLock::new() }
     }
 }
 
@@ -131,9 +138,42 @@ impl Consensus {
     }
 
     /// The time of day: this node's clock, corrected where the other voters' clocks say that it is off. It may jump.
+    /// While no majority agrees on a time, a clock that was reset counts on from the last time that one did.
     pub fn clock_time(&self) -> ClusterTime {
-        let now = self.0.time.clock.now().millis().saturating_add(self.clock_verdict().correction_ms());
-        ClusterTime::saturating_from_millis(now)
+        let verdict = self.clock_verdict();
+        let now_ms = self.0.time.clock.now().millis().saturating_add(verdict.correction_ms());
+        let floor_ms = self.floor_after(now_ms).filter(|_| !self.is_agreed(&verdict));
+        ClusterTime::saturating_from_millis(floor_ms.unwrap_or(now_ms))
+    }
+
+    /// The time of day, if the clocks of a majority agree on it. It follows no jump forwards.
+    pub fn agreed_time(&self) -> Option<ClusterTime> {
+        self.is_agreed(&self.clock_verdict()).then(|| self.clock_time().min(self.time()))
+    }
+
+    fn is_agreed(&self, verdict: &Verdict) -> bool {
+        !matches!(verdict, Verdict::Disputed { .. }) && self.knows_the_time()
+    }
+
+    /// Gives this node the last time that a majority agreed on, once.
+    pub fn follow_floor(&self, floor: TimeFloor) {
+        let _ = self.0.time.floor.set(floor);
+    }
+
+    /// The last time that a majority agreed on, plus the running time since.
+    pub fn floor_ms(&self) -> Option<i64> {
+        self.0.time.floor.get()?.get().map(unix_ms)
+    }
+
+    /// By how much this computer's clock is behind at least, if it is plainly wrong.
+    pub fn clock_behind(&self) -> Option<Duration> {
+        let now_ms = self.0.time.clock.now().millis();
+        self.floor_after(now_ms).map(|floor_ms| Duration::from_millis(floor_ms.abs_diff(now_ms)))
+    }
+
+    fn floor_after(&self, now_ms: i64) -> Option<i64> {
+        let is_far = |floor_ms: &i64| Duration::from_millis(floor_ms.abs_diff(now_ms)) >= BEHIND_MIN;
+        self.floor_ms().filter(|floor_ms| *floor_ms > now_ms).filter(is_far)
     }
 
     /// By how much network time is ahead, if that is worth a word.

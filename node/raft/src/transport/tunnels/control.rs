@@ -1,8 +1,8 @@
 //! Control connections. A node that cannot be called keeps one to each node that can, and calls when that node asks for it.
 
+use super::Tunnels;
 use super::callbacks::Registration;
 use super::server::Inlets;
-use super::{DETOUR_TIME_MAX, Tunnels};
 use plantao_client_core::transport::{ClientConnection, ConnectError, ExpectedServer, Socket, Stream, tunnel};
 use plantao_proto::peer::v1::control::CallBack;
 use plantao_proto::peer::v1::tunnel_request::{Answer, Listen, Purpose};
@@ -57,7 +57,8 @@ impl Tunnels {
                 tunnel::ask(&mut connection, listen).await.map_err(ConnectError::Tcp)?;
                 Ok::<_, ConnectError>(connection)
             };
-            if let Ok(Ok(connection)) = timeout(DETOUR_TIME_MAX, connecting).await {
+            self.0.tls.network().look_up(&address).await;
+            if let Ok(Ok(connection)) = timeout(self.detour_time_max(), connecting).await {
                 let Err(error) = self.listen(connection, &address, &inlets).await;
                 debug!(%error, address, "a control connection ended");
                 pause = PAUSE_MIN;
@@ -89,7 +90,7 @@ impl Tunnels {
                 while calls.try_join_next().is_some() {}
                 if let Some(request) = request.filter(|_| calls.len() < CALLS_MAX) {
                     let call = self.clone().call_back(request, address.to_owned(), inlets.clone());
-                    calls.spawn(timeout(DETOUR_TIME_MAX, call));
+                    calls.spawn(timeout(self.detour_time_max(), call));
                 }
             }
         };

@@ -18,6 +18,7 @@ mod splice;
 
 pub use server::Inlets;
 
+use super::RoundTrips;
 use callbacks::Callbacks;
 use plantao_client_core::transport::{
     ChannelOptions, ClientConnection, ClientTls, ConnectError, ExpectedServer, Later, Stream, Target, race, tunnel,
@@ -30,8 +31,10 @@ use std::{fmt, io};
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-/// A relayed connection takes eight round trips, so this allows lines with 370 ms each.
-const DETOUR_TIME_MAX: Duration = Duration::from_secs(3);
+/// How long a detour may take on short lines.
+const DETOUR_TIME_MIN: Duration = Duration::from_secs(3);
+/// A relayed connection takes this many round trips.
+const DETOUR_ROUND_TRIPS: u32 = 8;
 /// The lead of a direct call that failed last time. It needs a third of the round trips, so it wins whenever it works.
 const DIRECT_HEAD_START: Duration = Duration::from_millis(50);
 /// Between the starts of two detours.
@@ -86,6 +89,7 @@ struct Inner {
     callbacks: Callbacks,
     /// The way of the latest connection to each member.
     latest: Mutex<BTreeMap<u64, Way>>,
+    round_trips: RoundTrips,
 }
 
 impl fmt::Debug for Tunnels {
@@ -98,7 +102,14 @@ impl Tunnels {
     /// Knows only the direct way until it gets a [`Map`]. `process_id` must be random.
     pub fn new(tls: ClientTls, process_id: u64) -> Self {
         let (map, callbacks) = (watch::Sender::default(), Callbacks::new(process_id));
-        Self(Arc::new(Inner { tls, process_id, map, callbacks, latest: Mutex::default() }))
+        Self(Arc::new(Inner {
+            tls,
+            process_id,
+            map,
+            callbacks,
+            latest: Mutex::default(),
+            round_trips: RoundTrips::default(),
+        }))
     }
 
     /// Takes what the node knows now.
@@ -110,6 +121,15 @@ impl Tunnels {
     /// The nodes that keep a control connection here.
     pub fn listeners(&self) -> BTreeSet<u64> {
         self.0.callbacks.nodes()
+    }
+
+    /// How long the lines are.
+    pub fn round_trips(&self) -> &RoundTrips {
+        &self.0.round_trips
+    }
+
+    fn detour_time_max(&self) -> Duration {
+        DETOUR_TIME_MIN + self.0.round_trips.longest() * DETOUR_ROUND_TRIPS
     }
 
     pub(super) fn tls(&self) -> &ClientTls {
@@ -136,6 +156,8 @@ impl Tunnels {
         options: &ChannelOptions,
     ) -> Result<(ClientConnection, Way), ConnectError> {
         let target = Target { address: address.to_owned(), expected: ExpectedServer::Node(node) };
+        let connect_timeout = options.connect_timeout + self.0.round_trips.to(node);
+        let options = &ChannelOptions { connect_timeout, ..options.clone() };
         let direct = async { Ok((self.0.tls.dial(&target, options).await?, Way::Direct)) };
         // A slow direct line must not lose against a detour, so it has all of its time while it works.
         let head_start = if self.way(node) == Way::Direct { options.connect_timeout } else { DIRECT_HEAD_START };
@@ -161,7 +183,8 @@ impl Tunnels {
             })
         };
         let connecting = first_of(ways.map(attempt).collect(), DETOUR_HEAD_START);
-        timeout(DETOUR_TIME_MAX, connecting).await.map_err(|_| ConnectError::Timeout(DETOUR_TIME_MAX))?
+        let time_max = self.detour_time_max();
+        timeout(time_max, connecting).await.map_err(|_| ConnectError::Timeout(time_max))?
     }
 
     /// A stream to `port` of `node` that `relay` opens. The two may be the same node.
@@ -181,7 +204,7 @@ impl Tunnels {
     }
 
     /// A stream to `port` of `node` without a third node, for a caller whose traffic this node relays.
-    async fn reach(&self, node: u64, port: Port) -> Result<Stream, ConnectError> {
+    pub(crate) async fn reach(&self, node: u64, port: Port) -> Result<Stream, ConnectError> {
         match self.calls_back(node) {
             true => self.0.callbacks.ask(node, port).await.map_err(ConnectError::Tcp),
             // The member proves who it is and opens its own port, so no stranger at its address gets the caller's bytes.

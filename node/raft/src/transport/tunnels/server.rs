@@ -11,7 +11,7 @@ use super::super::acceptor::{Inlet, PeerIdentity, TunnelCall};
 use super::super::plane::PlaneLayer;
 use super::super::shares::Shares;
 use super::splice::splice;
-use super::{DETOUR_TIME_MAX, Tunnels, control};
+use super::{DETOUR_TIME_MIN, Tunnels, control};
 use plantao_client_core::identity::{Identity, Kind};
 use plantao_client_core::transport::{Socket, Stream, tunnel};
 use plantao_proto::peer::v1::tunnel_request::{Open, Purpose};
@@ -91,7 +91,8 @@ struct Visit {
 
 impl Visit {
     async fn serve(&self, mut connection: Box<dyn Socket>) -> io::Result<()> {
-        let request: TunnelRequest = timeout(DETOUR_TIME_MAX, tunnel::receive(&mut connection)).await??;
+        let request: TunnelRequest =
+            timeout(self.tunnels.detour_time_max(), tunnel::receive(&mut connection)).await??;
         let purpose = request.purpose.ok_or(io::ErrorKind::InvalidData)?;
         if let Err(refusal) = self.check(&purpose) {
             return respond(&mut connection, refusal).await;
@@ -131,7 +132,8 @@ impl Visit {
             inlet.accept(Stream::Foreign(connection)).await;
             return Ok(());
         }
-        let Ok(Ok(far)) = timeout(DETOUR_TIME_MAX, self.tunnels.reach(open.node_id, open.port())).await else {
+        let Ok(Ok(far)) = timeout(self.tunnels.detour_time_max(), self.tunnels.reach(open.node_id, open.port())).await
+        else {
             return respond(&mut connection, "the relay does not reach that node").await;
         };
         respond(&mut connection, "").await?;
@@ -174,7 +176,7 @@ fn permit(
 
 /// An empty `refusal` grants the request.
 async fn respond(connection: &mut Box<dyn Socket>, refusal: &str) -> io::Result<()> {
-    timeout(DETOUR_TIME_MAX, tunnel::send(connection, &TunnelResponse { refusal: refusal.to_owned() })).await?
+    timeout(DETOUR_TIME_MIN, tunnel::send(connection, &TunnelResponse { refusal: refusal.to_owned() })).await?
 }
 
 #[cfg(test)]

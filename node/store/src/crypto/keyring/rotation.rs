@@ -57,6 +57,11 @@ impl Keyring {
         }
     }
 
+    /// Whether it holds a root key, in use or not.
+    pub fn has_any_root(&self) -> bool {
+        !read(&self.levels).roots.is_empty()
+    }
+
     /// Whether it holds this root key, in use or not.
     pub fn has_root(&self, id: KeyId) -> bool {
         read(&self.levels).roots.iter().any(|root| root.id() == id)

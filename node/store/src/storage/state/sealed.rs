@@ -8,6 +8,9 @@
 //! ```
 //! `generations` comes before all of them. Readers hold `live` shared for one call. An apply holds it exclusively while it buffers its rows or flushes the
 //! buffer. So no reader sees half a batch, or the head of a long row with the parts of another version.
+//!
+//! The engine may be slow, and readers run on the threads that heartbeats need too. So a reader waits for the engine or for
+//! `live` only inside `may_block`, and `meta` is published outside of `live`.
 
 mod rewrite;
 
@@ -30,11 +33,12 @@ use plantao_domain::planted::{Bug, planted};
 use plantao_domain::rows::{is_put_once, owner_key};
 use plantao_domain::view::{Order, Row, range_over};
 use plantao_domain::{View, ViewFault};
+use plantao_node_base::work::may_block;
 use std::collections::{BTreeSet, VecDeque};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError, RwLock, Weak};
+use std::sync::{Arc, Mutex, PoisonError, RwLock, RwLockReadGuard, Weak};
 
 /// Its presence tells the next start not to trust the directory, whatever a scan says.
 pub(crate) const DISTRUST: &str = "DISTRUST";
@@ -112,6 +116,8 @@ pub(crate) struct SealedState {
     applies: Mutex<()>,
     checkpoint: Mutex<Checkpoint>,
     live: Arc<RwLock<Live>>,
+    /// The `meta` of `live`, changed under its exclusive lock.
+    published: Mutex<Arc<StateMeta>>,
     /// What the engine holds, as far as it was read. Noted under the shared lock of `live`, changed under its exclusive one.
     cache: RowCache,
     /// Marks that are searched for neighbours, those that wait included.
@@ -138,14 +144,23 @@ impl SealedState {
             checkpoints: Mutex::default(),
             applies: Mutex::default(),
             checkpoint: Mutex::new(checkpoint),
+            published: Mutex::new(Arc::new(meta.clone())),
             live: Arc::new(RwLock::new(Live::new(cell, meta))),
             cache: RowCache::new(),
             windows: WindowCache::new(),
         }
     }
 
+    fn read_live(&self) -> RwLockReadGuard<'_, Live> {
+        self.live.try_read().unwrap_or_else(|_| may_block(|| self.live.read().unwrap_or_else(PoisonError::into_inner)))
+    }
+
+    fn publish(&self, meta: &Arc<StateMeta>) {
+        *self.published.lock().unwrap_or_else(PoisonError::into_inner) = Arc::clone(meta);
+    }
+
     fn live(&self) -> (Arc<Cell>, Arc<StateMeta>) {
-        let live = self.live.read().unwrap_or_else(PoisonError::into_inner);
+        let live = self.read_live();
         (Arc::clone(&live.cell), Arc::clone(&live.meta))
     }
 
@@ -236,7 +251,7 @@ impl SealedState {
         waiting.give();
         let cell = Arc::clone(cell);
         drop(live);
-        // Readers wait on threads that heartbeats need too, so none may wait for this.
+        // No reader has to wait for this.
         cell.engine().wait_for_room();
         Ok(())
     }
@@ -276,6 +291,7 @@ impl SealedState {
             let mut live = self.live.write().unwrap_or_else(PoisonError::into_inner);
             self.cache.clear();
             self.windows.clear();
+            self.publish(&next.meta);
             std::mem::replace(&mut *live, next)
         };
         previous.cell.retire();
@@ -286,14 +302,12 @@ impl SealedState {
 impl View for SealedState {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault> {
         self.poison.check().map_err(view_fault)?;
-        let live = self.live.read().unwrap_or_else(PoisonError::into_inner);
-        GuardedView::new(self, &live).get(key)
+        GuardedView::new(self, &self.read_live()).get(key)
     }
 
     fn range(&self, from: &[u8], to: &[u8], order: Order, limit: usize) -> Result<Vec<Row>, ViewFault> {
         self.poison.check().map_err(view_fault)?;
-        let live = self.live.read().unwrap_or_else(PoisonError::into_inner);
-        GuardedView::new(self, &live).range(from, to, order, limit)
+        GuardedView::new(self, &self.read_live()).range(from, to, order, limit)
     }
 }
 
@@ -325,13 +339,14 @@ impl StateStore for SealedState {
             }
             live.waiting.note_meta(has_membership);
             live.meta = Arc::new(next);
+            self.publish(&live.meta);
             live.waiting.bytes() >= live.cell.engine().waiting_bytes()
         };
         if is_full { self.flush_write_buffer() } else { Ok(()) }
     }
 
     fn meta(&self) -> Arc<StateMeta> {
-        Arc::clone(&self.live.read().unwrap_or_else(PoisonError::into_inner).meta)
+        Arc::clone(&self.published.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     fn trust(&self) -> Trust {
@@ -339,7 +354,7 @@ impl StateStore for SealedState {
     }
 
     fn read(&self, reader: &mut dyn FnMut(&dyn View, &StateMeta)) {
-        let live = self.live.read().unwrap_or_else(PoisonError::into_inner);
+        let live = self.read_live();
         reader(&GuardedView::new(self, &live), &live.meta);
     }
 
@@ -360,7 +375,7 @@ impl StateStore for SealedState {
     }
 
     fn checkpointed(&self) -> Option<EntryId> {
-        self.checkpoint.lock().unwrap_or_else(PoisonError::into_inner).record().meta.applied
+        may_block(|| self.checkpoint.lock().unwrap_or_else(PoisonError::into_inner).record().meta.applied)
     }
 
     fn freeze(&self) -> Result<Box<dyn Frozen>, Error> {
@@ -422,7 +437,8 @@ impl View for GuardedView<'_> {
         if let Some(known) = store.known(live, key) {
             return Ok(known);
         }
-        let value = store.poison.note(rows::get(live.cell.engine(), &*store.seal, key)).map_err(view_fault)?;
+        let value = may_block(|| rows::get(live.cell.engine(), &*store.seal, key));
+        let value = store.poison.note(value).map_err(view_fault)?;
         store.cache.note(key, value.as_deref());
         Ok(value)
     }
@@ -433,7 +449,7 @@ impl View for GuardedView<'_> {
         let read = |range: Range<&[u8]>, order, limit| {
             let bounds = (range.start, range.end);
             range_over(live.waiting.rows(), range, order, limit, |limit| {
-                rows::range(live.cell.engine(), &*store.seal, bounds, order, limit, usize::MAX)
+                may_block(|| rows::range(live.cell.engine(), &*store.seal, bounds, order, limit, usize::MAX))
             })
         };
         let load = |window: Range<&[u8]>, limit| read(window, Order::Ascending, limit);

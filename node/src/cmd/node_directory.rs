@@ -22,6 +22,7 @@ use std::sync::Arc;
 
 pub(super) struct NodeDirectory {
     pub(super) cluster: ClusterId,
+    pub(super) identity: NodeIdentity,
     state: Arc<dyn StateStore>,
     data: DataDir,
     seal: Arc<StorageSeal>,
@@ -37,12 +38,20 @@ pub(super) struct Tail {
     pub(super) gap: Option<String>,
 }
 
+/// How much of the log is applied on top of the rows.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Reach {
+    Committed,
+    /// Also the last entries. A node notes a commit only with its next sync, so after a crash they usually are committed too.
+    WholeLog,
+}
+
 impl NodeDirectory {
-    pub(super) fn open(config: &Config) -> anyhow::Result<Self> {
+    /// `in_use` is the error if a node runs on it.
+    pub(super) fn open(config: &Config, in_use: &'static str) -> anyhow::Result<Self> {
         let data = DataDir::new(&config.node.data_dir);
         let keep_owner = KeepOwner::of(&data);
-        let lock =
-            data.lock().context("the directory is in use: stop the node first, or read its archive with --from")?;
+        let lock = data.lock().context(in_use)?;
         let identity = NodeIdentity::load(&data.identity()).context("this is not a node's directory")?;
         let key = storage_key(config, &data, &identity)?;
         let seal = Arc::new(StorageSeal::new(key, identity.cluster, identity.node, &SystemEntropy));
@@ -54,7 +63,7 @@ impl NodeDirectory {
             seal: seal.clone(),
         };
         let state = rebuild::open(&options, &snapshots).context("the state cannot be opened")?.store;
-        Ok(Self { cluster: identity.cluster, state, data, seal, _lock: lock, _owner: keep_owner })
+        Ok(Self { cluster: identity.cluster, identity, state, data, seal, _lock: lock, _owner: keep_owner })
     }
 
     /// Provisional work and refused files, which exist only in this directory.
@@ -67,12 +76,13 @@ impl NodeDirectory {
         Ok(names.filter(|name| matches!(name, Name::Request { .. })).count())
     }
 
-    /// The rows on disk may be older than the log: what is certainly committed is applied on top, in memory.
-    pub(super) fn rows(&self) -> anyhow::Result<(Overlay<'_, dyn StateStore>, Tail)> {
+    /// The rows on disk may be older than the log, whose entries are applied on top, in memory.
+    pub(super) fn rows(&self, reach: Reach) -> anyhow::Result<(Overlay<'_, dyn StateStore>, Tail)> {
         let (mut view, mut next) = (Overlay::new(&*self.state), self.state.meta().applied.map_or(0, |id| id.index + 1));
         let mark = Watermark::open(&self.data.watermark()).ok().map(|watermark| watermark.mark());
         let log = Salvage::of(&self.data.log(), mark, next, &*self.seal).context("the log cannot be read")?;
-        while let Some(entry) = log.entries.get(&next).filter(|_| next < log.committed_end) {
+        while let Some(entry) = log.entries.get(&next).filter(|_| reach == Reach::WholeLog || next < log.committed_end)
+        {
             if let Some(payload) = proposal_of(&entry.payload)? {
                 let envelope = codec::decode_envelope(&payload).context("an entry of the log does not decode")?;
                 let applied = apply(&view, LogId { term: entry.id.term, index: next }, &envelope);

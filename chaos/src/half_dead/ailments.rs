@@ -1,0 +1,120 @@
+//! The ways in which a machine is half dead, and pairs of them drawn from a seed.
+
+use clap::ValueEnum;
+use plantao_chaos_common::seed::Chance;
+use std::fmt;
+use std::str::FromStr;
+
+/// The leader, the other unit, and the off-site node.
+pub(super) const NODES: [&str; 3] = ["centro", "jardins", "cofre"];
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
+pub(super) enum Ailment {
+    /// No call to the disk returns.
+    HangingDisk,
+    /// A sync takes 300 ms.
+    SlowDisk,
+    /// Another program has left 4 MiB.
+    FullDisk,
+    /// The first of two name servers is dead for all machines, and this one restarts.
+    DeadNameServer,
+    /// Both are dead.
+    NoNameServer,
+    /// The machine restarts with a clock 400 days behind.
+    ResetClock,
+    /// Every line between nodes has a round trip of 800 ms.
+    LongLines,
+}
+
+impl Ailment {
+    pub(super) const fn is_of_disk(self) -> bool {
+        matches!(self, Self::HangingDisk | Self::SlowDisk | Self::FullDisk)
+    }
+
+    pub(super) const fn is_of_names(self) -> bool {
+        matches!(self, Self::DeadNameServer | Self::NoNameServer)
+    }
+
+    pub(super) const fn stops_storing(self) -> bool {
+        matches!(self, Self::HangingDisk | Self::FullDisk)
+    }
+
+    pub(super) const fn restarts(self) -> bool {
+        self.is_of_names() || matches!(self, Self::ResetClock)
+    }
+}
+
+/// Written as `hanging-disk:centro`, or `long-lines`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct Fault {
+    pub(super) ailment: Ailment,
+    /// Position in [`NODES`].
+    pub(super) at: usize,
+}
+
+impl Fault {
+    /// Whether one of the two would undo the other.
+    fn excludes(self, other: Self) -> bool {
+        self == other
+            || (self.ailment.is_of_names() && other.ailment.is_of_names())
+            || (self.ailment.is_of_disk() && other.ailment.is_of_disk() && self.at == other.at)
+    }
+}
+
+impl fmt::Display for Fault {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let name = self.ailment.to_possible_value().ok_or(fmt::Error)?;
+        match self.ailment {
+            Ailment::LongLines => out.write_str(name.get_name()),
+            _ => write!(out, "{}:{}", name.get_name(), NODES[self.at]),
+        }
+    }
+}
+
+impl FromStr for Fault {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let known = all();
+        let names = || Vec::from_iter(known.iter().map(Self::to_string)).join(", ");
+        known
+            .iter()
+            .copied()
+            .find(|fault| fault.to_string() == text)
+            .ok_or_else(|| format!("choose one of {}", names()))
+    }
+}
+
+pub(super) fn all() -> Vec<Fault> {
+    let on_each = |ailment: &Ailment| {
+        let (ailment, count) = (*ailment, if *ailment == Ailment::LongLines { 1 } else { NODES.len() });
+        (0..count).map(move |at| Fault { ailment, at })
+    };
+    Ailment::value_variants().iter().flat_map(on_each).collect()
+}
+
+/// In the order in which they strike. A machine restarts before its own disk fails, because it could not start afterwards.
+pub(super) fn pair(seed: u64) -> [Fault; 2] {
+    let (all, mut chance) = (all(), Chance::of(seed, 0));
+    loop {
+        let (Some(&first), Some(&second)) = (chance.one_of(&all), chance.one_of(&all)) else { continue };
+        if !first.excludes(second) {
+            return if first.at == second.at && second.ailment.restarts() { [second, first] } else { [first, second] };
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_pairs_of_the_release_gate_hold_every_ailment_and_read_back() {
+        let drawn = Vec::from_iter((1..=30).flat_map(pair));
+        for ailment in Ailment::value_variants() {
+            assert!(drawn.iter().any(|fault| fault.ailment == *ailment), "{ailment:?}");
+        }
+        assert!(drawn.iter().all(|fault| fault.to_string().parse() == Ok(*fault)));
+        assert!("hanging-disk".parse::<Fault>().is_err_and(|why| why.contains("hanging-disk:cofre")));
+    }
+}

@@ -1,0 +1,235 @@
+//! A network as a clinic has it: nodes that call each other by name, a page in each unit, an operator's computer and e-mail.
+
+use super::ailments::{Ailment, Fault, NODES};
+use super::servers::Servers;
+use crate::faults::Kind;
+use crate::process::cuts::Cuts;
+use crate::process::site::{HEALTHY, Site};
+use crate::relay::Relay;
+use anyhow::Context as _;
+use plantao_chaos_common::desk::Desk;
+use plantao_chaos_common::ground::{Standing, beside};
+use plantao_chaos_common::operator::{Operator, command};
+use plantao_client::identity::{self, Scope};
+use plantao_client::retry::RetryPolicy;
+use plantao_client::{Cluster, ConnectOptions};
+use serde::Deserialize;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::path::PathBuf;
+use std::process::Stdio;
+use std::time::Duration;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::TcpStream;
+use tokio::process::Child;
+
+pub(super) const UNITS: [usize; 2] = [0, 1];
+/// The computer behind the nodes. Its address also stands for a dead name server.
+const OFFICE: usize = NODES.len();
+const DROP_LOOKUPS: &str = "table ip dead {
+    chain arriving { type filter hook input priority 0; udp dport 53 drop; }
+}";
+/// A node sends mail without TLS only to its own computer, where a relay takes it.
+const MAIL: SocketAddr = SocketAddr::new(std::net::IpAddr::V4(Ipv4Addr::LOCALHOST), 2_525);
+const PAGE_IDENTITY: &str = "pagina";
+const PAGE_LOG: &str = "page.log";
+const PAGE_PORT: u16 = 7_480;
+/// How long somebody at a desk waits for one answer.
+const PATIENCE: Duration = Duration::from_secs(12);
+const RESET_CLOCK_MS: i64 = -400 * 24 * 3_600_000;
+
+/// What `plantao status` says. All is empty if no node answers.
+#[derive(Debug, Default, Deserialize)]
+pub(super) struct Status {
+    pub(super) situation: String,
+    may_lose: Option<u64>,
+    pub(super) term: Option<u64>,
+    leader_id: Option<u64>,
+    pub(super) warnings: Vec<String>,
+}
+
+impl Status {
+    pub(super) fn spares(&self) -> u64 {
+        self.may_lose.unwrap_or(0)
+    }
+}
+
+/// Fields are dropped in their order: the site holds the namespaces of all the rest.
+pub(super) struct Clinic {
+    pages: [Option<Child>; 2],
+    page_program: PathBuf,
+    _mail_relays: Vec<Relay>,
+    pub(super) servers: Servers,
+    operator: Operator,
+    desk: Desk,
+    /// By unit: a program that knows only that unit's node.
+    programs: Vec<Cluster>,
+    site: Site,
+}
+
+impl Clinic {
+    pub(super) async fn open(standing: &Standing) -> anyhow::Result<Self> {
+        let tool = |name| beside(Some(&standing.program.with_file_name(name)), name, "--program");
+        let (plantao, page_program) = (tool("plantao")?, tool("plantao-web")?);
+        let mut site = Site::able_to(&[Kind::Delay, Kind::DiskStall, Kind::Clock], standing, "chaos half-dead").await?;
+        let wires = site.wires()?;
+        let zone = NODES.into_iter().enumerate().map(|(at, name)| (name, wires.address(at))).collect();
+        let servers = Servers::start(wires.own_address(), zone).await.context("cannot serve names and mail")?;
+        wires.filter(OFFICE, DROP_LOOKUPS)?;
+        let relays = (0..OFFICE).map(|at| Relay::start(&wires.words(at), MAIL, servers.mail, 0));
+        let mail_relays = relays.collect::<anyhow::Result<_>>()?;
+        let operator = Operator::of(&site.network, &plantao).through([wires.words(OFFICE), resolver(&site)].concat());
+        set_name_servers(&site, &[true])?;
+        go_by_names(&mut site).await?;
+
+        site.network.publish()?;
+        site.network.issue(PAGE_IDENTITY, Scope::Network, identity::Kind::Web)?;
+        let cluster = site.network.connect(&ConnectOptions::default())?;
+        let policy = RetryPolicy { write_lifetime: PATIENCE, attempt_timeout: PATIENCE, ..RetryPolicy::default() };
+        let own = |at: usize| cluster.with_policy(policy.clone()).only(&site.network.nodes()[at].public());
+        let programs = UNITS.into_iter().map(own).collect::<Option<_>>().context("a unit without an endpoint")?;
+        let desk = Desk::open(cluster).await?;
+        let pages = [None, None];
+        let mut clinic =
+            Self { pages, page_program, _mail_relays: mail_relays, servers, operator, desk, programs, site };
+        UNITS.into_iter().try_for_each(|at| clinic.start_page(at))?;
+        let notices =
+            format!("notice set --smtp {MAIL} --security none --from avisos@chaos.example --to dona@chaos.example");
+        clinic.operator.done(&Vec::from_iter(notices.split(' '))).await?;
+        Ok(clinic)
+    }
+
+    /// Asks for the lead to go to the first unit. Whether it is there already.
+    pub(super) async fn leads_from_first_unit(&self) -> bool {
+        let leads = self.status().await.is_ok_and(|status| status.leader_id == Some(self.site.network.nodes()[0].id()));
+        if !leads {
+            // It fails during an election, and the caller asks again.
+            let _ = self.operator.run(&["switchover", "--to", NODES[0], "--reason", "trial", "--yes"]).await;
+        }
+        leads
+    }
+
+    pub(super) async fn strike(&mut self, Fault { ailment, at }: Fault) -> anyhow::Result<()> {
+        if ailment.restarts() {
+            self.power_off(at).await?;
+        }
+        match ailment {
+            Ailment::HangingDisk => drop(self.site.order(at, "stall 3600000 all")?),
+            Ailment::SlowDisk => drop(self.site.order(at, "sync-ms 300 300")?),
+            Ailment::FullDisk => drop(self.site.order(at, "room 4194304")?),
+            Ailment::DeadNameServer => set_name_servers(&self.site, &[false, true])?,
+            Ailment::NoNameServer => set_name_servers(&self.site, &[false])?,
+            Ailment::ResetClock => self.site.set_clock(at, RESET_CLOCK_MS)?,
+            Ailment::LongLines => self.site.cut(&Cuts { late_ms: [400; 2], ..Cuts::default() })?,
+        }
+        if ailment.restarts() {
+            self.power_on(at).await?;
+        }
+        Ok(())
+    }
+
+    /// Ends every fault, and restarts nothing.
+    pub(super) fn heal(&mut self) -> anyhow::Result<()> {
+        for at in 0..NODES.len() {
+            self.site.order(at, "heal")?;
+            self.site.order(at, HEALTHY)?;
+            self.site.set_clock(at, 0)?;
+        }
+        set_name_servers(&self.site, &[true])?;
+        self.site.cut(&Cuts::default())
+    }
+
+    pub(super) async fn power_off(&mut self, at: usize) -> anyhow::Result<()> {
+        if let Some(mut page) = self.pages.get_mut(at).and_then(Option::take) {
+            page.kill().await?;
+        }
+        Ok(self.site.network.kill(at).await?)
+    }
+
+    /// A node that does not start is no failure of the harness: the statements show what becomes of its unit.
+    pub(super) async fn power_on(&mut self, at: usize) -> anyhow::Result<()> {
+        let _ = self.site.network.start(at).await;
+        if UNITS.contains(&at) { self.start_page(at) } else { Ok(()) }
+    }
+
+    fn start_page(&mut self, at: usize) -> anyhow::Result<()> {
+        let (node, address) = (&self.site.network.nodes()[at], self.site.wires()?.address(at));
+        let mut page = command(&self.site.words[at], &self.page_program);
+        page.arg("--dir").arg(node.directory().join("web"));
+        page.arg("--identity").arg(self.site.network.context(PAGE_IDENTITY).cert);
+        page.args(["--node", &node.public(), "--host", &address.to_string(), "--inside", "198.18.0.0/15"]);
+        let log = std::fs::File::create(node.directory().join(PAGE_LOG))?;
+        self.pages[at] = Some(page.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log).kill_on_drop(true).spawn()?);
+        Ok(())
+    }
+
+    pub(super) async fn status(&self) -> anyhow::Result<Status> {
+        let told = self.operator.run(&["status", "--timeout", "10", "-o", "json"]).await?;
+        Ok(serde_json::from_str(&told.stdout).unwrap_or_default())
+    }
+
+    /// The answer of the unit's page to "Posso atender?"; `None` if it gives none.
+    pub(super) async fn headline(&self, unit: usize) -> Option<String> {
+        let address = self.site.wires().ok()?.address(unit);
+        let fetch = async {
+            let (mut stream, mut page) = (TcpStream::connect((address, PAGE_PORT)).await?, String::new());
+            stream.write_all(format!("GET / HTTP/1.0\r\nHost: {address}:{PAGE_PORT}\r\n\r\n").as_bytes()).await?;
+            stream.read_to_string(&mut page).await.map(|_| page)
+        };
+        let page = tokio::time::timeout(PATIENCE, fetch).await.ok()?.ok()?;
+        Some(page.rsplit_once("<h1")?.1.split_once('>')?.1.split_once("</h1>")?.0.to_owned())
+    }
+
+    /// The last line that the unit's page has logged.
+    pub(super) fn page_said(&self, unit: usize) -> String {
+        let log = std::fs::read_to_string(self.site.network.nodes()[unit].directory().join(PAGE_LOG));
+        log.unwrap_or_default().lines().last().unwrap_or_default().to_owned()
+    }
+
+    pub(super) async fn books_confirmed(&self, unit: usize) -> bool {
+        self.desk.book_through(&self.programs[unit]).await.is_ok()
+    }
+
+    /// Books as the page does, which takes a provisional answer too.
+    pub(super) async fn book_as_page(&self, unit: usize) -> anyhow::Result<()> {
+        self.desk.book_through(&self.programs[unit].accepting_provisional()).await.map(drop)
+    }
+}
+
+impl Drop for Clinic {
+    fn drop(&mut self) {
+        // A node that waits for its disk cannot be killed. What cannot be healed here has nobody else to be told to.
+        let _ = self.heal();
+    }
+}
+
+/// Restarts each node with the site's resolver, and with a name in place of its address.
+async fn go_by_names(site: &mut Site) -> anyhow::Result<()> {
+    site.network.stop_all().await?;
+    for (at, name) in NODES.into_iter().enumerate() {
+        let port = site.wires()?.endpoints(at).called_at.port();
+        let address = format!("PLANTAO_NODE_PEER_ADDRESS={name}.chaos.example:{port}");
+        let settings = vec!["env".to_owned(), address, "PLANTAO_NOTICES_AFTER=3s".to_owned()];
+        site.words[at] = [site.words[at].clone(), resolver(site)].concat();
+        site.network.start_through(at, [site.words[at].clone(), settings].concat())?;
+    }
+    site.network.start_all().await?;
+    Ok(site.network.settle().await?)
+}
+
+fn resolver_file(site: &Site) -> PathBuf {
+    site.network.directory().join("resolv.conf")
+}
+
+/// Words after `ip netns exec`, which gives each program mounts of its own.
+fn resolver(site: &Site) -> Vec<String> {
+    let file = resolver_file(site).display().to_string();
+    ["sh", "-c", r#"mount --bind "$0" /etc/resolv.conf && exec "$@""#, &file].map(str::to_owned).into()
+}
+
+/// For each name server in turn, whether it answers. The file is written in place, because it is mounted.
+fn set_name_servers(site: &Site, answers: &[bool]) -> anyhow::Result<()> {
+    let wires = site.wires()?;
+    let address = |answers: &bool| if *answers { wires.own_address() } else { wires.address(OFFICE) };
+    let lines = Vec::from_iter(answers.iter().map(|answers| format!("nameserver {}\n", address(answers))));
+    Ok(std::fs::write(resolver_file(site), lines.concat())?)
+}

@@ -1,0 +1,88 @@
+//! `chaos half-dead`: machines that answer and cannot work. Each trial gets a new network with pages, name servers and a mail
+//! server, and holds what the product says against what happens.
+//!
+//! ```text
+//! faults ─► each unit books until they have settled ─► pages ─► status and e-mail ─► stop each node ─► heal ─► all is well
+//! ```
+
+mod ailments;
+mod clinic;
+mod servers;
+mod statements;
+
+use ailments::Fault;
+use clinic::Clinic;
+use plantao_chaos_common::ground::{Ground, Standing, exit, say, until_signal, yes};
+use serde::Serialize;
+use statements::Verdict;
+use std::process::ExitCode;
+
+/// Which faults.
+#[derive(Debug, clap::Args)]
+pub(crate) struct HalfDead {
+    /// One trial with these faults, such as hanging-disk:centro,long-lines. Default: every single fault in turn.
+    #[arg(long, value_name = "FAULT", value_delimiter = ',', conflicts_with = "pairs")]
+    faults: Vec<Fault>,
+    /// So many pairs of faults, each drawn from its own seed.
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=1_000))]
+    pairs: Option<u64>,
+    /// The seed of the first pair.
+    #[arg(long, default_value_t = 1)]
+    seed: u64,
+    #[command(flatten)]
+    ground: Ground,
+}
+
+#[derive(Debug, Serialize)]
+struct Trial {
+    faults: String,
+    #[serde(flatten)]
+    verdict: Verdict,
+}
+
+#[derive(Debug, Serialize)]
+struct Figures {
+    schema_version: u32,
+    trials: Vec<Trial>,
+    held: bool,
+}
+
+impl HalfDead {
+    fn trials(&self) -> Vec<Vec<Fault>> {
+        match self.pairs {
+            Some(count) => (0..count).map(|nth| ailments::pair(self.seed.wrapping_add(nth)).to_vec()).collect(),
+            None if self.faults.is_empty() => ailments::all().into_iter().map(|fault| vec![fault]).collect(),
+            None => vec![self.faults.clone()],
+        }
+    }
+}
+
+pub(crate) async fn run(arguments: &HalfDead) -> anyhow::Result<ExitCode> {
+    let standing = arguments.ground.stand()?;
+    until_signal(measure(arguments, &standing)).await
+}
+
+async fn measure(arguments: &HalfDead, standing: &Standing) -> anyhow::Result<ExitCode> {
+    say("centro leads at first. For each unit: its longest wait for a confirmed booking.");
+    say(&format!("{:<52} {:>8} {:>8}  {:<6} statements", "faults", "centro", "jardins", "spares"));
+    let mut trials = Vec::new();
+    for (nth, faults) in arguments.trials().into_iter().enumerate() {
+        let mut clinic = Clinic::open(&standing.within(&nth.to_string())).await?;
+        let verdict = statements::judge(&mut clinic, &faults).await?;
+        let trial = Trial { faults: Vec::from_iter(faults.iter().map(Fault::to_string)).join(","), verdict };
+        tell(&trial);
+        trials.push(trial);
+    }
+    let held = trials.iter().all(|trial| trial.verdict.broken.is_empty());
+    say(&format!("what the product said was true in {} trials: {}", trials.len(), yes(held)));
+    arguments.ground.write(&Figures { schema_version: 1, trials, held })?;
+    Ok(exit(held))
+}
+
+fn tell(Trial { faults, verdict }: &Trial) {
+    let wait =
+        |ms: Option<u64>| ms.map_or_else(|| "never".to_owned(), |ms| format!("{}.{} s", ms / 1_000, ms % 1_000 / 100));
+    let [centro, jardins] = verdict.longest_wait_ms.map(wait);
+    say(&format!("{faults:<52} {centro:>8} {jardins:>8}  {:<6} {}", verdict.may_lose, yes(verdict.broken.is_empty())));
+    verdict.broken.iter().for_each(|broken| say(&format!("  {broken}")));
+}

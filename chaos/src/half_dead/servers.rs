@@ -1,0 +1,82 @@
+//! The servers around a clinic, as far as a node needs them: one for names and one for mail.
+
+use std::net::{Ipv4Addr, SocketAddr};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::net::{TcpListener, TcpStream, UdpSocket};
+use tokio::task::JoinSet;
+
+const HEADER_BYTES: usize = 12;
+/// Type A and class IN.
+const IPV4_RECORD: [u8; 4] = [0, 1, 0, 1];
+
+/// Both end when it is dropped.
+pub(super) struct Servers {
+    pub(super) mail: SocketAddr,
+    mails: Arc<AtomicUsize>,
+    _tasks: JoinSet<()>,
+}
+
+impl Servers {
+    /// `zone` has the first label of each name.
+    pub(super) async fn start(address: Ipv4Addr, zone: Vec<(&'static str, Ipv4Addr)>) -> std::io::Result<Self> {
+        let (socket, listener) = (UdpSocket::bind((address, 53)).await?, TcpListener::bind((address, 0)).await?);
+        let (mail, mails, mut tasks) = (listener.local_addr()?, Arc::<AtomicUsize>::default(), JoinSet::new());
+        tasks.spawn(async move {
+            let mut query = [0; 512];
+            while let Ok((length, caller)) = socket.recv_from(&mut query).await {
+                if let Some(answer) = answer(&query[..length], &zone) {
+                    let _ = socket.send_to(&answer, caller).await;
+                }
+            }
+        });
+        let count = mails.clone();
+        tasks.spawn(async move {
+            while let Ok((sender, _)) = listener.accept().await {
+                tokio::spawn(take_mail(sender, count.clone()));
+            }
+        });
+        Ok(Self { mail, mails, _tasks: tasks })
+    }
+
+    /// How many e-mails have arrived.
+    pub(super) fn mails(&self) -> usize {
+        self.mails.load(Ordering::Relaxed)
+    }
+}
+
+/// RFC 1035, section 4. Questions for other names and types get an answer without records.
+fn answer(query: &[u8], zone: &[(&str, Ipv4Addr)]) -> Option<Vec<u8>> {
+    let question = query.get(HEADER_BYTES..)?;
+    let question = question.get(..question.iter().position(|byte| *byte == 0)? + 1 + IPV4_RECORD.len())?;
+    let label = question.get(1..=usize::from(question[0]))?;
+    let found = zone.iter().find(|(name, _)| name.as_bytes() == label && question.ends_with(&IPV4_RECORD));
+    let mut answer = [&query[..2], &[0x81, 0x80, 0, 1, 0, u8::from(found.is_some()), 0, 0, 0, 0], question].concat();
+    if let Some((_, address)) = found {
+        // The name of the question, a minute to live, and four bytes.
+        answer.extend([&[0xc0, 0x0c][..], &IPV4_RECORD, &[0, 0, 0, 60, 0, 4], &address.octets()].concat());
+    }
+    Some(answer)
+}
+
+async fn take_mail(sender: TcpStream, count: Arc<AtomicUsize>) -> std::io::Result<()> {
+    let (from, mut to) = sender.into_split();
+    let (mut lines, mut is_in_message) = (BufReader::new(from).lines(), false);
+    to.write_all(b"220 chaos.example\r\n").await?;
+    while let Some(line) = lines.next_line().await? {
+        let said = match (is_in_message, line.as_str()) {
+            (true, ".") => {
+                count.fetch_add(1, Ordering::Relaxed);
+                "250 taken\r\n"
+            }
+            (true, _) => continue,
+            (false, "DATA") => "354 go on\r\n",
+            (false, "QUIT") => "221 bye\r\n",
+            (false, _) => "250 ok\r\n",
+        };
+        is_in_message = line == "DATA";
+        to.write_all(said.as_bytes()).await?;
+    }
+    Ok(())
+}

@@ -1,0 +1,189 @@
+//! What the product says after faults have settled, held against what happens.
+
+use super::ailments::{Ailment, Fault, NODES};
+use super::clinic::{Clinic, Status, UNITS};
+use futures_util::StreamExt as _;
+use futures_util::future::join;
+use futures_util::stream::FuturesUnordered;
+use plantao_chaos_common::ground::millis;
+use serde::Serialize;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// After a single fault, each unit gets a confirmed booking within this time, or within [`RESTARTED_MAX`] of its own restart.
+const CONFIRMED_MAX: Duration = Duration::from_secs(15);
+const RESTARTED_MAX: Duration = Duration::from_secs(60);
+/// Bookings go on for at least this long, so that a fault has time to bite.
+const SETTLING: Duration = Duration::from_secs(20);
+/// What `status`, a page, an e-mail or a healed network is given.
+const PATIENCE: Duration = Duration::from_secs(60);
+const STEP: Duration = Duration::from_millis(500);
+const MAY_WORK: &str = "PODE TRABALHAR";
+
+#[derive(Debug, Serialize)]
+pub(super) struct Verdict {
+    /// By unit; `None`: its bookings were not confirmed in the end.
+    pub(super) longest_wait_ms: [Option<u64>; 2],
+    /// As `status` said.
+    pub(super) may_lose: u64,
+    /// Each statement that did not hold.
+    pub(super) broken: Vec<String>,
+}
+
+pub(super) async fn judge(clinic: &mut Clinic, faults: &[Fault]) -> anyhow::Result<Verdict> {
+    anyhow::ensure!(
+        within(PATIENCE, async || clinic.leads_from_first_unit().await).await,
+        "{} does not lead",
+        NODES[0]
+    );
+    let before =
+        recovery(clinic).await?.map_err(|seen| anyhow::anyhow!("the network is not well before any fault: {seen}"))?;
+    let mails = clinic.servers.mails();
+    let mut struck = Instant::now();
+    for fault in faults {
+        struck = Instant::now();
+        clinic.strike(*fault).await?;
+    }
+    let [centro, jardins] = UNITS.map(|unit| longest_wait(clinic, unit, struck));
+    let waits: [_; 2] = join(centro, jardins).await.into();
+    let status = clinic.status().await?;
+
+    let mut broken = late_units(faults, waits);
+    if matches!(faults, [Fault { ailment: Ailment::SlowDisk, .. }]) && status.term != before.term {
+        broken.push("a disk that needs 300 ms for a sync caused a handover".to_owned());
+    }
+    broken.extend(false_pages(clinic).await);
+    if waits.contains(&None) || faults.iter().any(|fault| fault.ailment.stops_storing()) {
+        broken.extend(unnamed_causes(faults, &status));
+        if !within(PATIENCE, async || clinic.servers.mails() > mails).await {
+            broken.push("no e-mail went out".to_owned());
+        }
+    }
+    if status.spares() > 0 {
+        broken.extend(false_spare(clinic, faults).await?);
+    }
+    clinic.heal()?;
+    if let Err(seen) = recovery(clinic).await? {
+        broken.push(format!("the faults have ended, and the network is not well again: {seen}"));
+    }
+    Ok(Verdict { longest_wait_ms: waits.map(|wait| wait.map(millis)), may_lose: status.spares(), broken })
+}
+
+/// Begins a booking twice a second, and gives the longest time without a confirmation since `struck`.
+async fn longest_wait(clinic: &Clinic, unit: usize, struck: Instant) -> Option<Duration> {
+    let (mut bookings, mut ticks) = (FuturesUnordered::new(), tokio::time::interval(STEP));
+    let (mut last, mut longest) = (struck, Duration::ZERO);
+    while last.elapsed() < RESTARTED_MAX {
+        tokio::select! {
+            _ = ticks.tick() => bookings.push(clinic.books_confirmed(unit)),
+            Some(is_confirmed) = bookings.next() => if is_confirmed {
+                (longest, last) = (longest.max(last.elapsed()), Instant::now());
+                if struck.elapsed() >= SETTLING {
+                    return Some(longest);
+                }
+            },
+        }
+    }
+    None
+}
+
+/// A pair of faults has no time limit, but must leave the units working if it leaves a majority of sound disks.
+fn late_units(faults: &[Fault], waits: [Option<Duration>; 2]) -> Vec<String> {
+    let has_majority = faults.iter().filter(|fault| fault.ailment.stops_storing()).count() <= NODES.len() / 2;
+    let limit = |unit| match faults {
+        [fault] if !(fault.ailment.restarts() && fault.at == unit) => CONFIRMED_MAX,
+        _ => RESTARTED_MAX,
+    };
+    let late = UNITS.into_iter().filter(|unit| has_majority && waits[*unit].is_none_or(|wait| wait > limit(*unit)));
+    late.map(|unit| format!("{} got no confirmed booking within {} s", NODES[unit], limit(unit).as_secs())).collect()
+}
+
+/// If a page says PODE TRABALHAR, a booking there succeeds.
+async fn false_pages(clinic: &Clinic) -> Vec<String> {
+    let mut broken = Vec::new();
+    for unit in UNITS {
+        match clinic.headline(unit).await {
+            None => broken.push(format!("the page of {} does not answer: {}", NODES[unit], clinic.page_said(unit))),
+            Some(headline) if headline.starts_with(MAY_WORK) => {
+                if let Err(error) = clinic.book_as_page(unit).await {
+                    broken.push(format!("the page of {} says {headline}, and a booking fails: {error:#}", NODES[unit]));
+                }
+            }
+            Some(_) => {}
+        }
+    }
+    broken
+}
+
+/// `status` names each disk that stores nothing. Without such a disk, it names a machine that was struck.
+fn unnamed_causes(faults: &[Fault], status: &Status) -> Vec<String> {
+    let names = |fault: &Fault, cause| {
+        status.warnings.iter().any(|line| line.contains(NODES[fault.at]) && line.contains(cause))
+    };
+    let disks = Vec::from_iter(faults.iter().filter(|fault| fault.ailment.stops_storing()));
+    let unnamed = match disks.as_slice() {
+        [] if faults.iter().any(|fault| names(fault, "")) => Vec::new(),
+        [] => faults.iter().collect(),
+        _ => disks.into_iter().filter(|fault| !names(fault, "disk")).collect(),
+    };
+    unnamed.into_iter().map(|fault| format!("status does not name {fault}: {:?}", status.warnings)).collect()
+}
+
+/// If `status` says that one more machine can be lost, stopping any one leaves writes working in the other units.
+async fn false_spare(clinic: &mut Clinic, faults: &[Fault]) -> anyhow::Result<Option<String>> {
+    // A process that waits for its disk cannot be stopped.
+    let hangs = |at: &usize| faults.contains(&Fault { ailment: Ailment::HangingDisk, at: *at });
+    for stopped in (0..NODES.len()).rev().filter(|at| !hangs(at)) {
+        if !within(PATIENCE, async || clinic.status().await.is_ok_and(|status| status.spares() > 0)).await {
+            return Ok(Some("a node that was stopped has started again, and does not become a spare".to_owned()));
+        }
+        clinic.power_off(stopped).await?;
+        let mut idle = None;
+        for unit in UNITS.into_iter().filter(|unit| *unit != stopped) {
+            if idle.is_none() && !within(PATIENCE, async || clinic.books_confirmed(unit).await).await {
+                idle = Some(NODES[unit]);
+            }
+        }
+        clinic.power_on(stopped).await?;
+        if let Some(unit) = idle {
+            return Ok(Some(format!(
+                "status counts a spare, and without {} nothing is confirmed in {unit}",
+                NODES[stopped]
+            )));
+        }
+    }
+    Ok(None)
+}
+
+/// Waits until there is a spare and both units work. The inner error is what was seen last.
+async fn recovery(clinic: &Clinic) -> anyhow::Result<Result<Status, String>> {
+    let until = Instant::now() + PATIENCE;
+    loop {
+        let status = clinic.status().await?;
+        let mut is_well = status.spares() > 0 && !status.warnings.iter().any(|line| line.contains("disk"));
+        let mut headlines = Vec::new();
+        for unit in UNITS {
+            let headline = clinic.headline(unit).await;
+            is_well = is_well && headline.as_deref() == Some(MAY_WORK) && clinic.books_confirmed(unit).await;
+            headlines.push(headline);
+        }
+        if is_well {
+            return Ok(Ok(status));
+        }
+        if Instant::now() > until {
+            return Ok(Err(format!("{}, {:?}, pages {headlines:?}", status.situation, status.warnings)));
+        }
+        sleep(STEP).await;
+    }
+}
+
+async fn within(limit: Duration, mut holds: impl AsyncFnMut() -> bool) -> bool {
+    let until = Instant::now() + limit;
+    while !holds().await {
+        if Instant::now() > until {
+            return false;
+        }
+        sleep(STEP).await;
+    }
+    true
+}

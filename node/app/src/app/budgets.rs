@@ -1,0 +1,56 @@
+//! How much memory the unfinished requests of each port may hold. Together it is less than 200 MiB.
+
+use http::Request;
+use plantao_node_raft::transport::{Budget, BudgetLimits, PeerIdentity, Plane};
+use tonic::Status;
+use tonic::body::Body;
+
+const PUBLIC_SERVICES: &str = "/plantao.public.v1.";
+/// What keeps the log going. It has a budget of its own, so that images never crowd it out.
+const CONSENSUS_SERVICES: [&str; 3] =
+    ["/plantao.peer.v1.RaftService/", "/plantao.peer.v1.ForwardService/", "/plantao.peer.v1.SuccessionService/"];
+
+/// Streams between nodes that stay open for as long as their connection.
+const LASTING_STREAMS: [&str; 3] = [
+    "/plantao.peer.v1.RaftService/Appends",
+    "/plantao.peer.v1.ForwardService/Proposals",
+    "/plantao.peer.v1.ForwardService/ReadIndexes",
+];
+
+/// Clones share what is charged.
+#[derive(Clone)]
+pub(super) struct Budgets {
+    public: Budget,
+    admin: Budget,
+    consensus: Budget,
+    /// Chunks, and everything else between nodes.
+    bulk: Budget,
+}
+
+impl Budgets {
+    pub(super) fn new() -> Self {
+        let budget = |identity_mib: usize, total_mib: usize| {
+            Budget::new(BudgetLimits { identity_bytes: identity_mib << 20, total_bytes: total_mib << 20 })
+        };
+        Self { public: budget(64, 96), admin: budget(6, 12), consensus: budget(16, 32), bulk: budget(32, 56) }
+    }
+
+    /// The same request, with a body that is charged to its caller.
+    #[allow(clippy::result_large_err)]
+    pub(super) fn meter(&self, plane: Plane, request: Request<Body>) -> Result<Request<Body>, Status> {
+        let (head, body) = request.into_parts();
+        let is_of = |services: &str| head.uri.path().starts_with(services);
+        let budget = match plane {
+            Plane::Public => &self.public,
+            Plane::Admin => &self.admin,
+            // Another node passes on the request of a program.
+            Plane::Peer if is_of(PUBLIC_SERVICES) => &self.public,
+            Plane::Peer if CONSENSUS_SERVICES.into_iter().any(is_of) => &self.consensus,
+            Plane::Peer => &self.bulk,
+        };
+        let caller = head.extensions.get::<PeerIdentity>().map(|peer| peer.identity.actor_id()).unwrap_or_default();
+        let is_lasting = LASTING_STREAMS.contains(&head.uri.path());
+        let body = if is_lasting { budget.meter_lasting(caller, body) } else { budget.meter(caller, body) }?;
+        Ok(Request::from_parts(head, body))
+    }
+}

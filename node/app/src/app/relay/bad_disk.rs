@@ -1,0 +1,63 @@
+//! The public port of a node whose disk is full, hangs or refuses. Such a node can neither store a write nor note a read, so it passes
+//! its callers on, as a starting node does.
+
+use super::super::listeners::Handler;
+use super::SERVICES;
+use super::outbound::{Relay, Target, find_target};
+use plantao_node_raft::consensus::{Affiliation, Consensus, DiskFault};
+use plantao_node_raft::refusal::error_status;
+use plantao_node_raft::transport::PeerChannels;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::watch;
+use tokio::time::sleep;
+use tonic::Code;
+
+const LOOK_EVERY: Duration = Duration::from_millis(100);
+/// A page learns from it why it cannot work.
+const CONDITION: &str = "/plantao.public.v1.ConditionService/GetCondition";
+
+/// Keeps a node that can take requests in `found`, while this node's disk is bad.
+pub(in crate::app) async fn find_stand_in(
+    consensus: Consensus,
+    us: Affiliation,
+    channels: PeerChannels,
+    found: watch::Sender<Target>,
+) {
+    let until = async |is_bad: bool| {
+        while consensus.disk_fault(us.node).is_some() != is_bad {
+            sleep(LOOK_EVERY).await;
+        }
+    };
+    loop {
+        found.send_replace(None);
+        until(true).await;
+        tokio::select! {
+            () = find_target(consensus.clone(), us, channels.clone(), found.clone()) => {}
+            () = until(false) => {}
+        }
+    }
+}
+
+/// Gives requests to `local` while the disk is sound.
+pub(in crate::app) fn around_bad_disk(local: Handler, consensus: Consensus, relay: Relay) -> Handler {
+    Arc::new(move |request| {
+        let path = request.uri().path();
+        let fault = consensus.disk_fault(consensus.node()).filter(|_| path.starts_with(SERVICES));
+        match fault {
+            Some(_) if relay.has_target() => {
+                let relay = relay.clone();
+                Box::pin(async move { relay.pass(request).await })
+            }
+            // The rest of the reserve has room for notes of reads.
+            None | Some(DiskFault::Full) => local(request),
+            Some(_) if path == CONDITION => local(request),
+            Some(fault) => {
+                let text = format!("the disk of this node {}, and no other node can take the request", fault.verb());
+                let refusal =
+                    error_status(Code::Unavailable, text, 2308, "ask another node; look: plantao status", true);
+                Box::pin(std::future::ready(refusal.into_http()))
+            }
+        }
+    })
+}

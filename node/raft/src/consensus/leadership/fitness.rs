@@ -1,0 +1,238 @@
+//! Whether each node can store and apply entries, as it reports in its Hellos. A node that answers is not yet a node that works.
+//!
+//! ```text
+//! its disk is full, hangs or refuses   it counts as no spare, does not lead, and passes its callers on
+//! it applies entries late              it is not handed the lead, and imports wait for it
+//! the leader cannot get a write done   every node treats that like a lost majority
+//! ```
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use plantao_proto::peer::v1 as wire;
+use tokio::time::Instant;
+
+use super::disk_space::DiskSpace;
+use super::disk_timer::DiskTimer;
+use crate::consensus::handle::Consensus;
+use crate::consensus::status::{MemberStatus, Status};
+
+/// What was heard longer ago says nothing: the node is down, or cut off.
+const AGE_MAX: Duration = Duration::from_secs(15);
+/// A node is late if it lacks what this one had applied so long before. A sound node has it by its next Hello.
+const LATE_AFTER: Duration = Duration::from_millis(2_500);
+/// A slow disk may need this long for one flush of rows. A node that applies nothing for longer holds up no import.
+const PROGRESS_WITHIN: Duration = Duration::from_secs(60);
+/// For this long, the lead does not return by itself to a node that gave it up.
+const SHUNNED_FOR: Duration = Duration::from_secs(300);
+
+/// Why a node cannot store entries.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum DiskFault {
+    /// See [`DiskSpace::Full`].
+    Full,
+    /// A write has had no answer for seconds.
+    Hangs,
+    /// Writes end with an error, as on a file system that has turned read-only.
+    Refuses,
+}
+
+impl DiskFault {
+    /// Completes "the disk of centro …".
+    pub const fn verb(self) -> &'static str {
+        match self {
+            Self::Full => "is full",
+            Self::Hangs => "hangs",
+            Self::Refuses => "refuses writes",
+        }
+    }
+
+    pub(crate) const fn to_wire(fault: Option<Self>) -> wire::DiskFault {
+        match fault {
+            None => wire::DiskFault::Unspecified,
+            Some(Self::Full) => wire::DiskFault::Full,
+            Some(Self::Hangs) => wire::DiskFault::Hangs,
+            Some(Self::Refuses) => wire::DiskFault::Refuses,
+        }
+    }
+
+    const fn of_wire(fault: wire::DiskFault) -> Option<Self> {
+        match fault {
+            wire::DiskFault::Unspecified => None,
+            wire::DiskFault::Full => Some(Self::Full),
+            wire::DiskFault::Hangs => Some(Self::Hangs),
+            wire::DiskFault::Refuses => Some(Self::Refuses),
+        }
+    }
+}
+
+/// What a peer said last, and how its applying keeps up with this node's.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::consensus) struct Report {
+    at: Instant,
+    disk: Option<DiskFault>,
+    writes_stall: bool,
+    gave_up_lead: bool,
+    only_relays: bool,
+    pub(in crate::consensus) applied: u64,
+    advanced_at: Instant,
+    /// What this node had applied when the peer last reached its goal, and when that was.
+    goal: (u64, Instant),
+}
+
+impl Report {
+    fn next(before: Option<Self>, hello: &wire::HelloResponse, own_applied: u64, now: Instant) -> Self {
+        let applied = hello.applied_index;
+        Self {
+            at: now,
+            disk: DiskFault::of_wire(hello.disk_fault()),
+            writes_stall: hello.writes_stall,
+            gave_up_lead: hello.gave_up_lead,
+            only_relays: hello.only_relays,
+            applied,
+            advanced_at: before.filter(|before| before.applied >= applied).map_or(now, |before| before.advanced_at),
+            goal: before.map(|before| before.goal).filter(|(goal, _)| applied < *goal).unwrap_or((own_applied, now)),
+        }
+    }
+
+    fn is_late(&self) -> bool {
+        self.at >= self.goal.1 + LATE_AFTER
+    }
+
+    fn holds_up_imports(&self) -> bool {
+        self.is_late() && self.disk.is_none() && !self.only_relays && self.at < self.advanced_at + PROGRESS_WITHIN
+    }
+}
+
+#[derive(Default)]
+struct Known {
+    peers: BTreeMap<u64, Report>,
+    is_stalled: bool,
+    gave_up_at: Option<Instant>,
+}
+
+/// The reports of the peers, and what `stalled_lead` found out about this node.
+#[derive(Default)]
+pub(in crate::consensus) struct Fitness(Mutex<Known>);
+
+impl Fitness {
+    pub(in crate::consensus) fn of_peer(&self, peer: u64) -> Option<Report> {
+        self.known().peers.get(&peer).copied().filter(|report| report.at.elapsed() <= AGE_MAX)
+    }
+
+    pub(super) fn set_stalled(&self, is_stalled: bool) {
+        self.known().is_stalled = is_stalled;
+    }
+
+    pub(super) fn note_gave_up(&self) {
+        self.known().gave_up_at = Some(Instant::now());
+    }
+
+    fn known(&self) -> MutexGuard<'_, Known> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Consensus {
+    /// Times the writes to this node's disk.
+    pub fn disk_timer(&self) -> &DiskTimer {
+        &self.0.pace.disk
+    }
+
+    /// Why `node` cannot store entries. `None` also if nothing is known.
+    pub fn disk_fault(&self, node: u64) -> Option<DiskFault> {
+        if node != self.node() {
+            return self.0.fitness.of_peer(node)?.disk;
+        }
+        if self.disk_timer().hangs(Instant::now()) {
+            Some(DiskFault::Hangs)
+        } else if self.disk_space().own() == DiskSpace::Full {
+            Some(DiskFault::Full)
+        } else {
+            self.disk_timer().refuses().then_some(DiskFault::Refuses)
+        }
+    }
+
+    /// Whether a stand-in for a lost hub answers under this number.
+    pub fn only_relays(&self, node: u64) -> bool {
+        self.0.fitness.of_peer(node).is_some_and(|report| report.only_relays)
+    }
+
+    /// Whether `node` may answer and still counts towards no majority.
+    pub fn stores_nothing(&self, node: u64) -> bool {
+        self.disk_fault(node).is_some() || self.only_relays(node)
+    }
+
+    /// Whether the leader would not confirm a write now, although it may confirm reads.
+    pub fn writes_stall(&self) -> bool {
+        let status = self.status();
+        if !status.leads() {
+            let leader = status.leader.and_then(|leader| self.0.fitness.of_peer(leader));
+            return leader.is_some_and(|leader| leader.writes_stall);
+        }
+        let voters = || status.members.iter().filter(|member| member.voter);
+        // While most disks are low on space, programs are refused at once and the nodes' own entries go on.
+        let lacks_disks = voters().any(|voter| self.disk_fault(voter.id).is_some())
+            && 2 * voters().filter(|voter| self.stores(&status, voter)).count() <= voters().count()
+            && self.disks_stop_writes().is_none();
+        lacks_disks || self.0.fitness.known().is_stalled
+    }
+
+    /// Whether a member answers this leader and has a sound disk.
+    pub(super) fn stores(&self, status: &Status, member: &MemberStatus) -> bool {
+        let silent_max = self.timers().election_max() * 2;
+        let answers = member.id == status.node || member.silent_for.is_some_and(|silent| silent <= silent_max);
+        answers && self.disk_fault(member.id).is_none()
+    }
+
+    /// A voter that makes progress and is late. Imports wait for it, so that it stays able to take over.
+    pub fn slow_voter(&self) -> Option<String> {
+        let is_slow = |id| self.0.fitness.of_peer(id).is_some_and(|report| report.holds_up_imports());
+        self.status().members.into_iter().find(|member| member.voter && is_slow(member.id)).map(|slow| slow.member.name)
+    }
+
+    /// Whether the lead should not go to this peer by itself.
+    pub(super) fn is_unfit_to_lead(&self, peer: u64) -> bool {
+        self.0
+            .fitness
+            .of_peer(peer)
+            .is_some_and(|report| report.disk.is_some() || report.is_late() || report.gave_up_lead)
+    }
+
+    /// Whether this node gave the lead up lately because it could not get a write done.
+    pub(crate) fn gave_up_lead(&self) -> bool {
+        self.0.fitness.known().gave_up_at.is_some_and(|at| at.elapsed() < SHUNNED_FOR)
+    }
+
+    pub(in crate::consensus) fn note_fitness(&self, peer: u64, hello: &wire::HelloResponse) {
+        let report = Report::next(self.0.fitness.of_peer(peer), hello, self.progress().index, Instant::now());
+        let peers = &mut self.0.fitness.known().peers;
+        peers.retain(|_, report| report.at.elapsed() <= AGE_MAX);
+        peers.insert(peer, report);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// For each second, whether an import waits. This node applies 100 entries a second.
+    fn waits(peer_applied: impl Fn(u64) -> u64, seconds: u64) -> Vec<bool> {
+        let (start, mut report) = (Instant::now(), None);
+        let look = |second| {
+            let hello = wire::HelloResponse { applied_index: peer_applied(second), ..Default::default() };
+            let next = Report::next(report, &hello, 100 * second, start + Duration::from_secs(second));
+            report.insert(next).holds_up_imports()
+        };
+        (0..seconds).map(look).collect()
+    }
+
+    #[test]
+    fn imports_wait_for_a_slow_voter_and_neither_for_a_sound_nor_for_a_dead_one() {
+        assert!(!waits(|second| (100 * second).saturating_sub(90), 30).contains(&true));
+        assert_eq!(waits(|second| 10 * second, 6), [false, false, false, false, true, true]);
+        let stuck = waits(|_| 0, 70);
+        assert_eq!([stuck[10], stuck[69]], [true, false]);
+    }
+}

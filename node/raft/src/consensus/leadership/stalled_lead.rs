@@ -1,0 +1,137 @@
+//! Makes a leader give way that answers heartbeats and gets no write done.
+//!
+//! ```text
+//! its disk is full, hangs or refuses ──────────────────────┐
+//! it has not applied what it inherited, and another has ───┼─► a voter has its whole log: transfer the lead
+//! entries have waited 5 s, and none was applied ───────────┘   else: fall silent, so that the others elect
+//! ```
+//! Unlike `leader_tasks`, this reads no rows and writes no entry, because either may be what hangs.
+
+use std::time::Duration;
+
+use tokio::time::{Instant, sleep};
+
+use super::membership::TransferError;
+use crate::consensus::handle::Consensus;
+use crate::consensus::status::Status;
+
+const TICK: Duration = Duration::from_millis(250);
+/// How long entries may wait while none is applied.
+const STALLED_AFTER: Duration = Duration::from_secs(5);
+/// A new leader answers nothing until it has applied the entries of its predecessors.
+const BEHIND_AFTER: Duration = Duration::from_millis(1_500);
+const RETRY_AFTER: Duration = Duration::from_secs(5);
+
+/// The progress of one leadership.
+#[derive(Clone, Copy, Debug)]
+struct Watch {
+    term: u64,
+    /// The last entry of the log when this leadership was first seen.
+    inherited: u64,
+    applied: u64,
+    /// Since when entries wait without progress, and the last entry at that time.
+    waiting: Option<(Instant, u64)>,
+}
+
+impl Watch {
+    fn next(before: Option<Self>, (term, last, applied): (u64, u64, u64), now: Instant) -> Self {
+        let before = before.filter(|before| before.term == term);
+        let inherited = before.map_or(last, |before| before.inherited);
+        let has_progress = before.is_none_or(|before| applied > before.applied && applied >= inherited);
+        let waiting = before.and_then(|before| before.waiting).filter(|_| !has_progress).unwrap_or((now, last));
+        Self { term, inherited, applied, waiting: (applied < last).then_some(waiting) }
+    }
+
+    fn has_waited(&self, time: Duration, now: Instant) -> bool {
+        self.waiting.is_some_and(|(since, _)| now >= since + time)
+    }
+}
+
+/// Runs for as long as the node does; idle while it does not lead.
+pub async fn watch_lead(consensus: Consensus) {
+    let (mut before, mut not_before) = (None, Instant::now());
+    loop {
+        sleep(TICK).await;
+        let (status, now) = (consensus.status(), Instant::now());
+        let seen = (status.term, status.last_index, consensus.progress().index);
+        before = status.leads().then(|| Watch::next(before, seen, now));
+        consensus.0.fitness.set_stalled(before.is_some_and(|watch| watch.has_waited(STALLED_AFTER, now)));
+        // An operator who pauses failover turns elections off.
+        if let Some(watch) = before.filter(|_| now >= not_before && consensus.elections())
+            && consensus.give_way(&status, &watch, now).await
+        {
+            not_before = Instant::now() + RETRY_AFTER;
+        }
+    }
+}
+
+impl Consensus {
+    /// Whether it tried to.
+    async fn give_way(&self, status: &Status, watch: &Watch, now: Instant) -> bool {
+        let (disk, is_stalled) = (self.disk_fault(status.node), watch.has_waited(STALLED_AFTER, now));
+        let is_behind =
+            watch.applied < watch.inherited.min(status.committed_index) && watch.has_waited(BEHIND_AFTER, now);
+        if disk.is_none() && !is_stalled && !is_behind {
+            return false;
+        }
+        let waited_for = watch.waiting.map_or(0, |(_, last)| last);
+        // A voter that is stuck at the same entry would do no better.
+        let does_better = |id: &u64| {
+            let has_applied_more = self.0.fitness.of_peer(*id).is_some_and(|peer| peer.applied > watch.applied);
+            self.disk_fault(*id).is_none() && (disk.is_some() || has_applied_more)
+        };
+        let has_log = |id: &u64| status.member(*id).is_some_and(|member| member.matched >= Some(waited_for));
+        let cause = disk.map_or("its entries make no progress".to_owned(), |disk| format!("its disk {}", disk.verb()));
+        if let Some(to) = self.candidates(status).filter(does_better).find(has_log) {
+            tracing::warn!(node = to, cause, "this leader hands over");
+            self.note_giving_way(is_stalled && disk.is_none());
+            match self.transfer_leader(to, now + self.timers().election_max() * 2).await {
+                Ok(()) | Err(TransferError::NotLeader { .. } | TransferError::Stopped) => {}
+                Err(error) => tracing::warn!(node = to, %error, "leadership stays here"),
+            }
+            return true;
+        }
+        let voters = || status.members.iter().filter(|member| member.voter);
+        let others = voters().filter(|voter| voter.id != status.node && self.stores(status, voter)).count();
+        let gets_nothing_out = is_stalled && status.committed_index < waited_for;
+        if !gets_nothing_out || 2 * others <= voters().count() {
+            return false;
+        }
+        tracing::warn!(cause, "this leader falls silent, so that the others elect one of themselves");
+        self.note_giving_way(true);
+        // Its lease ends, then the wait of a voter, and then comes the election.
+        self.0.pace.fall_silent(status.term, now + self.timers().election_max() * 4);
+        true
+    }
+
+    /// Other nodes see a bad disk by themselves, and see when it is sound again. They cannot see any other cause.
+    fn note_giving_way(&self, is_cause_unknown: bool) {
+        if is_cause_unknown {
+            self.0.fitness.note_gave_up();
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Whether a leader is stalled after these looks at its last and its applied index, one each second.
+    fn is_stalled(looks: impl IntoIterator<Item = (u64, u64)>) -> bool {
+        let (mut now, mut watch) = (Instant::now(), None);
+        for (last, applied) in looks {
+            now += Duration::from_secs(1);
+            watch = Some(Watch::next(watch, (7, last, applied), now));
+        }
+        watch.is_some_and(|watch| watch.has_waited(STALLED_AFTER, now))
+    }
+
+    #[test]
+    fn a_leader_is_stalled_only_while_entries_wait_and_none_of_its_own_is_applied() {
+        assert!(!is_stalled([(9, 9); 20]), "idle");
+        assert!(!is_stalled((0..20).map(|second| (9 + 50 * second, 9 + second))), "overloaded");
+        assert!(!is_stalled([(9, 9); 20].into_iter().chain([(10, 9); 5])));
+        assert!(is_stalled([(9, 9); 20].into_iter().chain([(10, 9); 6])));
+        assert!(is_stalled((0..6).map(|second| (5_000, second))), "it works off the entries of its predecessor");
+    }
+}

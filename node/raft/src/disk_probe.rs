@@ -1,0 +1,52 @@
+//! Writes and syncs a small file for as long as the node runs, so that an idle node also notices a disk that hangs or refuses.
+
+use crate::consensus::{Consensus, DiskFault};
+use plantao_node_base::work::blocking;
+use std::fs::File;
+use std::io::{self, ErrorKind};
+use std::os::unix::fs::{FileExt as _, OpenOptionsExt as _};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+use tokio::time::sleep;
+
+/// Each probe writes one block, which makes 170 MB a day.
+const PROBE_EVERY: Duration = Duration::from_secs(2);
+const LOOK_EVERY: Duration = Duration::from_millis(500);
+
+/// Probes the disk through `file`, and logs when it stops and starts working.
+pub async fn probe_disk(file: PathBuf, consensus: Consensus) {
+    let probing = async {
+        let timer = consensus.disk_timer();
+        loop {
+            let (write, file) = (timer.begin(), file.clone());
+            let written = blocking(move || probe(&file)).await;
+            drop(write);
+            timer.set_refuses(matches!(written, Ok(Err(_))));
+            sleep(PROBE_EVERY).await;
+        }
+    };
+    let logging = async {
+        let mut logged = None;
+        loop {
+            sleep(LOOK_EVERY).await;
+            // `disk_space` logs a full disk.
+            let fault = consensus.disk_fault(consensus.node()).filter(|fault| *fault != DiskFault::Full);
+            match fault {
+                _ if fault == logged => {}
+                Some(fault) => tracing::error!(code = "PLT-2308", "the disk of this node's data {}", fault.verb()),
+                None => tracing::info!("the disk of this node's data works again"),
+            }
+            logged = fault;
+        }
+    };
+    tokio::join!(probing, logging);
+}
+
+fn probe(path: &Path) -> io::Result<()> {
+    match File::options().create(true).truncate(false).write(true).mode(0o600).open(path) {
+        Ok(file) => file.write_all_at(&[0], 0).and_then(|()| file.sync_data()),
+        Err(error) if matches!(error.kind(), ErrorKind::ReadOnlyFilesystem | ErrorKind::StorageFull) => Err(error),
+        // A process without free descriptors, for example, says nothing about the disk.
+        Err(_) => Ok(()),
+    }
+}

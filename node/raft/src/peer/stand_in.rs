@@ -1,0 +1,213 @@
+//! Stands in for a lost hub until its successor has joined. It only relays: it has no log, no rows and no vote.
+//!
+//! ```text
+//! units ── control connections and Hellos, as to the hub ──► stand-in ── copies bytes between units, and for operators
+//! ```
+//! It runs under a short-lived certificate with the hub's number, so the units need no change. Its Hello reports no links, and a
+//! node tries such a member as a relay to every other one. Raft's calls find no service here, so it counts towards no majority.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::net::SocketAddr;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use plantao_client_core::transport::{ClientTls, ExpectedServer, Later, Network, Port, Socket, Sockets};
+use plantao_node_base::clock::SharedClock;
+use plantao_node_store::storage::level::{LEVEL_FIRST, PROGRAM};
+use plantao_proto::peer::v1 as wire;
+use plantao_proto::peer::v1::forward_service_server::{ForwardService, ForwardServiceServer};
+use tokio::task::JoinSet;
+use tokio::time::{Instant, timeout};
+use tonic::{Request, Response, Status, Streaming};
+
+use super::gate::Caller;
+use super::in_turn::Answers;
+use crate::transport::{
+    Acceptor, AcceptorOptions, BindError, Inlets, Map, Plane, PlaneLayer, ServerLimits, TlsReloader, Tunnels, server,
+};
+
+/// Nodes greet every second.
+const HEARD_WITHIN: Duration = Duration::from_secs(5);
+/// For one connection to a unit, on the longest line.
+const REACH_TIME_MAX: Duration = Duration::from_secs(10);
+/// Far above the members of any network.
+const NODES_MAX: usize = 256;
+
+/// A running stand-in.
+pub struct StandIn {
+    greeter: Greeter,
+    tasks: JoinSet<()>,
+}
+
+impl StandIn {
+    /// Listens at `address` as the node that the certificate of `tls` names. `process_id` must be random.
+    ///
+    /// # Errors
+    /// The port cannot be opened.
+    pub async fn start(
+        tls: &TlsReloader,
+        address: SocketAddr,
+        clock: SharedClock,
+        process_id: u64,
+    ) -> Result<Self, BindError> {
+        let mut acceptor = Acceptor::bind(AcceptorOptions::for_plane(Plane::Peer, address), tls.server()).await?;
+        let (tunnels, layer) =
+            (Tunnels::new(tls.client(), process_id), PlaneLayer::new(Plane::Peer, tls.server(), clock.clone()));
+        let node = tls.identity().node_id().unwrap_or_default();
+        let greeter = Greeter { node, clock, tunnels: tunnels.clone(), callers: Arc::default() };
+        let (mut tasks, inlets) = (JoinSet::new(), Inlets { public: None, admin: None, peer: acceptor.inlet() });
+        tasks.spawn(tunnels.serve(acceptor.tunnel_calls(), layer.clone(), inlets));
+        // A Hello of fifty nodes has a few kilobytes.
+        let service = ForwardServiceServer::new(greeter.clone()).max_decoding_message_size(256 << 10);
+        let routes = tonic::service::Routes::new(service);
+        let serving =
+            server(&ServerLimits::for_plane(Plane::Admin), layer).serve_with_incoming(routes, acceptor.incoming());
+        tasks.spawn(async move { drop(serving.await) });
+        Ok(Self { greeter, tasks })
+    }
+
+    /// The number of the hub for which it stands.
+    pub fn node(&self) -> u64 {
+        self.greeter.node
+    }
+
+    /// The nodes that greet it and that it can relay to.
+    pub fn relayed(&self) -> BTreeSet<u64> {
+        let listeners = self.greeter.tunnels.listeners();
+        self.greeter.callers().keys().copied().filter(|node| listeners.contains(node)).collect()
+    }
+
+    /// Whether some unit has `node` among its members.
+    pub fn is_member(&self, node: u64) -> bool {
+        self.greeter.callers().values().any(|caller| caller.members.contains(&node))
+    }
+
+    /// A network in which every connection leads to the peer port of the unit that `tls` accepts as `expected`.
+    pub async fn way_to(&self, tls: &ClientTls, expected: ExpectedServer) -> Option<Network> {
+        for node in self.relayed() {
+            let way = Through { tunnels: self.greeter.tunnels.clone(), node };
+            let securing = async { tls.secure(way.tunnels.reach(node, wire::Port::Peer).await?, expected).await };
+            if let Ok(Ok(_)) = timeout(REACH_TIME_MAX, securing).await {
+                return Some(Network::Foreign(Arc::new(way)));
+            }
+        }
+        None
+    }
+
+    /// Closes all that it relays. The port is free a moment later.
+    pub async fn stop(mut self) {
+        self.tasks.shutdown().await;
+    }
+}
+
+struct Through {
+    tunnels: Tunnels,
+    node: u64,
+}
+
+impl Sockets for Through {
+    fn connect<'a>(&'a self, _: &'a str) -> Later<'a, io::Result<Box<dyn Socket>>> {
+        Box::pin(async {
+            let stream = self.tunnels.reach(self.node, wire::Port::Peer).await.map_err(io::Error::other)?;
+            Ok(Box::new(stream) as Box<dyn Socket>)
+        })
+    }
+
+    fn listen(&self, _: SocketAddr) -> Later<'_, io::Result<Box<dyn Port>>> {
+        Box::pin(async { Err(io::ErrorKind::Unsupported.into()) })
+    }
+}
+
+/// A node that has greeted lately.
+struct Greeted {
+    at: Instant,
+    /// The nodes that it calls.
+    members: BTreeSet<u64>,
+}
+
+#[derive(Clone)]
+struct Greeter {
+    node: u64,
+    clock: SharedClock,
+    tunnels: Tunnels,
+    callers: Arc<Mutex<BTreeMap<u64, Greeted>>>,
+}
+
+impl Greeter {
+    fn callers(&self) -> MutexGuard<'_, BTreeMap<u64, Greeted>> {
+        let mut callers = self.callers.lock().unwrap_or_else(PoisonError::into_inner);
+        callers.retain(|_, caller| caller.at.elapsed() <= HEARD_WITHIN);
+        callers
+    }
+
+    fn note(&self, from: u64, hello: &wire::HelloRequest) {
+        let own = hello.links.iter().filter(|report| report.node_id == from);
+        let members = own.flat_map(|report| &report.peers).map(|peer| peer.node_id).take(NODES_MAX).collect();
+        let mut callers = self.callers();
+        if callers.len() < NODES_MAX || callers.contains_key(&from) {
+            callers.insert(from, Greeted { at: Instant::now(), members });
+        }
+        // Without addresses: it calls nobody, and only asks units to call.
+        let members = callers.keys().chain([&self.node]).map(|node| (*node, String::new())).collect();
+        self.tunnels.follow(Map { members, ..Map::default() });
+        self.tunnels.round_trips().note_told(from, hello.round_trip_ms);
+    }
+}
+
+fn only_relays<T>() -> Result<T, Status> {
+    Err(Status::failed_precondition("this computer stands in for a lost hub, and only relays"))
+}
+
+#[tonic::async_trait]
+impl ForwardService for Greeter {
+    type ProposalsStream = Answers<wire::ProposeManyResponse>;
+    type ReadIndexesStream = Answers<wire::ReadIndexResponse>;
+
+    async fn hello(&self, request: Request<wire::HelloRequest>) -> Result<Response<wire::HelloResponse>, Status> {
+        let hello = request.get_ref();
+        self.note(Caller::of(&request)?.node(), hello);
+        Ok(Response::new(wire::HelloResponse {
+            node_id: self.node,
+            format_min: LEVEL_FIRST,
+            format_max: hello.format_max,
+            now_ms: self.clock.now().millis(),
+            version: PROGRAM.to_owned(),
+            round_trip_ms: u32::try_from(self.tunnels.round_trips().longest().as_millis()).unwrap_or(u32::MAX),
+            only_relays: true,
+            ..wire::HelloResponse::default()
+        }))
+    }
+
+    async fn propose(&self, _: Request<wire::ProposeRequest>) -> Result<Response<wire::ProposeResponse>, Status> {
+        only_relays()
+    }
+
+    async fn propose_many(
+        &self,
+        _: Request<wire::ProposeManyRequest>,
+    ) -> Result<Response<wire::ProposeManyResponse>, Status> {
+        only_relays()
+    }
+
+    async fn proposals(
+        &self,
+        _: Request<Streaming<wire::ProposeManyRequest>>,
+    ) -> Result<Response<Self::ProposalsStream>, Status> {
+        only_relays()
+    }
+
+    async fn read_index(
+        &self,
+        _: Request<wire::ReadIndexRequest>,
+    ) -> Result<Response<wire::ReadIndexResponse>, Status> {
+        only_relays()
+    }
+
+    async fn read_indexes(
+        &self,
+        _: Request<Streaming<wire::ReadIndexRequest>>,
+    ) -> Result<Response<Self::ReadIndexesStream>, Status> {
+        only_relays()
+    }
+}

@@ -1,0 +1,256 @@
+//! A budget of memory for requests that have not arrived whole, for each identity and for the port.
+//!
+//! ```text
+//! a request begins ─► a base charge ─► a message announces its length ─► that length is charged ─► the decoder sees it
+//!                                                                        no room: the request ends with RESOURCE_EXHAUSTED
+//! ```
+//! The decoder reserves the announced length at once, so the charge must come first. A request that finds no room is refused
+//! and does not wait, because HTTP/2 would hold a whole window for each one that waits.
+
+use crate::refusal::error_status;
+use bytes::Bytes;
+use http_body::{Body as HttpBody, Frame};
+use plantao_client_core::transport::MESSAGE_BYTES_MAX;
+use std::collections::BTreeMap;
+use std::pin::Pin;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::task::{Context, Poll, ready};
+use tonic::body::Body;
+use tonic::{Code, Status};
+
+/// The task, headers and first buffer of a request. Messages up to this size cost no more.
+const BASE_BYTES: usize = 32 << 10;
+/// Large messages leave one part in this many of each limit to small ones.
+const KEPT_FOR_SMALL: usize = 8;
+/// Lasting streams of one caller. It needs three, and a line that breaks again and again leaves some more behind for a while.
+const STREAMS_MAX: usize = 20;
+/// One byte for compression, and the length.
+const PREFIX_BYTES: usize = 5;
+
+type Caller = [u8; 16];
+
+/// How much unfinished requests may hold.
+#[derive(Clone, Copy, Debug)]
+pub struct BudgetLimits {
+    pub identity_bytes: usize,
+    pub total_bytes: usize,
+}
+
+/// The bytes that are charged now. Cheap to clone.
+#[derive(Clone)]
+pub struct Budget {
+    limits: BudgetLimits,
+    used: Arc<Mutex<Used>>,
+    /// Each lasting stream holds a clone of its caller's token.
+    streams: Arc<Mutex<BTreeMap<Caller, Arc<()>>>>,
+}
+
+#[derive(Default)]
+struct Used {
+    total: usize,
+    by_caller: BTreeMap<Caller, usize>,
+}
+
+impl Budget {
+    pub fn new(limits: BudgetLimits) -> Self {
+        Self { limits, used: Arc::default(), streams: Arc::default() }
+    }
+
+    /// The same body, charged to `caller` until it is dropped.
+    ///
+    /// # Errors
+    /// There is no room for one more request.
+    #[allow(clippy::result_large_err)]
+    pub fn meter(&self, caller: Caller, body: Body) -> Result<Body, Status> {
+        self.metered(caller, body, None)
+    }
+
+    /// The same for a stream that stays open for months. It is charged only while a message arrives, although its decoder keeps
+    /// the buffer, so the number of such streams is limited instead.
+    ///
+    /// # Errors
+    /// There is no room for one more.
+    #[allow(clippy::result_large_err)]
+    pub fn meter_lasting(&self, caller: Caller, body: Body) -> Result<Body, Status> {
+        let mut streams = self.streams.lock().unwrap_or_else(PoisonError::into_inner);
+        streams.retain(|_, token| Arc::strong_count(token) > 1);
+        let token = streams.entry(caller).or_default();
+        if Arc::strong_count(token) > STREAMS_MAX {
+            return Err(exhausted(0));
+        }
+        self.metered(caller, body, Some(token.clone()))
+    }
+
+    #[allow(clippy::result_large_err)]
+    fn metered(&self, caller: Caller, body: Body, lasting: Option<Arc<()>>) -> Result<Body, Status> {
+        let mut charge = Charge { budget: self.clone(), caller, bytes: 0 };
+        if !charge.set(BASE_BYTES) {
+            return Err(exhausted(0));
+        }
+        Ok(Body::new(Metered { body, charge, framing: Framing::default(), lasting }))
+    }
+}
+
+struct Charge {
+    budget: Budget,
+    caller: Caller,
+    bytes: usize,
+}
+
+impl Charge {
+    /// Whether there is room. A smaller charge always has room.
+    fn set(&mut self, bytes: usize) -> bool {
+        let BudgetLimits { identity_bytes, total_bytes } = self.budget.limits;
+        let mut used = self.budget.used.lock().unwrap_or_else(PoisonError::into_inner);
+        let own = used.by_caller.get(&self.caller).copied().unwrap_or(0) - self.bytes + bytes;
+        let total = used.total - self.bytes + bytes;
+        let room = |limit: usize| if bytes > BASE_BYTES { limit - limit / KEPT_FOR_SMALL } else { limit };
+        if bytes > self.bytes && (own > room(identity_bytes) || total > room(total_bytes)) {
+            return false;
+        }
+        if own == 0 {
+            used.by_caller.remove(&self.caller);
+        } else {
+            used.by_caller.insert(self.caller, own);
+        }
+        (used.total, self.bytes) = (total, bytes);
+        true
+    }
+}
+
+impl Drop for Charge {
+    fn drop(&mut self) {
+        self.set(0);
+    }
+}
+
+/// Follows the lengths of gRPC messages through the frames of a body.
+#[derive(Default, Debug)]
+struct Framing {
+    prefix: Vec<u8>,
+    /// Bytes that the current message still lacks.
+    lacking: usize,
+    begun: usize,
+}
+
+impl Framing {
+    /// Returns the length of the longest message that begins in `data`.
+    fn take(&mut self, mut data: &[u8]) -> usize {
+        let mut longest = 0;
+        loop {
+            let skipped = self.lacking.min(data.len());
+            self.lacking -= skipped;
+            let rest = &data[skipped..];
+            let (part, rest) = rest.split_at(rest.len().min(PREFIX_BYTES - self.prefix.len()));
+            self.prefix.extend_from_slice(part);
+            let [_, a, b, c, d] = self.prefix[..] else { return longest };
+            self.prefix.clear();
+            self.lacking = usize::try_from(u32::from_be_bytes([a, b, c, d])).unwrap_or(usize::MAX);
+            self.begun = self.begun.saturating_add(1);
+            (longest, data) = (longest.max(self.lacking), rest);
+        }
+    }
+}
+
+struct Metered {
+    body: Body,
+    charge: Charge,
+    framing: Framing,
+    lasting: Option<Arc<()>>,
+}
+
+impl HttpBody for Metered {
+    type Data = Bytes;
+    type Error = Status;
+
+    fn poll_frame(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
+        let Self { body, charge, framing, lasting } = self.get_mut();
+        if framing.lacking == 0 && charge.bytes > BASE_BYTES && lasting.is_some() {
+            charge.set(BASE_BYTES);
+        }
+        let frame = ready!(Pin::new(body).poll_frame(context));
+        if let Some(Ok(frame)) = &frame
+            && let Some(data) = frame.data_ref()
+        {
+            let (begun, longest) = (framing.begun, framing.take(data));
+            // The decoder refuses a longer message before it reserves anything, and its refusal is the final one.
+            if (charge.bytes + 1..=MESSAGE_BYTES_MAX).contains(&longest) && !charge.set(longest) {
+                return Poll::Ready(Some(Err(exhausted(begun))));
+            }
+        }
+        Poll::Ready(frame)
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.body.is_end_stream()
+    }
+}
+
+/// A service may have acted on the `earlier` messages of the request.
+fn exhausted(earlier: usize) -> Status {
+    let text = "too many unfinished requests are open at this node".to_owned();
+    error_status(Code::ResourceExhausted, text, 2103, "wait a moment, and send fewer at once", earlier == 0)
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    const MIB: usize = 1 << 20;
+
+    #[test]
+    fn lengths_are_found_however_the_frames_are_cut() {
+        let lengths = [0_u32, 3, 700, 0, 12];
+        let message = |length: u32| [&[0][..], &length.to_be_bytes(), &vec![0xff; length as usize]].concat();
+        let bytes = lengths.map(message).concat();
+        for size in 1..bytes.len() + 1 {
+            let mut framing = Framing::default();
+            let longest = bytes.chunks(size).map(|frame| framing.take(frame)).max();
+            assert_eq!((longest, framing.begun, framing.lacking), (Some(700), lengths.len(), 0), "frames of {size}");
+        }
+    }
+
+    #[test]
+    fn any_bytes_are_followed_without_a_panic() {
+        let (mut framing, mut seed) = (Framing::default(), 1_u32);
+        for _ in 0..20_000 {
+            seed = seed.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
+            let bytes = [0, 0, 0, 0, (seed >> 24) as u8 % 9, 0, 0, (seed >> 16) as u8];
+            framing.take(&bytes[..(seed >> 8) as usize % 9]);
+            assert!(framing.prefix.len() < PREFIX_BYTES);
+            framing.lacking %= 64;
+        }
+    }
+
+    #[test]
+    fn lasting_streams_are_counted_for_each_caller_until_they_end() {
+        let budget = Budget::new(BudgetLimits { identity_bytes: 16 * MIB, total_bytes: 24 * MIB });
+        let fill = |caller| {
+            Vec::from_iter(std::iter::from_fn(|| {
+                budget.meter_lasting([caller; 16], Body::new(String::from("open"))).ok()
+            }))
+        };
+        let held = [fill(1), fill(2), fill(1)];
+        assert_eq!(held.each_ref().map(Vec::len), [STREAMS_MAX, STREAMS_MAX, 0]);
+        drop(held);
+        assert_eq!(fill(1).len(), STREAMS_MAX);
+    }
+
+    #[test]
+    fn one_caller_gets_its_share_and_small_requests_of_all_go_on() {
+        let limits = BudgetLimits { identity_bytes: 16 * MIB, total_bytes: 24 * MIB };
+        let budget = Budget::new(limits);
+        let take = |caller: u8, bytes| {
+            let mut charge = Charge { budget: budget.clone(), caller: [caller; 16], bytes: 0 };
+            charge.set(bytes).then_some(charge)
+        };
+        let fill = |caller| Vec::from_iter(std::iter::from_fn(|| take(caller, 4 * MIB)));
+        let (first, second) = (fill(1), fill(2));
+        assert_eq!([first.len(), second.len(), fill(3).len()], [3, 2, 0]);
+        assert!(take(1, BASE_BYTES).is_some() && take(3, BASE_BYTES).is_some());
+        drop((first, second));
+        assert_eq!(fill(3).len(), 3);
+        assert!(budget.used.lock().unwrap().by_caller.is_empty());
+    }
+}

@@ -1,0 +1,43 @@
+//! Keeps the last good address of each name over a restart, so that a node reconnects while its name servers fail.
+
+use plantao_client_core::transport::names;
+use plantao_node_base::work::blocking;
+use plantao_node_store::storage::fs::{read_bounded, write_durably};
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+use tokio::time::sleep;
+
+const LOOK_EVERY: Duration = Duration::from_secs(1);
+const FILE_BYTES_MAX: u64 = 128 << 10;
+
+/// Gives the addresses in `file` to the process. A missing or damaged file only costs a lookup. Blocks.
+pub fn recall(file: &Path) {
+    for (name, address) in read(file) {
+        names::note_good(&name, address);
+    }
+}
+
+/// Saves the addresses whenever one changes.
+pub async fn keep(file: PathBuf) {
+    let mut saved = BTreeMap::new();
+    loop {
+        let good = names::good_addresses();
+        if good != saved {
+            let (file, text) =
+                (file.clone(), String::from_iter(good.iter().map(|(name, at)| format!("{name} {at}\n"))));
+            // Other tasks report a failing disk.
+            if let Ok(Ok(())) = blocking(move || write_durably(&file, text.as_bytes())).await {
+                saved = good;
+            }
+        }
+        sleep(LOOK_EVERY).await;
+    }
+}
+
+fn read(file: &Path) -> Vec<(String, SocketAddr)> {
+    let bytes = read_bounded(file, FILE_BYTES_MAX).unwrap_or_default();
+    let entry = |line: &str| line.split_once(' ').and_then(|(name, at)| Some((name.to_owned(), at.parse().ok()?)));
+    String::from_utf8_lossy(&bytes).lines().filter_map(entry).collect()
+}

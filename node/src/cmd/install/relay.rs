@@ -1,0 +1,119 @@
+//! `plantaod relay`: the successor of a lost hub. Units behind NAT have no majority without a hub, and only a majority can admit a
+//! member. So the new computer first relays under a certificate of the lost hub's number, and joins through itself.
+//!
+//! ```text
+//! relay ─► the units find each other ─► the operator: member replace ─► paste the invitation ─► join ─► the node takes the port
+//! ```
+
+use super::invited;
+use super::machine::MachineArguments;
+use crate::cmd::ConfigArguments;
+use crate::cmd::console::Console;
+use anyhow::{Context as _, ensure};
+use plantao_client::pki::Invitation;
+use plantao_client::transport::{CredentialsPaths, TlsVersions};
+use plantao_node_base::clock::{SharedClock, SystemClock};
+use plantao_node_base::entropy::{SystemEntropy, random};
+use plantao_node_raft::peer::StandIn;
+use plantao_node_raft::transport::TlsReloader;
+use plantao_text::hub as say;
+use std::collections::BTreeSet;
+use std::io::{BufRead as _, Read as _};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::mpsc;
+use tokio::time::{Instant, sleep};
+
+const LOOK_EVERY: Duration = Duration::from_millis(500);
+const REMIND_EVERY: Duration = Duration::from_secs(60);
+const LINE_BYTES_MAX: u64 = 4_096;
+
+/// Stands in for a lost hub, and then joins in its place.
+#[derive(Debug, clap::Args)]
+pub(in crate::cmd) struct Relay {
+    /// Certificate with the lost hub's number, from `plantao pki issue --node`; its key and ca.crt lie beside it.
+    #[arg(value_name = "FILE")]
+    certificate: PathBuf,
+    #[command(flatten)]
+    machine: MachineArguments,
+    #[command(flatten)]
+    config: ConfigArguments,
+}
+
+pub(in crate::cmd) async fn relay(arguments: &Relay, console: Console) -> anyhow::Result<()> {
+    ensure!(arguments.machine.has_host(), "add --host with the name by which the units call the hub");
+    let inspect = || arguments.machine.inspect(&arguments.config, console);
+    let (address, lang) = (inspect()?.peer_listener(), console.lang);
+    let clock: SharedClock = Arc::new(SystemClock);
+    let tls = TlsReloader::start(paths(&arguments.certificate), TlsVersions::Only13, clock.clone())
+        .context("the certificates cannot be used")?;
+    ensure!(
+        tls.identity().node_id().is_some(),
+        "the certificate has no node number: issue it with plantao pki issue --node"
+    );
+    let mut stand_in = Some(StandIn::start(&tls, address, clock, u64::from_be_bytes(random(&SystemEntropy))).await?);
+    let mut lines = typed_lines();
+    while let Some(relaying) = &stand_in {
+        console.say(say::relaying(lang, relaying.node(), address));
+        let invitation = tokio::select! {
+            invitation = wait_for_invitation(relaying, &mut lines, console) => invitation,
+            _ = tokio::signal::ctrl_c() => anyhow::bail!("interrupted"),
+        };
+        match invited::join_through(&mut stand_in, &invitation, inspect()?, None, console).await {
+            // The units must keep their majority for the next attempt.
+            Err(error) if stand_in.is_some() => {
+                console.say(say::not_joined(lang, console.translate(format!("{error:#}"))))
+            }
+            ended => return ended,
+        }
+    }
+    Ok(())
+}
+
+fn paths(certificate: &Path) -> CredentialsPaths {
+    CredentialsPaths {
+        certificate: certificate.to_owned(),
+        key: certificate.with_extension("key"),
+        roots: certificate.with_file_name("ca.crt"),
+    }
+}
+
+/// Says who is relayed meanwhile. Without any input it relays until it is stopped.
+async fn wait_for_invitation(stand_in: &StandIn, lines: &mut mpsc::Receiver<String>, console: Console) -> Invitation {
+    let (mut told, mut reminded, lang) = (BTreeSet::new(), Instant::now(), console.lang);
+    loop {
+        sleep(LOOK_EVERY).await;
+        let relayed = stand_in.relayed();
+        if relayed.is_empty() && (!told.is_empty() || reminded.elapsed() >= REMIND_EVERY) {
+            console.say(say::nobody_calls(lang, stand_in.node()));
+            reminded = Instant::now();
+        } else if relayed != told {
+            let numbers = Vec::from_iter(relayed.iter().map(u64::to_string)).join(", ");
+            console.say(say::relayed(lang, numbers, stand_in.node()));
+        }
+        told = relayed;
+        let Ok(line) = lines.try_recv() else { continue };
+        // People paste the whole printed command.
+        match line.split_whitespace().find(|word| word.contains('@')).map(str::parse) {
+            Some(Ok(invitation)) => return invitation,
+            None if line.trim().is_empty() => {}
+            _ => console.say(say::no_invitation(lang)),
+        }
+    }
+}
+
+/// On a plain thread, because the runtime would wait for a read of the terminal when it ends.
+fn typed_lines() -> mpsc::Receiver<String> {
+    let (typed, lines) = mpsc::channel(1);
+    std::thread::spawn(move || {
+        loop {
+            let mut line = String::new();
+            let read = std::io::stdin().lock().take(LINE_BYTES_MAX).read_line(&mut line);
+            if !read.is_ok_and(|bytes| bytes > 0) || typed.blocking_send(line).is_err() {
+                return;
+            }
+        }
+    });
+    lines
+}

@@ -1,0 +1,38 @@
+//! The loss of a hub, through which units behind NAT reach each other, and its replacement.
+
+use crate::{Lang, links};
+
+/// What to do while the hub with this number is silent.
+#[must_use]
+pub fn lost(lang: Lang, number: u64) -> String {
+    format!("{}\n{}", links::out_of_sight(lang), replace(lang, number))
+}
+
+crate::sentences::sentences! {
+    replace(number) =
+        "  Se ele se perdeu de vez: aponte o nome dele para um computador público novo, execute plantao pki issue --node {number} \
+         --days 3 --out ponte, copie a pasta para lá e execute lá plantaod relay ponte/node-{number}.crt --host NOME",
+        "  If it is lost for good: point its name at a new public machine, run plantao pki issue --node {number} --days 3 --out \
+         relay, copy that folder there, and run there plantaod relay relay/node-{number}.crt --host NAME";
+    relaying(number, address) =
+        "Este computador faz a ponte no lugar do nó {number}, em {address}. Ele não vota nem guarda dados. Deixe-o ligado.",
+        "This machine relays in place of node {number}, at {address}. It has no vote and stores nothing. Leave it running.";
+    nobody_calls(number) =
+        "Nenhuma unidade está chamando. Confira se o nome do computador perdido aponta para este, se a porta está aberta no firewall \
+         e se {number} é o número dele.",
+        "No unit is calling. Check that the lost machine's name points at this one, that the firewall lets the port through, and \
+         that {number} is its number.";
+    relayed(nodes, number) =
+        "Nós ligados a este computador: {nodes}. Quando plantao status mostrar um líder, execute no seu computador, com o nome do computador perdido:\n    \
+         plantao member replace NOME --invite --reason perdido\nDepois cole aqui a linha que ele mostrar. Se não houver líder em um \
+         minuto, confira se {number} é o número do computador perdido.",
+        "Nodes that are connected here: {nodes}. When plantao status shows a leader, run on your own computer, with the name of the lost machine:\n    \
+         plantao member replace NAME --invite --reason lost\nThen paste here the line that it prints. If there is no leader within a \
+         minute, check that {number} is the lost machine's number.";
+    no_invitation() =
+        "Isso não é um convite. Cole a linha inteira que plantao member replace mostrou.",
+        "That is no invitation. Paste the whole line that plantao member replace printed.";
+    not_joined(why) =
+        "Este computador não entrou na rede: {why}\nA ponte continua. Repita plantao member replace e cole o convite novo.",
+        "This machine has not joined: {why}\nIt goes on relaying. Repeat plantao member replace, and paste the new invitation.";
+}
