@@ -52,6 +52,13 @@ pub(super) async fn judge(clinic: &mut Clinic, faults: &[Fault]) -> anyhow::Resu
     if matches!(faults, [Fault { ailment: Ailment::SlowDisk, .. }]) && status.term != before.term {
         broken.push("a disk that needs 300 ms for a sync caused a handover".to_owned());
     }
+    if faults.iter().any(|fault| fault.ailment == Ailment::LongLines) {
+        // Without bookings, only heartbeats keep the lead.
+        sleep(SETTLING).await;
+        if clinic.status().await?.term != status.term {
+            broken.push("over long lines an idle network does not keep its leader".to_owned());
+        }
+    }
     broken.extend(false_pages(clinic).await);
     if waits.contains(&None) || faults.iter().any(|fault| fault.ailment.stops_storing()) {
         broken.extend(unnamed_causes(faults, &status));

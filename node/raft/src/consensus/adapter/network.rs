@@ -55,6 +55,10 @@ const FIRST_BYTES: usize = 256 * 1024;
 const SNAPSHOT_STALL: Duration = Duration::from_secs(60);
 /// Parts that wait for the line.
 const PARTS_AHEAD: usize = 2;
+/// From this round trip on, a heartbeat has to wait for the answer to the one before it.
+const LONG_ROUND_TRIP: Duration = Duration::from_millis(300);
+/// A heartbeat that comes this soon after an answer has waited for it.
+const QUEUED_WITHIN: Duration = Duration::from_millis(30);
 
 /// Makes a caller for each peer and lane.
 #[derive(Clone)]
@@ -80,7 +84,14 @@ impl Network {
     }
 
     fn peer(&self, target: u64, member: &Member, lane: Lane) -> Peer {
-        Peer { network: self.clone(), target, address: member.peer_address.clone(), lane, bytes_max: FIRST_BYTES }
+        Peer {
+            network: self.clone(),
+            target,
+            address: member.peer_address.clone(),
+            lane,
+            bytes_max: FIRST_BYTES,
+            answered_at: None,
+        }
     }
 }
 
@@ -108,6 +119,8 @@ pub struct Peer {
     lane: Lane,
     /// What the next request with entries carries at most; one entry in any case.
     bytes_max: usize,
+    /// When the last heartbeat was answered.
+    answered_at: Option<Instant>,
 }
 
 type RaftClient = RaftServiceClient<Channel>;
@@ -165,6 +178,13 @@ impl Peer {
         self.network.recognition.takes_part().map_err(|suspended| unreachable(&suspended))?;
         let channel = self.network.channels.channel(self.target, &self.address, lane);
         Ok(client(channel.map_err(|error| unreachable(&error))?))
+    }
+
+    /// openraft dates an answer by the time at which the heartbeat was queued, and stops all heartbeats for seconds when its
+    /// newest answer is older than the lease. On a long line only a heartbeat that has not waited keeps the lead.
+    fn is_stale_heartbeat(&mut self) -> bool {
+        self.answered_at.take().is_some_and(|at| at.elapsed() < QUEUED_WITHIN)
+            && self.network.pace.round_trips.to(self.target) >= LONG_ROUND_TRIP
     }
 
     /// The time limit of a heartbeat, a vote or a transfer.
@@ -265,6 +285,9 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         if self.network.pace.is_silent_in(request.vote.leader_id.term) {
             return Err(unreachable(&std::io::Error::other("this leader gives way")));
         }
+        if self.is_stale_heartbeat() {
+            return Err(unreachable(&std::io::Error::other("a fresh heartbeat follows")));
+        }
         let (entries, bytes) = self.cut(&request)?;
         let count = entries.len();
         let steady = self.network.clocks.steady().clone();
@@ -289,6 +312,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         let answered = convert::appended(response).map_err(|error| malformed(&error))?;
         let sent = request.entries.get(..count).and_then(|sent| sent.last()).map(|last| &last.log_id);
         self.check_answer(&asked, &request.vote, request.prev_log_id.as_ref(), sent, &answered)?;
+        self.answered_at = (self.lane == Lane::Heartbeat).then(Instant::now);
         Ok(match (answered, request.entries.get(..count)) {
             (AppendEntriesResponse::Success, Some([.., last])) if count < request.entries.len() => {
                 AppendEntriesResponse::PartialSuccess(Some(last.log_id))
