@@ -97,7 +97,8 @@ impl Status {
             relays.iter().all(|relay| is_silent(relay.id)) && behind_nat.iter().any(|unit| is_silent(unit.id));
         let by_context = relays.last().filter(|_| is_unseen).map(|relay| relay.id);
         let told = self.nodes.iter().filter_map(|node| node.own.as_ref()).map(|own| own.lost_hub_node_id);
-        by_context.or(told.filter(|hub| is_silent(*hub)).max())
+        // Any node takes a detour for a moment after another one restarts, and that makes no hub.
+        by_context.or(told.filter(|hub| is_silent(*hub) && !behind_nat.is_empty()).max())
     }
 
     pub(super) fn topology(&self) -> Topology {
