@@ -251,8 +251,20 @@ impl Network {
 
     /// Issues a certificate for `spiffe://CLUSTER/<path>` as `<name>.crt` and `<name>.key` in `into`.
     pub fn issue(&self, path: &str, into: &Path, name: &str) -> (PathBuf, PathBuf) {
+        self.issue_on(Terms::default(), path, into, name)
+    }
+
+    /// Replaces the [`Self::credentials`] of `who` by some that last so many days.
+    pub fn prolong(&self, who: &str, days: u64) {
+        let (certificate, key) = self.credentials(who);
+        [&certificate, &key].into_iter().for_each(|file| std::fs::remove_file(file).unwrap());
+        let terms = Terms { lifetime: Some(Duration::from_secs(days * 86_400)), ..Terms::default() };
+        self.issue_on(terms, &format!("unit/{who}"), certificate.parent().unwrap(), &who.replace('/', "-"));
+    }
+
+    fn issue_on(&self, terms: Terms, path: &str, into: &Path, name: &str) -> (PathBuf, PathBuf) {
         let identity = format!("spiffe://{CLUSTER}/{path}").parse().unwrap();
-        let request = Request { identity, names: Vec::new(), terms: Terms::default() };
+        let request = Request { identity, names: Vec::new(), terms };
         let issued = self.authority.issue(&request, into, &name.parse().unwrap(), SystemTime::now()).unwrap();
         (issued.certificate, issued.key)
     }

@@ -9,7 +9,7 @@ use super::{
 use crate::cluster::machine::{FAKETIME, has_faketime};
 use crate::support::gallery::{consent, dicom, get, number, read_request};
 use crate::support::raw;
-use crate::support::world::{MINUTE, World, booking, code, id};
+use crate::support::world::{MINUTE, SOFTWARE, World, booking, code, id};
 use bytes::Bytes;
 use plantao_client::services::{Acting, secret};
 use plantao_client::{Cluster, Error};
@@ -137,6 +137,7 @@ pub(super) async fn thirty_days_with_the_computer_off_do_not_count(world: &mut W
     if !has_faketime() {
         return;
     }
+    [PAGE, SOFTWARE].into_iter().for_each(|who| world.network.prolong(who, 60));
     hire(world, "vera").await;
     cut(world).await;
     restart_with_clock(world, "+780h", &[]).await;
