@@ -7,6 +7,7 @@ use crate::transport::{
 };
 use plantao_proto::peer::v1::Port;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 use tokio::time::timeout;
 
@@ -16,6 +17,8 @@ const DIRECT_HEAD_START: Duration = Duration::from_millis(300);
 const LOCAL_HEAD_START: Duration = Duration::from_millis(25);
 /// Relays that one connection tries.
 const RELAYS_MAX: usize = 3;
+/// A relayed connection takes six round trips. Its time limit doubles whenever it ran out, up to this many times the usual one.
+const PATIENCE_MAX: u32 = 4;
 
 /// The members that a context knows, and the operator's identity that relays require.
 pub(crate) struct Detours<'a> {
@@ -34,6 +37,8 @@ struct Route {
     /// Peer ports that may open a tunnel to it.
     relays: Vec<String>,
     head_start: Duration,
+    /// How many times the usual time limit a connection gets.
+    patience: AtomicU32,
 }
 
 impl Detours<'_> {
@@ -61,6 +66,7 @@ impl Detours<'_> {
             port,
             relays: relays.into_iter().filter_map(|relay: &KnownNode| Some(relay.dialled()?.peer())).collect(),
             head_start,
+            patience: AtomicU32::new(1),
         });
         Some(Arc::new(move || Box::pin(Arc::clone(&route).connect())))
     }
@@ -77,8 +83,12 @@ impl Route {
     async fn connect(self: Arc<Self>) -> Result<ClientConnection, ConnectError> {
         let mut attempts: Vec<Later<'_, _>> = vec![Box::pin(self.tls.dial(&self.direct, &self.options))];
         attempts.extend(self.relays.iter().map(|relay| Box::pin(self.through(relay)) as Later<'_, _>));
-        let time_max = self.options.connect_timeout;
-        let connected = timeout(time_max, race(attempts, self.head_start)).await.unwrap_or(Err(None));
+        let patience = self.patience.load(Ordering::Relaxed);
+        let time_max = self.options.connect_timeout * patience;
+        let Ok(connected) = timeout(time_max, race(attempts, self.head_start)).await else {
+            self.patience.store((patience * 2).min(PATIENCE_MAX), Ordering::Relaxed);
+            return Err(ConnectError::Timeout(time_max));
+        };
         connected.map_err(|error| error.unwrap_or(ConnectError::Timeout(time_max)))
     }
 
@@ -87,5 +97,38 @@ impl Route {
         let connection = tunnel::secure(&self.operator, stream, ExpectedServer::AnyNode).await?;
         let stream = tunnel::open(connection, self.node, self.port).await?;
         self.tls.secure(stream, ExpectedServer::Node(self.node)).await
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use crate::transport::TlsVersions;
+    use crate::transport::tests::{authority, leaf, load};
+
+    #[tokio::test]
+    async fn the_time_limit_grows_after_each_failure_up_to_a_bound() {
+        let directory = tempfile::tempdir().unwrap();
+        let authority = authority(directory.path());
+        let credentials = load(&authority.sign_unchecked(&leaf()).unwrap(), authority.roots_pem()).unwrap();
+        let tls = ClientTls::new(Arc::new(credentials), TlsVersions::Only13);
+        let mute = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let address = mute.local_addr().unwrap().to_string();
+        let route = Arc::new(Route {
+            tls: tls.clone(),
+            operator: tls,
+            options: ChannelOptions { connect_timeout: Duration::from_millis(20), ..ChannelOptions::default() },
+            direct: Target { address: address.clone(), expected: ExpectedServer::Node(2) },
+            node: 2,
+            port: Port::Admin,
+            relays: vec![address],
+            head_start: Duration::ZERO,
+            patience: AtomicU32::new(1),
+        });
+        for limit_ms in [20, 40, 80, 80] {
+            let failed = Arc::clone(&route).connect().await.err();
+            assert!(matches!(failed, Some(ConnectError::Timeout(time)) if time.as_millis() == limit_ms), "{failed:?}");
+        }
     }
 }

@@ -6,6 +6,7 @@ use crate::session::Session;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use plantao_client::Cluster;
+use plantao_client::retry::RetryPolicy;
 use plantao_proto::admin::v1::{GetStatusResponse, NodeRole};
 use plantao_proto::public::v1::{BackupState, Computer};
 use std::pin::pin;
@@ -46,7 +47,12 @@ pub(crate) async fn ask(cluster: &Cluster) -> Vec<Asked> {
     }
     // A node died this instant, its line is long, or only its admin port is closed to us. A second look tells which.
     sleep(Duration::from_millis(FRESH_MS)).await;
-    ask_once(cluster, if has_long_line { cluster.policy().read_deadline } else { Duration::ZERO }).await
+    if !has_long_line {
+        return ask_once(cluster, Duration::ZERO).await;
+    }
+    let patience = cluster.policy().read_deadline;
+    ask_once(&cluster.with_policy(RetryPolicy { attempt_timeout: patience, ..cluster.policy().clone() }), patience)
+        .await
 }
 
 /// As [`ask`], and the computers that make backups. Only the public port lists those, and a status must not depend on it.

@@ -27,7 +27,7 @@ mod wire;
 
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
-mod tests;
+pub(crate) mod tests;
 
 pub(crate) use certificate::renewal_due;
 pub use certificate::{Fingerprint, Leaf, LeafError, ParseFingerprintError};

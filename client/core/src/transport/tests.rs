@@ -6,7 +6,7 @@ use crate::pki::{Authority, SignedLeaf, Signer, UncheckedLeaf, Usage};
 use std::path::Path;
 use std::time::Duration;
 
-fn leaf() -> UncheckedLeaf {
+pub(crate) fn leaf() -> UncheckedLeaf {
     let now = unix_seconds(SystemTime::now());
     UncheckedLeaf {
         uris: vec!["spiffe://clinica/node/1".to_owned()],
@@ -18,11 +18,11 @@ fn leaf() -> UncheckedLeaf {
     }
 }
 
-fn authority(directory: &Path) -> Authority {
+pub(crate) fn authority(directory: &Path) -> Authority {
     Authority::create(&"clinica".parse().unwrap(), directory, SystemTime::now()).unwrap()
 }
 
-fn load(signed: &SignedLeaf, roots: &str) -> Result<Credentials, CredentialsError> {
+pub(crate) fn load(signed: &SignedLeaf, roots: &str) -> Result<Credentials, CredentialsError> {
     let (certificate, key) = (signed.certificate_pem.as_bytes(), signed.key_pem.as_bytes());
     Credentials::from_pem(certificate, key, roots.as_bytes(), SystemTime::now())
 }
