@@ -383,7 +383,7 @@ static OF_NODES: &[(&str, &str, &str, &str)] = &[
         "D27",
         "stopped",
         "este nó não aceita mais trabalho provisório",
-        "restabeleça a conexão; plantao outbox mostra o motivo",
+        "plantao outbox mostra o motivo: restabeleça a conexão, ou conserte o disco",
     ),
     (
         "D27",

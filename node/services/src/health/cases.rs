@@ -188,7 +188,7 @@ cases! {
     OUTBOX_UNREADABLE = "D27", "unreadable", Bad, "the outbox of this node is still loading, or cannot be read",
         "if this lasts, check the disk and the owner of the folder outbox in the data directory; do not delete it";
     OUTBOX_STOPPED = "D27", "stopped", Bad, "this node takes no more provisional work",
-        "restore its link; plantao outbox shows the reason";
+        "plantao outbox shows the reason: restore its link, or mend its disk";
     OUTBOX_MIRROR = "D27", "mirror", Attention, "the mirror of the outbox cannot be written",
         "check the disk and the permissions of outbox.mirror";
     NAMES_OK = "D28", "ok", Ok, "names of other nodes that are looked up quickly: {0}", "";

@@ -342,7 +342,8 @@ fn propose(survivor: &Survivor) -> anyhow::Result<()> {
     let question = format!(
         "Nothing was done. This network would go on as incarnation {} with {} as its only voter; every other member is \
          refused from then on, for good. First try to start any other voter, and compare survivors with `plantaod quorum \
-         show --against`. To do it, add: --confirm {} --reason TEXT",
+         show --against`. If units behind NAT have only lost their hub, replace it with `plantaod relay` instead. \
+         To do it, add: --confirm {} --reason TEXT",
         shown.incarnation.saturating_add(1),
         shown.name,
         shown.cluster

@@ -151,7 +151,7 @@ impl Error {
             Self::DisksFull { .. } => {
                 "free space on these nodes, or give them larger disks; writes go on by themselves. `plantao doctor` names them"
             }
-            Self::NeedsMajority => "do it when the link is back, or through another unit",
+            Self::NeedsMajority => "use the node of another unit, or wait; plantao status names the cause",
             Self::OutboxFull { .. } => "work on paper until the link is back; `plantao outbox` shows what waits",
             Self::CutOffTooLong => "restore the link; what waits stays in the outbox",
             Self::StillToCome { .. } => "give a time that is over",

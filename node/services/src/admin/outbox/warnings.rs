@@ -49,7 +49,7 @@ fn warn_of_outbox(report: &Report, warn: &mut dyn FnMut(u32, String, &str)) {
         warn(
             2123,
             "this node takes no more provisional work".to_owned(),
-            "restore its link; plantao outbox shows the reason",
+            "plantao outbox shows the reason: restore its link, or mend its disk",
         );
     }
 }
