@@ -83,9 +83,9 @@ async fn unfinished_requests_take_bounded_memory_while_others_are_served() {
         let (certificate, key) = world.network.credentials(who);
         for _ in 0..CALLS {
             let channel = raw::with_files(&world.network, &certificate, &key, &address);
+            // Connects first, because handshakes at once have a limit of their own.
+            let _ = raw::call(channel.clone(), path, Bytes::new()).await;
             calls.spawn(never_finish(channel, path, message.clone()));
-            // Handshakes at once have a limit of their own.
-            tokio::time::sleep(std::time::Duration::from_millis(10)).await;
         }
     }
     let mut refused = 0;
