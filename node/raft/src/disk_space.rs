@@ -1,11 +1,14 @@
 //! Measures the free space on the data disk for as long as the node runs. `consensus::disk_space` acts on the result.
 
 use crate::consensus::{DiskSpace, DiskSpaceTable};
+use rustix::fs::StatVfs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 /// Between two looks: at a hundred megabytes a second the default reserve lasts longer.
 const LOOK_EVERY: Duration = Duration::from_secs(1);
+/// A disk with room for fewer new files is full, whatever its free bytes.
+const FREE_FILES_MIN: u64 = 64;
 
 /// Looks at the disk below `directory`; without a reserve there is nothing to look for.
 pub async fn watch_disk_space(directory: PathBuf, reserve_bytes: u64, table: DiskSpaceTable) {
@@ -35,5 +38,31 @@ pub async fn watch_disk_space(directory: PathBuf, reserve_bytes: u64, table: Dis
 
 /// What the disk below `directory` can still take. Blocks.
 pub fn free_bytes(directory: &Path) -> Option<u64> {
-    rustix::fs::statvfs(directory).ok().map(|figures| figures.f_bavail.saturating_mul(figures.f_frsize))
+    rustix::fs::statvfs(directory).ok().as_ref().map(usable_bytes)
+}
+
+fn usable_bytes(disk: &StatVfs) -> u64 {
+    // A file system without a limit on files reports zero for both numbers.
+    let lacks_files = disk.f_files > 0 && disk.f_favail < FREE_FILES_MIN;
+    if lacks_files { 0 } else { disk.f_bavail.saturating_mul(disk.f_frsize) }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_disk_without_room_for_new_files_is_full() {
+        let usable = |(f_files, f_favail)| {
+            usable_bytes(&StatVfs {
+                f_files,
+                f_favail,
+                f_bavail: 10,
+                f_frsize: 512,
+                ..rustix::fs::statvfs(".").unwrap()
+            })
+        };
+        assert_eq!([(1_000, 64), (1_000, 63), (0, 0)].map(usable), [5_120, 0, 5_120]);
+    }
 }
