@@ -7,6 +7,7 @@
 
 use crate::exit::Exit;
 use crate::failure::{Failure, chain};
+use crate::long_line::far_nodes;
 use crate::names::Subject;
 use crate::session::Session;
 use crate::told::Told;
@@ -18,7 +19,7 @@ use plantao_proto::admin::v1::NodeRole;
 use plantao_proto::public::v1::GetConditionRequest;
 use plantao_text::remarks;
 use std::time::Duration;
-use tokio::time::{Instant, sleep, sleep_until, timeout_at};
+use tokio::time::{Instant, sleep, sleep_until, timeout, timeout_at};
 
 /// A node counts as hung if it takes this long, and four times as long as the quickest. A longer `--timeout` allows more.
 const HUNG_AFTER: Duration = Duration::from_millis(600);
@@ -39,6 +40,15 @@ pub(crate) enum Needs {
     AdminPorts,
     /// The leader's admin port: it waits for an election.
     Leader,
+}
+
+/// What a command does about the nodes that missed its first short wait.
+#[derive(Debug)]
+pub(crate) enum LateNodes {
+    /// It skips each of these addresses for a moment.
+    Hung(Vec<(String, std::time::Instant)>),
+    /// It gives all nodes more time.
+    Far,
 }
 
 enum Knock {
@@ -65,11 +75,13 @@ pub(crate) async fn run(
         sleep(Duration::from_millis(200)).await;
         knocks = knock(needs, session).await;
     }
-    if knocks.iter().any(|(_, knock)| matches!(knock, Knock::Leads | Knock::Works | Knock::NoLeader)) {
+    if let Some((answered, _)) =
+        knocks.iter().find(|(_, knock)| matches!(knock, Knock::Leads | Knock::Works | Knock::NoLeader))
+    {
         let hung = knocks.iter().filter(|(_, knock)| matches!(knock, Knock::Hung));
-        session.shunned.get_or_init(|| {
-            hung.map(|(address, _)| (address.clone(), std::time::Instant::now() + SHUNNED_FOR)).collect()
-        });
+        let hung = Vec::from_iter(hung.map(|(address, _)| (address.clone(), std::time::Instant::now() + SHUNNED_FOR)));
+        let is_far = !hung.is_empty() && needs != Needs::PublicPort && knows_far_node(session, answered).await;
+        session.late.get_or_init(|| if is_far { LateNodes::Far } else { LateNodes::Hung(hung) });
     } else if let Some(refusal) = cause(knocks).filter(|failure| !matches!(failure, Failure::Connect { .. })) {
         return Err(refusal);
     }
@@ -96,6 +108,13 @@ pub(crate) async fn run(
         (Some(Failure::Connect { .. }) | None, _) => failure,
         (Some(found), _) => found,
     })
+}
+
+/// Whether the node at this admin address reaches another one over a long line.
+async fn knows_far_node(session: &Session, address: &str) -> bool {
+    let Ok(cluster) = session.cluster_with(|_| 1) else { return false };
+    let Some(node) = cluster.admin_nodes().iter().find(|node| node.address() == address) else { return false };
+    matches!(timeout(KNOCK_TIME_MAX, node.get_status()).await, Ok(Ok(status)) if far_nodes(&status).next().is_some())
 }
 
 /// `None` if some node works.
@@ -159,7 +178,7 @@ async fn knock(needs: Needs, session: &Session) -> Vec<(String, Knock)> {
 
 /// Whether anybody accepts a connection at `address`, or why not.
 pub(crate) async fn try_port(address: &str, patience: Duration) -> Result<(), String> {
-    match tokio::time::timeout(patience, tokio::net::TcpStream::connect(address)).await {
+    match timeout(patience, tokio::net::TcpStream::connect(address)).await {
         Ok(connected) => connected.map(drop).map_err(|error| error.to_string()),
         Err(_) => Err("no answer in time".to_owned()),
     }

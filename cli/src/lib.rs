@@ -21,6 +21,7 @@ mod golden;
 mod help;
 mod ids;
 mod input;
+mod long_line;
 mod machine_keys;
 mod names;
 mod options;
@@ -107,7 +108,7 @@ fn run(cli: Cli) -> Exit {
             return failure.exit();
         }
     };
-    let session = Session { out, zone, global: cli.global, shunned: std::sync::OnceLock::new() };
+    let session = Session { out, zone, global: cli.global, late: std::sync::OnceLock::new() };
     let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => {

@@ -1,12 +1,14 @@
 //! What one run of the tool has: its output, its clock's zone, the settings of the network, and the ways to change
 //! something safely.
 
+use crate::cause::LateNodes;
 use crate::cluster::{ClusterCalls, Header};
 use crate::context;
 use crate::exit::Exit;
 use crate::failure::{Failure, chain};
 use crate::ids;
 use crate::input;
+use crate::long_line;
 use crate::options::{Global, Write};
 use crate::output::json::shows_forecast;
 use crate::output::{Items, Out, Report, Table};
@@ -22,7 +24,6 @@ use plantao_text::{Named, Say, Word};
 use serde_json::{Map, json};
 use std::sync::OnceLock;
 use std::time::Duration;
-use std::time::Instant;
 
 /// Life of a request that a script may repeat. The cluster grants ten minutes; the rest is for clocks that differ.
 const REPEATABLE_MS: i64 = 5 * 60 * 1_000;
@@ -36,8 +37,7 @@ pub(crate) struct Session {
     pub(crate) zone: Zone,
     /// As given on the command line and in the environment.
     pub(crate) global: Global,
-    /// Nodes that hung when the command began.
-    pub(crate) shunned: OnceLock<Vec<(String, Instant)>>,
+    pub(crate) late: OnceLock<LateNodes>,
 }
 
 /// What a write was about.
@@ -127,7 +127,16 @@ impl Session {
             attempt_timeout: default.attempt_timeout.min(patience),
             ..default
         };
-        ConnectOptions { retry, shunned: self.shunned.get().cloned().unwrap_or_default(), ..ConnectOptions::default() }
+        let mut options = ConnectOptions { retry, ..ConnectOptions::default() };
+        match self.late.get() {
+            None => {}
+            Some(LateNodes::Hung(hung)) => options.shunned.clone_from(hung),
+            Some(LateNodes::Far) => {
+                options.channel.connect_timeout = long_line::ATTEMPT_TIME_MAX;
+                options.retry.attempt_timeout = long_line::ATTEMPT_TIME_MAX.min(patience);
+            }
+        }
+        options
     }
 
     /// The zone of times, which knows each unit's own unless `--zone` names one for all.

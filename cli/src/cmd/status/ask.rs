@@ -2,6 +2,7 @@
 
 use crate::cause::{MAJORITY_WAIT, hung_after};
 use crate::failure::chain;
+use crate::long_line::far_nodes;
 use crate::session::Session;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
@@ -15,8 +16,6 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 /// A node that runs was heard within this time: a heartbeat's interval, and a slow line.
 pub(super) const FRESH_MS: u64 = 500;
-/// A clock is known to half a round trip. Above this, connecting to that node takes seconds.
-const SHORT_HALF_TRIP_MS: u64 = 200;
 /// How much longer than the admin ports a public port may take.
 const COMPUTERS_WAIT: Duration = Duration::from_secs(1);
 
@@ -30,29 +29,47 @@ pub(crate) struct Asked {
 
 /// In the order of the context.
 pub(crate) async fn ask(cluster: &Cluster) -> Vec<Asked> {
-    let asked = ask_once(cluster, Duration::ZERO).await;
-    let answers: Vec<&GetStatusResponse> = asked.iter().filter_map(|one| one.answer.as_ref().ok()).collect();
-    let is_hearsay =
-        |node: u64, heard_ms: u64| node != 0 && heard_ms <= FRESH_MS && answers.iter().all(|one| one.node_id != node);
-    let vouches = |one: &&GetStatusResponse| match one.role() {
+    let until = Instant::now() + cluster.policy().read_deadline;
+    let mut asked = ask_once(cluster, Duration::ZERO).await;
+    if has_silent(&asked) && is_vouched_for(&asked) {
+        // A node died this instant, or only its admin port is closed to us. A second look tells which.
+        sleep(Duration::from_millis(FRESH_MS)).await;
+        asked = ask_once(cluster, Duration::ZERO).await;
+    }
+    // A far node misses the short wait, and its first connection may run out of time.
+    while has_silent(&asked) && misses_a_far_node(&asked) && Instant::now() + Duration::from_millis(FRESH_MS) < until {
+        sleep(Duration::from_millis(FRESH_MS)).await;
+        asked = ask_once(cluster, until - Instant::now()).await;
+    }
+    asked
+}
+
+fn answers(asked: &[Asked]) -> impl Iterator<Item = &GetStatusResponse> {
+    asked.iter().filter_map(|one| one.answer.as_ref().ok())
+}
+
+fn has_silent(asked: &[Asked]) -> bool {
+    asked.iter().any(|one| one.answer.is_err())
+}
+
+fn has_answered(asked: &[Asked], node: u64) -> bool {
+    answers(asked).any(|one| one.node_id == node)
+}
+
+/// Whether a node that gave no answer was heard by another one a moment ago.
+fn is_vouched_for(asked: &[Asked]) -> bool {
+    let is_hearsay = |node: u64, heard_ms: u64| node != 0 && heard_ms <= FRESH_MS && !has_answered(asked, node);
+    answers(asked).any(|one| match one.role() {
         NodeRole::Leader => {
             one.members.iter().any(|other| is_hearsay(other.node_id, other.last_contact_ms.unwrap_or(u64::MAX)))
         }
         _ => is_hearsay(one.leader_id, one.leader_contact_ms),
-    };
-    let half_trips_ms = answers.iter().flat_map(|one| &one.members).filter_map(|member| member.clock_uncertainty_ms);
-    let has_long_line = half_trips_ms.max().is_some_and(|ms| ms > SHORT_HALF_TRIP_MS);
-    if answers.len() == asked.len() || !(has_long_line || answers.iter().any(vouches)) {
-        return asked;
-    }
-    // A node died this instant, its line is long, or only its admin port is closed to us. A second look tells which.
-    sleep(Duration::from_millis(FRESH_MS)).await;
-    if !has_long_line {
-        return ask_once(cluster, Duration::ZERO).await;
-    }
-    let patience = cluster.policy().read_deadline;
-    ask_once(&cluster.with_policy(RetryPolicy { attempt_timeout: patience, ..cluster.policy().clone() }), patience)
-        .await
+    })
+}
+
+/// Whether a node that gave no answer is reached by another one over a long line.
+fn misses_a_far_node(asked: &[Asked]) -> bool {
+    answers(asked).flat_map(far_nodes).any(|node| !has_answered(asked, node))
 }
 
 /// As [`ask`], and the computers that make backups. Only the public port lists those, and a status must not depend on it.
@@ -69,6 +86,8 @@ pub(super) async fn with_computers(cluster: &Cluster, session: &Session) -> (Vec
 
 /// Waits for the slower nodes for `patience_min` at least.
 async fn ask_once(cluster: &Cluster, patience_min: Duration) -> Vec<Asked> {
+    let attempt_timeout = cluster.policy().attempt_timeout.max(patience_min);
+    let cluster = &cluster.with_policy(RetryPolicy { attempt_timeout, ..cluster.policy().clone() });
     let (nodes, began, policy) = (cluster.admin_nodes(), Instant::now(), cluster.policy());
     let mut asked: Vec<_> = nodes
         .iter()
@@ -76,7 +95,7 @@ async fn ask_once(cluster: &Cluster, patience_min: Duration) -> Vec<Asked> {
         .collect();
     let mut asking: FuturesUnordered<_> =
         nodes.iter().enumerate().map(|(at, node)| async move { (at, node.get_status().await) }).collect();
-    let mut until = began + policy.attempt_timeout.max(patience_min);
+    let mut until = began + attempt_timeout;
     while let Ok(Some((at, answer))) = timeout_at(until, asking.next()).await {
         asked[at].answer = answer.map_err(|error| chain(&error));
         if asked[at].answer.is_ok() {
@@ -88,9 +107,8 @@ async fn ask_once(cluster: &Cluster, patience_min: Duration) -> Vec<Asked> {
 }
 
 fn has_majority(asked: &[Asked]) -> bool {
-    let answers = || asked.iter().filter_map(|one| one.answer.as_ref().ok());
-    answers().any(|one| {
+    answers(asked).any(|one| {
         let voters = || one.members.iter().filter(|member| member.role() != NodeRole::Learner);
-        2 * voters().filter(|voter| answers().any(|other| other.node_id == voter.node_id)).count() > voters().count()
+        2 * voters().filter(|voter| has_answered(asked, voter.node_id)).count() > voters().count()
     })
 }

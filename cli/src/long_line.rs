@@ -1,0 +1,40 @@
+//! Tells a node at the end of a long line from one that hangs. Both miss a command's first short wait.
+
+use plantao_proto::admin::v1::GetStatusResponse;
+use std::time::Duration;
+
+/// The time limit of a connection and of one call, if the network has a long line. A relayed call takes seven round trips.
+pub(crate) const ATTEMPT_TIME_MAX: Duration = Duration::from_secs(10);
+/// A clock is known to half a round trip. Above this, connecting to that node takes seconds.
+const SHORT_HALF_TRIP_MS: u64 = 200;
+
+/// The nodes that this one reaches over a long line.
+pub(crate) fn far_nodes(status: &GetStatusResponse) -> impl Iterator<Item = u64> {
+    let far = status.members.iter().filter(|other| other.clock_uncertainty_ms > Some(SHORT_HALF_TRIP_MS));
+    far.map(|other| other.node_id).filter(|node| {
+        status
+            .links
+            .iter()
+            .any(|link| link.reachable && (link.from_node_id, link.to_node_id) == (status.node_id, *node))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use plantao_proto::admin::v1::{Link, Member};
+
+    #[test]
+    fn neither_a_silent_node_nor_a_near_one_is_far() {
+        let is_far = |(half_trip_ms, reachable)| {
+            let status = GetStatusResponse {
+                node_id: 1,
+                members: vec![Member { node_id: 2, clock_uncertainty_ms: Some(half_trip_ms), ..Member::default() }],
+                links: vec![Link { from_node_id: 1, to_node_id: 2, reachable, ..Link::default() }],
+                ..GetStatusResponse::default()
+            };
+            far_nodes(&status).eq([2])
+        };
+        assert_eq!([(400, true), (400, false), (20, true)].map(is_far), [true, false, false]);
+    }
+}
