@@ -21,8 +21,8 @@ use crate::provisional::{NoteDelivery, Origin, Resolve, ServeUnit};
 use crate::time::ClusterTime;
 use crate::upgrade::Capability;
 use crate::{
-    agenda, archive, certificates, computers, consents, directory, imports, notices, oversight, patients, people,
-    privacy, purge, retirement, rotation,
+    agenda, archive, certificates, clock_ahead, computers, consents, directory, imports, notices, oversight, patients,
+    people, privacy, purge, retirement, rotation,
 };
 use minicbor::{Decode, Encode};
 
@@ -891,4 +891,8 @@ pub enum Command {
     /// A node or a copy is in a country.
     #[n(181)]
     DeclareCountry(#[n(0)] oversight::DeclareCountry),
+
+    /// Network time is ahead, and this is the time of day.
+    #[n(182)]
+    NoteTimeOfDay(#[n(0)] clock_ahead::NoteTimeOfDay),
 }

@@ -9,7 +9,7 @@
 //!           copies and drills (41 to 43)
 //! level 4   commands 44 to 59; any unit amends a patient; a no-show can be taken back
 //! level 5   commands from 60 to 181; a restored history has an identity and a parent
-//! level 6   the first step of an approval ends with that person's access; the rows of former levels stay
+//! level 6   commands from 182 on; the first step of an approval ends with that person's access; the rows of former levels stay
 //! ```
 
 use crate::id::ActorId;
@@ -29,6 +29,8 @@ pub const LEVEL_PEOPLE: u32 = 4;
 pub const LEVEL_HISTORIES: u32 = 5;
 /// The level from which an invitation, a rotation or an agreement to lift a legal hold counts only while its author is entitled.
 pub const LEVEL_APPROVALS: u32 = 6;
+/// The level from which terms end by the time of day while network time is ahead of it.
+pub const LEVEL_TIME_OF_DAY: u32 = 6;
 
 /// What the log carries, by the level that it needs.
 pub trait Leveled {

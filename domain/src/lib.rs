@@ -12,10 +12,10 @@
 //! ```text
 //! apply, access, codec, rows      what joins the areas
 //! command                         the list of commands: number, fields, area
-//! oversight, computers, privacy, rotation, purge, waits,
+//! oversight, computers, privacy, rotation, purge, waits, clock_ahead,
 //! imports, provisional, people, retirement, notices, certificates,
 //! erasures, archive, images, audit, upgrade, lead, agenda, records, consents, patients, directory, members, keys
-//! rule, level, row, bounds, trail, outcome, terms, id, time, view, …       what every area stands on
+//! rule, level, row, bounds, trail, outcome, terms, id, time, time_of_day, view, …   what every area stands on
 //! ```
 //! How a command is added: `docs/add-a-command.md`.
 #![deny(clippy::float_arithmetic, clippy::iter_over_hash_type, clippy::indexing_slicing)]
@@ -29,6 +29,7 @@ pub mod audit;
 pub mod bounds;
 mod cbor;
 pub mod certificates;
+pub mod clock_ahead;
 pub mod codec;
 pub mod command;
 pub mod computers;
@@ -60,6 +61,7 @@ pub mod rows;
 mod rule;
 mod terms;
 pub mod time;
+pub mod time_of_day;
 mod trail;
 pub mod upgrade;
 pub mod view;

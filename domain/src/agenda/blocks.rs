@@ -11,6 +11,7 @@ use crate::row::{key, prefix, read};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::terms::Sealed;
 use crate::time::{ClusterTime, Interval};
+use crate::time_of_day::time_of_day;
 use crate::trail::{Action, Module, Object};
 use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -123,7 +124,8 @@ impl Rule for BlockTime {
         let key =
             self.unit(case.view)?.and(blocks_key(self.resource)).ok_or(Rejection::Invalid { field: Field::Id })?;
         let mut all: Vec<Block> = read(case.view, &key)?.unwrap_or_default();
-        all.retain(|block| block.id != self.block.id && !block.is_outdated(case.at));
+        let today = time_of_day(case.view, case.at)?;
+        all.retain(|block| block.id != self.block.id && !block.is_outdated(today));
         if !self.remove {
             if self.keep_bookings != Some(true)
                 && let Some(holder) = first_overlap(case.view, self.resource, self.block.during, None)?

@@ -166,6 +166,7 @@ impl Command {
             Self::SwitchKeys(command) => ask(&**command),
             Self::RewrapKeys(command) => ask(command),
             Self::NotePurged(command) => ask(command),
+            Self::NoteTimeOfDay(command) => ask(command),
             Self::CountMinutes(command) => ask(command),
             Self::SetRetention(command) => ask(command),
             Self::SetHold(command) => ask(command),

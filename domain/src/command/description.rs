@@ -252,6 +252,7 @@ impl Command {
             | Self::SwitchKeys(_)
             | Self::RewrapKeys(_)
             | Self::NotePurged(_)
+            | Self::NoteTimeOfDay(_)
             | Self::CountMinutes(_)
             | Self::SetRetention(_)
             | Self::SetHold(_)

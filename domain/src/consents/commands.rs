@@ -8,6 +8,7 @@ use crate::row::{mark, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::terms::Sealed;
 use crate::time::ClusterTime;
+use crate::time_of_day::time_of_day;
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use crate::{directory, patients};
@@ -21,6 +22,16 @@ pub fn covers(row: &ConsentRow, purpose: Purpose, at: ClusterTime) -> bool {
         && row.valid_from <= at
         && row.valid_until.is_none_or(|until| at < until)
         && row.revoked_at.is_none_or(|revoked| at < revoked)
+}
+
+/// Whether a consent covers a purpose at the network time `at`. Its end is a day of the calendar, so the time of day decides.
+/// Its start may have been written by the clocks that were ahead, so network time decides that.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn covers_now(view: &dyn View, row: &ConsentRow, purpose: Purpose, at: ClusterTime) -> Result<bool, ViewFault> {
+    Ok(row.revoked_at.is_none_or(|revoked| at < revoked)
+        && covers(row, purpose, time_of_day(view, at)?.max(row.valid_from.min(at))))
 }
 
 /// A new consent. The same again (all but the sealed document) changes nothing, unless it was revoked since.

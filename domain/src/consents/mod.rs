@@ -8,5 +8,5 @@ pub(crate) mod rows;
 pub(crate) use commands::{GrantConsent, RevokeConsent};
 pub(crate) use rights::scope;
 
-pub use commands::{PURPOSES_MAX, covers};
+pub use commands::{PURPOSES_MAX, covers, covers_now};
 pub use objection::NoteObjection;

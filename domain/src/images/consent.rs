@@ -9,7 +9,7 @@
 
 use super::rows::ImageRow;
 use super::shelf::Shelf;
-use crate::consents::covers;
+use crate::consents::covers_now;
 use crate::consents::rows::{ConsentRow, Purpose, consent, consents_of_patient, has_objection, is_undone};
 use crate::id::{ConsentId, PatientId};
 use crate::outcome::{Rejection, What};
@@ -42,7 +42,7 @@ pub(super) fn check_consent(
     if row.revoked_at.is_some() {
         return Err(Rejection::Revoked.into());
     }
-    if covers(&row, Purpose::ClinicalImages, at) { Ok(()) } else { Err(Rejection::NotCovered.into()) }
+    if covers_now(view, &row, Purpose::ClinicalImages, at)? { Ok(()) } else { Err(Rejection::NotCovered.into()) }
 }
 
 /// Whether even an import needs a consent for this patient's images. Any revocation counts, because the purpose that another
@@ -66,7 +66,7 @@ pub fn read_block(view: &dyn View, image: &ImageRow, at: ClusterTime) -> Result<
             has_objection(view, patient)? || has_revoked(view, patient, &is_about_images)?
         }
     };
-    if !is_closed || any_consent(view, patient, &|_, row| Ok(covers(row, Purpose::ClinicalImages, at)))? {
+    if !is_closed || any_consent(view, patient, &|_, row| covers_now(view, row, Purpose::ClinicalImages, at))? {
         return Ok(None);
     }
     Ok(Some(Rejection::Revoked))

@@ -11,6 +11,7 @@ use super::rows::{self, Detail, ImportItem, ImportMark, ItemCursor, Subject};
 use crate::agenda::{self, BlockTime};
 use crate::id::{AppointmentId, ConsentId, ImageId, ImportId, PatientId, RecordId};
 use crate::outcome::Resource;
+use crate::time_of_day::time_of_day;
 use crate::view::{View, ViewFault};
 use crate::{audit, consents, digest, images, patients, records};
 
@@ -144,7 +145,8 @@ fn is_as_written(view: &dyn View, written: &BlockTime) -> Result<bool, ViewFault
     Ok(match agenda::block(view, written.resource, written.block.id)? {
         Some(block) => !written.remove && block == written.block,
         None => {
-            written.remove || written.block.is_outdated(audit::rows::trail_head(view)?.last_time.unwrap_or_default())
+            let at = audit::rows::trail_head(view)?.last_time.unwrap_or_default();
+            written.remove || written.block.is_outdated(time_of_day(view, at)?)
         }
     })
 }

@@ -17,6 +17,7 @@ use crate::row::read;
 use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::terms::{Actor, AppointmentState, Sealed};
 use crate::time::{ClusterTime, Interval};
+use crate::time_of_day::time_of_day;
 use crate::trail::{Action, Module, Object};
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -32,6 +33,7 @@ pub fn may_open_chart(
     now: ClusterTime,
     reach_ms: i64,
 ) -> Result<bool, ViewFault> {
+    let (at, now) = (now, time_of_day(view, now)?);
     let window = Interval { start: later(now, -reach_ms), end: later(now, reach_ms) };
     let registrations = patients::same_person(view, patient)?;
     for id in &registrations {
@@ -39,8 +41,11 @@ pub fn may_open_chart(
             return Ok(true);
         }
     }
+    // An access that is dated by clocks that were ahead has ended.
+    let is_current = |row: &&EmergencyRow| now == at || row.at <= later(now, EMERGENCY_MS);
     Ok(rows::emergencies(view, later(now, -EMERGENCY_MS))?
         .iter()
+        .filter(is_current)
         .any(|row| row.actor.id == reader.id && registrations.contains(&row.patient)))
 }
 
@@ -124,7 +129,8 @@ impl Rule for BreakGlass {
         case.actor.through.ok_or(Rejection::Denied)?;
         patients::patient(case.view, self.0)?.ok_or(Rejection::Unknown { what: What::Patient })?;
         // Two in one millisecond must both be listed. A delivered one keeps its time, or it would open the chart once more.
-        let at = match case.made_at {
+        let now = time_of_day(case.view, case.made_at.unwrap_or(case.at))?;
+        let at = match (case.made_at.is_some() || now != case.at).then_some(now) {
             None => rows::emergencies(case.view, case.at)?.first().map_or(case.at, |newest| later(newest.at, 1)),
             Some(made_at) => {
                 let since = rows::emergencies(case.view, made_at)?;

@@ -19,7 +19,7 @@ use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
 
 /// Long enough for a weekend.
-const INVITATION_MS: i64 = 3 * 86_400_000;
+pub(super) const INVITATION_MS: i64 = 3 * 86_400_000;
 
 /// A new person, or from format level 5 on one who comes back.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]

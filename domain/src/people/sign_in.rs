@@ -11,6 +11,7 @@ use crate::row::{put, read};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::terms::{Sealed, Tag};
 use crate::time::ClusterTime;
+use crate::time_of_day::time_of_day;
 use crate::trail::{Action, Module, Object};
 use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -114,7 +115,7 @@ impl Rule for Authenticate {
 
     fn decide(&self, case: &Case<'_>) -> Ruling {
         // A session that began while its unit was cut off lasts no longer for being delivered late.
-        let at = case.made_at.unwrap_or(case.at);
+        let at = time_of_day(case.view, case.made_at.unwrap_or(case.at))?;
         let row = rows::person(case.view, self.0)?;
         if case.made_at.is_some() && matches!(self.1, Step::SignIn { .. }) {
             let row = row.and_then(|row| Some(PersonRow { access: self.1.delivered(&row, at)?, ..row }));
@@ -140,6 +141,15 @@ impl Rule for Authenticate {
 }
 
 impl Access {
+    /// Ends each term no later than it would if it had begun at `now`.
+    pub(crate) fn begun_by(mut self, now: ClusterTime) -> Self {
+        let cut = |until: &mut ClusterTime, term_ms: i64| *until = later(now, term_ms).min(*until);
+        self.locked_until.iter_mut().for_each(|until| cut(until, LOCKOUT_MS));
+        self.invitation.iter_mut().for_each(|ticket| cut(&mut ticket.until, super::manage::INVITATION_MS));
+        self.sessions.iter_mut().for_each(|ticket| cut(&mut ticket.until, SESSION_MS));
+        self
+    }
+
     fn begin(&mut self, session: Ticket, now: ClusterTime) {
         self.sessions.retain(|running| now < running.until);
         let has_second_factor = session.has_second_factor && self.is_exposed.is_none();

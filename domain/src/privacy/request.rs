@@ -12,6 +12,7 @@ use crate::provisional::rows::PendingRow;
 use crate::row::{Edit, KeyRange, decode, each, prefix};
 use crate::rule::{About, Case, Done, Right, Rule, Ruling, Stop};
 use crate::terms::Role;
+use crate::time_of_day::time_of_day;
 use crate::trail::{Action, Module, Object};
 use crate::view::{View, ViewFault};
 use crate::{patients, people, waits};
@@ -206,10 +207,11 @@ pub(super) fn choose(case: &Case<'_>, basis: Basis, people: &[PatientId]) -> Res
             chosen.push(Chosen { patient, has_chart: term.has_chart, last_entry: term.last_entry });
         }
         let is_bound = basis == Basis::Expired || basis == Basis::Request && term.has_chart;
-        if is_bound && case.at < term.until {
+        let now = time_of_day(case.view, case.at)?;
+        if is_bound && now < term.until {
             return Err(Rejection::StillKept { patient: person, until: term.until }.into());
         }
-        if let Some((_, first)) = term.last_held.filter(|(start, _)| basis == Basis::Request && *start > case.at) {
+        if let Some((_, first)) = term.last_held.filter(|(start, _)| basis == Basis::Request && *start > now) {
             return Err(Rejection::StillBooked { first }.into());
         }
     }

@@ -13,6 +13,7 @@ use crate::row::PAGE_ROWS_MAX;
 use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::terms::AppointmentState;
 use crate::time::{ClusterTime, Interval};
+use crate::time_of_day::time_of_day;
 use crate::trail::{Action, Module, Object};
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -70,6 +71,7 @@ pub fn retention(view: &dyn View, patient: PatientId) -> Result<Option<Retention
 /// # Errors
 /// The rows cannot be read.
 pub fn expired(view: &dyn View, patient: PatientId, now: ClusterTime) -> Result<Option<Retention>, ViewFault> {
+    let now = time_of_day(view, now)?;
     let newest = records::records_of_patient(view, patient, None, Order::Descending, None, 1)?.pop();
     let is_recent = newest.is_some_and(|(_, row)| years_after(row.authored_at, CHART_YEARS_MIN) > now);
     if is_recent && !patients::is_withdrawn(view, patient)? {

@@ -148,6 +148,9 @@ macro_rules! with_table {
             PENDING_STEP = 0xd3: (rows::StepRow, 5, KeptSealed);
             SERVED_UNIT = 0xd4: (UnitId, 5, Untouched);
 
+            // Network time that is ahead
+            TIME_OF_DAY = 0xdf: (crate::time_of_day::TimeOfDayRow, 6, Untouched);
+
             // Erasure, rotation and purge
             HOLD = 0xe0: (privacy::HoldRow, 5, Deleted);
             ERASURE = 0xe1: (privacy::ErasureRow, 5, Kept);

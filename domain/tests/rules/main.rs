@@ -11,6 +11,7 @@ mod bytes;
 mod certificates;
 mod chart;
 mod clinical;
+mod clock_ahead;
 mod cluster;
 mod computers;
 mod desk;

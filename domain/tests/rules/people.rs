@@ -6,7 +6,7 @@ use plantao_domain::outcome::Resource;
 use plantao_domain::people::*;
 use plantao_domain::*;
 
-fn invite(n: u8, role: Role, units: &[u8]) -> Command {
+pub(crate) fn invite(n: u8, role: Role, units: &[u8]) -> Command {
     Command::InvitePerson(Invite {
         id: person(n),
         role,
@@ -21,15 +21,15 @@ fn manage(n: u8, change: Change) -> Command {
     Command::ManagePerson(Manage(person(n), change))
 }
 
-fn step(n: u8, step: Step) -> Command {
+pub(crate) fn step(n: u8, step: Step) -> Command {
     Command::Authenticate(Authenticate(person(n), step))
 }
 
-fn enrol(n: u8) -> Command {
+pub(crate) fn enrol(n: u8) -> Command {
     step(n, Step::Enrol { invitation: tag(n), secrets: sealed("hash"), recovery_codes: vec![tag(50)], step: 5 })
 }
 
-fn sign_in(n: u8, factor: Factor) -> Command {
+pub(crate) fn sign_in(n: u8, factor: Factor) -> Command {
     step(n, Step::SignIn { checked: Tag(digest::of_bytes(&sealed("hash").0)), factor, session: tag(60) })
 }
 

@@ -113,7 +113,9 @@ fn released_stories() -> Vec<(World, Vec<Command>)> {
 
 /// All samples. Those of a level that is not released are added here.
 pub(crate) fn stories() -> Vec<(World, Vec<Command>)> {
-    released_stories()
+    let mut stories = released_stories();
+    stories.push((World::begun_at(6), crate::clock_ahead::samples()));
+    stories
 }
 
 /// A node that replays a released log must reach the answers and the rows of the node that wrote it.

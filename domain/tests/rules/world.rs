@@ -219,7 +219,7 @@ pub(crate) fn entitled(command: &Command) -> Actor {
         StoreBackupFile(_) | DeleteBackupFile(_) | ReportBackupFailure(_) => return computer_actor(),
         SetDeskSettings(_) | SetStatement(_) | OpenCopy(_) | EndCopy(_) | ReviewAlert(_) | SignReview(_) => Role::Dpo,
         OpenIncident(_) | AddIncidentEntry(_) | SetTransferBasis(_) | DeclareCountry(_) => Role::Dpo,
-        NoteUse(_) => Role::Node,
+        NoteUse(_) | NoteTimeOfDay(_) => Role::Node,
         _ => Role::Clinician,
     };
     who(role, None)

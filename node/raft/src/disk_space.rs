@@ -41,7 +41,8 @@ pub fn free_bytes(directory: &Path) -> Option<u64> {
     rustix::fs::statvfs(directory).ok().as_ref().map(usable_bytes)
 }
 
-fn usable_bytes(disk: &StatVfs) -> u64 {
+/// The free bytes of a disk, or zero if it has no room for further files.
+pub fn usable_bytes(disk: &StatVfs) -> u64 {
     // A file system without a limit on files reports zero for both numbers.
     let lacks_files = disk.f_files > 0 && disk.f_favail < FREE_FILES_MIN;
     if lacks_files { 0 } else { disk.f_bavail.saturating_mul(disk.f_frsize) }

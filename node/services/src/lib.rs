@@ -33,5 +33,6 @@ pub mod survivor;
 pub mod tasks;
 pub mod telemetry;
 pub mod time_floor;
+pub mod time_of_day;
 mod units;
 pub mod upgrade;

@@ -57,9 +57,10 @@ impl Protection {
         let within =
             whole.map(|one| one.during.end.min(period.end).millis() - one.during.start.max(period.start).millis());
         let (everybody, restored_at) = (rows::people(view)?, plantao_domain::archive::restored_at(view)?);
+        let now_of_day = self.requests.time_of_day()?;
         let people = People {
             failed_sign_ins: rows::failed_sign_ins(view, period)?,
-            locked: everybody.iter().filter(|one| one.is_locked(now)).count(),
+            locked: everybody.iter().filter(|one| one.is_locked(now_of_day)).count(),
             reviews_due: everybody.iter().filter(|one| one.needs_review(now, restored_at)).count(),
             emergencies: self.requests.unreviewed_emergencies()?.len(),
         };

@@ -123,6 +123,7 @@ tasks! {
     StandIn = "stand_in", Restart, "finds a node for the callers while the disk is bad";
     Names = "names", Restart, "saves the last good address of each name";
     TimeFloor = "time_floor", Restart, "saves the last time that a majority agreed on";
+    TimeOfDay = "time_of_day", Restart, "notes the time of day while network time is ahead";
     Events = "events", Restart, "records events";
     NodeMetrics = "node_metrics", Restart, "refreshes the metrics of the node";
     DiskMetrics = "disk_metrics", Restart, "refreshes the metrics of the disks";

@@ -3,9 +3,10 @@
 
 use crate::cluster::lead::tool;
 use crate::cluster::machine::{FAKETIME, has_faketime};
-use crate::support::world::{World, id};
+use crate::support::gallery::{image, png, put};
+use crate::support::world::{MINUTE, World, id};
 use plantao_client::Id;
-use plantao_proto::public::v1::RequestHeader;
+use plantao_proto::public::v1::{GrantConsentRequest, MediaType, Purpose, RequestHeader};
 use plantao_tests::wait::until;
 use std::time::SystemTime;
 
@@ -51,6 +52,7 @@ pub(crate) async fn clocks_that_were_hours_ahead_stop_no_write(world: &mut World
         through.add_record(request).await.map(drop).map_err(|error| error.to_string())
     })
     .await;
+    a_consent_that_ends_in_four_hours_covers_a_photograph(world).await;
     for command in ["status", "doctor"] {
         until("an operator to see it", || async {
             let (code, said) = tool(&world.network, &[command]).await;
@@ -61,4 +63,25 @@ pub(crate) async fn clocks_that_were_hours_ahead_stop_no_write(world: &mut World
         .await;
     }
     world.network.digests_agree().await;
+}
+
+async fn a_consent_that_ends_in_four_hours_covers_a_photograph(world: &World) {
+    let (through, patient, consent) = (world.through("jardins"), world.patients[0], id());
+    let now_ms = jiff::Timestamp::now().as_millisecond();
+    let request = GrantConsentRequest {
+        consent_id: consent.to_wire(),
+        patient_id: patient.to_wire(),
+        unit_id: world.centro.unit.to_wire(),
+        purposes: vec![Purpose::ClinicalImages.into()],
+        valid_from_ms: now_ms,
+        valid_until_ms: now_ms + 240 * MINUTE,
+        document: b"{}".to_vec().into(),
+        ..Default::default()
+    };
+    through.grant_consent(request).await.unwrap();
+    until("the leader to note the time of day", || async {
+        let photograph = image(world, patient, consent, MediaType::Png);
+        put(&through, &photograph, &png(8)).await.map(drop).map_err(|error| error.to_string())
+    })
+    .await;
 }

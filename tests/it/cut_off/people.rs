@@ -146,6 +146,9 @@ pub(super) async fn thirty_days_with_the_computer_off_do_not_count(world: &mut W
     let request =
         wire::RegisterPatientRequest { header: header_later(30 * 24 + 60), ..registration(world, id(), "Telma Rios") };
     provisional(reception.register_patient(request).await);
+    // Nobody has checked this node's clock, so a program whose clock is right may write too.
+    let request = wire::RegisterPatientRequest { header: header_later(0), ..registration(world, id(), "Olga Paz") };
+    provisional(reception.register_patient(request).await);
 
     restart_with_clock(world, "+793h", &[]).await;
     assert_eq!(number(&sign_in_later(world, "vera", 30 * 24 + 73).await.unwrap_err()), Some("2112"));

@@ -7,7 +7,8 @@
 //! ```
 
 use std::collections::BTreeMap;
-use std::process::Command;
+use std::process::{Child, Command};
+use std::time::Duration;
 
 /// Most routers hand out the same few addresses, so all units have this one.
 pub(crate) const PRIVATE: &str = "192.168.0.10";
@@ -22,6 +23,7 @@ pub(crate) struct Internet {
     prefix: String,
     namespaces: Vec<String>,
     addresses: BTreeMap<String, String>,
+    long_line: Option<Child>,
 }
 
 impl Internet {
@@ -32,7 +34,7 @@ impl Internet {
             return None;
         }
         let prefix = format!("nat{:08x}", getrandom::u32().unwrap());
-        let mut internet = Self { prefix, namespaces: Vec::new(), addresses: BTreeMap::new() };
+        let mut internet = Self { prefix, namespaces: Vec::new(), addresses: BTreeMap::new(), long_line: None };
         internet.add("internet");
         internet.shell("internet", "ip link add br0 type bridge; ip link set br0 up");
         Some(internet)
@@ -144,6 +146,21 @@ impl Internet {
         self.shell(&format!("{machine}-router"), &rule);
     }
 
+    /// The line of the one machine whose number is `host` gets this round trip.
+    pub(crate) fn lengthen_line(&mut self, host: u8, round_trip: Duration) {
+        let (script, one_way) = (include_str!("long_line.py"), (round_trip / 2).as_secs_f64().to_string());
+        let words = ["netns", "exec", &self.namespace("internet"), "python3", "-c", script, &one_way];
+        self.long_line = Some(Command::new("ip").args(words).spawn().unwrap());
+        self.shell(
+            "internet",
+            &format!(
+                "timeout 30 sh -c 'until ip link show far; do sleep 0.1; done'
+                 ip link add br1 type bridge; ip link set near up; ip link set far up; ip link set br1 up
+                 ip link set near master br0; ip link set far master br1; ip link set to{host} master br1"
+            ),
+        );
+    }
+
     /// Runs `work` while the router of `machine` sends 4 Mbit/s and queues three seconds of data. Returns the median of that
     /// queue in milliseconds, over the time in which there was one.
     pub(crate) fn queue_on_a_slow_line(&self, machine: &str, work: impl FnOnce() + Send) -> u64 {
@@ -181,6 +198,9 @@ impl Internet {
 
 impl Drop for Internet {
     fn drop(&mut self) {
+        if let Some(mut line) = self.long_line.take() {
+            let _ = line.kill().and_then(|()| line.wait());
+        }
         for namespace in &self.namespaces {
             let _ = Command::new("ip").args(["netns", "delete", namespace]).status();
         }

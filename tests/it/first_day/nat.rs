@@ -105,6 +105,30 @@ fn a_new_public_computer_replaces_a_lost_hub_and_nobody_visits_a_unit() {
     site.run("jardins", &format!("{software} agenda get v8-0 && {software} agenda get v9-0"));
 }
 
+#[test]
+#[ignore = "tier long"]
+fn commands_reach_a_unit_behind_a_hub_and_a_line_of_800_ms() {
+    let internet = Internet::new().filter(|_| has_python("fcntl") && fs::exists("/dev/net/tun").unwrap());
+    let Some(mut internet) = internet else {
+        return skip("it needs root, iproute2, nftables, conntrack and tap devices");
+    };
+    internet.public("cofre", 3);
+    internet.behind_nat("centro", 11, PRIVATE);
+    internet.behind_nat("jardins", 12, PRIVATE);
+    internet.behind_nat(OFFICE, 20, "192.168.0.20");
+    let mut site = Site::on(internet);
+    site.follow(MANUAL);
+    let software = set_up_clinic(&site).replace("--timeout 5", "--timeout 20");
+    site.internet_mut().lengthen_line(12, Duration::from_millis(800));
+    site.stop("centro", Signal::KILL);
+    both_work(&site, &software, ["jardins", "jardins"], 8);
+
+    // Writes work, so the first answer of each command must say so.
+    let (code, said) = site.spawn(OFFICE, "plantao status --check").end();
+    assert_eq!(code, 4, "{said}");
+    assert!(site.run(OFFICE, "plantao member list").contains("jardins"));
+}
+
 fn the_hub_is_named(site: &Site) {
     let said = site.until(OFFICE, "plantao status --check", 0, "só se alcançam por meio de cofre");
     assert!(said.contains("encaminhe a porta 7402"), "{said}");

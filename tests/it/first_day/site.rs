@@ -116,6 +116,10 @@ impl Site {
         site
     }
 
+    pub(super) fn internet_mut(&mut self) -> &mut Internet {
+        self.internet.as_mut().unwrap()
+    }
+
     pub(super) fn internet(&self) -> &Internet {
         self.internet.as_ref().unwrap()
     }

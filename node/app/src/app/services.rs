@@ -31,8 +31,8 @@ use plantao_node_services::protection::Protection;
 use plantao_node_services::survivor::Survivors;
 use plantao_node_services::tasks::Task;
 use plantao_node_services::telemetry::RequestMeter;
-use plantao_node_services::time_floor;
 use plantao_node_services::upgrade::Upgrades;
+use plantao_node_services::{time_floor, time_of_day};
 use plantao_proto::admin::v1::archive_service_server::ArchiveServiceServer;
 use plantao_proto::admin::v1::certificate_service_server::CertificateServiceServer;
 use plantao_proto::admin::v1::cluster_service_server::ClusterServiceServer;
@@ -110,6 +110,8 @@ impl App {
             let (consensus, outages, tls, file) = parts.clone();
             time_floor::keep(consensus, outages, tls, file)
         });
+        let (requests, identity) = (self.requests.clone(), self.core.tls.identity());
+        self.tasks.supervise(Task::TimeOfDay, move || time_of_day::keep(requests.clone(), identity.clone()));
         self.tasks.supervise(Task::Outages, move || outages.clone().run());
         self.tasks.supervise(Task::Notices, move || notices.clone().run());
         self.serve_peer(public, join);

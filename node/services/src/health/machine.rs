@@ -37,7 +37,7 @@ pub(super) fn volume(path: &Path) -> Result<Volume, String> {
     // The number is signed on some machines and not on others; its lower half is what the tables have.
     let kind = rustix::fs::statfs(path).map_err(told)?.f_type as u64 & 0xffff_ffff;
     Ok(Volume {
-        available_bytes: figures.f_bavail.saturating_mul(figures.f_frsize),
+        available_bytes: plantao_node_raft::disk_space::usable_bytes(&figures),
         total_bytes: figures.f_blocks.saturating_mul(figures.f_frsize),
         read_only: figures.f_flag.contains(StatVfsMountFlags::RDONLY),
         kind: kind_of(kind),

@@ -73,7 +73,7 @@ pub async fn watch_disks(places: [(&'static str, PathBuf); 2]) {
             let asked = plantao_node_base::work::blocking(move || rustix::fs::statvfs(&directory)).await;
             // The component that needs a missing directory reports it.
             let Ok(Ok(figures)) = asked else { continue };
-            gauge!(DISK_FREE, "disk" => *place).set(number(figures.f_bavail.saturating_mul(figures.f_frsize)));
+            gauge!(DISK_FREE, "disk" => *place).set(number(plantao_node_raft::disk_space::usable_bytes(&figures)));
             gauge!(DISK_SIZE, "disk" => *place).set(number(figures.f_blocks.saturating_mul(figures.f_frsize)));
         }
     }

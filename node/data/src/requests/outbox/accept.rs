@@ -122,7 +122,7 @@ impl Requests {
         if let Some(written) = self.in_network_time(&mut request).await? {
             return Ok(Some(written));
         }
-        request.proposed_at = self.outbox_time();
+        request.proposed_at = self.time_of_request(request.not_after);
         match early_answer(&**self.state(), &request)? {
             None => {}
             Some(Outcome::Rejected(rejection)) => return Err(Error::Rejected(rejection, 0)),

@@ -12,6 +12,9 @@ const CONFIRMED_WITHIN: Duration = Duration::from_secs(2);
 /// A clock that is this far before the last entry may have been reset.
 const SET_BACK_MIN: Duration = Duration::from_secs(3_600);
 
+/// A request that is overdue by this much was not delayed on its way: one of the two clocks is wrong.
+const WRONG_BY_MS_MIN: i64 = 60_000;
+
 pub(super) struct Contact {
     /// Set while a read waits for its confirmation.
     waiting_since: Option<Instant>,
@@ -100,6 +103,16 @@ impl Requests {
     /// The time of provisional work. A clock that was reset does not date it before the cut.
     pub(super) fn outbox_time(&self) -> ClusterTime {
         self.consensus().time().max(self.confirmed_at())
+    }
+
+    /// The time by which a request with this limit is judged. A clock that nobody has checked since the start may be days ahead,
+    /// so the request has expired only if the last time that a majority agreed on says so too.
+    pub(super) fn time_of_request(&self, not_after: ClusterTime) -> ClusterTime {
+        let now = self.outbox_time();
+        let was_confirmed = self.outbox().contact().was_confirmed;
+        let certain_ms = self.consensus().floor_ms().unwrap_or(i64::MIN).max(self.confirmed_at().millis());
+        let is_clock_far_ahead = now.millis().saturating_sub(not_after.millis()) >= WRONG_BY_MS_MIN;
+        if !was_confirmed && is_clock_far_ahead && not_after.millis() >= certain_ms { not_after } else { now }
     }
 
     /// A node that was cut off when it stopped, or that still has requests, is cut off from its start on.

@@ -246,9 +246,9 @@ impl Requests {
         let Some(patient) = image.patient.filter(|_| image.shelf() == Shelf::Images) else { return Ok(image) };
         let mut covering = Vec::new();
         for id in rows::same_person(view, patient)? {
-            let given = rows::consents_of_patient(view, id, None, PAGE_ROWS_MAX)?.into_iter();
-            covering
-                .extend(given.filter(|(_, row)| consents::covers(row, Purpose::ClinicalImages, now)).map(|(id, _)| id));
+            for (consent, row) in rows::consents_of_patient(view, id, None, PAGE_ROWS_MAX)? {
+                covering.extend(consents::covers_now(view, &row, Purpose::ClinicalImages, now)?.then_some(consent));
+            }
         }
         let own = image.consent.filter(|own| covering.contains(own));
         Ok(NewImage { consent: own.or(covering.first().copied()).or(image.consent), ..image })

@@ -62,7 +62,7 @@ impl Requests {
         patient: PatientId,
         reach_ms: i64,
     ) -> Result<bool, Error> {
-        let (own, now) = (rows::same_person(self.view(), patient)?, self.consensus().time().millis());
+        let (own, now) = (rows::same_person(self.view(), patient)?, self.time_of_day()?.millis());
         for item in rows::pending_items(self.view(), reader.unit, None, PAGE_ROWS_MAX)? {
             let Object::Appointment(id) = item.object else { continue };
             if item.author.id == reader.id || !item.patient.is_some_and(|patient| own.contains(&patient)) {

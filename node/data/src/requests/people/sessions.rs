@@ -81,14 +81,15 @@ impl Requests {
         let is_in_time =
             self.data_age_ms() <= CUT_OFF_MS_MAX || (self.is_local() && self.cut_off_ms() <= self.accept_for_ms());
         let row = rows::person(self.view(), token.person)?.filter(|_| is_in_time);
-        row.and_then(|row| row.session(&token.digest, self.consensus().time()).map(|session| (row, session)))
-            .ok_or(Error::NoSession)
+        let now = self.time_of_day()?;
+        row.and_then(|row| row.session(&token.digest, now).map(|session| (row, session))).ok_or(Error::NoSession)
     }
 
     pub async fn invitation(&self, token: &Token) -> Result<PersonRow, Error> {
         self.catch_up().await?;
+        let now = self.time_of_day()?;
         rows::person(self.view(), token.person)?
-            .filter(|row| row.is_invited(&token.digest, self.consensus().time()))
+            .filter(|row| row.is_invited(&token.digest, now))
             .ok_or(Error::NoSession)
     }
 
@@ -204,7 +205,7 @@ impl Requests {
         let mut all = self.0.sessions.tries_alone.lock().unwrap_or_else(PoisonError::into_inner);
         all.retain(|_, (_, last)| last.elapsed() < ALONE_LOCKOUT);
         let tries = all.get(&row.id).map_or(0, |(tries, _)| *tries);
-        if tries < ALONE_TRIES_MAX && !row.is_locked(self.consensus().time()) {
+        if tries < ALONE_TRIES_MAX && self.time_of_day().is_ok_and(|now| !row.is_locked(now)) {
             if *step != Step::Fail {
                 all.remove(&row.id);
                 return Written::new(Outcome::Confirmed { version: 1, changed: false, node: None }, 0);

@@ -181,6 +181,14 @@ impl DecidedRequestsCache {
 }
 
 impl Requests {
+    /// The time by which sessions, lockouts and other terms end.
+    ///
+    /// # Errors
+    /// The rows cannot be read.
+    pub fn time_of_day(&self) -> Result<ClusterTime, ViewFault> {
+        plantao_domain::time_of_day::time_of_day(&**self.state(), self.consensus().time())
+    }
+
     /// Says in network time until when a request may be applied; or gives the answer, if it has one already.
     pub(in crate::requests) async fn in_network_time(&self, envelope: &mut Envelope) -> Result<Option<Written>, Error> {
         // In this order: the rows are at least as new as the time.

@@ -224,7 +224,7 @@ pub(super) fn signed_in(request: &v1::SignInRequest, written: Written, id: Actor
 }
 
 pub(super) fn person(row: &PersonRow, profile: Profile, requests: &Requests) -> Result<v1::Person, Error> {
-    let now = requests.consensus().time();
+    let now = requests.time_of_day()?;
     let state = match row {
         PersonRow { ended_at: Some(_), .. } => PersonState::Ended,
         PersonRow { awaits_second_to: Some(_), .. } => PersonState::Unconfirmed,

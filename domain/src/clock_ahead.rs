@@ -1,0 +1,57 @@
+//! The command that keeps [the time of day](crate::time_of_day) while network time stands still.
+
+use crate::level::LEVEL_TIME_OF_DAY;
+use crate::outcome::Rejection;
+use crate::row::put;
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::time::ClusterTime;
+use crate::time_of_day::{TimeOfDayRow, row_key};
+use crate::trail::{Action, Module, Object};
+use crate::view::{Changes, View, ViewFault};
+use crate::{members, people};
+use minicbor::{Decode, Encode};
+
+/// The leader reports the time on which the clocks of a majority agree.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteTimeOfDay(#[n(0)] pub ClusterTime);
+
+impl NoteTimeOfDay {
+    /// Whether clocks that show this may be right. A date before the network began comes from empty clock batteries.
+    ///
+    /// # Errors
+    /// The rows cannot be read.
+    pub fn is_plausible(self, view: &dyn View) -> Result<bool, ViewFault> {
+        Ok(members::rows::cluster(view)?.is_some_and(|cluster| cluster.created_at <= self.0))
+    }
+}
+
+impl Rule for NoteTimeOfDay {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_TIME_OF_DAY
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let (day, mut changes) = (self.0.min(case.at), Changes::new());
+        if !self.is_plausible(case.view)? {
+            return Err(Rejection::TimeOutOfRange.into());
+        }
+        put(&mut changes, row_key(), &TimeOfDayRow { network: case.at, day });
+        // A lockout or a session that began by the wrong clocks would last until the calendar reaches them.
+        for mut person in people::rows::people(case.view)? {
+            let access = person.access.clone().begun_by(day);
+            if access != person.access {
+                person.access = access;
+                put(&mut changes, people::rows::person_key(person.id), &person);
+            }
+        }
+        Ok(Done::unlisted(changes))
+    }
+}

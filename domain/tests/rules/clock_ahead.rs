@@ -1,0 +1,93 @@
+//! Terms end by the time of day while network time is ten years ahead and stands still.
+
+use crate::people::{enrol, invite, sign_in, step};
+use crate::world::*;
+use plantao_domain::clock_ahead::NoteTimeOfDay;
+use plantao_domain::outcome::Resource;
+use plantao_domain::people::{Factor, Step};
+use plantao_domain::*;
+
+const DAY_MS: i64 = 86_400_000;
+const AHEAD: i64 = START + 3_650 * DAY_MS;
+
+fn note(day_ms: i64) -> Command {
+    Command::NoteTimeOfDay(NoteTimeOfDay(time(day_ms)))
+}
+
+pub(crate) fn samples() -> Vec<Command> {
+    vec![note(START + 2_000)]
+}
+
+/// Gives the code of the refusal, or 0.
+fn send_ahead(world: &mut World, command: Command) -> u16 {
+    world.now = AHEAD - 1_000;
+    if let Outcome::Rejected(rejection) = world.send(command) { rejection.code() } else { 0 }
+}
+
+#[test]
+fn a_consent_covers_photographs_until_its_own_end() {
+    let mut world = with_stores(World::begun_at(6));
+    let mut consent = grant(7, 1, 1);
+    if let Command::GrantConsent { valid_until, .. } = &mut consent {
+        *valid_until = Some(time(START + 365 * DAY_MS));
+    }
+    assert_eq!(world.send(consent), confirmed(1, true));
+    let upload = |n| {
+        let mut command = open_upload(n, n, 1);
+        if let Command::OpenUpload { image, .. } = &mut command {
+            image.consent = Some(crate::world::consent(7));
+        }
+        command
+    };
+    let refused = Rejection::NotCovered.code();
+    let story = [upload(1), note(START + DAY_MS), upload(2), note(START + 365 * DAY_MS), upload(3)];
+    assert_eq!(story.map(|command| send_ahead(&mut world, command)), [refused, 0, 0, 0, refused]);
+}
+
+#[test]
+fn a_lockout_and_a_session_that_began_by_the_wrong_clocks_end_in_their_usual_time() {
+    let mut world = World::begun_at(6);
+    for command in [invite(1, Role::Manager, &[]), enrol(1), sign_in(1, Factor::Code(6))] {
+        assert_eq!(send_ahead(&mut world, command), 0);
+    }
+    for _ in 0..10 {
+        send_ahead(&mut world, step(1, Step::Fail));
+    }
+    let (locked, day) = (Rejection::SignInRefused.code(), START + DAY_MS);
+    let story = [
+        (note(day), 0),
+        (sign_in(1, Factor::Session), locked),
+        (note(day + 15 * 60_000), 0),
+        (sign_in(1, Factor::Session), 0),
+        (note(day + DAY_MS), 0),
+        (sign_in(1, Factor::Session), locked),
+    ];
+    for (line, (command, expected)) in story.into_iter().enumerate() {
+        assert_eq!(send_ahead(&mut world, command), expected, "line {line}");
+    }
+}
+
+#[test]
+fn emergency_access_ends_after_an_hour_of_the_day() {
+    let (mut world, day) = (World::begun_at(6), START + DAY_MS);
+    let emergency = Command::BreakGlass(people::BreakGlass(patient(1), sealed("motivo")));
+    let reader = entitled(&emergency);
+    let story = [emergency.clone(), note(day), emergency, note(day + 3_000_000), note(day + 3_700_000)];
+    let opens = story.map(|command| {
+        assert_eq!(send_ahead(&mut world, command), 0);
+        people::may_open_chart(&world.rows, &reader, patient(1), time(AHEAD), DAY_MS).unwrap()
+    });
+    assert_eq!(opens, [true, false, true, true, false]);
+}
+
+#[test]
+fn blocks_of_the_coming_days_stay_and_a_date_before_the_network_began_is_refused() {
+    let (mut world, resource) = (World::begun_at(6), Resource::Room(room(1)));
+    let block = |n: u8| {
+        let block = agenda::Block { id: appointment(n), during: hours(n.into(), i64::from(n) + 1), reason: sealed("") };
+        Command::BlockTime(agenda::BlockTime { resource, block, remove: false, keep_bookings: None })
+    };
+    let story = [note(0), note(START + 60_000), block(1), block(2)];
+    assert_eq!(story.map(|command| send_ahead(&mut world, command)), [Rejection::TimeOutOfRange.code(), 0, 0, 0]);
+    assert_eq!(agenda::blocks(&world.rows, resource, hours(0, 9)).unwrap().len(), 2);
+}

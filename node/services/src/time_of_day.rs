@@ -1,0 +1,37 @@
+//! While network time is ahead and stands still, the leader writes the time of day into the log.
+
+use plantao_client_core::identity::Identity;
+use plantao_domain::Command;
+use plantao_domain::clock_ahead::NoteTimeOfDay;
+use plantao_domain::time_of_day::time_of_day;
+use plantao_domain::upgrade::LEVEL_TIME_OF_DAY;
+use plantao_node_data::requests::{Error, Requests, propose_as_node};
+use std::time::Duration;
+use tracing::debug;
+
+const LOOK_EVERY: Duration = Duration::from_secs(2);
+/// The shortest term that the time of day ends is a lockout of 15 minutes. Each step costs an entry of the log.
+const STEP_MS: u64 = 5 * 60_000;
+
+pub async fn keep(requests: Requests, identity: Identity) {
+    loop {
+        tokio::time::sleep(LOOK_EVERY).await;
+        if let Err(error) = note_if_due(&requests, &identity).await {
+            debug!(%error, "the time of day is noted later");
+        }
+    }
+}
+
+async fn note_if_due(requests: &Requests, identity: &Identity) -> Result<(), Error> {
+    let (consensus, view) = (requests.consensus(), &**requests.state());
+    if consensus.ahead().is_none() || consensus.status().leader != Some(consensus.node()) {
+        return Ok(());
+    }
+    let Some(note) = consensus.agreed_time().map(NoteTimeOfDay) else { return Ok(()) };
+    let noted = time_of_day(view, consensus.progress().time)?;
+    let is_due = noted.millis().abs_diff(note.0.millis()) >= STEP_MS;
+    if is_due && requests.level()? >= LEVEL_TIME_OF_DAY && note.is_plausible(view)? {
+        propose_as_node(requests, identity, Command::NoteTimeOfDay(note)).await?;
+    }
+    Ok(())
+}
