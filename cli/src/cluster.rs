@@ -80,6 +80,26 @@ macro_rules! lists {
     };
 }
 
+impl ClusterCalls {
+    /// Heads of a patient's records, as one answer with the first page's position and gaps.
+    pub(crate) async fn records(&self, request: v1::ListRecordsRequest) -> Result<v1::ListRecordsResponse, Failure> {
+        let page = |token| {
+            let page = Some(v1::Page { size: PAGE_ITEMS, token });
+            self.cluster.list_records(v1::ListRecordsRequest { read: Some(self.read), page, ..request.clone() })
+        };
+        let mut all = page(Default::default()).await?;
+        for _ in 0..PAGES_MAX {
+            if all.next_page_token.is_empty() {
+                return Ok(all);
+            }
+            let next = page(all.next_page_token).await?;
+            all.records.extend(next.records);
+            all.next_page_token = next.next_page_token;
+        }
+        Err(Failure::BadAnswer { why: format!("a list of more than {PAGES_MAX} pages") })
+    }
+}
+
 lists! {
     /// All units.
     units(): list_units(ListUnitsRequest {}) -> Unit in units;
@@ -94,12 +114,6 @@ lists! {
     appointments(of: &v1::list_appointments_request::Of, from_ms: i64, to_ms: i64):
         list_appointments(ListAppointmentsRequest { of: Some(of.clone()), from_ms: from_ms, to_ms: to_ms })
         -> Appointment in appointments;
-    /// Heads of a patient's records.
-    records(patient: Id, newest_first: bool, with_withdrawn: bool):
-        list_records(ListRecordsRequest {
-            patient_id: patient.to_wire(), newest_first: newest_first, with_withdrawn: with_withdrawn
-        })
-        -> RecordHead in records;
     /// A patient's images, without what is sealed.
     images(patient: Id, newest_first: bool):
         list_images(ListImagesRequest { patient_id: patient.to_wire(), newest_first: newest_first })

@@ -217,6 +217,7 @@ pub const fn purpose_code(purpose: &Purpose) -> &'static str {
         Purpose::Sharing => "sharing",
         Purpose::Research => "research",
         Purpose::Marketing => "marketing",
+        Purpose::Publication => "publication",
     }
 }
 

@@ -895,4 +895,14 @@ pub enum Command {
     /// Network time is ahead, and this is the time of day.
     #[n(182)]
     NoteTimeOfDay(#[n(0)] clock_ahead::NoteTimeOfDay),
+
+    /// An import leaves an item for a person to decide.
+    #[n(183)]
+    HoldItem(#[n(0)] imports::HoldItem),
+    /// A held item is taken back, dismissed or approved.
+    #[n(184)]
+    SettleHeld(#[n(0)] imports::SettleHeld),
+    /// What is remembered of a source changes.
+    #[n(185)]
+    NoteSource(#[n(0)] imports::NoteSource),
 }

@@ -85,6 +85,13 @@ pub struct Actor {
     pub through: Option<Through>,
 }
 
+impl Actor {
+    /// A chart opens whole to a person, and to a program of one unit only as far as that unit wrote it.
+    pub(crate) fn reaches_chart_in(&self, unit: UnitId) -> bool {
+        self.through.is_some() || self.unit.is_none_or(|own| own == unit)
+    }
+}
+
 /// The program through which a person acts.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Through {

@@ -15,9 +15,9 @@ const PATIENTS = `Código;Nome;Nascimento;Campo 7;Convênio;Endereço;Observaç�
 2;João Pedro Ramos;25/01/1975;não tem;;;;;
 3;;01/01/1990;(11) 98888-7703;;;;;
 `;
-const AGENDA = `Data;Hora;Duração;Código do paciente;Paciente;Profissional;Procedimento
-${day};09:00;60;1;Ana Lúcia Prado;Camila Duarte;Avaliação
-${day};09:30;60;2;João Pedro Ramos;Camila Duarte;Retorno
+const AGENDA = `Data;Hora;Duração;Código do paciente;Paciente;Profissional;Procedimento;CID
+${day};09:00;60;1;Ana Lúcia Prado;Camila Duarte;Avaliação;L70.0
+${day};09:30;60;2;João Pedro Ramos;Camila Duarte;Retorno;
 `;
 const NOTES = `Código do paciente;Data;Profissional;Evolução
 1;15/03/2024;Dra. Marta Luz;Pele íntegra, sem queixas.
@@ -135,26 +135,35 @@ await inspect(manager, "agenda-importada");
 
 // The clinician, without JavaScript, adds what the manager could not.
 const doctor = await signIn("centro", "eduardo", { javaScriptEnabled: false });
+const [{ id: ana }] = patientsNamed("Ana Lúcia");
+await doctor.goto(`${origin("centro")}/prontuario?paciente=${ana}`);
+for (const text of ["Este prontuário pode estar incompleto", /Possível alergia: Dipirona/]) await sees(doctor, text);
+assert.doesNotMatch(await doctor.innerText("main"), /Nenhuma alergia registrada/);
+await Promise.all([doctor.waitForEvent("load"), doctor.getByRole("button", { name: "Incluir no prontuário" }).first().click()]);
 await upload(doctor, `${MARKUP}.zip`, clinic);
 await doctor.getByLabel("Campo 7").selectOption("phone");
 await refresh(doctor);
-assert.deepEqual([await counts(doctor, "Pacientes"), await counts(doctor, "Registros")], ["0 0 2 1", "3 0 0 0"]);
+assert.deepEqual([await counts(doctor, "Pacientes"), await counts(doctor, "Registros")], ["0 0 2 1", "2 0 1 0"]);
 // Unlocking usually gives a clinician a new session, which must not take the file away.
 await doctor.click("header summary");
 await submit(doctor, "Trocar de pessoa");
 await submit(doctor, "Continuar", { senha: PASSWORD });
-await click(doctor, "Importar");
+await click(doctor, "Importar · 2");
 await click(doctor, "Continuar");
 await confirm(doctor, "Importação concluída em parte");
-const [{ id: ana }] = patientsNamed("Ana Lúcia");
 await doctor.goto(`${origin("centro")}/prontuario?paciente=${ana}`);
+assert.doesNotMatch(await doctor.innerText("main"), /pode estar incompleto/);
 for (const text of [/Alergia: Dipirona/, "Pele íntegra, sem queixas.", /sem data · Dra. Marta Luz/, /15 mar 2024.* · Dra. Marta Luz/]) await sees(doctor, text);
 if (process.env.PLANTAO_SCREENSHOTS) await doctor.screenshot({ path: `${process.env.PLANTAO_SCREENSHOTS}/prontuario-importado.png` });
 
-// The columns that have no field of their own are shown, and outlast a correction.
+// The columns that have no field of their own outlast a correction. An unknown one shows only in the chart, until a clinician opens it.
+for (const text of ["Prefere a manhã", MARKUP, "L70.0"]) await sees(doctor, text);
+await doctor.click("#outros-dados summary");
+await Promise.all([doctor.waitForEvent("load"), doctor.locator("#outros-dados form", { hasText: MARKUP }).getByRole("button").click()]);
 await manager.goto(`${origin("centro")}/paciente?id=${ana}`);
 await submit(manager, "Salvar", { email: "ana@exemplo.com.br" });
-for (const text of ["Dados salvos", "Unimed", "Rua das Flores, 12", "Prefere a manhã", MARKUP]) await sees(manager, text);
+for (const text of ["Dados salvos", "Unimed", "Rua das Flores, 12", MARKUP]) await sees(manager, text);
+assert.doesNotMatch(await manager.innerText("main"), /Prefere a manhã|L70/);
 assert.equal(await manager.inputValue("[name=telefones]"), "(11) 98888-7701");
 await inspect(manager, "cadastro-importado");
 
@@ -177,6 +186,14 @@ await inspect(manager, "desfazer-importacao");
 await submit(manager, "Desfazer a importação");
 await sees(manager, "Importação desfeita");
 assert.deepEqual([patientsNamed("Ana Lúcia").length, patientsNamed("João Pedro").length], [1, 0]);
+
+// What a manager may not write is a task for the clinicians, who take it with one click.
+await upload(manager, "novas.csv", "Nome;Nascimento;Alergias\nSelma Tavares;07/07/1977;Látex\n");
+await confirm(manager, "Importação concluída em parte");
+await doctor.goto(`${origin("centro")}/importar`);
+await submit(doctor, "Incluir nos prontuários");
+const { records } = software(`record list --patient ${patientsNamed("Selma")[0].id}`);
+assert.deepEqual(records.map((record) => record.record_kind), ["AllergyIntolerance"]);
 await browser.close();
 
 // One person with both roles imports everything at once, and a double click makes one import.

@@ -66,7 +66,7 @@ targets! {
     trust: certificate 2048, credentials 4096, revocations 4096, identity_name 256;
     wire: peer_call 2048, tunnel_message 1024, request_form 2048, typed_request 2048, page_token 64;
     people: node_configuration 2048, contexts 2048, calendar 256, numbers 64, time 64;
-    exports: fhir 4096, table 2048, ics 2048, upload 8192, corrections 2048;
+    exports: fhir 4096, table 2048, ics 2048, web_page 2048, upload 8192, corrections 2048;
     pictures: kind_of_image 256, end_of_image 1024, thumbnail 8192;
 }
 

@@ -82,6 +82,7 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::Levels => "levels",
         Word::Lag => "lag",
         Word::Marketing => "marketing",
+        Word::Publication => "publication of photographs",
         Word::Max => "max",
         Word::MediaType => "type",
         Word::Medium => "medium",

@@ -22,6 +22,7 @@ mod en;
 pub mod erasure;
 pub mod exits;
 pub mod faults;
+pub mod gaps;
 pub mod help;
 pub mod histories;
 pub mod hub;

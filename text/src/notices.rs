@@ -159,6 +159,23 @@ impl Trouble {
         }
     }
 
+    /// The newest unattended import of a source left something out.
+    #[must_use]
+    pub fn incomplete_import(left: &crate::protection::LeftOut) -> Self {
+        Self {
+            title: format!("a importação de {} está incompleta", left.source),
+            can_work: format!(
+                "Sim, mas falta no Plantão uma parte do que está no outro sistema. {} Os prontuários afetados por linhas retidas \
+                 mostram um aviso.",
+                left.sentence()
+            ),
+            what_to_do:
+                "Peça à TI para repetir essa importação com --dry-run, que mostra o que ficou de fora e por quê \
+                         (PLT-2348)."
+                    .to_owned(),
+        }
+    }
+
     /// The node `name` has a majority again, and delivers nothing.
     #[must_use]
     pub fn outbox_stalled(name: &str) -> Self {

@@ -33,6 +33,7 @@ pub struct Facts {
     pub people: Option<People>,
     /// The other programs whose exports are imported regularly.
     pub sources: Vec<Source>,
+    pub left_out: Vec<LeftOut>,
     /// The other computers that restic backs up, without the removed ones.
     pub computers: Vec<Computer>,
 }
@@ -80,6 +81,24 @@ pub struct Source {
     /// The age of its newest export.
     pub ms_ago: i64,
     pub is_late: bool,
+}
+
+/// What the newest unattended import of a source left out.
+#[derive(Clone, Debug)]
+pub struct LeftOut {
+    pub source: String,
+    /// Rows and files.
+    pub problems: u64,
+    pub stopped_tables: u32,
+}
+
+impl LeftOut {
+    pub(crate) fn sentence(&self) -> String {
+        let counts =
+            [("linhas ou arquivos de fora", self.problems), ("tabelas que pararam", self.stopped_tables.into())];
+        let parts = counts.into_iter().filter(|(_, count)| *count > 0).map(|(what, count)| format!("{what}: {count}"));
+        format!("Na última importação de {}, {}.", self.source, Vec::from_iter(parts).join("; "))
+    }
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -274,9 +293,16 @@ impl Facts {
         let is_late = self.sources.iter().any(|source| source.is_late);
         let advice = "Os dados já guardados não são afetados; falta só o que mudou no outro sistema. Peça à TI para ver a \
                       causa: plantao import list";
-        let answer = if is_late { "Atrasada" } else { "Em dia" };
-        (!self.sources.is_empty())
-            .then(|| line("Importação periódica", answer, Vec::from_iter(ages).join(" "), is_late.then_some(advice)))
+        let (answer, advice) = match self.left_out.is_empty() {
+            _ if is_late => ("Atrasada", Some(advice)),
+            false => (
+                "Incompleta",
+                Some("Peça à TI para repetir a importação com --dry-run, que mostra o que ficou de fora."),
+            ),
+            true => ("Em dia", None),
+        };
+        let sentences = Vec::from_iter(ages.chain(self.left_out.iter().map(LeftOut::sentence)));
+        (!sentences.is_empty()).then(|| line("Importação periódica", answer, sentences.join(" "), advice))
     }
 
     fn offline_backup(&self) -> Line {

@@ -84,6 +84,7 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::Levels => "formatos",
         Word::Lag => "atraso",
         Word::Marketing => "divulgação",
+        Word::Publication => "publicação de fotos",
         Word::Max => "máx.",
         Word::MediaType => "formato",
         Word::Medium => "mídia",

@@ -163,6 +163,7 @@ pub enum Word {
     // Purposes of consents.
     ClinicalImages,
     Marketing,
+    Publication,
     Research,
     Sharing,
     Treatment,

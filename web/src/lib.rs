@@ -14,6 +14,7 @@ mod desks;
 mod fields;
 mod guard;
 mod handover_tasks;
+mod import_tasks;
 mod imports;
 mod monitor;
 mod networks;
@@ -59,6 +60,7 @@ struct App {
     privacy: privacy_tasks::Cache,
     handovers: per_person::PerPerson<usize>,
     copy_requests: per_person::PerPerson<Option<usize>>,
+    held_records: per_person::PerPerson<usize>,
     restic: restic::Memory,
     /// `None` with the clinic's own certificate.
     root_pem: Option<String>,
@@ -94,6 +96,7 @@ async fn serve(options: options::Options) -> anyhow::Result<()> {
         privacy: privacy_tasks::Cache::default(),
         handovers: per_person::PerPerson::default(),
         copy_requests: per_person::PerPerson::default(),
+        held_records: per_person::PerPerson::default(),
         restic: restic::Memory::default(),
         root_pem: certificate.root_pem(),
         sight,

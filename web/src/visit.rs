@@ -5,7 +5,6 @@
 
 use crate::App;
 use crate::call::{Answer, Call, Cookie};
-use crate::copy_tasks;
 use crate::fields::id_text;
 use crate::handover_tasks;
 use crate::privacy_tasks;
@@ -13,13 +12,14 @@ use crate::problem::{NO_SESSION, Problem};
 use crate::standing::Standing;
 use crate::unit_links;
 use crate::when::Zone;
+use crate::{copy_tasks, import_tasks};
 use askama::Template;
 use axum::extract::{FromRequest, Request};
 use axum::response::{IntoResponse, Redirect, Response};
 use plantao_client::identity::Kind::{self, Auditor, Clinician, Dpo, Finance, Manager, Operator, Reception};
 use plantao_client::services::{Acting, roles_of};
 use plantao_client::{Cluster, Error, Written};
-use plantao_proto::public::v1::{Person, SessionUnit};
+use plantao_proto::public::v1::{Gap, Person, SessionUnit};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -53,6 +53,8 @@ pub(crate) struct Visit {
     pub(crate) privacy_tasks: usize,
     /// The handovers on *Proteção* that wait for this person.
     pub(crate) handover_tasks: usize,
+    /// The records that imports have left for the clinicians of this unit.
+    import_tasks: usize,
     /// The patients' copies that this person has to export. `None` unless an open request names them.
     pub(crate) copy_tasks: Option<usize>,
     token: String,
@@ -117,12 +119,17 @@ impl Visit {
             draft_key: data_encoding::HEXLOWER.encode(&session.draft_key),
             privacy_tasks: 0,
             handover_tasks: 0,
+            import_tasks: 0,
             copy_tasks: None,
             token: desk.token,
             wrote_provisionally: AtomicBool::new(false),
         };
-        (visit.privacy_tasks, visit.handover_tasks, visit.copy_tasks) =
-            tokio::join!(privacy_tasks::count(&visit), handover_tasks::count(&visit), copy_tasks::count(&visit));
+        (visit.privacy_tasks, visit.handover_tasks, visit.import_tasks, visit.copy_tasks) = tokio::join!(
+            privacy_tasks::count(&visit),
+            handover_tasks::count(&visit),
+            import_tasks::count(&visit),
+            copy_tasks::count(&visit)
+        );
         Ok(Some(visit))
     }
 
@@ -225,8 +232,14 @@ impl Visit {
         match path {
             "/privacidade" => Some(("privacy", self.privacy_tasks)),
             "/protecao" => Some(("protection", self.handover_tasks)),
+            "/importar" if self.import_tasks > 0 => Some(("import", self.import_tasks)),
             _ => None,
         }
+    }
+
+    /// Why an answer may be incomplete, in sentences.
+    pub(crate) fn gaps(&self, gaps: &[Gap]) -> Vec<String> {
+        plantao_client::readable::gap_sentences(plantao_text::Lang::PtBr, gaps, &|ms| self.zone.short_moment(ms))
     }
 
     pub(crate) fn offers(&self, path: &str) -> bool {

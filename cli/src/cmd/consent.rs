@@ -51,6 +51,7 @@ pub(crate) enum PurposeArg {
     Sharing,
     Research,
     Marketing,
+    Publication,
 }
 
 impl From<PurposeArg> for Purpose {
@@ -61,6 +62,7 @@ impl From<PurposeArg> for Purpose {
             PurposeArg::Sharing => Self::Sharing,
             PurposeArg::Research => Self::Research,
             PurposeArg::Marketing => Self::Marketing,
+            PurposeArg::Publication => Self::Publication,
         }
     }
 }
@@ -200,6 +202,7 @@ fn purposes(consent: &Consent) -> impl Iterator<Item = (&'static str, Option<Wor
         Purpose::Sharing => ("sharing", Some(Word::Sharing)),
         Purpose::Research => ("research", Some(Word::Research)),
         Purpose::Marketing => ("marketing", Some(Word::Marketing)),
+        Purpose::Publication => ("publication", Some(Word::Publication)),
     })
 }
 

@@ -14,7 +14,8 @@ use clap::{Args, Subcommand};
 use plantao_client::id::{Id, LabelKind};
 use plantao_client::time::TIME_MS_MIN;
 use plantao_proto::public::v1::{
-    AddRecordRequest, AmendRecordRequest, AsOf, GetRecordResponse, RecordHead, WithdrawRecordRequest,
+    AddRecordRequest, AmendRecordRequest, AsOf, Gap, GetRecordResponse, ListRecordsRequest, RecordHead,
+    WithdrawRecordRequest,
 };
 use plantao_text::outbox::OutboxWord;
 use plantao_text::{Lang, Word, remarks};
@@ -121,18 +122,26 @@ pub(crate) struct AmendArgs {
 /// Runs one of them.
 pub(crate) async fn run(command: RecordCommand, session: &Session) -> Result<Exit, Failure> {
     match command {
-        RecordCommand::List(args) => {
-            let cluster = session.cluster()?;
-            let patient = ids::patient(&cluster, &args.of.patient).await?;
-            let (at, mut records) = cluster.records(patient, args.of.newest_first, args.withdrawn).await?;
-            records.retain(|head| head.withdrawn == args.withdrawn);
-            session.list(&list_view(session.out.lang, &zones(session, &cluster).await, at.as_ref(), &records))
-        }
+        RecordCommand::List(args) => list(args, session).await,
         RecordCommand::Get(args) => get(args, session).await,
         RecordCommand::Add(args) => add(args, session).await,
         RecordCommand::Amend(args) => amend(args, session).await,
         RecordCommand::Withdraw(args) => withdraw(args, session).await,
     }
+}
+
+async fn list(args: ListArgs, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, lang) = (session.cluster()?, session.out.lang);
+    let patient_id = ids::patient(&cluster, &args.of.patient).await?.to_wire();
+    let (newest_first, with_withdrawn) = (args.of.newest_first, args.withdrawn);
+    let request = ListRecordsRequest { patient_id, newest_first, with_withdrawn, ..Default::default() };
+    let (mut listed, zone) = (cluster.records(request).await?, zones(session, &cluster).await);
+    listed.records.retain(|head| head.withdrawn == args.withdrawn);
+    let exit = session.list(&list_view(lang, &zone, listed.as_of.as_ref(), &listed.records, &listed.gaps))?;
+    for gap in plantao_client::readable::gap_sentences(lang, &listed.gaps, &|ms| zone.minute(ms, lang)) {
+        session.advise(&crate::escape::shown(&format!("▲ {gap}")));
+    }
+    Ok(exit)
 }
 
 /// The zones of the units, for a table. A role that may not read the directory gets the default zone.
@@ -243,7 +252,7 @@ fn authored(lang: Lang, zone: &Zone, ms: i64) -> String {
     if ms == TIME_MS_MIN { lang.word(Word::NoDate).to_owned() } else { zone.minute(ms, lang) }
 }
 
-fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, records: &[RecordHead]) -> Report {
+fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, records: &[RecordHead], gaps: &[Gap]) -> Report {
     let rows = records.iter().map(|head| {
         vec![
             authored(lang, &zone.of_unit(&head.unit_id), head.authored_ms).into(),
@@ -254,7 +263,7 @@ fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, records: &[RecordHead])
             ids::text(&head.id).into(),
         ]
     });
-    Report {
+    let mut report = Report {
         kind: "record_list",
         head: list_head(at),
         items: Items::Many("records", records.iter().map(value).collect()),
@@ -269,7 +278,10 @@ fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, records: &[RecordHead])
             ],
             rows.collect(),
         ),
-    }
+    };
+    let kinds = gaps.iter().map(|gap| gap.kind().as_str_name().trim_start_matches("GAP_KIND_").to_lowercase());
+    report.head.insert("gaps".to_owned(), kinds.collect());
+    report
 }
 
 fn one_view(lang: Lang, zone: &Zone, answer: &GetRecordResponse, names: &Names) -> Report {
@@ -325,7 +337,7 @@ pub(crate) mod samples {
     }
 
     pub(crate) fn list(lang: Lang) -> Report {
-        list_view(lang, &zone(), Some(&at()), &[head(3), head(4)])
+        list_view(lang, &zone(), Some(&at()), &[head(3), head(4)], &[])
     }
 
     pub(crate) fn get(lang: Lang) -> Report {

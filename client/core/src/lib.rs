@@ -13,6 +13,7 @@ pub mod connect;
 pub mod country;
 mod detour;
 pub mod error;
+pub mod essence;
 mod files;
 pub mod id;
 pub mod identity;

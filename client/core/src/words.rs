@@ -1,5 +1,8 @@
 //! Normalises text: for searches that ignore case and accents, and for passwords.
 
+use std::collections::HashMap;
+use std::sync::LazyLock;
+
 /// Each combining mark, with the Latin letters that it joins and the character that they form, from Unicode's
 /// canonical compositions. Stored password hashes depend on it, so no pair may ever leave.
 const COMPOSITIONS: &[(char, &str)] = &[
@@ -56,20 +59,34 @@ pub fn compose(text: &str) -> String {
     composed
 }
 
-/// Lower case without the accents of Portuguese and its neighbours: `Antônio` and `ANTONIO` are found alike.
+/// Letters with a stroke, and ligatures, which Unicode does not take apart.
+const SPELLINGS: [(char, &str); 9] =
+    [('ø', "o"), ('ł', "l"), ('đ', "d"), ('ħ', "h"), ('ı', "i"), ('ß', "ss"), ('æ', "ae"), ('œ', "oe"), ('ð', "d")];
+
+/// The letter under the outermost accent of each composed one.
+static BASES: LazyLock<HashMap<char, char>> = LazyLock::new(|| {
+    let pairs = COMPOSITIONS.iter().flat_map(|(_, pairs)| pairs.split(' '));
+    pairs.filter_map(|pair| pair.chars().next_back().zip(pair.chars().next())).collect()
+});
+
+/// Lower case without the accents of any Latin letter: `Antônio` and `ANTONIO` are found alike, and so are `Dvořák` and `dvorak`.
 pub fn fold(text: &str) -> String {
-    let folded = text.chars().flat_map(char::to_lowercase).map(|c| match c {
-        'á' | 'à' | 'â' | 'ã' | 'ä' | 'å' => 'a',
-        'é' | 'è' | 'ê' | 'ë' => 'e',
-        'í' | 'ì' | 'î' | 'ï' => 'i',
-        'ó' | 'ò' | 'ô' | 'õ' | 'ö' => 'o',
-        'ú' | 'ù' | 'û' | 'ü' => 'u',
-        'ç' => 'c',
-        'ñ' => 'n',
-        other => other,
-    });
-    // Combining marks, for text that was typed decomposed.
-    folded.filter(|c| !matches!(c, '\u{300}'..='\u{36f}')).collect()
+    let mut folded = String::with_capacity(text.len());
+    for mut letter in text.chars().flat_map(char::to_lowercase) {
+        if letter.is_ascii() {
+            folded.push(letter);
+            continue;
+        }
+        while let Some(base) = BASES.get(&letter) {
+            letter = *base;
+        }
+        match SPELLINGS.iter().find(|(special, _)| *special == letter) {
+            Some((_, spelled)) => folded.push_str(spelled),
+            // Combining marks, for text that was typed decomposed.
+            None => folded.extend(Some(letter).filter(|mark| !matches!(mark, '\u{300}'..='\u{36f}'))),
+        }
+    }
+    folded
 }
 
 #[cfg(test)]
@@ -88,5 +105,6 @@ mod tests {
     fn accents_and_case_do_not_matter() {
         assert_eq!(fold("Antônio GONÇALVES"), "antonio goncalves");
         assert_eq!(fold("Anto\u{302}nio"), "antonio");
+        assert_eq!(fold("Dvořák NGUYỄN Łukasz Søren Ýr Weiß 李"), "dvorak nguyen lukasz soren yr weiss 李");
     }
 }

@@ -106,7 +106,7 @@ pub enum Fault {
     SecondView,
     #[error("no folder, file name or table says whose file this is")]
     NoOwner,
-    #[error("the spreadsheet is an XLS or ODS file, or a web page that only has the name of one")]
+    #[error("the spreadsheet is an XLSB or XML file, a web page, or a damaged XLS or ODS file")]
     SpreadsheetFormat,
     #[error("archives of this format are not unpacked")]
     ArchiveFormat,
@@ -116,7 +116,7 @@ pub enum Fault {
     PatientNotListed,
     #[error("held back: several patients fit, or only a name says who it is")]
     AmbiguousPatient,
-    #[error("held back: the name, the birth date or the CPF here is not that of the patient whom the number or the folder means")]
+    #[error("held back: the name, the birth date, the CPF or the telephone here is not that of the patient whom the number, the name or the folder means")]
     OtherPatient,
     #[error("nothing says which unit this belongs to")]
     NoUnit,
@@ -162,7 +162,7 @@ pub enum Fault {
     NobodyToDecide,
     #[error("this yes has no date, so no consent was granted")]
     ConsentUndated,
-    #[error("the duration is no whole number of minutes, and no time such as 1h30")]
+    #[error("the duration is no whole number of minutes from 5 on, and no time such as 1h30")]
     BadDuration,
     #[error("the chart has a record with this number, and with another date and another text; that record stays")]
     OtherRecord,
@@ -172,6 +172,34 @@ pub enum Fault {
     Rewritten,
     #[error("held back: this number has named several people, and the files do not say which one it means")]
     SharedNumber,
+    #[error("this may be an allergy; the chart shows it as a question until somebody decides")]
+    PossibleAllergy,
+    #[error("a cell of this row has a note; the chart shows it as a question until somebody decides")]
+    CellNote,
+    #[error("the row has text that is struck through, so it waits")]
+    StruckThrough,
+    #[error("two columns could have one meaning, and they differ in this row, so it waits")]
+    RivalColumns,
+    #[error("the booking may be cancelled, so it waits")]
+    MayBeCancelled,
+    #[error("the status says that the patient came or missed, but the day is still to come")]
+    FutureStatus,
+    #[error("the source marks the patient as deleted or dead, so the row waits")]
+    MarkedPatient,
+    #[error("the workbook has notes or struck-through text that cannot be read in this format")]
+    MarksUnread,
+    #[error("the file is older than one that this source has brought before, so nothing was imported")]
+    OlderExport,
+    #[error("the source has brought this coming booking before, and the export lacks it now")]
+    Vanished,
+    #[error("this table has stopped coming, although other files of the source are new")]
+    TableStopped,
+    #[error("the chart has another note of this source at the same time, so this one may correct it")]
+    SecondNote,
+    #[error("the series has a second rule, changes from one day on, or is too long, so some of its days may be missing or wrong")]
+    SeriesInPart,
+    #[error("the last row has no line end, as it used to have, so the export may have broken off in it")]
+    OpenLine,
 }
 
 impl Fault {
@@ -202,6 +230,21 @@ impl Fault {
         )
     }
 
+    /// Whether the row may be right, and waits until somebody says what it means.
+    pub const fn is_question(&self) -> bool {
+        matches!(
+            self,
+            Self::PossibleAllergy
+                | Self::CellNote
+                | Self::StruckThrough
+                | Self::RivalColumns
+                | Self::MayBeCancelled
+                | Self::FutureStatus
+                | Self::MarkedPatient
+                | Self::OpenLine
+        )
+    }
+
     #[rustfmt::skip]
     const fn entry(&self) -> (u32, &'static str) {
         match self {
@@ -218,7 +261,7 @@ impl Fault {
             Self::Control { .. } => (9211, "remove the character at the source"),
             Self::BadTime { .. } => (9212, "write it as 24/11/2026 14:45, or as 2026-11-24T14:45:00-03:00"),
             Self::UnknownReference { .. } => (9213, "import the file that it is in too, or correct the reference"),
-            Self::Status => (9214, "write booked, confirmed, arrived, fulfilled, cancelled or noshow, or enter it by hand"),
+            Self::Status => (9214, "say what it means under statuses in the file of --columns, or write booked, confirmed, arrived, fulfilled, cancelled or noshow"),
             Self::DocumentTooLarge { .. } => (9215, "split the document, or keep its attachment apart"),
             Self::ConsentRefused => (9075, "enter by hand what it allows; if the network has a consent that it takes back: plantao consent revoke"),
             Self::ConsentUnclear => (9216, "read it, and enter by hand what it allows: plantao consent grant"),
@@ -232,7 +275,7 @@ impl Fault {
             Self::NoCameraDate => (9226, "to give it another date, list it in a table of files"),
             Self::MixedDates => (9230, "write all of them with the day first, as in 24/11/2026"),
             Self::OpenQuote => (9231, "close or remove the quote, or save the table again from the spreadsheet"),
-            Self::ExtraValues => (9232, "put a value that contains the separator into double quotes"),
+            Self::ExtraValues => (9232, "put a value that contains the separator into double quotes, and delete all columns after the first 1,024"),
             Self::UnknownTable => (9233, "give the columns titles such as Nome, Data and Hora, or match them with --columns"),
             Self::CellError => (9234, "open the workbook, correct the cell, and save it again"),
             Self::MonthFirst => (9235, "write them with the day first, or put dates = \"month\" into the file of --columns"),
@@ -245,7 +288,7 @@ impl Fault {
             Self::ImageFormat => (9244, "convert it to JPEG or PNG"),
             Self::Damaged => (9245, "copy or export it again"),
             Self::Encrypted => (9246, "save it without the password"),
-            Self::TooLarge => (9247, "unpack or split it, and import the parts"),
+            Self::TooLarge => (9247, "split it: an image may have 2 GiB, an archive 65,535 entries, an XLS file 64 MiB, and a path 32 folders"),
             Self::Outside => (9248, "put the file into the folder, and use a path relative to it"),
             Self::NoFile => (9249, "copy the file to where the row says, and import again"),
             Self::OtherFile => (9250, "copy the file again: it is not the one of the row"),
@@ -258,7 +301,7 @@ impl Fault {
             Self::OfHeldPatient => (9072, "settle the patient's line first, then import again"),
             Self::PatientNotListed => (9073, "export the patient too, or correct their line, then import again"),
             Self::AmbiguousPatient => (9260, "add the patient's number, CPF or birth date, or import it together with the table of patients"),
-            Self::OtherPatient => (9261, "correct the number, or move the file to the right patient"),
+            Self::OtherPatient => (9261, "correct the number, move the file to the right patient, or decide with --same-person or --other-person"),
             Self::NoUnit => (9262, "name the unit with --unit"),
             Self::Overlap => (9263, "correct the time, or import it as an encaixe with --encaixe"),
             Self::ChangedByStaff => (9264, "compare the two, and correct by hand what is wrong"),
@@ -285,6 +328,20 @@ impl Fault {
             Self::SeveralPatients => (9288, "book the others by hand, as encaixes"),
             Self::Rewritten => (9289, "if these are two records, undo the import, and import both tables together"),
             Self::SharedNumber => (9290, "import it together with the table of patients"),
+            Self::PossibleAllergy => (9320, "give the column the meaning allergies or keep with --columns, or let a clinician decide in the chart"),
+            Self::CellNote => (9321, "put notes = \"import\" or notes = \"ignore\" into the file of --columns"),
+            Self::StruckThrough => (9322, "put struck = \"import\" or struck = \"ignore\" into the file of --columns"),
+            Self::RivalColumns => (9323, "give one of the two the meaning keep with --columns"),
+            Self::MayBeCancelled => (9324, "give the column the meaning cancellation or keep with --columns; in a calendar, end the title with its status"),
+            Self::FutureStatus => (9325, "correct the date or the status, or say what the status means with --columns"),
+            Self::MarkedPatient => (9326, "give the column the meaning keep or administrative with --columns, which imports these patients"),
+            Self::MarksUnread => (9327, "save it as XLSX, or put notes = \"ignore\" and struck = \"import\" into the file of --columns"),
+            Self::OlderExport => (9328, "export again; if the older state is the right one, repeat with --trust-export"),
+            Self::Vanished => (9329, "cancel all such bookings with --missing cancel, or leave them with --missing keep"),
+            Self::TableStopped => (9330, "repair the export; if the table has ended for good, repeat once with --trust-export"),
+            Self::SecondNote => (9331, "let a clinician decide in the chart, and export the number of each note"),
+            Self::SeriesInPart => (9332, "compare the series with the agenda, and correct it by hand"),
+            Self::OpenLine => (9333, "export again; if the row is whole, repeat with --trust-export"),
             Self::Denied => (9268, "let somebody import it who has the right; charts need a clinician or the role integration"),
         }
     }

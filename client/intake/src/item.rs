@@ -69,6 +69,30 @@ pub struct Entry {
     pub item: Result<Item, Problem>,
     /// Values that were left out of the item. They stay in its document.
     pub set_aside: Vec<Problem>,
+    /// Why the item must not go in as it is.
+    pub doubt: Option<Doubt>,
+}
+
+impl Entry {
+    pub(crate) const fn new(place: Place, item: Result<Item, Problem>) -> Self {
+        Self { place, item, set_aside: Vec::new(), doubt: None }
+    }
+}
+
+/// What a reader could only guess.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Doubt {
+    /// The item may mean something else. It waits until a correction says what it means.
+    Meaning(Problem),
+    /// The item is a record that the source may or may not mean. A clinician decides in the chart.
+    Possible {
+        /// What is in doubt, and where.
+        problem: Problem,
+        /// A correction names its column, so the person who imports need not be asked again.
+        is_answered: bool,
+    },
+    /// A correction says that the source does not mean this record.
+    Dismissed,
 }
 
 /// Something to import.
@@ -123,6 +147,8 @@ pub struct Who {
     pub birth_date: String,
     /// For a patient whom only an agenda names.
     pub phone: String,
+    /// Of a row without a name: the cells of unknown columns that could be one.
+    pub possible_names: Vec<String>,
 }
 
 /// An `Organization`.
@@ -189,6 +215,9 @@ pub struct Patient {
     pub unit: Option<Mention>,
     /// A FHIR `Patient`.
     pub document: Bytes,
+    /// Without an id, a patient is known by the name and one more value. This is that value as released versions read it, if
+    /// they read another one.
+    pub released_key: Option<String>,
 }
 
 /// An entry of a chart.
@@ -206,6 +235,15 @@ pub struct Record {
     pub is_entered_in_error: bool,
     /// A FHIR resource.
     pub document: Bytes,
+    /// Set if its row is a booking or a visit, which registers a patient whom nobody knows.
+    pub visit: Option<VisitAt>,
+}
+
+/// Where a visit takes place.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct VisitAt {
+    /// `None` if the row does not say.
+    pub unit: Option<Mention>,
 }
 
 /// What a consent allows.
@@ -217,6 +255,7 @@ pub enum Purpose {
     Sharing,
     Research,
     Marketing,
+    Publication,
 }
 
 /// What a patient said.
@@ -250,7 +289,8 @@ pub struct Consent {
 }
 
 /// Where a booking is in its life.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, serde::Serialize, serde::Deserialize)]
+#[serde(rename_all = "snake_case")]
 #[expect(missing_docs, reason = "as in agenda.proto")]
 pub enum Status {
     Booked,
@@ -285,6 +325,21 @@ pub struct Booking {
     pub service: String,
     /// A FHIR `Appointment`.
     pub document: Bytes,
+    /// The patient's number, if released versions took it for the id of the booking. Otherwise empty.
+    pub released_id: String,
+    /// Of a calendar's event. Its patient is then only a guess.
+    pub title: Option<Box<Title>>,
+}
+
+/// What somebody typed into a calendar.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Title {
+    /// One line, for [`named_in`](crate::named_in). Empty if the event says elsewhere who the patient is.
+    pub text: String,
+    /// The guessed patient looks like a person, and not like "ar condicionado".
+    pub names_a_person: bool,
+    /// An `AllergyIntolerance`, if the event mentions an allergy.
+    pub possible_allergy: Option<Bytes>,
 }
 
 /// An image or a document. [`Export::content`](crate::Export::content) gives its bytes, and says which of the two it is.

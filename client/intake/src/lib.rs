@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! paths ─► inventory ─► recognise ─┬► fhir      NDJSON, arrays, Bundles ─┐
-//!          folders,     by content ├► table     CSV, XLSX; columns      ─┤
+//!          folders,     by content ├► table     CSV, workbooks          ─┤
 //!          ZIP, gzip               ├► calendar  ICS                     ─┼► Entry: a place, and an item or a problem
 //!                                  └► media     images, DICOM, PDF      ─┘
 //! ```
@@ -24,14 +24,19 @@ mod table;
 mod text;
 pub mod values;
 
+pub use calendar::{Named, named_in};
 pub use export::{Export, Interrupted, OpenError, Options};
 pub use fault::{Fault, Problem};
 pub use fhir::{PURPOSE_SYSTEM, is_cpf_system, is_fhir_id, read_resource};
+pub use folders::is_common_name;
 pub use item::*;
 pub use limits::Limits;
 pub use media::examine;
 pub use outline::*;
-pub use table::{Corrections, CorrectionsError, CorrectionsFault, guard_cell, read_file_rows};
+pub use table::{
+    Corrections, CorrectionsError, CorrectionsFault, MarkAnswer, chart_alias, guard_cell, is_administrative,
+    is_chart_number, read_file_rows,
+};
 
 /// The longest line or single resource that is read, in bytes.
 pub const LINE_BYTES_MAX: usize = 1 << 20;

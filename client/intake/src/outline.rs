@@ -1,8 +1,8 @@
-//! What a first reading found out about a file. It holds no value of any row.
+//! What a first reading found out about a file. It holds no value of any row, except the words for statuses.
 
 use crate::fault::Problem;
-use crate::item::Phase;
-use serde::Serialize;
+use crate::item::{Phase, Status};
+use serde::{Deserialize, Serialize};
 
 /// One *part* of an export: a file, a member of an archive, or a sheet of a workbook.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -60,10 +60,40 @@ pub struct Layout {
     pub open_line: Option<u32>,
     /// From left to right.
     pub columns: Vec<Column>,
+    /// What only a person can say about it.
+    #[serde(skip)]
+    pub questions: Questions,
+}
+
+/// What a table leaves open. [`Corrections`](crate::Corrections) answer it.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Questions {
+    /// The indexes of the columns whose meaning is in doubt.
+    pub columns: std::collections::BTreeSet<usize>,
+    /// The first [`STATUSES_MAX`] words of an agenda for a status, each with what it becomes.
+    pub statuses: Vec<StatusWord>,
+    /// Some cells have notes.
+    pub has_notes: bool,
+    /// Some rows are struck through.
+    pub has_struck_rows: bool,
+}
+
+/// A program has about a dozen.
+pub const STATUSES_MAX: usize = 40;
+
+/// One status of a source.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+pub struct StatusWord {
+    /// As the first such row writes it.
+    pub word: String,
+    /// `None` if it is not known.
+    pub status: Option<Status>,
+    /// How many rows have it.
+    pub rows: u64,
 }
 
 /// What the rows of a table are.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[expect(missing_docs, reason = "the names say it")]
 pub enum TableKind {
@@ -84,7 +114,7 @@ pub struct Column {
 }
 
 /// What a column holds. Several columns may be [`Self::Phone`] or [`Self::Text`].
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[expect(missing_docs, reason = "the names say it")]
 pub enum Meaning {
@@ -128,4 +158,8 @@ pub enum Meaning {
     Sha256,
     VisitId,
     ConsentId,
+    /// A value in it says that the booking is cancelled.
+    Cancellation,
+    /// It is only kept, and a person has said that it is not clinical. So reception may read it.
+    Administrative,
 }

@@ -9,7 +9,7 @@ use super::charts::{Need, UNKNOWN};
 use super::consents::{consents_of, has_objection};
 use super::intake::{Attachment, Body, Content, Fault, Item, Location, Owner, Phase, Place, Who};
 use super::labels::derived;
-use super::ledger::{Change, Kind, Outcome, Trouble};
+use super::ledger::{Change, Kind, Outcome, Trouble, Unsure};
 use super::network::{Network, concurrently, id_from};
 use super::roster::Chart;
 use super::run::{Halt, Run};
@@ -108,7 +108,17 @@ impl Run<'_> {
             Owner::Unit(mention) => (None, self.unit_of(place, Some(mention))?),
             owner => {
                 let header = content.patient.as_ref().filter(|_| file.sha256.is_none());
-                let chart = self.owner(place, owner, header).await?;
+                let found = self.owner(place, owner, header).await;
+                let marker = || self.labels.marker("file", &[&content.sha256]);
+                let chart = match found {
+                    Ok(chart) => chart,
+                    Err(trouble) => {
+                        self.holds.mark_suspects(marker, &trouble);
+                        Box::pin(self.probe(place, &Item::Attachment(file), &trouble)).await;
+                        return Err(trouble);
+                    }
+                };
+                self.holds.pass(marker);
                 (Some(chart.patient), chart.unit)
             }
         };
@@ -153,6 +163,13 @@ impl Run<'_> {
             self.expected.get_or_insert_default().extend(expected.filter(|_| !stays_out));
             return Ok(None);
         }
+        if let Some(patient) = patient {
+            let marker = || self.labels.for_clinician(*kind, patient);
+            match finding.is_denied {
+                true => self.holds.mark(&marker(), &[Chart { patient, unit }], v1::HeldReason::Clinician),
+                false => self.holds.pass(marker),
+            }
+        }
         match finding {
             _ if finding.is_denied => return Err(Fault::Denied.into()),
             _ if finding.exists && finding.is_same => return Ok(None),
@@ -172,33 +189,54 @@ impl Run<'_> {
         Ok(self.claims.claim_entry(upload.id, place).is_none().then_some(upload))
     }
 
-    async fn open(&self, file: &Attachment) -> Result<Content, Fault> {
+    pub(super) async fn open(&self, file: &Attachment) -> Result<Content, Fault> {
         let (export, file) = (Arc::clone(&self.export), file.clone());
         tokio::task::spawn_blocking(move || export.content(&file)).await.unwrap_or(Err(Fault::Damaged))
     }
 
     /// `header` is whom the file itself names.
     async fn owner(&mut self, place: Place, owner: &Owner, header: Option<&Who>) -> Result<Chart, Trouble> {
-        let (mut found, mut doubt): (Vec<(&Who, Chart)>, _) = (Vec::new(), None);
+        let need = if matches!(owner, Owner::OneOf(_)) { Need::Folder } else { Need::Chart };
+        let (mut found, mut doubt, mut faint): (Vec<(&Who, Chart)>, _, _) = (Vec::new(), None, None);
         for who in references(owner) {
-            match self.chart_of(place, who, Need::Chart).await {
+            match self.chart_of(place, who, need).await {
                 Ok(chart) => found.push((who, chart)),
                 // A folder's name need not mean a patient.
                 Err(Trouble::Problem(problem)) if problem.fault == UNKNOWN => {}
+                Err(Trouble::Unsure(unsure)) if unsure.is_faint => faint = Some(unsure),
                 Err(trouble) => doubt = Some(trouble),
             }
         }
-        // A folder such as 2024 may also be the number of an erased patient. That must not drop another patient's file.
-        if matches!(doubt, Some(Trouble::Erased)) && !found.is_empty() {
-            return Err(Fault::AmbiguousPatient.into());
+        let charts = || found.iter().map(|(_, chart)| *chart);
+        match doubt {
+            // A folder such as 2024 may also be the number of an erased patient. That must not drop another patient's file.
+            Some(Trouble::Erased) if !found.is_empty() => {
+                return Err(Unsure::new(Fault::AmbiguousPatient, charts()).into());
+            }
+            Some(Trouble::Unsure(mut unsure)) => {
+                unsure.suspect(charts());
+                return Err(unsure.into());
+            }
+            Some(trouble) => return Err(trouble),
+            None => {}
         }
-        doubt.map_or(Ok(()), Err)?;
-        let (reference, chart) = *found.first().ok_or(UNKNOWN)?;
-        if found.iter().any(|(_, other)| other.patient != chart.patient) {
-            return Err(Fault::AmbiguousPatient.into());
+        let Some((reference, chart)) = found.first().copied() else {
+            return Err(faint.map_or(UNKNOWN.into(), Trouble::Unsure));
+        };
+        if charts().any(|other| other.patient != chart.patient) {
+            return Err(Unsure::new(Fault::AmbiguousPatient, charts()).into());
+        }
+        // `Lara Helena Zago/Lara Aparecida.jpg`, where a Lara Aparecida Zago is a patient too.
+        for who in references(owner).iter().filter(|who| *who != reference && who.name.contains(' ')) {
+            let others = self.roster.beginning_with(&who.name);
+            if !others.is_empty() && !others.contains(&chart) {
+                return Err(Unsure::new(Fault::AmbiguousPatient, others.into_iter().chain([chart])).into());
+            }
         }
         match header {
-            Some(header) if !self.fits_header(reference, chart, header).await? => Err(Fault::OtherPatient.into()),
+            Some(header) if !self.fits_header(reference, chart, header).await? => {
+                Err(Unsure::new(Fault::OtherPatient, Some(chart)).into())
+            }
             _ => Ok(chart),
         }
     }
@@ -242,7 +280,9 @@ impl Run<'_> {
             let findings = self.network.ask(Box::pin(self.network.compare(alike.collect()))).await?;
             finding = findings.into_iter().find(|other| other.exists && other.is_same).unwrap_or(finding);
         }
-        upload.id = id_from(&finding.id)?;
+        if !finding.is_denied {
+            upload.id = id_from(&finding.id)?;
+        }
         Ok(finding)
     }
 
@@ -367,7 +407,7 @@ impl Upload {
     }
 }
 
-fn references(owner: &Owner) -> &[Who] {
+pub(super) fn references(owner: &Owner) -> &[Who] {
     match owner {
         Owner::Patient(who) => std::slice::from_ref(who),
         Owner::OneOf(all) => all,

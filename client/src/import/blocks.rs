@@ -32,9 +32,9 @@ impl Run<'_> {
         &mut self,
         blocks: &mut Vec<Block>,
         place: Place,
-        booking: Booking,
+        booking: &Booking,
     ) -> Result<(), Trouble> {
-        let unit = self.unit_of_booking(place, &booking)?.ok_or(Fault::NoUnit)?;
+        let unit = self.unit_of_booking(place, booking)?.ok_or(Fault::NoUnit)?;
         let (start_ms, end_ms) = (self.instant(unit, booking.start), self.instant(unit, booking.end));
         if end_ms <= start_ms {
             return Err(Fault::BadLength.into());
@@ -51,7 +51,7 @@ impl Run<'_> {
         let own = if booking.id.is_empty() { start_ms.to_string() } else { self.labels.named(&booking.id) };
         let id = id_for_label(LabelKind::Appointment, &format!("block {practitioner} {own}")).to_wire();
         let resource = Some(v1::Resource { kind: v1::ResourceKind::Practitioner.into(), id: practitioner.to_wire() });
-        let block = Some(v1::Block { id: id.clone(), resource, start_ms, end_ms, reason: booking.service });
+        let block = Some(v1::Block { id: id.clone(), resource, start_ms, end_ms, reason: booking.service.clone() });
         let query = v1::ItemQuery {
             kind: v1::ItemKind::Block.into(),
             id,
@@ -73,7 +73,7 @@ impl Run<'_> {
             if *count > BLOCKS_MAX {
                 self.ledger.set_aside(block.place, Fault::BlockLeftOut);
             } else if !ids.insert(block.query.id.clone()) {
-                self.ledger.count_change(Kind::Booking, Change::Unchanged);
+                self.ledger.count_change(Kind::Block, Change::Unchanged);
             } else {
                 return true;
             }
@@ -83,7 +83,12 @@ impl Run<'_> {
         let findings = network.compare(blocks.iter().map(|block| block.query.clone()).collect()).await?;
         let jobs = blocks.iter().zip(findings).map(|(block, finding)| write(network, block, finding).boxed());
         for (block, outcome) in blocks.iter().zip(concurrently(jobs.collect(), super::CONCURRENCY).await) {
-            self.ledger.count(Kind::Booking, block.place, outcome);
+            let (reasons, reason) =
+                (&mut self.ledger.report.block_reasons, block.query.block.as_ref().map(|it| &it.reason));
+            let is_listed = matches!(outcome, Ok(Change::New)) && reasons.len() < super::ISSUES_MAX;
+            reasons
+                .extend(reason.filter(|reason| is_listed && !reason.is_empty() && !reasons.contains(reason)).cloned());
+            self.ledger.count(Kind::Block, block.place, outcome);
         }
         Ok(())
     }

@@ -5,19 +5,20 @@ use super::ITEMS_AT_ONCE;
 use super::blocks::Block;
 use super::charts::Need;
 use super::identify::{Candidate, Identified};
-use super::intake::{self, Fault, Item, Phase, Place, Status};
+use super::intake::{self, Doubt, Fault, Item, Phase, Place, Status};
 use super::labels::short;
 use super::ledger::{Change, Kind, Outcome, Trouble};
 use super::network::{Network, concurrently, id_from};
 use super::overlaps::Occupancy;
-use super::run::{Halt, Run};
+use super::run::{Doubted, Halt, Run};
+use super::titles::Searched;
 use crate::id::{Id, LabelKind, id_for_label};
 use bytes::Bytes;
 use futures_util::FutureExt;
 use plantao_proto::imports::ENCAIXE_REASON;
 use plantao_proto::public::v1::batch_write::Write;
 use plantao_proto::public::v1::{self, AppointmentState};
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 /// Bookings that wait for the end of the phase. With more, they are decided earlier.
 const WAITING_MAX: usize = 20_000;
@@ -34,8 +35,34 @@ pub(super) struct Agenda {
     pub(super) occupancy: Occupancy,
     pub(super) waiting: Vec<Wanted>,
     pub(super) blocks: Vec<Block>,
+    /// The allergies that events mention, and their digests.
+    possible: Vec<Doubted>,
+    mentioned: HashSet<[u8; 12]>,
+    searched: Searched,
     /// How many rows without an id had the same patient, professional and start: one may be cancelled, and the next booked.
     alike: HashMap<[u8; 12], u16>,
+}
+
+impl Agenda {
+    /// A series mentions the same allergy on each of its days.
+    fn note_possible_allergy(&mut self, place: Place, booking: &intake::Booking) {
+        let document = booking.title.as_ref().and_then(|title| title.possible_allergy.clone());
+        let (Some(document), Some(patient)) = (document, booking.patient.clone()) else { return };
+        if self.mentioned.insert(short(&[patient.name.as_bytes(), patient.phone.as_bytes(), &document])) {
+            let (id, kind) = (String::new(), "AllergyIntolerance".to_owned());
+            let record = intake::Record {
+                id,
+                patient,
+                kind,
+                authored: None,
+                is_entered_in_error: false,
+                document,
+                visit: Some(intake::VisitAt { unit: booking.unit.clone() }),
+            };
+            let doubt = Doubt::Possible { problem: Fault::PossibleAllergy.into(), is_answered: false };
+            self.possible.push((place, Item::Record(record), Some(doubt)));
+        }
+    }
 }
 
 impl Wanted {
@@ -70,10 +97,12 @@ impl Run<'_> {
                 }
             }
             self.place_free(&mut agenda, wanted).await?;
+            Box::pin(self.late_records(std::mem::take(&mut agenda.possible))).await?;
             if agenda.waiting.len() >= WAITING_MAX {
                 Box::pin(self.settle_overlaps(&mut agenda)).await?;
             }
         }
+        Box::pin(self.settle_vanished(&mut agenda)).await?;
         Box::pin(self.settle_overlaps(&mut agenda)).await?;
         Box::pin(self.blocks(agenda.blocks)).await
     }
@@ -89,19 +118,60 @@ impl Run<'_> {
             .filter_map(|(place, item)| if let Item::Booking(booking) = item { Some((place, booking)) } else { None });
         let bookings: Vec<(Place, intake::Booking)> = bookings.collect();
         self.learn_labels(bookings.iter().filter_map(|(_, booking)| booking.patient.as_ref()).collect()).await?;
-        let mut candidates = Vec::new();
-        for (place, booking) in bookings {
-            let drafted = match &booking.patient {
-                Some(who) if !self.is_nobody(who) => {
-                    self.booking_candidate(agenda, place, booking).await.map(|candidate| candidates.push(candidate))
-                }
-                _ => self.note_block(&mut agenda.blocks, place, booking).await,
+        let (mut candidates, mut released) = (Vec::new(), Vec::new());
+        for (place, mut booking) in bookings {
+            let drafted = match Box::pin(self.read_title(&mut agenda.searched, place, &mut booking)).await {
+                Err(trouble) => Err(trouble),
+                Ok(()) => match &booking.patient {
+                    Some(who) if self.is_nobody(who) && booking.service.is_empty() => Ok(()),
+                    Some(who) if !self.is_nobody(who) => {
+                        self.booking_candidate(agenda, place, &booking).await.map(|candidate| {
+                            released.extend(
+                                (!booking.released_id.is_empty())
+                                    .then(|| (candidates.len(), booking.released_id.clone())),
+                            );
+                            agenda.note_possible_allergy(place, &booking);
+                            candidates.push(candidate);
+                        })
+                    }
+                    _ => self.note_block(&mut agenda.blocks, place, &booking).await,
+                },
             };
             if let Err(trouble) = drafted {
+                self.cover_held(&booking);
+                Box::pin(self.probe(place, &Item::Booking(booking), &trouble)).await;
                 self.ledger.count(Kind::Booking, place, Err(trouble));
             }
         }
+        self.keep_released_ids(&mut candidates, released).await?;
         Ok(candidates)
+    }
+
+    /// Released versions took a patient's number for the id of their first booking. That booking keeps it.
+    async fn keep_released_ids(
+        &self,
+        candidates: &mut [Candidate<Bytes>],
+        labels: Vec<(usize, String)>,
+    ) -> Result<(), Halt> {
+        let ids: Vec<(usize, Id)> =
+            labels.into_iter().map(|(at, label)| (at, self.labels.own(LabelKind::Appointment, &label))).collect();
+        let queries = ids.iter().map(|(at, id)| v1::ItemQuery { id: id.to_wire(), ..candidates[*at].query.clone() });
+        for ((at, id), finding) in ids.iter().zip(self.network.compare(queries.collect()).await?) {
+            let (one, start_ms) = (&mut candidates[*at], finding.slot.map(|slot| slot.start_ms));
+            let wanted = one.query.booking.as_ref().and_then(|booking| booking.slot.as_ref());
+            if finding.patient_id == one.patient.to_wire() && start_ms == wanted.map(|slot| slot.start_ms) {
+                one.id = *id;
+            }
+        }
+        Ok(())
+    }
+
+    /// Notes a row that stays out, so that its booking does not count as vanished.
+    pub(super) fn cover_held(&mut self, booking: &intake::Booking) {
+        let id = (!booking.id.is_empty()).then(|| self.labels.own(LabelKind::Appointment, &booking.id));
+        let unit = booking.unit.as_ref().and_then(|unit| self.directory.unit_meant(unit)).or(self.directory.default);
+        let start_ms = self.instant(unit.unwrap_or(Id::from_bytes([0; 16])), booking.start);
+        self.coverage.add_held(id, start_ms);
     }
 
     /// Databases write 0 for "no patient", but a list may also count its patients from 0.
@@ -113,13 +183,13 @@ impl Run<'_> {
         &mut self,
         agenda: &mut Agenda,
         place: Place,
-        booking: intake::Booking,
+        booking: &intake::Booking,
     ) -> Result<Candidate<Bytes>, Trouble> {
         let state = state(booking.status);
         if state != AppointmentState::Booked && !self.network.can.keeps_imports {
             return Err(Fault::OldNetwork.into());
         }
-        let unit = self.unit_of_booking(place, &booking)?;
+        let unit = self.unit_of_booking(place, booking)?;
         // A row that cannot go in must not leave a patient behind, so the patient is only registered for a whole one.
         let clock = unit.unwrap_or(Id::from_bytes([0; 16]));
         if !(1..=LENGTH_MS_MAX).contains(&(self.instant(clock, booking.end) - self.instant(clock, booking.start))) {
@@ -128,7 +198,9 @@ impl Run<'_> {
         if let Some(unit) = unit.filter(|_| booking.practitioner.is_none()) {
             self.practitioner_of(unit, None).await?;
         }
-        let chart = self.chart_of(place, &booking.patient.unwrap_or_default(), Need::Booking(unit)).await;
+        let chart = self
+            .chart_of(place, booking.patient.as_ref().unwrap_or(&intake::Who::default()), Need::Booking(unit))
+            .await;
         let chart = match chart {
             Err(Trouble::Problem(problem)) if unit.is_none() && problem.fault == super::charts::UNKNOWN => {
                 Err(Fault::NoUnit)?
@@ -160,8 +232,9 @@ impl Run<'_> {
             slot: Some(slot),
             state: state.into(),
             confirmed: booking.status == Status::Confirmed,
-            service: booking.service,
+            service: booking.service.clone(),
         };
+        self.coverage.add(unit, practitioner);
         Ok(Candidate {
             place,
             kind: Kind::Booking,
@@ -171,7 +244,7 @@ impl Run<'_> {
             record_kind: String::new(),
             content: short(&[&booking.document]),
             query: query(unit, wanted),
-            item: booking.document,
+            item: booking.document.clone(),
         })
     }
 
@@ -272,7 +345,7 @@ pub(super) fn cancelled(finding: &v1::ItemFinding, service: String) -> v1::Booki
     v1::Booking { patient_id, slot, state: AppointmentState::Cancelled.into(), confirmed: false, service }
 }
 
-fn query(unit: Id, booking: v1::Booking) -> v1::ItemQuery {
+pub(super) fn query(unit: Id, booking: v1::Booking) -> v1::ItemQuery {
     v1::ItemQuery {
         kind: v1::ItemKind::Appointment.into(),
         unit_id: unit.to_wire(),

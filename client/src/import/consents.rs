@@ -48,7 +48,8 @@ impl Run<'_> {
             self.objections.consents.insert(id);
             let refused_ms = self.objections.of_patients.entry(chart.patient).or_default();
             // It names photographs, or nothing in particular. Without a date it counts as the last word.
-            let concerns_images = has(Purpose::ClinicalImages) || !(has(Purpose::Marketing) || has(Purpose::Research));
+            let concerns_images = has(Purpose::ClinicalImages)
+                || ![Purpose::Marketing, Purpose::Research, Purpose::Publication].into_iter().any(has);
             if consent.answer == Answer::Doubtful(Fault::ConsentRefused) && concerns_images {
                 *refused_ms = (*refused_ms).max(from.or(Some(TIME_MS_MAX)));
             }
@@ -84,6 +85,7 @@ const fn wire(purpose: Purpose) -> v1::Purpose {
         Purpose::Sharing => v1::Purpose::Sharing,
         Purpose::Research => v1::Purpose::Research,
         Purpose::Marketing => v1::Purpose::Marketing,
+        Purpose::Publication => v1::Purpose::Publication,
     }
 }
 

@@ -64,6 +64,8 @@ pub(super) struct Directory {
     pub(super) spare_rooms: HashMap<String, Room>,
     /// What names and numbers of tables were found to mean in a unit.
     pub(super) meanings: HashMap<(EntryKind, Id, Mention), Id>,
+    /// The labels under which this import has met entries that the network had already.
+    pub(super) codes: HashMap<Id, String>,
     /// Professionals of the files whose id is somebody else's in the network, by that id.
     pub(super) displaced: HashMap<String, Id>,
 }

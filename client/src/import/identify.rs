@@ -3,7 +3,7 @@
 //! FHIR counts ids within each kind, and two programs or tables may both have a record 1. An item whose id is another item's
 //! gets a second id that also derives from its own kind and patient, so both go in.
 
-use super::intake::{Fault, Place};
+use super::intake::{Fault, Phase, Place};
 use super::labels::short;
 use super::ledger::{Change, Kind, Outcome, Trouble};
 use super::network::id_from;
@@ -66,6 +66,11 @@ impl Claims {
         self.claimed.contains_key(&id)
     }
 
+    /// Takes the id of a stored record for a line without an id, unless another line has it.
+    pub(super) fn claim_alike(&mut self, id: Id, place: Place) -> bool {
+        self.claim(id, Claim { place, owner: [0; 4], content: [0; 4] }).is_none()
+    }
+
     /// The id in the network of what the source calls `id`.
     pub(super) fn current(&self, id: Id, patient: Id) -> Id {
         self.moved.get(&(id, patient)).copied().unwrap_or(id)
@@ -119,7 +124,7 @@ impl<T> Candidate<T> {
 }
 
 impl Run<'_> {
-    /// Counts the candidates that need nothing further: those that are denied, and repetitions.
+    /// Counts the candidates that need nothing further, such as repetitions.
     pub(super) async fn identify<T>(&mut self, mut candidates: Vec<Candidate<T>>) -> Result<Vec<Identified<T>>, Halt> {
         let network = self.network;
         candidates.iter_mut().for_each(|one| one.query.id = one.id.to_wire());
@@ -156,6 +161,10 @@ impl Run<'_> {
                 && !(is_claimed || first.is_changed_by_staff);
             if is_other_patient && !(is_other_kind || is_claimed || is_displaced || second.exists) {
                 self.ledger.set_aside(one.place, Fault::IdTaken);
+                if network.options.is_dry_run && first.slot.is_some() && network.is_named_source(first.is_of_source) {
+                    let ids = [id_from(&first.id)?, id_from(&first.patient_id)?];
+                    self.list_stored(one.place, Phase::Appointments, ids, Fault::OtherPatient.number());
+                }
             }
             identified.extend(self.settle(one, second, is_displaced.then_some(first))?);
         }
@@ -165,11 +174,20 @@ impl Run<'_> {
     fn settle<T>(
         &mut self,
         one: Candidate<T>,
-        finding: v1::ItemFinding,
+        mut finding: v1::ItemFinding,
         displaced: Option<v1::ItemFinding>,
     ) -> Result<Option<Identified<T>>, Halt> {
         if finding.is_denied {
-            self.ledger.count(one.kind, one.place, Err(Fault::Denied.into()));
+            // What a chart would get waits for a clinician.
+            if one.kind == Kind::Booking || !self.network.can.holds_items {
+                self.ledger.count(one.kind, one.place, Err(Fault::Denied.into()));
+                return Ok(None);
+            }
+            finding.id = one.query.id.clone();
+        }
+        if self.memory.may_be_cut(one.place) && !(finding.exists && finding.is_same) {
+            self.claims.claim(id_from(&finding.id)?, one.claim());
+            self.refuse(&one, Fault::OpenLine.into());
             return Ok(None);
         }
         let (asked, id) = (id_from(&one.query.id)?, id_from(&finding.id)?);
@@ -177,7 +195,11 @@ impl Run<'_> {
             let is_copy = first.content == one.content && (first.place.part != one.place.part || !one.has_own_id);
             let duplicate =
                 Trouble::About(Fault::Duplicate { first: first.place.line.into() }, self.ledger.name(first.place));
-            self.ledger.count(one.kind, one.place, if is_copy { Ok(Change::Unchanged) } else { Err(duplicate) });
+            if is_copy {
+                self.ledger.count_change(one.kind, Change::Unchanged);
+            } else {
+                self.refuse(&one, duplicate);
+            }
             return Ok(None);
         }
         // A holder of a slot is known by the id that it has in the network.
@@ -186,5 +208,12 @@ impl Run<'_> {
             self.claims.note_move(one.id, one.patient, id);
         }
         Ok(Some(Identified { place: one.place, query: one.query, finding, displaced, item: one.item }))
+    }
+
+    fn refuse<T>(&mut self, one: &Candidate<T>, trouble: Trouble) {
+        if one.kind == Kind::Record {
+            self.holds.miss(one.place);
+        }
+        self.ledger.count(one.kind, one.place, Err(trouble));
     }
 }

@@ -2,6 +2,7 @@
 
 use super::intake::{Export, Fault, Outline, Phase, Place, Problem, Verdict};
 use super::report::*;
+use super::roster::Chart;
 use super::{OnProgress, Progress};
 use crate::error::Error;
 use crate::images::PutError;
@@ -10,6 +11,8 @@ use std::time::Instant;
 
 /// The number of the refusal "the patient was erased".
 const CODE_PATIENT_ERASED: u32 = 1241;
+/// Charts that warn of one item. It is as many as a search gives.
+const SUSPECTS_MAX: usize = 50;
 
 /// What an entry did to the network, or would do.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -23,6 +26,7 @@ pub(super) enum Change {
 #[derive(Debug)]
 pub(super) enum Trouble {
     Problem(Problem),
+    Unsure(Unsure),
     /// With the other line or object that it is about.
     About(Fault, String),
     /// The network has other content in these fields, which stays.
@@ -39,6 +43,40 @@ pub(super) enum Trouble {
     Erased,
     /// The network was lost before.
     NotTried,
+}
+
+/// It is not certain whose an item is.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) struct Unsure {
+    pub(super) fault: Fault,
+    /// The charts that it may belong to.
+    pub(super) suspects: Vec<Chart>,
+    /// The one of which a person can say "same person" or "another person".
+    pub(super) likeliest: Option<Chart>,
+    /// Only a part of a name speaks for the suspects.
+    pub(super) is_faint: bool,
+}
+
+impl Unsure {
+    pub(super) fn new(fault: Fault, suspects: impl IntoIterator<Item = Chart>) -> Self {
+        let mut unsure = Self { fault, suspects: Vec::new(), likeliest: None, is_faint: false };
+        unsure.suspect(suspects);
+        unsure
+    }
+
+    pub(super) fn suspect(&mut self, charts: impl IntoIterator<Item = Chart>) {
+        for chart in charts {
+            if self.suspects.len() < SUSPECTS_MAX && !self.suspects.contains(&chart) {
+                self.suspects.push(chart);
+            }
+        }
+    }
+}
+
+impl From<Unsure> for Trouble {
+    fn from(unsure: Unsure) -> Self {
+        Self::Unsure(unsure)
+    }
 }
 
 pub(super) type Outcome = Result<Change, Trouble>;
@@ -89,6 +127,7 @@ pub(super) enum Kind {
     Record,
     Consent,
     Booking,
+    Block,
     Image,
     Document,
 }
@@ -275,6 +314,7 @@ impl<'a> Ledger<'a> {
         Some(match trouble {
             Trouble::NotTried | Trouble::Erased => return None,
             Trouble::Problem(problem) => self.issue_of(place, problem),
+            Trouble::Unsure(unsure) => self.issue_of(place, unsure.fault.into()),
             Trouble::About(fault, other) => Issue { other: Some(other), ..Issue::of_fault(file, line, fault) },
             Trouble::Call(error) => Issue::of_call(file, line, &error),
             Trouble::Put(error) => {
@@ -319,16 +359,19 @@ impl<'a> Ledger<'a> {
             Kind::Room => &mut report.locations,
             Kind::Patient => &mut report.patients,
             Kind::Record | Kind::Consent => &mut report.records,
-            Kind::Booking => &mut report.appointments,
+            Kind::Booking | Kind::Block => &mut report.appointments,
             Kind::Image => &mut report.images,
             Kind::Document => &mut report.documents,
         };
         tally.read += 1;
         add(tally);
-        if kind == Kind::Consent {
-            report.consents.read += 1;
-            add(&mut report.consents);
-        }
+        let part = match kind {
+            Kind::Consent => &mut report.consents,
+            Kind::Block => &mut report.blocks,
+            _ => return,
+        };
+        part.read += 1;
+        add(part);
     }
 }
 

@@ -6,6 +6,7 @@
 use super::intake::fhir::referenced_id;
 use super::intake::{Fault, Patient, Place};
 use super::ledger::Trouble;
+use super::roster::Standing;
 use super::run::Run;
 use crate::id::Id;
 use plantao_proto::public::v1;
@@ -95,7 +96,7 @@ impl Run<'_> {
         // Sources leave replaced registrations out, and a line that was not taken has an issue of its own.
         let Some(duplicate_id) = imported(duplicate) else { return Ok(()) };
         let main = merges.main_of(duplicate).ok_or(Fault::MergedIntoMissing)?;
-        if self.roster.by_label(main).is_some_and(|main| main.is_erased) {
+        if self.roster.by_label(main).is_some_and(|main| main.standing == Standing::Erased) {
             return Ok(());
         }
         let main_id = imported(main).ok_or(Fault::MergedIntoMissing)?;

@@ -12,7 +12,8 @@
 //! Ids derive from the source, so a second import finds everything again. A dry run is the same code without the writes.
 //!
 //! Two sources may both have a patient 1, so an id alone never says who somebody is. What belongs to a patient in doubt is held
-//! back until a person decides. What belongs to an erased patient is only counted.
+//! back until a person decides, and so is what may mean something else. `identity` has the rule, and `holds` tells the charts.
+//! What belongs to an erased patient is only counted.
 
 mod attachments;
 mod blocks;
@@ -20,26 +21,37 @@ mod bookings;
 mod charts;
 mod conflicting;
 mod consents;
+mod decisions;
 mod directory;
 mod earlier;
+mod exchange;
 mod gather;
+mod holds;
 mod identify;
 mod identity;
 mod inactive;
 mod labels;
 mod ledger;
+mod memory;
 mod merges;
+mod names;
 mod network;
+mod newcomers;
 mod overlaps;
 mod pace;
 mod patients;
 mod places;
+mod record;
 mod records;
 mod released;
 mod report;
 mod roster;
 mod run;
+mod stored;
+mod strangers;
+mod titles;
 mod undo;
+mod vanished;
 mod verify;
 mod zone;
 
@@ -49,7 +61,7 @@ pub use plantao_client_intake as intake;
 pub use released::{ImageFault, fhir_again, image_rows_again};
 pub use report::{
     Cause, FileReport, HeldPatient, ISSUES_MAX, ImportReport, Issue, IssueKind, Person, ProbableDuplicate, RefusedRow,
-    Tally,
+    StoredInDoubt, Tally,
 };
 pub use undo::{UndoMode, undo_import};
 pub use verify::{ReadBackReport, read_back, read_back_images, read_back_images_of, read_back_of};
@@ -57,7 +69,7 @@ pub use zone::Zone;
 
 use crate::connect::Cluster;
 use futures_util::future::BoxFuture;
-use intake::{Export, OpenError};
+use intake::{Corrections, Export, OpenError};
 use plantao_proto::limits;
 use std::collections::BTreeMap;
 use std::io;
@@ -145,6 +157,18 @@ pub enum Decision {
     OtherPerson,
 }
 
+/// What an update does with coming bookings that the source has brought before, and lacks now.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
+pub enum MissingBookings {
+    /// Each is an issue.
+    #[default]
+    Report,
+    /// The source has deleted them.
+    Cancel,
+    /// The export is only a part of the agenda.
+    Keep,
+}
+
 /// How to import.
 #[derive(Clone, Debug, Default)]
 pub struct ImportOptions {
@@ -165,6 +189,10 @@ pub struct ImportOptions {
     pub every: Option<Duration>,
     /// By [`HeldPatient::key`], or by the patient's id in the source.
     pub decisions: BTreeMap<String, Decision>,
+    /// A person has checked the export: it may be older than the last one, lack a table, or end without a line end.
+    pub trusts_export: bool,
+    /// Only for an update of a named source.
+    pub missing: MissingBookings,
 }
 
 /// Imports into one cluster.
@@ -202,6 +230,14 @@ impl Importer {
         self
     }
 
+    /// What people have said about the tables of this source before. Open an export with them: see [`Corrections::over`].
+    ///
+    /// # Errors
+    /// The network does not answer. An import without them could misread a table.
+    pub fn remembered_corrections(&self) -> BoxFuture<'_, Result<Corrections, crate::error::Error>> {
+        Box::pin(memory::corrections(&self.cluster, &self.options))
+    }
+
     /// Imports a folder, a file or an archive.
     ///
     /// # Errors
@@ -212,7 +248,11 @@ impl Importer {
         on_progress: OnProgress<'a>,
     ) -> BoxFuture<'a, Result<ImportReport, ImportError>> {
         Box::pin(async move {
-            self.run_export(open(path).await?, on_progress).await.map_err(|error| match error {
+            let corrections = match self.remembered_corrections().await {
+                Ok(earlier) => Corrections::default().over(earlier),
+                Err(error) => return Ok(ImportReport::not_begun(&self.options, &error)),
+            };
+            self.run_export(open_with(path, corrections).await?, on_progress).await.map_err(|error| match error {
                 ImportError::NothingThere { .. } => ImportError::NothingThere { path: path.to_owned() },
                 error => error,
             })
@@ -233,8 +273,12 @@ impl Importer {
 }
 
 async fn open(path: &Path) -> Result<Arc<Export>, ImportError> {
-    let paths = [path.to_owned()];
-    let opened = tokio::task::spawn_blocking(move || Export::open(&paths, intake::Options::default(), &|_| {})).await;
+    open_with(path, Corrections::default()).await
+}
+
+async fn open_with(path: &Path, corrections: Corrections) -> Result<Arc<Export>, ImportError> {
+    let (paths, options) = ([path.to_owned()], intake::Options { corrections, ..intake::Options::default() });
+    let opened = tokio::task::spawn_blocking(move || Export::open(&paths, options, &|_| {})).await;
     let export =
         opened.map_err(|error| ImportError::Directory { path: path.to_owned(), source: io::Error::other(error) })??;
     Ok(Arc::new(export))

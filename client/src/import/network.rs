@@ -33,6 +33,8 @@ pub(super) struct Abilities {
     pub(super) compares: bool,
     /// It is at format level 5.
     pub(super) keeps_imports: bool,
+    /// It is at format level 6.
+    pub(super) holds_items: bool,
     pub(super) may_encaixe: bool,
     pub(super) may_register_places: bool,
     pub(super) own_unit: Option<Id>,
@@ -73,6 +75,7 @@ impl Network {
             Ok(answer) => Abilities {
                 compares: true,
                 keeps_imports: answer.keeps_imports,
+                holds_items: answer.holds_items,
                 may_encaixe: answer.may_encaixe,
                 may_register_places: answer.may_register_places,
                 own_unit: Id::from_wire(&answer.own_unit_id).ok(),
@@ -271,6 +274,18 @@ impl Network {
             self.write(|cluster| cluster.note_label(request)).await?;
         }
         Ok(())
+    }
+
+    /// Leaves items for a person to decide.
+    pub(super) async fn hold(&self, items: Vec<v1::HeldItem>) -> Result<(), Error> {
+        match self.writer().await {
+            Ok(Some(_)) => {
+                self.cluster.hold_items(v1::HoldItemsRequest { import_id: self.id.to_wire(), items }).await.map(drop)
+            }
+            Err(Trouble::Call(error)) => Err(error),
+            // The import ends by itself if the network is lost.
+            Ok(None) | Err(_) => Ok(()),
+        }
     }
 
     /// Reports the end, if the import wrote something or a regular source has to be seen alive. Gives the id for an undo.

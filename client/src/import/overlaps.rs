@@ -2,11 +2,11 @@
 //!
 //! ```text
 //! waiting ─► ask again, and write those whose slot is free now ─► while that frees others
-//!         ─► bookings that only wait for each other's slots are cancelled first, then written
+//!         ─► bookings that only wait for each other's slots change places in one step
 //!         ─► the rest: an encaixe if only this source's bookings are in the way and the caller allows it; otherwise refused
 //! ```
 
-use super::bookings::{self, Agenda, LENGTH_MS_MAX, Overlap, Wanted};
+use super::bookings::{Agenda, LENGTH_MS_MAX, Overlap, Wanted};
 use super::intake::Fault;
 use super::ledger::{Kind, Trouble};
 use super::network::{Network, shown};
@@ -101,8 +101,8 @@ impl Run<'_> {
         let waiting = self.ask_again(agenda).await?;
         agenda.occupancy.refresh(self.network);
         let (circles, rest) = split_circles(&mut agenda.occupancy, waiting);
-        self.exchange(circles).await;
         agenda.waiting = rest;
+        agenda.waiting.extend(Box::pin(self.exchange(circles)).await);
         let waiting = self.ask_again(agenda).await?;
         self.place_free(agenda, waiting).await?;
 
@@ -141,22 +141,6 @@ impl Run<'_> {
             }
         }
         Ok(still)
-    }
-
-    /// Cancels all, then writes all. If the import dies in between, the next one finds them cancelled by an import, and goes on.
-    async fn exchange(&mut self, circles: Vec<Wanted>) {
-        let mut parked = Vec::new();
-        for mut one in circles {
-            let cancelled = bookings::cancelled(&one.finding, one.booking().service);
-            match bookings::put(self.network, &one.finding, Some(cancelled), Bytes::new(), Overlap::Refuse).await {
-                Ok(change) => {
-                    one.finding.version += u32::from(change != super::ledger::Change::Unchanged);
-                    parked.push(one);
-                }
-                Err(trouble) => self.ledger.count(Kind::Booking, one.place, Err(trouble)),
-            }
-        }
-        self.write_bookings(parked, Overlap::Refuse).await;
     }
 
     /// Why a booking cannot be written, not even as an *encaixe*.

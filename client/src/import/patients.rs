@@ -14,24 +14,26 @@
 //! A chart that is not under the label's own id is noted in the network, because an erasure leaves nothing else to find it by.
 
 use super::directory::REMEMBERED_MAX;
-use super::identity::{self, Agreement};
+use super::identity::{self, Agreement, Persona};
 use super::intake::values::key;
 use super::intake::{Fault, Item, Mention, Patient, Phase, Place};
 use super::labels::{derived, is_uuid, sha256, short};
 use super::ledger::{Change, Kind, Outcome, Trouble};
 use super::network::{CODE_EXISTS, Network, check_whole, concurrently, id_from, shown};
-use super::roster::Chart;
+use super::newcomers::NEWCOMERS_MAX;
+use super::roster::{Chart, Standing};
 use super::run::{Batches, Halt, Run};
-use super::{Decision, HeldPatient, ISSUES_MAX, ITEMS_AT_ONCE, Issue};
+use super::{Decision, HeldPatient, ISSUES_MAX, ITEMS_AT_ONCE, holds};
 use crate::error::Error;
 use crate::id::Id;
 use futures_util::FutureExt;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::batch_write::Write;
-use std::collections::BTreeSet;
 
 /// The numbers of "the network's format level is too low" and of an older node's "this field is not known".
 const CODES_TOO_OLD: [u32; 2] = [1731, 1402];
+/// The number of "held back: the network has a patient who may be another person".
+const CODE_HELD: u32 = 9071;
 /// With so many patients, their first reading takes long enough to need a progress of its own.
 const SURVEY_SHOWN_MIN: u64 = 50_000;
 
@@ -44,7 +46,6 @@ impl Run<'_> {
         if is_long {
             self.ledger.begin(Phase::Patients);
         }
-        let mut undecided: BTreeSet<&str> = self.network.options.decisions.keys().map(String::as_str).collect();
         let mut batches = Batches::read(&self.export, Phase::Patients);
         while let Some(entries) = batches.next().await? {
             if is_long {
@@ -56,10 +57,10 @@ impl Run<'_> {
                 if let Some(twin) = self.roster.add(entry.place, &patient, is_replaced) {
                     self.ledger.duplicate(entry.place, self.ledger.name(twin));
                 }
-                if !undecided.is_empty() {
+                if !self.decisions.unused.is_empty() {
                     let line = self.ledger.name(entry.place);
                     for key in [&patient.id, &format!("{line}#{}", patient.id), &line] {
-                        undecided.remove(key.as_str());
+                        self.decisions.unused.remove(key.as_str());
                     }
                 }
                 if let Some(Mention::Id(unit)) = patient.unit
@@ -69,14 +70,11 @@ impl Run<'_> {
                 }
             }
         }
-        for key in undecided {
-            self.ledger.report.issue(Issue::of_fault(key, 0, Fault::NobodyToDecide));
-        }
         Ok(())
     }
 
     pub(super) async fn patients(&mut self) -> Result<(), Halt> {
-        let network = self.network;
+        let (network, mut newcomers) = (self.network, Vec::new());
         let mut batches = self.begin(Phase::Patients);
         while let Some(items) = self.next(&mut batches).await? {
             let mut arrivals = Vec::new();
@@ -98,13 +96,27 @@ impl Run<'_> {
                 ids => ids?,
             };
             let findings = network.compare(arrivals.iter().zip(ids).map(|(it, id)| it.query(id)).collect()).await?;
-            let jobs =
-                arrivals.into_iter().zip(findings).map(|(arrival, finding)| arrival.settle(network, finding).boxed());
-            for (arrival, outcome) in concurrently(jobs.collect(), ITEMS_AT_ONCE).await {
-                self.arrived(arrival, outcome).await;
+            let mut known = Vec::new();
+            for (arrival, finding) in arrivals.into_iter().zip(findings) {
+                let waits = newcomers.len() < NEWCOMERS_MAX && self.is_newcomer(&arrival, &finding);
+                if waits { &mut newcomers } else { &mut known }.push((arrival, finding));
             }
+            self.settle_arrivals(known).await;
         }
-        Ok(())
+        match Box::pin(self.find_lookalikes(&mut newcomers)).await {
+            Err(Trouble::Call(error)) => return Err(error.into()),
+            // Without the network, each of them fails by itself.
+            Ok(()) | Err(_) => self.settle_arrivals(newcomers).await,
+        }
+        self.send_holds().await
+    }
+
+    async fn settle_arrivals(&mut self, arrivals: Vec<(Arrival, v1::ItemFinding)>) {
+        let network = self.network;
+        let jobs = arrivals.into_iter().map(|(arrival, finding)| arrival.settle(network, finding).boxed());
+        for (arrival, outcome) in concurrently(jobs.collect(), ITEMS_AT_ONCE).await {
+            self.arrived(arrival, outcome).await;
+        }
     }
 
     /// `Err`: the line needs no call, and this is its outcome.
@@ -130,7 +142,11 @@ impl Run<'_> {
         let who = v1::Demographics { name, cpf, phones, email, birth_date, document, social_name };
         let mut arrival = Arrival::new(place, self.labels.named(&label), unit, who);
         (arrival.label, arrival.key, arrival.decision, arrival.has_id) = (label, key, decision, !id.is_empty());
-        arrival.may_be_cut = self.ledger.is_open_line(place);
+        arrival.ending = match self.ledger.is_open_line(place) {
+            _ if self.memory.may_be_cut(place) => Ending::Lost,
+            true => Ending::Open,
+            false => Ending::Whole,
+        };
         if is_shared {
             arrival.set_cpf_aside();
         }
@@ -144,15 +160,29 @@ impl Run<'_> {
     }
 
     async fn arrived(&mut self, arrival: Arrival, outcome: Outcome) {
-        let Arrival { place, label, unit, chart, is_cpf_set_aside, who, .. } = arrival;
+        let Arrival { place, label, unit, chart, is_cpf_set_aside, who, number, .. } = arrival;
         if let Some(patient) = chart {
-            self.roster.accept(&label, Chart { patient, unit });
+            self.roster.settle(&label, Standing::Accepted(Chart { patient, unit }));
             if is_cpf_set_aside && !self.merges.is_replaced(&label) {
                 self.ledger.set_aside(place, Fault::SharedCpf);
             }
         }
-        if matches!(outcome, Err(Trouble::Erased)) {
-            self.roster.note_erased(&label);
+        match (&outcome, number) {
+            (Err(Trouble::Erased), _) => self.roster.settle(&label, Standing::Erased),
+            (Err(Trouble::Unproven { agrees, patient, .. }), _) => {
+                let possible = Chart { patient: patient.patient_id, unit };
+                if *agrees {
+                    self.roster.settle(&label, Standing::Perhaps(possible));
+                }
+                // Programs without a name are not one source, so their numbers say nothing about each other.
+                let is_one_source = self.network.options.source.is_some() || self.network.options.is_update;
+                if number == Number::Contested && is_one_source {
+                    self.holds.hold(holds::item(possible.patient, possible, v1::HeldReason::Number));
+                }
+            }
+            (_, Number::Decided(id)) if chart.is_some() => self.holds.clear(id, id),
+            (_, Number::Overwritten(id)) => self.list_stored(place, Phase::Patients, [id, id], CODE_HELD),
+            _ => {}
         }
         if matches!(outcome, Ok(Change::New)) {
             self.merges.note_new(&label);
@@ -178,21 +208,46 @@ impl Run<'_> {
     }
 }
 
+/// How the row of a patient ends.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Ending {
+    Whole,
+    /// It is the last one, and has no line end.
+    Open,
+    /// As `Open`, in a file that used to have one.
+    Lost,
+}
+
+/// What an arrival has found out about the patient's id.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Number {
+    Plain,
+    /// Its registration may be another person's.
+    Contested,
+    /// An earlier import had left this id in doubt, and a person has decided now.
+    Decided(Id),
+    /// An earlier update has turned this registration into somebody who may be another person.
+    Overwritten(Id),
+}
+
 /// A patient of the source on the way to a chart.
 pub(super) struct Arrival {
-    place: Place,
+    pub(super) place: Place,
     /// In the source, and as the network knows it.
     label: String,
     named: String,
     /// Whether the label is the source's own, and not derived from the row.
-    has_id: bool,
+    pub(super) has_id: bool,
     /// For [`HeldPatient::key`].
     key: String,
     decision: Option<Decision>,
-    unit: Id,
-    who: v1::Demographics,
+    pub(super) unit: Id,
+    pub(super) who: v1::Demographics,
     is_cpf_set_aside: bool,
-    may_be_cut: bool,
+    ending: Ending,
+    number: Number,
+    /// A patient whom the export lacks, and who may be this one before a correction.
+    pub(super) lookalike: Option<Box<v1::Patient>>,
     /// The registration that their data goes to, once that is certain.
     pub(super) chart: Option<Id>,
 }
@@ -210,7 +265,9 @@ impl Arrival {
             unit,
             who,
             is_cpf_set_aside: false,
-            may_be_cut: false,
+            ending: Ending::Whole,
+            number: Number::Plain,
+            lookalike: None,
             chart: None,
         }
     }
@@ -242,6 +299,20 @@ impl Arrival {
             return Err(Fault::Denied.into());
         }
         let id = id_from(&finding.id)?;
+        if self.ending == Ending::Lost && !(finding.exists && finding.is_same) {
+            return Err(Fault::OpenLine.into());
+        }
+        if finding.is_in_doubt && !finding.is_erased {
+            if self.decision.is_some() {
+                self.number = Number::Decided(id);
+            } else if network.options.is_update && network.options.source.is_some() {
+                // The source may have mixed the two, so the first one's return does not end the doubt.
+                let stored = network.patient(id, 0).await?;
+                return Err(
+                    self.held(&stored, identity::under_one_id(&Persona::of(&self.who), &Persona::of_stored(&stored)))?
+                );
+            }
+        }
         let has_noted_holder = finding.noted_patient_ids.contains(&finding.cpf_holder_id);
         // Without a registration to compare with, only a second id shows that the line is of another person with this label.
         if !finding.noted_patient_ids.is_empty() && (finding.is_erased || !(finding.exists || has_noted_holder)) {
@@ -256,6 +327,10 @@ impl Arrival {
         if !finding.exists {
             if let Ok(holder) = Id::from_wire(&finding.cpf_holder_id) {
                 return Box::pin(self.meet_cpf_holder(network, id, holder)).await;
+            }
+            if let Some(stored) = self.lookalike.take() {
+                let second = Box::pin(self.second_registration(network)).await?;
+                return Box::pin(self.decide(network, second, &stored, Agreement::Perhaps)).await;
             }
             match self.register(network, id).await {
                 Err(Trouble::Call(Error::Refused(refusal))) if let Some(holder) = refusal.existing_patient => {
@@ -272,6 +347,12 @@ impl Arrival {
         let is_told = is_uuid(&self.named) || !self.who.cpf.is_empty() || !self.who.birth_date.is_empty();
         if finding.is_same && (is_told || finding.unit_id == self.unit.to_wire()) {
             self.chart = Some(id);
+            if network.options.is_dry_run && finding.version > 1 && !finding.is_changed_by_staff {
+                let (ours, first) = (Persona::of(&self.who), Persona::of_stored(&network.patient(id, 1).await?));
+                if identity::under_one_id(&ours, &first) != Agreement::Same && !identity::is_correction(&ours, &first) {
+                    self.number = Number::Overwritten(id);
+                }
+            }
             return Ok(Change::Unchanged);
         }
         Box::pin(self.meet_id_holder(network, id, finding)).await
@@ -284,32 +365,38 @@ impl Arrival {
         }
         let stored = network.patient(id, 0).await?;
         let theirs = stored.demographics.clone().unwrap_or_default();
-        let mut agreement = identity::under_one_id(&self.who, &theirs);
+        let (persona, known) = (Persona::of(&self.who), Persona::of(&theirs));
+        let mut agreement = identity::under_one_id(&persona, &known);
         // Somebody may have corrected name and birth date since the chart was begun with this line.
         if agreement != Agreement::Same && stored.version > 1 && !identity::contradict(&self.who.cpf, &theirs.cpf) {
             let first = network.patient(id, 1).await?.demographics.unwrap_or_default();
-            if identity::under_one_id(&self.who, &first) == Agreement::Same {
+            if identity::under_one_id(&persona, &Persona::of(&first)) == Agreement::Same {
                 agreement = Agreement::Same;
             }
         }
         let is_in_unit = stored.unit_id == self.unit.to_wire();
         let is_known_source = network.is_named_source(finding.is_of_source);
-        let is_corrected = network.options.is_update
-            && (is_in_unit || is_known_source)
-            && identity::is_correction(&self.who, &theirs, is_known_source);
-        // A derived label holds the name and a telephone number.
-        let has_same_phone =
-            !self.has_id && self.who.birth_date.is_empty() && self.who.cpf.is_empty() && !self.who.phones.is_empty();
+        let is_correction = (is_in_unit || is_known_source) && identity::is_correction(&persona, &known);
+        // A derived label holds the name and a telephone number, unless an earlier version did not read that.
+        let has_same_phone = !self.has_id
+            && self.who.birth_date.is_empty()
+            && self.who.cpf.is_empty()
+            && !self.who.phones.is_empty()
+            && (finding.is_changed_by_staff || persona.against(&known).phone != Some(false));
         let is_same = match self.decision {
             _ if second.exists => false,
             _ if agreement == Agreement::Same => true,
             Some(Decision::SamePerson) => network.options.is_update && is_known_source && !finding.is_changed_by_staff,
             Some(Decision::OtherPerson) => false,
-            None => is_corrected || has_same_phone,
+            None => (is_correction && network.options.is_update) || has_same_phone,
         };
         if is_same {
             self.correct(network, &finding, stored).await
         } else {
+            // A mistyped birth date only waits for an update.
+            if self.decision.is_none() && !(is_correction && is_known_source) {
+                self.number = Number::Contested;
+            }
             self.decide(network, second, &stored, agreement).await
         }
     }
@@ -328,7 +415,10 @@ impl Arrival {
             return self.follow(network, second).await;
         }
         let stored = network.patient(holder, 0).await?;
-        match identity::under_one_cpf(&self.who, &stored.demographics.clone().unwrap_or_default()) {
+        match identity::under_one_cpf(
+            &Persona::of(&self.who),
+            &Persona::of(&stored.demographics.clone().unwrap_or_default()),
+        ) {
             Agreement::Same if !second.exists => {
                 // Only what this source registered is the source's to correct.
                 finding.is_changed_by_staff |= !finding.is_of_source;
@@ -375,16 +465,7 @@ impl Arrival {
         agreement: Agreement,
     ) -> Outcome {
         let theirs = stored.demographics.clone().unwrap_or_default();
-        let Some(decision) = self.decision else {
-            let patient = Box::new(HeldPatient {
-                key: self.key.clone(),
-                patient_id: id_from(&stored.id)?,
-                in_source: identity::person(&self.who),
-                in_network: identity::person(&theirs),
-            });
-            let fields = self.differences(stored);
-            return Err(Trouble::Unproven { agrees: agreement != Agreement::Other, fields, patient });
-        };
+        let Some(decision) = self.decision else { return Err(self.held(stored, agreement)?) };
         // A merge refuses two CPFs.
         if !second.cpf_holder_id.is_empty() || (decision == Decision::SamePerson && !theirs.cpf.is_empty()) {
             self.set_cpf_aside();
@@ -402,16 +483,28 @@ impl Arrival {
         Ok(change)
     }
 
+    fn held(&self, stored: &v1::Patient, agreement: Agreement) -> Result<Trouble, Error> {
+        let patient = Box::new(HeldPatient {
+            key: self.key.clone(),
+            patient_id: id_from(&stored.id)?,
+            in_source: identity::person(&self.who),
+            in_network: identity::person(&stored.demographics.clone().unwrap_or_default()),
+        });
+        Ok(Trouble::Unproven { agrees: agreement != Agreement::Other, fields: self.differences(stored), patient })
+    }
+
     /// `stored` is this person. An update gives them the source's data, but an empty value erases nothing: an export that lost
     /// a column must not take every telephone number with it.
     async fn correct(&mut self, network: &Network, finding: &v1::ItemFinding, stored: v1::Patient) -> Outcome {
         self.chart = Some(id_from(&stored.id)?);
         let fields = self.differences(&stored);
-        if fields.is_empty() {
+        let stored_document = stored.demographics.as_ref().map_or(&[][..], |theirs| &theirs.document);
+        // A column that a person has explained is no longer only kept. That must not look like a change in the source.
+        if fields.is_empty() || (!network.options.is_update && keeps_less(&self.who.document, stored_document)) {
             return Ok(Change::Unchanged);
         }
         network.check_update(finding, fields)?;
-        if let Some(theirs) = stored.demographics.as_ref().filter(|_| self.may_be_cut) {
+        if let Some(theirs) = stored.demographics.as_ref().filter(|_| self.ending != Ending::Whole) {
             check_whole(&self.who.document, &theirs.document)?;
         }
         if !finding.cpf_holder_id.is_empty() {
@@ -471,4 +564,16 @@ impl Arrival {
         self.chart = Some(id);
         Ok(change)
     }
+}
+
+/// Whether a document is the stored one without some of its kept columns.
+fn keeps_less(ours: &[u8], stored: &[u8]) -> bool {
+    let parts = |document| {
+        let mut resource: serde_json::Map<String, serde_json::Value> = serde_json::from_slice(document).ok()?;
+        let columns = resource.remove("extension").and_then(|it| it.as_array().cloned()).unwrap_or_default();
+        Some((resource, columns))
+    };
+    parts(ours).zip(parts(stored)).is_some_and(|((ours, kept), (stored, all))| {
+        ours == stored && kept.len() < all.len() && kept.iter().all(|column| all.contains(column))
+    })
 }

@@ -43,19 +43,35 @@ impl Directory {
     }
 
     /// The professional or room with this number in the source, else with this name. A professional may work in any unit.
-    fn find(&mut self, kind: EntryKind, unit: Id, label: &str, name: &str) -> Option<Id> {
-        let name = bare(name);
+    fn find(&self, kind: EntryKind, unit: Id, label: &str, name: &str) -> Result<Option<Id>, Fault> {
+        let (name, is_person) = (bare(name), kind == EntryKind::Practitioner);
+        let all = if is_person { &self.practitioners } else { &self.rooms };
         let has_name = |listed: &Listed| !name.is_empty() && listed.names().any(|known| bare(known) == name);
-        let all = &*self.list(kind);
         let here = || all.iter().filter(|(_, listed)| listed.unit == unit);
         // Another source may use the same number for somebody else.
         let is_numbered =
             |listed: &Listed| !label.is_empty() && listed.label == label && (name.is_empty() || has_name(listed));
-        let numbered = here().find(|(_, listed)| is_numbered(listed));
-        let named = || here().filter(|(_, listed)| has_name(listed)).min_by_key(|(_, listed)| listed.is_retired);
-        let elsewhere = || only(all.iter().filter(|(_, listed)| kind == EntryKind::Practitioner && has_name(listed)));
-        numbered.or_else(named).or_else(elsewhere).map(|(id, _)| *id)
+        if let Some((id, _)) = here().find(|(_, listed)| is_numbered(listed)) {
+            return Ok(Some(*id));
+        }
+        let may_be = |(id, listed): &(&Id, &Listed)| {
+            let known = self.codes.get(*id).unwrap_or(&listed.label);
+            has_name(listed) && !(is_person && listed.unit == unit && are_two_codes(label, known))
+        };
+        let in_use: Vec<&Listed> =
+            here().filter(may_be).map(|(_, listed)| listed).filter(|it| !it.is_retired).collect();
+        if is_person && in_use.iter().any(|other| are_two_codes(&in_use[0].label, &other.label)) {
+            return Err(Fault::Missing { field: "practitioner_id" });
+        }
+        let named = here().filter(may_be).min_by_key(|(_, listed)| listed.is_retired);
+        Ok(named.or_else(|| only(all.iter().filter(may_be)).filter(|_| is_person)).map(|(id, _)| *id))
     }
+}
+
+/// Two codes of one source are two people.
+fn are_two_codes(one: &str, other: &str) -> bool {
+    let source = |label: &str| label.split_once(':').map(|(source, _)| source.to_owned());
+    !one.is_empty() && !other.is_empty() && one != other && source(one) == source(other)
 }
 
 impl Run<'_> {
@@ -181,8 +197,13 @@ impl Run<'_> {
             return Ok((*id, Change::Unchanged));
         }
         let label = if code.is_empty() { String::new() } else { self.labels.named(code) };
-        let (id, change) = match self.directory.find(kind, unit, &label, name) {
-            Some(id) => (id, Change::Unchanged),
+        let (id, change) = match self.directory.find(kind, unit, &label, name)? {
+            Some(id) => {
+                if !label.is_empty() && self.directory.codes.len() < REMEMBERED_MAX {
+                    self.directory.codes.entry(id).or_insert(label);
+                }
+                (id, Change::Unchanged)
+            }
             None => {
                 let id = self
                     .id_of_entry(&[

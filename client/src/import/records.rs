@@ -1,31 +1,42 @@
-//! The phase of the charts: records here, and consents in [`super::consents`].
+//! The phase of the charts: records, and consents with [`super::consents`].
+//!
+//! ```text
+//! whose? ─► its id ─┬► certain, and the caller's to write ───────────────────────────► write
+//!                   ├► only possible, or the caller may not write charts ─────────────► hold for a clinician
+//!                   └► no id, and the chart has others of that time ─► after all rows ─┬► the same text: that record
+//!                                                                                      └► another text: hold, in an update
+//! ```
 
-use super::ITEMS_AT_ONCE;
 use super::charts::Need;
 use super::identify::{Candidate, Identified};
-use super::intake::values::{self, DateOrder};
-use super::intake::{Fault, Item, Phase, Place, Who};
+use super::intake::{self, Doubt, Fault, Item, Phase, Place, Who};
 use super::labels::{derived, sha256, short};
 use super::ledger::{Change, Kind, Outcome, Trouble};
-use super::network::{CODE_EXISTS, Network, REASON_CORRECTED, check_whole, concurrently, id_from, shown};
+use super::network::{Network, concurrently, id_from, shown};
+use super::record::Record;
 use super::roster::Chart;
-use super::run::{Halt, Run};
+use super::run::{Doubted, Halt, Run};
 use super::verify::Expected;
-use super::{consents, earlier};
+use super::{ITEMS_AT_ONCE, consents, holds, names};
 use crate::id::{Id, LabelKind};
 use crate::time::TIME_MS_MIN;
 use bytes::Bytes;
 use futures_util::FutureExt;
-use plantao_proto::public::v1;
-use plantao_proto::public::v1::batch_write::Write;
-use serde_json::Value;
-use std::collections::HashSet;
+use plantao_client_core::essence::essence;
+use plantao_proto::public::v1::{self, HeldReason};
 
-const REASON_ERROR: &str = "Marcado como erro no programa de origem (importação)";
-/// Shorter words are mostly articles and prepositions, which any two texts share.
-const WORD_BYTES_MIN: usize = 4;
+/// Records that wait for the end of the phase. With more, they are decided earlier.
+const WAITING_MAX: usize = 20_000;
+/// The kind of the notes that rows of tables become.
+const NOTE: &str = "ClinicalImpression";
 
-enum Entry {
+struct Entry {
+    chart: Chart,
+    doubt: Option<Doubt>,
+    content: Content,
+}
+
+enum Content {
     Record { request: v1::AddRecordRequest, is_entered_in_error: bool, may_be_cut: bool, is_row: bool },
     Consent(consents::Stated),
 }
@@ -41,42 +52,174 @@ fn parts(item: &Item) -> Option<(&String, &Who, &Bytes)> {
 
 impl Run<'_> {
     pub(super) async fn records(&mut self) -> Result<(), Halt> {
-        let network = self.network;
-        let mut batches = self.begin(Phase::Records);
-        while let Some(items) = self.next(&mut batches).await? {
-            let candidates = self.chart_candidates(items).await?;
-            let identified = self.identify(candidates).await?;
-            if let Some(expected) = &mut self.expected {
-                expected.extend(identified.iter().filter_map(expectation));
-                continue;
+        let (mut batches, mut waiting) = (self.begin(Phase::Records), Vec::new());
+        while let Some(items) = self.next_with_doubts(&mut batches).await? {
+            waiting.extend(self.take_up_entries(items).await?);
+            if waiting.len() >= WAITING_MAX {
+                Box::pin(self.settle_alike(std::mem::take(&mut waiting))).await?;
             }
-            let jobs = identified.into_iter().map(|one| write(network, one).boxed()).collect();
-            for Written { kind, place, outcome, moved, is_rewritten } in concurrently(jobs, ITEMS_AT_ONCE).await {
-                if let Some([from, patient, to]) = moved {
-                    self.claims.note_move(from, patient, to);
-                }
-                if is_rewritten && outcome.is_ok() {
-                    self.ledger.set_aside(place, Fault::Rewritten);
-                }
-                self.ledger.count(kind, place, outcome);
+        }
+        Box::pin(self.settle_alike(waiting)).await
+    }
+
+    /// As the phase, for records that a later phase has come upon.
+    pub(super) async fn late_records(&mut self, items: Vec<Doubted>) -> Result<(), Halt> {
+        let waiting = self.take_up_entries(items).await?;
+        self.settle_alike(waiting).await
+    }
+
+    /// Gives back the records without an id that are new, unless they are one of the chart's others of the same time.
+    async fn take_up_entries(&mut self, items: Vec<Doubted>) -> Result<Vec<Identified<Entry>>, Halt> {
+        let candidates = self.chart_candidates(items).await?;
+        let (waiting, ready) =
+            self.identify(candidates).await?.into_iter().partition(|one| !one.finding.alike.is_empty());
+        self.write_entries(ready).await?;
+        Ok(waiting)
+    }
+
+    /// Only now is it known which of the stored records no row claims.
+    async fn settle_alike(&mut self, mut waiting: Vec<Identified<Entry>>) -> Result<(), Halt> {
+        let mut found = Vec::new();
+        for (at, one) in waiting.iter_mut().enumerate() {
+            let same =
+                one.finding.alike.iter().filter(|other| other.has_essence).filter_map(|it| Id::from_wire(&it.id).ok());
+            if let Some(id) = same.into_iter().find(|id| self.claims.claim_alike(*id, one.place)) {
+                one.query.id = id.to_wire();
+                found.push(at);
             }
+        }
+        let findings = self.network.compare(found.iter().map(|at| waiting[*at].query.clone()).collect()).await?;
+        for (at, finding) in found.into_iter().zip(findings) {
+            // The text is the same, so a kept cell is no reason to touch what staff have worked on, or to ask for an update.
+            let is_same = finding.is_same || finding.is_changed_by_staff || !self.network.options.is_update;
+            waiting[at].finding = v1::ItemFinding { is_same, ..finding };
+        }
+        let mut ready = Vec::new();
+        for one in waiting {
+            let other =
+                one.finding.alike.iter().find(|other| Id::from_wire(&other.id).is_ok_and(|id| !self.claims.has(id)));
+            let is_dated_note =
+                one.query.nameless.as_ref().is_some_and(|it| it.kind == NOTE && it.authored_ms != TIME_MS_MIN);
+            match other.filter(|_| is_dated_note && self.network.options.is_update && one.item.doubt.is_none()) {
+                Some(_) if one.finding.is_dismissed => self.ledger.count_change(Kind::Record, Change::Unchanged),
+                Some(other) => {
+                    self.ledger.count(
+                        Kind::Record,
+                        one.place,
+                        Err(Trouble::About(Fault::SecondNote, shown(&other.id))),
+                    );
+                    self.hold_record(&one, HeldReason::OtherVersion)?;
+                }
+                None => ready.push(one),
+            }
+        }
+        self.write_entries(ready).await?;
+        self.send_holds().await
+    }
+
+    async fn write_entries(&mut self, identified: Vec<Identified<Entry>>) -> Result<(), Halt> {
+        let (network, mut certain) = (self.network, Vec::new());
+        for one in identified {
+            if !self.holds_entry(&one)? {
+                certain.push(one);
+            }
+        }
+        if let Some(expected) = &mut self.expected {
+            expected.extend(certain.iter().filter_map(expectation));
+            return Ok(());
+        }
+        let jobs = certain.into_iter().map(|one| write(network, one).boxed()).collect();
+        for Written { kind, place, outcome, moved, is_rewritten } in concurrently(jobs, ITEMS_AT_ONCE).await {
+            if let Some([from, patient, to]) = moved {
+                self.claims.note_move(from, patient, to);
+            }
+            if is_rewritten && outcome.is_ok() {
+                self.ledger.set_aside(place, Fault::Rewritten);
+            }
+            if kind == Kind::Record
+                && matches!(
+                    outcome,
+                    Err(Trouble::Call(_) | Trouble::Different(_) | Trouble::About(Fault::OtherRecord, _))
+                )
+            {
+                self.holds.miss(place);
+            }
+            self.ledger.count(kind, place, outcome);
         }
         Ok(())
     }
 
-    async fn chart_candidates(&mut self, items: Vec<(Place, Item)>) -> Result<Vec<Candidate<Entry>>, Halt> {
-        self.learn_labels(items.iter().filter_map(|(_, item)| Some(parts(item)?.1)).collect()).await?;
+    /// Deals with an entry that is not to be written, and gives whether it was one.
+    fn holds_entry(&mut self, one: &Identified<Entry>) -> Result<bool, Halt> {
+        let (Entry { chart, doubt, content }, finding) = (&one.item, &one.finding);
+        let kind = if matches!(content, Content::Consent(_)) { Kind::Consent } else { Kind::Record };
+        match doubt {
+            // A clinician has decided. The row itself is counted already.
+            Some(_) if finding.exists || finding.is_dismissed => {}
+            Some(Doubt::Possible { problem, is_answered }) => {
+                self.hold_record(one, HeldReason::Meaning)?;
+                match is_answered {
+                    true => self.ledger.set_aside(one.place, *problem),
+                    false => self.ledger.remark(one.place, Trouble::Problem(*problem)),
+                }
+            }
+            Some(_) => self.holds.clear(chart.patient, id_from(&finding.id)?),
+            None if finding.is_dismissed => self.ledger.count_change(kind, Change::Unchanged),
+            None if finding.is_denied => {
+                if self.hold_record(one, HeldReason::Clinician)? {
+                    self.ledger.report.awaiting_clinician += 1;
+                } else {
+                    self.holds.mark(&self.labels.for_clinician(kind, chart.patient), &[*chart], HeldReason::Clinician);
+                }
+                self.ledger.count(kind, one.place, Err(Fault::Denied.into()));
+            }
+            None => {
+                if !matches!(content, Content::Record { is_entered_in_error: false, .. }) {
+                    self.holds.pass(|| self.labels.for_clinician(kind, chart.patient));
+                }
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    /// Gives whether the entry is a record that a clinician could approve.
+    fn hold_record(&mut self, one: &Identified<Entry>, reason: HeldReason) -> Result<bool, Halt> {
+        let Content::Record { request, is_entered_in_error: false, .. } = &one.item.content else { return Ok(false) };
+        let (kind, document) = (request.kind.clone(), request.document.clone());
+        let record = Some(v1::HeldRecord { kind, authored_ms: request.authored_ms, document });
+        let marker = holds::item(id_from(&one.finding.id)?, one.item.chart, reason);
+        self.holds.hold(v1::HeldItem { record, is_nameless: one.query.nameless.is_some(), ..marker });
+        Ok(true)
+    }
+
+    async fn chart_candidates(&mut self, items: Vec<Doubted>) -> Result<Vec<Candidate<Entry>>, Halt> {
+        self.learn_labels(items.iter().filter_map(|(_, item, _)| Some(parts(item)?.1)).collect()).await?;
         let (mut candidates, mut nameless) = (Vec::new(), Vec::new());
-        for (place, item) in items {
+        for (place, item, doubt) in items {
             let Some((label, who, document)) = parts(&item) else { continue };
             let kind = if matches!(item, Item::Consent(_)) { Kind::Consent } else { Kind::Record };
-            match self.chart_of(place, who, Need::Chart).await {
+            let found = self.chart_of(place, who, self.need_of(&item)).await;
+            // A correction usually changes the patient's number or adds a birth date, and leaves this as it is.
+            let marker = || match label.as_str() {
+                "" => self
+                    .labels
+                    .marker("nameless", &[&essence(document), names::ends(&names::normal(&who.name)).0.as_bytes()]),
+                label => self.labels.marker("entry", &[&[kind as u8], label.as_bytes()]),
+            };
+            match found {
                 Ok(chart) => {
+                    self.holds.pass(marker);
                     // Without an id, its content identifies it.
                     nameless.extend(label.is_empty().then(|| derived("entry", &[chart.patient.as_bytes(), document])));
-                    candidates.extend(self.chart_candidate(place, chart, item));
+                    candidates.extend(self.chart_candidate(place, (chart, doubt), item));
                 }
-                Err(trouble) => self.ledger.count(kind, place, Err(trouble)),
+                Err(_) if doubt == Some(Doubt::Dismissed) => {}
+                Err(trouble) => {
+                    self.holds.mark_suspects(marker, &trouble);
+                    Box::pin(self.probe(place, &item, &trouble)).await;
+                    self.ledger.count(kind, place, Err(trouble));
+                }
             }
         }
         let ids = self.network.secret_ids(&nameless).await?;
@@ -86,10 +229,25 @@ impl Run<'_> {
         Ok(candidates)
     }
 
-    fn chart_candidate(&mut self, place: Place, chart: Chart, item: Item) -> Option<Candidate<Entry>> {
+    /// The record of a visit registers its patient, as the booking in the same row would.
+    fn need_of(&self, item: &Item) -> Need {
+        let Item::Record(intake::Record { visit: Some(visit), .. }) = item else { return Need::Chart };
+        let directory = &self.directory;
+        let unit =
+            visit.unit.as_ref().map_or(directory.default, |unit| directory.unit_meant(unit).or(directory.chosen));
+        unit.map_or(Need::Chart, Need::Visit)
+    }
+
+    fn chart_candidate(
+        &mut self,
+        place: Place,
+        (chart, doubt): (Chart, Option<Doubt>),
+        item: Item,
+    ) -> Option<Candidate<Entry>> {
         let (label, _, document) = parts(&item)?;
-        let (has_own_id, digest) = (!label.is_empty(), sha256(document));
-        let (kind, item_kind, id, record_kind, entry) = match item {
+        let has_own_id = !label.is_empty();
+        let mut query = v1::ItemQuery { unit_id: chart.unit.to_wire(), sha256: sha256(document), ..Default::default() };
+        let (kind, id, record_kind, content) = match item {
             Item::Record(record) => {
                 let id = self.labels.own(LabelKind::Record, &record.id);
                 let request = v1::AddRecordRequest {
@@ -101,30 +259,22 @@ impl Run<'_> {
                     document: record.document,
                     ..Default::default()
                 };
+                query.set_kind(v1::ItemKind::Record);
+                let is_row = self.ledger.is_row(place);
+                if !has_own_id && (is_row || doubt.is_some()) && self.network.can.holds_items {
+                    query.nameless = Some(nameless(&request));
+                }
                 let (is_entered_in_error, may_be_cut) = (record.is_entered_in_error, self.ledger.is_open_line(place));
-                let entry =
-                    Entry::Record { request, is_entered_in_error, may_be_cut, is_row: self.ledger.is_row(place) };
-                (Kind::Record, v1::ItemKind::Record, id, record.kind, entry)
+                (Kind::Record, id, record.kind, Content::Record { request, is_entered_in_error, may_be_cut, is_row })
             }
             Item::Consent(consent) => {
                 let id = self.labels.own(LabelKind::Consent, &consent.id);
-                (
-                    Kind::Consent,
-                    v1::ItemKind::Consent,
-                    id,
-                    String::new(),
-                    Entry::Consent(self.state(id, chart, consent)),
-                )
+                query.set_kind(v1::ItemKind::Consent);
+                (Kind::Consent, id, String::new(), Content::Consent(self.state(id, chart, consent)))
             }
             _ => return None,
         };
-        let content = short(&[&digest]);
-        let query = v1::ItemQuery {
-            kind: item_kind.into(),
-            unit_id: chart.unit.to_wire(),
-            sha256: digest,
-            ..Default::default()
-        };
+        let (digest, item) = (short(&[&query.sha256]), Entry { chart, doubt, content });
         Some(Candidate {
             place,
             kind,
@@ -132,17 +282,26 @@ impl Run<'_> {
             has_own_id,
             patient: chart.patient,
             record_kind,
-            content,
+            content: digest,
             query,
-            item: entry,
+            item,
         })
     }
 }
 
+fn nameless(request: &v1::AddRecordRequest) -> v1::NamelessRecord {
+    v1::NamelessRecord {
+        patient_id: request.patient_id.clone(),
+        kind: request.kind.clone(),
+        authored_ms: request.authored_ms,
+        essence_sha256: Bytes::copy_from_slice(&essence(&request.document)),
+    }
+}
+
 fn expectation(one: &Identified<Entry>) -> Option<Expected> {
-    let (kind, document) = match &one.item {
-        Entry::Record { request, is_entered_in_error: false, .. } => (Kind::Record, &request.document),
-        Entry::Consent(stated) if stated.is_given() => (Kind::Consent, &stated.request.document),
+    let (kind, document) = match &one.item.content {
+        Content::Record { request, is_entered_in_error: false, .. } => (Kind::Record, &request.document),
+        Content::Consent(stated) if stated.is_given() => (Kind::Consent, &stated.request.document),
         _ => return None,
     };
     Expected::of(kind, one.place, &one.finding, &one.query.sha256, document.len() as u64)
@@ -160,137 +319,19 @@ struct Written {
 
 async fn write(network: &Network, one: Identified<Entry>) -> Written {
     let Identified { place, query, finding, item, .. } = one;
-    match item {
-        Entry::Record { request, is_entered_in_error, may_be_cut, is_row } => {
+    match item.content {
+        Content::Record { request, is_entered_in_error, may_be_cut, is_row } => {
             let mut record =
                 Record { network, query: &query, finding: &finding, request, may_be_cut, is_row, is_rewritten: false };
             let outcome = if is_entered_in_error { record.withdraw().await } else { record.store().await };
             let outcome = network.unless_overtaken(outcome, &query).await;
             Written { kind: Kind::Record, place, outcome, moved: None, is_rewritten: record.is_rewritten }
         }
-        Entry::Consent(mut stated) => {
+        Content::Consent(mut stated) => {
             let outcome = Box::pin(stated.write(network, &query, &finding)).await;
             let ids = [&query.id, &stated.request.patient_id, &stated.request.consent_id].map(|id| id_from(id).ok());
             let moved = if let [Some(from), Some(patient), Some(to)] = ids { Some([from, patient, to]) } else { None };
             Written { kind: Kind::Consent, place, outcome, moved, is_rewritten: false }
         }
     }
-}
-
-struct Record<'a> {
-    network: &'a Network,
-    query: &'a v1::ItemQuery,
-    finding: &'a v1::ItemFinding,
-    request: v1::AddRecordRequest,
-    may_be_cut: bool,
-    /// Its id is a number in a table, and the next table may count from 1 again.
-    is_row: bool,
-    is_rewritten: bool,
-}
-
-impl Record<'_> {
-    async fn store(&mut self) -> Outcome {
-        let finding = self.finding;
-        if !finding.exists {
-            return self.add(finding.id.clone()).await;
-        }
-        // The source took it back once, and has it again.
-        let is_revived = finding.is_withdrawn && !finding.is_changed_by_staff;
-        if finding.is_same && !is_revived {
-            return Ok(Change::Unchanged);
-        }
-        self.network.check_update(finding, Vec::new())?;
-        if self.may_be_cut {
-            check_whole(&self.request.document, &self.stored().await?)?;
-        }
-        // A record keeps its date for ever, so another date makes another record.
-        if finding.authored_ms != self.request.authored_ms {
-            if self.is_row && !is_revived && undated(&self.request.document) != undated(&self.stored().await?) {
-                return Err(Trouble::About(Fault::OtherRecord, shown(&finding.id)));
-            }
-            self.add(self.network.retract(self.query, finding).await?).await?;
-            return Ok(Change::Updated);
-        }
-        self.is_rewritten = self.is_row && !is_revived && share_no_word(&self.request.document, &self.stored().await?);
-        let seen_version = finding.version + u32::from(is_revived);
-        if is_revived {
-            self.set_withdrawn(false).await?;
-        }
-        if !finding.is_same {
-            let (record_id, reason, document) =
-                (finding.id.clone(), REASON_CORRECTED.to_owned(), self.request.document.clone());
-            let request = v1::AmendRecordRequest { header: None, record_id, seen_version, reason, document };
-            self.network.gather(Write::AmendRecord(request)).await?;
-        }
-        Ok(Change::Updated)
-    }
-
-    async fn stored(&self) -> Result<Bytes, Trouble> {
-        let (read, record_id) = (Some(self.network.read), self.finding.id.clone());
-        let request = v1::GetRecordRequest { read, record_id, version: 0 };
-        Ok(self.network.ask(self.network.cluster.get_record(request)).await?.document)
-    }
-
-    async fn add(&self, record_id: Bytes) -> Outcome {
-        let request = v1::AddRecordRequest { record_id, ..self.request.clone() };
-        let outcome = self.network.gather_new(Write::AddRecord(request.clone())).await;
-        if outcome.as_ref().is_err_and(|trouble| trouble.refusal() == Some(CODE_EXISTS))
-            && let Some(before) = earlier::record(request)
-            && let same @ (Ok(_) | Err(Trouble::Different(_))) = self.network.gather_new(Write::AddRecord(before)).await
-        {
-            return same;
-        }
-        outcome
-    }
-
-    async fn withdraw(&self) -> Outcome {
-        let finding = self.finding;
-        if finding.is_withdrawn {
-            return Ok(Change::Unchanged);
-        }
-        if !finding.exists || !self.network.options.is_update {
-            return Err(Fault::EnteredInError.into());
-        }
-        if finding.is_changed_by_staff {
-            return Err(Trouble::About(Fault::ChangedByStaff, shown(&finding.id)));
-        }
-        self.set_withdrawn(true).await?;
-        Ok(Change::Updated)
-    }
-
-    async fn set_withdrawn(&self, is_withdrawn: bool) -> Result<(), Trouble> {
-        let request = v1::WithdrawRecordRequest {
-            header: None,
-            record_id: self.finding.id.clone(),
-            seen_version: self.finding.version,
-            reason: if is_withdrawn { REASON_ERROR } else { REASON_CORRECTED }.to_owned(),
-            undo: !is_withdrawn,
-        };
-        self.network.gather(Write::WithdrawRecord(request)).await.map(drop)
-    }
-}
-
-/// Whether the stored row has a text, and the new one keeps no word of it.
-fn share_no_word(new: &[u8], stored: &[u8]) -> bool {
-    let [new, stored] = [new, stored].map(|document| {
-        let document: Value = serde_json::from_slice(document).unwrap_or_default();
-        let text = values::key(document["summary"].as_str().unwrap_or_default());
-        text.split(' ').filter(|word| word.len() >= WORD_BYTES_MIN).map(str::to_owned).collect::<HashSet<String>>()
-    });
-    !stored.is_empty() && new.is_disjoint(&stored)
-}
-
-/// A document without the values that are dates.
-fn undated(document: &[u8]) -> Value {
-    fn blank_dates(value: &mut Value) {
-        match value {
-            Value::String(text) if values::moment(text, DateOrder::DayFirst).is_some() => text.clear(),
-            Value::Array(all) => all.iter_mut().for_each(blank_dates),
-            Value::Object(fields) => fields.values_mut().for_each(blank_dates),
-            _ => {}
-        }
-    }
-    let mut value = serde_json::from_slice(document).unwrap_or_default();
-    blank_dates(&mut value);
-    value
 }

@@ -2,7 +2,7 @@
 
 use crate::error::Error;
 use crate::id::Id;
-use plantao_client_intake::{Fault, Format, Layout, Place};
+use plantao_client_intake::{Fault, Format, Layout, Phase, Place};
 use serde::Serialize;
 
 /// Most entries of each list in a report; all are counted.
@@ -90,11 +90,14 @@ impl IssueKind {
     pub(super) const fn of_fault(fault: Fault) -> Self {
         match fault {
             _ if fault.is_held_back() => Self::HeldBack,
+            _ if fault.is_question() => Self::Refused,
             Fault::ChangedByStaff
             | Fault::ConsentStaysValid
             | Fault::ConsentStaysRevoked
             | Fault::FileDiffers
             | Fault::OtherRecord
+            | Fault::SecondNote
+            | Fault::Vanished
             | Fault::KeptApart => Self::Different,
             Fault::ConsentRefused
             | Fault::ConsentUnclear
@@ -209,6 +212,23 @@ pub struct HeldPatient {
     pub in_network: Person,
 }
 
+/// An object that an earlier import has stored, and that this one would hold back. Somebody should check it.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+pub struct StoredInDoubt {
+    /// As [`FileReport::file`].
+    pub file: String,
+    /// From 1; 0 for the whole file.
+    pub line: u64,
+    /// What kind of object it is.
+    pub phase: Phase,
+    /// In the network.
+    pub id: Id,
+    /// The patient whom it is stored for.
+    pub patient_id: Id,
+    /// Why it is in doubt: the number in `PLT-nnnn`.
+    pub code: u32,
+}
+
 /// What somebody needs to see to tell two patients apart. What is not known is empty.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Person {
@@ -254,6 +274,8 @@ pub struct ImportReport {
     pub consents: Tally,
     /// Bookings and blocks.
     pub appointments: Tally,
+    /// Of those, the blocks.
+    pub blocks: Tally,
     /// Photographs and studies.
     pub images: Tally,
     /// Other files.
@@ -264,6 +286,16 @@ pub struct ImportReport {
     pub images_without_consent: u64,
     /// Of the new patients, those whom only an agenda names.
     pub patients_from_agenda: u64,
+    /// The first [`ISSUES_MAX`] of their names.
+    #[serde(skip)]
+    pub new_names: Vec<String>,
+    /// The first [`ISSUES_MAX`] different reasons of the new blocks. A calendar's title that names nobody is one.
+    #[serde(skip)]
+    pub block_reasons: Vec<String>,
+    /// Of the refused records, those that the network keeps until a clinician approves them, unless the chart has them.
+    pub awaiting_clinician: u64,
+    /// Only of a dry run; the first [`ISSUES_MAX`].
+    pub stored_in_doubt: Vec<StoredInDoubt>,
     /// Lines and files of erased patients. They stay out, count in no tally, and are no issues.
     pub of_erased_patients: u64,
     /// Where the first [`ISSUES_MAX`] of them are: `FILE:LINE`, or `FILE`.
@@ -300,6 +332,16 @@ pub struct ImportReport {
 }
 
 impl ImportReport {
+    /// Of an import that could not reach the network.
+    pub fn not_begun(options: &super::ImportOptions, error: &Error) -> Self {
+        Self {
+            is_dry_run: options.is_dry_run,
+            stopped: Some(error.to_string()),
+            stopped_code: error.code(),
+            ..Self::default()
+        }
+    }
+
     /// Whether everything was there already and nothing went wrong.
     pub fn nothing_changed(&self) -> bool {
         self.is_clean() && self.changes() == 0

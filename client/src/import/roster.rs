@@ -1,14 +1,17 @@
 //! The patients of the files, by everything that a line may call them. It is filled before any patient is sent, because a CPF
-//! on the first line may appear again on the last. It keeps hashes, so a million patients fit into memory.
+//! on the first line may appear again on the last. It keeps hashes and one text of all names, so a million patients fit into memory.
 
-use super::identity::Persona;
+use super::identity::{self, Agreement, Choice, Numbers, Persona, Phones, Weight};
 use super::intake::values::key;
-use super::intake::{Fault, Patient, Place, Who};
+use super::intake::{Fault, Patient, Place, Who, chart_alias};
 use super::labels::{derived, short};
-use super::ledger::Trouble;
+use super::ledger::{Trouble, Unsure};
+use super::names;
 use crate::id::Id;
-use std::collections::HashMap;
 use std::collections::hash_map::Entry;
+use std::collections::{HashMap, HashSet};
+use std::ops::Range;
+use std::sync::OnceLock;
 
 /// Namesakes that are compared. More than these identify nobody.
 const NAMESAKES_MAX: usize = 1_000;
@@ -22,16 +25,29 @@ pub(super) struct Chart {
     pub(super) unit: Id,
 }
 
+/// What the phase of the patients has found out about one of them.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Standing {
+    /// The network does not have them as the files say.
+    Absent,
+    Accepted(Chart),
+    /// They wait for a decision, and may be the patient of this chart.
+    Perhaps(Chart),
+    Erased,
+}
+
 pub(super) struct Member {
     /// Their first line.
     pub(super) place: Place,
-    pub(super) persona: Persona,
+    /// In [`Roster::names`].
+    names: Range<u32>,
+    numbers: Numbers,
     pub(super) document: [u8; 4],
-    /// Set once the network has them as the files say.
-    chart: Option<Chart>,
+    pub(super) standing: Standing,
     /// Another person has the same id in these files, so nobody can say whom a reference means.
     is_contested: bool,
-    pub(super) is_erased: bool,
+    /// The source has merged this registration into another.
+    is_replaced: bool,
     /// The phase of the patients has reached their first line.
     is_taken_up: bool,
     earlier_namesake: u32,
@@ -39,11 +55,19 @@ pub(super) struct Member {
 
 impl Member {
     pub(super) fn chart(&self) -> Result<Chart, Trouble> {
-        match self.chart {
-            Some(chart) if !self.is_contested => Ok(chart),
-            None if self.is_erased && !self.is_contested => Err(Trouble::Erased),
-            _ => Err(Fault::OfHeldPatient.into()),
+        match self.standing {
+            Standing::Accepted(chart) if !self.is_contested => Ok(chart),
+            Standing::Erased if !self.is_contested => Err(Trouble::Erased),
+            _ => Err(self.held().into()),
         }
+    }
+
+    fn held(&self) -> Unsure {
+        Unsure::new(Fault::OfHeldPatient, self.possible_chart())
+    }
+
+    fn possible_chart(&self) -> Option<Chart> {
+        if let Standing::Accepted(chart) | Standing::Perhaps(chart) = self.standing { Some(chart) } else { None }
     }
 }
 
@@ -68,17 +92,33 @@ fn system_key(alias: &str) -> Key {
     index_key(By::System, alias.split_inclusive('|').next().unwrap_or_default())
 }
 
+/// Hashes of the first and of the last name. A collision only adds a patient to those who are compared.
+fn ends_key(name: &str) -> [[u8; 4]; 2] {
+    <[&str; 2]>::from(names::ends(name)).map(|word| short(&[word.as_bytes()]))
+}
+
 #[derive(Default)]
 pub(super) struct Roster {
     members: Vec<Member>,
+    /// Those of all members, one after the other.
+    names: String,
     /// Places in `members`. A name leads to the last patient who has it.
     index: HashMap<Key, u32>,
+    /// Sorted by [`ends_key`]. Only references that are not certain need it.
+    by_ends: OnceLock<Vec<([[u8; 4]; 2], u32)>>,
+    /// Lines that repeat a patient with other data, and that patient. Such a line gives nothing.
+    repetitions: HashMap<Place, u32>,
 }
 
 impl Roster {
     pub(super) fn reserve(&mut self, patients: usize) {
         self.members.reserve_exact(patients);
         self.index.reserve(patients.saturating_mul(3));
+    }
+
+    pub(super) fn persona(&self, member: &Member) -> Persona<'_> {
+        let names = &self.names[member.names.start as usize..member.names.end as usize];
+        Persona { names: names.into(), numbers: member.numbers }
     }
 
     /// What the source calls a patient. A row without an id is known by its name and the best other thing that it has.
@@ -89,11 +129,13 @@ impl Roster {
         let phone: String =
             patient.phones.iter().take(1).flat_map(|phone| phone.chars()).filter(char::is_ascii_digit).collect();
         let other = [&patient.birth_date, &patient.cpf, &phone].into_iter().find(|text| !text.is_empty());
-        let label = derived("patient", &[key(&patient.name).as_bytes(), other.map_or(&[], |text| text.as_bytes())]);
-        let cpf = persona(patient).cpf;
-        match self.by_label(&label) {
-            Some(first) if cpf != 0 && ![0, cpf].contains(&first.persona.cpf) => {
-                derived("patient", &[label.as_bytes(), patient.cpf.as_bytes()])
+        let other = patient.released_key.as_ref().or(other).map_or(&[][..], |text| text.as_bytes());
+        let label = derived("patient", &[key(&patient.name).as_bytes(), other]);
+        let evidence = self.by_label(&label).map(|first| Persona::of_row(patient).against(&self.persona(first)));
+        match evidence {
+            Some(it) if it.cpf == Some(false) => derived("patient", &[label.as_bytes(), patient.cpf.as_bytes()]),
+            Some(it) if it.phone == Some(false) && patient.released_key.is_some() => {
+                derived("patient", &[label.as_bytes(), phone.as_bytes()])
             }
             _ => label,
         }
@@ -102,44 +144,62 @@ impl Roster {
     /// Adds a patient, and gives the line of an earlier one who is probably the same person under another id.
     /// `is_replaced`: the source merged this registration into another, with which it may share a CPF.
     pub(super) fn add(&mut self, place: Place, patient: &Patient, is_replaced: bool) -> Option<Place> {
-        let (persona, document) = (persona(patient), short(&[&patient.document]));
+        let (persona, document) = (Persona::of_row(patient), short(&[&patient.document]));
         let number = u32::try_from(self.members.len()).ok()?;
+        let start = u32::try_from(self.names.len()).ok()?;
+        let names = start..start.checked_add(u32::try_from(persona.names.len()).ok()?)?;
         match self.index.entry(index_key(By::Label, &self.label(patient))) {
             Entry::Vacant(free) => free.insert(number),
             Entry::Occupied(taken) => {
-                let first = &mut self.members[*taken.get() as usize];
-                // A derived label says already that name and birth date, CPF or telephone agree.
-                let is_told = patient.id.is_empty() && (persona.cpf != 0 || !patient.phones.is_empty());
-                first.is_contested |= !(first.document == document || first.persona.is_same(&persona) || is_told);
+                let first = *taken.get();
+                self.repeat(first, (place, &persona, document), patient.id.is_empty());
                 return None;
             }
-        };
-        let mut member = Member {
-            place,
-            persona,
-            document,
-            chart: None,
-            is_contested: false,
-            is_erased: false,
-            is_taken_up: false,
-            earlier_namesake: NONE,
         };
         for alias in &patient.aliases {
             self.note(By::Alias, alias, number);
             self.index.insert(system_key(alias), NONE);
         }
-        let mut twin = None;
+        let (mut twin, mut earlier_namesake) = (None, NONE);
         if !is_replaced {
-            let is_alike = |other: &&Member| other.persona.resembles(&persona);
-            let has_other_cpf = |other: &Member| persona.cpf != 0 && ![0, persona.cpf].contains(&other.persona.cpf);
-            let namesake = self.namesakes(&patient.name).filter(is_alike).find(|other| !has_other_cpf(other));
+            let is_alike = |other: &&Member| self.persona(other).resembles(&persona);
+            let has_other_cpf =
+                |other: &Member| persona.numbers.cpf != 0 && ![0, persona.numbers.cpf].contains(&other.numbers.cpf);
+            let namesake = self.namesakes(&patient.name).filter(|other| !has_other_cpf(other)).find(is_alike);
             twin = self.get(By::Cpf, &patient.cpf).filter(is_alike).or(namesake).map(|other| other.place);
             self.note(By::Cpf, &patient.cpf, number);
-            member.earlier_namesake =
-                self.index.insert(index_key(By::Name, &key(&patient.name)), number).unwrap_or(NONE);
+            earlier_namesake = self.index.insert(index_key(By::Name, &key(&patient.name)), number).unwrap_or(NONE);
         }
-        self.members.push(member);
+        self.names.push_str(&persona.names);
+        self.members.push(Member {
+            place,
+            names,
+            numbers: persona.numbers,
+            document,
+            standing: Standing::Absent,
+            is_contested: false,
+            is_replaced,
+            is_taken_up: false,
+            earlier_namesake,
+        });
         twin
+    }
+
+    fn repeat(
+        &mut self,
+        first: u32,
+        (place, persona, document): (Place, &Persona<'_>, [u8; 4]),
+        is_label_derived: bool,
+    ) {
+        let member = &self.members[first as usize];
+        if member.document == document {
+            return;
+        }
+        // A derived label says already that name and birth date, CPF or telephone agree.
+        let is_told = is_label_derived && (persona.numbers.cpf != 0 || persona.numbers.phones.count() > 0);
+        let is_same = is_told || identity::under_one_id(persona, &self.persona(member)) == Agreement::Same;
+        self.members[first as usize].is_contested |= !is_same;
+        self.repetitions.insert(place, first);
     }
 
     fn note(&mut self, by: By, text: &str, number: u32) {
@@ -156,6 +216,48 @@ impl Roster {
     fn namesakes(&self, name: &str) -> impl Iterator<Item = &Member> {
         let last = self.get(By::Name, &key(name));
         std::iter::successors(last, |member| self.members.get(member.earlier_namesake as usize)).take(NAMESAKES_MAX)
+    }
+
+    /// Those with the first and the last name of a reference, or with its lone first name. At most [`NAMESAKES_MAX`].
+    fn alike(&self, reference: &Persona<'_>) -> Vec<&Member> {
+        let sorted = self.by_ends.get_or_init(|| {
+            let mut all = Vec::with_capacity(self.members.len());
+            for (number, member) in (0..).zip(&self.members).filter(|(_, member)| !member.is_replaced) {
+                all.extend(self.persona(member).names.split('\n').map(|name| (ends_key(name), number)));
+            }
+            all.sort_unstable();
+            all.dedup();
+            all
+        });
+        let wanted = ends_key(reference.name());
+        let compared = if reference.name().contains(' ') { 2 } else { 1 };
+        let from = sorted.partition_point(|(ends, _)| ends[..compared] < wanted[..compared]);
+        let found = sorted[from..].iter().take_while(|(ends, _)| ends[..compared] == wanted[..compared]);
+        found.take(NAMESAKES_MAX).map(|(_, number)| &self.members[*number as usize]).collect()
+    }
+
+    /// The patients whose whole name a text is.
+    pub(super) fn with_name(&self, text: &str) -> Vec<&Member> {
+        let reference = Persona::of_reference(&Who { name: text.to_owned(), ..Who::default() });
+        let mut all = self.alike(&reference);
+        all.retain(|member| reference.against(&self.persona(member)).has_whole_name());
+        all
+    }
+
+    /// The charts of the patients whose names begin with these words.
+    pub(super) fn beginning_with(&self, text: &str) -> Vec<Chart> {
+        let start = names::normal(text) + " ";
+        let first = Who { name: names::ends(&start).0.to_owned(), ..Who::default() };
+        let alike = self.alike(&Persona::of_reference(&first)).into_iter();
+        alike
+            .filter(|member| self.persona(member).name().starts_with(&start))
+            .filter_map(Member::possible_chart)
+            .collect()
+    }
+
+    /// What the files say about the patient of a chart.
+    pub(super) fn persona_of(&self, chart: Chart) -> Option<Persona<'_>> {
+        self.members.iter().find(|member| member.possible_chart() == Some(chart)).map(|member| self.persona(member))
     }
 
     pub(super) fn by_label(&self, label: &str) -> Option<&Member> {
@@ -183,52 +285,133 @@ impl Roster {
         !cpf.is_empty() && self.index.contains_key(&index_key(By::Cpf, cpf))
     }
 
-    /// From now on, what refers to this patient goes into `chart`.
-    pub(super) fn accept(&mut self, label: &str, chart: Chart) {
+    /// Says where what refers to this patient goes from now on.
+    pub(super) fn settle(&mut self, label: &str, standing: Standing) {
         if let Some(number) = self.index.get(&index_key(By::Label, label)) {
-            self.members[*number as usize].chart = Some(chart);
+            self.members[*number as usize].standing = standing;
         }
     }
 
-    /// From now on, what refers to this patient stays out.
-    pub(super) fn note_erased(&mut self, label: &str) {
-        if let Some(number) = self.index.get(&index_key(By::Label, label)) {
-            self.members[*number as usize].is_erased = true;
-        }
+    /// The registrations that the patients of the files have, or may have.
+    pub(super) fn registrations(&self) -> HashSet<Id> {
+        self.members.iter().filter_map(|member| Some(member.possible_chart()?.patient)).collect()
     }
 
-    /// The patient whom a reference means; `None` if they are not in the files.
-    pub(super) fn find(&self, who: &Who) -> Result<Option<&Member>, Fault> {
-        let certain = match who.id.as_str() {
-            "" => self
-                .get(By::Alias, &who.alias)
-                .or_else(|| self.get(By::Cpf, &who.cpf).filter(|one| !one.persona.contradicts(who))),
+    /// The chart for what a row of a table of patients says besides the patient; `None` for any other row.
+    pub(super) fn of_row(&self, place: Place) -> Option<Result<Chart, Trouble>> {
+        if let Some(first) = self.repetitions.get(&place) {
+            let first = &self.members[*first as usize];
+            return Some(Err(if first.standing == Standing::Erased { Trouble::Erased } else { first.held().into() }));
+        }
+        let own = self.members.binary_search_by_key(&place, |member| member.place).ok()?;
+        Some(self.members[own].chart())
+    }
+
+    /// The patient whom a reference means; `None` if they are not in the files. `seen` are the telephones that go with its name.
+    pub(super) fn find(&self, who: &Who, seen: Phones) -> Result<Option<&Member>, Unsure> {
+        let reference = Persona::of_reference(who);
+        let numbered = match who.id.as_str() {
+            "" => self.get(By::Alias, &who.alias),
             // A table has one number for the patient. If the patients have two, its title says which one it is.
             _ if self.index.contains_key(&system_key(&who.alias)) => {
-                Some(self.get(By::Alias, &who.alias).ok_or(Fault::PatientNotListed)?)
+                Some(self.get(By::Alias, &who.alias).ok_or(Unsure::new(Fault::PatientNotListed, None))?)
             }
             id => self.by_label(id),
         };
-        match certain {
-            Some(member) if member.persona.contradicts(who) => return Err(Fault::OtherPatient),
-            Some(member) => return Ok(Some(member)),
-            None if !who.id.is_empty() => return Ok(None),
-            None => {}
+        match numbered {
+            Some(holder) => self.vouch(who, &reference, holder).map(Some),
+            None if !who.id.is_empty() => Ok(None),
+            None => self.find_unnumbered(who, &reference, seen),
         }
-        let namesakes: Vec<&Member> =
-            if who.name.is_empty() { Vec::new() } else { self.namesakes(&who.name).collect() };
-        let mut fitting = namesakes.iter().copied().filter(|member| !member.persona.contradicts(who));
-        let mut born = fitting.clone().filter(|member| member.persona.is_born_on(&who.birth_date));
-        match ([born.next(), born.next()], [fitting.next(), fitting.next()]) {
-            _ if namesakes.len() == NAMESAKES_MAX => Err(Fault::AmbiguousPatient),
-            ([Some(one), None], _) | (_, [Some(one), None]) => Ok(Some(one)),
-            (_, [Some(_), Some(_)]) => Err(Fault::AmbiguousPatient),
-            _ if self.has_cpf(&who.cpf) && who.name.is_empty() => Err(Fault::AmbiguousPatient),
-            _ => Ok(None),
+    }
+
+    /// As [`Self::find`], for a number that may be an id or the number of a chart, as in the name of a folder.
+    pub(super) fn find_by_any_number(&self, who: &Who) -> Result<Option<&Member>, Unsure> {
+        let (by_id, reference) = (self.find(who, Phones::default()), Persona::of_reference(who));
+        let by_chart = self.get(By::Alias, &chart_alias(&who.id)).filter(|_| !who.id.is_empty());
+        match (by_id, by_chart.map(|holder| self.vouch(who, &reference, holder))) {
+            (Ok(Some(one)), Some(Ok(other))) if one.place != other.place => Err(among(&[one, other])),
+            (Ok(Some(one)), _) | (_, Some(Ok(one))) => Ok(Some(one)),
+            (Ok(None), Some(Err(unsure))) => Err(unsure),
+            (by_id, _) => by_id,
+        }
+    }
+
+    /// Checks the patient to whom a number or a CPF leads against all else that the reference says.
+    fn vouch<'a>(&'a self, who: &Who, reference: &Persona<'_>, holder: &'a Member) -> Result<&'a Member, Unsure> {
+        let persona = self.persona(holder);
+        let has_others_cpf = who.name.is_empty() && holder.numbers.cpf == 0 && self.has_cpf(&who.cpf);
+        let others = match identity::weigh(reference, &persona) {
+            Weight::For if !has_others_cpf => return self.unless_another_is_named(who, holder),
+            Weight::ForIfAlone => {
+                let mut rivals = self.alike(reference);
+                rivals.retain(|other| identity::is_rival(reference, &persona, &self.persona(other)));
+                if rivals.is_empty() {
+                    return Ok(holder);
+                }
+                rivals
+            }
+            Weight::For | Weight::Against => {
+                let mut named = self.alike(reference);
+                named.retain(|other| reference.against(&self.persona(other)).has_whole_name());
+                named
+            }
+        };
+        let mut unsure =
+            Unsure { likeliest: holder.chart().ok(), ..Unsure::new(Fault::OtherPatient, holder.possible_chart()) };
+        unsure.suspect(others.into_iter().chain(self.get(By::Cpf, &who.cpf)).filter_map(Member::possible_chart));
+        Err(unsure)
+    }
+
+    /// A column with an unknown title may have the name that the row seems to lack.
+    fn unless_another_is_named<'a>(&'a self, who: &Who, holder: &'a Member) -> Result<&'a Member, Unsure> {
+        let named: Vec<&Member> = who.possible_names.iter().flat_map(|name| self.with_name(name)).collect();
+        if named.is_empty() || named.iter().any(|member| member.place == holder.place) {
+            return Ok(holder);
+        }
+        Err(Unsure::new(Fault::RivalColumns, named.into_iter().chain([holder]).filter_map(Member::possible_chart)))
+    }
+
+    fn find_unnumbered(&self, who: &Who, reference: &Persona<'_>, seen: Phones) -> Result<Option<&Member>, Unsure> {
+        let cpf_holder = self.get(By::Cpf, &who.cpf);
+        let by_cpf = cpf_holder.map(|holder| self.vouch(who, reference, holder));
+        if let Some(Ok(holder)) = by_cpf {
+            return Ok(Some(holder));
+        }
+        if who.name.is_empty() {
+            let is_shared = self.has_cpf(&who.cpf).then(|| Err(Unsure::new(Fault::AmbiguousPatient, None)));
+            return by_cpf.or(is_shared).transpose();
+        }
+        let alike = self.alike(reference);
+        let personas: Vec<Persona<'_>> = alike.iter().map(|member| self.persona(member)).collect();
+        let some = |indexes: Vec<usize>| among(&indexes.into_iter().map(|at| alike[at]).collect::<Vec<_>>());
+        // A child may have a parent's CPF. With the holder's first name, it may as well be the holder.
+        let may_be_holder = cpf_holder.is_some_and(|holder| reference.shares_first_name(&self.persona(holder)));
+        match identity::choose(reference, seen, &personas) {
+            _ if alike.len() == NAMESAKES_MAX => Err(Unsure::new(Fault::AmbiguousPatient, None)),
+            Choice::One(at) if reference.against(&personas[at]).is_confirmed() => Ok(Some(alike[at])),
+            Choice::One(at) => by_cpf.unwrap_or(Ok(alike[at])).map(Some),
+            Choice::Doubt(indexes) => Err(some(indexes)),
+            _ if may_be_holder => by_cpf.transpose(),
+            Choice::Faint(indexes) => Err(Unsure { is_faint: true, ..some(indexes) }),
+            Choice::Nobody => {
+                // A CPF that several have may be a parent's, so another one does not prove another person.
+                let is_borrowed = |at: usize| self.get(By::Cpf, &format!("{:011}", alike[at].numbers.cpf)).is_none();
+                let is_namesake = |at: usize| {
+                    let evidence = reference.against(&personas[at]);
+                    evidence.has_whole_name() && evidence.birth.is_none()
+                };
+                let namesakes: Vec<usize> =
+                    (0..alike.len()).filter(|at| is_namesake(*at) && is_borrowed(*at)).collect();
+                if namesakes.is_empty() { Ok(None) } else { Err(some(namesakes)) }
+            }
         }
     }
 }
 
-fn persona(patient: &Patient) -> Persona {
-    Persona::new([&patient.name, &patient.social_name], &patient.cpf, &patient.birth_date)
+fn among(members: &[&Member]) -> Unsure {
+    match members {
+        [one] => Unsure { likeliest: one.chart().ok(), ..Unsure::new(Fault::OtherPatient, one.possible_chart()) },
+        _ => Unsure::new(Fault::AmbiguousPatient, members.iter().filter_map(|member| member.possible_chart())),
+    }
 }

@@ -1,16 +1,21 @@
 //! One import from its first call to its report: the order of the phases, and the batches in which files are read.
 
-use super::charts::Strangers;
+use super::charts::SeenPhones;
 use super::consents::Objections;
+use super::decisions::Decisions;
 use super::directory::Directory;
+use super::holds::Holds;
 use super::identify::Claims;
 use super::inactive::Inactive;
-use super::intake::{Entry, Export, Fault, Interrupted, Item, Location, Phase, Place, Verdict};
+use super::intake::{Doubt, Entry, Export, Fault, Interrupted, Item, Location, Phase, Place, Verdict};
 use super::labels::Labels;
 use super::ledger::{Kind, Ledger, Trouble};
+use super::memory::Memory;
 use super::merges::Merges;
 use super::network::{Lost, Network};
 use super::roster::Roster;
+use super::strangers::Strangers;
+use super::vanished::Coverage;
 use super::verify::Expected;
 use super::{ImportError, ImportOptions, ImportReport, Issue, OnProgress};
 use crate::connect::Cluster;
@@ -36,6 +41,8 @@ pub(super) enum Halt {
     Lost(Lost),
     /// A file cannot be read as it was at the beginning.
     Interrupted(Interrupted),
+    /// This part is older than the source's last export. Nothing was written.
+    Older(u32),
 }
 
 impl From<Error> for Halt {
@@ -43,6 +50,9 @@ impl From<Error> for Halt {
         Self::Call(error)
     }
 }
+
+/// An item with its place, and with the reader's doubt whether the source means it.
+pub(super) type Doubted = (Place, Item, Option<Doubt>);
 
 pub(super) struct Run<'a> {
     pub(super) network: &'a Network,
@@ -52,6 +62,11 @@ pub(super) struct Run<'a> {
     pub(super) directory: Directory,
     pub(super) roster: Roster,
     pub(super) strangers: Strangers,
+    pub(super) seen_phones: SeenPhones,
+    pub(super) decisions: Decisions,
+    pub(super) holds: Holds,
+    pub(super) memory: Memory,
+    pub(super) coverage: Coverage,
     pub(super) claims: Claims,
     pub(super) objections: Objections,
     pub(super) merges: Merges,
@@ -94,6 +109,9 @@ pub(super) async fn import(
         Ok(id) => run.ledger.report.id = id,
         Err(error) => run.ledger.stop(error.to_string(), error.code()),
     }
+    if let Err(error) = Box::pin(run.remember_source()).await {
+        run.ledger.stop(error.to_string(), error.code());
+    }
     Ok(run.ledger.close())
 }
 
@@ -126,6 +144,11 @@ impl<'a> Run<'a> {
             directory: Directory::default(),
             roster: Roster::default(),
             strangers: Strangers::default(),
+            seen_phones: SeenPhones::default(),
+            decisions: Decisions::of(&network.options),
+            holds: Holds::default(),
+            memory: Memory::default(),
+            coverage: Coverage::default(),
             claims: Claims::default(),
             objections: Objections::default(),
             merges: Merges::default(),
@@ -135,19 +158,24 @@ impl<'a> Run<'a> {
     }
 
     async fn phases(&mut self) -> Result<(), Halt> {
+        Box::pin(self.recall_source()).await?;
+        Box::pin(self.load_markers()).await?;
         self.people_and_places().await?;
         Box::pin(self.records()).await?;
         Box::pin(self.bookings()).await?;
         Box::pin(self.merge()).await;
         Box::pin(self.retire()).await;
         Box::pin(self.attachments()).await?;
-        self.check_contact()
+        self.check_contact()?;
+        self.report_unused_decisions();
+        Box::pin(self.finish_holds()).await
     }
 
     /// The phases that everything else refers to.
     pub(super) async fn people_and_places(&mut self) -> Result<(), Halt> {
         Box::pin(self.load_directory()).await?;
         Box::pin(self.survey_patients()).await?;
+        Box::pin(self.survey_phones()).await?;
         Box::pin(self.units()).await?;
         Box::pin(self.practitioners()).await?;
         Box::pin(self.rooms()).await?;
@@ -160,12 +188,15 @@ impl<'a> Run<'a> {
             Halt::Refused(error) => return Err(error),
             Halt::Call(error) => self.ledger.stop(error.to_string(), error.code()),
             Halt::Lost((why, code)) => self.ledger.stop(why, code),
-            Halt::Interrupted(Interrupted { part, fault }) => {
-                self.ledger.remark(Place { part, line: 0 }, fault.into());
-                self.ledger.stop(fault.to_string(), Some(fault.number()));
-            }
+            Halt::Interrupted(Interrupted { part, fault }) => self.stop_at(part, fault),
+            Halt::Older(part) => self.stop_at(part, Fault::OlderExport),
         }
         Ok(())
+    }
+
+    fn stop_at(&mut self, part: u32, fault: Fault) {
+        self.ledger.remark(Place { part, line: 0 }, fault.into());
+        self.ledger.stop(fault.to_string(), Some(fault.number()));
     }
 
     /// Begins a phase.
@@ -175,25 +206,45 @@ impl<'a> Run<'a> {
         Batches::read(&self.export, phase)
     }
 
-    /// The items of the next batch. It counts the entries that could not be read, and lists what was set aside.
+    /// The items of the next batch. It counts the entries that could not be read or wait for an answer, and lists what was set aside.
     pub(super) async fn next(&mut self, batches: &mut Batches) -> Result<Option<Vec<(Place, Item)>>, Halt> {
+        let items = self.next_with_doubts(batches).await?;
+        Ok(items.map(|items| items.into_iter().map(|(place, item, _)| (place, item)).collect()))
+    }
+
+    /// As [`Self::next`], for the phase whose items may be only possible.
+    pub(super) async fn next_with_doubts(&mut self, batches: &mut Batches) -> Result<Option<Vec<Doubted>>, Halt> {
         if batches.handed_out > 0 {
             self.ledger.advance(std::mem::take(&mut batches.handed_out));
         }
         self.check_contact()?;
+        Box::pin(self.send_holds()).await?;
         let Some(entries) = batches.next().await? else { return Ok(None) };
         batches.handed_out = entries.len();
         let mut items = Vec::with_capacity(entries.len());
-        for Entry { place, item, set_aside } in entries {
-            match item {
-                Ok(item) => {
+        for Entry { place, item, set_aside, doubt } in entries {
+            let problem = match (item, doubt) {
+                (Err(problem), _) => {
+                    self.coverage.has_holes |= batches.phase == Phase::Appointments;
+                    problem
+                }
+                (Ok(item), Some(Doubt::Meaning(problem))) => {
+                    Box::pin(self.probe(place, &item, &Trouble::Problem(problem))).await;
+                    if let Item::Booking(booking) = &item {
+                        self.cover_held(booking);
+                    }
+                    problem
+                }
+                (Ok(item), doubt) => {
                     set_aside.into_iter().for_each(|problem| self.ledger.set_aside(place, problem));
-                    items.push((place, item));
+                    items.push((place, item, doubt));
+                    continue;
                 }
-                Err(problem) => {
-                    self.ledger.count(Kind::of_phase(batches.phase), place, Err(Trouble::Problem(problem)));
-                }
+            };
+            if self.may_be_clinical(batches.phase, place) {
+                self.holds.miss(place);
             }
+            self.ledger.count(Kind::of_phase(batches.phase), place, Err(Trouble::Problem(problem)));
         }
         Ok(Some(items))
     }

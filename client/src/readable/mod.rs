@@ -1,13 +1,15 @@
 //! Stored values as plain Portuguese text, for the page and for the patient's copy. Nothing here writes or escapes HTML.
 
 pub mod access;
+mod gaps;
 mod patient;
 mod record;
 #[cfg(test)]
 mod tests;
 mod words;
 
-pub use patient::other_data;
+pub use gaps::gap_sentences;
+pub use patient::{column_key, other_data};
 pub use record::{Fact, File, Summary, as_text};
 
 use jiff::Timestamp;
@@ -48,6 +50,7 @@ pub(crate) const fn purpose(purpose: Purpose) -> &'static str {
         Purpose::Sharing => Word::Sharing,
         Purpose::Research => Word::Research,
         Purpose::Marketing => Word::Marketing,
+        Purpose::Publication => Word::Publication,
     })
 }
 

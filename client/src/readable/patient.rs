@@ -5,6 +5,9 @@ use serde_json::Value;
 
 /// The extension in which an import keeps a column, with the parts `title` and `value`.
 const COLUMN_URL: &str = "urn:plantao:column";
+const TITLE_CHARS_MAX: usize = 79;
+/// As many as a node takes.
+const KEY_BYTES_MAX: usize = 200;
 
 /// The facts in the document of a registration; none if it is no FHIR resource.
 pub fn other_data(document: &[u8]) -> Vec<Fact> {
@@ -15,6 +18,13 @@ pub fn other_data(document: &[u8]) -> Vec<Fact> {
     let columns = columns.map(|column| (part(column, "title"), part(column, "value").to_owned()));
     let facts = sex.into_iter().chain(addresses).chain(columns).filter(|(_, value)| !value.is_empty());
     facts.map(|(label, value)| Fact { label: label.chars().filter_map(visible).collect(), value }).collect()
+}
+
+/// How the network knows the title of a kept column. A report has only the beginning of a long one.
+pub fn column_key(title: &str) -> String {
+    let mut key = crate::import::intake::values::key(&title.chars().take(TITLE_CHARS_MAX).collect::<String>());
+    key.truncate(key.floor_char_boundary(KEY_BYTES_MAX));
+    key.trim_end().to_owned()
 }
 
 fn address(address: &Value) -> String {

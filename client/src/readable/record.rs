@@ -68,6 +68,7 @@ pub struct Summary {
 }
 
 /// One field of a document.
+#[derive(Clone)]
 pub struct Fact {
     /// Empty for running text.
     pub label: String,

@@ -87,7 +87,8 @@ async fn a_second_source_that_counts_from_1_too_gets_into_nobodys_chart() {
         (cpf("52998224725"), cpf("52998224725"), true),
         (named("Ana Lima", "1990-05-01"), named("Rui Reis", "1985-01-31"), false),
         (named("Ana Lima", "1990-05-01"), named("Ana Lima", "1985-01-31"), false),
-        (named("Ana Lima", "1990-05-01"), named("ÁNA  Souza", "1990-05-01"), true),
+        (named("Ana Lima", "1990-05-01"), named("Ana Souza", "1990-05-01"), false),
+        (named("Ana Lima", "1990-05-01"), named("ÁNA  de Lima", "1990-05-01"), true),
         // Nothing to tell them apart, and nothing that makes them one.
         (json!({}), json!({"name": [{"text": "Beltrana"}]}), false),
     ] {

@@ -172,9 +172,11 @@ impl Command {
             Self::WithdrawFile(withdraw) => {
                 (Description::ALONE.imported(&[Undo]), partly(Subject::File(withdraw.image)))
             }
-            Self::AbandonUpload { .. } | Self::Import { .. } | Self::Deliver { .. } => {
-                unmarked(Description { fits_a_batch: true, ..Description::ALONE })
-            }
+            Self::AbandonUpload { .. }
+            | Self::Import { .. }
+            | Self::Deliver { .. }
+            | Self::HoldItem(_)
+            | Self::SettleHeld(_) => unmarked(Description { fits_a_batch: true, ..Description::ALONE }),
 
             Self::BreakGlass(glass) => unmarked(Description::provisional(Action::Emergency, Object::Patient(glass.0))),
             Self::NoteName(name) => unmarked(Description::provisional(Action::NoteName, Object::Person(name.0))),
@@ -244,6 +246,7 @@ impl Command {
             | Self::NoteObjection(_)
             | Self::BeginUndo(_)
             | Self::NoteLabel(_)
+            | Self::NoteSource(_)
             | Self::ProposeRotation(_)
             | Self::NotePaper(_)
             | Self::ConfirmRotation(_)

@@ -3,6 +3,7 @@
 use super::rows::{self, ConsentRow, ConsentVersionRow, Purpose};
 use crate::bounds::{contents, hold, ids, times};
 use crate::id::{ConsentId, PatientId, UnitId};
+use crate::level::{LEVEL_DOUBTS, LEVEL_FIRST, level};
 use crate::outcome::{Field, Rejection, What};
 use crate::row::{mark, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -13,7 +14,7 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use crate::{directory, patients};
 
-/// Purposes of one consent; there are as many kinds.
+/// Purposes of one consent, besides [`Purpose::Publication`].
 pub const PURPOSES_MAX: usize = 5;
 
 /// Whether a consent covers a purpose at an instant: `valid_until` and the revocation are no longer inside.
@@ -54,9 +55,14 @@ impl Rule for GrantConsent<'_> {
         })
     }
 
+    fn level(&self) -> u32 {
+        if self.purposes.contains(&Purpose::Publication) { LEVEL_DOUBTS } else { LEVEL_FIRST }
+    }
+
     fn check_limits(&self) -> Result<(), Rejection> {
         ids(&[self.consent.is_nil()])?;
-        hold((1..=PURPOSES_MAX).contains(&self.purposes.len()), Field::Purposes)?;
+        let most = PURPOSES_MAX + usize::from(self.purposes.contains(&Purpose::Publication));
+        hold((1..=most).contains(&self.purposes.len()), Field::Purposes)?;
         times(&[*self.valid_from, self.valid_until.unwrap_or_default()])?;
         hold(self.valid_until.is_none_or(|until| until > *self.valid_from), Field::ValidUntil)?;
         contents(&[self.content])
@@ -92,7 +98,7 @@ impl Rule for GrantConsent<'_> {
     }
 }
 
-/// Takes a consent back. Never undone: a new consent is a new one.
+/// Takes a consent back, in whichever unit the patient asks for that. Never undone: a new consent is a new one.
 pub(crate) struct RevokeConsent<'a> {
     pub(crate) consent: &'a ConsentId,
     pub(crate) seen_version: &'a u32,
@@ -105,6 +111,7 @@ impl Rule for RevokeConsent<'_> {
         Ok(Right {
             unit: row.as_ref().map(|row| row.unit),
             patient: row.map(|row| row.patient),
+            is_for_any_unit: level(view)? >= LEVEL_DOUBTS,
             ..Right::new(Module::Consents, Action::Revoke, Object::Consent(*self.consent))
         })
     }
@@ -116,6 +123,9 @@ impl Rule for RevokeConsent<'_> {
     fn decide(&self, case: &Case<'_>) -> Ruling {
         let id = *self.consent;
         let row = rows::consent(case.view, id)?.ok_or(Rejection::Unknown { what: What::Consent })?;
+        if !case.actor.reaches_chart_in(row.unit) {
+            return Err(Rejection::Denied.into());
+        }
         if row.revoked_at.is_some() {
             return Err(Rejection::Revoked.into());
         }

@@ -35,6 +35,9 @@ pub enum Purpose {
     /// Messages that are not about an appointment.
     #[n(4)]
     Marketing,
+    /// Showing the patient's photographs in public. Needs format level 6.
+    #[n(5)]
+    Publication,
 }
 
 /// A consent: structure only. The signed document is in the row of version 1.

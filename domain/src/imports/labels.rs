@@ -3,9 +3,9 @@
 //! An importer finds such a registration by the patient's row: by its CPF, or by a person's decision. An erasure destroys what
 //! that search needs, and an import without the table of patients never has it. So the importer leaves a note, which holds ids only.
 
-use super::rows::{self, Subject};
+use super::rows::{self, HeldKey, HeldReason, Subject};
 use crate::bounds::{hold, ids};
-use crate::id::{ImportId, PatientId};
+use crate::id::{ImportId, PatientId, RecordId};
 use crate::level::LEVEL_HISTORIES;
 use crate::outcome::{Field, Rejection};
 use crate::row::{Edit, KeyRange, decode, each, key, last_id, prefix, put};
@@ -72,6 +72,8 @@ pub struct Named {
     pub is_erased: bool,
     /// They are several people, and not all of them are erased or hidden.
     pub is_shared: bool,
+    /// An import has held back somebody else with this label, and nobody has decided yet.
+    pub is_in_doubt: bool,
 }
 
 /// Whom the label with this id has named.
@@ -94,7 +96,9 @@ pub fn named(view: &dyn View, label: PatientId) -> Result<Named, ViewFault> {
         _ => false,
     };
     let is_erased = own.map_or(visible.len() < all.len(), |own| !visible.contains(&own));
-    Ok(Named { others, is_erased, is_shared })
+    let is_in_doubt = rows::held(view, HeldKey { patient: label, item: RecordId::from_bytes(*label.as_bytes()) })?
+        .is_some_and(|row| row.reason == HeldReason::Number);
+    Ok(Named { others, is_erased, is_shared, is_in_doubt })
 }
 
 /// Whether an erasure has destroyed the patient's key, or a doubted one forbids its use.

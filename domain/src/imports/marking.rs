@@ -1,5 +1,6 @@
 //! A command inside an import. Its own rule decides, and the same entry keeps the marks and the import's items.
 
+use super::held::{self, HeldKey};
 use super::rows::{self, Detail, ImportItem, ImportMark, ImportRow, ItemCursor, Subject};
 use super::standing::{Standing, block_standing, standing};
 use crate::agenda::{self, BlockTime};
@@ -108,7 +109,11 @@ impl Imported<'_> {
             is_superseded: is_retraction,
             detail,
         };
-        row.units.extend(self.rule.right(case.view)?.unit.filter(|unit| !row.units.contains(unit)));
+        let right = self.rule.right(case.view)?;
+        row.units.extend(right.unit.filter(|unit| !row.units.contains(unit)));
+        if let (Subject::Record(item), Some(patient)) = (subject, right.patient) {
+            done.changes.extend(held::release(case.view, HeldKey { patient, item })?);
+        }
         put(&mut done.changes, rows::mark_key(subject), &mark);
         put(&mut done.changes, rows::item_key(self.import, item.cursor()), &item);
         put(&mut done.changes, rows::import_key(self.import), &row);

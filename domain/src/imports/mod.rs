@@ -10,8 +10,10 @@
 //! next import then writes to the id's successor.
 
 mod erasure;
+mod held;
 mod labels;
 mod marking;
+mod memory;
 mod note;
 pub(crate) mod rows;
 mod sources;
@@ -20,11 +22,14 @@ mod undo;
 mod withdrawal;
 
 pub(crate) use erasure::{forget, release};
+pub(crate) use held::erase_held;
 pub(crate) use labels::carry_notes;
 pub(crate) use marking::{Imported, Target};
 
+pub use held::{HeldVerdict, HoldItem, SettleHeld};
 pub use labels::{Named, NoteLabel, is_erased_or_hidden, named};
 pub use marking::Deed;
+pub use memory::NoteSource;
 pub use note::{BeginUndo, EVERY_MS_MAX, NoteImport, is_source_name};
 pub use rows::{Detail, Subject};
 pub use standing::{Standing, block_standing, current_subject, standing};

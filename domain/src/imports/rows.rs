@@ -8,6 +8,7 @@
 //! c4 name                                     StoredSource
 //! c5 label[16] | patient[16]                  ImportId: the import that led the label to this registration
 //! ```
+//! `held` and `memory` have the rows from `c6` on.
 
 use crate::agenda::BlockTime;
 use crate::id::{AppointmentId, ConsentId, ImageId, ImportId, PatientId, RecordId, UnitId};
@@ -17,6 +18,12 @@ use crate::time::ClusterTime;
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 
+pub use super::held::{
+    HeldKey, HeldReason, HeldRecord, HeldRow, HeldShelf, WaitingItem, held, held_of_patient, waiting_items,
+};
+pub use super::memory::{
+    OPEN_TITLES_MAX, Shortfall, SourceMemory, SourceNotes, TITLE_BYTES_MAX, source_memories, source_memory,
+};
 pub use super::sources::{SOURCES_MAX, SourceRow, StoredSource, regular_sources};
 
 /// One run of an importer.

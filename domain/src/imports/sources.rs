@@ -1,5 +1,6 @@
 //! Named sources, and when each is expected again.
 
+use super::memory::memory_key;
 use super::rows::ImportRow;
 use crate::bounds::hold;
 use crate::outcome::Field;
@@ -115,6 +116,9 @@ fn make_room(view: &dyn View, changes: &mut Changes) -> Result<bool, ViewFault> 
     let oldest = known.iter().filter(|(_, source)| source.regular().is_none()).min_by_key(|(_, source)| source.last());
     if let Some((name, _)) = oldest {
         delete(changes, source_key(name));
+        if view.get(&memory_key(name))?.is_some() {
+            delete(changes, memory_key(name));
+        }
     }
     Ok(oldest.is_some())
 }

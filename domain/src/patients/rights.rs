@@ -6,12 +6,13 @@ use crate::terms::Role;
 use crate::trail::Action;
 
 pub(crate) const fn scope(role: Role, action: Action) -> Scope {
-    use Action::{Amend, Create, Read, Withdraw};
+    use Action::{Amend, Create, Discard, Hold, Read, Withdraw};
     match (role, action) {
         (Role::Reception | Role::Clinician | Role::Manager | Role::Integration | Role::Dpo, Read) => Scope::Network,
-        (Role::Reception | Role::Clinician | Role::Manager | Role::Integration, Create | Amend | Withdraw) => {
-            Scope::OwnUnit
-        }
+        (
+            Role::Reception | Role::Clinician | Role::Manager | Role::Integration,
+            Create | Amend | Withdraw | Hold | Discard,
+        ) => Scope::OwnUnit,
         (Role::Manager | Role::Integration, Action::Merge | Action::Separate) => Scope::OwnUnit,
         _ => Scope::Nowhere,
     }

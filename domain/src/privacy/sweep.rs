@@ -46,7 +46,8 @@ pub(super) fn sweep(
     limit: usize,
     sources: &mut BTreeSet<String>,
 ) -> Result<usize, ViewFault> {
-    let mut gone = Vec::new();
+    let held = imports::erase_held(edit, patient, limit, sources)?;
+    let (limit, mut gone) = (limit - held, Vec::new());
     for (id, row) in agenda::agenda(edit, AgendaOf::Patient(patient), EVER, AgendaShow::All, None, limit)? {
         edit.write(agenda::erase(edit, id, &row)?);
         gone.push(Subject::Booking(id));
@@ -89,7 +90,7 @@ pub(super) fn sweep(
         gone.push(Subject::Patient(patient));
     }
     gone.iter().try_for_each(|subject| imports::forget(edit, *subject, sources))?;
-    Ok(gone.len())
+    Ok(held + gone.len())
 }
 
 /// A list names each registration by itself, so after a restore an erased one may be merged with some that stay.

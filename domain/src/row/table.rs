@@ -140,6 +140,9 @@ macro_rules! with_table {
             IMPORT_ITEM = 0xc3: (rows::ImportItem, 5, Deleted);
             IMPORT_SOURCE = 0xc4: (rows::StoredSource, 5, Untouched);
             IMPORT_LABEL = 0xc5: (ImportId, 5, Kept);
+            IMPORT_HELD = 0xc6: (rows::HeldRow, 6, Deleted);
+            IMPORT_WAITING = 0xc7: (ImportId, 6, Deleted);
+            IMPORT_MEMORY = 0xc8: (rows::SourceMemory, 6, Untouched);
 
             // Provisional work
             REQUEST_RESULT = 0xd0: (rows::ResultRow, 5, Kept);
@@ -149,7 +152,7 @@ macro_rules! with_table {
             SERVED_UNIT = 0xd4: (UnitId, 5, Untouched);
 
             // Network time that is ahead
-            TIME_OF_DAY = 0xdf: (crate::time_of_day::TimeOfDayRow, 6, Untouched);
+            TIME_OF_DAY = 0xdf: (time_of_day::TimeOfDayRow, 6, Untouched);
 
             // Erasure, rotation and purge
             HOLD = 0xe0: (privacy::HoldRow, 5, Deleted);

@@ -31,7 +31,11 @@ pub(crate) fn officer() -> Actor {
 
 /// The network of [`with_stores`] with a manager (1), an officer (2), and a person who is both (3).
 pub(crate) fn clinic() -> World {
-    let mut world = crate::documents::network();
+    clinic_at(5)
+}
+
+pub(crate) fn clinic_at(level: u32) -> World {
+    let mut world = with_stores(World::begun_at(level));
     for (n, role, other_roles) in
         [(1, Role::Manager, None), (2, Role::Dpo, None), (3, Role::Manager, Some(vec![Role::Dpo]))]
     {
@@ -117,7 +121,7 @@ pub(crate) fn destroy(world: &mut World, patients: &[u8]) -> u32 {
 }
 
 /// Gives the number of entries that it took.
-fn sweep(world: &mut World, number: u32) -> usize {
+pub(crate) fn sweep(world: &mut World, number: u32) -> usize {
     let mut entries = 0;
     while matches!(stage(world, number), Stage::Erased { purge: None, .. }) {
         done(world, [Command::Sweep(Sweep(number))]);

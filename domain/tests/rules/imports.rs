@@ -21,11 +21,11 @@ pub(crate) const REFUSALS: [Rejection; 3] =
 
 const DAY: i64 = 24 * HOUR;
 
-fn import(n: u8) -> ImportId {
+pub(crate) fn import(n: u8) -> ImportId {
     ImportId::from_bytes(id(17, n))
 }
 
-fn note(n: u8) -> NoteImport {
+pub(crate) fn note(n: u8) -> NoteImport {
     let (import, source) = (import(n), "antigo".to_owned());
     NoteImport { import, source, is_update: true, exported_at: None, every_ms: None, is_finished: false, problems: 0 }
 }

@@ -17,6 +17,7 @@ mod computers;
 mod desk;
 mod documents;
 mod erasure;
+mod held;
 mod history;
 mod image_copies;
 mod images;

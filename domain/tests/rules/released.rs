@@ -115,6 +115,7 @@ fn released_stories() -> Vec<(World, Vec<Command>)> {
 pub(crate) fn stories() -> Vec<(World, Vec<Command>)> {
     let mut stories = released_stories();
     stories.push((World::begun_at(6), crate::clock_ahead::samples()));
+    stories.push((World::begun_at(6), crate::held::samples()));
     stories
 }
 

@@ -85,6 +85,7 @@ impl Protection {
             stoppages_ms: within.filter(|length| *length > 0).collect(),
             certificates: self.certificates(view, now)?,
             sources: sources::regular(&self.requests)?,
+            left_out: sources::left_out(&self.requests)?,
             computers: computers.into_iter().map(|(row, standing)| computer(row, standing, now)).collect(),
         })
     }

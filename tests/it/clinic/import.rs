@@ -65,7 +65,7 @@ pub(crate) async fn an_import_gets_into_nobody_elses_chart_and_tells_what_differ
     assert!(report.is_clean() && report.records.new == 1, "{report:?}");
     assert!(import().await.nothing_changed());
 
-    source(directory.path(), "Otacílio Prado Neto", "1950-02-03", "dor lombar");
+    source(directory.path(), "Otacílio Prado Lima", "1950-02-03", "dor lombar");
     let report = import().await;
     assert_eq!((report.patients.different, report.records.different, report.issue_count), (1, 1, 2), "{report:?}");
 

@@ -58,6 +58,14 @@ pub(super) async fn callers_who_do_not_opt_in_see_no_provisional_work(world: &Wo
     let (desk, plain) = (desk(world), impatient(&world.through(ISLAND)));
     let booked = booking(patient, slot(world, 1, 0));
     provisional(desk.book(booked.clone()).await);
+    for (reader, kind) in [(&desk, wire::GapKind::CutOff), (&world.through("centro"), wire::GapKind::SilentUnit)] {
+        until("a chart to say what it may lack", || async {
+            let request = wire::ListRecordsRequest { patient_id: patient.to_wire(), ..Default::default() };
+            let gaps = reader.list_records(request).await.unwrap().gaps;
+            if gaps.iter().map(wire::Gap::kind).eq([kind]) { Ok(()) } else { Err(gaps) }
+        })
+        .await;
+    }
 
     let read =
         |read| wire::GetAppointmentRequest { read, appointment_id: booked.appointment_id.clone(), content: false };

@@ -38,18 +38,6 @@ pub(super) async fn a_held_patient_is_decided_once_and_for_all(world: &World) {
     assert_eq!(codes(&later.import(&software, &ImportOptions { decisions, ..options }).await), [9281]);
 }
 
-/// SplitMix64.
-struct Dice(u64);
-
-impl Dice {
-    fn below(&mut self, bound: u64) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        (mixed ^ (mixed >> 31)) % bound
-    }
-}
-
 const PEOPLE: u64 = 8;
 
 /// Eight people with three names between them, as one source knows some of them: under ids from 1, with or without CPF and
@@ -75,11 +63,6 @@ fn source(seed: u64, nth: u64, dice: &mut Dice) -> Folder {
     }
     let notes = format!("Código;Código do paciente;Paciente;CPF;Data de Nascimento;Data;Evolução\n{notes}");
     Folder::with(&[("pacientes.csv", &patients), ("evolucoes.csv", &notes)])
-}
-
-/// A word that only this seed's people have in their names.
-fn letters(seed: u64) -> String {
-    format!("{seed:04}").bytes().map(|digit| char::from(digit - b'0' + b'a')).collect()
 }
 
 fn person_in(document: &str) -> &str {

@@ -1,14 +1,16 @@
 //! A clinic moves in with what it has, and goes on exporting every night. The readers have tests of their own in
 //! `client/intake`; these follow files into real nodes.
 //!
-//! `.ci/run moving-in` sets `PLANTAO_FULL_SIZE`, which adds a million rows and more random sources.
+//! `.ci/run moving-in` sets `PLANTAO_FULL_SIZE`, which adds a million rows, and makes the random sources and clinics 1,000.
 
 mod charts;
+mod doubts;
 mod erased;
 mod first_day;
 mod nightly;
 mod pressure;
 mod rights;
+mod who_is_who;
 
 use crate::support::world::{DAY, World};
 use futures_util::TryStreamExt;
@@ -34,11 +36,22 @@ async fn a_clinic_moves_in() {
     nightly::an_export_that_broke_off_shortens_nothing(&world).await;
     charts::a_held_patient_is_decided_once_and_for_all(&world).await;
     charts::no_pair_of_sources_puts_a_record_into_another_persons_chart(&world).await;
+    doubts::a_possible_allergy_warns_in_its_chart_until_the_source_is_explained(&world).await;
+    doubts::a_note_in_doubt_warns_in_each_chart_that_it_may_belong_to(&world).await;
+    doubts::the_clinical_part_of_a_managers_import_waits_for_a_clinician(&world).await;
+    doubts::a_nightly_import_distrusts_its_export(&world).await;
     rights::other_units_and_roles_neither_import_nor_undo(&world).await;
     pressure::two_imports_at_once_store_everything_once(&world).await;
     pressure::a_folder_that_changes_stops_its_import(&world).await;
     pressure::a_million_rows_need_at_most_300_mib(&world).await;
     world.network.digests_agree().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn nobody_gets_anothers_note() {
+    let world = World::start(&[]).await;
+    who_is_who::in_five_nights_no_note_enters_a_chart_that_its_files_speak_against(&world).await;
+    who_is_who::other_spellings_hold_back_at_most_25_of_5000_patients(&world).await;
 }
 
 /// An export that a test writes and rewrites.
@@ -143,4 +156,21 @@ fn start(booking: &v1::Appointment) -> i64 {
 
 fn at(time: &str) -> i64 {
     plantao_client::time::parse_rfc3339(time).unwrap()
+}
+
+/// SplitMix64.
+struct Dice(u64);
+
+impl Dice {
+    fn below(&mut self, bound: u64) -> u64 {
+        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+        (mixed ^ (mixed >> 31)) % bound
+    }
+}
+
+/// A word that only this seed's people have in their names.
+fn letters(seed: u64) -> String {
+    format!("{seed:04}").bytes().map(|digit| char::from(digit - b'0' + b'a')).collect()
 }

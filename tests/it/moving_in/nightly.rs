@@ -1,7 +1,7 @@
 //! The same source again and again, and the way back.
 
 use super::*;
-use plantao_client::import::{Fault, UndoMode, undo_import};
+use plantao_client::import::{Fault, MissingBookings, UndoMode, undo_import};
 use plantao_client::synthetic::cpf;
 use v1::AppointmentState::{Arrived, Booked, Cancelled};
 
@@ -77,7 +77,11 @@ pub(super) async fn an_update_follows_the_source_and_spares_the_staffs_work(worl
     assert_eq!(folder.import(&software, &plain).await.changes(), 0, "without an update nothing is replaced");
     let report = folder.import(&software, &update).await;
     let updated = [report.patients, report.records, report.appointments].map(|tally| tally.updated);
-    assert_eq!((updated, report.appointments.new, codes(&report)), ([1, 1, 3], 1, vec![9264, 9264]), "{report:#?}");
+    assert_eq!(
+        (updated, report.appointments.new, codes(&report)),
+        ([1, 1, 3], 1, vec![9264, 9264, 9329]),
+        "{report:#?}"
+    );
     let day = |hour: u8| at(&format!("2077-05-03T{hour:02}:00:00-03:00"));
     let seen = async || {
         let mut agenda = Vec::new();
@@ -246,7 +250,8 @@ pub(super) async fn each_program_keeps_its_professional_1(world: &World) {
         assert!(first.import(&software, &update).await.nothing_changed());
         let renamed = Folder::with(&[("p.ndjson", &people.replace(doctor, &format!("{doctor} Lima")))]);
         assert_eq!(renamed.import(&software, &update).await.practitioners.updated, 1, "{source}");
-        assert!(Folder::with(&[("a.json", &booking(2))]).import(&software, &update).await.is_clean());
+        let partial = ImportOptions { missing: MissingBookings::Keep, ..update };
+        assert!(Folder::with(&[("a.json", &booking(2))]).import(&software, &partial).await.is_clean());
         let booked = bookings(&software, patient(&software, name).await.0).await;
         seen.extend(booked.into_iter().map(|one| one.slot.unwrap().practitioner_id));
     }
@@ -261,10 +266,11 @@ pub(super) async fn an_export_that_broke_off_shortens_nothing(world: &World) {
     folder.import(&software, &update).await;
     folder.replace("p.csv", " Oliveira\n", "");
     folder.replace("e.csv", " mg. Não usar AAS.\n", "");
-    let report = folder.import(&software, &update).await;
+    assert_eq!(codes(&folder.import(&software, &update).await), [9072, 9333]);
+    let report = folder.import(&software, &ImportOptions { trusts_export: true, ..update.clone() }).await;
     assert_eq!((report.changes(), codes(&report)), (0, vec![9203, 9203]));
-    // A correction needs no line end.
-    folder.write("p.csv", patients.replace("Oliveira\n", "Abreu"));
+    // In files without a last line end, a correction needs none.
+    folder.write("p.csv", patients.replace("Oliveira\n", "Oliveira Abreu"));
     folder.write("e.csv", notes.replace("100", "10").replace("AAS.\n", "dipirona."));
     assert_eq!(folder.import(&software, &update).await.changes(), 2);
 }

@@ -3,7 +3,7 @@
 
 use plantao_client::import::intake::{
     APPOINTMENT_DOCUMENT_BYTES_MAX, Corrections, DOCUMENT_BYTES_MAX, Entry, Export, Item, Limits, Options, Phase,
-    Verdict, values,
+    Verdict, named_in, values,
 };
 use std::collections::BTreeSet;
 use std::io::Write;
@@ -66,6 +66,9 @@ fn assert_acceptable(export: &Export, item: &Item) {
         Item::Record(record) => assert_document(&record.document, DOCUMENT_BYTES_MAX),
         Item::Consent(consent) => assert!(!consent.purposes.is_empty() && consent.purposes.is_sorted()),
         Item::Booking(booking) => {
+            let title = booking.title.as_ref().map_or("", |title| &title.text);
+            let named = named_in(title, &|name| name.len() % 3 == 2);
+            assert!(named.is_none_or(|named| title.contains(&named.name)));
             assert!(
                 booking.service.chars().count() <= values::SERVICE_CHARS_MAX
                     && !booking.service.contains(char::is_control)
@@ -124,7 +127,8 @@ pub(super) mod table {
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
         let agenda = "Agenda de novembro\n\nData,Hora,Duração,Paciente,Profissional,Status\n24/11/2026,14h30,30,Maria Silva,Ana Lima,Faltou\n";
         let records = "\u{feff}patient_id\tdate\tEvolução\n1\t2026-11-24\t\"Voltou \"\"bem\"\".\"\n";
-        good_seeds(NAME, &[PATIENTS, agenda, records])
+        let rtf = "Paciente;Data;Evolução\nMaria Silva;24/11/2026;{\\rtf1{\\fonttbl Arial}Press\\'e3o\\par\\u8211?}\n";
+        good_seeds(NAME, &[PATIENTS, agenda, records, rtf])
     }
 
     pub(crate) fn run(data: &[u8]) {
@@ -136,6 +140,23 @@ pub(super) mod table {
         let mut written = Vec::new();
         export.write_refused(first.place.part, &[(first.place.line, "um motivo".into())], &mut written).unwrap();
         assert!(String::from_utf8_lossy(&written).contains("um motivo"), "every row can be given back");
+    }
+}
+
+/// A web page that has the name of a workbook.
+pub(super) mod web_page {
+    use super::*;
+
+    const NAME: &str = "pacientes.xls";
+
+    pub(crate) fn seeds() -> Vec<Vec<u8>> {
+        let page = "<html><style>td {}</style><table><tr><th colspan=2>Nome<th>Nascimento</tr>\
+                    <tr><td>Jo&atilde;o<br>Souza<td rowspan='2'><td>25/01/1981<tr><td><s>Maria Silva</s><td></table>";
+        good_seeds(NAME, &[page])
+    }
+
+    pub(crate) fn run(data: &[u8]) {
+        read(NAME, data, Corrections::default());
     }
 }
 

@@ -5,5 +5,5 @@ mod names;
 mod problem;
 pub mod say;
 
-pub use names::{ImportWord, field, format, item_kind, meaning, table_kind, undo_step};
+pub use names::{ImportWord, field, format, item_kind, meaning, status, table_kind, undo_step};
 pub use problem::{Medium, Problem, remedy};

@@ -41,6 +41,17 @@ const MEANINGS: Names = &[
     ("sha256", "SHA-256", "SHA-256"),
     ("visit_id", "código do agendamento", "booking's id"),
     ("consent_id", "código do consentimento", "consent's id"),
+    ("cancellation", "cancelamento", "cancellation"),
+    ("administrative", "não é clínico: a recepção vê", "not clinical: reception reads it"),
+];
+
+const STATUSES: Names = &[
+    ("booked", "agendado", "booked"),
+    ("confirmed", "confirmado", "confirmed"),
+    ("arrived", "chegou", "arrived"),
+    ("closed", "atendido", "fulfilled"),
+    ("cancelled", "cancelado", "cancelled"),
+    ("no_show", "faltou", "no-show"),
 ];
 
 /// Fields of FHIR, and what else an issue names besides the meanings of columns.
@@ -140,6 +151,11 @@ pub fn field(lang: Lang, key: &str) -> &str {
 /// What the rows of a table are, such as `agenda`, or a phase of an import, such as `locations`.
 pub fn table_kind(lang: Lang, key: &str) -> &str {
     find(TABLE_KINDS, lang, key).unwrap_or(key)
+}
+
+/// What becomes of a source's word for a status, by a key such as `no_show`. Any other key says that the word is not known.
+pub fn status(lang: Lang, key: &str) -> &'static str {
+    find(STATUSES, lang, key).unwrap_or(if lang == Lang::PtBr { "não reconhecida" } else { "not known" })
 }
 
 /// The format of a file, such as `workbook`.

@@ -32,6 +32,7 @@ const PAGE_REMEDIES: &[(u32, &str)] = &[
     (9076, "se uma importação anterior trouxe este item, retire-o do prontuário"),
     (9126, "importe também o outro paciente e unifique os dois cadastros"),
     (9127, "se são a mesma pessoa, unifique os dois cadastros"),
+    (9214, "escolha o que essa situação vira"),
     (9216, "leia o termo e registre na ficha do paciente o que ele permite"),
     (9220, CORRECT_ON_THE_PAGE),
     (9221, "escreva o DDD e o número na planilha antes de importar, ou depois, no cadastro do paciente"),
@@ -50,6 +51,18 @@ const PAGE_REMEDIES: &[(u32, &str)] = &[
     (9303, "escolha outra unidade"),
     (9304, "importe sem encaixes, ou peça a quem tem esse direito"),
     (9305, ASK_FOR_AN_UPGRADE),
+    (9320, "escolha o que há nessa coluna, ou deixe um profissional de saúde decidir no prontuário"),
+    (9321, "escolha o que fazer com as anotações nas células"),
+    (9322, "escolha o que fazer com as linhas riscadas"),
+    (9323, "escolha “só guardar” para uma das duas colunas"),
+    (9324, "escolha o que há nessa coluna; em um calendário, termine o título com a situação"),
+    (9325, "corrija a data, ou escolha o que essa situação vira"),
+    (9326, "escolha “só guardar” para essa coluna, e esses pacientes entram"),
+    (9327, "salve-a como XLSX, ou escolha ignorar as anotações e importar as linhas riscadas"),
+    (9328, "exporte de novo; se o antigo é o certo, marque “Conferi este arquivo”"),
+    (9329, "escolha, em Opções, cancelar ou manter os agendamentos que faltam"),
+    (9330, "conserte a exportação; se a tabela acabou de vez, marque “Conferi este arquivo”"),
+    (9333, "exporte de novo; se a linha está inteira, marque “Conferi este arquivo”"),
 ];
 
 /// Code, Portuguese and English, for refusals of the network whose own remedy is meant for another command.
@@ -237,7 +250,8 @@ mod tests {
     #[test]
     fn the_page_never_advises_an_option_or_a_command() {
         // The later ones are about options that only the tool has.
-        let of_imports = codes::all().filter(|code| matches!(code.number, 9071..=9079 | 9126 | 9127 | 9201..=9305));
+        let of_imports =
+            codes::all().filter(|code| matches!(code.number, 9071..=9079 | 9126 | 9127 | 9201..=9305 | 9320..=9333));
         for code in of_imports {
             let remedy = remedy(Medium::Page, code.number).unwrap_or("--");
             assert!(!remedy.contains("--") && !remedy.contains("plantao "), "PLT-{}: {remedy}", code.number);

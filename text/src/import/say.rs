@@ -23,6 +23,18 @@ crate::sentences::sentences! {
         "Recursos FHIR que não são de nenhum paciente e ficam de fora: {count}",
         "FHIR resources that are about no patient, and stay out: {count}";
 
+    blocks(count) = "Dos agendamentos, são bloqueios de horário: {count}", "Of the bookings, blocks without a patient: {count}";
+    awaiting_clinician(count) =
+        "Registros que esperam um profissional de saúde na página Importar, se ainda não estão no prontuário: {count}",
+        "Records that wait for a clinician on the page Importar, unless the chart has them: {count}";
+    new_names() = "Nomes que ganhariam um cadastro:", "Names that would be registered:";
+    block_reasons() = "Títulos que virariam bloqueio:", "Titles that would become blocks:";
+    stored_in_doubt(count) =
+        "Itens que uma importação anterior gravou, e que hoje ficariam retidos: {count}. Confira cada um, e retire o que estiver errado.",
+        "Items that an earlier import has stored, and that would be held today: {count}. Check each, and withdraw what is wrong.";
+    stored_item(place, id, patient, code) =
+        "{place}: {id}, do paciente {patient} (PLT-{code})",
+        "{place}: {id}, of patient {patient} (PLT-{code})";
     encaixes(count) = "Agendamentos que entram como encaixe: {count}", "Bookings that go in as an encaixe: {count}";
     images_without_consent(count) =
         "Imagens sem consentimento registrado, que só valem para o tratamento: {count}",

@@ -1,7 +1,7 @@
 //! What a person decided about a file. The preview and the import itself run with the same choices.
 
-use plantao_client::import::intake::{Corrections, Limits, Meaning, Options, TableKind};
-use plantao_client::import::{Decision, HeldPatient, ImportOptions};
+use plantao_client::import::intake::{Corrections, Limits, MarkAnswer, Meaning, Options, Status, TableKind};
+use plantao_client::import::{Decision, HeldPatient, ImportOptions, MissingBookings};
 use std::collections::BTreeMap;
 
 #[derive(Clone, PartialEq, Default)]
@@ -12,8 +12,15 @@ pub(crate) struct Choices {
     pub(crate) source: String,
     pub(crate) is_update: bool,
     pub(crate) allows_encaixes: bool,
-    /// By the name of the table.
-    pub(crate) kinds: BTreeMap<String, TableKind>,
+    pub(crate) trusts_export: bool,
+    pub(crate) missing: MissingBookings,
+    /// By the name of the table; `None` leaves it out.
+    pub(crate) kinds: BTreeMap<String, Option<TableKind>>,
+    /// By the name of the table, like the next.
+    pub(crate) notes: BTreeMap<String, MarkAnswer>,
+    pub(crate) struck: BTreeMap<String, MarkAnswer>,
+    /// By the name of the table and the source's word.
+    pub(crate) statuses: BTreeMap<(String, String), Status>,
     /// By the name of the table and the index of the column.
     pub(crate) meanings: BTreeMap<(String, usize), Option<Meaning>>,
     /// A report no longer lists a patient who is decided, so the pair is kept here to be shown again.
@@ -26,11 +33,18 @@ impl Choices {
         (&self.source, &self.kinds, &self.meanings) == (&other.source, &other.kinds, &other.meanings)
     }
 
-    pub(super) fn reading(&self) -> Options {
-        let mut corrections = Corrections::default();
+    /// `earlier` is what the network remembers of the source.
+    pub(super) fn reading(&self, earlier: Corrections) -> Options {
+        let mut corrections = Corrections::default().over(earlier);
         for (table, kind) in &self.kinds {
-            corrections.set_kind(table, *kind);
+            match kind {
+                Some(kind) => corrections.set_kind(table, *kind),
+                None => corrections.set_ignored(table),
+            }
         }
+        self.notes.iter().for_each(|(table, answer)| corrections.set_notes(table, *answer));
+        self.struck.iter().for_each(|(table, answer)| corrections.set_struck(table, *answer));
+        self.statuses.iter().for_each(|((table, word), status)| corrections.set_status(table, word, *status));
         for ((table, column), meaning) in &self.meanings {
             corrections.set_meaning(table, *column, *meaning);
         }
@@ -47,6 +61,8 @@ impl Choices {
             unit: Some(self.unit.clone()),
             is_update: self.is_update,
             allows_encaixes: self.allows_encaixes,
+            trusts_export: self.trusts_export,
+            missing: self.missing,
             decisions: self.decided.iter().map(|(held, decision)| (held.key.clone(), *decision)).collect(),
             ..ImportOptions::default()
         }

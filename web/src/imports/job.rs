@@ -112,14 +112,16 @@ impl Job {
     /// The rows of one table that did not go in, as a CSV file. `rows` has their lines and reasons.
     pub(crate) async fn refused_rows(
         &self,
+        cluster: &Cluster,
         part: u32,
         rows: Vec<(u32, String)>,
         turn: OwnedSemaphorePermit,
     ) -> Result<Vec<u8>, Problem> {
         let (file, choices) = (self.file.clone(), self.state().choices);
+        let earlier = work::remembered(cluster, &choices).await?;
         let writing = tokio::task::spawn_blocking(move || {
             let _turn = turn;
-            work::write_refused(&file, &choices, part, &rows)
+            work::write_refused(&file, (&choices, earlier), part, &rows)
         });
         writing.await.map_err(|_| Problem::unavailable())?
     }

@@ -5,7 +5,7 @@ use crate::problem::Problem;
 use crate::upload::Received;
 use axum::http::StatusCode;
 use plantao_client::Cluster;
-use plantao_client::import::intake::Export;
+use plantao_client::import::intake::{Corrections, Export, Fault};
 use plantao_client::import::{ImportError, ImportOptions, ImportReport, Importer, Phase, Progress};
 use rustix::fs::{MemfdFlags, memfd_create};
 use std::fs::File;
@@ -31,8 +31,13 @@ impl Work {
 
     pub(super) async fn run(&self, file: &Received, on_advance: OnAdvance<'_>) -> Result<Stage, Problem> {
         on_advance(self.first_step(), Advance::Reading);
-        let export = Arc::new(open(file, &self.choices)?);
+        let export = Arc::new(open(file, &self.choices, remembered(&self.cluster, &self.choices).await?)?);
         let preview = self.import(&export, self.first_step(), self.choices.dry_run(), on_advance).await?;
+        if preview.stopped_code == Some(Fault::OlderExport.number()) {
+            let what = "Este arquivo é mais antigo do que o último desta origem, e desfaria correções.";
+            let fix = "Nada foi importado. Exporte de novo ou, se o antigo é o certo, marque “Conferi este arquivo”.";
+            return Err(Problem { code: preview.stopped_code, ..Problem::new(StatusCode::OK, what, fix) });
+        }
         if preview.stopped.is_some() {
             let problem = Problem::new(
                 StatusCode::OK,
@@ -66,14 +71,19 @@ impl Work {
     }
 }
 
+/// What people have said about the tables of this source before.
+pub(super) async fn remembered(cluster: &Cluster, choices: &Choices) -> Result<Corrections, Problem> {
+    Ok(Importer::new(cluster).with(choices.writing()).remembered_corrections().await?)
+}
+
 pub(super) fn write_refused(
     file: &Received,
-    choices: &Choices,
+    (choices, earlier): (&Choices, Corrections),
     part: u32,
     rows: &[(u32, String)],
 ) -> Result<Vec<u8>, Problem> {
     let mut table = Vec::new();
-    open(file, choices)?.write_refused(part, rows, &mut table).map_err(unreadable)?;
+    open(file, choices, earlier)?.write_refused(part, rows, &mut table).map_err(unreadable)?;
     Ok(table)
 }
 
@@ -86,8 +96,8 @@ fn is_same(one: &ImportReport, other: &ImportReport) -> bool {
     tallies(one) == tallies(other) && one.duplicate_count == other.duplicate_count
 }
 
-fn open(file: &Received, choices: &Choices) -> Result<Export, Problem> {
-    Export::of_upload(&file.name, in_memory(file).map_err(unreadable)?, choices.reading()).map_err(|_| {
+fn open(file: &Received, choices: &Choices, earlier: Corrections) -> Result<Export, Problem> {
+    Export::of_upload(&file.name, in_memory(file).map_err(unreadable)?, choices.reading(earlier)).map_err(|_| {
         let what = "O arquivo tem partes demais, ou não pôde ser aberto.";
         Problem::new(StatusCode::OK, what, "Nada foi importado. Divida-o, ou peça à TI que o importe.")
     })

@@ -2,7 +2,9 @@
 //! Each record shown is an audited read.
 
 use super::chart_cards::Cards;
+use super::held::Held;
 use super::notes::{self, Note};
+use super::other_data::InChart;
 use super::patient_header::{Header, Tab};
 use super::patient_visits::{Visits, Wanted};
 use super::patients::{self, Found};
@@ -18,6 +20,8 @@ use axum::http::StatusCode;
 use axum::response::IntoResponse as _;
 use data_encoding::HEXLOWER;
 use plantao_client::Id;
+use plantao_client::import::intake::values::{may_name_allergy, may_name_medicine};
+use plantao_client::readable::Fact;
 use plantao_client::services::LOCAL;
 use plantao_client::time::format_rfc3339;
 use plantao_proto::public::v1;
@@ -31,6 +35,7 @@ const PINNED: [(&str, &str, &str); 4] = [
     (Note::Medicine.kind(), "Em uso", "warn"),
     ("MedicationRequest", "Prescrito", "warn"),
 ];
+const POSSIBLE_ALLERGY: &str = "Possível alergia";
 const VISITS: Wanted = Wanted { coming: 4, past: 0, has_cancelled: false };
 const RECORD_EXISTS: u32 = 1202;
 /// The clocks of a browser's user and of this computer may differ by this much.
@@ -48,6 +53,12 @@ struct Chart<'a> {
     has_pending: bool,
     /// The ids of registrations that may be of the same person.
     same_cpf: Vec<String>,
+    /// The other reasons why the chart may be incomplete.
+    gaps: Vec<String>,
+    /// Word and text of what may be an allergy or a medicine, with the part of the page that has it.
+    possible: Vec<(&'static str, String, &'static str)>,
+    held: Held,
+    other_data: InChart,
     /// "Nenhuma alergia registrada", and the same for medicines.
     absences: Vec<&'static str>,
     entries: Vec<Entry>,
@@ -84,7 +95,7 @@ async fn open(visit: &Visit) -> Answer {
         page_token: HEXLOWER.decode(fields.get("antes").as_bytes()).map_err(|_| Problem::not_found())?.into(),
         pinned_kinds: PINNED.iter().map(|(kind, ..)| (*kind).to_owned()).collect(),
     };
-    let chart = match visit.cluster.open_chart(request).await.map_err(Problem::from) {
+    let mut chart = match visit.cluster.open_chart(request).await.map_err(Problem::from) {
         Err(problem) if problem.status == StatusCode::FORBIDDEN && visit.is_clinician() && !fields.has("texto") => {
             return Ok((problem.status, visit.page("Pacientes", &Closed { visit, patient: &patient })?).into_response());
         }
@@ -95,8 +106,10 @@ async fn open(visit: &Visit) -> Answer {
     let (visits, cards) =
         tokio::join!(Box::pin(Visits::of(visit, &places, id, VISITS)), Box::pin(Cards::of(visit, id)));
     let mut visits = visits?;
+    let other_data = Box::pin(InChart::of(visit, &patient, &visits)).await?;
     let today = visits.take_today(visit).await;
 
+    let held = Held::of(visit, &places, &patient.id, &mut chart);
     let entry = |record| Entry::of(visit, &places, record);
     let applying = chart.pinned.into_iter().map(entry).filter(|entry| !entry.summary.has_ended);
     let alerts: Vec<_> = applying
@@ -104,8 +117,15 @@ async fn open(visit: &Visit) -> Answer {
             PINNED.iter().find(|(kind, ..)| *kind == entry.head.kind).map(|(_, word, tone)| (*word, *tone, entry))
         })
         .collect();
-    let is_whole = !chart.more_pinned && !chart.has_pending && chart.same_cpf_patient_ids.is_empty();
-    let lacks = |start: &str| is_whole && !alerts.iter().any(|(.., entry)| entry.head.kind.starts_with(start));
+    let possible = possible(&alerts, &held, &other_data);
+    let is_whole =
+        chart.gaps.is_empty() && !chart.more_pinned && !chart.has_pending && chart.same_cpf_patient_ids.is_empty();
+    let may_have = |start: &str| possible.iter().any(|(word, ..)| (*word == POSSIBLE_ALLERGY) == (start == ALLERGY));
+    let lacks = |start: &str| {
+        is_whole && !may_have(start) && !alerts.iter().any(|(.., entry)| entry.head.kind.starts_with(start))
+    };
+    // These two have sentences with links.
+    chart.gaps.retain(|gap| !matches!(gap.kind(), v1::GapKind::Pending | v1::GapKind::SameCpf));
     let absences = [(ALLERGY, "Nenhuma alergia registrada"), ("Medication", "Nenhum medicamento em uso registrado")];
     let page = Chart {
         fields,
@@ -113,6 +133,10 @@ async fn open(visit: &Visit) -> Answer {
         patient: &patient,
         absences: absences.into_iter().filter(|(kind, _)| lacks(kind)).map(|(_, sentence)| sentence).collect(),
         alerts,
+        gaps: visit.gaps(&chart.gaps),
+        possible,
+        held,
+        other_data,
         has_more_alerts: chart.more_pinned,
         has_pending: chart.has_pending,
         same_cpf: chart.same_cpf_patient_ids.iter().map(|id| id_text(id)).collect(),
@@ -122,6 +146,33 @@ async fn open(visit: &Visit) -> Answer {
         visits,
     };
     visit.page("Pacientes", &page)
+}
+
+/// What held records and kept columns say that the alerts do not.
+fn possible(
+    alerts: &[(&str, &str, Entry)],
+    held: &Held,
+    other_data: &InChart,
+) -> Vec<(&'static str, String, &'static str)> {
+    let allergies = held.items.iter().filter(|item| item.kind == ALLERGY).filter_map(|item| item.summary.as_ref());
+    let mut all: Vec<_> = allergies.map(|summary| (POSSIBLE_ALLERGY, summary.title.clone(), "retidos")).collect();
+    for Fact { label, value } in other_data.columns.iter().map(|column| &column.fact) {
+        // Beside "X" or "sim", only the title says what it is about.
+        let is_mark = matches!(value.to_lowercase().as_str(), "x" | "s" | "sim" | "1");
+        let word = match () {
+            () if all.iter().any(|(_, text, _)| text == value && !is_mark)
+                || alerts.iter().any(|(.., it)| it.summary.title == *value) =>
+            {
+                continue;
+            }
+            () if may_name_allergy(label, value) => POSSIBLE_ALLERGY,
+            () if may_name_medicine(label, value) => "Possível medicamento",
+            () => continue,
+        };
+        let text = if is_mark { format!("{label}: {value}") } else { value.clone() };
+        all.push((word, text, "outros-dados"));
+    }
+    all
 }
 
 /// The open chart sends a note, and the closed one the reason of an emergency.

@@ -15,8 +15,11 @@ use plantao_proto::public::v1::{self, Purpose};
 const SHOWN: usize = 3;
 /// A page leaves withdrawn files out after counting them.
 const ASKED: u32 = 8;
-const PURPOSES: [(Purpose, &str); 2] =
-    [(Purpose::ClinicalImages, "Fotos para tratamento"), (Purpose::Marketing, "Mensagens de divulgação")];
+const PURPOSES: [(Purpose, &str); 3] = [
+    (Purpose::ClinicalImages, "Fotos para tratamento"),
+    (Purpose::Publication, "Publicação de fotos"),
+    (Purpose::Marketing, "Mensagens de divulgação"),
+];
 
 /// A list that could not be read is `None`. Its card says so, and the chart opens all the same.
 #[derive(Template)]
@@ -44,6 +47,12 @@ impl<'a> Cards<'a> {
             visit.cluster.consents(consents).try_collect::<Vec<_>>(),
         );
         Self { visit, patient: id_text(patient), photographs, documents, consents: consents.ok() }
+    }
+
+    /// Whether the patient has revoked the consent to share between units, and has given no newer one.
+    pub(super) fn refuses_sharing(&self) -> bool {
+        let sharing = self.consents.iter().flatten().filter(|one| one.purposes.contains(&Purpose::Sharing.into()));
+        sharing.max_by_key(|one| (one.valid_from_ms, !one.revoked)).is_some_and(|newest| newest.revoked)
     }
 
     /// Label, state and tone. `None` if the consents could not be read.

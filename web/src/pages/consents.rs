@@ -22,9 +22,10 @@ use plantao_proto::public::v1::{self, Purpose, list_files_request::Of};
 use std::collections::BTreeSet;
 
 /// Purpose, its value in forms, and its caption.
-const PURPOSES: [(Purpose, &str, &str); 5] = [
+const PURPOSES: [(Purpose, &str, &str); 6] = [
     (Purpose::Treatment, "tratamento", "Tratamento"),
     (Purpose::ClinicalImages, "fotos", "Fotos para o tratamento"),
+    (Purpose::Publication, "publicacao", "Publicar fotos, como as de antes e depois"),
     (Purpose::Sharing, "unidades", "Compartilhar entre as unidades"),
     (Purpose::Research, "pesquisa", "Pesquisa e ensino"),
     (Purpose::Marketing, "divulgacao", "Mensagens de divulgação"),
@@ -39,7 +40,9 @@ struct Row {
     state: &'static str,
     tone: &'static str,
     terms: Vec<Shown>,
-    may_change: bool,
+    /// Only the unit that keeps a consent adds its term. The patient may withdraw it in any unit.
+    may_attach: bool,
+    may_revoke: bool,
 }
 
 #[derive(Template)]
@@ -94,6 +97,10 @@ impl Row {
         is_provisional(self.consent.version)
     }
 
+    fn names_sharing(&self) -> bool {
+        self.consent.purposes().any(|purpose| purpose == Purpose::Sharing)
+    }
+
     fn allows_images(&self) -> bool {
         state(&self.consent) == VALID && names_images(&self.consent)
     }
@@ -110,7 +117,8 @@ impl Row {
             id: id_text(&consent.id),
             purposes: named.map(|(.., caption)| *caption).collect::<Vec<_>>().join(" · "),
             terms: documents.iter().filter(is_its_term).map(|file| Shown::of(visit, file.clone())).collect(),
-            may_change: !consent.revoked && visit.is_clinician() && files::may_write_in(visit, &consent.unit_id),
+            may_revoke: !consent.revoked && visit.is_clinician() && visit.can_write(),
+            may_attach: !consent.revoked && visit.is_clinician() && files::may_write_in(visit, &consent.unit_id),
             period,
             state,
             tone,
@@ -252,7 +260,8 @@ pub(super) async fn revoke(visit: Visit) -> Answer {
             seen_version: fields.parsed("versao")?,
             reason: fields.get("motivo").to_owned(),
         };
-        visit.note(files::cluster_of_keeper(&visit)?.revoke_consent(request).await?);
+        let cluster = files::cluster_of_keeper(&visit).unwrap_or_else(|_| visit.cluster.clone());
+        visit.note(cluster.revoke_consent(request).await?);
         Ok(format!("/termos?paciente={}&feito=revogar", fields.parsed::<Id>("paciente")?))
     };
     match visit.change(revoking).await {

@@ -123,7 +123,7 @@ pub(super) fn own_unit(visit: &Visit) -> Result<Id, Problem> {
     Id::from_wire(&visit.unit.id).map_err(|_| Problem::denied())
 }
 
-/// Only the unit that keeps a file or a consent changes it.
+/// Only the unit that keeps a file changes it.
 pub(super) fn may_write_in(visit: &Visit, unit: &[u8]) -> bool {
     let is_writable = matches!(visit.call.sight.standing_in(unit), Standing::Works | Standing::Provisional);
     is_writable && visit.can_write() && visit.units.iter().any(|own| own.id == unit)

@@ -12,6 +12,7 @@ mod directory;
 mod documents;
 mod files;
 mod grid;
+mod held;
 mod history;
 mod images;
 mod import;
@@ -20,6 +21,7 @@ mod merge;
 mod notes;
 mod occupancy;
 mod odd_day;
+mod other_data;
 mod password;
 mod patient_header;
 mod patient_list;
@@ -90,6 +92,8 @@ pub(crate) fn all() -> Router<Arc<App>> {
         .route("/paciente", get(registration::form).post(registration::save))
         .route("/juntar", get(merge::show).post(merge::save))
         .route("/prontuario", get(chart::show).post(chart::save))
+        .route("/prontuario/retido", post(held::decide))
+        .route("/prontuario/coluna", post(other_data::decide))
         .route("/registro", get(record::show).post(record::save))
         .route("/registro/arquivo", get(record::file))
         .route("/fotos", get(photos::show).post(photos::add))
@@ -101,6 +105,7 @@ pub(crate) fn all() -> Router<Arc<App>> {
         .route("/termos", get(consents::show).post(consents::add))
         .route("/revogar", post(consents::revoke))
         .route("/importar", get(import::show).post(import::receive))
+        .route("/importar/aprovar", post(import::tasks::approve))
         .route("/importar/desfazer", get(import::undo::show).post(import::undo::apply))
         .route("/importacao", get(import::job::show).post(import::job::act))
         .route("/importacao.csv", get(import::job::download))

@@ -10,6 +10,7 @@ use axum::body::Bytes;
 use futures_util::TryStreamExt as _;
 use futures_util::future::try_join_all;
 use plantao_client::patients::overlaps_another;
+use plantao_client::readable::{self, Fact};
 use plantao_client::services::LOCAL;
 use plantao_client::{Cluster, Error};
 use plantao_proto::provisional::is_provisional;
@@ -43,6 +44,8 @@ pub(super) struct Row {
     pub(super) address: String,
     pub(super) time: String,
     pub(super) service: String,
+    /// The columns that an import kept with it. Only the chart shows them.
+    pub(super) kept: Vec<Fact>,
     /// Professional and unit.
     pub(super) place: String,
     pub(super) state: &'static str,
@@ -126,10 +129,12 @@ impl Row {
         }
         let professional = professionals.iter().find(|one| one.id == slot.practitioner_id).map_or("", |one| &one.name);
         let (state, tone) = words::state(booking.state());
+        let content = with_content(&visit.acting_in(unit)?, booking).await?;
         Ok(Self {
             address: format!("/agendamento?id={}&unidade={}", id_text(&booking.id), unit.slug),
             time,
-            service: service(&visit.acting_in(unit)?, booking).await?,
+            service: content.service,
+            kept: readable::other_data(&content.document),
             place: format!("{professional} · {}", unit.name),
             state,
             tone,
@@ -152,9 +157,9 @@ async fn in_unit(visit: &Visit, unit: &v1::SessionUnit, patient: &Bytes) -> Resu
     visit.acting_in(unit)?.appointments(request).try_collect().await
 }
 
-async fn service(cluster: &Cluster, booking: &v1::Appointment) -> Result<String, Error> {
+async fn with_content(cluster: &Cluster, booking: &v1::Appointment) -> Result<v1::Appointment, Error> {
     let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: booking.id.clone(), content: true };
-    Ok(cluster.get_appointment(request).await?.appointment.unwrap_or_default().service)
+    Ok(cluster.get_appointment(request).await?.appointment.unwrap_or_default())
 }
 
 /// "há 6 min". It is a courtesy, so a failure leaves it empty.

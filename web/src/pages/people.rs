@@ -121,7 +121,11 @@ async fn invite(visit: &Visit) -> Answer {
             "Se é a mesma pessoa, abra o nome dela em “Quem já saiu”. Se é outra, escolha outro usuário.",
         ));
     }
-    let v1::Duties { roles: mut other_roles, unit_ids } = duties::typed(fields)?;
+    let v1::Duties { roles: mut other_roles, mut unit_ids } = duties::typed(fields)?;
+    // The form comes with a unit ticked, and an officer of one unit would give patients partial answers.
+    if other_roles == [Kind::Dpo.as_str()] && fields.has("encarregado") && !fields.has("limitar") {
+        unit_ids.clear();
+    }
     let role = other_roles.pop().unwrap_or_default();
     let request = v1::InvitePersonRequest { login, name, role, other_roles, unit_ids, ..Default::default() };
     let invited = visit.cluster.invite(request).await.map_err(|error| match error.code() {

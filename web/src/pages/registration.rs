@@ -15,7 +15,7 @@ use axum::body::Bytes;
 use axum::http::StatusCode;
 use jiff::civil::Date;
 use plantao_client::identity::Kind;
-use plantao_client::readable::{self, Fact};
+use plantao_client::readable::Fact;
 use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::find_patients_request::By;
@@ -52,6 +52,8 @@ struct Known<'a> {
     edited: &'a Found,
     /// What another program stored with that registration.
     other_data: Vec<Fact>,
+    /// It has more, which may be clinical.
+    has_closed_data: bool,
     visits: Option<Visits>,
 }
 
@@ -78,9 +80,18 @@ pub(super) async fn form(mut visit: Visit) -> Answer {
         visits = Some(Visits::of(&visit, &Places::of(&visit).await?, &patient.stored.id, VISITS).await?);
     }
     let (header, fields) = (Header::new(&visit, &patient, Tab::Registration), &visit.call.fields);
-    let other_data = readable::other_data(&edited.own().document);
-    let page =
-        Known { visit: &visit, fields, header, patient: &patient, duplicates: &duplicates, edited, other_data, visits };
+    let (other_data, has_closed_data) = super::other_data::for_the_desk(&visit, edited).await;
+    let page = Known {
+        visit: &visit,
+        fields,
+        header,
+        patient: &patient,
+        duplicates: &duplicates,
+        edited,
+        other_data,
+        has_closed_data,
+        visits,
+    };
     visit.page("Pacientes", &page)
 }
 

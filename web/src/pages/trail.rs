@@ -36,17 +36,21 @@ struct Trail<'a> {
     rows: Vec<Row>,
     /// Newest first; empty if the page is detailed.
     days: Vec<Day>,
+    /// Why the list may be incomplete.
+    gaps: Vec<String>,
 }
 
 pub(super) async fn show(visit: Visit) -> Answer {
     let fields = &visit.call.fields;
     let is_detailed = fields.get("ver") == "tudo";
-    let mut page = Trail { fields, name: String::new(), is_detailed, rows: Vec::new(), days: Vec::new() };
+    let mut page =
+        Trail { fields, name: String::new(), is_detailed, rows: Vec::new(), days: Vec::new(), gaps: Vec::new() };
     // An auditor sees no names of patients, and types an id.
     if !fields.has("paciente") && visit.has_role(Kind::Auditor) {
         return visit.page("Acessos", &page);
     }
-    let accesses = accesses(&visit).await?;
+    let accesses;
+    (accesses, page.gaps) = self::accesses(&visit).await?;
     if is_detailed {
         page.rows = accesses.iter().rev().map(|access| row(access, &visit.zone)).collect();
     } else {
@@ -64,17 +68,23 @@ pub(super) async fn show(visit: Visit) -> Answer {
 
 /// With a byte order mark and semicolons, as spreadsheets in Brazil expect.
 pub(super) async fn export(visit: Visit) -> Answer {
-    let accesses = accesses(&visit).await?;
+    let (accesses, gaps) = accesses(&visit).await?;
+    let warning = |gap: String| {
+        std::array::from_fn(
+            |at| if at == 0 { format!("Esta lista pode estar incompleta. {gap}") } else { String::new() },
+        )
+    };
     let lines = [COLUMNS.map(str::to_owned)]
         .into_iter()
         .chain(accesses.iter().map(|access| row(access, &visit.zone)))
+        .chain(gaps.into_iter().map(warning))
         .map(|row| row.map(|text| quoted(&text)).join(";") + "\r\n");
     let headers = [("content-type", "text/csv; charset=utf-8"), ("content-disposition", "attachment")];
     Ok((headers, ["\u{feff}".to_owned()].into_iter().chain(lines).collect::<String>()).into_response())
 }
 
-/// Those of the period and the person that the address names, oldest first.
-async fn accesses(visit: &Visit) -> Result<Vec<v1::Access>, Problem> {
+/// Those of the period and the person that the address names, oldest first, and why some may be missing.
+async fn accesses(visit: &Visit) -> Result<(Vec<v1::Access>, Vec<String>), Problem> {
     let fields = &visit.call.fields;
     let day = |name| fields.has(name).then(|| fields.parsed::<Date>(name)).transpose();
     let midnight = |day: Date| visit.zone.instant(day, Time::MIN);
@@ -93,13 +103,13 @@ async fn accesses(visit: &Visit) -> Result<Vec<v1::Access>, Problem> {
         since_ms,
         after_sequence: 0,
     };
-    let mut accesses = visit.in_whole_network()?.accesses(request).await?;
+    let (mut accesses, gaps) = visit.in_whole_network()?.accesses_with_gaps(request).await?;
     let is_asked = |entry: &v1::AuditEntry| {
         (since_ms..until_ms).contains(&done_ms(entry))
             && (!fields.has("quem") || id_text(&entry.actor_id) == fields.get("quem"))
     };
     accesses.retain(|access| access.entry.as_ref().is_some_and(is_asked));
-    Ok(accesses)
+    Ok((accesses, visit.gaps(&gaps)))
 }
 
 impl Trail<'_> {

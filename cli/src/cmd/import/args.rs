@@ -3,8 +3,8 @@
 use crate::cause::Needs;
 use crate::failure::Failure;
 use crate::when;
-use clap::{Args, Subcommand};
-use plantao_client::import::{Decision, ImportOptions};
+use clap::{Args, Subcommand, ValueEnum};
+use plantao_client::import::{Decision, ImportOptions, MissingBookings};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -68,6 +68,12 @@ pub(super) struct FileArgs {
     /// Import bookings of this source that overlap each other as encaixes
     #[arg(long)]
     encaixe: bool,
+    /// With --update: what happens to coming bookings of this source that the export lacks
+    #[arg(long, value_name = "WHAT", requires_all = ["update", "source"])]
+    missing: Option<MissingArg>,
+    /// Accept an export that is older than the last one, lacks a table, or ends without a line end
+    #[arg(long)]
+    trust_export: bool,
     /// Expect this source again within this time, such as 24h; 0 ends the expectation and needs no files
     #[arg(long, value_name = "DURATION", value_parser = interval)]
     pub(super) every: Option<Duration>,
@@ -92,6 +98,12 @@ pub(super) struct FileArgs {
     /// File of bookings that must all be refused
     #[arg(long, value_name = "FILE")]
     pub(super) conflicting: Option<PathBuf>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, ValueEnum)]
+enum MissingArg {
+    Cancel,
+    Keep,
 }
 
 impl ImportArgs {
@@ -120,6 +132,12 @@ impl FileArgs {
             is_update: self.update,
             allows_encaixes: self.encaixe,
             every: self.every,
+            trusts_export: self.trust_export,
+            missing: match self.missing {
+                None => MissingBookings::Report,
+                Some(MissingArg::Cancel) => MissingBookings::Cancel,
+                Some(MissingArg::Keep) => MissingBookings::Keep,
+            },
             decisions: same.chain(other).collect(),
             ..ImportOptions::default()
         })

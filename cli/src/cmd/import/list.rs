@@ -13,7 +13,8 @@ use crate::session::Session;
 use crate::when::{self, Zone};
 use plantao_client::id::Id;
 use plantao_proto::public::v1::{
-    Import, ListImportsRequest, ListImportsResponse, NoteImportRequest, Page, RegularSource,
+    GetSourceRequest, Import, ListImportsRequest, ListImportsResponse, NoteImportRequest, NoteSourceRequest, Page,
+    RegularSource, Shortfall,
 };
 use plantao_text::import::{ImportWord, say};
 use plantao_text::{Lang, Word, span};
@@ -56,8 +57,11 @@ pub(super) async fn fetch(calls: &ClusterCalls, limit: u32) -> Result<ListImport
 pub(super) async fn end_source(args: &FileArgs, session: &Session) -> Result<Exit, Failure> {
     let (calls, lang) = (session.decided_cluster()?, session.out.lang);
     let source = args.source.clone().unwrap_or_default();
+    let asked = GetSourceRequest { read: Some(calls.read()), name: source.clone(), ..Default::default() };
+    let has_shortfall =
+        calls.client().get_source(asked).await.is_ok_and(|it| it.shortfall.unwrap_or_default() != Shortfall::default());
     // A mistyped name must not look like success.
-    if !fetch(&calls, 1).await?.sources.iter().any(|expected| expected.name == source) {
+    if !has_shortfall && !fetch(&calls, 1).await?.sources.iter().any(|expected| expected.name == source) {
         return Err(Failure::NotThere { why: "no such source is expected; see plantao import list".into() });
     }
     if args.dry_run {
@@ -65,6 +69,11 @@ pub(super) async fn end_source(args: &FileArgs, session: &Session) -> Result<Exi
         return Ok(Exit::Done);
     }
     let said = say::source_ended(lang, source_name(&source, lang));
+    if has_shortfall {
+        let request =
+            NoteSourceRequest { name: source.clone(), shortfall: Some(Shortfall::default()), ..Default::default() };
+        calls.client().note_source(request).await?;
+    }
     let id = Id::in_order(SystemTime::now()).map_err(|error| Failure::Work { why: chain(&error) })?.to_wire();
     let import = Import { id, source, every_ms: Some(0), is_finished: true, ..Import::default() };
     calls.client().note_import(NoteImportRequest { header: None, import: Some(import) }).await?;

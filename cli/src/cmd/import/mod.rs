@@ -28,7 +28,7 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
 use args::{FileArgs, ImportCommand};
-use plantao_client::import::{Importer, Zone};
+use plantao_client::import::{ImportReport, Importer, Zone};
 use plantao_text::import::say;
 use progress::Meter;
 use proofs::Proofs;
@@ -68,14 +68,19 @@ async fn import(args: &FileArgs, session: &Session) -> Result<Exit, Failure> {
     // Without the flag, each unit's own zone counts.
     options.zone = session.global.zone.as_deref().and_then(Zone::named);
     let calls = session.decided_cluster()?;
-    let export = input::open(args, &input::corrections(args)?, session).await?;
+    let corrections = input::corrections(args)?;
+    let earlier = Importer::new(calls.client()).with(options.clone()).remembered_corrections().await;
+    let export = input::open(args, &corrections.over(earlier.clone().unwrap_or_default()), session).await?;
     let refused = args.refused.as_deref().map(|path| refused::Folder::prepare(path, &args.paths)).transpose()?;
     let (lang, typed) = (session.out.lang, Typed::of_this_run());
     loop {
         let meter = Meter::of_items(session);
         let importer = Importer::new(calls.client()).with(options.clone());
         let on_progress = |progress| meter.show(progress);
-        let report = Box::pin(importer.run_export(Arc::clone(&export), &on_progress)).await;
+        let report = match &earlier {
+            Ok(_) => Box::pin(importer.run_export(Arc::clone(&export), &on_progress)).await,
+            Err(error) => Ok(ImportReport::not_begun(&options, error)),
+        };
         let report = report.map_err(|error| failures::of_import(error, args, lang))?;
         // What was written is reported even if a proof or a file fails afterwards.
         let proofs = Box::pin(Proofs::gather(args, &options, &export, &calls, &on_progress)).await;

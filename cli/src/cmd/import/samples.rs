@@ -47,7 +47,13 @@ fn issue(file: &str, line: u64, what: IssueKind, fault: Fault) -> Issue {
 fn patients_table() -> FileReport {
     let columns = [("Nome", Some(Meaning::Name)), ("Celular", Some(Meaning::Phone)), ("Indicação\u{1b}[2J", None)];
     let columns = columns.map(|(title, meaning)| Column { title: title.into(), meaning }).to_vec();
-    let table = Some(Layout { kind: Some(TableKind::Patients), header_line: 1, open_line: None, columns });
+    let table = Some(Layout {
+        kind: Some(TableKind::Patients),
+        header_line: 1,
+        open_line: None,
+        columns,
+        questions: Default::default(),
+    });
     FileReport { table, ..file("pacientes.csv", Format::Csv, 28) }
 }
 

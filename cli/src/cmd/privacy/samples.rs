@@ -110,6 +110,7 @@ fn exported(lang: Lang) -> Report {
         documents: 2,
         accesses: 208,
         bytes: 48_300_000,
+        gaps: 0,
     };
     copy::exported(lang, 4, "copia.zip", &summary)
 }

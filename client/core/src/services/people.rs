@@ -130,13 +130,21 @@ impl Cluster {
     }
 
     /// All pages of one patient's trail.
-    pub async fn accesses(&self, mut request: v1::ListAccessesRequest) -> Result<Vec<v1::Access>, Error> {
+    pub async fn accesses(&self, request: v1::ListAccessesRequest) -> Result<Vec<v1::Access>, Error> {
+        Ok(self.accesses_with_gaps(request).await?.0)
+    }
+
+    /// As [`Self::accesses`], with the reasons why some may be missing.
+    pub async fn accesses_with_gaps(
+        &self,
+        mut request: v1::ListAccessesRequest,
+    ) -> Result<(Vec<v1::Access>, Vec<v1::Gap>), Error> {
         let mut all = Vec::new();
         for _ in 0..ACCESS_PAGES_MAX {
             let page = self.list_accesses(request.clone()).await?;
             all.extend(page.accesses);
             if !page.more {
-                return Ok(all);
+                return Ok((all, page.gaps));
             }
             request.after_sequence = all.last().and_then(|last| last.entry.as_ref()).map_or(0, |entry| entry.sequence);
         }

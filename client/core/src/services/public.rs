@@ -88,6 +88,8 @@ writes! {
     note_objection(ImportServiceClient, NoteObjectionRequest);
     /// Notes that a label of a source leads to another registration than its own.
     note_label(ImportServiceClient, NoteLabelRequest);
+    /// Changes what the network remembers of a source.
+    note_source(ImportServiceClient, NoteSourceRequest);
     /// Registers a unit.
     register_unit(DirectoryServiceClient, RegisterUnitRequest);
     /// Registers a professional.
@@ -233,6 +235,14 @@ reads! {
     list_imports(ImportServiceClient, ListImportsRequest) -> v1::ListImportsResponse;
     /// Undoes one part of an import. It is retried like a read, because a repetition is harmless.
     undo_import(ImportServiceClient, UndoImportRequest) -> v1::UndoImportResponse;
+    /// Leaves items of an import for a person to decide. It is retried like a read, because a repetition is harmless.
+    hold_items(ImportServiceClient, HoldItemsRequest) -> v1::HoldItemsResponse;
+    /// Ends the wait of held items. It is retried like a read too.
+    settle_held(ImportServiceClient, SettleHeldRequest) -> v1::SettleHeldResponse;
+    /// One page of the items that wait.
+    list_held(ImportServiceClient, ListHeldRequest) -> v1::ListHeldResponse;
+    /// What the network remembers of a source.
+    get_source(ImportServiceClient, GetSourceRequest) -> v1::GetSourceResponse;
     /// Whose session this is.
     get_session(SessionServiceClient, GetSessionRequest) -> v1::GetSessionResponse;
 }

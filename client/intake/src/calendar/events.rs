@@ -5,7 +5,7 @@ use crate::LINE_BYTES_MAX;
 use crate::fault::Fault;
 use crate::values::{self, NAME_CHARS_MAX};
 use icalendar::parser;
-use std::io::{self, BufRead, Read};
+use std::io::{self, BufRead};
 
 /// The properties that are read. Others, such as an attachment or Outlook's copy of the description in HTML, may be large.
 #[rustfmt::skip]
@@ -165,17 +165,35 @@ impl<'a> Events<'a> {
         }
         let first = self.line.saturating_add(1);
         loop {
-            let room = (LINE_BYTES_MAX + 1).saturating_sub(bytes.len());
-            let read = Read::take(&mut *self.text, room as u64).read_until(b'\n', bytes)?;
-            if read == 0 || !bytes.ends_with(b"\n") {
-                self.text.skip_until(b'\n')?;
-            }
-            while bytes.pop_if(|byte| matches!(byte, b'\r' | b'\n')).is_some() {}
+            self.add_line(bytes)?;
             self.line = self.line.saturating_add(1);
             if !matches!(self.text.fill_buf()?.first(), Some(b' ' | b'\t')) {
                 return Ok(Some(first));
             }
             self.text.consume(1);
+        }
+    }
+
+    /// Adds the next line, which may end in LF, CRLF or CR. What is beyond the limit of a line is dropped.
+    fn add_line(&mut self, bytes: &mut Vec<u8>) -> io::Result<()> {
+        loop {
+            let buffer = self.text.fill_buf()?;
+            let length = buffer.iter().position(|byte| matches!(byte, b'\r' | b'\n')).unwrap_or(buffer.len());
+            let (end, is_over) = (buffer.get(length).copied(), buffer.is_empty());
+            bytes.extend(&buffer[..length.min((LINE_BYTES_MAX + 1).saturating_sub(bytes.len()))]);
+            self.text.consume(length + usize::from(end.is_some()));
+            // A program that writes CRLF as text on Windows gives CR CR LF.
+            while end == Some(b'\r')
+                && let Some(next @ (b'\r' | b'\n')) = self.text.fill_buf()?.first().copied()
+            {
+                self.text.consume(1);
+                if next == b'\n' {
+                    break;
+                }
+            }
+            if end.is_some() || is_over {
+                return Ok(());
+            }
         }
     }
 }

@@ -5,13 +5,17 @@
 //! booking. The event that moves it may stand anywhere in the file, so such events wait for its end, and series come last.
 
 mod events;
+mod known;
 mod subject;
 #[cfg(test)]
 mod tests;
 mod times;
 
+pub use known::{Named, named_in};
+pub(crate) use subject::Subject;
+
 use crate::fault::{Fault, Problem};
-use crate::item::{Booking, Entry, Item, Mention, Phase, Place, Status};
+use crate::item::{Booking, Doubt, Entry, Item, Mention, Phase, Place, Status};
 use crate::values::{self, NAME_CHARS_MAX};
 use crate::{APPOINTMENT_DOCUMENT_BYTES_MAX, Sink};
 use bytes::Bytes;
@@ -22,7 +26,6 @@ use serde::Serialize;
 use std::collections::{HashMap, HashSet};
 use std::io::{self, BufRead};
 use std::ops::ControlFlow;
-use subject::Subject;
 use times::{Naming, Period, Series, When};
 
 /// A series without an end is followed this far.
@@ -103,6 +106,9 @@ impl Reader<'_, '_> {
             Ok(None) => return ControlFlow::Continue(()),
             Err(fault) => return self.emit(event.line, Err(fault), &[]),
         };
+        if draft.is_in_part {
+            self.emit(event.line, Err(Fault::SeriesInPart), &[])?;
+        }
         // A value that is set aside is listed once for the whole series.
         let mut set_aside = draft.subject.set_aside.as_slice();
         for Occurrence { id, start, status } in occurrences {
@@ -129,13 +135,14 @@ impl Reader<'_, '_> {
             self.changed.extend(Some(id.clone()).filter(|id| !id.is_empty()));
         }
         event.fault.map_or(Ok(()), Err)?;
-        let Some(draft) = Draft::of(event, header, self.file_stem)? else { return Ok(None) };
+        let Some(mut draft) = Draft::of(event, header, self.file_stem)? else { return Ok(None) };
         let (first, status) = (draft.period.start.clone(), draft.status);
         if !is_series(event) {
             return Ok(Some((draft, vec![Occurrence { id, start: first, status }])));
         }
         let series = Series::of(event, &first, header, self.horizon)?;
         self.exhausted_rules += u32::from(series.is_exhausted);
+        draft.is_in_part |= series.is_in_part;
         let naming = Naming::of(event, &first, header);
         let all = series.starts.iter().map(|clock| {
             let start = first.at(*clock);
@@ -150,8 +157,11 @@ impl Reader<'_, '_> {
         if self.entries > ENTRIES_MAX || self.exhausted_rules > EXHAUSTED_RULES_MAX {
             return ControlFlow::Break(Stop::TooLarge { line });
         }
-        let item = booking.map(Item::Booking).map_err(Problem::from);
-        let entry = Entry { place: Place { part: self.part, line }, item, set_aside: set_aside.to_vec() };
+        let is_premature =
+            booking.as_ref().is_ok_and(|it| it.patient.is_some() && values::is_premature(it.status, it.start));
+        let entry = Entry::new(Place { part: self.part, line }, booking.map(Item::Booking).map_err(Problem::from));
+        let doubt = is_premature.then(|| Doubt::Meaning(Fault::FutureStatus.into()));
+        let entry = Entry { set_aside: set_aside.to_vec(), doubt, ..entry };
         (self.sink)(Phase::Appointments, entry).map_break(|()| Stop::Unwanted)
     }
 }
@@ -175,6 +185,8 @@ struct Draft {
     room: Option<Mention>,
     status: Status,
     document: Bytes,
+    /// The event says more about its series than this reader follows.
+    is_in_part: bool,
 }
 
 impl Draft {
@@ -188,14 +200,23 @@ impl Draft {
             if is_free && !subject.is_absence {
                 return Ok(None);
             }
-            subject = Subject::block(event);
+            subject = Subject::block(event.text("SUMMARY"));
         }
         // `CONFIRMED` is what calendars say of every event. It is no promise of the patient's.
         let status = if event.says("STATUS", "CANCELLED") { Some(Status::Cancelled) } else { subject.status };
         let place = values::line(event.text("LOCATION"), NAME_CHARS_MAX);
         let document = document(event, &place, &mut subject);
         let room = values::is_room_name(&place).then(|| named(place));
-        Ok(Some(Self { period, subject, practitioner, room, status: status.unwrap_or(Status::Booked), document }))
+        let is_in_part = event.get("RECURRENCE-ID").is_some_and(|it| !it.parameter("RANGE").is_empty());
+        Ok(Some(Self {
+            period,
+            subject,
+            practitioner,
+            room,
+            status: status.unwrap_or(Status::Booked),
+            document,
+            is_in_part,
+        }))
     }
 
     /// One booking, or a block for each day.
@@ -229,6 +250,8 @@ impl Draft {
             status: self.status,
             service: self.subject.service.clone(),
             document: self.document.clone(),
+            released_id: String::new(),
+            title: Some(Box::new(self.subject.title.clone())),
         })
     }
 }
@@ -246,7 +269,7 @@ fn practitioner(event: &Event, header: &Header, file_stem: &str) -> String {
 }
 
 /// "Agenda da Dra. Ana" is Dra. Ana's.
-fn without_calendar_words(name: &str) -> String {
+pub(crate) fn without_calendar_words(name: &str) -> String {
     let name = values::line(name, NAME_CHARS_MAX);
     let is_noun = |word: &&str| matches!(values::key(word).as_str(), "" | "agenda" | "calendario" | "calendar");
     let is_link = |word: &&str| matches!(*word, "da" | "do" | "de");

@@ -4,7 +4,7 @@
 
 use super::events::{Event, Property};
 use crate::fault::Problem;
-use crate::item::{Status, Who};
+use crate::item::{Status, Title, Who};
 use crate::values::{self, DateOrder, NAME_CHARS_MAX, SERVICE_CHARS_MAX, key};
 
 /// Only this much of a description is searched.
@@ -13,7 +13,7 @@ const NAME_WORDS_MAX: usize = 10;
 
 // These lists have whole words, as `values::key` writes them.
 #[rustfmt::skip]
-const BLOCKS: &[&str] = &[
+pub(super) const BLOCKS: &[&str] = &[
     "almoco", "jantar", "cafe", "lanche", "intervalo", "pausa", "reuniao", "reunioes", "ferias", "feriado", "folga", "recesso",
     "licenca", "bloqueio", "bloqueado", "bloqueada", "indisponivel", "fechado", "fechada", "ocupado", "compromisso", "congresso",
     "curso", "aula", "palestra", "treinamento", "viagem", "plantao", "academia", "representante", "lunch", "break", "meeting",
@@ -28,7 +28,7 @@ const REMARKS: &[&str] = &[
 ];
 /// An event that begins with one of these is an errand, even if a name follows.
 #[rustfmt::skip]
-const ERRANDS: &[&str] = &[
+pub(super) const ERRANDS: &[&str] = &[
     "aniversario", "niver", "birthday", "comprar", "pagar", "ligar", "buscar", "levar", "pegar", "enviar", "fazer", "ir", "ver",
     "lembrete", "lembrar", "entrega", "visita", "evento", "festa", "banco", "horario", "agenda", "nao", "sem", "fora", "dia", "call",
 ];
@@ -45,7 +45,7 @@ const SERVICES: &[&str] = &[
 ];
 /// Whole words, because "Cancela" and "Faltin" are family names.
 #[rustfmt::skip]
-const CALLED_OFF: &[&str] = &[
+pub(super) const CALLED_OFF: &[&str] = &[
     "cancelado", "cancelada", "cancelou", "desmarcado", "desmarcada", "desmarcou", "desistiu", "faltou", "cancelled", "canceled",
 ];
 /// Like those above, these end a name.
@@ -54,16 +54,17 @@ const OTHER_NEWS: &[&str] = &[
     "nao", "quase", "remarcou", "remarcado", "remarcada", "reagendou", "reagendado", "reagendada", "confirmou", "confirmado",
     "confirmada",
 ];
-const LINKS: &[&str] = &["de", "da", "do", "das", "dos", "e", "com", "para", "c", "p", "with", "for", "and"];
+pub(super) const LINKS: &[&str] = &["de", "da", "do", "das", "dos", "e", "com", "para", "c", "p", "with", "for", "and"];
 
 /// What an event is about.
-pub(super) struct Subject {
+pub(crate) struct Subject {
     /// `None` for a block.
-    pub(super) patient: Option<Who>,
+    pub(crate) patient: Option<Who>,
     /// The service, or the reason of a block.
-    pub(super) service: String,
+    pub(crate) service: String,
     /// What a word of the summary says, as in "Maria Silva - faltou".
-    pub(super) status: Option<Status>,
+    pub(crate) status: Option<Status>,
+    pub(crate) title: Title,
     /// The summary says in so many words that the professional is away.
     pub(super) is_absence: bool,
     pub(super) set_aside: Vec<Problem>,
@@ -71,8 +72,16 @@ pub(super) struct Subject {
 
 impl Subject {
     pub(super) fn of(event: &Event, practitioner: &str) -> Self {
-        let summary = values::line(event.text("SUMMARY"), NAME_CHARS_MAX);
-        let description = plain_text(event.text("DESCRIPTION"));
+        Self::of_texts(
+            event.text("SUMMARY"),
+            event.text("DESCRIPTION"),
+            practitioner,
+            only_attendee(event, practitioner),
+        )
+    }
+
+    pub(crate) fn of_texts(summary: &str, description: &str, practitioner: &str, attendee: Option<String>) -> Self {
+        let (summary, description) = (values::line(summary, NAME_CHARS_MAX), plain_text(description));
         let mut parts = parts_of(&summary);
         let status = parts.iter().enumerate().find_map(|(at, part)| Some((at, status_in(part)?)));
         if let Some((at, _)) = status.filter(|(_, status)| *status != Status::Booked) {
@@ -88,27 +97,41 @@ impl Subject {
         let in_summary = || {
             let found = best_name(&parts, practitioner);
             let (full, single) = (found.clone().filter(|it| it.contains(' ')), found.filter(|_| is_for_patient));
-            full.or_else(|| only_attendee(event, practitioner)).or(single)
+            full.or_else(|| attendee.clone()).or(single)
         };
         let in_description = labelled(&description, &["paciente", "nome do paciente", "cliente", "patient"])
             .and_then(|text| best_name(&parts_of(text), ""));
-        let Some(name) = in_description.or_else(|| if is_absence || is_errand { None } else { in_summary() }) else {
-            return Self { is_absence, ..Self::block(event) };
+        let allergy = std::iter::once(&summary).chain(&description).find(|line| values::mentions_allergy(line));
+        let mut title = Title {
+            text: if in_description.is_some() { String::new() } else { summary.clone() },
+            names_a_person: in_description.is_some() || !contact.who.cpf.is_empty() || !contact.who.phone.is_empty(),
+            possible_allergy: allergy.and_then(|line| crate::table::allergy_document(line)),
         };
+        let Some(name) = in_description.or_else(|| if is_absence || is_errand { None } else { in_summary() }) else {
+            return Self { is_absence, title, ..Self::block(&summary) };
+        };
+        title.names_a_person |= attendee.as_ref() == Some(&name) || looks_like_a_name(&name);
         let status =
             status.map(|(_, status)| status).or_else(|| parts.iter_mut().find_map(|it| take_status(it, &name)));
         let service = service_beside(&name, &parts);
         contact.who.name = name;
-        Self { patient: Some(contact.who), service, status, is_absence: false, set_aside: contact.set_aside }
+        Self { patient: Some(contact.who), service, status, title, is_absence: false, set_aside: contact.set_aside }
     }
 
-    pub(super) fn block(event: &Event) -> Self {
-        let service = values::line(event.text("SUMMARY"), SERVICE_CHARS_MAX);
-        Self { patient: None, service, status: None, is_absence: false, set_aside: Vec::new() }
+    pub(super) fn block(summary: &str) -> Self {
+        let title = Title { text: String::new(), names_a_person: false, possible_allergy: None };
+        let service = values::line(summary, SERVICE_CHARS_MAX);
+        Self { patient: None, service, status: None, title, is_absence: false, set_aside: Vec::new() }
     }
 }
 
-fn is_in(list: &[&str], word: &str) -> bool {
+/// It has a frequent name, or each of its words begins with a capital.
+fn looks_like_a_name(name: &str) -> bool {
+    let mut words = name.split(' ').filter(|word| !is_in(LINKS, word));
+    words.clone().any(crate::folders::is_common_name) || words.all(|word| word.starts_with(char::is_uppercase))
+}
+
+pub(super) fn is_in(list: &[&str], word: &str) -> bool {
     key(word).split(' ').all(|word| list.contains(&word))
 }
 
@@ -117,7 +140,7 @@ fn has_service(text: &str) -> bool {
 }
 
 /// The pieces of a summary between its dashes, colons and brackets. A hyphen within a word separates only a service.
-fn parts_of(summary: &str) -> Vec<String> {
+pub(super) fn parts_of(summary: &str) -> Vec<String> {
     let is_hyphenated_service = |word: &str| word.split('-').filter(|half| is_in(SERVICES, half)).count() == 1;
     let words =
         summary.split(' ').map(|word| if is_hyphenated_service(word) { word.replace('-', "|") } else { word.into() });
@@ -129,12 +152,12 @@ fn parts_of(summary: &str) -> Vec<String> {
 fn status_in(part: &str) -> Option<Status> {
     let key = key(part);
     let is_one_word = !key.strip_prefix("nao ").unwrap_or(&key).contains(' ');
-    values::status(&key).filter(|_| is_one_word)
+    values::status(&key).filter(|status| is_one_word || *status == Status::Cancelled)
 }
 
 /// Takes a word that calls the booking off out of a part that otherwise has only the name and services, as in "Retorno
 /// cancelado". Among other words it may be about another booking, as in "vaga de quem cancelou".
-fn take_status(part: &mut String, name: &str) -> Option<Status> {
+pub(super) fn take_status(part: &mut String, name: &str) -> Option<Status> {
     let (called_off, rest): (Vec<&str>, Vec<&str>) =
         part.split_whitespace().partition(|word| CALLED_OFF.contains(&key(word).as_str()));
     let is_known = |word: &&str| name.split(' ').any(|of| of == *word) || is_in(SERVICES, word) || is_in(LINKS, word);
@@ -155,17 +178,17 @@ fn best_name(parts: &[String], practitioner: &str) -> Option<String> {
     best.map(|(_, name)| name)
 }
 
+pub(super) fn is_of_name(word: &str) -> bool {
+    let is_word =
+        word.chars().all(|c| c.is_alphabetic() || matches!(c, '\'' | '’' | '.' | '-' | '\u{300}'..='\u{36f}'));
+    let lists = [SERVICES, REMARKS, CALLED_OFF, OTHER_NEWS, &["com", "para", "with", "for"]];
+    is_word && word.starts_with(char::is_alphabetic) && !lists.iter().any(|list| is_in(list, word))
+}
+
 /// The first run of words that are neither services nor numbers.
 fn name_in(part: &str) -> Option<String> {
-    let is_of_name = |word: &&str| {
-        let is_word =
-            word.chars().all(|c| c.is_alphabetic() || matches!(c, '\'' | '’' | '.' | '-' | '\u{300}'..='\u{36f}'));
-        let lists = [SERVICES, REMARKS, CALLED_OFF, OTHER_NEWS, &["com", "para", "with", "for"]];
-        let is_known = lists.iter().any(|list| is_in(list, word));
-        is_word && word.starts_with(char::is_alphabetic) && !is_known
-    };
     let from_name = part.split_whitespace().skip_while(|word| !is_of_name(word) || is_in(LINKS, word));
-    let mut words: Vec<&str> = from_name.take_while(is_of_name).collect();
+    let mut words: Vec<&str> = from_name.take_while(|word| is_of_name(word)).collect();
     // In "Maria Silva Dra. Ana" the title begins another name.
     words.truncate(1 + words.iter().skip(1).take_while(|word| !values::has_doctor_title(word)).count());
     while words.pop_if(|word| word.len() > 1 && is_in(LINKS, word)).is_some() {}
@@ -173,7 +196,7 @@ fn name_in(part: &str) -> Option<String> {
 }
 
 /// What a summary says besides the name and the numbers.
-fn service_beside(name: &str, parts: &[String]) -> String {
+pub(super) fn service_beside(name: &str, parts: &[String]) -> String {
     let (name, labels) = (key(name), ["paciente", "cliente", "patient", "sr", "sra", "tel", "cel", "cpf"]);
     let rest = parts.iter().map(|part| {
         let is_of_name =

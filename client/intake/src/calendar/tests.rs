@@ -182,7 +182,9 @@ fn a_series_keeps_its_ids_at_another_hour_and_cancels_a_deleted_occurrence() {
 #[test]
 fn a_series_is_bounded_and_keeps_its_future() {
     let series = |rule: &str| format!("UID:{}\nSUMMARY:Ana Reis\n{AT_NINE}\nRRULE:{rule}", "u".repeat(200));
-    let daily = bookings("", &[&series("FREQ=DAILY")]);
+    let mut daily = read_all(&calendar("", &[&series("FREQ=DAILY")]));
+    assert_eq!(daily.remove(0), Err((Fault::SeriesInPart, 3)));
+    let daily: Vec<Booking> = daily.into_iter().map(Result::unwrap).collect();
     let last = Moment::Local(values::today().saturating_add(2.years()).at(9, 0, 0, 0));
     assert_eq!((daily.len(), daily[999].start), (1000, last));
     assert!(daily.iter().all(|booking| booking.id.len() <= values::ID_BYTES_MAX));

@@ -154,6 +154,8 @@ pub(super) struct Series {
     pub(super) deleted: HashSet<DateTime>,
     /// The rule was searched in vain for a further day, which is slow.
     pub(super) is_exhausted: bool,
+    /// It has a second rule, a day with a length of its own, or more days than are taken.
+    pub(super) is_in_part: bool,
 }
 
 impl Series {
@@ -167,8 +169,11 @@ impl Series {
         starts.extend(listed(event, "RDATE", header)?.iter().map(on_clock));
         let deleted = listed(event, "EXDATE", header)?.iter().map(on_clock).collect();
         let mut starts: Vec<DateTime> = starts.into_iter().collect();
+        let is_in_part = starts.len() > OCCURRENCES_MAX
+            || event.all("RRULE").count() > 1
+            || event.all("RDATE").any(|it| it.value.contains('/'));
         starts.drain(..starts.len().saturating_sub(OCCURRENCES_MAX));
-        Ok(Self { starts, deleted, is_exhausted })
+        Ok(Self { starts, deleted, is_exhausted, is_in_part })
     }
 }
 

@@ -11,7 +11,7 @@ pub(crate) mod tests;
 use crate::fault::Fault;
 use crate::inventory::Inventory;
 use crate::inventory::source::{Source, Window, fault_of};
-use crate::item::{Attachment, Content, Entry, Location, Phase};
+use crate::item::{Attachment, Content, Entry, Location, Moment, Phase, Who};
 use crate::limits::Limits;
 use crate::outline::{Outline, Verdict};
 use crate::recognise::Shape;
@@ -72,6 +72,7 @@ pub struct Export {
     first_parts: Vec<u32>,
     fhir: fhir::Reader,
     limits: Limits,
+    corrections: Corrections,
 }
 
 impl Export {
@@ -107,6 +108,39 @@ impl Export {
     pub fn exported_ms(&self) -> i64 {
         let read = self.parts.iter().zip(&self.outlines).filter(|(_, outline)| outline.verdict == Verdict::Read);
         read.map(|(part, _)| part.modified_ms).max().unwrap_or_default()
+    }
+
+    /// When a part was last written, in milliseconds since 1970.
+    pub fn modified_ms(&self, part: u32) -> i64 {
+        self.parts.get(part as usize).map_or(0, |part| part.modified_ms)
+    }
+
+    /// The corrections with which it was read, for the source's next export: see [`Corrections::for_later`].
+    pub fn corrections_for_later(&self) -> Corrections {
+        self.corrections.for_later(&self.outlines)
+    }
+
+    /// Whether it has rows that an earlier import refused, so that it is no whole export.
+    pub fn has_refused_rows(&self) -> bool {
+        self.parts.iter().any(|part| matches!(&part.reading, Reading::Table(it) if it.table.is_of_refused_rows()))
+    }
+
+    /// Visits the patients whom a table names on the wanted lines, also if the table or those rows are not read.
+    pub fn patients_named(
+        &self,
+        part: u32,
+        is_wanted: &dyn Fn(u32) -> bool,
+        visit: &mut dyn FnMut(Who) -> ControlFlow<()>,
+    ) {
+        if let Some(Part {
+            source: Some(source), reading: Reading::Table(listing) | Reading::Unread(listing), ..
+        }) = self.parts.get(part as usize)
+        {
+            let opener = Opener { limits: &self.limits, meter: &Meter::silent() };
+            // The table is reported already, and a file that has changed names nobody.
+            let _ =
+                opener.with_rows(source, listing.sheet, &mut |rows| listing.table.each_patient(rows, is_wanted, visit));
+        }
     }
 
     /// Hands the entries of one phase to `take`, part after part, until it breaks.
@@ -148,8 +182,15 @@ impl Export {
         match media::open(&source)? {
             (_, content) if attachment.sha256.is_some_and(|digest| digest != content.sha256) => Err(Fault::OtherFile),
             (Shape::Refused(Fault::ImageFormat), _) if !attachment.is_document => Err(Fault::ImageFormat),
-            (_, content) => Ok(content),
+            (_, content) => Ok(Content { taken: content.taken.or(self.named_day(&attachment.location)), ..content }),
         }
+    }
+
+    /// WhatsApp removes the camera's date, and puts the day into the name.
+    fn named_day(&self, location: &Location) -> Option<Moment> {
+        let Location::Part(part) = location else { return None };
+        let Reading::Attachment(loose) = &self.parts.get(*part as usize)?.reading else { return None };
+        Some(Moment::Local(loose.day?.at(12, 0, 0, 0)))
     }
 
     /// Writes the `rows` of a table as CSV, each given by its line and followed by its reason.
@@ -173,7 +214,7 @@ impl Export {
         let opener = Opener { limits: &self.limits, meter };
         let whole_file = |failure| (fault_of(failure), 0);
         match reading {
-            Reading::Nothing => Ok(()),
+            Reading::Nothing | Reading::Unread(_) => Ok(()),
             Reading::Fhir(standard) => {
                 self.fhir.read(part, *standard, &mut opener.text(source).map_err(whole_file)?, sink).map_err(whole_file)
             }

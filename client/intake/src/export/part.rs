@@ -25,6 +25,8 @@ pub(super) enum Reading {
         file_stem: String,
     },
     Table(Box<Listing>),
+    /// A table that needs attention. Only the patients whom it names are read.
+    Unread(Box<Listing>),
     Attachment(Box<Loose>),
 }
 
@@ -43,6 +45,8 @@ pub(super) struct Loose {
     pub(super) kind: &'static str,
     pub(super) is_document: bool,
     pub(super) name: String,
+    /// The day that its name or its folder gives.
+    pub(super) day: Option<jiff::civil::Date>,
 }
 
 impl Loose {
@@ -61,7 +65,7 @@ impl Loose {
             name: self.name.clone(),
             remarks: String::new(),
         };
-        Entry { place: Place { part, line: 0 }, item: Ok(Item::Attachment(attachment)), set_aside: Vec::new() }
+        Entry::new(Place { part, line: 0 }, Ok(Item::Attachment(attachment)))
     }
 }
 
@@ -92,7 +96,7 @@ impl<'a> Opener<'a> {
         let Some(sheet) = sheet else {
             return read(&mut table::csv(&|| self.text(source)));
         };
-        let outcome = read(&mut self.workbook(source)?.rows(sheet));
+        let outcome = read(&mut *self.workbook(source)?.rows(sheet));
         // The library for workbooks reports every error of reading as damage, also that of a file which has changed.
         outcome.or_else(|failure| source.head(1).and(Err(failure)))
     }

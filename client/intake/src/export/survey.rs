@@ -44,6 +44,7 @@ pub(super) fn run(mut inventory: Inventory<'_>, options: &Options, meter: &Meter
         first_parts: Vec::new(),
         fhir: fhir::Reader::default(),
         limits: options.limits,
+        corrections: options.corrections.clone(),
     };
     let mut parts = Parts { export, names: UniqueNames::default(), folders, opener };
     let listed_paths: HashSet<&str> = listed.iter().map(|index| files[*index].address.path.as_str()).collect();
@@ -106,6 +107,10 @@ impl Parts<'_> {
                     Reading::Calendar { file_stem },
                 );
             }
+            // Released versions kept an XLS or ODS file in a patient's folder as a document.
+            Shape::Document(_) if self.folders.owners_by_folder(file).names_a_person => {
+                self.push_document(file, Vec::new())
+            }
             _ if has_table => self.push_sheets(file, sheets),
             Shape::Refused(fault) if !matches!(fault, Fault::Empty | Fault::ImageFormat) => {
                 self.push_verdict(file, unread(fault))
@@ -165,7 +170,7 @@ impl Parts<'_> {
             return self.push_loose(file, owners.all);
         }
         match file.shape {
-            Shape::Document(fault) => self.push_verdict(file, unread(fault)),
+            Shape::Document(fault) if sheets.is_empty() => self.push_verdict(file, unread(fault)),
             _ if sheets.is_empty() => self.push_verdict(file, unread(Fault::UnknownFormat)),
             _ => self.push_sheets(file, sheets),
         }
@@ -178,15 +183,13 @@ impl Parts<'_> {
                 (None, Some(_)) => Format::Csv,
                 (None, None) => Format::Other,
             };
+            let listing = |table| Box::new(Listing { table, sheet: index, address: file.address.clone() });
             let (verdict, reading) = match survey.table {
-                Ok(table) => (
-                    Verdict::Read,
-                    Reading::Table(Box::new(Listing { table, sheet: index, address: file.address.clone() })),
-                ),
+                Ok(table) => (Verdict::Read, Reading::Table(listing(table))),
                 Err(Verdict::Unread(problem, _)) if format == Format::Other && problem.fault == Fault::UnknownTable => {
                     (unread(Fault::UnknownFormat), Reading::Nothing)
                 }
-                Err(verdict) => (verdict, Reading::Nothing),
+                Err(verdict) => (verdict, survey.unread.map(listing).map_or(Reading::Nothing, Reading::Unread)),
             };
             self.push_reading(
                 file,
@@ -203,6 +206,7 @@ impl Parts<'_> {
         let loose = Loose {
             owners,
             kind: folders::kind(&file.address),
+            day: folders::day(&file.address),
             is_document: !matches!(file.shape, Shape::Image | Shape::Dicom),
             name: values::line(names::without_gzip(file.address.file_name()), values::NAME_CHARS_MAX),
         };

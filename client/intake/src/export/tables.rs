@@ -30,6 +30,14 @@ pub(super) fn survey(file: &mut Found, opener: Opener<'_>, corrections: &Correct
     let sheets = match file.shape {
         Shape::Text => survey_csv(&file.address.name, source, opener, corrections).map(|sheet| vec![sheet]),
         Shape::Workbook => survey_workbook(&file.address.name, source, opener, corrections),
+        // If it cannot be read, it keeps its shape: a chart may still take it as a document.
+        Shape::Document(fault) if is_other_workbook(file, fault) => {
+            let sheets = survey_workbook(&file.address.name, source, opener, corrections).map_err(fault_of);
+            if let Err(fault @ (Fault::TooLarge | Fault::Encrypted)) = sheets {
+                file.shape = Shape::Document(fault);
+            }
+            return sheets.ok().filter(|all| all.iter().any(|it| it.survey.layout.is_some())).unwrap_or_default();
+        }
         _ => return Vec::new(),
     };
     sheets.unwrap_or_else(|failure| {
@@ -38,10 +46,22 @@ pub(super) fn survey(file: &mut Found, opener: Opener<'_>, corrections: &Correct
     })
 }
 
+/// XLS or ODS, or a web page that has the name of a workbook. Other web pages with a table are mostly reports about one patient.
+fn is_other_workbook(file: &Found, fault: Fault) -> bool {
+    let is_binary = || {
+        file.source
+            .as_ref()
+            .and_then(|it| it.head(2).ok())
+            .is_some_and(|it| matches!(it[..], [b'P', b'K'] | [0xd0, 0xcf]))
+    };
+    let is_named_so = names::has_ending(names::without_gzip(file.address.file_name()), "xls");
+    (is_named_so && fault != Fault::Encrypted) || (fault == Fault::SpreadsheetFormat && is_binary())
+}
+
 fn survey_csv(name: &str, source: &Source, opener: Opener<'_>, corrections: &Corrections) -> io::Result<Sheet> {
     let survey = opener.with_rows(source, None, &mut |rows| table::survey(name, rows, corrections))?;
     if names::has_ending(name, "txt") && survey.layout.as_ref().is_some_and(is_prose) {
-        let survey = Survey { layout: None, table: Err(unread(Fault::UnknownFormat)) };
+        let survey = Survey::without_header(unread(Fault::UnknownFormat));
         return Ok(Sheet { name: name.to_owned(), index: None, survey });
     }
     Ok(Sheet { name: name.to_owned(), index: None, survey })
@@ -62,8 +82,8 @@ fn survey_workbook(
     let mut sheets = Vec::new();
     for (index, sheet) in workbook.sheets().into_iter().enumerate() {
         let name = format!("{name}#{}", sheet.name);
-        let survey = table::survey(&name, &mut workbook.rows(index), corrections);
-        let survey = survey.unwrap_or_else(|failure| Survey { layout: None, table: Err(unread(fault_of(failure))) });
+        let survey = table::survey(&name, &mut *workbook.rows(index), corrections);
+        let survey = survey.unwrap_or_else(|failure| Survey::without_header(unread(fault_of(failure))));
         sheets.push(Sheet { name, index: Some(index), survey });
     }
     Ok(sheets)

@@ -36,7 +36,20 @@ pub(super) fn booking(
     };
     let Participants { patient, has_more_patients, practitioner, room } = Participants::read(resource, index)?;
     set_aside.extend(has_more_patients.then(|| Problem::from(Fault::SeveralPatients)));
-    Ok(Booking { id, patient, practitioner, room, unit: None, start, end, status, service: service(fields), document })
+    Ok(Booking {
+        id,
+        patient,
+        practitioner,
+        room,
+        unit: None,
+        start,
+        end,
+        status,
+        released_id: String::new(),
+        title: None,
+        service: service(fields),
+        document,
+    })
 }
 
 fn moment(fields: &Object<'_>, field: &'static str) -> Result<Option<Moment>, Fault> {

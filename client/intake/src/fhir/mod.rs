@@ -105,10 +105,10 @@ impl Reader {
         // A part of a record could mislead, so the whole one in its attachment replaces it.
         let is_replaced = fitted.is_abridged && !attachments.is_empty() && matches!(item, Ok(Item::Record(_)));
         if !is_replaced {
-            sink(phase, Entry { place, item: item.map_err(Problem::from), set_aside })?;
+            sink(phase, Entry { set_aside, ..Entry::new(place, item.map_err(Problem::from)) })?;
         }
         for attachment in attachments {
-            sink(Phase::Images, Entry { place, item: Ok(Item::Attachment(attachment)), set_aside: Vec::new() })?;
+            sink(Phase::Images, Entry::new(place, Ok(Item::Attachment(attachment))))?;
         }
         ControlFlow::Continue(())
     }
@@ -148,9 +148,7 @@ fn each_resource(
                 phase = phase_of(&resource.kind);
                 on_resource(&resource, place, sink)
             }
-            Err(fault) => {
-                sink(standard.unwrap_or(phase), Entry { place, item: Err(fault.into()), set_aside: Vec::new() })
-            }
+            Err(fault) => sink(standard.unwrap_or(phase), Entry::new(place, Err(fault.into()))),
         }
     })
 }

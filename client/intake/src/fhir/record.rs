@@ -81,7 +81,15 @@ pub(super) fn record(
     }
     let kind = resource.kind.to_string();
     let document = with_drug_name(resource, index, &document).unwrap_or(document);
-    Ok(Record { id, patient, kind, authored, is_entered_in_error: is_entered_in_error(&resource.fields), document })
+    Ok(Record {
+        visit: None,
+        id,
+        patient,
+        kind,
+        authored,
+        is_entered_in_error: is_entered_in_error(&resource.fields),
+        document,
+    })
 }
 
 fn first_date<'a>(fields: &Object<'a>) -> Option<Cow<'a, str>> {

@@ -85,6 +85,7 @@ pub(super) fn read_code(code: &str) -> Option<Reading> {
         "clinical-images" => Purpose::ClinicalImages,
         "sharing" => Purpose::Sharing,
         "research" | "HRESCH" => Purpose::Research,
+        "publication" => Purpose::Publication,
         "HMARKT" | "marketing" | "marketing-images" => Purpose::Marketing,
         // LOINC's "patient consent" and "privacy policy acknowledgement", and HL7's "notice of privacy practices".
         "59284-0" | "57016-8" | "npp" => return Some(Reading::default()),

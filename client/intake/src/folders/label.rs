@@ -130,6 +130,14 @@ pub(super) fn kind(text: &str) -> Option<&'static str> {
         .then_some(first)
 }
 
+/// The first whole date in a name that is not in the future, and not older than digital photographs.
+pub(super) fn day(text: &str) -> Option<jiff::civil::Date> {
+    let days = tokens(text)
+        .into_iter()
+        .filter_map(|token| if let Token::Time(day) = token { day?.parse().ok() } else { None });
+    days.into_iter().find(|day: &jiff::civil::Date| day.year() >= 2000)
+}
+
 fn is_only_a_name(who: &Who) -> bool {
     who.id.is_empty() && who.cpf.is_empty() && who.birth_date.is_empty()
 }

@@ -15,6 +15,8 @@ use crate::{media, values};
 use label::{Label, Number};
 use std::collections::HashSet;
 
+const RELATIVES: [&str; 7] = ["filho", "filha", "mae", "pai", "esposa", "esposo", "marido"];
+
 /// What the other files of an export say about its folders. Each set holds their paths.
 #[derive(Default)]
 pub(crate) struct Folders<'a> {
@@ -102,6 +104,10 @@ impl<'a> Folders<'a> {
     pub(crate) fn owners_by_folder(&self, file: &Found) -> Candidates {
         let labels = self.labels(file);
         let mut found = Candidates::default();
+        // `Davi Reis/filho` has the photographs of somebody else.
+        if RELATIVES.contains(&values::key(split_last(file.address.folder()).1).as_str()) {
+            return found;
+        }
         for label in &labels {
             if let Label::Person { who, is_sure } = label {
                 // In `Maria Silva/2 - Limpeza de Pele`, the number counts her visits.
@@ -259,4 +265,19 @@ pub(crate) fn may_be_a_patients(folder_name: &str) -> bool {
 /// `before`, `after`, `term` or `exam`, from the innermost name that says so; empty if none does.
 pub(crate) fn kind(address: &Address) -> &'static str {
     address.path[address.root_at..].rsplit('/').find_map(label::kind).unwrap_or_default()
+}
+
+/// The day on which a file was made, as its own name or the innermost folder says. A date beside a person's name is their birth.
+pub(crate) fn day(address: &Address) -> Option<jiff::civil::Date> {
+    let mut names = address.path[address.root_at..].rsplit('/');
+    let file = names.next().map(|name| names::split_ending(names::without_gzip(name)).0);
+    file.into_iter()
+        .chain(names)
+        .filter(|name| !matches!(Label::of(name), Label::Person { is_sure: true, .. }))
+        .find_map(label::day)
+}
+
+/// Whether a word is a frequent given name or surname in Brazil.
+pub fn is_common_name(word: &str) -> bool {
+    words::find(&values::key(word)) == Some(words::Word::CommonName)
 }

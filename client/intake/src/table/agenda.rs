@@ -1,12 +1,13 @@
 //! Rows of an agenda: bookings and blocks.
 
 use super::charts::Visit;
-use super::fields::{Field, Fields, tidy};
+use super::fields::{Fields, tidy};
 use super::titles::Detail;
-use super::{cells, consent, document, packed, times};
+use super::{Table, cells, consent, document, packed, times};
 use crate::APPOINTMENT_DOCUMENT_BYTES_MAX;
+use crate::calendar::{Subject, without_calendar_words};
 use crate::fault::{Fault, Problem};
-use crate::item::{Booking, Item, Phase, Status};
+use crate::item::{Booking, Item, Mention, Phase, Status, VisitAt};
 use crate::outline::Meaning;
 use crate::values::{self, SERVICE_CHARS_MAX, key};
 use serde_json::{Value, json};
@@ -18,8 +19,12 @@ const BLOCKS: &str =
     "bloqueio bloqueado bloqueada almoco intervalo reuniao feriado ferias folga indisponivel blocked lunch";
 
 pub(super) fn read(fields: &mut Fields) -> Result<(), Problem> {
-    let id = fields.take_id(Meaning::Id)?;
-    let mut who = fields.take_who()?;
+    let (mut id, mut released_id) = (fields.take_id(Meaning::Id)?, String::new());
+    if fields.table.is_id_the_patients {
+        std::mem::swap(&mut id, &mut released_id);
+    }
+    let event = take_event(fields);
+    let mut who = fields.take_who()?.or_else(|| event.as_ref()?.patient.clone());
     let status = fields.take(Meaning::Status);
     let status_words = status.as_ref().map(|field| key(&field.text)).unwrap_or_default();
     // A row with an id, a CPF or a birth date is about a person, whatever their name.
@@ -29,25 +34,42 @@ pub(super) fn read(fields: &mut Fields) -> Result<(), Problem> {
         return Ok(());
     }
     let is_marked = take_flag(fields, Detail::Plain) || names_block(&status_words) || names_block(&name_words);
-    let mut service = take_service(fields);
+    let mut service = event.as_ref().map_or_else(|| take_service(fields), |event| event.service.clone());
     if let Some(named) = who.take_if(|_| is_marked).filter(|_| service.is_empty() && names_block(&name_words)) {
         service = tidy(&named.name, SERVICE_CHARS_MAX);
     }
     let status = match status.filter(|_| !names_block(&status_words)) {
         _ if fields.take_is_deleted() => Status::Cancelled,
-        Some(field) => status_of(fields, &field)?,
-        None => Status::Booked,
+        Some(field) => status_of(fields.table, &field.text).unwrap_or_else(|| {
+            fields.doubt = Some(field.problem(Fault::Status));
+            Status::Booked
+        }),
+        None => event.as_ref().and_then(|event| event.status).unwrap_or(Status::Booked),
     };
+    if status == Status::Cancelled {
+        fields.doubt.take_if(|doubt| doubt.fault == Fault::MayBeCancelled);
+    }
     let is_all_day = take_flag(fields, Detail::AllDay) && who.is_none();
     let (start, end) = times::take_interval(fields, is_all_day)?;
     match &mut who {
-        Some(who) => who.phone = take_first_phone(fields),
+        Some(who) if who.phone.is_empty() => who.phone = take_first_phone(fields),
         None if service.is_empty() => service = fields.take_line(Meaning::Remarks, SERVICE_CHARS_MAX),
-        None => {}
+        _ => {}
+    }
+    // A sheet may list every hour, and leave the free ones empty.
+    if who.is_none() && service.is_empty() && !is_marked && !is_all_day {
+        return Ok(());
+    }
+    if who.is_some() && fields.table.corrections.status(&status_words).is_none() && values::is_premature(status, start)
+    {
+        let column = fields.missing(&[Meaning::Status], "status").column;
+        fields.doubt.get_or_insert(Problem { fault: Fault::FutureStatus, column });
     }
     let mut booking = Booking {
         id,
-        practitioner: fields.take_practitioner()?,
+        released_id,
+        title: event.as_ref().map(|event| Box::new(event.title.clone())),
+        practitioner: fields.take_practitioner()?.or_else(|| fields.table.owner.clone()),
         room: fields.take_mention(Meaning::Room),
         unit: fields.take_mention(Meaning::Unit),
         patient: who.clone(),
@@ -57,6 +79,8 @@ pub(super) fn read(fields: &mut Fields) -> Result<(), Problem> {
         service,
         document: Default::default(),
     };
+    (fields.who, fields.visit) =
+        (who.clone().filter(|_| event.is_none()), Some(VisitAt { unit: booking.unit.clone() }));
     // Reception reads bookings, so a clinical text goes into the chart instead.
     let mut visit = if who.is_some() { Visit::take_text(fields) } else { Visit::default() };
     let has_text = visit.has_content();
@@ -72,6 +96,29 @@ pub(super) fn read(fields: &mut Fields) -> Result<(), Problem> {
         visit.give(fields, who, String::new());
     }
     Ok(())
+}
+
+/// What the title and the description say, in a calendar that was exported as a table. Both stay for the document.
+fn take_event(fields: &mut Fields) -> Option<Subject> {
+    let (title, description) = (fields.take(Meaning::Title)?, fields.take(Meaning::Remarks));
+    let subject = Subject::of_texts(&title.text, description.as_ref().map_or("", |field| &field.text), "", None);
+    description.into_iter().chain([title]).for_each(|field| fields.keep(field));
+    Some(subject)
+}
+
+/// The professional after whom a sheet or a file is named, for an agenda without such a column.
+pub(super) fn owner(part_name: &str, is_calendar: bool) -> Option<Mention> {
+    let own = part_name.rsplit(['/', '#']).next()?;
+    let is_sheet = part_name.contains('#');
+    let name = without_calendar_words(own.rsplit_once('.').filter(|_| !is_sheet).map_or(own, |(stem, _)| stem));
+    let is_person =
+        values::has_doctor_title(&name) || name.split(' ').next().is_some_and(crate::folders::is_common_name);
+    (is_person && (is_sheet || is_calendar)).then(|| Mention::Named { code: String::new(), name })
+}
+
+/// Whether a word in the column of statuses is one, and not the mark of a block or of a free time.
+pub(super) fn is_status_word(words: &str) -> bool {
+    !words.is_empty() && !names_block(words) && !FREE.contains(&words)
 }
 
 fn names_block(words: &str) -> bool {
@@ -112,11 +159,10 @@ fn take_service(fields: &mut Fields) -> String {
     String::new()
 }
 
-fn status_of(fields: &Fields, field: &Field) -> Result<Status, Problem> {
-    let words = key(&field.text);
+pub(super) fn status_of(table: &Table, text: &str) -> Option<Status> {
+    let words = key(text);
     // Two letters could mean anything in another program.
-    let is_iclinic =
-        || ["event blocked scheduling", "physician id"].iter().any(|title| fields.table.has_titles(&[title]));
+    let is_iclinic = || ["event blocked scheduling", "physician id"].iter().any(|title| table.has_titles(&[title]));
     let of_program = || match words.replace(' ', "").as_str() {
         "sc" if is_iclinic() => Some(Status::Booked),
         "co" if is_iclinic() => Some(Status::Confirmed),
@@ -129,8 +175,7 @@ fn status_of(fields: &Fields, field: &Field) -> Result<Status, Problem> {
         "checkout" => Some(Status::Closed),
         _ => None,
     };
-    let status = fields.table.corrections.status(&words).or_else(of_program).or_else(|| values::status(&field.text));
-    status.ok_or(field.problem(Fault::Status))
+    table.corrections.status(&words).or_else(of_program).or_else(|| values::status(text))
 }
 
 /// Returns the text that did not fit.

@@ -73,6 +73,11 @@ pub(super) fn flag(cell: &str) -> Option<bool> {
     }
 }
 
+/// Whether a cell has more than a no, or the zero date of a database.
+pub(super) fn says_something(cell: &str) -> bool {
+    cell.contains(|c: char| c.is_alphanumeric() && c != '0') && flag(cell) != Some(false)
+}
+
 /// Joins the letters of Portuguese with their accents, which macOS writes apart.
 pub(super) fn composed(text: &str) -> String {
     const ACCENTS: [(char, &str, &str); 6] = [

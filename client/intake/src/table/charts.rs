@@ -15,11 +15,6 @@ use serde_json::json;
 
 const ALLERGY_STATES: &str = "http://terminology.hl7.org/CodeSystem/allergyintolerance-clinical";
 const TITLE_CHARS_MAX: usize = 300;
-/// A cell with one of these words, and no others than [`DENIAL_FILLERS`], names no allergy.
-const DENIALS: &str =
-    "nao n nega negado negativo nenhuma nenhum sem nada ndn desconhece no none nkda nka denies false falso 0";
-const DENIAL_FILLERS: &str = "alergia alergias alergico alergica a e o de medicamentos medicamentosa medicamentosas conhecida \
-                              conhecidas possui tem ha refere relata consta informado informada sabe paciente known drug allergies";
 
 /// How the words for the sorts of records begin, which programs keep in tables of their own.
 const SERIES: &str = "anamnes prescri receita atestado exame laudo diagnos procedimento tratamento odontograma avaliac";
@@ -41,6 +36,10 @@ pub(super) fn read(fields: &mut Fields) -> Result<(), Problem> {
         (_, id) => id,
     };
     let who = fields.take_who()?.ok_or_else(|| fields.missing_patient())?;
+    // A list of who came for what has no clinical text. Like an agenda, it may be all that a clinic has of its patients.
+    let has = |meaning| fields.table.headings.iter().any(|heading| heading.meaning() == Some(meaning));
+    let lists_visits = has(Meaning::Date) && has(Meaning::Service) && !has(Meaning::Allergies);
+    fields.visit = (lists_visits && fields.table.is_without_patients).then(Default::default);
     let mut visit = Visit::take(fields)?;
     visit.is_deleted = fields.take_is_deleted();
     let allergies = if visit.is_deleted { Vec::new() } else { take_allergies(fields) };
@@ -133,8 +132,15 @@ impl Visit {
         }));
         if document.len() <= DOCUMENT_BYTES_MAX || self.is_deleted {
             let (kind, patient) = ("ClinicalImpression".to_owned(), who.clone());
-            let record =
-                Record { id, patient, kind, authored: self.authored, is_entered_in_error: self.is_deleted, document };
+            let record = Record {
+                id,
+                patient,
+                kind,
+                authored: self.authored,
+                is_entered_in_error: self.is_deleted,
+                document,
+                visit: None,
+            };
             fields.give(Phase::Records, Ok(Item::Record(record)));
         } else {
             document::attach_text(fields, &who, "Evolução", self.authored, self.plain_text(&kept));
@@ -160,7 +166,28 @@ impl Visit {
             "note": kept.notes(),
         }));
         let (id, kind, patient) = (String::new(), "AllergyIntolerance".to_owned(), who.clone());
-        Item::Record(Record { id, patient, kind, authored: self.authored, is_entered_in_error: false, document })
+        Item::Record(Record {
+            id,
+            patient,
+            kind,
+            authored: self.authored,
+            is_entered_in_error: false,
+            document,
+            visit: None,
+        })
+    }
+
+    /// A note on a cell, as a record without a date.
+    pub(super) fn remark(who: &Who, text: &str) -> Item {
+        let document = document::to_bytes(json!({
+            "resourceType": "ClinicalImpression",
+            "status": "completed",
+            "subject": document::subject(who),
+            "code": { "text": "Anotação na planilha" },
+            "summary": text,
+        }));
+        let (id, kind, patient) = (String::new(), "ClinicalImpression".to_owned(), who.clone());
+        Item::Record(Record { id, patient, kind, authored: None, is_entered_in_error: false, document, visit: None })
     }
 
     fn plain_text(&self, kept: &Kept) -> String {
@@ -171,19 +198,16 @@ impl Visit {
     }
 }
 
+/// The record of an allergy that a calendar's event mentions.
+pub(crate) fn allergy_document(text: &str) -> Option<bytes::Bytes> {
+    let Item::Record(record) = Visit::default().allergy(&Who::default(), text, &Kept::default()) else { return None };
+    Some(record.document)
+}
+
 /// The cells that name an allergy. Denials are only kept.
 pub(super) fn take_allergies(fields: &mut Fields) -> Vec<String> {
     let (denials, allergies): (Vec<_>, Vec<_>) =
-        fields.take_all(Meaning::Allergies).into_iter().partition(|field| is_denial(&field.text));
+        fields.take_all(Meaning::Allergies).into_iter().partition(|field| values::denies_allergy(&field.text));
     denials.into_iter().for_each(|field| fields.keep(field));
     allergies.into_iter().map(|field| field.text).collect()
-}
-
-/// "Nega alergias" is a denial. "Nega, exceto dipirona" is none.
-fn is_denial(text: &str) -> bool {
-    let is_among = |words: &str, word: &str| words.split(' ').any(|known| known == word);
-    let text = key(text);
-    let has_denial = text.split(' ').any(|word| is_among(DENIALS, word));
-    text.is_empty()
-        || (has_denial && text.split(' ').all(|word| is_among(DENIALS, word) || is_among(DENIAL_FILLERS, word)))
 }

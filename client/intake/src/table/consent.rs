@@ -96,6 +96,7 @@ pub(super) fn take(fields: &mut Fields, who: &Who) -> Option<Item> {
         statements.extend(Statement::of(field.clone(), detail.unwrap_or(Detail::Unknown), order));
         fields.keep(field);
     }
+    statements.extend(refusal_in_remarks(fields));
     let Statement { field, answer, date } = statements.into_iter().max_by_key(Statement::weight)?;
     let heading = &table.headings[field.column];
     // The column of dates belongs to the known title.
@@ -118,6 +119,16 @@ pub(super) fn take(fields: &mut Fields, who: &Who) -> Option<Item> {
     let document = kept.append_to(&document::to_bytes(consent_resource(who, answer, valid_from)));
     let purposes = vec![Purpose::ClinicalImages];
     Some(Item::Consent(Consent { id, patient: who.clone(), answer, purposes, valid_from, valid_until: None, document }))
+}
+
+/// "Não autoriza fotos" in a column of free text. The first such sentence counts.
+fn refusal_in_remarks(fields: &Fields) -> Option<Statement> {
+    let refuses = |sentence: &str| detail_of(sentence, &[], TableKind::Agenda) == Some(Detail::Negated);
+    let remarks = fields.table.headings.iter().zip(&fields.row.cells).enumerate();
+    let mut remarks = remarks.filter(|(_, (heading, _))| heading.meaning() == Some(Meaning::Remarks));
+    let (column, (_, cell)) = remarks.find(|(_, (_, cell))| cell.split(['.', ';', ',', '\n']).any(refuses))?;
+    let field = Field { column, text: cells::clean(cell) };
+    Some(Statement { field, answer: Answer::Doubtful(Fault::ConsentRefused), date: None })
 }
 
 fn answer_of(words: &str) -> Answer {

@@ -10,11 +10,13 @@
 //! situacoes = { "3" = "atendido" }
 //! ```
 
+mod printing;
+
 use crate::item::Status;
-use crate::outline::{Column, Meaning, Outline, TableKind};
+use crate::outline::{Meaning, Outline, TableKind};
 use crate::values::{self, DateOrder, key};
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use std::fmt::Write;
 use std::ops::Range;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
@@ -23,15 +25,19 @@ const BOOKING_MINUTES: u16 = 30;
 const BOOKING_MINUTES_MAX: u16 = 24 * 60;
 
 /// Overrules what the titles of tables say.
-#[derive(Clone, Default, PartialEq, Eq, Debug)]
+#[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Corrections {
     general: Section,
     /// By the name of a part, or by the end of that name.
     sections: BTreeMap<String, Section>,
+    /// What the source's earlier imports were told, by [`values::name_pattern`].
+    #[serde(skip)]
+    earlier: BTreeMap<String, Section>,
 }
 
 /// The corrections of one table.
-#[derive(Clone, Default, PartialEq, Eq, Debug)]
+#[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(default)]
 pub(super) struct Section {
     pub(super) kind: Option<TableKind>,
     pub(super) is_ignored: bool,
@@ -41,6 +47,18 @@ pub(super) struct Section {
     columns: Vec<(String, Option<Meaning>)>,
     /// By the key of the source's word.
     statuses: BTreeMap<String, Status>,
+    pub(super) notes: Option<MarkAnswer>,
+    pub(super) struck: Option<MarkAnswer>,
+}
+
+/// What happens to notes on cells, or to rows that are struck through.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum MarkAnswer {
+    /// A note goes into the chart. A row goes in like any other.
+    Import,
+    /// It stays out.
+    Ignore,
 }
 
 /// Why a file of corrections is not understood.
@@ -59,7 +77,9 @@ pub struct CorrectionsError {
 pub enum CorrectionsFault {
     #[error("this is not TOML; put names of files, titles and words into double quotes, and name each only once")]
     Syntax,
-    #[error("the key is not known; write kind, dates, duration, columns or statuses")]
+    #[error(
+        "the key is not known; write kind, dates, duration, columns, statuses, or notes and struck with import or ignore"
+    )]
     UnknownKey,
     #[error("the kind is not known; write patients, practitioners, agenda, records, files or ignore")]
     UnknownKind,
@@ -117,6 +137,60 @@ impl Corrections {
         section.columns.push((format!("#{}", column_index.saturating_add(1)), meaning));
     }
 
+    /// Leaves a part out.
+    pub fn set_ignored(&mut self, part_name: &str) {
+        self.sections.entry(part_name.to_owned()).or_default().is_ignored = true;
+    }
+
+    /// Says what a word for a status means in a part.
+    pub fn set_status(&mut self, part_name: &str, word: &str, status: Status) {
+        self.sections.entry(part_name.to_owned()).or_default().statuses.insert(key(word), status);
+    }
+
+    /// Says what happens to the notes on the cells of a part.
+    pub fn set_notes(&mut self, part_name: &str, answer: MarkAnswer) {
+        self.sections.entry(part_name.to_owned()).or_default().notes = Some(answer);
+    }
+
+    /// Says what happens to the struck-through rows of a part.
+    pub fn set_struck(&mut self, part_name: &str, answer: MarkAnswer) {
+        self.sections.entry(part_name.to_owned()).or_default().struck = Some(answer);
+    }
+
+    /// These corrections, and `earlier` ones wherever these say nothing.
+    #[must_use]
+    pub fn over(mut self, earlier: Self) -> Self {
+        self.earlier = earlier.sections;
+        self
+    }
+
+    /// All that holds for these parts and held earlier, in a form that fits later exports too: a name stands for all that differ
+    /// only in their numbers, and a column is named by its title.
+    #[must_use]
+    pub fn for_later(&self, outlines: &[Outline]) -> Self {
+        let mut sections = self.earlier.clone();
+        for (name, layout) in outlines.iter().filter_map(|outline| Some((&outline.name, outline.table.as_ref()?))) {
+            let mut section = self.of(name);
+            let titles = layout.columns.iter().map(|column| key(&column.title)).enumerate();
+            let titled = titles.filter_map(|(at, title)| Some((section.meaning(at, &title)?, title)));
+            section.columns =
+                titled.filter(|(_, title)| !title.is_empty()).map(|(meaning, title)| (title, meaning)).collect();
+            if section != Section::default() {
+                sections.insert(values::name_pattern(name.rsplit('/').next().unwrap_or(name)), section);
+            }
+        }
+        Self { sections, ..Self::default() }
+    }
+
+    /// These sections, and those of `earlier` that have other names. Both come from [`Self::for_later`].
+    #[must_use]
+    pub fn with_those_of(mut self, earlier: &Self) -> Self {
+        for (name, section) in &earlier.sections {
+            self.sections.entry(name.clone()).or_insert_with(|| section.clone());
+        }
+        self
+    }
+
     /// The sections that name no table, and the titles that gave no column its meaning.
     pub fn unused(&self, outlines: &[Outline]) -> Vec<String> {
         let named = self.sections.iter().map(|(name, section)| (Some(name), section));
@@ -138,29 +212,18 @@ impl Corrections {
         unused
     }
 
-    /// How the tables were matched, as a file of corrections to edit.
-    pub fn to_toml(&self, outlines: &[Outline]) -> String {
-        let mut file =
-            String::from("# Corrija o que estiver errado. Uma coluna com \"guardar\" fica apenas no documento.\n");
-        for outline in outlines {
-            if let Some(layout) = &outline.table {
-                // Writing to a string cannot fail.
-                let _ = self.of(&outline.name).write(&mut file, &outline.name, layout.kind, &layout.columns);
-            }
-        }
-        file
-    }
-
     /// All that holds for one part. A longer name overrules a shorter one.
     pub(super) fn of(&self, part_name: &str) -> Section {
         let mut matching: Vec<_> = self.sections.iter().filter(|(name, _)| names_part(name, part_name)).collect();
         matching.sort_by_key(|(name, _)| name.len());
-        let mut all = self.general.clone();
-        for (_, section) in matching {
+        let pattern = values::name_pattern(part_name.rsplit('/').next().unwrap_or(part_name));
+        let mut all = self.earlier.get(&pattern).cloned().unwrap_or_default();
+        for section in std::iter::once(&self.general).chain(matching.into_iter().map(|(_, section)| section)) {
             all.is_ignored = section.is_ignored || (all.is_ignored && section.kind.is_none());
             all.kind = section.kind.or(all.kind);
             all.date_order = section.date_order.or(all.date_order);
             all.minutes = section.minutes.or(all.minutes);
+            (all.notes, all.struck) = (section.notes.or(all.notes), section.struck.or(all.struck));
             all.columns.extend(section.columns.iter().cloned());
             all.statuses.extend(section.statuses.clone());
         }
@@ -168,9 +231,10 @@ impl Corrections {
     }
 }
 
-/// A section names a part by its path, its file, its workbook or its sheet.
+/// A section names a part by its path, its file, its workbook or its sheet. In a name with `*`, that stands for any number.
 fn names_part(name: &str, part_name: &str) -> bool {
-    let (name, part) = (name.replace('\\', "/").to_lowercase(), part_name.to_lowercase());
+    let spelled = if name.contains('*') { values::name_pattern } else { str::to_lowercase };
+    let (name, part) = (spelled(&name.replace('\\', "/")), spelled(part_name));
     let ends_so =
         |path: &str| path.strip_suffix(&name).is_some_and(|rest| rest.is_empty() || rest.ends_with(['/', '#']));
     ends_so(&part) || part.rsplit_once('#').is_some_and(|(workbook, _)| ends_so(workbook))
@@ -228,6 +292,8 @@ impl Section {
                 let minutes = minutes.filter(|minutes| (1..=BOOKING_MINUTES_MAX).contains(minutes));
                 self.minutes = Some(minutes.ok_or((CorrectionsFault::BadDuration, value.span()))?);
             }
+            ("anotacoes" | "notes", None) => self.notes = Some(mark_answer(value)?),
+            ("riscadas" | "struck", None) => self.struck = Some(mark_answer(value)?),
             ("colunas" | "columns", Some(columns)) => {
                 for (title, value) in columns {
                     let meaning = match word_of(value).as_str() {
@@ -248,67 +314,17 @@ impl Section {
         }
         Ok(())
     }
+}
 
-    fn write(
-        &self,
-        file: &mut String,
-        part_name: &str,
-        kind: Option<TableKind>,
-        columns: &[Column],
-    ) -> std::fmt::Result {
-        let name = quoted(part_name);
-        writeln!(file, "\n[{name}]")?;
-        match kind {
-            _ if self.is_ignored => writeln!(file, "tipo = \"ignorar\"")?,
-            Some(kind) => writeln!(file, "tipo = \"{}\"", kind.portuguese_name())?,
-            None => {
-                writeln!(file, "# tipo = \"pacientes\"  # ou profissionais, agenda, prontuarios, arquivos, ignorar")?
-            }
-        }
-        let order = if self.date_order() == DateOrder::DayFirst { "dia" } else { "mes" };
-        writeln!(file, "datas = \"{order}\"  # o que vem primeiro: dia ou mes")?;
-        if kind == Some(TableKind::Agenda) {
-            writeln!(file, "duracao = {}  # minutos de um agendamento sem fim", self.minutes())?;
-        }
-        writeln!(file, "\n[{name}.colunas]")?;
-        let meanings = kind.map_or(&Meaning::ALL[..], Meaning::of).iter().map(|meaning| meaning.portuguese_name());
-        writeln!(file, "# {}", meanings.collect::<Vec<_>>().join(", "))?;
-        let keys: Vec<String> = columns.iter().map(|column| key(&column.title)).collect();
-        for (at, column) in columns.iter().enumerate() {
-            let is_unique =
-                !column.title.starts_with('#') && keys.iter().filter(|other| **other == keys[at]).count() == 1;
-            let title = if is_unique { column.title.clone() } else { format!("#{}", at + 1) };
-            // As long as the kind is open, the titles keep their say.
-            let comment = if kind.is_none() { "# " } else { "" };
-            let meaning = column.meaning.map_or("guardar", Meaning::portuguese_name);
-            writeln!(file, "{comment}{} = \"{meaning}\"", quoted(&title))?;
-        }
-        if !self.statuses.is_empty() {
-            writeln!(file, "\n[{name}.situacoes]")?;
-        }
-        self.statuses
-            .iter()
-            .try_for_each(|(word, status)| writeln!(file, "{} = \"{}\"", quoted(word), status_word(*status)))
+fn mark_answer(value: &Spanned<DeValue<'_>>) -> Result<MarkAnswer, Located> {
+    match word_of(value).as_str() {
+        "importar" | "import" => Ok(MarkAnswer::Import),
+        "ignorar" | "ignore" => Ok(MarkAnswer::Ignore),
+        _ => Err((CorrectionsFault::UnknownKey, value.span())),
     }
 }
 
 /// The key of a text. Any other value has an empty one.
 fn word_of(value: &Spanned<DeValue<'_>>) -> String {
     key(value.get_ref().as_str().unwrap_or_default())
-}
-
-/// A JSON string is a TOML string too, except that TOML also escapes DEL.
-fn quoted(text: &str) -> String {
-    serde_json::Value::from(text).to_string().replace('\u{7f}', "\\u007f")
-}
-
-const fn status_word(status: Status) -> &'static str {
-    match status {
-        Status::Booked => "agendado",
-        Status::Confirmed => "confirmado",
-        Status::Arrived => "chegou",
-        Status::Closed => "atendido",
-        Status::Cancelled => "cancelado",
-        Status::NoShow => "faltou",
-    }
 }

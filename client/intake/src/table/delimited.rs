@@ -302,7 +302,7 @@ impl<'a> Records<'a> {
     /// The line with its quotes as plain characters, for the file of refused rows.
     fn refused(&self, line: &Line, fault: Fault) -> Row {
         let cells = texts(line.bytes.split(|byte| *byte == self.dialect.separator));
-        Row { line: line.number, cells, fault: Some(fault), is_unterminated: false }
+        Row { line: line.number, cells, fault: Some(fault), ..Row::default() }
     }
 }
 

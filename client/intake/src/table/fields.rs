@@ -7,7 +7,7 @@ use super::rows::Row;
 use super::titles::Detail;
 use super::{FindFile, Table, cells};
 use crate::fault::{Fault, Problem};
-use crate::item::{Entry, Item, Mention, Moment, Phase, Place, Who};
+use crate::item::{Answer, Doubt, Entry, Item, Mention, Moment, Phase, Place, VisitAt, Who};
 use crate::outline::{Meaning, TableKind};
 use crate::values::{self, DateOrder, NAME_CHARS_MAX};
 
@@ -37,6 +37,12 @@ pub(super) struct Fields<'a> {
     /// They go with the next entry.
     set_aside: Vec<Problem>,
     entries: Vec<(Phase, Entry)>,
+    /// Whom the row is about, once a reader has taken that.
+    pub(super) who: Option<Who>,
+    /// Why all entries of the row must wait.
+    pub(super) doubt: Option<Problem>,
+    /// Set if the row is a booking or a visit.
+    pub(super) visit: Option<VisitAt>,
 }
 
 impl<'a> Fields<'a> {
@@ -60,7 +66,8 @@ impl<'a> Fields<'a> {
             }
             values.push(value);
         }
-        Ok(Self { table, row, find_file, place, values, set_aside, entries: Vec::new() })
+        let doubt = table.doubts_about(row).next();
+        Ok(Self { table, row, find_file, place, values, set_aside, entries: Vec::new(), who: None, doubt, visit: None })
     }
 
     pub(super) fn date_order(&self) -> DateOrder {
@@ -169,8 +176,20 @@ impl<'a> Fields<'a> {
     }
 
     pub(super) fn take_birth_date(&mut self) -> String {
-        let order = self.date_order();
-        self.take_checked(Meaning::BirthDate, |text| values::birth_date(text, order))
+        let (order, is_yearless) = (self.date_order(), self.yearless_birth_date().is_some());
+        self.take_checked(Meaning::BirthDate, |text| match text {
+            // Outlook's empty date.
+            "0/0/00" => Ok(String::new()),
+            _ if is_yearless => Err(Fault::BadBirthDate),
+            _ => values::birth_date(text, order),
+        })
+    }
+
+    /// A spreadsheet that shows only day and month has added the year in which they were typed. Gives that wrong date.
+    pub(super) fn yearless_birth_date(&self) -> Option<String> {
+        let is_birth =
+            |at: &&usize| self.table.headings.get(**at).is_some_and(|it| it.meaning() == Some(Meaning::BirthDate));
+        values::birth_date(self.row.cells.get(*self.row.marks.yearless.iter().find(is_birth)?)?, self.date_order()).ok()
     }
 
     /// The numbers of all columns. A cell that says more than its number is kept too.
@@ -229,13 +248,15 @@ impl<'a> Fields<'a> {
         }
         let faults_before = self.set_aside.len();
         who.cpf = self.take_checked(Meaning::Cpf, values::cpf);
-        let has_bad_cpf = self.set_aside.len() > faults_before;
+        let bad_cpf = self.set_aside.get(faults_before).copied();
         who.birth_date = self.take_birth_date();
         split_name(&mut who);
+        if who.name.is_empty() {
+            who.possible_names = self.table.possible_names(self.row);
+        }
         match who.id.is_empty() && who.name.is_empty() && who.cpf.is_empty() {
-            true if has_bad_cpf => Err(self.missing_patient()),
-            true => Ok(None),
-            false => Ok(Some(who)),
+            true => bad_cpf.map_or(Ok(None), Err),
+            false => Ok(Some(self.who.insert(who).clone())),
         }
     }
 
@@ -261,15 +282,34 @@ impl<'a> Fields<'a> {
             is_deleted |=
                 cells::flag(&field.text).unwrap_or_else(|| values::date(&field.text, self.date_order()).is_some());
         }
+        let cancellations = self.take_all(Meaning::Cancellation);
+        is_deleted |= cancellations.iter().any(|field| cells::says_something(&field.text));
+        cancellations.into_iter().for_each(|field| self.keep(field));
         is_deleted
     }
 
     pub(super) fn give(&mut self, phase: Phase, item: Result<Item, Problem>) {
         let set_aside = std::mem::take(&mut self.set_aside);
-        self.entries.push((phase, Entry { place: self.place, item, set_aside }));
+        self.entries.push((phase, Entry { set_aside, ..Entry::new(self.place, item) }));
     }
 
-    pub(super) fn into_entries(self) -> Vec<(Phase, Entry)> {
+    /// The entries of the reader, and then what the row may say besides.
+    pub(super) fn into_entries(mut self) -> Vec<(Phase, Entry)> {
+        for (who, possible) in
+            self.who.iter().flat_map(|who| self.table.possible_facts(self.row).into_iter().map(move |it| (who, it)))
+        {
+            let entry = Entry::new(self.place, Ok(possible.item(who)));
+            self.entries.push((Phase::Records, Entry { doubt: possible.doubt, ..entry }));
+        }
+        for (_, entry) in &mut self.entries {
+            if let Ok(Item::Record(record)) = &mut entry.item {
+                record.visit = self.visit.clone().filter(|_| self.doubt.is_none());
+            }
+            // A refusal of photographs counts whatever else the row means.
+            if !matches!(&entry.item, Ok(Item::Consent(consent)) if consent.answer != Answer::Given) {
+                entry.doubt = entry.doubt.or(self.doubt.map(Doubt::Meaning));
+            }
+        }
         self.entries
     }
 }
@@ -291,7 +331,7 @@ pub(super) fn tidy(text: &str, chars_max: usize) -> String {
 }
 
 /// How other tables refer to a patient by the number of the chart.
-pub(super) fn chart_alias(number: &str) -> String {
+pub fn chart_alias(number: &str) -> String {
     format!("chart|{number}")
 }
 

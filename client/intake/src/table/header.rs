@@ -1,6 +1,7 @@
 //! Finds the header among the first rows, and gives each column its meaning.
 
 use super::corrections::Section;
+use super::doubts::{self, Suspicion};
 use super::refused;
 use super::rows::Row;
 use super::titles::{self, Detail, Sense};
@@ -21,13 +22,27 @@ pub(super) struct Heading {
     pub(super) sense: Option<Sense>,
     /// A file of refused rows has added it.
     pub(super) is_ours: bool,
+    /// A person has said what it means.
+    pub(super) is_corrected: bool,
+    pub(super) suspicion: Option<Suspicion>,
+    /// Released versions only kept it.
+    pub(super) is_of_contacts: bool,
 }
 
 impl Heading {
     pub(super) fn new(cell: &str) -> Self {
         let title = values::line(&cells::clean(cell), TITLE_CHARS_MAX);
         let is_ours = refused::TITLES.iter().any(|ours| key(ours) == key(&title));
-        Self { key: key(&title), label: titles::label(&title), title, sense: None, is_ours }
+        Self {
+            key: key(&title),
+            label: titles::label(&title),
+            title,
+            sense: None,
+            is_ours,
+            is_corrected: false,
+            suspicion: None,
+            is_of_contacts: false,
+        }
     }
 
     pub(super) fn meaning(&self) -> Option<Meaning> {
@@ -107,14 +122,18 @@ impl Matching {
         for (at, heading) in matching.headings.iter_mut().enumerate().filter(|(_, heading)| !heading.is_ours) {
             heading.sense = sense_of(heading, &values_at(at, samples), kind);
         }
-        if kind == TableKind::Files {
-            matching.tell_file_name_from_patient();
+        match kind {
+            TableKind::Files => matching.tell_file_name_from_patient(),
+            TableKind::Patients if is_address_book(headings) => matching.add_contacts(),
+            TableKind::Agenda if is_calendar(headings) => matching.tell_title_from_description(),
+            _ => {}
         }
-        let corrected = matching.correct(kind, corrections);
-        matching.drop_rivals(&corrected);
+        matching.correct(kind, corrections);
+        matching.drop_rivals();
         if kind == TableKind::Patients && !matching.has_visits() {
-            matching.drop_visits(&corrected);
+            matching.drop_visits();
         }
+        doubts::suspect(kind, &mut matching.headings);
         matching
     }
 
@@ -159,47 +178,87 @@ impl Matching {
         }
     }
 
-    /// Applies the corrections, and says for each column whether it has one.
-    fn correct(&mut self, kind: TableKind, corrections: &Section) -> Vec<bool> {
-        let correct = |(at, heading): (usize, &mut Heading)| {
-            let Some(meaning) = corrections.meaning(at, &heading.title).filter(|_| !heading.is_ours) else {
-                return false;
+    fn add_contacts(&mut self) {
+        for heading in self.headings.iter_mut().filter(|heading| heading.sense.is_none()) {
+            heading.sense = titles::sense_in_contacts(&heading.title);
+            heading.is_of_contacts = heading.sense.is_some();
+        }
+    }
+
+    fn tell_title_from_description(&mut self) {
+        for heading in &mut self.headings {
+            let meaning = match heading.key.as_str() {
+                "assunto" | "subject" => Meaning::Title,
+                "descricao" | "description" => Meaning::Remarks,
+                _ => continue,
             };
+            heading.sense = Some(Sense { meaning, detail: Detail::Plain, rank: 0 });
+        }
+    }
+
+    fn correct(&mut self, kind: TableKind, corrections: &Section) {
+        for (at, heading) in self.headings.iter_mut().enumerate().filter(|(_, heading)| !heading.is_ours) {
+            let Some(meaning) = corrections.meaning(at, &heading.title) else { continue };
             if meaning != heading.meaning() {
                 let meaning = meaning.filter(|meaning| Meaning::of(kind).contains(meaning));
                 heading.sense = meaning.map(|meaning| Sense { meaning, detail: Detail::Plain, rank: 0 });
             }
-            true
-        };
-        self.headings.iter_mut().enumerate().map(correct).collect()
+            heading.is_corrected = true;
+        }
     }
 
     /// In a plain table of patients, "Data" and "Dentista" belong to the registration.
-    fn drop_visits(&mut self, corrected: &[bool]) {
+    fn drop_visits(&mut self) {
         use Meaning::*;
-        for (heading, _) in self.headings.iter_mut().zip(corrected).filter(|(_, is_corrected)| !**is_corrected) {
+        for heading in self.headings.iter_mut().filter(|heading| !heading.is_corrected) {
             if heading.is(Date, Detail::Weak)
                 || matches!(heading.meaning(), Some(Start | Service | Practitioner | PractitionerId))
             {
                 heading.sense = None;
             }
         }
-    }
-
-    /// Leaves each meaning to its best column.
-    fn drop_rivals(&mut self, corrected: &[bool]) {
-        let mut order: Vec<usize> = (0..self.headings.len()).collect();
-        order.sort_by_key(|at| (!corrected[*at], self.headings[*at].sense.map(|sense| sense.rank)));
-        let mut taken = Vec::new();
-        for at in order {
-            let Some(Sense { meaning, detail, .. }) = self.headings[at].sense else { continue };
-            if taken.contains(&(meaning, detail)) {
-                self.headings[at].sense = None;
-            } else if !meaning.is_repeatable() && detail != Detail::Deleted {
-                taken.push((meaning, detail));
+        for at in 0..self.headings.len() {
+            if matches!(self.headings[at].suspicion, Some(Suspicion::Rival(chosen)) if self.headings[chosen].sense.is_none())
+            {
+                self.headings[at].suspicion = None;
             }
         }
     }
+
+    /// Leaves each meaning to its best column. Unless a person chose that one, the others become its rivals.
+    fn drop_rivals(&mut self) {
+        let mut order: Vec<usize> = (0..self.headings.len()).collect();
+        order.sort_by_key(|at| (!self.headings[*at].is_corrected, self.headings[*at].sense.map(|sense| sense.rank)));
+        let mut taken: Vec<(Meaning, Detail, usize)> = Vec::new();
+        for at in order {
+            let Some(Sense { meaning, detail, .. }) = self.headings[at].sense else { continue };
+            if let Some((.., chosen)) = taken.iter().find(|it| (it.0, it.1) == (meaning, detail)) {
+                let is_open = meaning.has_rivals() && !self.headings[*chosen].is_corrected;
+                (self.headings[at].sense, self.headings[at].suspicion) =
+                    (None, is_open.then_some(Suspicion::Rival(*chosen)));
+            } else if !meaning.is_repeatable() && detail != Detail::Deleted {
+                taken.push((meaning, detail, at));
+            }
+        }
+    }
+}
+
+/// Whether these are the columns in which Google or Outlook export contacts.
+pub(super) fn is_address_book(headings: &[Heading]) -> bool {
+    headings.iter().any(|heading| matches!(heading.key.as_str(), "phone 1 value" | "e mail 1 value" | "pager"))
+}
+
+/// Whether these are the columns in which Outlook exports a calendar. A title stands there in place of a patient.
+pub(super) fn is_calendar(headings: &[Heading]) -> bool {
+    let has = |keys: [&str; 2]| headings.iter().any(|heading| keys.contains(&heading.key.as_str()));
+    let names_patient = |heading: &Heading| {
+        let sense = titles::sense(&heading.title, TableKind::Agenda);
+        sense.is_some_and(|it| matches!(it.meaning, Meaning::Name | Meaning::PatientId | Meaning::Cpf))
+    };
+    has(["assunto", "subject"])
+        && has(["data de inicio", "start date"])
+        && has(["hora de inicio", "start time"])
+        && !headings.iter().any(names_patient)
 }
 
 /// What the title means. Some titles mean several things, and only the first values tell which.

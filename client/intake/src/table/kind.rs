@@ -1,7 +1,7 @@
 //! Tells from its columns what the rows of a table are. The name of the file or sheet decides only between kinds that fit.
 
 use super::corrections::Section;
-use super::header::{Heading, Matching};
+use super::header::{self, Heading, Matching};
 use super::rows::Row;
 use super::titles::{self, Detail};
 use crate::fault::Fault;
@@ -63,7 +63,11 @@ pub(super) fn of(
     let [patients, practitioners, agenda, records, files] =
         TableKind::ALL.map(|kind| Matching::new(kind, headings, samples, corrections));
     let evidence = Evidence { hint: hint(part_name), headings, samples, patients, agenda, records };
-    if evidence.shows_files(&files) {
+    if header::is_calendar(headings) {
+        Ok(TableKind::Agenda)
+    } else if header::is_address_book(headings) && evidence.patients.has(Name) {
+        Ok(TableKind::Patients)
+    } else if evidence.shows_files(&files) {
         Ok(TableKind::Files)
     } else if evidence.shows_agenda() {
         Ok(TableKind::Agenda)
@@ -161,12 +165,18 @@ impl Evidence<'_> {
         }
     }
 
-    /// Whether a table of finances or stock can be left out without a warning.
+    /// Whether a table of finances or stock can be left out without a question. One that may name patients cannot.
     fn is_surely_no_chart(&self) -> bool {
-        let is_about_people = self.names_patient() || self.contact_count() + self.records.count(&[Cpf, Date]) > 0;
-        let is_stock = self.has_title_with(STOCK_WORDS) && !is_about_people;
-        let names_nobody = !self.records.has_patient() && !self.names_patient() && self.contact_count() == 0;
-        self.hint == Some(Hint::Trade) || is_stock || names_nobody
+        let is_person = |cell: &str| {
+            let has_name = || cell.trim().contains(' ') && cell.split(' ').take(4).any(crate::folders::is_common_name);
+            has_name() || (cell.contains('-') && values::cpf(cell).is_ok_and(|cpf| !cpf.is_empty()))
+        };
+        let has_people = self.samples.iter().any(|row| row.filled().any(is_person));
+        let may_name_patients = has_people || self.names_patient() || self.records.count(&[PatientId, Cpf]) > 0;
+        let is_named_so = self.hint == Some(Hint::Trade);
+        let has_no_events = self.contact_count() == 0 && !self.records.has(Date);
+        let is_stock = self.has_title_with(STOCK_WORDS) || !self.records.has_patient();
+        !may_name_patients && (is_named_so || (has_no_events && is_stock))
     }
 
     fn shows_practitioners(&self) -> bool {

@@ -5,7 +5,7 @@ use crate::values::key;
 use Meaning::*;
 
 /// In English and in Portuguese, in the order of the enum.
-const NAMES: [(Meaning, &str, &str); 35] = [
+const NAMES: [(Meaning, &str, &str); 37] = [
     (Id, "id", "id"),
     (PatientId, "patient_id", "id_do_paciente"),
     (Name, "name", "nome"),
@@ -41,6 +41,8 @@ const NAMES: [(Meaning, &str, &str); 35] = [
     (Sha256, "sha256", "sha256"),
     (VisitId, "visit_id", "id_do_agendamento"),
     (ConsentId, "consent_id", "id_do_consentimento"),
+    (Cancellation, "cancellation", "cancelamento"),
+    (Administrative, "administrative", "administrativo"),
 ];
 
 impl Meaning {
@@ -76,12 +78,12 @@ impl Meaning {
         match kind {
             TableKind::Patients => &[
                 Id, PatientId, Name, SocialName, Cpf, BirthDate, Sex, Phone, Email, Address, Insurance, Allergies, ImageConsent,
-                Unit, PractitionerId, Practitioner, Date, Start, Service, Text, Remarks,
+                Unit, PractitionerId, Practitioner, Date, Start, Service, Text, Remarks, Administrative,
             ],
             TableKind::Practitioners => &[Id, Name, Unit],
             TableKind::Agenda => &[
                 Id, PatientId, Name, Cpf, BirthDate, Phone, Insurance, Unit, PractitionerId, Practitioner, Room, Date, Start, End,
-                Duration, Status, Service, Block, Text, Remarks, ImageConsent,
+                Duration, Status, Service, Block, Text, Remarks, ImageConsent, Allergies, Cancellation,
             ],
             TableKind::Records => &[
                 Id, PatientId, Name, Cpf, BirthDate, Allergies, PractitionerId, Practitioner, Date, Start, Status, Service, Title,
@@ -89,14 +91,22 @@ impl Meaning {
             ],
             TableKind::Files => &[
                 Id, PatientId, Name, Cpf, BirthDate, Unit, Date, Start, Remarks, File, FileKind, FileName, MediaType, Bytes, Sha256,
-                VisitId, ConsentId, ImageConsent,
+                VisitId, ConsentId, ImageConsent, Allergies,
             ],
         }
     }
 
     /// Whether several columns of a table can have it.
     pub(super) const fn is_repeatable(self) -> bool {
-        matches!(self, Phone | Email | Allergies | ImageConsent | Title | Text | Remarks)
+        matches!(
+            self,
+            Phone | Email | Allergies | ImageConsent | Title | Text | Remarks | Cancellation | Administrative
+        )
+    }
+
+    /// Whether a row says something else if the wrong one of two such columns is read.
+    pub(super) const fn has_rivals(self) -> bool {
+        matches!(self, PatientId | Name | Cpf | BirthDate | Practitioner | Date | Start | End | Status)
     }
 
     /// Whether its values may be dates.

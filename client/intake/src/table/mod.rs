@@ -14,6 +14,7 @@ mod consent;
 mod corrections;
 mod delimited;
 mod document;
+mod doubts;
 mod fields;
 mod files;
 mod header;
@@ -22,8 +23,10 @@ mod meanings;
 mod numbering;
 mod packed;
 mod people;
+mod questions;
 mod refused;
 mod rows;
+mod rtf;
 mod survey;
 #[cfg(test)]
 mod tests;
@@ -32,16 +35,19 @@ mod titles;
 mod workbook;
 
 pub use cells::guard_cell;
-pub use corrections::{Corrections, CorrectionsError, CorrectionsFault};
+pub(crate) use charts::allergy_document;
+pub use corrections::{Corrections, CorrectionsError, CorrectionsFault, MarkAnswer};
 pub(crate) use delimited::csv;
+pub use fields::chart_alias;
 pub(crate) use numbering::share_numbering;
 pub(crate) use rows::Rows;
 pub(crate) use survey::{Survey, survey};
+pub use titles::{is_administrative, is_chart_number};
 pub(crate) use workbook::Workbook;
 
 use crate::Sink;
 use crate::fault::Fault;
-use crate::item::{Attachment, Entry, Item, Location, Phase, Place};
+use crate::item::{Attachment, Entry, Item, Location, Mention, Phase, Place, Who};
 use crate::outline::{Meaning, TableKind};
 use corrections::Section;
 use fields::Fields;
@@ -75,6 +81,14 @@ pub(crate) struct Table {
     numbering: Numbering,
     /// As in its [`Layout`](crate::Layout).
     open_line: Option<u32>,
+    /// The professional of the rows that name none.
+    owner: Option<Mention>,
+    /// Its column of ids numbers the patients, and not the bookings.
+    is_id_the_patients: bool,
+    /// Its sexes are H and M, for *homem* and *mulher*.
+    has_h_for_men: bool,
+    /// The export has no table of patients.
+    is_without_patients: bool,
 }
 
 impl Table {
@@ -90,6 +104,10 @@ impl Table {
             has_visits,
             series: None,
             open_line: None,
+            owner: None,
+            is_id_the_patients: false,
+            has_h_for_men: false,
+            is_without_patients: false,
             numbering: Numbering::default(),
         }
     }
@@ -115,6 +133,9 @@ impl Table {
         self.each_row(rows, &mut |row| {
             let place = Place { part, line: row.line };
             files::claim(self, &row, files);
+            if row.marks.is_struck && self.corrections.struck == Some(MarkAnswer::Ignore) {
+                return ControlFlow::Continue(());
+            }
             let entries = Fields::new(self, &row, place, files).and_then(|mut fields| {
                 match self.kind {
                     TableKind::Patients => people::read_patient(&mut fields, &mut visitors),
@@ -127,8 +148,28 @@ impl Table {
             });
             match entries {
                 Ok(entries) => entries.into_iter().try_for_each(|(phase, entry)| sink(phase, entry)),
-                Err(problem) => sink(phase, Entry { place, item: Err(problem), set_aside: Vec::new() }),
+                Err(problem) => sink(phase, Entry::new(place, Err(problem))),
             }
+        })
+    }
+
+    /// Whether it is a file of refused rows, and so only a part of an export.
+    pub(crate) fn is_of_refused_rows(&self) -> bool {
+        self.headings.iter().any(|heading| heading.is_ours)
+    }
+
+    /// Visits the patients whom the wanted lines name, also where the rest of such a row cannot be read.
+    pub(crate) fn each_patient(
+        &self,
+        rows: &mut dyn Rows,
+        is_wanted: &dyn Fn(u32) -> bool,
+        visit: &mut dyn FnMut(Who) -> ControlFlow<()>,
+    ) -> io::Result<()> {
+        self.each_row(rows, &mut |row| {
+            let (place, row) = (Place { part: 0, line: row.line }, Row { fault: None, ..row });
+            let fields = is_wanted(row.line).then(|| Fields::new(self, &row, place, &|_| Err(Fault::NoFile)).ok());
+            let who = fields.flatten().and_then(|mut fields| fields.take_who().ok()?);
+            who.map_or(ControlFlow::Continue(()), &mut *visit)
         })
     }
 

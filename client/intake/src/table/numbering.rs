@@ -48,7 +48,7 @@ pub(crate) fn share_numbering<'a>(tables: impl Iterator<Item = &'a mut Table>) {
     let numbering = patients.iter().fold(Numbering::default(), |all, table| all.with(table.numbering));
     // Beside a digest, the numbers are ids of FHIR.
     for table in others.into_iter().filter(|table| !table.has_titles(&["sha256"])) {
-        table.numbering = numbering;
+        (table.numbering, table.is_without_patients) = (numbering, patients.is_empty());
     }
 }
 

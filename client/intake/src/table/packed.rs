@@ -40,7 +40,8 @@ pub(super) fn names(cell: &str) -> String {
 
 /// The cell as plain text. The paths of the images that it names are added to `images`.
 pub(super) fn text(cell: &str, images: &mut Vec<String>) -> String {
-    unpack(cell).map_or_else(|| without_html(cell), |value| describe(&value, images))
+    let plain = || super::rtf::text(cell).unwrap_or_else(|| without_html(cell));
+    unpack(cell).map_or_else(plain, |value| describe(&value, images))
 }
 
 /// The parser has bounded the depth.
@@ -96,7 +97,7 @@ fn without_html(text: &str) -> String {
     lines(without_entities(&plain).lines().map(|line| line.trim().to_owned()))
 }
 
-fn without_entities(text: &str) -> String {
+pub(super) fn without_entities(text: &str) -> String {
     let mut pieces = text.split('&');
     let mut plain = pieces.next().unwrap_or_default().to_owned();
     for piece in pieces {

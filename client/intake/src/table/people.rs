@@ -36,7 +36,9 @@ pub(super) fn read_patient(fields: &mut Fields, visitors: &mut Visitors) -> Resu
         name: patient.name.clone(),
         birth_date: patient.birth_date.clone(),
         phone: patient.phones.first().cloned().unwrap_or_default(),
+        possible_names: Vec::new(),
     };
+    fields.who = Some(who.clone());
     let allergies = charts::take_allergies(fields);
     let consent = consent::take(fields, &who);
     let mut visit = charts::Visit::take(fields)?;
@@ -115,13 +117,17 @@ fn take_patient(fields: &mut Fields) -> Result<Patient, Problem> {
             id = number;
         }
     }
+    let (cpf, birth_date) = (fields.take_checked(Meaning::Cpf, values::cpf), fields.take_birth_date());
+    let has_new_phones = fields.table.headings.iter().any(|it| it.is_of_contacts && it.key.starts_with("phone"));
+    let without_phone = (has_new_phones && cpf.is_empty() && birth_date.is_empty()).then(String::new);
     Ok(Patient {
         id,
         aliases,
         name,
         social_name,
-        cpf: fields.take_checked(Meaning::Cpf, values::cpf),
-        birth_date: fields.take_birth_date(),
+        cpf,
+        birth_date,
+        released_key: fields.yearless_birth_date().or(without_phone),
         phones: fields.take_phones(),
         email: take_email(fields),
         unit: fields.take_mention(Meaning::Unit),
@@ -170,6 +176,8 @@ fn patient_resource(fields: &mut Fields, patient: &Patient) -> Value {
 fn take_gender(fields: &mut Fields) -> Option<&'static str> {
     let field = fields.take(Meaning::Sex)?;
     match key(&field.text).as_str() {
+        "m" if fields.table.has_h_for_men => Some("female"),
+        "h" => Some("male"),
         "f" | "fem" | "feminino" | "female" | "mulher" => Some("female"),
         "m" | "masc" | "masculino" | "male" | "homem" => Some("male"),
         _ => {

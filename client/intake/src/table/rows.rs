@@ -9,9 +9,17 @@ use std::ops::ControlFlow;
 /// Far more than any export has. It bounds the memory of a row.
 pub(super) const COLUMNS_MAX: usize = 1024;
 
+/// So that a note always fits into a record.
+const NOTE_CHARS_MAX: usize = 8_000;
+
 /// The rows of a CSV file or of a sheet.
 pub(crate) trait Rows {
     fn origin(&self) -> Origin;
+
+    /// Whether it has notes or struck-through text that its rows do not show.
+    fn has_unread_marks(&self) -> bool {
+        false
+    }
 
     /// Visits the rows from the first one on. It may leave out empty ones.
     fn each(&mut self, visit: &mut dyn FnMut(Row) -> ControlFlow<()>) -> io::Result<()>;
@@ -25,7 +33,7 @@ pub(crate) enum Origin {
 }
 
 /// A row as it is written.
-#[derive(Default, Debug)]
+#[derive(Clone, Default, Debug)]
 pub(crate) struct Row {
     /// The line on which it begins, from 1.
     pub(super) line: u32,
@@ -34,6 +42,31 @@ pub(crate) struct Row {
     pub(super) fault: Option<Fault>,
     /// The file ends here, without a line end.
     pub(super) is_unterminated: bool,
+    pub(super) marks: Marks,
+}
+
+/// What a row of a sheet says besides its values.
+#[derive(Clone, Default, Debug)]
+pub(super) struct Marks {
+    pub(super) notes: Vec<String>,
+    pub(super) is_struck: bool,
+    /// The columns whose dates are shown without a year.
+    pub(super) yearless: Vec<usize>,
+}
+
+impl Marks {
+    pub(super) fn add_note(&mut self, note: &str) {
+        let note = crate::values::line(note, NOTE_CHARS_MAX);
+        if !note.is_empty() && self.notes.len() < COLUMNS_MAX {
+            self.notes.push(note);
+        }
+    }
+
+    pub(super) fn add_yearless(&mut self, column: usize) {
+        if self.yearless.len() < COLUMNS_MAX {
+            self.yearless.push(column);
+        }
+    }
 }
 
 /// One of these words makes a row a sum or the foot of a page.

@@ -1,12 +1,13 @@
 //! The first look at a table: its header, its kind, and whether its dates can be read without a guess.
 
-use super::corrections::{Corrections, Section};
+use super::corrections::{Corrections, MarkAnswer, Section};
 use super::header::{self, Heading, Likeness, Matching};
 use super::numbering::Numbering;
+use super::questions::{self, Habits};
 use super::rows::{Origin, Row, Rows};
-use super::{Table, charts, kind, titles};
+use super::{Table, agenda, charts, doubts, kind, titles};
 use crate::fault::{Fault, Problem};
-use crate::outline::{Column, Layout, Meaning, TableKind, Verdict};
+use crate::outline::{Column, Layout, Meaning, Questions, TableKind, Verdict};
 use crate::values::{self, DateOrder};
 use std::io;
 use std::ops::ControlFlow;
@@ -19,6 +20,14 @@ pub(crate) struct Survey {
     /// `None` if no header was found, so that a text is probably no table at all.
     pub(crate) layout: Option<Layout>,
     pub(crate) table: Result<Table, Verdict>,
+    /// A table that needs attention, read as one of records, if it has a column for the patient.
+    pub(crate) unread: Option<Table>,
+}
+
+impl Survey {
+    pub(crate) const fn without_header(verdict: Verdict) -> Self {
+        Self { layout: None, table: Err(verdict), unread: None }
+    }
 }
 
 /// Reads the first rows, and then all of them. `name` is that of the part's outline.
@@ -34,7 +43,7 @@ pub(crate) fn survey(name: &str, rows: &mut dyn Rows, corrections: &Corrections)
     };
     let Some(at) = header::find(&first, &corrections) else {
         let fault = if first.is_empty() { Fault::Empty } else { Fault::UnknownTable };
-        return Ok(Survey { layout: None, table: Err(without_kind(fault, 0)) });
+        return Ok(Survey::without_header(without_kind(fault, 0)));
     };
     let mut samples = first.split_off(at + 1);
     let header = &first[at];
@@ -48,30 +57,50 @@ pub(crate) fn survey(name: &str, rows: &mut dyn Rows, corrections: &Corrections)
         _ if headings.iter().any(|heading| heading.key == "withdrawn at") => Err(Fault::SecondView),
         _ => corrections.kind.map_or_else(|| kind::of(name, &headings, samples, &corrections), Ok),
     };
+    let as_records = Matching::new(TableKind::Records, &headings, samples, &corrections);
+    let as_records = as_records
+        .has_patient()
+        .then(|| Table::new(TableKind::Records, header.line, as_records.headings, corrections.clone(), false));
     let kind = match kind {
         Ok(kind) => kind,
         Err(fault) => {
             let layout = Some(layout(None, header.line, &headings));
-            return Ok(Survey { layout, table: Err(without_kind(fault, header.line)) });
+            let verdict = without_kind(fault, header.line);
+            return Ok(Survey {
+                layout,
+                unread: as_records.filter(|_| matches!(verdict, Verdict::Unread(..))),
+                table: Err(verdict),
+            });
         }
     };
     let matching = Matching::new(kind, &headings, samples, &corrections);
     let missing = missing_column(kind, &matching);
     let has_visits = kind == TableKind::Patients && matching.has_visits();
     headings = matching.headings;
-    let layout = layout(Some(kind), header.line, &headings);
+    doubts::suspect_by_name(name, &mut headings);
+    let mut layout = layout(Some(kind), header.line, &headings);
+    let has_practitioner =
+        headings.iter().any(|it| matches!(it.meaning(), Some(Meaning::Practitioner | Meaning::PractitionerId)));
+    let owner = agenda::owner(name, header::is_calendar(&headings)).filter(|_| !has_practitioner);
     let mut table = Table::new(kind, header.line, headings, corrections, has_visits);
-    table.series = charts::series(name, &table.headings);
+    (table.series, table.owner) = (charts::series(name, &table.headings), owner);
+    let Section { notes, struck, .. } = table.corrections;
+    let has_unread_marks =
+        rows.has_unread_marks() && (notes, struck) != (Some(MarkAnswer::Ignore), Some(MarkAnswer::Import));
+    (layout.questions.has_notes, layout.questions.has_struck_rows) = (rows.has_unread_marks(), rows.has_unread_marks());
     let table = match missing {
         _ if is_hidden => Err(Verdict::Unread(Fault::HiddenSheet.into(), 0)),
         Some(field) => Err(Verdict::Unread(Fault::Missing { field }.into(), header.line)),
-        None => match check_rows(&mut table, rows)? {
+        None if has_unread_marks => Err(Verdict::Unread(Fault::MarksUnread.into(), 0)),
+        None => match check_rows(&mut table, rows, &mut layout.questions)? {
             Some((problem, line)) => Err(Verdict::Unread(problem, line)),
             None => Ok(table),
         },
     };
     let open_line = table.as_ref().ok().and_then(|table| table.open_line);
-    Ok(Survey { layout: Some(Layout { open_line, ..layout }), table })
+    let unread = as_records
+        .filter(|_| table.is_err() && matches!(kind, TableKind::Patients | TableKind::Records | TableKind::Files));
+    Ok(Survey { layout: Some(Layout { open_line, ..layout }), table, unread })
 }
 
 fn first_rows(rows: &mut dyn Rows) -> io::Result<Vec<Row>> {
@@ -89,14 +118,22 @@ fn layout(kind: Option<TableKind>, header_line: u32, headings: &[Heading]) -> La
     let is_shown = |heading: &Heading| heading.sense.is_some() || !(heading.title.is_empty() || heading.is_ours);
     let width = headings.iter().rposition(is_shown).map_or(0, |last| last + 1);
     let column = |heading: &Heading| Column { title: heading.title.clone(), meaning: heading.meaning() };
-    Layout { kind, header_line, open_line: None, columns: headings[..width].iter().map(column).collect() }
+    Layout {
+        kind,
+        header_line,
+        open_line: None,
+        questions: Questions::default(),
+        columns: headings[..width].iter().map(column).collect(),
+    }
 }
 
 /// What a table of this kind cannot do without.
 fn missing_column(kind: TableKind, matching: &Matching) -> Option<&'static str> {
     match kind {
         TableKind::Patients | TableKind::Practitioners => (!matching.has(Meaning::Name)).then_some("name"),
-        _ if !matching.has_patient() && !matching.has(Meaning::Block) => Some("patient"),
+        _ if !matching.has_patient() && !matching.has(Meaning::Block) && !header::is_calendar(&matching.headings) => {
+            Some("patient")
+        }
         TableKind::Agenda => (matching.count(&[Meaning::Date, Meaning::Start]) == 0).then_some("date"),
         TableKind::Records => {
             (matching.count(&[Meaning::Text, Meaning::Service, Meaning::Allergies]) == 0).then_some("text")
@@ -105,9 +142,10 @@ fn missing_column(kind: TableKind, matching: &Matching) -> Option<&'static str> 
     }
 }
 
-/// Reads all rows for what makes the whole table unreadable. It also notes how patients are numbered, and widens the table to the
+/// Reads all rows for what makes the whole table unreadable. It also notes its questions and habits, and widens the table to the
 /// values of a sheet that have no title.
-fn check_rows(table: &mut Table, rows: &mut dyn Rows) -> io::Result<Option<(Problem, u32)>> {
+fn check_rows(table: &mut Table, rows: &mut dyn Rows, questions: &mut Questions) -> io::Result<Option<(Problem, u32)>> {
+    let mut habits = Habits::default();
     let mut proofs = vec![Proofs::default(); table.headings.len()];
     let (mut width, mut second_header) = (table.headings.len(), None);
     let (mut numbering, mut open_line) = (Numbering::default(), None);
@@ -122,11 +160,14 @@ fn check_rows(table: &mut Table, rows: &mut dyn Rows) -> io::Result<Option<(Prob
             return ControlFlow::Break(());
         }
         if row.fault.is_none() {
+            questions::add(questions, table, &row);
+            habits.add(table, &row);
             proofs.iter_mut().zip(&row.cells).for_each(|(proofs, cell)| proofs.add(cell, row.line));
         }
         ControlFlow::Continue(())
     })?;
     (table.numbering, table.open_line) = (numbering, open_line);
+    (table.is_id_the_patients, table.has_h_for_men) = (habits.is_id_the_patients(), habits.has_h_for_men());
     if rows.origin() != Origin::Text {
         table.headings.resize(width, Heading::new(""));
     }

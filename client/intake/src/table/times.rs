@@ -168,6 +168,8 @@ fn take_length(fields: &mut Fields) -> Result<SignedDuration, Problem> {
     let text = field.text.to_lowercase().replace("horas", "h").replace("hora", "h");
     let minutes = ["minutos", "minutes", "mins", "min", "m", "'"].iter().find_map(|unit| text.strip_suffix(unit));
     let length = match cells::number(minutes.unwrap_or(&text).trim()) {
+        // A bare "1" may be an hour, or one slot of the program.
+        Some(1.0..5.0) if minutes.is_none() => None,
         Some(minutes) if minutes.fract() == 0.0 && minutes <= 1440.0 => Some(SignedDuration::from_mins(minutes as i64)),
         // "0,5" may be half an hour or half a day.
         Some(_) => fraction_of_day(&text).filter(|_| text.len() > 4),

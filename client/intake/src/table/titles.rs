@@ -11,6 +11,10 @@ const TITLE_BYTES_MAX: usize = 120;
 const NOISE: &str = "de do da dos o a e s of the em dd mm aa aaaa yyyy hh min minutos com ddd obrigatorio opcional";
 pub(super) const PATIENT_WORDS: [&str; 4] = ["paciente", "patient", "cliente", "client"];
 
+/// Parts of a registration that have no meaning of their own.
+const ADMINISTRATIVE: &str = "numero, complemento, bairro, cidade, municipio, estado, uf, cep, pais, rg, cns, ddd, carteirinha, \
+                              data de cadastro";
+
 /// Puts a bare "Nome", which may be anybody's, behind every title that names the patient.
 const PERSON_RANK: usize = 10_000;
 
@@ -161,6 +165,27 @@ fn find(title: &str, is_wanted: &dyn Fn(&str) -> bool) -> Option<Sense> {
 pub(super) fn sense(title: &str, kind: TableKind) -> Option<Sense> {
     let found = find(title, &|section| section == "person" || section.split(' ').any(|name| name == kind.name()));
     found.filter(|sense| Meaning::of(kind).contains(&sense.meaning))
+}
+
+/// What the title means in an address book, if it means nothing in other tables of patients.
+pub(super) fn sense_in_contacts(title: &str) -> Option<Sense> {
+    find(title, &|section| section == "contacts")
+}
+
+/// Whether a column that is kept with a registration holds nothing clinical, as far as its title can show that.
+pub fn is_administrative(title: &str) -> bool {
+    use Meaning::*;
+    let is_listed = ADMINISTRATIVE.split(", ").any(|known| known == key(title));
+    let is_known = sense(title, TableKind::Patients).or_else(|| sense_in_contacts(title)).is_some_and(|it| {
+        matches!(it.meaning, Id | PatientId | Name | SocialName | Cpf | BirthDate | Sex | Phone | Email | Address)
+            || matches!(it.meaning, Insurance | ImageConsent | Unit | Date | Practitioner | PractitionerId)
+    });
+    is_listed || is_known
+}
+
+/// Whether a column that is kept with a registration has the number of the chart.
+pub fn is_chart_number(title: &str) -> bool {
+    sense(title, TableKind::Patients).is_some_and(|sense| sense.meaning == Meaning::PatientId)
 }
 
 /// Whether the title means something in any kind of table.

@@ -30,7 +30,7 @@ const FILLERS: [&str; 19] = [
 ];
 
 /// What 04/03/1980 means.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, serde::Serialize, serde::Deserialize)]
 pub enum DateOrder {
     /// The fourth of March, as in Brazil.
     #[default]

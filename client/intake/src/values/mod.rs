@@ -1,18 +1,22 @@
 //! Single values as people and programs write them, mended so that a node accepts them. Every reader uses these functions, so a
 //! telephone number or a date means the same in a table, a calendar and a FHIR resource.
 
+mod allergies;
 mod contact;
 mod dates;
+mod statuses;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use allergies::{denies_allergy, is_allergy_title, mentions_allergy};
+pub use allergies::{may_name_allergy, may_name_medicine};
 pub use contact::{PHONES_MAX, cpf, email, phones};
 pub(crate) use contact::{add_area_code, area_code};
 pub use dates::{DateOrder, birth_date, date, date_order, moment, time};
+pub use statuses::{is_premature, status};
 
 pub(crate) use dates::{INSTANT_MS_MAX, later, today};
 
-use crate::item::Status;
 use jiff::SignedDuration;
 use sha2::{Digest, Sha256};
 
@@ -110,35 +114,10 @@ pub(crate) fn has_doctor_title(name: &str) -> bool {
     matches!(key(name).split(' ').next(), Some("dr" | "dra" | "doutor" | "doutora"))
 }
 
-/// How the names of each status begin, as [`key`] writes them. The first match counts, so a negation stands before its word.
-#[rustfmt::skip]
-const STATUS_WORDS: [(Status, &[&str]); 6] = [
-    (Status::NoShow, &[
-        "falt", "nao compareceu", "nao comparecimento", "nao veio", "ausen", "no show", "noshow", "missed", "did not attend",
-    ]),
-    (Status::Cancelled, &[
-        "cancel", "desmarc", "remarcad", "remarcou", "reagendad", "desist", "excluid", "rescheduled", "deleted", "entered in error",
-    ]),
-    (Status::Booked, &[
-        "agendad", "marcad", "pendente", "a confirmar", "nao confirmad", "sem confirmacao", "aguardando confirmacao", "reservad",
-        "pre agend", "encaixe", "em aberto", "aberto", "previst", "booked", "scheduled", "pending", "proposed", "tentative",
-        "unconfirmed", "not confirmed",
-    ]),
-    (Status::Confirmed, &["confirmad", "confirmou", "confirmed"]),
-    (Status::Arrived, &[
-        "chegou", "presente", "aguardando", "em espera", "na recepcao", "sala de espera", "em atendimento", "em andamento",
-        "arrived", "checked in", "check in", "waiting", "in progress",
-    ]),
-    (Status::Closed, &[
-        "atendid", "realizad", "finalizad", "concluid", "compareceu", "encerrad", "executad", "fulfilled", "completed", "finished",
-        "attended", "closed", "done",
-    ]),
-];
-
-/// The status of a booking, in Portuguese or English, or as FHIR writes it.
-pub fn status(text: &str) -> Option<Status> {
-    let key = key(text);
-    let key = ["paciente ", "cliente ", "consulta "].iter().find_map(|noun| key.strip_prefix(noun)).unwrap_or(&key);
-    let found = STATUS_WORDS.iter().find(|(_, words)| words.iter().any(|word| key.starts_with(word)));
-    found.map(|(status, _)| *status)
+/// A file's or a sheet's name with `*` for each number, so that it is the same in each night's export.
+pub fn name_pattern(name: &str) -> String {
+    let pieces: Vec<&str> = name.split(|c: char| c.is_ascii_digit() || c == '*').collect();
+    let last = pieces.len() - 1;
+    let kept = pieces.iter().enumerate().filter(|(at, piece)| !piece.is_empty() || *at == 0 || *at == last);
+    kept.map(|(_, piece)| *piece).collect::<Vec<_>>().join("*").to_lowercase()
 }

@@ -1,5 +1,6 @@
 use super::DateOrder::{DayFirst, MonthFirst};
 use super::*;
+use crate::item::Status;
 use crate::{Fault, Moment};
 use jiff::civil;
 use proptest::prelude::*;

@@ -54,9 +54,19 @@ pub(super) struct Contents {
     document: Bytes,
     originals: Vec<Original>,
     summary: Summary,
+    /// What the network could not reach while any page was read.
+    gaps: Vec<v1::Gap>,
 }
 
 impl Contents {
+    pub(super) fn note_gaps(&mut self, gaps: Vec<v1::Gap>) {
+        for gap in gaps {
+            if !self.gaps.iter().any(|known| (known.kind, &known.unit_id) == (gap.kind, &gap.unit_id)) {
+                self.gaps.push(gap);
+            }
+        }
+    }
+
     pub(super) fn new(number: u32, made_ms: i64) -> Self {
         Self {
             number,
@@ -75,6 +85,7 @@ impl Contents {
             document: Bytes::new(),
             originals: Vec::new(),
             summary: Summary::default(),
+            gaps: Vec::new(),
         }
     }
 
@@ -108,7 +119,12 @@ impl Contents {
         self.end_record(archive)?;
         let mut sections = [self.registrations, self.bookings, self.chart, self.consents, self.files, self.accesses];
         sections.iter_mut().try_for_each(|section| section.write(&self.about, archive))?;
-        archive.add("index.html", [pages::index(&self.about, &self.summary, sections.each_ref()).as_bytes()])?;
+        let gaps = readable::gap_sentences(plantao_text::Lang::PtBr, &self.gaps, &|ms| {
+            readable::moment(ms, &self.directory.home_zone)
+        });
+        self.summary.gaps = gaps.len() as u64;
+        archive
+            .add("index.html", [pages::index(&self.about, (&self.summary, &gaps), sections.each_ref()).as_bytes()])?;
         for (list, resource) in self.directory.resources() {
             self.lists.add(list, resource, archive)?;
         }

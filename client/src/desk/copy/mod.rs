@@ -63,6 +63,8 @@ pub struct Summary {
     pub documents: u64,
     /// Entries of the trail.
     pub accesses: u64,
+    /// Reasons why it may be incomplete. Its first page names them.
+    pub gaps: u64,
     /// The size of the ZIP.
     pub bytes: u64,
 }
@@ -163,6 +165,7 @@ impl Export<'_> {
             let request = v1::ReadCopyRequest { read: Some(LINEARIZABLE), number: self.number, page_token };
             let page = cluster.read_copy(request).await?;
             self.progress.items += page.items.len() as u64;
+            contents.note_gaps(page.gaps);
             contents.add(page.names, page.items, &mut self.archive)?;
             self.report();
             page_token = page.next_page_token;

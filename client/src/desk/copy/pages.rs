@@ -78,12 +78,19 @@ impl Place<'_> {
 }
 
 /// `sections` are in the order of the counts below.
-pub(super) fn index(about: &str, summary: &Summary, sections: [&Section; 6]) -> Html {
+pub(super) fn index(about: &str, (summary, gaps): (&Summary, &[String]), sections: [&Section; 6]) -> Html {
     let Summary { registrations, bookings, records, consents, images, documents, accesses, .. } = *summary;
     let counts = [registrations, bookings, records, consents, images + documents, accesses];
     let mut html = Html::page("Cópia dos seus dados", about);
-    html.markup(
-        "<main><p>Esta é a cópia dos dados que a clínica guarda sobre você em todas as unidades, como prevê a Lei Geral de \
+    html.markup("<main>");
+    if !gaps.is_empty() {
+        html.markup(
+            "<p><b>Esta cópia pode estar incompleta. Veja “O que não está aqui”, no fim desta página.</b></p>\n",
+        );
+    }
+    html.markup("<p>Esta é a cópia dos dados que a clínica guarda sobre você");
+    html.text(if gaps.is_empty() { " em todas as unidades" } else { "" }).markup(
+        ", como prevê a Lei Geral de \
          Proteção de Dados (Lei 13.709/2018, artigos 18 e 19). As páginas abrem sem internet e podem ser impressas. \
          Se os links não funcionarem, extraia primeiro todo o arquivo ZIP para uma pasta.</p>\n\
          <p><b>Esta cópia não tem senha e contém dados de saúde. Guarde-a em lugar seguro.</b></p>\n<h2>O que há aqui</h2><ul>",
@@ -111,8 +118,16 @@ pub(super) fn index(about: &str, summary: &Summary, sections: [&Section; 6]) -> 
         " tem o SHA-256 de cada arquivo, para conferir se algum foi danificado.</p>\n<h2>O que não está aqui</h2>\n\
          <p>Ficam de fora os registros e arquivos que foram retirados do prontuário, porque podem ser de outra pessoa, \
          e o que a clínica guarda em papel ou em outros sistemas. \
-         Para corrigir um dado ou tirar dúvidas, procure o encarregado de dados da clínica.</p></main>\n",
+         Para corrigir um dado ou tirar dúvidas, procure o encarregado de dados da clínica.</p>",
     );
+    for gap in gaps {
+        html.element("p", gap);
+    }
+    html.markup(if gaps.is_empty() {
+        "</main>\n"
+    } else {
+        "<p>Peça uma nova cópia depois que isso for resolvido.</p></main>\n"
+    });
     html
 }
 

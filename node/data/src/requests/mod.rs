@@ -23,6 +23,7 @@ pub(crate) use pipeline::keys;
 pub use privacy::{accesses, oversight, patient_copy};
 
 pub use clinic::chart::{Chart, ChartRecord};
+pub use clinic::gaps::Gap;
 pub use people::caller::Caller;
 pub use people::settings::PeopleSettings;
 pub use pipeline::batch::BatchDraft;

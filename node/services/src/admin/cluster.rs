@@ -129,6 +129,16 @@ impl AdminServices {
                 "check the other software's export and the timer of the import: plantao import list",
             );
         }
+        for left in crate::sources::left_out(&self.requests).into_iter().flatten().filter(|_| status.leads()) {
+            let (source, problems, stopped) = (left.source, left.problems, left.stopped_tables);
+            warn(
+                2348,
+                format!(
+                    "the last import from {source} is incomplete (rows or files left out: {problems}; tables that stopped: {stopped})"
+                ),
+                "repeat that import with --dry-run to see what stays out and why",
+            );
+        }
         if let Some(count) = crate::notices::overdue(&self.requests).filter(|_| status.leads()) {
             warn(2341, format!("the mail server has not accepted {count} notices"), "see why: plantao notice test");
         }

@@ -59,6 +59,7 @@ impl v1::audit_service_server::AuditService for PublicServices {
             as_of: convert::as_of(&reading, self.0.node()),
             more: found.len() == PAGE_MAX,
             accesses: found.into_iter().map(convert::access).collect(),
+            gaps: convert::gaps(self.0.gaps_of_accesses(&actor, patient).map_err(refuse)?),
         }))
     }
 }

@@ -5,6 +5,7 @@
 mod agenda;
 mod consents;
 mod directory;
+mod doubts;
 mod fuzzing;
 mod late;
 mod patients;
@@ -14,6 +15,7 @@ mod trail;
 pub(crate) use agenda::*;
 pub(crate) use consents::*;
 pub(crate) use directory::*;
+pub(crate) use doubts::*;
 pub use fuzzing::*;
 pub(crate) use patients::*;
 pub(crate) use records::*;

@@ -90,6 +90,10 @@ pub(super) fn look(
         let topic = format!("network-source-{:08x}", crc32fast::hash(name.as_bytes()));
         sight.troubles.insert(topic, (Trouble::late_source(&name), Duration::ZERO));
     }
+    for left in sources::left_out(requests)? {
+        let topic = format!("network-left-out-{:08x}", crc32fast::hash(left.source.as_bytes()));
+        sight.troubles.insert(topic, (Trouble::incomplete_import(&left), Duration::ZERO));
+    }
     let links = links::known(consensus, &status);
     let topology = links::topology(consensus, &status, &links);
     let name = |node| links::name(&status, node);

@@ -48,6 +48,7 @@ pub(super) const fn purpose(purpose: &Purpose) -> v1::Purpose {
         Purpose::Sharing => v1::Purpose::Sharing,
         Purpose::Research => v1::Purpose::Research,
         Purpose::Marketing => v1::Purpose::Marketing,
+        Purpose::Publication => v1::Purpose::Publication,
     }
 }
 

@@ -74,6 +74,7 @@ impl<'a> Findings<'a> {
     fn remarks(&self) -> Vec<String> {
         let all = [
             ("Pacientes que só aparecem na agenda, com cadastro novo", self.report.patients_from_agenda),
+            ("Dos agendamentos e bloqueios novos, são bloqueios", self.report.blocks.new),
             ("Agendamentos como encaixe (importado)", self.report.encaixes),
             ("Fotos sem consentimento registrado, só para o tratamento", self.report.images_without_consent),
             ("Linhas e arquivos de pacientes eliminados, que ficam de fora", self.report.of_erased_patients),
@@ -87,13 +88,34 @@ impl<'a> Findings<'a> {
     /// The items that this person may not import.
     fn denied(&self) -> u64 {
         let causes = self.report.causes.iter().filter(|cause| cause.code == Some(Fault::Denied.number()));
-        causes.map(|cause| cause.count).sum()
+        causes.map(|cause| cause.count).sum::<u64>().saturating_sub(self.report.awaiting_clinician)
+    }
+
+    /// What a person should glance at: a wrong guess shows as a strange name.
+    fn guesses(&self) -> Vec<(&'static str, &'a [String])> {
+        let all = [
+            ("Nomes que ganham um cadastro", &self.report.new_names),
+            ("Títulos que viram bloqueio", &self.report.block_reasons),
+        ];
+        all.into_iter().filter(|(_, texts)| !texts.is_empty()).map(|(title, texts)| (title, texts.as_slice())).collect()
+    }
+
+    /// The place, the reason and the patient of each.
+    fn stored_in_doubt(&self) -> Vec<(String, String, Id)> {
+        let why = |code| Problem { code: Some(code), ..Problem::default() }.cause(Lang::PtBr);
+        let shown = self.report.stored_in_doubt.iter().take(DUPLICATES_MAX);
+        shown.map(|it| (words::place(&it.file, it.line), why(it.code), it.patient_id)).collect()
     }
 
     /// The title of each list with its groups, without the empty lists.
     fn lists(&self) -> Vec<(&'static str, Vec<Group>)> {
-        let (set_aside, refused): (Vec<&Cause>, Vec<&Cause>) =
-            self.report.causes.iter().partition(|cause| cause.what == IssueKind::SetAside);
+        let is_told = |cause: &&Cause| cause.code == Some(Fault::Denied.number()) && self.denied() == 0;
+        let (set_aside, refused): (Vec<&Cause>, Vec<&Cause>) = self
+            .report
+            .causes
+            .iter()
+            .filter(|cause| !is_told(cause))
+            .partition(|cause| cause.what == IssueKind::SetAside);
         let groups = |causes: Vec<&Cause>, issues| causes.into_iter().map(|cause| Group::of(cause, issues)).collect();
         let mut lists: Vec<(_, Vec<Group>)> = vec![
             (

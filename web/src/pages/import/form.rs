@@ -8,8 +8,8 @@ use crate::fields::Fields;
 use crate::imports::Choices;
 use crate::pages::words::{cpf, phones};
 use crate::problem::Problem;
-use plantao_client::import::intake::{Format, Layout, Meaning, TableKind};
-use plantao_client::import::{Decision, FileReport, HeldPatient, ImportReport, Person};
+use plantao_client::import::intake::{Format, Layout, MarkAnswer, Meaning, Status, TableKind};
+use plantao_client::import::{Decision, FileReport, HeldPatient, ImportReport, MissingBookings, Person};
 use plantao_text::Lang;
 use plantao_text::import::{self, Medium};
 
@@ -21,6 +21,36 @@ const DOUBTS_MAX: usize = 500;
 const PARTS_MAX: usize = 100;
 /// As the node allows.
 const SOURCE_CHARS_MAX: usize = 32;
+
+/// The value of a select whose question is still open.
+const UNANSWERED: &str = "?";
+const IGNORED: &str = "ignorar";
+/// Value, caption and meaning, like the next two.
+pub(super) const MISSING: [(&str, &str, MissingBookings); 3] = [
+    ("", "Listar", MissingBookings::Report),
+    ("cancelar", "Cancelar: foram apagados no outro programa", MissingBookings::Cancel),
+    ("manter", "Manter: o arquivo é só uma parte da agenda", MissingBookings::Keep),
+];
+const MARKS: [(&str, &str, MarkAnswer); 2] =
+    [("importar", "Importar", MarkAnswer::Import), (IGNORED, "Ignorar", MarkAnswer::Ignore)];
+const STATUSES: [(&str, &str, Status); 6] = [
+    ("agendado", "Agendado", Status::Booked),
+    ("confirmado", "Confirmado", Status::Confirmed),
+    ("chegou", "Chegou", Status::Arrived),
+    ("atendido", "Atendido", Status::Closed),
+    ("cancelado", "Cancelado", Status::Cancelled),
+    ("faltou", "Faltou", Status::NoShow),
+];
+
+fn chosen<T: Copy>(all: &[(&str, &str, T)], sent: Option<&str>) -> Option<T> {
+    all.iter().find(|(value, ..)| Some(*value) == sent).map(|(.., meaning)| *meaning)
+}
+
+/// With a first entry that asks for a choice, unless there is one.
+fn offers<T: PartialEq>(all: &[(&'static str, &'static str, T)], present: Option<&T>) -> Vec<Offer> {
+    let all = all.iter().map(|(value, caption, meaning)| Offer { value, caption, is_chosen: Some(meaning) == present });
+    present.is_none().then(Offer::unanswered).into_iter().chain(all).collect()
+}
 
 /// A file or a sheet.
 pub(super) struct Part<'a> {
@@ -35,6 +65,12 @@ pub(super) struct Offer {
     pub(super) value: &'static str,
     pub(super) caption: &'static str,
     pub(super) is_chosen: bool,
+}
+
+impl Offer {
+    const fn unanswered() -> Self {
+        Self { value: UNANSWERED, caption: "Escolha…", is_chosen: true }
+    }
 }
 
 /// A patient of the file beside one of the network.
@@ -76,6 +112,8 @@ pub(super) fn read(fields: &Fields, before: &Choices, report: Option<&ImportRepo
         source: source_name(fields.get("origem"))?,
         is_update: fields.has("corrigir"),
         allows_encaixes: fields.has("encaixes"),
+        trusts_export: fields.has("conferido"),
+        missing: chosen(&MISSING, fields.find("sumidos")).unwrap_or_default(),
         ..before.clone()
     };
     if let Some(report) = report {
@@ -102,16 +140,31 @@ fn read_table(fields: &Fields, part: &Part<'_>, choices: &mut Choices) {
     let (Some(layout), name) = (part.layout, &part.file.file) else { return };
     let sent = fields.find(&format!("tabela-{}", part.index));
     let kind = TableKind::ALL.into_iter().find(|kind| Some(kind.name()) == sent);
-    if let Some(kind) = kind.filter(|kind| Some(*kind) != layout.kind) {
+    if sent == Some(IGNORED) && !part.is_ignored() {
+        choices.kinds.insert(name.clone(), None);
+    } else if kind.is_some() && kind != part.kind() {
         choices.kinds.insert(name.clone(), kind);
         choices.meanings.retain(|(table, _), _| table != name);
     }
     for (at, column) in layout.columns.iter().enumerate() {
-        let Some(sent) = fields.find(&format!("coluna-{}-{at}", part.index)) else { continue };
+        let Some(sent) = fields.find(&format!("coluna-{}-{at}", part.index)).filter(|sent| *sent != UNANSWERED) else {
+            continue;
+        };
         let meaning = Meaning::ALL.into_iter().find(|meaning| meaning.name() == sent);
-        if meaning != column.meaning {
+        if meaning != column.meaning || layout.questions.columns.contains(&at) {
             choices.meanings.insert((name.clone(), at), meaning);
         }
+    }
+    for (at, word) in layout.questions.statuses.iter().enumerate() {
+        let status = chosen(&STATUSES, fields.find(&format!("situacao-{}-{at}", part.index)));
+        choices
+            .statuses
+            .extend(status.filter(|_| status != word.status).map(|it| ((name.clone(), word.word.clone()), it)));
+    }
+    for (field, answers) in [("anotacoes", &mut choices.notes), ("riscadas", &mut choices.struck)] {
+        answers.extend(
+            chosen(&MARKS, fields.find(&format!("{field}-{}", part.index))).map(|answer| (name.clone(), answer)),
+        );
     }
 }
 
@@ -124,15 +177,43 @@ fn source_name(typed: &str) -> Result<String, Problem> {
 }
 
 impl Part<'_> {
+    const fn is_ignored(&self) -> bool {
+        !self.file.is_read && !self.file.needs_attention
+    }
+
+    /// The kind that the form shows. Choosing one for a table that was not read confirms it.
+    fn kind(&self) -> Option<TableKind> {
+        self.layout.and_then(|layout| layout.kind).filter(|_| self.file.is_read)
+    }
+
     pub(super) fn kinds(&self) -> Vec<Offer> {
-        let chosen = self.layout.and_then(|layout| layout.kind);
         let offer = |kind: TableKind| Offer {
             value: kind.name(),
             caption: words::table_kind(kind),
-            is_chosen: Some(kind) == chosen,
+            is_chosen: Some(kind) == self.kind(),
         };
-        let unknown = chosen.is_none().then_some(Offer { value: "", caption: "Escolha…", is_chosen: true });
-        unknown.into_iter().chain(TableKind::ALL.into_iter().map(offer)).collect()
+        let unknown = self.file.needs_attention.then_some(Offer { value: "", ..Offer::unanswered() });
+        let ignored = Offer { value: IGNORED, caption: "(não importar)", is_chosen: self.is_ignored() };
+        unknown.into_iter().chain(TableKind::ALL.into_iter().map(offer)).chain([ignored]).collect()
+    }
+
+    /// Each word of the source for a status, with what it can become.
+    pub(super) fn statuses(&self) -> Vec<(String, Vec<Offer>)> {
+        let all = self.layout.iter().flat_map(|layout| &layout.questions.statuses);
+        all.map(|it| (format!("{} ({})", it.word, words::number(it.rows)), offers(&STATUSES, it.status.as_ref())))
+            .collect()
+    }
+
+    /// Field, label and answers of the questions about notes on cells and struck-through rows.
+    pub(super) fn marks(&self, choices: &Choices) -> Vec<(&'static str, &'static str, Vec<Offer>)> {
+        let Some(questions) = self.layout.map(|layout| &layout.questions) else { return Vec::new() };
+        let is_unread = self.file.code == Some(plantao_client::import::Fault::MarksUnread.number());
+        let all = [
+            (questions.has_notes, "anotacoes", "Anotações nas células", &choices.notes),
+            (questions.has_struck_rows, "riscadas", "Linhas riscadas", &choices.struck),
+        ];
+        let asked = all.into_iter().filter(|(is_there, ..)| *is_there || is_unread);
+        asked.map(|(_, field, label, answers)| (field, label, offers(&MARKS, answers.get(&self.file.file)))).collect()
     }
 
     /// Each column's title with what it can mean.
@@ -140,15 +221,20 @@ impl Part<'_> {
         let Some(layout) = self.layout else { return Vec::new() };
         let possible: &[Meaning] = layout.kind.map_or(&Meaning::ALL[..], Meaning::of);
         let columns = layout.columns.iter().enumerate().map(|(at, column)| {
+            let is_asked = layout.questions.columns.contains(&at);
             let offer = |meaning: Meaning| Offer {
                 value: meaning.name(),
                 caption: words::meaning(meaning),
-                is_chosen: Some(meaning) == column.meaning,
+                is_chosen: !is_asked && Some(meaning) == column.meaning,
             };
-            let kept = Offer { value: "", caption: "(só guardar)", is_chosen: column.meaning.is_none() };
+            let kept = Offer { value: "", caption: "(só guardar)", is_chosen: !is_asked && column.meaning.is_none() };
             // A select that lacked the present meaning would send another one.
             let present = column.meaning.filter(|meaning| !possible.contains(meaning));
-            let offers = [kept].into_iter().chain(present.into_iter().chain(possible.iter().copied()).map(offer));
+            let offers = is_asked
+                .then(Offer::unanswered)
+                .into_iter()
+                .chain([kept])
+                .chain(present.into_iter().chain(possible.iter().copied()).map(offer));
             let title = if column.title.is_empty() { format!("Coluna {}", at + 1) } else { column.title.clone() };
             (title, offers.collect())
         });

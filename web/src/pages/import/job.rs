@@ -1,7 +1,7 @@
 //! The page of one uploaded file: its progress, its preview with the person's choices, and its result.
 
 use super::findings::Findings;
-use super::form::{self, Doubt, Part};
+use super::form::{self, Doubt, Offer, Part};
 use super::{TITLE, check_role, words};
 use crate::call::Answer;
 use crate::imports::{Advance, Choices, Job, Stage, State, Step};
@@ -111,7 +111,8 @@ pub(crate) async fn download(visit: Visit) -> Answer {
         let issue = issues.get(&(u64::from(row.place.line), row.code)).copied();
         (row.place.line, words::reason(row, layout, issue))
     });
-    let table = job.refused_rows(part, rows.collect(), visit.call.app.imports.try_turn()?).await?;
+    let (rows, cluster) = (rows.collect(), cluster_for(&visit, &job.state().choices)?);
+    let table = job.refused_rows(&cluster, part, rows, visit.call.app.imports.try_turn()?).await?;
     let name = format!("attachment; filename=\"linhas-recusadas-{}.csv\"", part + 1);
     Ok(([("content-type", "text/csv; charset=utf-8"), ("content-disposition", name.as_str())], table).into_response())
 }
@@ -206,7 +207,22 @@ impl<'a> Preview<'a> {
 
     /// What the button confirms; 0 if there is nothing to confirm.
     fn changes(&self) -> u64 {
-        self.findings.as_ref().map_or(0, |findings| findings.report.changes())
+        self.findings.as_ref().map_or(0, |findings| findings.report.changes() + findings.report.awaiting_clinician)
+    }
+
+    /// Whether a file without changes is still worth confirming: the network then keeps its answers and its warnings.
+    fn has_answers(&self) -> bool {
+        let Choices { kinds, meanings, notes, struck, statuses, decided, .. } = self.choices;
+        let answers = kinds.len() + meanings.len() + notes.len() + struck.len() + statuses.len() + decided.len();
+        self.findings.is_some() && (answers > 0 || self.has_problems())
+    }
+
+    fn missing_bookings(&self) -> [Offer; 3] {
+        form::MISSING.map(|(value, caption, missing)| Offer {
+            value,
+            caption,
+            is_chosen: missing == self.choices.missing,
+        })
     }
 
     fn has_problems(&self) -> bool {

@@ -6,6 +6,7 @@
 mod findings;
 mod form;
 pub(super) mod job;
+pub(super) mod tasks;
 pub(super) mod undo;
 mod words;
 
@@ -39,6 +40,7 @@ struct Page<'a> {
     /// This session's upload, if it has one.
     open: Option<Arc<Job>>,
     imports: v1::ListImportsResponse,
+    tasks: tasks::Tasks,
 }
 
 pub(super) async fn show(visit: Visit) -> Answer {
@@ -48,8 +50,9 @@ pub(super) async fn show(visit: Visit) -> Answer {
         Ok(()) => (list(&visit, LISTED, token.into()).await?, None),
         Err(obstacle) => (v1::ListImportsResponse::default(), Some(obstacle)),
     };
+    let tasks = if obstacle.is_none() { Box::pin(tasks::Tasks::of(&visit)).await? } else { Default::default() };
     let open = visit.call.app.imports.of_session(visit.token());
-    visit.page(TITLE, &Page { visit: &visit, fields: &visit.call.fields, obstacle, open, imports })
+    visit.page(TITLE, &Page { visit: &visit, fields: &visit.call.fields, obstacle, open, imports, tasks })
 }
 
 pub(super) async fn receive(Upload(mut visit, unread): Upload) -> Answer {

@@ -4,7 +4,7 @@ use crate::cmd::import::words::{key, some_of};
 use crate::escape::shown;
 use plantao_client::import::intake::{Format, Layout};
 use plantao_client::import::{FileReport, ImportReport};
-use plantao_text::import::{format, meaning, say, table_kind};
+use plantao_text::import::{format, meaning, say, status, table_kind};
 use plantao_text::{Lang, codes};
 
 /// More files of one format are only counted.
@@ -20,7 +20,7 @@ pub(in crate::cmd::import) fn files(report: &ImportReport, lang: Lang) -> Vec<St
     let (tables, others): (Vec<&FileReport>, Vec<&FileReport>) = read.partition(|file| file.table.is_some());
     // Tables with the same columns, such as one for each month, share one explanation.
     let tables = grouped(tables, |file| file.table.as_ref().map(|layout| (layout.kind, layout.columns.clone())));
-    let mut lines: Vec<String> = tables.iter().flat_map(|files| of_tables(files, lang)).collect();
+    let mut lines: Vec<String> = tables.iter().flat_map(|files| of_tables(files, report, lang)).collect();
     lines.extend(grouped(others, |file| file.format).iter().flat_map(|files| of_format(files, lang)));
     if !lines.is_empty() {
         lines.insert(0, say::files_read(lang));
@@ -43,7 +43,8 @@ pub(in crate::cmd::import) fn files(report: &ImportReport, lang: Lang) -> Vec<St
     lines.iter().map(|line| shown(line)).collect()
 }
 
-fn of_tables(files: &[&FileReport], lang: Lang) -> Vec<String> {
+fn of_tables(files: &[&FileReport], report: &ImportReport, lang: Lang) -> Vec<String> {
+    let is_dry_run = report.is_dry_run;
     let Some(Layout { kind, columns, .. }) = &files[0].table else { return Vec::new() };
     let (kind, entries) = (key(kind), files.iter().map(|file| file.entries).sum::<u64>());
     let mut lines = vec![format!("  {}", say::file_read(lang, names(files, lang), table_kind(lang, &kind), entries))];
@@ -54,6 +55,12 @@ fn of_tables(files: &[&FileReport], lang: Lang) -> Vec<String> {
     if !kept.is_empty() {
         explained.push(say::only_kept(lang, some_of(&kept, KEPT_COLUMNS_SHOWN, lang)));
     }
+    let mut words: Vec<String> = Vec::new();
+    for it in files.iter().filter_map(|file| file.table.as_ref()).flat_map(|layout| &layout.questions.statuses) {
+        let word = format!("“{}” → {}", it.word, status(lang, &key(it.status)));
+        words.extend(Some(word).filter(|word| is_dry_run && !words.contains(word)));
+    }
+    explained.extend(wrapped(words.into_iter()));
     lines.extend(explained.into_iter().map(|line| format!("    {line}")));
     lines
 }

@@ -10,8 +10,8 @@ use super::proofs::Proofs;
 use super::typed::Typed;
 use super::words::problem;
 use crate::escape::{shell_word, shown};
-use plantao_client::import::{ImportReport, IssueKind};
-use plantao_text::import::{Medium, say};
+use plantao_client::import::{ImportReport, IssueKind, StoredInDoubt};
+use plantao_text::import::{Medium, Problem, say};
 use plantao_text::{Lang, Say, codes};
 
 /// Examples of each kind that are printed. The JSON has up to a thousand.
@@ -34,10 +34,12 @@ impl Outcome<'_> {
     pub(super) fn lines(&self) -> Vec<String> {
         let paragraphs = [
             self.remarks(),
+            self.guesses(),
             self.set_aside(),
             self.duplicates(),
             self.problems(),
             self.held(),
+            self.stored_in_doubt(),
             self.proofs(),
             self.closing(),
         ];
@@ -49,6 +51,8 @@ impl Outcome<'_> {
         let Self { report, lang, .. } = *self;
         let erased: Vec<&str> = report.erased_places.iter().take(ERASED_SHOWN).map(String::as_str).collect();
         let remarks = [
+            (report.blocks.read, say::blocks(lang, report.blocks.read)),
+            (report.awaiting_clinician, say::awaiting_clinician(lang, report.awaiting_clinician)),
             (report.encaixes, say::encaixes(lang, report.encaixes)),
             (report.images_without_consent, say::images_without_consent(lang, report.images_without_consent)),
             (report.patients_from_agenda, say::patients_from_agenda(lang, report.patients_from_agenda)),
@@ -56,6 +60,24 @@ impl Outcome<'_> {
             (report.of_erased_patients, say::erased_places(lang, erased.join(", "))),
         ];
         remarks.into_iter().filter(|(count, _)| *count > 0).map(|(_, remark)| remark).collect()
+    }
+
+    /// A wrong guess shows as a strange name. Only a dry run prints them, because the text of a nightly import ends up in logs.
+    fn guesses(&self) -> Vec<String> {
+        let Self { report, lang, .. } = *self;
+        let list = |title, texts: &[String]| {
+            titled(title, texts.iter().filter(|_| report.is_dry_run).map(|text| format!("  {text}")))
+        };
+        [list(say::new_names(lang), &report.new_names), list(say::block_reasons(lang), &report.block_reasons)].concat()
+    }
+
+    fn stored_in_doubt(&self) -> Vec<String> {
+        let Self { report, lang, .. } = *self;
+        let line = |it: &StoredInDoubt| {
+            let place = Problem { file: &it.file, line: it.line, ..Problem::default() }.place(Medium::Terminal(lang));
+            format!("  {}", say::stored_item(lang, place, it.id, it.patient_id, it.code))
+        };
+        titled(say::stored_in_doubt(lang, report.stored_in_doubt.len()), report.stored_in_doubt.iter().map(line))
     }
 
     fn set_aside(&self) -> Vec<String> {

@@ -64,7 +64,7 @@ fn what_is_not_read_has_a_reason_that_helps() {
         (b"\0\x01\0\0Standard Jet DB\0", Fault::DatabaseDump),
         (&dbase, Fault::DatabaseDump),
         (&firebird, Fault::DatabaseDump),
-        (b"<html><table><tr><td>Nome</td><td>CPF</td></tr></table></html>", Fault::SpreadsheetFormat),
+        (b"<html><table><tr><td>Erro interno</td></tr></table></html>", Fault::SpreadsheetFormat),
         (&old_excel, Fault::SpreadsheetFormat),
         (&open_document, Fault::SpreadsheetFormat),
         (b"Rar!\x1a\x07\0", Fault::ArchiveFormat),

@@ -182,7 +182,6 @@ fn a_booking_has_its_interval_however_it_is_written() {
         ("Data;Hora", ";14:00", "2 Missing { field: \"date\" }"),
         ("Data;Hora", "32/01/2027;14:00", "2 BadTime { field: \"date\" }"),
         ("Data;Hora;Duração", "15/01/2027;14:00;1,5", "2 BadDuration"),
-        ("Data;Hora;Status", "15/01/2027;14:00;co", "2 Status"),
     ] {
         assert_eq!(read(&format!("Paciente;{titles}\nAna;{cells}\n")).summary(), [expected], "{cells}");
     }
@@ -193,7 +192,7 @@ fn a_slot_without_a_patient_is_a_block_and_a_free_one_is_nothing() {
     let rows = ";;Congresso\n|ALMOÇO;;\n|LIVRE;;\n|;123;\n".split('|').map(|row| format!("15/01/2027;12:00;{row}"));
     let summary = read(&format!("Data;Hora;Paciente;CPF;Obs\n{}", rows.collect::<String>())).summary();
     let starts: Vec<_> = summary.iter().filter_map(|entry| entry.split(',').next()).collect();
-    assert_eq!(starts, ["2 block Congresso", "3 block ALMOÇO", "5 Missing { field: \"patient\" }"]);
+    assert_eq!(starts, ["2 block Congresso", "3 block ALMOÇO", "5 BadCpf"]);
 }
 
 #[test]

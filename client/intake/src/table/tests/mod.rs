@@ -2,9 +2,11 @@
 #![allow(clippy::unwrap_used)]
 
 mod columns;
+mod doubts;
 mod forms;
 mod items;
 mod syntax;
+mod workbooks;
 
 use super::*;
 use crate::fault::Problem;
@@ -27,7 +29,7 @@ fn find_file(path: &str) -> Result<u32, Fault> {
 }
 
 fn read_rows(name: &str, rows: &mut dyn Rows, corrections: &Corrections) -> Outcome {
-    let Survey { layout, table } = survey(name, rows, corrections).unwrap();
+    let Survey { layout, table, .. } = survey(name, rows, corrections).unwrap();
     let entries = table.map(|table| {
         let mut entries = Vec::new();
         let mut sink = |_, entry| {
@@ -87,7 +89,7 @@ fn unread(fault: Fault, column: Option<u16>, line: u32) -> Result<Vec<Entry>, Ve
     Err(Verdict::Unread(Problem { fault, column }, line))
 }
 
-/// A workbook whose sheets are given by their attributes and their rows in XML. Style 1 is a date, and style 2 a time.
+/// A workbook whose sheets are given by their attributes and their rows in XML. Style 1 is a date, 2 a time, and 3 is struck.
 fn workbook(properties: &str, sheets: &[(&str, String)]) -> Vec<u8> {
     const RELATION: &str = "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
     let mut archive = zip::ZipWriter::new(Cursor::new(Vec::new()));
@@ -108,8 +110,11 @@ fn workbook(properties: &str, sheets: &[(&str, String)]) -> Vec<u8> {
         "xl/workbook.xml",
         format!(r#"<workbook xmlns:r="{RELATION}"><workbookPr {properties}/><sheets>{list}</sheets></workbook>"#),
     );
-    let formats = r#"<xf numFmtId="0"/><xf numFmtId="14"/><xf numFmtId="20"/>"#;
-    add("xl/styles.xml", format!("<styleSheet><cellXfs>{formats}</cellXfs></styleSheet>"));
+    let formats = r#"<xf numFmtId="0"/><xf numFmtId="14"/><xf numFmtId="20"/><xf fontId="1"/>"#;
+    add(
+        "xl/styles.xml",
+        format!("<styleSheet><fonts><font/><font><strike/></font></fonts><cellXfs>{formats}</cellXfs></styleSheet>"),
+    );
     archive.finish().unwrap().into_inner()
 }
 
@@ -129,5 +134,5 @@ fn number_cell(style: u8, number: impl std::fmt::Display) -> String {
 fn read_sheet(bytes: &[u8], sheet: usize) -> Outcome {
     let mut workbook = Workbook::open(Cursor::new(bytes), 1 << 20, 1 << 20).unwrap();
     let name = format!("clinica.xlsx#{}", workbook.sheets()[sheet].name);
-    read_rows(&name, &mut workbook.rows(sheet), &Corrections::default())
+    read_rows(&name, &mut *workbook.rows(sheet), &Corrections::default())
 }

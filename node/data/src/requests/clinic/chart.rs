@@ -2,9 +2,10 @@
 //!
 //! It is one call, so the node checks the reader's right once and syncs the notes of all reads together.
 
+use crate::requests::imports::OpenHeld;
 use crate::requests::outbox::Undecided;
 use crate::requests::pipeline::read::readable_registrations;
-use crate::requests::{Error, OpenRecord, Requests};
+use crate::requests::{Error, Gap, OpenRecord, Requests};
 use futures_util::future::try_join_all;
 use plantao_domain::audit::{Module, Object};
 use plantao_domain::rows::{self, PAGE_ROWS_MAX, RecordCursor, RecordRow};
@@ -28,6 +29,9 @@ pub struct Chart {
     pub pinned: Vec<ChartRecord>,
     pub has_more_pinned: bool,
     pub undecided: Undecided,
+    pub gaps: Vec<Gap>,
+    /// The first of the items that imports hold, and how many there are.
+    pub held: (Vec<OpenHeld>, usize),
 }
 
 /// The current version of a record, with the names of those who wrote it.
@@ -67,15 +71,22 @@ impl Requests {
         }
         let page = page.into_iter().map(|(id, row)| self.open_current(id, row)).collect::<Result<Vec<_>, _>>()?;
 
-        let shown: BTreeMap<_, _> =
+        let (mut held, undecided) = (self.held_in_chart(patient)?, self.undecided(patient)?);
+        let (gaps, held_count) = (self.gaps_with(&held, &undecided)?, held.len());
+        held.retain(|(_, row)| actor.through.is_some() || actor.unit.is_none_or(|own| own == row.unit));
+        let held = self.open_held(held, pinned_kinds)?;
+
+        let mut shown: BTreeMap<_, _> =
             page.iter().chain(&pinned).map(|open| ((open.id, open.version), open.row.patient)).collect();
+        let with_record = held.iter().filter(|open| open.has_record).map(|open| open.item.key);
+        shown.extend(with_record.map(|key| ((key.item, 0), key.patient)));
         let notes = shown
             .into_iter()
             .map(|((id, version), patient)| self.note(actor, Object::Record(id), Some(patient), Some(version)));
         try_join_all(notes.collect::<Vec<_>>()).await?;
         let has_more_pinned = pinned.len() < count;
         let (records, pinned) = (self.with_authors(page)?, self.with_authors(pinned)?);
-        Ok(Chart { records, next, pinned, has_more_pinned, undecided: self.undecided(patient)? })
+        Ok(Chart { records, next, pinned, has_more_pinned, undecided, gaps, held: (held, held_count) })
     }
 
     /// Reads the head of every record of the person, and no content.

@@ -2,7 +2,7 @@
 
 use crate::requests::people::or_erased;
 use crate::requests::pipeline::read::{Booking, sees_agenda_texts};
-use crate::requests::{Error, Requests};
+use crate::requests::{Error, Gap, Requests};
 use plantao_domain::agenda::{Block, blocks, check_in};
 use plantao_domain::audit::{Action, Module, OPENED_MS_MAX, Object};
 use plantao_domain::command::AppointmentState;
@@ -24,6 +24,7 @@ pub struct Days {
     pub patients: BTreeMap<PatientId, (String, Vec<String>)>,
     pub blocks: Vec<(Resource, Block, String)>,
     pub has_more: bool,
+    pub gaps: Vec<Gap>,
 }
 
 impl Requests {
@@ -42,7 +43,8 @@ impl Requests {
             self.note(actor, Object::Agenda { unit, days, as_of }, None, Some(0)).await?;
         }
         let blocks = self.blocks(actor, unit, days)?;
-        let mut open = Days { has_more: bookings.len() >= BOOKINGS_MAX, blocks, ..Days::default() };
+        let gaps = self.gaps_of_network(Some(unit))?;
+        let mut open = Days { has_more: bookings.len() >= BOOKINGS_MAX, blocks, gaps, ..Days::default() };
         for (id, row) in bookings {
             // Its rows go a moment after the key, and no page hears of that. A hidden patient keeps the slot, without a name.
             if rows::is_erased(self.view(), row.patient)? {

@@ -7,6 +7,7 @@ pub mod days;
 pub(super) mod directory;
 pub mod files;
 pub mod former_names;
+pub(super) mod gaps;
 pub(super) mod images;
 pub(super) mod merges;
 pub(super) mod patient_labels;

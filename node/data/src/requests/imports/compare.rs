@@ -9,7 +9,7 @@ use plantao_domain::audit::{Action, Module};
 use plantao_domain::imports::{Detail, Named, Standing, Subject, block_standing, current_subject, named, standing};
 use plantao_domain::outcome::{Resource, What};
 use plantao_domain::rows::{self, AppointmentRow, Occupancy};
-use plantao_domain::upgrade::LEVEL_HISTORIES;
+use plantao_domain::upgrade::{LEVEL_DOUBTS, LEVEL_HISTORIES};
 use plantao_domain::*;
 use plantao_node_base::work;
 use plantao_node_store::crypto::{self, SearchTerm};
@@ -17,6 +17,8 @@ use sha2::{Digest, Sha256};
 
 /// Holders that one finding lists.
 const HOLDERS_MAX: usize = 32;
+/// The last digits of a telephone number, which a new area code or a ninth digit leave as they are.
+const PHONE_DIGITS: usize = 8;
 
 /// An item as a source has it.
 pub struct Query {
@@ -30,11 +32,12 @@ pub struct Query {
 
 /// The kind of an item, and what is compared besides its digest.
 pub enum Wanted {
-    /// The CPF may be empty.
+    /// Either may be empty.
     Patient {
         cpf: String,
+        phone: String,
     },
-    Record,
+    Record(Option<Nameless>),
     Consent,
     Booking(Booking),
     Block {
@@ -45,6 +48,14 @@ pub enum Wanted {
     /// An image or a document.
     File(Kind),
     Objection,
+}
+
+/// A record whose id derives from its content.
+pub struct Nameless {
+    pub patient: PatientId,
+    pub kind: String,
+    pub authored_at: ClusterTime,
+    pub essence: Vec<u8>,
 }
 
 /// What the network has for a [`Query`]; `imports.proto` explains each field.
@@ -66,6 +77,10 @@ pub struct Finding {
     pub slot: Option<Slot>,
     pub holders: Vec<Holder>,
     pub named: Named,
+    pub has_phone: Option<bool>,
+    pub is_dismissed: bool,
+    /// Each with whether it has the query's essence.
+    pub alike: Vec<(RecordId, bool)>,
 }
 
 /// A booking or a block that holds a part of a slot.
@@ -80,6 +95,7 @@ pub struct Holder {
 pub struct Comparison {
     pub findings: Vec<Finding>,
     pub keeps_imports: bool,
+    pub holds_items: bool,
     pub may_encaixe: bool,
     pub may_register_places: bool,
 }
@@ -101,6 +117,7 @@ impl Requests {
         Ok(Comparison {
             findings: findings.await.map_err(|_| Error::Damaged)??,
             keeps_imports: self.level()? >= LEVEL_HISTORIES,
+            holds_items: self.level()? >= LEVEL_DOUBTS,
             may_encaixe: rights.has(Module::Agenda, Action::Encaixe, None),
             may_register_places: rights.has(Module::Directory, Action::Create, None),
         })
@@ -123,7 +140,7 @@ impl Comparer {
         let (id, may) = (query.id, |module, unit| self.rights.has(module, Action::Create, unit));
         let (module, subject, unit) = match &query.wanted {
             Wanted::Patient { .. } => (Module::Patients, Subject::Patient(PatientId::from_bytes(id)), query.unit),
-            Wanted::Record => (Module::Records, Subject::Record(RecordId::from_bytes(id)), query.unit),
+            Wanted::Record(_) => (Module::Records, Subject::Record(RecordId::from_bytes(id)), query.unit),
             Wanted::Consent => (Module::Consents, Subject::Consent(ConsentId::from_bytes(id)), query.unit),
             Wanted::Booking(booking) => {
                 (Module::Agenda, Subject::Booking(AppointmentId::from_bytes(id)), Some(booking.slot.unit))
@@ -146,7 +163,8 @@ impl Comparer {
         }
         let mut module = module;
         match (subject, &query.wanted) {
-            (Subject::Patient(id), Wanted::Patient { cpf }) => {
+            (Subject::Patient(id), Wanted::Patient { cpf, phone }) => {
+                finding.has_phone = or_erased(self.has_phone(id, now.version, phone))?;
                 self.patient(id, &now, query, &mut finding)?;
                 finding.named = named(self.view(), id)?;
                 finding.cpf_holder = self.cpf_holder(id, cpf)?;
@@ -154,6 +172,11 @@ impl Comparer {
                 return Ok(finding);
             }
             (Subject::Booking(id), Wanted::Booking(booking)) => self.booking(id, &now, booking, &mut finding)?,
+            (Subject::Record(item), Wanted::Record(Some(nameless))) if now.version == 0 => {
+                let held = rows::held(self.view(), rows::HeldKey { patient: nameless.patient, item })?;
+                (finding.alike, finding.is_dismissed) =
+                    (self.alike(nameless)?, held.is_some_and(|row| row.is_dismissed));
+            }
             _ if now.version == 0 => {}
             (Subject::Record(id), _) => self.record(id, &now, query, &mut finding)?,
             (Subject::Consent(id), _) => self.consent(id, query, &mut finding)?,
@@ -200,6 +223,16 @@ impl Comparer {
         Ok(())
     }
 
+    fn has_phone(&self, id: PatientId, version: u32, phone: &str) -> Result<Option<bool>, Error> {
+        let end = |phone: &str| phone.chars().rev().filter(char::is_ascii_digit).take(PHONE_DIGITS).collect::<String>();
+        let mut ends = Vec::new();
+        for version in [1, version].into_iter().filter(|_| !phone.is_empty()) {
+            let Some(kept) = rows::patient_version(self.view(), id, version)? else { continue };
+            ends.extend(self.requests.open_demographics(id, version, &kept.content)?.phones.iter().map(|own| end(own)));
+        }
+        Ok((!ends.is_empty()).then(|| ends.contains(&end(phone))))
+    }
+
     /// The registration that would refuse this CPF comes before one that a cut-off unit registered beside it.
     fn cpf_holder(&self, id: PatientId, cpf: &str) -> Result<Option<PatientId>, Error> {
         if cpf.is_empty() {
@@ -226,6 +259,18 @@ impl Comparer {
         })?;
         finding.record = Some((row.kind, row.authored_at));
         Ok(())
+    }
+
+    fn alike(&self, wanted: &Nameless) -> Result<Vec<(RecordId, bool)>, Error> {
+        let mut alike = Vec::new();
+        for (id, row) in self.requests.records_at(wanted.patient, &wanted.kind, wanted.authored_at)? {
+            let now = standing(self.view(), Subject::Record(id))?;
+            let is_ours = now.mark.import.is_none() || self.is_of_source(&now)?;
+            if is_ours && self.rights.has(Module::Records, Action::Create, Some(row.unit)) {
+                alike.push((id, or_erased(self.requests.has_essence(id, &row, &wanted.essence))?));
+            }
+        }
+        Ok(alike)
     }
 
     fn consent(&self, id: ConsentId, query: &Query, finding: &mut Finding) -> Result<(), Error> {

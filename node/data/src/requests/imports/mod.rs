@@ -2,10 +2,14 @@
 //! an import makes, the list of imports, and their undo.
 
 mod compare;
+mod held;
+mod memory;
 mod undo;
 mod write;
 
-pub use compare::{Comparison, Finding, Holder, Query, Wanted};
+pub use compare::{Comparison, Finding, Holder, Nameless, Query, Wanted};
+pub use held::{HeldDraft, OpenHeld, PlainRecord};
+pub use memory::{OpenSource, SourceOf};
 pub use undo::{Step, Tally, UndoMode, UndoPart};
 pub use write::{Booking, ImportDraft};
 

@@ -9,9 +9,9 @@ use super::{Kind, Rights};
 use crate::deadline;
 use crate::requests::{Draft, Error, REQUEST_TIME_MAX, Requests};
 use plantao_domain::images::Shelf;
-use plantao_domain::imports::{BeginUndo, Deed, Fate, Left, Subject, Undo, WithdrawPatient};
+use plantao_domain::imports::{BeginUndo, Deed, Fate, HeldVerdict, Left, SettleHeld, Subject, Undo, WithdrawPatient};
 use plantao_domain::outcome::What;
-use plantao_domain::rows::{self, ImportItem, ItemCursor};
+use plantao_domain::rows::{self, HeldShelf, ImportItem, ItemCursor, PAGE_ROWS_MAX};
 use plantao_domain::{Actor, ClusterTime, Command, ImportId, Outcome, Rejection, RestoreId, command::Earlier};
 use plantao_node_base::work;
 use std::collections::BTreeMap;
@@ -24,6 +24,8 @@ const PART_TIME: Duration = Duration::from_secs(1);
 const ITEMS_AHEAD: usize = 128;
 /// Ids that one count lists.
 const LISTED_MAX: usize = 20;
+/// Where an undo is while it takes back held items.
+const BEFORE_ALL_ITEMS: ItemCursor = ItemCursor { stage: 0, number: u64::MAX };
 /// Staff read it in the history of each object.
 const REASON: &str = "importação desfeita";
 
@@ -104,6 +106,9 @@ type Steps = Vec<(Subject, Step)>;
 impl Undoer {
     async fn part(&self, mode: UndoMode, mut after: Option<ItemCursor>) -> Result<UndoPart, Error> {
         let (mut part, end) = (UndoPart::default(), Instant::now() + PART_TIME);
+        if mode == UndoMode::Apply && after.is_none_or(|at| at == BEFORE_ALL_ITEMS) && !self.clear_held(end).await? {
+            return Ok(UndoPart { next: Some(BEFORE_ALL_ITEMS), ..part });
+        }
         loop {
             let undoer = self.clone();
             let planned = work::blocking(move || undoer.plan(mode, after)).await.map_err(|_| Error::Damaged)??;
@@ -124,6 +129,28 @@ impl Undoer {
                 return Ok(UndoPart { next: after, ..part });
             }
         }
+    }
+
+    /// Takes back what the import holds, and gives whether all is gone. It stops after `end`, but only once it has made progress.
+    async fn clear_held(&self, end: Instant) -> Result<bool, Error> {
+        let view = self.requests.view();
+        let source = rows::import(view, self.import)?.map(|row| row.source);
+        for shelf in [HeldShelf::Markers, HeldShelf::Records] {
+            let mut page = rows::waiting_items(view, shelf, source.as_deref(), &[], PAGE_ROWS_MAX)?;
+            while let Some(last) = page.last() {
+                let own = page.iter().filter(|item| item.import == self.import);
+                let clear = |key| Command::SettleHeld(SettleHeld { key, verdict: HeldVerdict::Cleared });
+                let commands: Vec<Command> = own.map(|item| clear(item.key)).collect();
+                if !commands.is_empty() {
+                    self.requests.propose_about_held(&self.actor, commands).await?;
+                    if Instant::now() >= end {
+                        return Ok(false);
+                    }
+                }
+                page = rows::waiting_items(view, shelf, source.as_deref(), &last.cursor, PAGE_ROWS_MAX)?;
+            }
+        }
+        Ok(true)
     }
 
     /// The next items that can be written together, each with its fate. Blocks.

@@ -22,26 +22,42 @@ impl Requests {
     /// # Errors
     /// The state cannot be read.
     pub fn silent_units(&self, slot: &Slot) -> Result<BTreeMap<UnitId, Duration>, Error> {
-        let (view, status) = (&**self.state(), self.consensus().status());
-        let voters: Vec<u64> = status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
-        let lasting = SILENCE_MIN.min(self.outbox().settings.after)..=PROVISIONAL_SPAN_MAX;
         let mut units = BTreeMap::new();
-        let links = self.consensus().reachability().links(&voters, Instant::now());
-        // On slow lines a silent node's last report can look fresh, and its link merely cut.
-        let is_reached = |node| links.iter().any(|link| link.to == node && link.reachable);
-        for link in &links {
-            if link.from == status.node
-                && !link.reachable
-                && !(link.cut && is_reached(link.to))
-                && lasting.contains(&link.lasting)
-                && self.level()? >= LEVEL_HISTORIES
-                && let Some(unit) = rows::home_unit(view, NodeId(link.to))?
-                && (unit == slot.unit || self.works_in(slot, unit)?)
-            {
-                units.insert(unit, link.lasting);
+        for (unit, lasting) in self.all_silent_units()? {
+            if lasting <= PROVISIONAL_SPAN_MAX && (unit == slot.unit || self.works_in(slot, unit)?) {
+                units.insert(unit, lasting);
             }
         }
         Ok(units)
+    }
+
+    /// Each with the length of its silence. Its work may still wait there, however long that is.
+    pub(in crate::requests) fn all_silent_units(&self) -> Result<BTreeMap<UnitId, Duration>, Error> {
+        let (view, status, mut units) = (&**self.state(), self.consensus().status(), BTreeMap::new());
+        let voters: Vec<u64> = status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
+        let links = self.consensus().reachability().links(&voters, Instant::now());
+        for node in status.members.iter().map(|member| member.id).filter(|node| *node != status.node) {
+            let to_it = || links.iter().filter(|link| link.to == node);
+            let is_reached = to_it().any(|link| link.reachable);
+            let lasting = match to_it().find(|link| link.from == status.node) {
+                // On slow lines a silent node's last report can look fresh, and its link merely cut.
+                Some(own) => (!(own.reachable || (own.cut && is_reached))).then_some(own.lasting),
+                // A learner calls no other learner, and hears of it from the voters.
+                None => to_it().map(|link| link.lasting).max().filter(|_| !is_reached),
+            };
+            if let Some(lasting) = lasting.filter(|lasting| *lasting >= SILENCE_MIN.min(self.outbox().settings.after))
+                && self.level()? >= LEVEL_HISTORIES
+                && let Some(unit) = rows::home_unit(view, NodeId(node))?
+            {
+                units.insert(unit, lasting);
+            }
+        }
+        Ok(units)
+    }
+
+    /// Whether this node itself is the one that is cut off.
+    pub(in crate::requests) fn is_without_news(&self) -> bool {
+        self.is_local() || (self.is_cut_off() && !self.has_majority())
     }
 
     fn works_in(&self, slot: &Slot, unit: UnitId) -> Result<bool, Error> {

@@ -2,9 +2,9 @@
 
 use crate::requests::clinic::former_names::name_at;
 use crate::requests::undo::authors::{certificates, short_name};
-use crate::requests::{Error, Requests};
+use crate::requests::{Error, Gap, Requests};
 use plantao_domain::audit::{Action, AuditEntry, Module, Object, agendas_showing};
-use plantao_domain::{Actor, ActorId, ClusterTime, PatientId, rows};
+use plantao_domain::{Actor, ActorId, ClusterTime, PatientId, UnitId, rows};
 use std::collections::BTreeMap;
 
 pub const PAGE_MAX: usize = 2_000;
@@ -35,15 +35,33 @@ impl Requests {
             .map_err(|_| Error::Damaged)?
     }
 
+    /// What the list of [`Self::accesses`] may lack.
+    ///
+    /// # Errors
+    /// The rows cannot be read.
+    pub fn gaps_of_accesses(&self, actor: &Actor, patient: PatientId) -> Result<Vec<Gap>, Error> {
+        let (actor, mut gaps) = (self.in_role_for(actor, Module::Audit, Action::Read)?, self.gaps_of_network(None)?);
+        if let Some(unit) = self.limit_of(&actor, &rows::same_person(self.view(), patient)?)? {
+            gaps.push(Gap::OwnUnit { unit, name: self.unit_name(unit)? });
+        }
+        Ok(gaps)
+    }
+
+    /// The only unit whose entries the caller gets. An entry carries the reader's unit, and a unit answers for its own patients
+    /// wherever they are read.
+    fn limit_of(&self, actor: &Actor, registrations: &[PatientId]) -> Result<Option<UnitId>, Error> {
+        let mut only_in = actor.unit;
+        for id in registrations {
+            let home = rows::patient(&**self.state(), *id)?.map(|row| row.unit);
+            only_in.take_if(|own| home == Some(*own));
+        }
+        Ok(only_in)
+    }
+
     pub(in crate::requests) fn entries(&self, actor: &Actor, question: Question) -> Result<Vec<AuditEntry>, Error> {
         let (view, mut page) = (&**self.state(), BTreeMap::new());
         let registrations = rows::same_person(view, question.patient)?;
-        // An entry carries the reader's unit, and a unit answers for its own patients wherever they are read.
-        let mut only_in = actor.unit;
-        for id in &registrations {
-            let home = rows::patient(view, *id)?.map(|row| row.unit);
-            only_in.take_if(|own| home == Some(*own));
-        }
+        let only_in = self.limit_of(actor, &registrations)?;
         let mut keep = |entry: AuditEntry| {
             if entry.sequence > question.after_sequence
                 && entry.at >= question.since

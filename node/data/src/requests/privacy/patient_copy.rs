@@ -8,7 +8,7 @@
 
 use super::accesses::{Access, PAGE_MAX, Question};
 use crate::requests::pipeline::read::readable_registrations;
-use crate::requests::{ChartRecord, Error, ImageContent, OpenPatient, Requests};
+use crate::requests::{ChartRecord, Error, Gap, ImageContent, OpenPatient, Requests};
 use futures_util::future::try_join_all;
 use plantao_domain::audit::Object;
 use plantao_domain::outcome::What;
@@ -114,6 +114,14 @@ impl Requests {
         let section = from.section + u8::from(after.is_none());
         let next = CopyCursor { section, after: after.unwrap_or_default() };
         Ok((items, (usize::from(section) < SECTIONS.len()).then_some(next)))
+    }
+
+    /// What the copy may lack, for a caller whom [`Self::read_copy`] has answered.
+    ///
+    /// # Errors
+    /// The rows cannot be read.
+    pub fn gaps_of_copy(&self, number: u32) -> Result<Vec<Gap>, Error> {
+        matter::<CopyRow>(self.view(), number)?.map_or(Ok(Vec::new()), |row| self.gaps_of_chart(row.asked.patient))
     }
 
     /// The row of a file of the copy. A withdrawn one is not part of it.

@@ -164,7 +164,7 @@ pub(crate) fn block_draft(request: &v1::BlockTimeRequest) -> Checked<Draft> {
 
 pub(crate) fn days(
     requests: &Requests,
-    Days { bookings, imported_encaixes, patients, blocks, has_more }: Days,
+    Days { bookings, imported_encaixes, patients, blocks, has_more, gaps }: Days,
     as_of: Option<v1::AsOf>,
 ) -> v1::OpenAgendaResponse {
     let items = bookings.into_iter().map(|((id, row), service, arrived_at)| {
@@ -178,7 +178,13 @@ pub(crate) fn days(
             is_imported_encaixe: imported_encaixes.contains(&id),
         }
     });
-    v1::OpenAgendaResponse { as_of, items: items.collect(), blocks: self::blocks(blocks), more: has_more }
+    v1::OpenAgendaResponse {
+        as_of,
+        items: items.collect(),
+        blocks: self::blocks(blocks),
+        more: has_more,
+        gaps: super::gaps(gaps),
+    }
 }
 
 pub(crate) fn blocks(blocks: Vec<(Resource, Block, String)>) -> Vec<v1::Block> {

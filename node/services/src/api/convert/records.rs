@@ -60,6 +60,9 @@ pub(crate) fn chart(requests: &Requests, chart: Chart, as_of: Option<v1::AsOf>) 
         more_pinned: chart.has_more_pinned,
         has_pending: chart.undecided.has_writing,
         same_cpf_patient_ids: chart.undecided.same_cpf.iter().map(|id| wire(id.as_bytes())).collect(),
+        gaps: gaps(chart.gaps),
+        held: chart.held.0.into_iter().map(held_item).collect(),
+        held_count: u32::try_from(chart.held.1).unwrap_or(u32::MAX),
     }
 }
 

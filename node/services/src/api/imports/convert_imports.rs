@@ -9,7 +9,8 @@ use plantao_domain::rows::ItemCursor;
 use plantao_domain::{Actor, ClusterTime, Command, ImportId, PatientId, UnitId};
 use plantao_node_data::requests::Draft;
 use plantao_node_data::requests::imports::{
-    Booking, Comparison, ENCAIXE_REASON, Finding, ImportDraft, ImportsPage, Kind, Query, Step, UndoPart, Wanted,
+    Booking, Comparison, ENCAIXE_REASON, Finding, ImportDraft, ImportsPage, Kind, Nameless, Query, Step, UndoPart,
+    Wanted,
 };
 use plantao_node_data::requests::service::SERVICE_CHARS_MAX;
 use plantao_proto::imports::COMPARED_MAX;
@@ -18,7 +19,7 @@ use plantao_proto::public::v1;
 // The agenda recognises the reason that importers send.
 const _: () = assert!(ENCAIXE_REASON.eq_ignore_ascii_case(plantao_proto::imports::ENCAIXE_REASON));
 
-fn source(field: &'static str, name: &str) -> Checked<String> {
+pub(super) fn source(field: &'static str, name: &str) -> Checked<String> {
     if is_source_name(name) {
         Ok(name.to_owned())
     } else {
@@ -105,8 +106,10 @@ pub(super) fn queries(request: &v1::CompareItemsRequest) -> Checked<(String, Vec
 
 fn query(item: &v1::ItemQuery) -> Checked<Query> {
     let wanted = match item.kind() {
-        v1::ItemKind::Patient => Wanted::Patient { cpf: cpf("items.cpf", &item.cpf)? },
-        v1::ItemKind::Record => Wanted::Record,
+        v1::ItemKind::Patient => {
+            Wanted::Patient { cpf: cpf("items.cpf", &item.cpf)?, phone: line("items.phone", &item.phone, 0, 64)? }
+        }
+        v1::ItemKind::Record => Wanted::Record(item.nameless.as_ref().map(nameless).transpose()?),
         v1::ItemKind::Consent => Wanted::Consent,
         v1::ItemKind::Appointment => Wanted::Booking(booking(item.booking.as_ref())?),
         v1::ItemKind::Block => {
@@ -129,6 +132,15 @@ fn query(item: &v1::ItemQuery) -> Checked<Query> {
     })
 }
 
+fn nameless(record: &v1::NamelessRecord) -> Checked<Nameless> {
+    Ok(Nameless {
+        patient: convert::patient_id("items.nameless.patient_id", &record.patient_id)?,
+        kind: line("items.nameless.kind", &record.kind, 1, 64)?,
+        authored_at: convert::time("items.nameless.authored_ms", record.authored_ms)?,
+        essence: document("items.nameless.essence_sha256", &record.essence_sha256, 32, 32)?,
+    })
+}
+
 fn wire_patient(id: Option<PatientId>) -> Bytes {
     id.map(|id| wire(id.as_bytes())).unwrap_or_default()
 }
@@ -142,6 +154,7 @@ pub(super) fn comparison(comparison: Comparison, actor: &Actor) -> v1::CompareIt
         as_of: None,
         findings: comparison.findings.into_iter().map(finding).collect(),
         keeps_imports: comparison.keeps_imports,
+        holds_items: comparison.holds_items,
         may_encaixe: comparison.may_encaixe,
         may_register_places: comparison.may_register_places,
         own_unit_id: wire_unit(actor.unit),
@@ -178,6 +191,14 @@ fn finding(found: Finding) -> v1::ItemFinding {
         is_erased: found.named.is_erased,
         noted_patient_ids: found.named.others.iter().map(|id| wire(id.as_bytes())).collect(),
         is_shared: found.named.is_shared,
+        has_phone: found.has_phone,
+        is_dismissed: found.is_dismissed,
+        is_in_doubt: found.named.is_in_doubt,
+        alike: found
+            .alike
+            .into_iter()
+            .map(|(id, has_essence)| v1::AlikeRecord { id: wire(id.as_bytes()), has_essence })
+            .collect(),
     }
 }
 

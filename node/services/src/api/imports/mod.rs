@@ -1,5 +1,6 @@
 //! Imports: what the network has for the items of a source, the writes that only an import makes, their list and their undo.
 
+mod convert_held;
 mod convert_imports;
 
 pub(super) use convert_imports::put_draft;
@@ -68,6 +69,48 @@ writes! {
         let (actor, _) = self.begin(&request, None).await?;
         let part = Box::pin(self.0.undo_import(&actor, import, mode, after)).await.map_err(refuse)?;
         Ok(Response::new(convert_imports::undo_part(part)))
+    }
+
+    async fn hold_items(&self, request: Request<v1::HoldItemsRequest>) -> Result<Response<v1::HoldItemsResponse>, Status> {
+        let import = convert::import_id("import_id", &request.get_ref().import_id).map_err(refuse)?;
+        let drafts = convert_held::drafts(request.get_ref()).map_err(refuse)?;
+        let (actor, _) = self.begin(&request, None).await?;
+        Box::pin(self.0.hold_items(&actor, import, drafts)).await.map_err(refuse)?;
+        Ok(Response::new(v1::HoldItemsResponse {}))
+    }
+
+    async fn settle_held(&self, request: Request<v1::SettleHeldRequest>) -> Result<Response<v1::SettleHeldResponse>, Status> {
+        let (verdict, keys) = convert_held::settlement(request.get_ref()).map_err(refuse)?;
+        let (actor, _) = self.begin(&request, None).await?;
+        Box::pin(self.0.settle_held(&actor, verdict, keys)).await.map_err(refuse)?;
+        Ok(Response::new(v1::SettleHeldResponse {}))
+    }
+
+    async fn list_held(&self, request: Request<v1::ListHeldRequest>) -> Result<Response<v1::ListHeldResponse>, Status> {
+        let message = request.get_ref();
+        let (requests, (actor, reading)) = self.open(&request, message.read.as_ref()).await?;
+        let (size, token) = convert::page(message.page.as_ref()).map_err(refuse)?;
+        let shelf = convert_held::shelf(message);
+        let listed = requests.list_held(&actor, (shelf, message.source.as_deref()), (&token, size)).await;
+        let ((items, next), as_of) = (listed.map_err(refuse)?, convert::as_of(&reading, self.0.node()));
+        let items = items.into_iter().map(convert::held_item).collect();
+        Ok(Response::new(v1::ListHeldResponse { as_of, items, next_page_token: next.into() }))
+    }
+
+    async fn get_source(&self, request: Request<v1::GetSourceRequest>) -> Result<Response<v1::GetSourceResponse>, Status> {
+        let of = convert_held::source_of(request.get_ref()).map_err(refuse)?;
+        let (requests, (actor, reading)) = self.open(&request, request.get_ref().read.as_ref()).await?;
+        let source = requests.source(&actor, of).await.map_err(refuse)?;
+        Ok(Response::new(convert_held::wire_source(source, convert::as_of(&reading, self.0.node()))))
+    }
+
+    async fn note_source(&self, request: Request<v1::NoteSourceRequest>) -> Result<Response<v1::NoteSourceResponse>, Status> {
+        let (who, message) = (caller(&request)?, request.get_ref());
+        let header = convert::header(message.header.as_ref(), self.0.clock().now()).map_err(refuse)?;
+        let (note, notes) = convert_held::source_note(message).map_err(refuse)?;
+        let canonical = prost::Message::encode_to_vec(message);
+        let written = Box::pin(self.0.note_source((&who, header, &canonical), note, notes)).await;
+        Ok(Response::new(v1::NoteSourceResponse { outcome: convert::outcome(written.map_err(refuse)?) }))
     }
 }
 

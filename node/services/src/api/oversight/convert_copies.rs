@@ -109,6 +109,7 @@ pub(super) async fn page_of_copy(
         items: found.into_iter().map(item).collect::<Checked<_>>()?,
         next_page_token: next.map(|next| next.token().into()).unwrap_or_default(),
         names: names.into_values().flatten().collect(),
+        gaps: crate::api::convert::gaps(requests.gaps_of_copy(request.number)?),
     })
 }
 

@@ -1,21 +1,30 @@
-//! The rows of an XLSX workbook. Sheets are streamed; only shared strings and styles are held in memory.
+//! Workbooks: XLSX, XLS, ODS, and the web pages that programs save under the name `.xls`. Each sheet gives [`Rows`].
+
+mod html;
+mod marks;
+mod ods;
+mod xls;
+mod xlsx;
+mod xml;
 
 use super::cells;
-use super::rows::{COLUMNS_MAX, Origin, Row, Rows};
+use super::rows::{COLUMNS_MAX, Row, Rows};
 use crate::LINE_BYTES_MAX;
 use crate::fault::Fault;
-use calamine::{DataRef, ExcelDateTime, Reader, SheetType, SheetVisible, Xlsx};
+use calamine::{DataRef, ExcelDateTime};
 use std::io::{self, Read, Seek};
-use std::ops::ControlFlow;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use zip::ZipArchive;
 
 /// A workbook has a few members for each sheet, and one for each picture.
 const MEMBERS_MAX: usize = 10_000;
 
-/// An XLSX file whose size is within the limits.
-pub(crate) struct Workbook<R> {
-    xlsx: Xlsx<R>,
+/// A workbook whose size is within the limits.
+pub(crate) enum Workbook<R> {
+    Xlsx(Box<xlsx::Xlsx<R>>),
+    Xls(Box<xls::Xls>),
+    Ods(ods::Ods<R>),
+    Html(html::Html<R>),
 }
 
 /// A sheet of a workbook.
@@ -27,19 +36,71 @@ pub(crate) struct Sheet {
 impl<R: Read + Seek> Workbook<R> {
     /// All members together may expand to `bytes_max`, and those that are held in memory to `held_bytes_max`.
     pub(crate) fn open(mut file: R, bytes_max: u64, held_bytes_max: u64) -> Result<Self, Fault> {
-        check_sizes(&mut file, bytes_max, held_bytes_max)?;
-        file.rewind().map_err(|_| Fault::Unreadable)?;
-        Ok(Self { xlsx: guarded(|| Xlsx::new(file))? })
+        let mut magic = [0; 2];
+        file.read_exact(&mut magic).and_then(|()| file.rewind()).map_err(|_| Fault::Damaged)?;
+        Ok(match &magic {
+            b"\xd0\xcf" => Self::Xls(Box::new(xls::Xls::open(file, held_bytes_max)?)),
+            b"PK" => {
+                let mut archive = guarded(|| ZipArchive::new(file))?;
+                check_sizes(&mut archive, bytes_max, held_bytes_max)?;
+                match archive.index_for_name("content.xml") {
+                    Some(_) => Self::Ods(ods::Ods::open(archive)?),
+                    None => Self::Xlsx(Box::new(xlsx::Xlsx::open(archive)?)),
+                }
+            }
+            _ => Self::Html(html::Html(file)),
+        })
     }
 
     pub(crate) fn sheets(&self) -> Vec<Sheet> {
-        self.xlsx.sheets_metadata().iter().map(|sheet| Sheet { name: sheet.name.clone() }).collect()
+        let names = match self {
+            Self::Xlsx(book) => book.names(),
+            Self::Xls(book) => book.names(),
+            Self::Ods(book) => book.names(),
+            Self::Html(_) => vec!["1".to_owned()],
+        };
+        names.into_iter().map(|name| Sheet { name }).collect()
     }
 
     /// The rows of a sheet, by its index in [`Self::sheets`]. A damaged sheet ends a pass with an error of the kind
     /// `InvalidData` that holds [`Fault::Damaged`].
-    pub(crate) fn rows(&mut self, sheet: usize) -> impl Rows + '_ {
-        SheetRows { sheet: self.xlsx.sheets_metadata().get(sheet).cloned(), xlsx: &mut self.xlsx }
+    pub(crate) fn rows(&mut self, sheet: usize) -> Box<dyn Rows + '_> {
+        match self {
+            Self::Xlsx(book) => Box::new(book.rows(sheet)),
+            Self::Xls(book) => Box::new(book.rows(sheet)),
+            Self::Ods(book) => Box::new(book.rows(sheet)),
+            Self::Html(page) => Box::new(page.rows()),
+        }
+    }
+}
+
+fn invalid(fault: Fault) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, fault)
+}
+
+/// A row that takes cells within the limits of a row.
+#[derive(Default)]
+struct Filling {
+    row: Row,
+    bytes: usize,
+}
+
+impl Filling {
+    fn put(&mut self, column: usize, text: String) {
+        self.bytes = self.bytes.saturating_add(text.len());
+        if column >= COLUMNS_MAX {
+            self.row.fault = Some(Fault::ExtraValues);
+        } else if self.bytes > LINE_BYTES_MAX {
+            self.row.fault = Some(Fault::TooLong);
+        } else {
+            self.row.cells.resize(self.row.cells.len().max(column + 1), String::new());
+            self.row.cells[column] = text;
+        }
+    }
+
+    /// Gives the row, and begins an empty one.
+    fn finish(&mut self, line: u32) -> Row {
+        Row { line, ..std::mem::take(self).row }
     }
 }
 
@@ -49,8 +110,7 @@ fn guarded<T, E>(call: impl FnOnce() -> Result<T, E>) -> Result<T, Fault> {
 }
 
 /// Checks the declared sizes, which is quick, and then that no member is larger than it declares.
-fn check_sizes(file: impl Read + Seek, bytes_max: u64, held_bytes_max: u64) -> Result<(), Fault> {
-    let mut archive = guarded(|| ZipArchive::new(file))?;
+fn check_sizes(archive: &mut ZipArchive<impl Read + Seek>, bytes_max: u64, held_bytes_max: u64) -> Result<(), Fault> {
     if archive.len() > MEMBERS_MAX {
         return Err(Fault::TooLarge);
     }
@@ -79,6 +139,7 @@ fn check_sizes(file: impl Read + Seek, bytes_max: u64, held_bytes_max: u64) -> R
 fn is_held(name: &str) -> bool {
     let name = name.to_ascii_lowercase();
     ["sharedstrings.xml", "styles.xml", "workbook.xml", ".rels"].iter().any(|end| name.ends_with(end))
+        || name.contains("comment")
 }
 
 fn check_member(mut member: impl Read, declared: u64, is_xml: bool) -> Result<(), Fault> {
@@ -95,58 +156,6 @@ fn check_member(mut member: impl Read, declared: u64, is_xml: bool) -> Result<()
         if bytes > declared || bytes_without_tag > LINE_BYTES_MAX {
             return Err(Fault::TooLarge);
         }
-    }
-}
-
-struct SheetRows<'a, R> {
-    xlsx: &'a mut Xlsx<R>,
-    sheet: Option<calamine::Sheet>,
-}
-
-impl<R: Read + Seek> Rows for SheetRows<'_, R> {
-    fn origin(&self) -> Origin {
-        let is_hidden = self.sheet.as_ref().is_some_and(|sheet| sheet.visible != SheetVisible::Visible);
-        Origin::Sheet { is_hidden, counts_from_1904: self.xlsx.has_1904_epoch() }
-    }
-
-    fn each(&mut self, visit: &mut dyn FnMut(Row) -> ControlFlow<()>) -> io::Result<()> {
-        let damaged = |fault| io::Error::new(io::ErrorKind::InvalidData, fault);
-        let sheet = self.sheet.as_ref().ok_or_else(|| damaged(Fault::Damaged))?;
-        if sheet.typ != SheetType::WorkSheet {
-            return Ok(());
-        }
-        let xlsx = &mut *self.xlsx;
-        let mut reader = guarded(move || Xlsx::worksheet_cells_reader(xlsx, &sheet.name)).map_err(damaged)?;
-        let (mut row, mut row_bytes) = (Row::default(), 0);
-        while let Some(cell) = guarded(|| reader.next_cell_with_formula_metadata()).map_err(damaged)? {
-            let (line, column) = (cell.pos.0.saturating_add(1), cell.pos.1 as usize);
-            if line < row.line {
-                return Err(damaged(Fault::Damaged));
-            }
-            if line > row.line {
-                let finished = std::mem::replace(&mut row, Row { line, ..Row::default() });
-                row_bytes = 0;
-                if visit(finished).is_break() {
-                    return Ok(());
-                }
-            }
-            let text = match cell.value {
-                DataRef::Empty if cell.formula.is_some() => cells::ERROR.to_owned(),
-                DataRef::Empty => continue,
-                value => text_of(value),
-            };
-            row_bytes += text.len();
-            if column >= COLUMNS_MAX {
-                row.fault = Some(Fault::ExtraValues);
-            } else if row_bytes > LINE_BYTES_MAX {
-                row.fault = Some(Fault::TooLong);
-            } else {
-                row.cells.resize(row.cells.len().max(column + 1), String::new());
-                row.cells[column] = text;
-            }
-        }
-        let _ = visit(row);
-        Ok(())
     }
 }
 

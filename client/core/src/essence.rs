@@ -1,0 +1,32 @@
+//! What a record without an id says, apart from what changes around it. Importers and nodes must compute the same.
+
+use serde_json::Value;
+use sha2::{Digest, Sha256};
+
+/// A row's other cells, such as an age, and the way in which the row names its patient.
+const INCIDENTAL: [&str; 3] = ["note", "subject", "patient"];
+
+/// The SHA-256 of a FHIR document without its incidental parts. Any other document counts as a whole.
+pub fn essence(document: &[u8]) -> [u8; 32] {
+    let Ok(Value::Object(mut fields)) = serde_json::from_slice(document) else {
+        return Sha256::digest(document).into();
+    };
+    fields.retain(|name, _| !INCIDENTAL.contains(&name.as_str()));
+    let mut rest = Value::Object(fields);
+    rest.sort_all_objects();
+    Sha256::digest(rest.to_string()).into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::essence;
+
+    #[test]
+    fn another_age_is_the_same_note_and_another_dose_is_not() {
+        let note =
+            |text, age| essence(format!(r#"{{"summary":"{text}","note":[{{"text":"Idade: {age}"}}]}}"#).as_bytes());
+        assert_eq!(note("Prednisona 5 mg", 44), note("Prednisona 5 mg", 45));
+        assert_ne!(note("Prednisona 5 mg", 44), note("Prednisona 50 mg", 44));
+        assert_ne!(essence(b"no JSON"), essence(b"nor this"));
+    }
+}

@@ -1,0 +1,107 @@
+//! Finds the name of a known patient in the title of an event. Such a name outweighs every guess from the words around it.
+
+use super::subject::{self, BLOCKS, CALLED_OFF, ERRANDS, LINKS, is_in};
+use crate::fault::Fault;
+use crate::folders::is_common_name;
+use crate::item::Status;
+use crate::values::{self, key};
+use std::ops::Range;
+
+const NAME_WORDS_MAX: usize = 8;
+/// Beside a name, these say that the booking may be for somebody else.
+#[rustfmt::skip]
+const RELATIVES: &[&str] = &[
+    "mae", "pai", "filho", "filha", "filhos", "neto", "neta", "junior", "jr", "sobrinho", "sobrinha", "esposa", "esposo", "marido",
+    "irma", "irmao", "avo", "tia", "tio", "amiga", "amigo", "namorada", "namorado", "bebe", "rn", "responsavel", "resp",
+    "acompanhante", "indicacao", "indicado", "indicada",
+];
+const CROSSES: [char; 4] = ['❌', '✖', '🚫', '⛔'];
+
+/// A known patient whom a title names.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Named {
+    /// As the title writes it.
+    pub name: String,
+    /// What the title says besides.
+    pub service: String,
+    /// What a word of the title says.
+    pub status: Option<Status>,
+    /// Why the booking may not be this patient's, or may be cancelled.
+    pub doubt: Option<Fault>,
+}
+
+/// `None` if the title names no known patient, or is an errand or a pause that only mentions one.
+pub fn named_in(title: &str, is_known: &dyn Fn(&str) -> bool) -> Option<Named> {
+    let words = words_of(title);
+    let (first, others) = match &names(title, &words, is_known)[..] {
+        [first, others @ ..] => (first.clone(), !others.is_empty()),
+        [] => return None,
+    };
+    let (start, end) = (words[first.start].start, words[first.end - 1].end);
+    let (before, name, after) = (&title[..start], &title[start..end], &title[end..]);
+    let keys = |text: &str| key(text).split(' ').map(str::to_owned).collect::<Vec<_>>();
+    let (keys_before, keys_after) = (keys(before), keys(after));
+    if is_in(ERRANDS, &keys_before[0]) || keys_before.iter().any(|word| is_in(BLOCKS, word)) {
+        return None;
+    }
+    let has = |list: &[&str]| keys_before.iter().chain(&keys_after).any(|word| is_in(list, word));
+    let mut parts = subject::parts_of(&format!("{before} | {after}"));
+    let mut stated = parts.iter().enumerate().filter_map(|(at, part)| Some((at, values::status(part)?)));
+    let stated = stated.next().filter(|_| stated.next().is_none());
+    let status =
+        stated.map(|(_, status)| status).or_else(|| parts.iter_mut().find_map(|it| subject::take_status(it, name)));
+    if let Some((at, _)) = stated.filter(|(_, status)| *status != Status::Booked) {
+        parts.remove(at);
+    }
+    let is_called_off = matches!(status, Some(Status::Cancelled | Status::NoShow));
+    let doubt = match () {
+        () if others || has(RELATIVES) || goes_on(title, &words, &first) => Some(Fault::AmbiguousPatient),
+        () if !is_called_off && (has(CALLED_OFF) || title.contains(CROSSES)) => Some(Fault::MayBeCancelled),
+        () => None,
+    };
+    Some(Named { name: name.to_owned(), service: subject::service_beside("", &parts), status, doubt })
+}
+
+/// The bytes of each word.
+fn words_of(title: &str) -> Vec<Range<usize>> {
+    let is_of_word = |c: char| c.is_alphabetic() || matches!(c, '\'' | '’' | '\u{300}'..='\u{36f}');
+    let mut words: Vec<Range<usize>> = Vec::new();
+    for (at, letter) in title.char_indices().filter(|(_, letter)| is_of_word(*letter)) {
+        match words.last_mut() {
+            Some(word) if word.end == at => word.end += letter.len_utf8(),
+            _ => words.push(at..at + letter.len_utf8()),
+        }
+    }
+    words
+}
+
+/// Whether only what joins the parts of a name stands between a word and the next one.
+fn is_joined(title: &str, words: &[Range<usize>], at: usize) -> bool {
+    words.get(at + 1).is_some_and(|next| matches!(&title[words[at].end..next.start], " " | "-" | "." | ". "))
+}
+
+/// The longest known names, as ranges of words.
+fn names(title: &str, words: &[Range<usize>], is_known: &dyn Fn(&str) -> bool) -> Vec<Range<usize>> {
+    let (mut found, mut first) = (Vec::new(), 0);
+    while first < words.len() {
+        let further = (first..).take(NAME_WORDS_MAX).take_while(|at| is_joined(title, words, *at)).count();
+        let last = (first + 1..=first + further).rfind(|last| is_known(&title[words[first].start..words[*last].end]));
+        found.extend(last.map(|last| first..last + 1));
+        first = last.unwrap_or(first) + 1;
+    }
+    found
+}
+
+/// Whether a word beside the known name may make it another person's, as in "Maria Joana Freitas" or "Joana Freitas Lima".
+fn goes_on(title: &str, words: &[Range<usize>], name: &Range<usize>) -> bool {
+    let word = |at: usize| &title[words[at].clone()];
+    let is_before = name.start.checked_sub(1).is_some_and(|at| is_joined(title, words, at) && is_common_name(word(at)));
+    let behind = (name.end..).take_while(|at| is_joined(title, words, at - 1)).map(word).find(|it| !is_in(LINKS, it));
+    // Where the name is written like the words around it, letter case says nothing.
+    let has_case = word(name.end - 1).starts_with(char::is_uppercase);
+    let is_behind = behind.is_some_and(|it| {
+        is_common_name(it)
+            || (it.chars().count() > 1 && subject::is_of_name(it) && (!has_case || it.starts_with(char::is_uppercase)))
+    });
+    is_before || is_behind
+}

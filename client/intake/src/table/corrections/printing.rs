@@ -1,0 +1,95 @@
+//! Writes the matching of an export as a file of corrections. Each open question is a comment for a person to fill in.
+
+use super::{Corrections, MarkAnswer, Section};
+use crate::item::Status;
+use crate::outline::{Layout, Meaning, Outline, TableKind};
+use crate::values::{DateOrder, key};
+use std::fmt::Write;
+
+const QUESTION: &str = "# DECIDA, e tire o # do início da linha";
+
+impl Corrections {
+    /// How the tables were matched, as a file of corrections to edit.
+    pub fn to_toml(&self, outlines: &[Outline]) -> String {
+        let mut file =
+            String::from("# Corrija o que estiver errado. Uma coluna com \"guardar\" fica apenas no documento.\n");
+        for outline in outlines {
+            if let Some(layout) = &outline.table {
+                // Writing to a string cannot fail.
+                let _ = self.of(&outline.name).write(&mut file, &outline.name, layout);
+            }
+        }
+        file
+    }
+}
+
+impl Section {
+    fn write(&self, file: &mut String, part_name: &str, layout: &Layout) -> std::fmt::Result {
+        let (name, Layout { kind, columns, questions, .. }) = (quoted(part_name), layout);
+        let kind = *kind;
+        writeln!(file, "\n[{name}]")?;
+        match kind {
+            _ if self.is_ignored => writeln!(file, "tipo = \"ignorar\"")?,
+            Some(kind) => writeln!(file, "tipo = \"{}\"", kind.portuguese_name())?,
+            None => {
+                writeln!(file, "# tipo = \"pacientes\"  # ou profissionais, agenda, prontuarios, arquivos, ignorar")?
+            }
+        }
+        let order = if self.date_order() == DateOrder::DayFirst { "dia" } else { "mes" };
+        writeln!(file, "datas = \"{order}\"  # o que vem primeiro: dia ou mes")?;
+        if kind == Some(TableKind::Agenda) {
+            writeln!(file, "duracao = {}  # minutos de um agendamento sem fim", self.minutes())?;
+        }
+        for (key, answer, is_asked) in
+            [("anotacoes", self.notes, questions.has_notes), ("riscadas", self.struck, questions.has_struck_rows)]
+        {
+            match answer {
+                Some(MarkAnswer::Import) => writeln!(file, "{key} = \"importar\"")?,
+                Some(MarkAnswer::Ignore) => writeln!(file, "{key} = \"ignorar\"")?,
+                None if is_asked => writeln!(file, "# {key} = \"importar\"  {QUESTION}: importar ou ignorar")?,
+                None => {}
+            }
+        }
+        writeln!(file, "\n[{name}.colunas]")?;
+        let meanings = kind.map_or(&Meaning::ALL[..], Meaning::of).iter().map(|meaning| meaning.portuguese_name());
+        writeln!(file, "# {}", meanings.collect::<Vec<_>>().join(", "))?;
+        let keys: Vec<String> = columns.iter().map(|column| key(&column.title)).collect();
+        for (at, column) in columns.iter().enumerate() {
+            let is_unique =
+                !column.title.starts_with('#') && keys.iter().filter(|other| **other == keys[at]).count() == 1;
+            let title = if is_unique { column.title.clone() } else { format!("#{}", at + 1) };
+            // As long as the kind is open, the titles keep their say. A printed guess must not count as an answer.
+            let is_asked = questions.columns.contains(&at);
+            let comment = if kind.is_none() || is_asked { "# " } else { "" };
+            let question = if is_asked { format!("  {QUESTION}") } else { String::new() };
+            let meaning = column.meaning.map_or("guardar", Meaning::portuguese_name);
+            writeln!(file, "{comment}{} = \"{meaning}\"{question}", quoted(&title))?;
+        }
+        let unknown: Vec<_> = questions.statuses.iter().filter(|it| it.status.is_none()).collect();
+        if !self.statuses.is_empty() || !unknown.is_empty() {
+            writeln!(file, "\n[{name}.situacoes]")?;
+        }
+        for it in unknown {
+            writeln!(file, "# {} = \"agendado\"  {QUESTION}", quoted(&it.word))?;
+        }
+        self.statuses
+            .iter()
+            .try_for_each(|(word, status)| writeln!(file, "{} = \"{}\"", quoted(word), status_word(*status)))
+    }
+}
+
+/// A JSON string is a TOML string too, except that TOML also escapes DEL.
+fn quoted(text: &str) -> String {
+    serde_json::Value::from(text).to_string().replace('\u{7f}', "\\u007f")
+}
+
+const fn status_word(status: Status) -> &'static str {
+    match status {
+        Status::Booked => "agendado",
+        Status::Confirmed => "confirmado",
+        Status::Arrived => "chegou",
+        Status::Closed => "atendido",
+        Status::Cancelled => "cancelado",
+        Status::NoShow => "faltou",
+    }
+}

@@ -1,0 +1,107 @@
+//! What a table leaves in doubt, and how a correction ends that doubt.
+
+use super::*;
+
+const AGENDA: &str = "Data;Hora;Paciente;Profissional";
+const BOOKING: &str = "03/05/2077;09:00;Maria Silva;Ana Lima";
+
+/// For each entry its kind, and what is in doubt about it.
+pub(super) fn doubts(outcome: Outcome) -> Vec<String> {
+    let told = |entry: Entry| {
+        let kind = match entry.item.unwrap() {
+            Item::Patient(_) => "patient".to_owned(),
+            Item::Record(record) => record.kind,
+            Item::Booking(booking) if booking.patient.is_none() => "block".to_owned(),
+            Item::Booking(booking) => format!("{:?}", booking.status),
+            other => format!("{other:?}"),
+        };
+        match entry.doubt {
+            None => kind,
+            Some(Doubt::Meaning(problem)) => format!("waits: {:?}", problem.fault),
+            Some(Doubt::Possible { .. }) => format!("{kind}?"),
+            Some(Doubt::Dismissed) => format!("no {kind}"),
+        }
+    };
+    outcome.entries.unwrap().into_iter().map(told).collect()
+}
+
+fn corrected(text: &str, corrections: &str) -> Vec<String> {
+    doubts(read_corrected("dados.csv", text, &Corrections::parse(corrections).unwrap()))
+}
+
+#[test]
+fn whatever_may_be_an_allergy_is_a_question_and_a_denial_is_none() {
+    for (titles, values, is_question) in [
+        ("Você tem alergia a algum medicamento? Qual?", "Dipirona", true),
+        ("Hipersensibilidade conhecida", "látex", true),
+        ("Observações", "alérgica a penicilina", true),
+        ("Obs", "ALÉRG. dipirona", true),
+        ("Convênio", "teve choque anafilático", true),
+        ("Obs", "veio do alergista", false),
+        ("Possui alguma alergia?", "Não que eu saiba", false),
+        ("Observações", "nega alergias", false),
+        ("Indicação", "Instagram", false),
+    ] {
+        let found = doubts(read(&format!("Nome;Nascimento;{titles}\nMaria Silva;15/03/1985;{values}\n")));
+        assert_eq!(found[1..], ["AllergyIntolerance?"][..usize::from(is_question)], "{titles}: {values}");
+    }
+    let form = "Nome;Nascimento;Tem alergia a algo?\nMaria Silva;15/03/1985;Dipirona\n";
+    let answer = |meaning: &str| corrected(form, &format!("colunas = {{ \"#3\" = \"{meaning}\" }}"));
+    assert_eq!(answer("alergias"), ["patient", "AllergyIntolerance"]);
+    assert_eq!(answer("guardar"), ["patient", "no AllergyIntolerance"]);
+}
+
+#[test]
+fn the_name_of_a_table_or_the_type_of_a_row_may_make_a_text_an_allergy() {
+    let found = |name: &str, kind: &str| {
+        let text = format!(
+            "Código do paciente;Data;{kind}Descrição\n1;01/02/2024;{}Dipirona\n",
+            kind.replace("Tipo", "Alergia")
+        );
+        doubts(read_corrected(name, &text, &Corrections::default()))
+    };
+    assert_eq!(found("prontuario.csv", ""), ["ClinicalImpression"]);
+    for found in [found("alergias.csv", ""), found("prontuario.csv", "Tipo;")] {
+        assert_eq!(found, ["ClinicalImpression", "AllergyIntolerance?"]);
+    }
+}
+
+#[test]
+fn a_booking_waits_if_its_row_may_mean_something_else() {
+    for (titles, values, fault, correction, answered) in [
+        ("Status", "Falta pagar", "Status", r#"situacoes = { "falta pagar" = "agendado" }"#, "Booked"),
+        ("Status", "Faltou", "FutureStatus", r#"situacoes = { "faltou" = "cancelado" }"#, "Cancelled"),
+        ("Motivo do cancelamento", "viagem", "MayBeCancelled", r##"colunas = { "#5" = "cancelamento" }"##, "Cancelled"),
+        ("Data da sessão", "10/05/2077", "RivalColumns", r##"colunas = { "#1" = "guardar" }"##, "Booked"),
+    ] {
+        let text = format!("{AGENDA};{titles}\n{BOOKING};{values}\n");
+        assert_eq!(doubts(read(&text)), [format!("waits: {fault}")]);
+        assert_eq!(corrected(&text, correction), [answered], "{correction}");
+    }
+    assert_eq!(doubts(read(&format!("{AGENDA};Data da sessão\n{BOOKING};2077-05-03\n"))), ["Booked"], "they agree");
+}
+
+#[test]
+fn an_empty_hour_is_free_and_one_with_a_reason_is_blocked() {
+    let text = format!("{AGENDA}\n{BOOKING}\n03/05/2077;10:00;;Ana Lima\n03/05/2077;12:00;Almoço;Ana Lima\n");
+    assert_eq!(doubts(read(&text)), ["Booked", "block"]);
+}
+
+#[test]
+fn a_table_of_finances_that_names_patients_needs_attention() {
+    let verdict = |text: &str| read_corrected("financeiro.csv", text, &Corrections::default()).entries.unwrap_err();
+    assert!(matches!(verdict("Produto;Quantidade;Valor\nGaze;3;10,00\n"), Verdict::Ignored(_)));
+    assert!(matches!(verdict("Produto;Quantidade;Aplicado em\nToxina;3;Maria Silva\n"), Verdict::Unread(..)));
+}
+
+#[test]
+fn the_answers_about_a_table_hold_for_its_next_export() {
+    let (name, text) = ("agenda-2077-05.csv", format!("{AGENDA};Status\n{BOOKING};X\n"));
+    let given = Corrections::parse(&format!("[\"{name}\".situacoes]\nX = \"cancelado\"")).unwrap();
+    let table = read_corrected(name, &text, &given).layout.map(Box::new);
+    let (format, verdict, entries) = (crate::Format::Csv, Verdict::Read, Default::default());
+    let outline = crate::Outline { name: name.into(), format, verdict, entries, passed_over: 0, table };
+    let later = Corrections::default().over(given.for_later(&[outline]));
+    assert_eq!(doubts(read_corrected("agenda-2077-06.csv", &text, &later)), ["Cancelled"]);
+    assert_eq!(doubts(read_corrected("outra.csv", &text, &later)), ["waits: Status"]);
+}

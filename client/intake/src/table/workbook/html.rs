@@ -1,0 +1,117 @@
+//! The rows of a web page. Many programs answer "export to Excel" with one, and close few of their tags.
+
+use super::Filling;
+use crate::LINE_BYTES_MAX;
+use crate::table::packed::without_entities;
+use crate::table::rows::{COLUMNS_MAX, Origin, Row, Rows};
+use crate::text::Decoded;
+use std::io::{self, BufRead, Read, Seek};
+use std::ops::ControlFlow::{self, Continue};
+
+pub(crate) struct Html<R>(pub(super) R);
+
+impl<R: Read + Seek> Html<R> {
+    pub(super) fn rows(&mut self) -> impl Rows + '_ {
+        Html(&mut self.0)
+    }
+}
+
+impl<R: Read + Seek> Rows for Html<R> {
+    fn origin(&self) -> Origin {
+        Origin::Sheet { is_hidden: false, counts_from_1904: false }
+    }
+
+    fn each(&mut self, visit: &mut dyn FnMut(Row) -> ControlFlow<()>) -> io::Result<()> {
+        self.0.rewind()?;
+        let (mut text, mut page, mut piece) = (Decoded::new(&mut self.0), Page::default(), Vec::new());
+        // Each piece is a tag without its `<`, and the text up to the next tag.
+        while (&mut text).take(2 * LINE_BYTES_MAX as u64).read_until(b'<', &mut piece)? > 0 {
+            if page.take(&String::from_utf8_lossy(piece.strip_suffix(b"<").unwrap_or(&piece)), visit).is_break() {
+                return Ok(());
+            }
+            piece.clear();
+        }
+        // A page that was cut short may end inside a value.
+        page.filling.row.fault = Some(crate::fault::Fault::Truncated);
+        let _ = page.end_row(visit);
+        Ok(())
+    }
+}
+
+#[derive(Default)]
+struct Page {
+    filling: Filling,
+    line: u32,
+    column: usize,
+    /// The text of the open cell, and how many columns it spans.
+    cell: Option<(String, usize)>,
+    /// For each column, the last line that a cell from above covers.
+    covered_to: Vec<u32>,
+    /// Inside a script or a style.
+    is_code: bool,
+}
+
+impl Page {
+    fn take(&mut self, piece: &str, visit: &mut dyn FnMut(Row) -> ControlFlow<()>) -> ControlFlow<()> {
+        let is_tag = piece.starts_with(|c: char| c.is_ascii_alphabetic() || "/!?".contains(c));
+        let Some((tag, text)) = piece.split_once('>').filter(|_| is_tag) else {
+            self.write(&format!("<{piece}"));
+            return Continue(());
+        };
+        let tag = tag.to_ascii_lowercase();
+        match tag.split_whitespace().next().unwrap_or_default().trim_end_matches('/') {
+            "script" | "style" => self.is_code = true,
+            "/script" | "/style" => self.is_code = false,
+            _ if self.is_code => {}
+            "tr" | "/tr" | "/table" => self.end_row(visit)?,
+            "td" | "th" => self.begin_cell(&tag),
+            "/td" | "/th" => self.end_cell(),
+            "br" | "/p" | "/div" | "/li" => self.cell.iter_mut().for_each(|(text, _)| text.push('\n')),
+            "s" | "del" | "strike" => self.filling.row.marks.is_struck = true,
+            _ => {}
+        }
+        self.filling.row.marks.is_struck |= tag.contains("line-through");
+        self.write(text);
+        Continue(())
+    }
+
+    fn write(&mut self, text: &str) {
+        if let Some((cell, _)) = self.cell.as_mut().filter(|(cell, _)| !self.is_code && cell.len() <= LINE_BYTES_MAX) {
+            cell.push_str(&text.replace(['\r', '\n', '\t'], " "));
+        }
+    }
+
+    fn begin_cell(&mut self, tag: &str) {
+        self.end_cell();
+        while self.covered_to.get(self.column).is_some_and(|last| *last > self.line) {
+            self.column += 1;
+        }
+        let span = |name: &str| {
+            let value = tag.split_once(name)?.1.trim_start_matches(['=', '"', '\'', ' ']);
+            value.split(|c: char| !c.is_ascii_digit()).next()?.parse::<u16>().ok()
+        };
+        let [width, height] = ["colspan", "rowspan"].map(|name| span(name).unwrap_or(1).max(1));
+        let end = (self.column + usize::from(width)).min(COLUMNS_MAX);
+        self.covered_to.resize(self.covered_to.len().max(end), 0);
+        self.covered_to[self.column.min(end)..end].fill(self.line.saturating_add(height.into()));
+        self.cell = Some((String::new(), width.into()));
+    }
+
+    fn end_cell(&mut self) {
+        let Some((text, width)) = self.cell.take() else { return };
+        let lines =
+            text.lines().map(|line| without_entities(&line.split_ascii_whitespace().collect::<Vec<_>>().join(" ")));
+        self.filling.put(self.column, lines.collect::<Vec<_>>().join("\n"));
+        self.column = (self.column + width).min(COLUMNS_MAX);
+    }
+
+    fn end_row(&mut self, visit: &mut dyn FnMut(Row) -> ControlFlow<()>) -> ControlFlow<()> {
+        self.end_cell();
+        let row = self.filling.finish(self.line.saturating_add(1));
+        if std::mem::take(&mut self.column) == 0 {
+            return Continue(());
+        }
+        self.line = row.line;
+        visit(row)
+    }
+}

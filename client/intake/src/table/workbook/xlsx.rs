@@ -1,0 +1,84 @@
+//! The rows of an XLSX workbook. Sheets are streamed; only shared strings, styles and notes are held in memory.
+
+use super::marks::{self, SheetMarks};
+use super::{Filling, guarded, invalid, text_of};
+use crate::fault::Fault;
+use crate::table::cells;
+use crate::table::rows::{Origin, Row, Rows};
+use calamine::{DataRef, Reader, SheetType, SheetVisible};
+use std::collections::HashMap;
+use std::io::{self, Read, Seek};
+use std::ops::ControlFlow;
+use zip::ZipArchive;
+
+pub(crate) struct Xlsx<R> {
+    cells: calamine::Xlsx<R>,
+    /// By the name of the sheet.
+    marks: HashMap<String, SheetMarks>,
+}
+
+impl<R: Read + Seek> Xlsx<R> {
+    pub(super) fn open(mut archive: ZipArchive<R>) -> Result<Self, Fault> {
+        let marks = marks::read(&mut archive)?;
+        let mut file = archive.into_inner();
+        file.rewind().map_err(|_| Fault::Unreadable)?;
+        Ok(Self { cells: guarded(|| calamine::Xlsx::new(file))?, marks })
+    }
+
+    pub(super) fn names(&self) -> Vec<String> {
+        self.cells.sheet_names()
+    }
+
+    pub(super) fn rows(&mut self, sheet: usize) -> impl Rows + '_ {
+        let sheet = self.cells.sheets_metadata().get(sheet).cloned();
+        let marks = sheet.as_ref().and_then(|sheet| self.marks.get(&sheet.name));
+        SheetRows { sheet, marks, xlsx: &mut self.cells }
+    }
+}
+
+struct SheetRows<'a, R> {
+    xlsx: &'a mut calamine::Xlsx<R>,
+    sheet: Option<calamine::Sheet>,
+    marks: Option<&'a SheetMarks>,
+}
+
+impl<R: Read + Seek> Rows for SheetRows<'_, R> {
+    fn origin(&self) -> Origin {
+        let is_hidden = self.sheet.as_ref().is_some_and(|sheet| sheet.visible != SheetVisible::Visible);
+        Origin::Sheet { is_hidden, counts_from_1904: self.xlsx.has_1904_epoch() }
+    }
+
+    fn has_unread_marks(&self) -> bool {
+        self.marks.is_some_and(|marks| marks.are_too_many)
+    }
+
+    fn each(&mut self, visit: &mut dyn FnMut(Row) -> ControlFlow<()>) -> io::Result<()> {
+        let sheet = self.sheet.as_ref().ok_or_else(|| invalid(Fault::Damaged))?;
+        if sheet.typ != SheetType::WorkSheet {
+            return Ok(());
+        }
+        let (xlsx, marks) = (&mut *self.xlsx, self.marks);
+        let mut reader = guarded(move || calamine::Xlsx::worksheet_cells_reader(xlsx, &sheet.name)).map_err(invalid)?;
+        let mut finish = |filling: &mut Filling, line: u32| {
+            let marks = marks.and_then(|marks| marks.rows.get(&line)).cloned().unwrap_or_default();
+            visit(Row { marks, ..filling.finish(line) })
+        };
+        let (mut filling, mut current) = (Filling::default(), 0);
+        while let Some(cell) = guarded(|| reader.next_cell_with_formula_metadata()).map_err(invalid)? {
+            let (line, column) = (cell.pos.0.saturating_add(1), cell.pos.1 as usize);
+            if line < current {
+                return Err(invalid(Fault::Damaged));
+            }
+            if line > current && finish(&mut filling, std::mem::replace(&mut current, line)).is_break() {
+                return Ok(());
+            }
+            match cell.value {
+                DataRef::Empty if cell.formula.is_some() => filling.put(column, cells::ERROR.to_owned()),
+                DataRef::Empty => {}
+                value => filling.put(column, text_of(value)),
+            }
+        }
+        let _ = finish(&mut filling, current);
+        Ok(())
+    }
+}

@@ -1,0 +1,53 @@
+//! Whether a text names an allergy, or denies one.
+
+use super::key;
+
+/// A text with one of these words, and no others than [`DENIAL_FILLERS`], names no allergy.
+const DENIALS: &str = "nao n nega negado negativo nenhuma nenhum sem nada ndn nda nunca desconhece desconheco no none nkda nka \
+                       denies false falso 0";
+const DENIAL_FILLERS: &str = "alergia alergias alergico alergica a e o de medicamentos medicamento medicamentosa medicamentosas \
+                              conhecida conhecidas possui possuo tem tenho tive teve ha refere relata consta informado informada \
+                              sabe sei saiba sou que eu me lembre ate hoje momento paciente known drug allergies";
+/// How words begin that speak of an allergy, and how those of the speciality do.
+const MENTIONS: [&str; 4] = ["alerg", "allerg", "anafil", "anaphyl"];
+const SPECIALITY: [&str; 4] = ["alergo", "alergist", "allergo", "allergist"];
+/// How the words of a column's title begin, or go on in a database's `TEMALERGIA`.
+const IN_TITLES: [&str; 7] = ["alerg", "allerg", "anafil", "anaphyl", "hipersensib", "intoleran", "reacao"];
+
+fn is_among(words: &str, word: &str) -> bool {
+    words.split(' ').any(|known| known == word)
+}
+
+/// "Nega alergias" is a denial. "Nega, exceto dipirona" is none.
+pub(crate) fn denies_allergy(text: &str) -> bool {
+    let text = key(text);
+    let has_denial = text.split(' ').any(|word| is_among(DENIALS, word));
+    text.is_empty()
+        || (has_denial && text.split(' ').all(|word| is_among(DENIALS, word) || is_among(DENIAL_FILLERS, word)))
+}
+
+/// Whether a sentence of a free text speaks of an allergy, and does not deny it.
+pub(crate) fn mentions_allergy(text: &str) -> bool {
+    // Most cells have none of these pairs, and need no closer look.
+    let is_pair = |pair: &[u8]| [b"rg", b"af", b"ax"].iter().any(|known| pair.eq_ignore_ascii_case(*known));
+    let may = text.as_bytes().windows(2).any(is_pair);
+    let begins = |starts: [&str; 4], word: &str| starts.iter().any(|start| word.starts_with(start));
+    let mentions = |sentence: &str| key(sentence).split(' ').any(|it| begins(MENTIONS, it) && !begins(SPECIALITY, it));
+    may && text.split(['.', ';', '\n']).any(|sentence| mentions(sentence) && !denies_allergy(sentence))
+}
+
+pub(crate) fn is_allergy_title(title: &str) -> bool {
+    let title = key(title);
+    IN_TITLES.iter().any(|part| title.contains(part))
+}
+
+/// Whether a value under this title may name an allergy.
+pub fn may_name_allergy(title: &str, value: &str) -> bool {
+    (is_allergy_title(title) && !denies_allergy(value)) || mentions_allergy(value)
+}
+
+/// Whether a value under this title may name a medicine that the patient takes.
+pub fn may_name_medicine(title: &str, value: &str) -> bool {
+    let title = key(title);
+    ["medicam", "medicac", "medicat", "remedio"].iter().any(|part| title.contains(part)) && !denies_allergy(value)
+}

@@ -1,0 +1,73 @@
+//! Bookings that only wait for each other's slots. Each group is cancelled and written again in one batch that takes effect as a
+//! whole or not at all, so an import that dies in between leaves none of them cancelled.
+
+use super::bookings::{self, Wanted};
+use super::ledger::{Change, Kind, Trouble};
+use super::run::Run;
+use bytes::Bytes;
+use plantao_proto::limits::BATCH_WRITES_MAX;
+use plantao_proto::public::v1::{self, batch_write::Write};
+use std::collections::{HashMap, HashSet};
+
+impl Run<'_> {
+    /// Gives back those that stay as they are: their group is too large for one batch, or the network refused it.
+    pub(super) async fn exchange(&mut self, circles: Vec<Wanted>) -> Vec<Wanted> {
+        let mut left = Vec::new();
+        for group in groups(circles) {
+            let writes = writes_of(&group);
+            if writes.len() <= BATCH_WRITES_MAX && self.write_whole(writes).await.unwrap_or(false) {
+                group.iter().for_each(|_| self.ledger.count_change(Kind::Booking, Change::Updated));
+            } else {
+                left.extend(group);
+            }
+        }
+        left
+    }
+
+    async fn write_whole(&self, writes: Vec<v1::BatchWrite>) -> Result<bool, Trouble> {
+        let Some(writer) = self.network.writer().await? else { return Ok(true) };
+        let request = v1::WriteBatchRequest { header: None, mode: v1::BatchMode::AllOrNothing.into(), writes };
+        Ok(self.network.ask(writer.write_batch(request)).await?.iter().all(Result::is_ok))
+    }
+}
+
+/// Parts the bookings so that none holds a slot that one of another part wants.
+fn groups(circles: Vec<Wanted>) -> Vec<Vec<Wanted>> {
+    let mut neighbours: HashMap<Bytes, Vec<Bytes>> = HashMap::new();
+    for (one, holder) in
+        circles.iter().flat_map(|one| one.finding.holders.iter().map(move |holder| (&one.finding.id, &holder.id)))
+    {
+        neighbours.entry(one.clone()).or_default().push(holder.clone());
+        neighbours.entry(holder.clone()).or_default().push(one.clone());
+    }
+    let order: Vec<Bytes> = circles.iter().map(|one| one.finding.id.clone()).collect();
+    let mut rest: HashMap<Bytes, Wanted> = circles.into_iter().map(|one| (one.finding.id.clone(), one)).collect();
+    let group_from = |first: Bytes| {
+        let (mut group, mut next) = (Vec::new(), vec![first]);
+        while let Some(id) = next.pop() {
+            group.extend(rest.remove(&id));
+            next.extend(neighbours.remove(&id).unwrap_or_default());
+        }
+        group
+    };
+    order.into_iter().map(group_from).filter(|group| !group.is_empty()).collect()
+}
+
+/// First the cancellations of those that are in the way, then all as the source has them.
+fn writes_of(group: &[Wanted]) -> Vec<v1::BatchWrite> {
+    let in_the_way: HashSet<&Bytes> =
+        group.iter().flat_map(|one| &one.finding.holders).map(|holder| &holder.id).collect();
+    let put = |one: &Wanted, seen_version, booking| {
+        let appointment_id = one.finding.id.clone();
+        let request =
+            v1::PutAppointmentRequest { appointment_id, seen_version, booking: Some(booking), ..Default::default() };
+        v1::BatchWrite { write: Some(Write::PutAppointment(request)) }
+    };
+    let parked = group.iter().filter(|one| in_the_way.contains(&one.finding.id));
+    let parking =
+        parked.map(|one| put(one, one.finding.version, bookings::cancelled(&one.finding, one.booking().service)));
+    let moving = group
+        .iter()
+        .map(|one| put(one, one.finding.version + u32::from(in_the_way.contains(&one.finding.id)), one.booking()));
+    parking.chain(moving).collect()
+}

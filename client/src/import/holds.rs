@@ -1,0 +1,221 @@
+//! Tells the network what stays out, so that each chart that it may belong to warns (docs/decisions/import-doubt.md).
+//!
+//! | what stays out | the network gets | until |
+//! |---|---|---|
+//! | an item whose patient is in doubt | a marker in each such chart | the item goes in |
+//! | rows that were not read | a marker for their table, in the charts that they name | the table has no such row |
+//! | a record that only a clinician can decide | the record | a clinician decides |
+//!
+//! The id of a marker derives from a label with the network's secret key, so that it confirms no guess at the content.
+
+use super::intake::values::name_pattern;
+use super::intake::{Meaning, Phase, Place, Verdict, Who};
+use super::labels::{Labels, derived};
+use super::ledger::{Kind, Trouble};
+use super::network::id_from;
+use super::roster::Chart;
+use super::run::{Halt, Run};
+use crate::error::Error;
+use crate::id::Id;
+use plantao_proto::imports::COMPARED_MAX;
+use plantao_proto::public::v1::{self, HeldReason};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::ops::ControlFlow;
+use std::sync::Arc;
+
+/// Markers of one source that are followed, and patients of one table that are looked up.
+const MARKERS_MAX: usize = 500_000;
+/// Of one call. A node must seal them and have them applied within the time of one attempt.
+const CALL_BYTES_MAX: usize = 256 << 10;
+
+#[derive(Default)]
+pub(super) struct Holds {
+    /// The markers that the network has of this source, each with its patients.
+    stored: HashMap<Id, Vec<Id>>,
+    /// Those that this import has set or found again.
+    confirmed: HashSet<(Id, Id)>,
+    /// Those whose reason has ended, unless they are confirmed.
+    passed: HashSet<Id>,
+    /// Labels that have no ids yet.
+    marked: Vec<(String, Chart, HeldReason)>,
+    passing: Vec<String>,
+    /// Items that are ready to be sent.
+    ready: Vec<v1::HeldItem>,
+    cleared: Vec<v1::HeldItem>,
+    /// The lines of each table that may have had something for a chart.
+    missing: BTreeMap<u32, BTreeSet<u32>>,
+}
+
+impl Labels {
+    /// Of a marker. `what` must be the same once the source is corrected.
+    pub(super) fn marker(&self, kind: &str, what: &[&[u8]]) -> String {
+        self.named(&derived(kind, what))
+    }
+
+    /// Of the marker for the consents or the files of a patient that only a clinician can import.
+    pub(super) fn for_clinician(&self, kind: Kind, patient: Id) -> String {
+        self.marker("clinician", &[&[kind as u8], patient.as_bytes()])
+    }
+}
+
+impl Holds {
+    pub(super) fn mark(&mut self, label: &str, charts: &[Chart], reason: HeldReason) {
+        self.marked.extend(charts.iter().map(|chart| (label.to_owned(), *chart, reason)));
+    }
+
+    /// Marks the charts that an item may belong to, if that is why it stays out.
+    pub(super) fn mark_suspects(&mut self, label: impl FnOnce() -> String, trouble: &Trouble) {
+        if let Trouble::Unsure(unsure) = trouble {
+            self.mark(&label(), &unsure.suspects, HeldReason::Identity);
+        }
+    }
+
+    /// The reason for a marker with this label has ended, if there is one.
+    pub(super) fn pass(&mut self, label: impl FnOnce() -> String) {
+        if !self.stored.is_empty() {
+            self.passing.push(label());
+        }
+    }
+
+    pub(super) fn hold(&mut self, item: v1::HeldItem) {
+        self.ready.push(item);
+    }
+
+    pub(super) fn clear(&mut self, patient: Id, item: Id) {
+        self.cleared.push(v1::HeldItem { id: item.to_wire(), patient_id: patient.to_wire(), ..Default::default() });
+    }
+
+    /// A row has stayed out that may have had something for a chart.
+    pub(super) fn miss(&mut self, place: Place) {
+        let lines = self.missing.entry(place.part).or_default();
+        if lines.len() < MARKERS_MAX {
+            lines.insert(place.line);
+        }
+    }
+}
+
+pub(super) fn item(id: Id, chart: Chart, reason: HeldReason) -> v1::HeldItem {
+    let (patient_id, unit_id) = (chart.patient.to_wire(), chart.unit.to_wire());
+    v1::HeldItem { id: id.to_wire(), patient_id, unit_id, reason: reason.into(), ..Default::default() }
+}
+
+impl Run<'_> {
+    fn keeps_holds(&self) -> bool {
+        self.network.can.holds_items && !self.network.options.is_dry_run
+    }
+
+    pub(super) async fn load_markers(&mut self) -> Result<(), Halt> {
+        let (network, mut page) = (self.network, v1::Page { size: COMPARED_MAX as u32, ..Default::default() });
+        while self.keeps_holds() && self.holds.stored.len() < MARKERS_MAX {
+            let source = Some(network.options.source.clone().unwrap_or_default());
+            let request =
+                v1::ListHeldRequest { read: Some(network.read), source, with_record: false, page: Some(page.clone()) };
+            let answer = match network.cluster.list_held(request).await {
+                // An operator imports only units, professionals and rooms.
+                Err(Error::Denied(_)) => break,
+                answer => answer?,
+            };
+            for item in answer.items {
+                self.holds.stored.entry(id_from(&item.id)?).or_default().push(id_from(&item.patient_id)?);
+            }
+            page.token = answer.next_page_token;
+            if page.token.is_empty() {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Sends what has gathered since the last call.
+    pub(super) async fn send_holds(&mut self) -> Result<(), Halt> {
+        let holds = &mut self.holds;
+        let (marked, passing) = (std::mem::take(&mut holds.marked), std::mem::take(&mut holds.passing));
+        let (mut ready, cleared) = (std::mem::take(&mut holds.ready), std::mem::take(&mut holds.cleared));
+        if !self.keeps_holds() {
+            return Ok(());
+        }
+        let (network, holds) = (self.network, &mut self.holds);
+        let labels: Vec<String> = marked.iter().map(|(label, ..)| label.clone()).chain(passing).collect();
+        let mut ids = network.secret_ids(&labels).await?.into_iter();
+        for ((_, chart, reason), id) in marked.into_iter().zip(ids.by_ref()) {
+            let is_stored = holds.stored.get(&id).is_some_and(|patients| patients.contains(&chart.patient));
+            if holds.confirmed.insert((id, chart.patient)) && !is_stored {
+                ready.push(item(id, chart, reason));
+            }
+        }
+        holds.passed.extend(ids.filter(|id| holds.stored.contains_key(id)));
+        while !ready.is_empty() {
+            let sizes =
+                ready.iter().take(COMPARED_MAX).map(|it| it.record.as_ref().map_or(0, |record| record.document.len()));
+            let sums = sizes.scan(0, |sum, bytes| Some(std::mem::replace(sum, *sum + bytes)));
+            let count = sums.take_while(|before| *before < CALL_BYTES_MAX).count();
+            network.hold(ready.drain(..count).collect()).await?;
+        }
+        self.clear(cleared).await
+    }
+
+    async fn clear(&self, items: Vec<v1::HeldItem>) -> Result<(), Halt> {
+        for items in items.chunks(COMPARED_MAX) {
+            let request = v1::SettleHeldRequest { verdict: v1::HeldVerdict::Cleared.into(), items: items.to_vec() };
+            self.network.cluster.settle_held(request).await?;
+        }
+        Ok(())
+    }
+
+    /// Whether a row of this phase that cannot be read may have had something for a chart.
+    pub(super) fn may_be_clinical(&self, phase: Phase, place: Place) -> bool {
+        let columns = self.export.outlines().get(place.part as usize).and_then(|outline| outline.table.as_ref());
+        let is_clinical = |meaning| matches!(meaning, Some(Meaning::Text | Meaning::Allergies));
+        columns.is_some_and(|layout| {
+            matches!(phase, Phase::Records | Phase::Images)
+                || layout.columns.iter().any(|column| is_clinical(column.meaning))
+        })
+    }
+
+    /// After all phases: marks the charts that rows which were not read name, and clears the markers whose reason has ended.
+    pub(super) async fn finish_holds(&mut self) -> Result<(), Halt> {
+        let export = Arc::clone(&self.export);
+        for (part, outline) in (0..).zip(export.outlines()).filter(|(_, outline)| outline.table.is_some()) {
+            let pattern = name_pattern(outline.name.rsplit('/').next().unwrap_or_default());
+            let label = self.labels.marker("table", &[pattern.as_bytes()]);
+            let (lines, is_unread) = (self.holds.missing.remove(&part), matches!(outline.verdict, Verdict::Unread(..)));
+            if self.keeps_holds() && (is_unread || lines.is_some()) {
+                self.mark_named(part, lines.filter(|_| !is_unread), &label).await?;
+            }
+            // The file of refused rows is only a part of its table.
+            if !export.has_refused_rows() {
+                self.holds.pass(|| label);
+            }
+        }
+        self.send_holds().await?;
+        let Holds { stored, confirmed, passed, .. } = std::mem::take(&mut self.holds);
+        for (id, patients) in stored.into_iter().filter(|(id, _)| passed.contains(id)) {
+            let ended = patients.into_iter().filter(|patient| !confirmed.contains(&(id, *patient)));
+            ended.for_each(|patient| self.holds.clear(patient, id));
+        }
+        self.send_holds().await
+    }
+
+    /// `lines` is `None` for the whole table.
+    async fn mark_named(&mut self, part: u32, lines: Option<BTreeSet<u32>>, label: &str) -> Result<(), Halt> {
+        let export = Arc::clone(&self.export);
+        let named = tokio::task::spawn_blocking(move || {
+            let mut named = HashSet::new();
+            export.patients_named(part, &|line| lines.as_ref().is_none_or(|lines| lines.contains(&line)), &mut |who| {
+                named.insert(who);
+                if named.len() < MARKERS_MAX { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+            });
+            Vec::from_iter(named)
+        });
+        let named: Vec<Who> = named.await.unwrap_or_default();
+        for some in named.chunks(COMPARED_MAX) {
+            self.learn_labels(some.iter().collect()).await?;
+            for who in some {
+                let suspects = self.suspects(Place { part, line: 0 }, who).await;
+                self.holds.mark(label, &suspects, HeldReason::Unread);
+            }
+            self.send_holds().await?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,104 @@
+use super::*;
+
+const CPF: &str = "52998224725";
+const OTHER_CPF: &str = "11144477735";
+
+/// `name; birth date; CPF; telephone`, as far as they are known.
+fn who(text: &str) -> Persona<'static> {
+    let part = |at| text.split(';').nth(at).unwrap_or_default().trim();
+    Persona::new([part(0), ""], part(2), part(1), Phones::of([&part(3).to_owned()]))
+}
+
+#[test]
+fn under_one_id_the_birth_date_or_the_cpf_must_confirm_the_name() {
+    let maria = who(&format!("Maria  José da Silva; 1980-02-29; {CPF}"));
+    for (other, agreement, why) in [
+        (format!("Maria;; {CPF}"), Agreement::Same, "CPF and first name"),
+        (format!("Maria Prado; 1980-02-29; {CPF}"), Agreement::Same, "she married"),
+        (format!("Maria Helena Prado;; {CPF}"), Agreement::Perhaps, "a relative with her CPF"),
+        (format!("Maria Clara da Silva; 1980-02-29; {CPF}"), Agreement::Perhaps, "twins with one CPF"),
+        (format!("Mário José da Silva; 1980-02-29; {CPF}"), Agreement::Perhaps, "her twin brother"),
+        (format!("Theo da Silva; 2019-05-04; {CPF}"), Agreement::Perhaps, "her child"),
+        ("MARIA JOSE SILVA; 1980-02-29".into(), Agreement::Same, "case and accents"),
+        ("Maria J. Silva; 1980-02-29".into(), Agreement::Same, "an initial"),
+        ("Maria José Sylva; 1980-02-29".into(), Agreement::Same, "one letter of the last name"),
+        ("Maria Helena Prado; 1980-02-29".into(), Agreement::Perhaps, "another name"),
+        ("Maria José da Silva".into(), Agreement::Perhaps, "a name is not enough"),
+        (format!("Maria José da Silva; 1980-02-29; {OTHER_CPF}"), Agreement::Perhaps, "two CPFs"),
+        (format!("Maria; 1990-01-01; {OTHER_CPF}"), Agreement::Other, "a first name under another CPF"),
+        ("João; 1990-01-01".into(), Agreement::Other, "nothing"),
+    ] {
+        let other = who(&other);
+        assert_eq!([under_one_id(&maria, &other), under_one_id(&other, &maria)], [agreement; 2], "{why}");
+    }
+    assert_eq!(under_one_id(&who(""), &who("")), Agreement::Other);
+}
+
+#[test]
+fn one_cpf_in_a_family_does_not_make_one_person() {
+    let jose = who(&format!("José Lima; 1970-01-01; {CPF}"));
+    for (other, agreement) in [
+        ("JOSE DE LIMA; 1970-01-01", Agreement::Same),
+        ("Jose Lima;", Agreement::Same),
+        ("José Lima Filho;", Agreement::Perhaps),
+        ("José Lima; 1999-09-09", Agreement::Perhaps),
+        ("João Lima; 1970-01-01", Agreement::Perhaps),
+        ("Ana Lima; 2015-03-03", Agreement::Other),
+    ] {
+        assert_eq!(under_one_cpf(&jose, &who(&format!("{other}; {CPF}"))), agreement, "{other}");
+    }
+}
+
+#[test]
+fn a_mistyped_birth_date_is_a_correction_and_a_namesake_is_not() {
+    let stored = who("João Batista; 1985-03-11;; (11) 98888-0101");
+    let corrected = |rest: &str| is_correction(&who(&format!("João Batista; {rest}")), &stored);
+    assert!(corrected("1985-11-03") && corrected("1958-03-11") && corrected(";; 8888-0101"));
+    assert!(corrected("1985-04-12;; 98888-0101") && !corrected("2019-03-14;; 98888-0101"));
+    assert!(!corrected("2019-07-14") && !corrected("1985-04-12"));
+    assert!(!corrected("1958-03-11;; 97777-0202") && !corrected(";; 97777-0202"));
+}
+
+#[test]
+fn a_number_counts_only_if_nothing_speaks_against_it() {
+    let holder = who("Maria Aparecida Souza; 1950-01-01;; 98888-0101");
+    let fits = |reference: &str, other: &str| match weigh(&who(reference), &holder) {
+        Weight::ForIfAlone => !is_rival(&who(reference), &holder, &who(other)),
+        weight => weight == Weight::For,
+    };
+    assert!(fits("", "") && fits("MARIA APARECIDA DE SOUZA", "Maria Aparecida Souza"));
+    assert!(fits("Maria A. Souza", "Maria Helena Souza") && fits("Maria Souza", "Maria Alice Souza"));
+    assert!(fits("Maria A. Souza; 1950-01-01", "Maria Alice Souza") && fits("Maria Aparecida Souza;;; 97777-0202", ""));
+    assert!(!fits("Maria Helena Prado", "") && !fits("José Maria Teles", "") && !fits("Maria; 1950-01-02", ""));
+    assert!(!fits("Maria A. Souza", "Maria Alice Souza") && !fits("Maria Souza", "Maria Souza"));
+    assert!(!fits("Maria Aparecida Souza;;; 97777-0202", "Maria Aparecida Souza;;; 97777-0202"));
+}
+
+#[test]
+fn if_only_the_name_agrees_any_difference_holds() {
+    let patients = ["José da Silva;;; 98888-0101", "Ana Clara Reis; 2015-03-03", "Ana Luísa Reis; 2015-03-03"].map(who);
+    let chosen = |reference: &str| choose(&who(reference), Phones::default(), &patients);
+    assert_eq!(["JOSE SILVA", "José da Silva;;; (11) 9 8888-0101"].map(chosen), [Choice::One(0), Choice::One(0)]);
+    assert_eq!(chosen("José da Silva;;; 97777-0202"), Choice::Doubt(vec![0]));
+    assert_eq!(chosen("Ana C. Reis"), Choice::One(1));
+    assert_eq!(chosen("Ana Clara Reis; 1990-01-01"), Choice::Doubt(vec![1]));
+    assert_eq!(chosen("Ana Reis; 2015-03-03"), Choice::Doubt(vec![1, 2]));
+    assert_eq!(chosen("Ana Reis"), Choice::Faint(vec![1, 2]));
+    assert_eq!(chosen("Rui Reis"), Choice::Nobody);
+    let with_cpf = [who(&format!("Rui Reis; 1990-01-01; {CPF}"))];
+    let other_cpf = |born| choose(&who(&format!("Rui Reis; {born}; {OTHER_CPF}")), Phones::default(), &with_cpf);
+    assert_eq!(["1990-01-01", ""].map(other_cpf), [Choice::Doubt(vec![0]), Choice::Nobody]);
+    let elsewhere = Phones::of([&"97777-0202".to_owned()]);
+    assert_eq!(
+        choose(&who("José da Silva"), elsewhere, &patients),
+        Choice::Doubt(vec![0]),
+        "the files have another José"
+    );
+}
+
+#[test]
+fn an_exam_of_another_maria_is_not_hers() {
+    let fits = |header| who("Maria José da Silva; 1980-02-29").fits_header(&who(header));
+    assert!(fits("MARIA SILVA") && fits("SILVA MARIA") && fits("Maria; 1980-02-29"));
+    assert!(!fits("MARIA") && !fits("MARIA SOUZA") && !fits("MARIA SILVA; 1955-01-01"));
+}

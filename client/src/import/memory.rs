@@ -1,0 +1,245 @@
+//! What a named source was like before, so that an import can distrust tonight's export. The network keeps it, sealed.
+//!
+//! | tonight, a table | the import |
+//! |---|---|
+//! | is older than it was | with an update, does not begin |
+//! | has lost the line end of its last row | holds that row, unless the network has it |
+//! | is much older than the rest, or missing | for a regular source, reports that it has stopped |
+//! | is an agenda, and has lost all its rows | with an update, reports that too |
+//!
+//! A table is known by its name without numbers. The memory also has the answers that a person gave about the tables.
+
+use super::intake::values::name_pattern;
+use super::intake::{Corrections, Export, Fault, Format, Meaning, Outline, Phase, Place, TableKind, Verdict};
+use super::network::Network;
+use super::run::{Halt, Run};
+use super::{ImportOptions, Issue, MissingBookings};
+use crate::connect::Cluster;
+use crate::error::Error;
+use crate::readable::column_key;
+use crate::services::LINEARIZABLE;
+use crate::time::unix_ms;
+use plantao_proto::limits::DOCUMENT_BYTES_MAX;
+use plantao_proto::public::v1;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::time::SystemTime;
+
+/// An export with a file for each resource has more. The first ones are enough to tell its age.
+const TABLES_MAX: usize = 100;
+/// Clocks differ, and an archive does not say in which zone it was made.
+const OLDER_BY_MS_MIN: i64 = 60 * 60 * 1_000;
+/// As many as the network takes.
+const TITLES_MAX: usize = 200;
+
+/// What the network keeps as the notes of a source.
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+struct Notes {
+    corrections: Corrections,
+    /// By [`name_pattern`].
+    tables: BTreeMap<String, Table>,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+struct Table {
+    modified_ms: i64,
+    has_line_end: bool,
+    /// It has come anew or unattended at least once, so it is missed when it does not come.
+    is_renewed: bool,
+    /// A person has accepted that it stays as it is.
+    has_ended: bool,
+}
+
+#[derive(Default)]
+pub(super) struct Memory {
+    stored: v1::GetSourceResponse,
+    notes: Notes,
+    /// Last rows that have lost their line end.
+    cut: HashSet<Place>,
+    stopped_tables: u32,
+}
+
+impl Memory {
+    /// Whether the export has probably broken off in this row.
+    pub(super) fn may_be_cut(&self, place: Place) -> bool {
+        self.cut.contains(&place)
+    }
+
+    pub(super) fn has_cut_rows(&self) -> bool {
+        !self.cut.is_empty()
+    }
+}
+
+/// Empty if the source has no name, the network is too old, or the caller may not import patients.
+async fn fetch(cluster: &Cluster, source: Option<&String>) -> Result<(v1::GetSourceResponse, Notes), Error> {
+    let Some(name) = source.cloned() else { return Ok(Default::default()) };
+    let stored =
+        match cluster.get_source(v1::GetSourceRequest { read: Some(LINEARIZABLE), name, ..Default::default() }).await {
+            Err(error) if error.is_unknown_method() || matches!(error, Error::Denied(_)) => Default::default(),
+            stored => stored?,
+        };
+    // Another importer may keep notes of its own.
+    let notes = serde_json::from_slice(&stored.notes).unwrap_or_default();
+    Ok((stored, notes))
+}
+
+pub(super) async fn corrections(cluster: &Cluster, options: &ImportOptions) -> Result<Corrections, Error> {
+    Ok(fetch(cluster, options.source.as_ref()).await?.1.corrections)
+}
+
+/// The parts that say something about patients, by their pattern. The newest one stands for each.
+fn tables_of(export: &Export) -> BTreeMap<String, (u32, &Outline)> {
+    let mut tables: BTreeMap<String, (u32, &Outline)> = BTreeMap::new();
+    for (part, outline) in (0..).zip(export.outlines()).filter(|(_, outline)| outline.verdict == Verdict::Read) {
+        let phases = [Phase::Patients, Phase::Records, Phase::Appointments];
+        if tables.len() < TABLES_MAX && phases.into_iter().any(|phase| outline.entries[phase as usize] > 0) {
+            let newest = tables.entry(pattern(outline)).or_insert((part, outline));
+            if export.modified_ms(part) > export.modified_ms(newest.0) {
+                *newest = (part, outline);
+            }
+        }
+    }
+    tables
+}
+
+fn pattern(outline: &Outline) -> String {
+    name_pattern(outline.name.rsplit('/').next().unwrap_or_default())
+}
+
+fn open_line(outline: &Outline) -> Option<u32> {
+    outline.table.as_ref()?.open_line
+}
+
+impl Run<'_> {
+    /// Compares the export with what the source was like, before anything is written.
+    pub(super) async fn recall_source(&mut self) -> Result<(), Halt> {
+        let (network, options) = (self.network, &self.network.options);
+        if !network.can.holds_items || options.source.is_none() {
+            return Ok(());
+        }
+        (self.memory.stored, self.memory.notes) = fetch(&network.cluster, options.source.as_ref()).await?;
+        if self.export.has_refused_rows() {
+            return Ok(());
+        }
+        let (export, known) = (&*self.export, &mut self.memory.notes.tables);
+        let (tonight, now_ms) = (tables_of(export), unix_ms(SystemTime::now()));
+        for (part, outline) in (0..).zip(export.outlines()).filter(|_| !options.trusts_export) {
+            let line =
+                open_line(outline).filter(|_| known.get(&pattern(outline)).is_some_and(|table| table.has_line_end));
+            self.memory.cut.extend(line.map(|line| Place { part, line }));
+        }
+        let is_older = |(name, (part, _)): &(&String, &(u32, &Outline))| {
+            known.get(*name).is_some_and(|table| export.modified_ms(*part) + OLDER_BY_MS_MIN < table.modified_ms)
+        };
+        if let Some((_, (part, _))) =
+            tonight.iter().find(is_older).filter(|_| options.is_update && !options.trusts_export)
+        {
+            return Err(Halt::Older(*part));
+        }
+        for (name, (part, outline)) in &tonight {
+            let modified_ms = export.modified_ms(*part).min(now_ms);
+            let table = known.entry(name.clone()).or_insert(Table { modified_ms, ..Table::default() });
+            if modified_ms > table.modified_ms + OLDER_BY_MS_MIN {
+                (table.is_renewed, table.has_ended) = (true, false);
+            }
+            table.is_renewed |= options.is_update && options.every.is_some();
+            table.modified_ms = if options.trusts_export { modified_ms } else { modified_ms.max(table.modified_ms) };
+            let has_line_end = outline.format == Format::Csv && open_line(outline).is_none();
+            table.has_line_end = has_line_end || (table.has_line_end && !options.trusts_export);
+        }
+        for (part, outline) in (0..).zip(export.outlines()).filter(|(_, it)| it.verdict == Verdict::Read) {
+            let name = pattern(outline);
+            let Some(table) = known.get_mut(&name).filter(|_| !tonight.contains_key(&name)) else { continue };
+            // A day may bring no notes, but an agenda is never empty.
+            table.modified_ms = table.modified_ms.max(export.modified_ms(part).min(now_ms));
+            table.has_ended |= options.trusts_export;
+            let is_agenda = outline.table.as_ref().is_some_and(|it| it.kind == Some(TableKind::Agenda));
+            if is_agenda && options.is_update && options.missing != MissingBookings::Keep && !table.has_ended {
+                self.memory.stopped_tables += 1;
+                self.ledger.report.issue(Issue::of_fault(&outline.name, 0, Fault::TableStopped));
+            }
+        }
+        let Some(every_ms) = interval_ms(network).await? else { return Ok(()) };
+        let stale_before_ms = export.exported_ms().min(now_ms) - every_ms - every_ms / 2;
+        for (name, table) in
+            known.iter_mut().filter(|(_, table)| table.modified_ms < stale_before_ms && !table.has_ended)
+        {
+            let file = tonight.get(name).map(|(_, outline)| &outline.name).or(table.is_renewed.then_some(name));
+            table.has_ended = options.trusts_export;
+            if let Some(file) = file.filter(|_| !table.has_ended) {
+                self.memory.stopped_tables += 1;
+                self.ledger.report.issue(Issue::of_fault(file, 0, Fault::TableStopped));
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes what the next import must know, and what status and e-mail are to say about this one.
+    pub(super) async fn remember_source(&mut self) -> Result<(), Error> {
+        let (network, options, memory) = (self.network, &self.network.options, &mut self.memory);
+        if !network.can.holds_items || options.is_dry_run || network.lost().is_some() {
+            return Ok(());
+        }
+        let columns =
+            self.export.outlines().iter().filter_map(|outline| outline.table.as_ref()).flat_map(|it| &it.columns);
+        let titles: BTreeSet<String> =
+            columns.filter(|it| it.meaning == Some(Meaning::Administrative)).map(|it| column_key(&it.title)).collect();
+        let is_new = |title: &String| !title.is_empty() && !memory.stored.open_titles.contains(title);
+        let open_titles = titles.into_iter().filter(is_new).take(TITLES_MAX).collect();
+        let mut request = v1::NoteSourceRequest {
+            name: options.source.clone().unwrap_or_default(),
+            open_titles,
+            ..Default::default()
+        };
+        if options.source.is_some() {
+            let report = &self.ledger.report;
+            let problems =
+                report.issue_count.saturating_sub(report.awaiting_clinician + u64::from(memory.stopped_tables));
+            let shortfall = match options.every {
+                Some(every) if every.is_zero() => Some(v1::Shortfall::default()),
+                None if !options.is_update => None,
+                _ => Some(v1::Shortfall { problems, stopped_tables: memory.stopped_tables }),
+            };
+            request.shortfall = shortfall.filter(|it| *it != memory.stored.shortfall.unwrap_or_default());
+            let notes = &mut memory.notes;
+            notes.corrections = self.export.corrections_for_later().with_those_of(&notes.corrections);
+            while notes.tables.len() > TABLES_MAX {
+                let oldest =
+                    notes.tables.iter().min_by_key(|(_, table)| table.modified_ms).map(|(name, _)| name.clone());
+                notes.tables.remove(&oldest.unwrap_or_default());
+            }
+            let bytes = serde_json::to_vec(notes).unwrap_or_default();
+            if report.stopped.is_none() && bytes.len() <= DOCUMENT_BYTES_MAX && bytes != memory.stored.notes {
+                request.notes = bytes.into();
+            }
+        }
+        if request.notes.is_empty() && request.shortfall.is_none() && request.open_titles.is_empty() {
+            return Ok(());
+        }
+        match network.cluster.note_source(request).await {
+            // An operator's import has no patients. And the import is good without a memory, for which there may be no room.
+            Ok(_) | Err(Error::Denied(_) | Error::Refused(_) | Error::NotFound(_)) => Ok(()),
+            Err(error) => Err(error),
+        }
+    }
+}
+
+/// Within which time the source is expected again, if it is.
+async fn interval_ms(network: &Network) -> Result<Option<i64>, Error> {
+    let every_ms = match network.options.every {
+        Some(every) => i64::try_from(every.as_millis()).ok(),
+        None if !network.options.is_update => None,
+        None => {
+            let page = Some(v1::Page { size: 1, ..Default::default() });
+            let sources =
+                network.cluster.list_imports(v1::ListImportsRequest { read: Some(network.read), page }).await?.sources;
+            sources
+                .into_iter()
+                .find(|source| Some(&source.name) == network.options.source.as_ref())
+                .map(|it| it.every_ms)
+        }
+    };
+    Ok(every_ms.filter(|every_ms| *every_ms > 0))
+}

@@ -1,0 +1,193 @@
+//! How alike two written names are. Accents, letter case, punctuation and words such as "da" tell nobody apart.
+
+use crate::words::fold;
+
+const LINKS: [&str; 6] = ["de", "da", "do", "das", "dos", "e"];
+const COURTESIES: [&str; 3] = ["sr", "sra", "srta"];
+/// With one of these, a name is that of a relative.
+const KIN: [&str; 8] = ["filho", "filha", "junior", "neto", "neta", "sobrinho", "sobrinha", "bisneto"];
+/// A longer word before a full stop only ends a sentence.
+const ABBREVIATION_CHARS_MAX: usize = 4;
+/// An earlier export may have lost its accents: `Jo�o`.
+const LOST: char = char::REPLACEMENT_CHARACTER;
+
+/// What one name is beside another, from the least alike.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(super) enum Likeness {
+    Differs,
+    /// It has the first name and all other words of the other, and more.
+    Longer,
+    /// It has the first name of the other, and leaves some words out.
+    Shorter,
+    /// Either of the two abbreviates a middle name.
+    Abbreviated,
+    Equal,
+}
+
+/// The words that count, with one blank between them. An abbreviation ends with a full stop.
+pub(super) fn normal(name: &str) -> String {
+    // UTF-8 that somebody read as Latin-1: `JoÃ£o`.
+    let bytes: Option<Vec<u8>> = name.chars().map(|c| u8::try_from(u32::from(c)).ok()).collect();
+    let mended = bytes.and_then(|bytes| String::from_utf8(bytes).ok());
+    let folded = fold(mended.as_deref().unwrap_or(name)).replace(['\'', '’', '`', '´'], "");
+    let words = match folded.split_once(',').map(|(family, given)| (words_of(family), words_of(given))) {
+        Some((family, given)) if given.first().is_some_and(|word| !KIN.contains(&word.as_str())) => {
+            [given, family].concat()
+        }
+        _ => words_of(&folded),
+    };
+    words.join(" ")
+}
+
+fn words_of(folded: &str) -> Vec<String> {
+    let pieces =
+        folded.split(|c: char| !(c.is_alphanumeric() || c == '.' || c == LOST)).flat_map(|it| it.split_inclusive('.'));
+    let word = |piece: &str| match (piece.trim_end_matches('.'), piece.ends_with('.')) {
+        ("", _) => None,
+        ("jr", _) => Some("junior".to_owned()),
+        ("mª", _) => Some("maria".to_owned()),
+        (bare, false) if LINKS.contains(&bare) => None,
+        (bare, _) if COURTESIES.contains(&bare) => None,
+        (bare, has_stop) if bare.chars().count() <= if has_stop { ABBREVIATION_CHARS_MAX } else { 1 } => {
+            Some(format!("{bare}."))
+        }
+        (bare, _) => Some(bare.to_owned()),
+    };
+    pieces.filter_map(word).collect()
+}
+
+/// Of two names in their [`normal`] form.
+pub(super) fn likeness(ours: &str, theirs: &str) -> Likeness {
+    if ours == theirs {
+        return if ours.is_empty() { Likeness::Differs } else { Likeness::Equal };
+    }
+    let [ours, theirs] = [ours, theirs].map(|name| name.split(' ').collect::<Vec<_>>());
+    if same_word(ours[0], theirs[0]) {
+        return in_order(&ours, &theirs);
+    }
+    // Some programs begin with the family name, and write no comma.
+    let is_turned = |turned: &[&str], other: &[&str]| match (turned, other) {
+        ([family, given, ..], [first, .., last]) if same_word(family, last) && same_word(given, first) => {
+            in_order(&[&turned[1..], &turned[..1]].concat(), other) >= Likeness::Shorter
+        }
+        _ => false,
+    };
+    if is_turned(&ours, &theirs) || is_turned(&theirs, &ours) { Likeness::Shorter } else { Likeness::Differs }
+}
+
+fn in_order(ours: &[&str], theirs: &[&str]) -> Likeness {
+    let (short, long) = if ours.len() <= theirs.len() { (ours, theirs) } else { (theirs, ours) };
+    let mut wanted = short.iter().peekable();
+    let left_out: Vec<&&str> =
+        long.iter().filter(|word| wanted.next_if(|next| may_be_same(next, word)).is_none()).collect();
+    let is_same = |at: usize| same_word(ours[at], theirs[at]);
+    match ours.len().cmp(&theirs.len()) {
+        _ if wanted.peek().is_some() || left_out.iter().any(|word| KIN.contains(word)) => Likeness::Differs,
+        std::cmp::Ordering::Greater => Likeness::Longer,
+        std::cmp::Ordering::Equal if (0..ours.len()).all(is_same) => Likeness::Equal,
+        std::cmp::Ordering::Equal if is_same(ours.len() - 1) => Likeness::Abbreviated,
+        _ => Likeness::Shorter,
+    }
+}
+
+fn may_be_same(one: &str, other: &str) -> bool {
+    let abbreviates = |short: &str, long: &str| short.strip_suffix('.').is_some_and(|start| long.starts_with(start));
+    same_word(one, other) || abbreviates(one, other) || abbreviates(other, one)
+}
+
+fn same_word(one: &str, other: &str) -> bool {
+    let (broken, whole) = if one.contains(LOST) { (one, other) } else { (other, one) };
+    match (broken.split_once(LOST), broken.rsplit_once(LOST)) {
+        (Some((before, _)), Some((_, after))) => {
+            // One or two marks for each letter that was lost.
+            let (marks, chars) = (broken.matches(LOST).count(), broken.chars().count());
+            before.len() + after.len() >= 2
+                && whole.starts_with(before)
+                && whole.ends_with(after)
+                && (chars - marks / 2..=chars).contains(&whole.chars().count())
+        }
+        _ => !one.is_empty() && one.trim_end_matches('.') == other.trim_end_matches('.'),
+    }
+}
+
+/// The first word and the last, which is empty for a lone first name.
+pub(super) fn ends(name: &str) -> (&str, &str) {
+    let (first, rest) = name.split_once(' ').unwrap_or((name, ""));
+    (first.trim_end_matches('.'), rest.rsplit(' ').next().unwrap_or_default().trim_end_matches('.'))
+}
+
+pub(super) fn same_first_name(one: &str, other: &str) -> bool {
+    same_word(ends(one).0, ends(other).0)
+}
+
+/// "Ana Clara Reis" and "Ana Luísa Reis": the first and last names agree, and each has a second name that the other lacks.
+pub(super) fn may_be_twins(one: &str, other: &str) -> bool {
+    let [one, other] = [one, other].map(|name| name.split(' ').collect::<Vec<_>>());
+    let ([_, ours, .., our_last], [_, theirs, .., their_last]) = (&one[..], &other[..]) else { return false };
+    let lacks = |name: &[&str], word: &str| !name.iter().any(|own| may_be_same(own, word));
+    same_word(our_last, their_last) && lacks(&one, theirs) && lacks(&other, ours)
+}
+
+/// "Rita Gonsalves" and "Rita Gonçalves": only one letter of the last name differs. In a given name, that may be a sibling's.
+pub(super) fn has_mistyped_end(one: &str, other: &str) -> bool {
+    let (Some((our_front, ours)), Some((their_front, theirs))) = (one.rsplit_once(' '), other.rsplit_once(' ')) else {
+        return false;
+    };
+    let front = ours.bytes().zip(theirs.bytes()).take_while(|(one, other)| one == other).count();
+    let back = ours.bytes().rev().zip(theirs.bytes().rev()).take_while(|(one, other)| one == other).count();
+    our_front == their_front
+        && front + back + 1 >= ours.len().max(theirs.len())
+        && ours.len().abs_diff(theirs.len()) <= 1
+}
+
+/// Whether a text begins or ends with a word that only stands inside a name.
+pub(super) fn has_loose_link(text: &str) -> bool {
+    let text = fold(text);
+    [text.split(' ').next(), text.rsplit(' ').next()].into_iter().flatten().any(|word| LINKS.contains(&word))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Likeness::*;
+    use super::*;
+
+    #[test]
+    fn spelling_is_no_disagreement_and_another_word_is() {
+        let listed = normal("Maria Aparecida de Souza");
+        for (written, expected) in [
+            ("MARIA APARECIDA SOUZA", Equal),
+            ("Souza, María Aparecida", Equal),
+            ("Sra. Mª Aparecida de Souza.", Equal),
+            ("Maria A. Souza", Abbreviated),
+            ("Maria Ap.Souza", Abbreviated),
+            ("Maria Souza", Shorter),
+            ("Maria", Shorter),
+            ("SOUZA MARIA", Shorter),
+            ("Maria Aparecida Souza Lima", Longer),
+            ("Maria H. Souza", Differs),
+            ("Maria Helena Prado", Differs),
+            ("José Maria Souza", Differs),
+            ("Maria Aparecida de Souza Filha", Differs),
+            ("", Differs),
+        ] {
+            assert_eq!(likeness(&normal(written), &listed), expected, "{written}");
+        }
+        assert_eq!(likeness(&normal("José Lima, Jr."), &normal("José Lima Júnior")), Equal);
+    }
+
+    #[test]
+    fn accents_that_an_export_lost_do_not_make_another_person() {
+        for (broken, whole) in [("Jo\u{fffd}o Concei\u{fffd}\u{fffd}o", "João Conceição"), ("JoÃ£o", "João")] {
+            assert_eq!(likeness(&normal(broken), &normal(whole)), Equal, "{broken}");
+        }
+        for (one, other) in [("Jo\u{fffd}o", "Joaquim"), ("\u{fffd}", "Ana"), ("Ana", "Anabela"), ("", "")] {
+            assert!(!same_first_name(&normal(one), &normal(other)), "{one} {other}");
+        }
+    }
+
+    #[test]
+    fn only_the_last_name_may_be_mistyped() {
+        assert!(has_mistyped_end("rita gonsalves", "rita goncalves") && has_mistyped_end("ana matos", "ana mattos"));
+        assert!(!has_mistyped_end("ana lara reis", "ana sara reis") && !has_mistyped_end("ana reis", "ana rios"));
+    }
+}

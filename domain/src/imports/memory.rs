@@ -1,0 +1,132 @@
+//! What the network remembers of a source between its imports: the answers that a person gave, and what stayed out.
+//!
+//! ```text
+//! c8 name    SourceMemory
+//! ```
+
+use super::note::is_source_name;
+use super::sources::SOURCES_MAX;
+use crate::bounds::{contents, hold};
+use crate::id::UnitId;
+use crate::level::LEVEL_DOUBTS;
+use crate::outcome::{Field, Rejection};
+use crate::row::{KeyRange, decode, key, prefix, put, read};
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::terms::Sealed;
+use crate::trail::{Action, Module, Object};
+use crate::view::{Changes, Order, View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// Open columns of one source. A table of patients has a few dozen columns.
+pub const OPEN_TITLES_MAX: usize = 200;
+/// The title of a column, in bytes.
+pub const TITLE_BYTES_MAX: usize = 200;
+
+/// What an importer writes for its next run. No rule reads it.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct SourceNotes {
+    /// The unit whose key seals it.
+    #[n(0)]
+    pub unit: UnitId,
+    /// It holds names of tables, and such a name may be a person's.
+    #[n(1)]
+    pub content: Sealed,
+}
+
+/// What the newest unattended import of a source left out.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Shortfall {
+    /// Rows and files that need attention.
+    #[n(0)]
+    pub problems: u64,
+    /// Tables that are much older than the rest of the export, or are missing in it.
+    #[n(1)]
+    pub stopped_tables: u32,
+}
+
+/// The row of a source. All sources without a name share one.
+#[derive(Clone, Default, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct SourceMemory {
+    /// See [`SourceNotes`].
+    #[n(0)]
+    pub notes: Option<SourceNotes>,
+    /// See [`Shortfall`].
+    #[n(1)]
+    pub shortfall: Shortfall,
+    /// The titles of the columns that a person has called not clinical, sorted. Reception may read their values.
+    #[n(2)]
+    pub open_titles: Vec<String>,
+}
+
+/// Changes what is remembered of a source. What it does not name stays.
+#[derive(Clone, Default, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteSource {
+    /// See [`is_source_name`].
+    #[n(0)]
+    pub source: String,
+    /// Replaces the notes.
+    #[n(1)]
+    pub notes: Option<SourceNotes>,
+    /// Replaces the shortfall.
+    #[n(2)]
+    pub shortfall: Option<Shortfall>,
+    /// Titles that become open.
+    #[n(3)]
+    pub opened: Vec<String>,
+    /// Titles that are open no longer.
+    #[n(4)]
+    pub closed: Vec<String>,
+}
+
+impl Rule for NoteSource {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right { is_for_any_unit: true, ..Right::new(Module::Patients, Action::Amend, Object::Many) })
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_DOUBTS
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        hold(is_source_name(&self.source), Field::Source)?;
+        let fit = |titles: &[String]| {
+            titles.len() <= OPEN_TITLES_MAX && titles.iter().all(|title| (1..=TITLE_BYTES_MAX).contains(&title.len()))
+        };
+        hold(fit(&self.opened) && fit(&self.closed), Field::Content)?;
+        self.notes.as_ref().map_or(Ok(()), |notes| contents(&[&notes.content]))
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let stored: Option<SourceMemory> = read(case.view, &memory_key(&self.source))?;
+        hold(stored.is_some() || source_memories(case.view)?.len() < SOURCES_MAX, Field::Source)?;
+        let before = stored.unwrap_or_default();
+        let mut open_titles: Vec<String> = before.open_titles.iter().chain(&self.opened).cloned().collect();
+        open_titles.retain(|title| !self.closed.contains(title));
+        open_titles.sort();
+        open_titles.dedup();
+        hold(open_titles.len() <= OPEN_TITLES_MAX, Field::Content)?;
+        let is_for_the_trail = open_titles != before.open_titles;
+        let notes = self.notes.clone().or(before.notes);
+        let row = SourceMemory { notes, shortfall: self.shortfall.unwrap_or(before.shortfall), open_titles };
+        let mut changes = Changes::new();
+        put(&mut changes, memory_key(&self.source), &row);
+        Ok(if is_for_the_trail { Done::changed(0, changes) } else { Done::unlisted(changes) })
+    }
+}
+
+pub(super) fn memory_key(name: &str) -> Vec<u8> {
+    key(prefix::IMPORT_MEMORY, &[name.as_bytes()])
+}
+
+/// What is remembered of a source; empty if nothing is.
+pub fn source_memory(view: &dyn View, name: &str) -> Result<SourceMemory, ViewFault> {
+    Ok(read(view, &memory_key(name))?.unwrap_or_default())
+}
+
+/// All of them, by name.
+pub fn source_memories(view: &dyn View) -> Result<Vec<(String, SourceMemory)>, ViewFault> {
+    let range = KeyRange::with_start(memory_key(""));
+    let found = view.range(&range.from, &range.to, Order::Ascending, SOURCES_MAX)?;
+    let name = |key: &[u8]| String::from_utf8_lossy(key.get(1..).unwrap_or_default()).into_owned();
+    found.iter().map(|(key, value)| Ok((name(key), decode(key, value)?))).collect()
+}

@@ -1,0 +1,263 @@
+//! Items that an import holds back: sealing them, listing them, and their end.
+//!
+//! No answer tells an importer whether a chart has an item already, because a manager may import and may not read charts.
+
+use super::Rights;
+use crate::deadline;
+use crate::requests::people::or_erased;
+use crate::requests::pipeline::read::readable_registrations;
+use crate::requests::pipeline::seal::of_patient;
+use crate::requests::privacy::patient_copy::all_pages;
+use crate::requests::{Error, REQUEST_TIME_MAX, Requests};
+use plantao_client_core::essence::essence;
+use plantao_domain::audit::{Action, Module, Object};
+use plantao_domain::command::KeyOwner;
+use plantao_domain::imports::{HeldVerdict, HoldItem, SettleHeld, Subject, current_subject};
+use plantao_domain::outcome::What;
+use plantao_domain::rows::{self, HeldKey, HeldReason, HeldRecord, HeldRow, HeldShelf, PAGE_ROWS_MAX};
+use plantao_domain::view::Order;
+use plantao_domain::{
+    Actor, ClusterTime, Command, ImportId, Interval, Outcome, PatientId, RecordId, Rejection, UnitId,
+};
+use plantao_node_base::work;
+use plantao_node_store::crypto::Kind;
+
+/// Items that a chart shows at once. With the largest documents, they are less than 1 MiB.
+const SHOWN_MAX: usize = 20;
+/// Records of one patient and time that are compared.
+const ALIKE_MAX: usize = 32;
+
+/// An item as an importer sends it.
+pub struct HeldDraft {
+    pub key: HeldKey,
+    pub unit: UnitId,
+    pub reason: HeldReason,
+    pub record: Option<PlainRecord>,
+    /// The id derives from the record's content.
+    pub is_nameless: bool,
+}
+
+/// A record that is not sealed.
+pub struct PlainRecord {
+    pub kind: String,
+    pub authored_at: ClusterTime,
+    pub document: Vec<u8>,
+}
+
+/// An item as a reader gets it. Only a chart gives its record.
+pub struct OpenHeld {
+    pub item: HeldDraft,
+    pub source: String,
+    pub has_record: bool,
+}
+
+impl Requests {
+    /// # Errors
+    /// The caller may not import, the import is not theirs, or a write has no answer.
+    pub async fn hold_items(&self, actor: &Actor, import: ImportId, drafts: Vec<HeldDraft>) -> Result<(), Error> {
+        let _permit = self.admit()?;
+        self.importer(actor).await?;
+        let requests = self.without_forecast();
+        let sealed = work::blocking(move || {
+            drafts.into_iter().map(|draft| or_erased(requests.seal_held(import, draft))).collect::<Result<Vec<_>, _>>()
+        });
+        let holds = sealed.await.map_err(|_| Error::Damaged)??.into_iter().flatten();
+        self.propose_about_held(actor, holds.map(Command::HoldItem).collect()).await
+    }
+
+    /// `None` if the network has it already, held or in the chart.
+    fn seal_held(&self, import: ImportId, draft: HeldDraft) -> Result<Option<HoldItem>, Error> {
+        let HeldDraft { mut key, unit, mut reason, record, is_nameless } = draft;
+        if let Some(plain) = &record {
+            key.item = RecordId::from_bytes(current_subject(self.view(), Subject::Record(key.item))?.id());
+            match rows::record(self.view(), key.item)? {
+                Some(row)
+                    if row.patient == key.patient && self.has_had(key.item, &row, &|had| had == plain.document)? =>
+                {
+                    return Ok(None);
+                }
+                Some(row) => {
+                    reason = if row.patient == key.patient { HeldReason::OtherVersion } else { reason };
+                    key.item = self.id_of_other_version(key, plain)?;
+                }
+                None if is_nameless && self.has_alike(key.patient, plain)? => return Ok(None),
+                None => {}
+            }
+        }
+        let is_known = match rows::held(self.view(), key)? {
+            Some(held) if held.is_dismissed => true,
+            Some(held) => {
+                self.open_held_record(key, &held)?.map(|it| it.document).as_ref()
+                    == record.as_ref().map(|it| &it.document)
+            }
+            None => rows::record(self.view(), key.item)?.is_some(),
+        };
+        if is_known {
+            return Ok(None);
+        }
+        let seal = |PlainRecord { kind, authored_at, document }| {
+            let secret = self.key(KeyOwner::Patient(key.patient))?.ok_or(Error::NotFound(What::Patient))?;
+            let content = self.seal(&secret, of_patient(key.patient, key.item.as_bytes(), 1, Kind::Record), &document);
+            Ok::<_, Error>(HeldRecord { kind, authored_at, content })
+        };
+        let record = record.map(seal).transpose()?;
+        Ok(Some(HoldItem { key, row: HeldRow { import, unit, reason, record, is_dismissed: false } }))
+    }
+
+    /// Whether any version of a record is the one that is wanted.
+    fn has_had(&self, id: RecordId, row: &rows::RecordRow, is_wanted: &dyn Fn(&[u8]) -> bool) -> Result<bool, Error> {
+        for version in 1..=row.version {
+            if is_wanted(&self.open_record(id, row.clone(), version)?.document) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    pub(super) fn has_essence(&self, id: RecordId, row: &rows::RecordRow, wanted: &[u8]) -> Result<bool, Error> {
+        self.has_had(id, row, &|document| essence(document) == wanted)
+    }
+
+    /// The records of one registration with this kind and time, without those that an import has taken back.
+    pub(super) fn records_at(
+        &self,
+        patient: PatientId,
+        kind: &str,
+        at: ClusterTime,
+    ) -> Result<Vec<(RecordId, rows::RecordRow)>, Error> {
+        let instant = Interval { start: at, end: ClusterTime::saturating_from_millis(at.millis().saturating_add(1)) };
+        let mut found = Vec::new();
+        for (id, row) in
+            rows::records_of_patient(self.view(), patient, Some(instant), Order::Ascending, None, ALIKE_MAX)?
+        {
+            let is_gone = rows::import_mark(self.view(), Subject::Record(id))?.is_some_and(|mark| mark.is_superseded);
+            found.extend((row.kind == kind && !is_gone).then_some((id, row)));
+        }
+        Ok(found)
+    }
+
+    fn has_alike(&self, patient: PatientId, plain: &PlainRecord) -> Result<bool, Error> {
+        for (id, row) in self.records_at(patient, &plain.kind, plain.authored_at)? {
+            if self.has_essence(id, &row, &essence(&plain.document))? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// It derives from a secret key, so it does not confirm a guess at the content.
+    fn id_of_other_version(&self, key: HeldKey, plain: &PlainRecord) -> Result<RecordId, Error> {
+        let parts = [&b"held version"[..], key.patient.as_bytes(), key.item.as_bytes(), &plain.document];
+        let tag = self.with_keys(|| self.keyring().content_tag(&parts.concat()))?;
+        Ok(RecordId::from_bytes(tag.0.first_chunk().copied().unwrap_or_default()))
+    }
+
+    fn open_held_record(&self, key: HeldKey, row: &HeldRow) -> Result<Option<PlainRecord>, Error> {
+        let Some(HeldRecord { kind, authored_at, content }) = &row.record else { return Ok(None) };
+        let document = self.open_of_patient(key.patient, key.item.as_bytes(), 1, Kind::Record, content)?;
+        Ok(Some(PlainRecord { kind: kind.clone(), authored_at: *authored_at, document }))
+    }
+
+    /// Items that do not wait are passed over.
+    ///
+    /// # Errors
+    /// The caller may not decide one of them, or a write has no answer. What was done until then stays done.
+    pub async fn settle_held(&self, actor: &Actor, verdict: HeldVerdict, keys: Vec<HeldKey>) -> Result<(), Error> {
+        let _permit = self.admit()?;
+        let (rights, mut commands) = (self.importer(actor).await?, Vec::new());
+        for key in keys {
+            let Some(row) = rows::held(self.view(), key)?.filter(|row| !row.is_dismissed) else { continue };
+            if verdict != HeldVerdict::Cleared && !is_routine(&rights, &row, verdict) {
+                let (reader, object) =
+                    (self.in_role_for(actor, Module::Records, Action::Create)?, Object::Record(key.item));
+                self.may_read(&reader, Module::Records, Some(row.unit), object, Some(key.patient)).await?;
+            }
+            commands.push(Command::SettleHeld(SettleHeld { key, verdict }));
+        }
+        self.propose_about_held(actor, commands).await
+    }
+
+    /// Returns once this node has applied them. A patient who has gone meanwhile needs no warning.
+    pub(super) async fn propose_about_held(&self, actor: &Actor, commands: Vec<Command>) -> Result<(), Error> {
+        let answers = self.without_forecast().propose_each(*actor, commands).await?;
+        let index = answers.iter().map(|written| written.index).max().unwrap_or(0);
+        let applied = self.consensus().wait_applied(index, deadline::bounded(REQUEST_TIME_MAX));
+        applied.await.map_err(|_| Error::Unavailable { why: "this node lags behind the leader" })?;
+        answers.into_iter().try_for_each(|written| match written.outcome {
+            Outcome::Rejected(Rejection::PatientErased | Rejection::PatientWithdrawn) => Ok(()),
+            Outcome::Rejected(rejection) => Err(Error::Rejected(rejection, written.index)),
+            _ => Ok(()),
+        })
+    }
+
+    /// One page without content, and the cursor of the next. Records of units in which the caller writes none are left out.
+    ///
+    /// # Errors
+    /// The caller may not import.
+    pub async fn list_held(
+        &self,
+        actor: &Actor,
+        (shelf, source): (HeldShelf, Option<&str>),
+        (after, limit): (&[u8], usize),
+    ) -> Result<(Vec<OpenHeld>, Vec<u8>), Error> {
+        let (rights, mut items) = (self.importer(actor).await?, Vec::new());
+        if shelf == HeldShelf::Records && !rights.has(Module::Records, Action::Create, None) {
+            return Ok(Default::default());
+        }
+        let page = rows::waiting_items(self.view(), shelf, source, after, limit)?;
+        let next = page.last().filter(|_| page.len() == limit).map(|last| last.cursor.clone()).unwrap_or_default();
+        for waiting in page {
+            let Some(row) = rows::held(self.view(), waiting.key)? else { continue };
+            let is_own = shelf == HeldShelf::Markers || rights.has(Module::Records, Action::Create, Some(row.unit));
+            let is_in_use = self.check_not_erased(waiting.key.patient).is_ok()
+                && !rows::is_withdrawn(self.view(), waiting.key.patient)?;
+            if is_own && is_in_use {
+                items.push(self.shown_held(waiting.key, &row, None)?);
+            }
+        }
+        Ok((items, next))
+    }
+
+    /// All that waits in the chart of a person.
+    pub(in crate::requests) fn held_in_chart(&self, patient: PatientId) -> Result<Vec<(HeldKey, HeldRow)>, Error> {
+        let (view, mut all) = (self.view(), Vec::new());
+        for patient in readable_registrations(view, patient)? {
+            let rows =
+                all_pages(|after| rows::held_of_patient(view, patient, after, PAGE_ROWS_MAX), |(item, _)| *item)?;
+            let waiting = rows.into_iter().filter(|(_, row)| !row.is_dismissed && row.reason != HeldReason::Number);
+            all.extend(waiting.map(|(item, row)| (HeldKey { patient, item }, row)));
+        }
+        Ok(all)
+    }
+
+    /// The first items of a chart with their records, those of the pinned kinds first. The caller notes the reads.
+    pub(in crate::requests) fn open_held(
+        &self,
+        mut all: Vec<(HeldKey, HeldRow)>,
+        pinned_kinds: &[String],
+    ) -> Result<Vec<OpenHeld>, Error> {
+        all.sort_by_key(|(key, row)| {
+            let rank = row.record.as_ref().and_then(|record| pinned_kinds.iter().position(|kind| *kind == record.kind));
+            (
+                rank.unwrap_or(usize::MAX),
+                row.reason,
+                row.record.as_ref().map(|it| std::cmp::Reverse(it.authored_at)),
+                *key,
+            )
+        });
+        let shown = all.iter().take(SHOWN_MAX);
+        shown.map(|(key, row)| self.shown_held(*key, row, self.open_held_record(*key, row)?)).collect()
+    }
+
+    fn shown_held(&self, key: HeldKey, row: &HeldRow, record: Option<PlainRecord>) -> Result<OpenHeld, Error> {
+        let source = rows::import(self.view(), row.import)?.map(|import| import.source).unwrap_or_default();
+        let item = HeldDraft { key, unit: row.unit, reason: row.reason, record, is_nameless: false };
+        Ok(OpenHeld { item, source, has_record: row.record.is_some() })
+    }
+}
+
+/// Whether the verdict does only what the caller's own import of the same file would. Any other one needs the chart.
+fn is_routine(rights: &Rights, row: &HeldRow, verdict: HeldVerdict) -> bool {
+    (verdict, row.reason) == (HeldVerdict::Approved, HeldReason::Clinician)
+        && rights.has(Module::Records, Action::Create, Some(row.unit))
+}

@@ -1,0 +1,175 @@
+//! What is doubtful waits for a person, and the charts that it may belong to say so until then.
+
+use super::*;
+use plantao_client::import::MissingBookings;
+use plantao_client::import::intake::{self, Corrections, Export};
+use plantao_client::services::LINEARIZABLE;
+use plantao_tests::wait::until;
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+use v1::GapKind::{AwaitsClinician, HeldImport};
+use v1::HeldVerdict::{Approved, Dismissed};
+
+const CLINICIAN: &str = "centro/clinician/eduardo";
+const MANAGER: &str = "rede/manager/renata";
+const ONE_DAY: Duration = Duration::from_hours(24);
+
+impl Folder {
+    async fn import_corrected(&self, cluster: &Cluster, options: &ImportOptions, corrections: &str) -> ImportReport {
+        let reading = intake::Options { corrections: Corrections::parse(corrections).unwrap(), ..Default::default() };
+        let export = Export::open(&[self.0.path().to_owned()], reading, &|_| {}).unwrap();
+        Importer::new(cluster).with(options.clone()).run_export(Arc::new(export), &|_| {}).await.unwrap()
+    }
+
+    fn age(&self, name: &str, days: u32) {
+        let file = fs::File::options().write(true).open(self.0.path().join(name)).unwrap();
+        file.set_modified(SystemTime::now() - ONE_DAY * days).unwrap();
+    }
+}
+
+async fn open(cluster: &Cluster, name: &str) -> v1::OpenChartResponse {
+    let patient_id = patient(cluster, name).await.0.to_wire();
+    cluster
+        .open_chart(v1::OpenChartRequest { read: Some(LINEARIZABLE), patient_id, ..Default::default() })
+        .await
+        .unwrap()
+}
+
+/// The number of a chart's records, and what it may lack. The list of records gives the same reasons.
+async fn state(cluster: &Cluster, name: &str) -> (usize, Vec<v1::GapKind>) {
+    let (chart, patient_id) = (open(cluster, name).await, patient(cluster, name).await.0.to_wire());
+    let list = cluster.list_records(v1::ListRecordsRequest { patient_id, ..Default::default() }).await.unwrap();
+    assert_eq!(list.gaps, chart.gaps);
+    (chart.records.len(), chart.gaps.iter().map(v1::Gap::kind).collect())
+}
+
+async fn settle(cluster: &Cluster, verdict: v1::HeldVerdict, items: Vec<v1::HeldItem>) -> bool {
+    cluster.settle_held(v1::SettleHeldRequest { verdict: verdict.into(), items }).await.is_ok()
+}
+
+pub(super) async fn a_possible_allergy_warns_in_its_chart_until_the_source_is_explained(world: &World) {
+    let (software, options) = (world.through("centro"), of_source("formulario"));
+    let form = "Código;Nome;Nascimento;Tem alergia a algum remédio?\n\
+                1;Anísia Bulhões;01/02/1971;Dipirona\n2;Basílio Bulhões;03/04/1969;Não\n";
+    let folder = Folder::with(&[("respostas 1.csv", form)]);
+    assert_eq!(codes(&folder.import(&software, &options).await), [9320]);
+    assert_eq!(
+        [state(&software, "Anísia").await, state(&software, "Basílio").await],
+        [(0, vec![HeldImport]), (0, vec![])]
+    );
+    let held = open(&software, "Anísia").await.held;
+    assert!(String::from_utf8_lossy(&held[0].record.as_ref().unwrap().document).contains("Dipirona"));
+
+    let answer = "colunas = { \"Tem alergia a algum remédio?\" = \"alergias\" }";
+    assert!(folder.import_corrected(&software, &options, answer).await.is_clean());
+    assert_eq!(state(&software, "Anísia").await, (1, vec![]));
+    let next = Folder::with(&[("respostas 2.csv", &format!("{form}3;Cândida Bulhões;05/06/1999;Iodo\n"))]);
+    assert!(next.import(&software, &options).await.is_clean(), "the question is asked once");
+    assert_eq!(state(&software, "Cândida").await, (1, vec![]));
+}
+
+pub(super) async fn a_note_in_doubt_warns_in_each_chart_that_it_may_belong_to(world: &World) {
+    let (software, options) = (world.through("centro"), of_source("marias"));
+    let patients = "Código;Nome;Nascimento\n1042;Marieta Aparecida Queluz;01/02/1950\n\
+                    1024;Marieta Helena Ourives;03/04/1960\n7;Deocleciano Ourives;05/06/1970\n";
+    let notes = "Código;Código do paciente;Paciente;Data;Evolução\nn;1042;;20/02/2024;Varfarina\n";
+    let folder = Folder::with(&[("pacientes.csv", patients), ("evolucoes.csv", notes)]);
+    assert!(folder.import(&software, &options).await.is_clean());
+    // Released versions stored this row too.
+    folder.replace("evolucoes.csv", "1042;;", "1042;Marieta Helena Ourives;");
+    let foretold = folder.run(&software, &ImportOptions { is_dry_run: true, ..options.clone() }).await;
+    let stored: Vec<_> = foretold.stored_in_doubt.iter().map(|item| (item.line, item.patient_id)).collect();
+    assert_eq!(stored, [(2, patient(&software, "Marieta Aparecida").await.0)]);
+
+    folder.replace("evolucoes.csv", "\nn;", "\no;");
+    assert_eq!(codes(&folder.import(&software, &options).await), [9261]);
+    let seen = async || {
+        let names = ["Marieta Aparecida", "Marieta Helena", "Deocleciano"];
+        futures_util::future::join_all(names.map(|name| state(&software, name))).await
+    };
+    assert_eq!(seen().await, [(1, vec![HeldImport]), (0, vec![HeldImport]), (0, vec![])]);
+    assert_eq!(open(&software, "Marieta Aparecida").await.held[0].record, None, "it may be a stranger's");
+    folder.replace("evolucoes.csv", "1042;", "1024;");
+    assert!(folder.import(&software, &options).await.is_clean());
+    assert_eq!(seen().await, [(1, vec![]), (1, vec![]), (0, vec![])]);
+
+    // A name under an unknown title, a number that is nobody's, and a file with the beginning of another name.
+    folder.write("fotos/1042 - Marieta Aparecida Queluz/Marieta Helena.pdf", "%PDF-1.7\n%%EOF\n");
+    folder
+        .write("evolucoes.csv", "Código do paciente;Pcte;Data;Evolução\n1042;Marieta Helena Ourives;21/02/2024;Iodo\n");
+    folder.write("alergias.csv", "Código do paciente;Paciente;Alergia\n77;Deocleciano Ourives;Sulfa\n");
+    assert_eq!(codes(&folder.import(&software, &options).await), [9260, 9261, 9323]);
+    assert_eq!(seen().await, [(1, vec![HeldImport]), (1, vec![HeldImport]), (0, vec![HeldImport])]);
+}
+
+pub(super) async fn the_clinical_part_of_a_managers_import_waits_for_a_clinician(world: &World) {
+    let (software, options) = (world.through("centro"), of_source("gestora"));
+    let [manager, clinician] = [MANAGER, CLINICIAN].map(|who| world.network.client(who, &["centro"]));
+    let patients =
+        "Código;Nome;Nascimento;Alergias\n1;Efigênia Taques;01/02/1971;látex\n2;Firmino Taques;03/04/1969;sulfa\n";
+    let folder = Folder::with(&[("pacientes.csv", patients)]);
+    assert_eq!(folder.import(&manager, &options).await.awaiting_clinician, 2);
+    assert_eq!(state(&software, "Efigênia").await, (0, vec![AwaitsClinician]));
+
+    let request = v1::ListHeldRequest { source: options.source.clone(), with_record: true, ..Default::default() };
+    assert_eq!(manager.list_held(request.clone()).await.unwrap().items, []);
+    assert_eq!(clinician.list_held(request).await.unwrap().items.len(), 2);
+    for (name, verdict) in [("Efigênia", Approved), ("Firmino", Dismissed)] {
+        let held = open(&software, name).await.held;
+        assert!(!settle(&manager, verdict, held.clone()).await && settle(&clinician, verdict, held).await);
+    }
+    for importer in [&manager, &software] {
+        assert_eq!(folder.import(importer, &options).await.changes(), 0, "the decisions last");
+        assert_eq!([state(&software, "Efigênia").await, state(&software, "Firmino").await], [(1, vec![]), (0, vec![])]);
+    }
+}
+
+pub(super) async fn a_nightly_import_distrusts_its_export(world: &World) {
+    let software = world.through("centro");
+    let nightly = ImportOptions { is_update: true, every: Some(ONE_DAY), ..of_source("desconfiada") };
+    let agenda = "Código;Data;Hora;Código do paciente;Profissional\na;07/06/2077;09:00;1;Dr. Cético\n";
+    let notes = "Código;Código do paciente;Data;Evolução\nr;1;20/02/2024;Prednisona 5 mg\n";
+    let patients = "Código;Nome;Nascimento\n1;Gumercindo Vilaça;01/02/1941\n";
+    let folder = Folder::with(&[
+        ("pacientes.csv", patients),
+        ("agenda.csv", &format!("{agenda}b;08/06/2077;09:00;1;Dr. Cético\n")),
+        ("evolucoes.csv", notes),
+    ]);
+    ["pacientes.csv", "agenda.csv", "evolucoes.csv"].into_iter().for_each(|name| folder.age(name, 3));
+    assert!(folder.import(&software, &nightly).await.is_clean());
+    let (gumercindo, _) = patient(&software, "Gumercindo").await;
+    let is_warned = async |expected: bool| {
+        until("the status", || async {
+            let warnings = world.network.status("centro").await.unwrap().warnings;
+            let is_there = warnings.iter().any(|it| it.code == 2348 && it.message.contains("desconfiada"));
+            if is_there == expected { Ok(()) } else { Err(warnings) }
+        })
+        .await;
+    };
+    is_warned(false).await;
+
+    folder.replace("evolucoes.csv", "5 mg", "50 mg");
+    folder.age("evolucoes.csv", 30);
+    let older = folder.run(&software, &nightly).await;
+    assert_eq!((older.changes(), older.stopped_code), (0, Some(9328)), "{older:#?}");
+
+    folder.write("agenda.csv", agenda);
+    folder.write("evolucoes.csv", format!("{notes}s;1;21/02/2024;Varfarina 2"));
+    let cancelling = ImportOptions { missing: MissingBookings::Cancel, ..nightly.clone() };
+    assert_eq!(codes(&folder.import(&software, &cancelling).await), [9329, 9330, 9333], "a cut export cancels nothing");
+    assert_eq!(state(&software, "Gumercindo").await, (1, vec![HeldImport]));
+    assert!(bookings(&software, gumercindo).await.iter().all(|it| it.state() == v1::AppointmentState::Booked));
+    is_warned(true).await;
+
+    folder.write("pacientes.csv", patients);
+    folder.replace("evolucoes.csv", "Varfarina 2", "Varfarina 2,5 mg\n");
+    assert!(folder.import(&software, &cancelling).await.is_clean());
+    assert_eq!(state(&software, "Gumercindo").await, (2, vec![]));
+    let live =
+        bookings(&software, gumercindo).await.into_iter().filter(|it| it.state() == v1::AppointmentState::Booked);
+    assert_eq!(live.map(|it| start(&it)).collect::<Vec<_>>(), [at("2077-06-07T09:00:00-03:00")]);
+    is_warned(false).await;
+
+    folder.write("agenda.csv", agenda.split_inclusive('\n').next().unwrap());
+    assert_eq!(codes(&folder.import(&software, &cancelling).await), [9330]);
+}

@@ -1,0 +1,187 @@
+//! Seeded clinics whose people are easy to confuse. The generator knows who is who, and writes that into each note.
+
+use super::*;
+use plantao_client::synthetic::cpf;
+use plantao_tests::benchmark::size;
+use std::collections::BTreeSet;
+use std::fmt::Write as _;
+
+const NIGHTS: u64 = 5;
+/// Each has a family name and numbers of its own, so many can share one export.
+const CLINICS_OF_A_SOURCE: u64 = 50;
+const PATIENTS: &str = "Código;Nome;CPF;Nascimento;Celular;Marca\n";
+const NOTES: &str = "Código;Código do paciente;Paciente;CPF;Nascimento;Data;Evolução\n";
+
+/// Given names, the number of the CPF and that of the telephone. Equal years are equal birth dates.
+#[rustfmt::skip]
+const CAST: [(&str, u32, u32, u32); 12] = [
+    // A mother, whose twins have her CPF and her telephone.
+    ("Maria Aparecida", 1960, 0, 0), ("Ana Clara", 2015, 0, 0), ("Ana Cecília", 2015, 0, 0),
+    // Her first name again, and her husband with that as his second.
+    ("Maria Helena", 1962, 1, 1), ("José Maria", 1958, 2, 0),
+    // Namesakes.
+    ("João Batista", 1948, 3, 2), ("João Batista", 2019, 4, 3),
+    ("Rita", 1977, 5, 4),
+    // Those who come later, and get the number of somebody who has left.
+    ("João Batista", 1990, 6, 5), ("Maria Antônia", 1960, 7, 6), ("Ana Carolina", 2015, 0, 0), ("Hugo", 1981, 8, 7),
+];
+const AT_FIRST: usize = 8;
+
+#[derive(Clone)]
+struct Person {
+    mark: usize,
+    number: u64,
+    name: String,
+    cpf: String,
+    born: String,
+    phone: String,
+}
+
+impl Person {
+    fn row(&self, name: &str) -> String {
+        format!("{};{name};{};{};{};pessoa-{:02}\n", self.number, self.cpf, self.born, self.phone, self.mark)
+    }
+}
+
+struct Clinic {
+    dice: Dice,
+    listed: Vec<Person>,
+    to_come: Vec<Person>,
+    notes: u64,
+}
+
+fn family(seed: u64) -> String {
+    format!("Quem{}", letters(seed))
+}
+
+/// The same name, as somebody else would type it.
+fn respelled(name: &str, dice: &mut Dice) -> String {
+    match (dice.below(3), &name.split(' ').collect::<Vec<_>>()[..]) {
+        (0, [first, middle, rest @ ..]) if !rest.is_empty() => {
+            format!("{first} {}. {}", middle.chars().next().unwrap(), rest.join(" "))
+        }
+        (1, _) => name.to_uppercase(),
+        _ => plantao_client::words::fold(name),
+    }
+}
+
+impl Clinic {
+    fn new(seed: u64) -> Self {
+        let (mut dice, nth) = (Dice(seed), u32::try_from(seed).unwrap());
+        let person = |(mark, (given, year, of_cpf, of_phone)): (usize, (&str, u32, u32, u32))| Person {
+            mark,
+            number: 1_000 + seed * 20 + mark as u64,
+            name: format!("{given} {}", family(seed)),
+            cpf: if dice.below(3) == 0 { String::new() } else { cpf(720_000_000 + nth * 10 + of_cpf) },
+            born: format!("{}/{:02}/{year}", 13 + year % 15, 1 + year % 11),
+            phone: format!("11 97{nth:03}-000{of_phone}"),
+        };
+        let mut listed: Vec<Person> = CAST.into_iter().enumerate().map(person).collect();
+        Self { to_come: listed.split_off(AT_FIRST), listed, dice, notes: seed * 1_000 }
+    }
+
+    fn anybody(&mut self) -> usize {
+        self.dice.below(self.listed.len() as u64) as usize
+    }
+
+    fn list_patients(&mut self, night: u64, table: &mut String) {
+        if night > 0 && self.dice.below(2) == 0 {
+            let (leaves, comes) = (self.anybody(), self.dice.below(self.to_come.len() as u64) as usize);
+            self.listed[leaves] = Person { number: self.listed[leaves].number, ..self.to_come.swap_remove(comes) };
+        }
+        table.extend(self.listed.iter().map(|person| person.row(&person.name)));
+    }
+
+    /// A wrong number comes only with something that speaks against it: no importer could tell otherwise.
+    fn write_note(&mut self, table: &mut String) {
+        let [person, other] = [self.anybody(), self.anybody()].map(|at| self.listed[at].clone());
+        let name = if self.dice.below(3) == 0 { respelled(&person.name, &mut self.dice) } else { person.name.clone() };
+        let Person { number, cpf, born, mark, .. } = &person;
+        let who = match self.dice.below(8) {
+            0 => format!("{number};;;"),
+            1 => format!("{number};{name};;"),
+            2 => format!(";{name};;"),
+            3 => format!(";{name};;{born}"),
+            4 => format!(";{name};{cpf};"),
+            5 => format!(";{name};{};{born}", other.cpf),
+            6 if other.name != person.name => format!("{};{name};;", other.number),
+            _ => format!("{};{name};;{born}", other.number),
+        };
+        self.notes += 1;
+        let text = format!("pessoa-{mark:02} nota-{}", self.notes);
+        writeln!(table, "{};{who};20/02/2024;{text}", self.notes).unwrap();
+    }
+}
+
+pub(super) async fn in_five_nights_no_note_enters_a_chart_that_its_files_speak_against(world: &World) {
+    let (software, mut written, mut stored) = (world.through("centro"), 0, 0);
+    for source in 0..size(1, 20) as u64 {
+        let seeds = source * CLINICS_OF_A_SOURCE..(source + 1) * CLINICS_OF_A_SOURCE;
+        let mut clinics: Vec<Clinic> = seeds.clone().map(Clinic::new).collect();
+        let (options, mut files) =
+            (ImportOptions { is_update: true, ..of_source(&format!("quem-{source}")) }, String::new());
+        for night in 0..NIGHTS {
+            let (mut patients, mut notes, folder) = (PATIENTS.to_owned(), NOTES.to_owned(), Folder::with(&[]));
+            // Every other night, only the notes come.
+            if night % 2 == 0 {
+                clinics.iter_mut().for_each(|clinic| clinic.list_patients(night, &mut patients));
+                folder.write("pacientes.csv", &patients);
+            }
+            clinics.iter_mut().for_each(|clinic| (0..6).for_each(|_| clinic.write_note(&mut notes)));
+            folder.write("evolucoes.csv", &notes);
+            written += folder.import(&software, &options).await.records.read;
+            files += &(patients + &notes);
+        }
+        for seed in seeds {
+            for patient in named(&software, &family(seed)).await {
+                let mut documents = chart(&software, Id::from_wire(&patient.id).unwrap()).await;
+                stored += documents.len() as u64;
+                documents.push(String::from_utf8(patient.demographics.unwrap().document.to_vec()).unwrap());
+                let people: BTreeSet<&str> =
+                    documents.iter().map(|it| &it[it.find("pessoa-").unwrap()..][..9]).collect();
+                let own = files.lines().filter(|line| line.to_lowercase().contains(&family(seed).to_lowercase()));
+                assert!(people.len() == 1, "seed {seed}: {documents:#?}\n{}", own.collect::<Vec<_>>().join("\n"));
+            }
+        }
+    }
+    assert!((written / 3..written * 9 / 10).contains(&stored), "the clinics test too little: {stored} of {written}");
+}
+
+const GIVEN: &str = "Maria,Maria,Maria,Ana,Ana,José,José,João,Antônio,Francisco,Carlos,Paulo,Lúcia,Márcia,Luís,Vitória,Sônia,\
+                     Cláudia,Fábio,Júlia,Patrícia,André,Letícia,Sérgio,Mônica,Rafael,Conceição,Débora,Vinícius,Bruno";
+const FAMILY: &str = "da Silva,da Silva,da Silva,dos Santos,dos Santos,Oliveira,de Souza,Rodrigues,Ferreira,Alves,Pereira,Lima,\
+                      Gomes,Araújo,Gonçalves,Magalhães,Simões,Brandão,Damião,Romão,Assunção,Galvão,Falcão,Guimarães,Sá";
+
+pub(super) async fn other_spellings_hold_back_at_most_25_of_5000_patients(world: &World) {
+    let (software, mut dice) = (world.through("centro"), Dice(66));
+    let pick =
+        |list: &'static str, dice: &mut Dice| list.split(',').nth(dice.below(list.split(',').count() as u64) as usize);
+    let (mut first, mut second, mut notes) = (PATIENTS.to_owned(), PATIENTS.to_owned(), NOTES.to_owned());
+    for nth in 0..5_000_u32 {
+        let words =
+            [GIVEN, if dice.below(2) == 0 { GIVEN } else { FAMILY }, FAMILY].map(|list| pick(list, &mut dice).unwrap());
+        let person = Person {
+            mark: 0,
+            number: nth.into(),
+            name: words.join(" "),
+            cpf: if dice.below(4) == 0 { String::new() } else { cpf(730_000_000 + nth) },
+            born: format!("{:02}/{:02}/{}", 1 + dice.below(28), 1 + dice.below(12), 1935 + dice.below(85)),
+            phone: format!("11 96000-{nth:04}"),
+        };
+        let name = if dice.below(20) == 0 { respelled(&person.name, &mut dice) } else { person.name.clone() };
+        first += &person.row(&person.name);
+        second += &person.row(&name);
+        let who = match dice.below(4) {
+            0 => format!(";{name};{};{}", person.cpf, person.born),
+            _ => format!("{nth};{name};;"),
+        };
+        writeln!(notes, "{nth};{who};20/02/2024;Retorno").unwrap();
+    }
+    let options = ImportOptions { is_update: true, ..of_source("grafias") };
+    assert_eq!(Folder::with(&[("pacientes.csv", &first)]).run(&software, &options).await.patients.new, 5_000);
+    let next = Folder::with(&[("pacientes.csv", &second), ("evolucoes.csv", &notes)]);
+    let report = next.run(&software, &ImportOptions { is_dry_run: true, ..options }).await;
+    let held = report.patients.held_back + (5_000 - report.records.new);
+    crate::cut_off::report(&format!("of 5,000 patients, {held} were held or had their note held"));
+    assert!(held <= 25, "{held}: {:#?}", report.issues);
+}

@@ -1,0 +1,28 @@
+//! Why an answer may be incomplete. The page, the tool and the patient's copy say the same.
+
+crate::sentences::sentences! {
+    silent_unit(unit, since) =
+        "{unit} está sem contato desde {since}. O que foi feito lá depois disso ainda não aparece aqui.",
+        "{unit} has been out of contact since {since}. What was done there after that does not show here yet.";
+    cut_off(since) =
+        "Esta unidade está sem contato com a rede desde {since}. O que as outras fizeram depois disso ainda não aparece aqui.",
+        "This node has been out of contact with the network since {since}. What other units did after that does not show here yet.";
+    held_import() =
+        "Uma importação reteve dados que podem ser deste prontuário.",
+        "An import has held back data that may belong into this chart.";
+    awaits_clinician() =
+        "Uma importação trouxe dados clínicos que ainda esperam um profissional de saúde.",
+        "An import has brought clinical data that still waits for a clinician.";
+    pending() =
+        "Um registro feito sem internet ainda espera em Pendências.",
+        "A record that was written without internet still waits in a pending item.";
+    same_cpf() =
+        "Há outro cadastro com este CPF, e os registros dele não aparecem aqui.",
+        "Another registration has this CPF, and its records do not show here.";
+    own_unit(unit) =
+        "Seu acesso vale só para {unit}. O que foi feito nas outras unidades não aparece aqui.",
+        "Your access ends at {unit}. What was done in other units does not show here.";
+    unknown() =
+        "A rede informa que pode faltar algo aqui.",
+        "The network says that something may be missing here.";
+}

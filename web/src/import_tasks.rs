@@ -1,0 +1,51 @@
+//! The records that imports have left for the clinicians of a unit. The menu counts them beside *Importar*.
+
+use crate::visit::Visit;
+use plantao_client::Error;
+use plantao_client::services::LOCAL;
+use plantao_proto::public::v1;
+use std::time::Duration;
+
+const PAGE_ITEMS: u32 = 500;
+/// The count is not worth a slow page.
+const PATIENCE: Duration = Duration::from_secs(1);
+/// Pages that the menu counts. Those of other units may come first.
+const COUNTED_PAGES: usize = 4;
+
+/// One page of what waits, with or without a record.
+pub(crate) async fn page(visit: &Visit, with_record: bool, token: &[u8]) -> Result<v1::ListHeldResponse, Error> {
+    let page = Some(v1::Page { size: PAGE_ITEMS, token: token.to_vec().into() });
+    visit.cluster.list_held(v1::ListHeldRequest { read: Some(LOCAL), source: None, with_record, page }).await
+}
+
+/// The items of the first `pages`, and whether there are more.
+pub(crate) async fn first(visit: &Visit, with_record: bool, pages: usize) -> Result<(Vec<v1::HeldItem>, bool), Error> {
+    let (mut items, mut token) = (Vec::new(), axum::body::Bytes::new());
+    for _ in 0..pages {
+        let answer = page(visit, with_record, &token).await?;
+        items.extend(answer.items);
+        token = answer.next_page_token;
+        if token.is_empty() {
+            return Ok((items, false));
+        }
+    }
+    Ok((items, true))
+}
+
+/// For the menu.
+pub(crate) async fn count(visit: &Visit) -> usize {
+    if !visit.is_clinician() || !visit.works_fully() {
+        return 0;
+    }
+    if let Some(count) = visit.call.app.held_records.get(visit) {
+        return count;
+    }
+    // An older or a slow node counts as one without any, so that it is not asked again for each page.
+    let read = tokio::time::timeout(PATIENCE, Box::pin(first(visit, true, COUNTED_PAGES))).await;
+    visit.call.app.held_records.keep(visit, read.ok().and_then(Result::ok).map_or(0, |(items, _)| items.len()))
+}
+
+/// After a decision, the next page counts anew.
+pub(crate) fn forget(visit: &Visit) {
+    visit.call.app.held_records.clear();
+}

@@ -1,0 +1,87 @@
+//! A clinician's part of other people's imports: records that a manager could not write, and questions that wait in charts.
+
+use crate::call::Answer;
+use crate::fields::id_text;
+use crate::import_tasks;
+use crate::pages::patients;
+use crate::problem::Problem;
+use crate::visit::Visit;
+use askama::Template;
+use axum::body::Bytes;
+use plantao_proto::public::v1::{self, HeldReason};
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
+
+const COUNTED_PAGES: usize = 20;
+/// Each name is an audited read.
+const PATIENTS_SHOWN: usize = 10;
+/// One click approves for this long. The page then shows what is left.
+const APPROVING_TIME: Duration = Duration::from_secs(15);
+
+#[derive(Template, Default)]
+#[template(path = "import_tasks.html")]
+pub(super) struct Tasks {
+    /// How many records of each source wait for an approval.
+    routine: BTreeMap<String, u64>,
+    has_more: bool,
+    /// Id and name of the first patients whose chart has a question, and how many there are.
+    questions: (Vec<(String, String)>, usize),
+    /// Patients whose consents or files need a clinician's own import.
+    with_files: usize,
+}
+
+impl Tasks {
+    pub(super) async fn of(visit: &Visit) -> Result<Self, Problem> {
+        if !visit.is_clinician() {
+            return Ok(Self::default());
+        }
+        let (records, has_more) = match import_tasks::first(visit, true, COUNTED_PAGES).await {
+            Err(error) if error.is_unknown_method() => return Ok(Self::default()),
+            listed => listed?,
+        };
+        visit.call.app.held_records.keep(visit, records.len());
+        let (mut tasks, mut asked) = (Self { has_more, ..Self::default() }, BTreeSet::new());
+        for item in records {
+            match item.reason() {
+                HeldReason::Clinician => *tasks.routine.entry(item.source).or_default() += 1,
+                _ => drop(asked.insert(item.patient_id)),
+            }
+        }
+        tasks.questions.1 = asked.len();
+        for id in asked.into_iter().take(PATIENTS_SHOWN) {
+            tasks.questions.0.push((id_text(&id), patients::get(visit, id).await?.name));
+        }
+        let markers = import_tasks::first(visit, false, COUNTED_PAGES).await?.0.into_iter();
+        let own = markers.filter(|item| item.reason() == HeldReason::Clinician && item.unit_id == visit.unit.id);
+        tasks.with_files = own.map(|item| item.patient_id).collect::<BTreeSet<_>>().len();
+        Ok(tasks)
+    }
+}
+
+pub(crate) async fn approve(visit: Visit) -> Answer {
+    if !visit.is_clinician() {
+        return Err(Problem::denied());
+    }
+    let approving = async {
+        let (source, began, mut token) = (visit.call.fields.get("origem"), Instant::now(), Bytes::new());
+        loop {
+            let v1::ListHeldResponse { mut items, next_page_token, .. } =
+                import_tasks::page(&visit, true, &token).await?;
+            items.retain(|item| item.reason() == HeldReason::Clinician && item.source == source);
+            visit
+                .cluster
+                .settle_held(v1::SettleHeldRequest { verdict: v1::HeldVerdict::Approved.into(), items })
+                .await?;
+            token = next_page_token;
+            if token.is_empty() || began.elapsed() >= APPROVING_TIME {
+                import_tasks::forget(&visit);
+                visit.catch_up().await;
+                return Ok("/importar?salvo=1".to_owned());
+            }
+        }
+    };
+    match visit.change_in_network(approving).await {
+        Err(problem) => super::show(visit.with(problem)).await,
+        done => done,
+    }
+}

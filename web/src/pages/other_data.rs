@@ -1,0 +1,112 @@
+//! *Outros dados*: the columns that an import kept with a registration. Nobody knows what an unknown one holds, so it shows only
+//! in the chart until somebody says that it is not clinical. That answer holds for the column in all patients of its source.
+
+use super::patient_visits::Visits;
+use super::patients::{self, Found};
+use crate::call::Answer;
+use crate::problem::Problem;
+use crate::visit::Visit;
+use askama::Template;
+use plantao_client::Id;
+use plantao_client::import::intake::{is_administrative, values};
+use plantao_client::readable::{self, Fact};
+use plantao_client::services::LOCAL;
+use plantao_proto::public::v1;
+
+/// What the importer adds to the kept columns of every booking.
+const OF_THE_SLOT: [&str; 3] = ["Início", "Fim", "Confirmado"];
+
+/// A column that is not known to be administrative.
+pub(super) struct Column {
+    pub(super) fact: Fact,
+    /// The registration that has it.
+    owner: String,
+    is_open: bool,
+}
+
+#[derive(Template)]
+#[template(path = "other_data.html")]
+pub(super) struct InChart {
+    patient: String,
+    pub(super) columns: Vec<Column>,
+    /// Those of the coming bookings, each with the booking's time.
+    of_bookings: Vec<(String, Fact)>,
+    may_decide: bool,
+}
+
+/// The facts of a registration that reception may read, and whether it has others.
+pub(super) async fn for_the_desk(visit: &Visit, registration: &Found) -> (Vec<Fact>, bool) {
+    let all = readable::other_data(&registration.own().document);
+    let (count, open) = (all.len(), open_titles(visit, registration, &all).await);
+    let shown: Vec<Fact> = all.into_iter().filter(|fact| is_plain(fact) || is_open(fact, &open)).collect();
+    let has_others = shown.len() < count;
+    (shown, has_others)
+}
+
+impl InChart {
+    /// No list of words finds every allergy, so the top of the chart points at what nobody has looked at.
+    pub(super) fn may_be_clinical(&self) -> bool {
+        !self.of_bookings.is_empty() || self.columns.iter().any(|column| !column.is_open)
+    }
+
+    pub(super) async fn of(visit: &Visit, patient: &Found, visits: &Visits) -> Result<Self, Problem> {
+        let mut duplicates = Vec::new();
+        for id in &patient.stored.duplicate_ids {
+            match patients::registration(visit, id.clone(), 0).await {
+                Err(problem) if problem.is_erased() => {}
+                other => duplicates.push(other?),
+            }
+        }
+        let mut columns = Vec::new();
+        for registration in [patient].into_iter().chain(&duplicates) {
+            let all = readable::other_data(&registration.own().document);
+            let open = open_titles(visit, registration, &all).await;
+            let column = |fact| Column { is_open: is_open(&fact, &open), owner: registration.id.clone(), fact };
+            columns.extend(all.into_iter().filter(|fact| !is_plain(fact)).map(column));
+        }
+        let kept = visits.coming.iter().flat_map(|row| row.kept.iter().map(|fact| (row.time.clone(), fact.clone())));
+        let of_bookings = kept.filter(|(_, fact)| !is_plain(fact) && !OF_THE_SLOT.contains(&&*fact.label)).collect();
+        Ok(Self { patient: patient.id.clone(), columns, of_bookings, may_decide: visit.works_fully() })
+    }
+}
+
+/// An allergy stays out of reception's sight, whichever column it was typed into.
+fn is_plain(fact: &Fact) -> bool {
+    is_administrative(&fact.label) && !values::may_name_allergy(&fact.label, &fact.value)
+}
+
+fn is_open(fact: &Fact, open: &[String]) -> bool {
+    open.contains(&readable::column_key(&fact.label)) && !values::may_name_allergy("", &fact.value)
+}
+
+/// Without an answer of the node, none is open.
+async fn open_titles(visit: &Visit, registration: &Found, facts: &[Fact]) -> Vec<String> {
+    if facts.iter().all(is_plain) {
+        return Vec::new();
+    }
+    let request =
+        v1::GetSourceRequest { read: Some(LOCAL), patient_id: registration.stored.id.clone(), ..Default::default() };
+    visit.cluster.get_source(request).await.map(|source| source.open_titles).unwrap_or_default()
+}
+
+pub(super) async fn decide(visit: Visit) -> Answer {
+    if !visit.is_clinician() {
+        return Err(Problem::denied());
+    }
+    let deciding = async {
+        let fields = &visit.call.fields;
+        let asked =
+            v1::GetSourceRequest { read: Some(LOCAL), patient_id: fields.id("cadastro")?, ..Default::default() };
+        let mut request =
+            v1::NoteSourceRequest { name: visit.cluster.get_source(asked).await?.name, ..Default::default() };
+        let titles =
+            if fields.get("decisao") == "abrir" { &mut request.open_titles } else { &mut request.close_titles };
+        titles.push(readable::column_key(fields.get("titulo")));
+        visit.note(visit.cluster.note_source(request).await?);
+        Ok(format!("/prontuario?paciente={}&salvo=1", fields.parsed::<Id>("paciente")?))
+    };
+    match visit.change_in_network(deciding).await {
+        Err(problem) => super::chart::show(visit.with(problem)).await,
+        done => done,
+    }
+}
