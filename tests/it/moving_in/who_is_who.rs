@@ -1,6 +1,7 @@
 //! Seeded clinics whose people are easy to confuse. The generator knows who is who, and writes that into each note.
 
 use super::*;
+use futures_util::{StreamExt as _, stream};
 use plantao_client::synthetic::cpf;
 use plantao_tests::benchmark::size;
 use std::collections::BTreeSet;
@@ -113,8 +114,24 @@ impl Clinic {
     }
 }
 
+/// The number of a clinic's stored notes, and each chart that has two people, with the clinic's rows.
+async fn read_back(software: &Cluster, seed: u64, files: &str) -> (u64, Vec<String>) {
+    let (mut stored, mut wrong) = (0, Vec::new());
+    for patient in named(software, &family(seed)).await {
+        let mut documents = chart(software, Id::from_wire(&patient.id).unwrap()).await;
+        stored += documents.len() as u64;
+        documents.push(String::from_utf8(patient.demographics.unwrap().document.to_vec()).unwrap());
+        let people: BTreeSet<&str> = documents.iter().map(|it| &it[it.find("pessoa-").unwrap()..][..9]).collect();
+        if people.len() > 1 {
+            let own = files.lines().filter(|line| line.to_lowercase().contains(&family(seed).to_lowercase()));
+            wrong.push(format!("seed {seed}: {}\n{}", documents.join("\n"), own.collect::<Vec<_>>().join("\n")));
+        }
+    }
+    (stored, wrong)
+}
+
 pub(super) async fn in_five_nights_no_note_enters_a_chart_that_its_files_speak_against(world: &World) {
-    let (software, mut written, mut stored) = (world.through("centro"), 0, 0);
+    let (software, mut written, mut stored, mut wrong) = (world.through("centro"), 0, 0, Vec::new());
     for source in 0..size(1, 20) as u64 {
         let seeds = source * CLINICS_OF_A_SOURCE..(source + 1) * CLINICS_OF_A_SOURCE;
         let mut clinics: Vec<Clinic> = seeds.clone().map(Clinic::new).collect();
@@ -129,21 +146,20 @@ pub(super) async fn in_five_nights_no_note_enters_a_chart_that_its_files_speak_a
             }
             clinics.iter_mut().for_each(|clinic| (0..6).for_each(|_| clinic.write_note(&mut notes)));
             folder.write("evolucoes.csv", &notes);
-            written += folder.import(&software, &options).await.records.read;
+            let report = if source == 0 {
+                folder.import(&software, &options).await
+            } else {
+                folder.run(&software, &options).await
+            };
+            written += report.records.read;
             files += &(patients + &notes);
         }
-        for seed in seeds {
-            for patient in named(&software, &family(seed)).await {
-                let mut documents = chart(&software, Id::from_wire(&patient.id).unwrap()).await;
-                stored += documents.len() as u64;
-                documents.push(String::from_utf8(patient.demographics.unwrap().document.to_vec()).unwrap());
-                let people: BTreeSet<&str> =
-                    documents.iter().map(|it| &it[it.find("pessoa-").unwrap()..][..9]).collect();
-                let own = files.lines().filter(|line| line.to_lowercase().contains(&family(seed).to_lowercase()));
-                assert!(people.len() == 1, "seed {seed}: {documents:#?}\n{}", own.collect::<Vec<_>>().join("\n"));
-            }
-        }
+        let read: Vec<_> =
+            stream::iter(seeds).map(|seed| read_back(&software, seed, &files)).buffered(8).collect().await;
+        stored += read.iter().map(|(notes, _)| notes).sum::<u64>();
+        wrong.extend(read.into_iter().flat_map(|(_, wrong)| wrong));
     }
+    assert!(wrong.is_empty(), "{} charts have another's note:\n{}", wrong.len(), wrong.join("\n"));
     assert!((written / 3..written * 9 / 10).contains(&stored), "the clinics test too little: {stored} of {written}");
 }
 

@@ -213,14 +213,14 @@ pub(super) enum Choice {
 
 /// `seen` are the telephones that the files give with this name.
 pub(super) fn choose(reference: &Persona<'_>, seen: Phones, patients: &[Persona<'_>]) -> Choice {
-    let weighed = patients.iter().map(|patient| reference.against(patient)).enumerate();
+    let weighed = || patients.iter().map(|patient| reference.against(patient)).enumerate();
     // Two valid CPFs are two people, and so are two telephones where only a part of the name agrees.
     let may_be = |it: &Evidence| match it.cpf {
         Some(false) => it.has_whole_name() && it.birth == Some(true),
         _ => it.has_whole_name() || it.is_confirmed() || (!it.contradicts() && it.phone != Some(false)),
     };
     let all: Vec<(usize, Evidence)> =
-        weighed.filter(|(_, it)| it.name > Some(Likeness::Differs) && may_be(it)).collect();
+        weighed().filter(|(_, it)| it.name > Some(Likeness::Differs) && may_be(it)).collect();
     let indexes = |some: &[(usize, Evidence)]| some.iter().map(|(at, _)| *at).collect();
 
     let is_abbreviated = reference.name().contains('.');
@@ -232,6 +232,11 @@ pub(super) fn choose(reference: &Persona<'_>, seen: Phones, patients: &[Persona<
     let mut best: Vec<_> = all.into_iter().filter(|(_, it)| Some(rank(it)) == top).collect();
     if best.iter().all(|(_, it)| it.phone.is_some()) && best.iter().any(|(_, it)| it.phone == Some(true)) {
         best.retain(|(_, it)| it.phone == Some(true));
+    }
+    // The CPF may be mistyped, so it cannot choose a patient without one over a twin who has another.
+    if let [(_, chosen)] = best[..] {
+        let is_twin = |it: &Evidence| it.cpf == Some(false) && it.has_whole_name() && it.birth == chosen.birth;
+        best.extend(weighed().filter(|(_, it)| chosen.cpf.is_none() && is_twin(it)));
     }
     let has_namesake = |patient: &Persona<'_>| {
         let own = patient.numbers.phones;

@@ -88,6 +88,9 @@ fn if_only_the_name_agrees_any_difference_holds() {
     let with_cpf = [who(&format!("Rui Reis; 1990-01-01; {CPF}"))];
     let other_cpf = |born| choose(&who(&format!("Rui Reis; {born}; {OTHER_CPF}")), Phones::default(), &with_cpf);
     assert_eq!(["1990-01-01", ""].map(other_cpf), [Choice::Doubt(vec![0]), Choice::Nobody]);
+    let twins = [who("Ana Clara Reis; 2015-03-03"), who(&format!("Ana Cecília Reis; 2015-03-03; {CPF}"))];
+    let mistyped = who(&format!("Ana C. Reis; 2015-03-03; {OTHER_CPF}"));
+    assert_eq!(choose(&mistyped, Phones::default(), &twins), Choice::Doubt(vec![0, 1]));
     let elsewhere = Phones::of([&"97777-0202".to_owned()]);
     assert_eq!(
         choose(&who("José da Silva"), elsewhere, &patients),
