@@ -32,6 +32,8 @@ const CALL_BYTES_MAX: usize = 256 << 10;
 pub(super) struct Holds {
     /// The markers that the network has of this source, each with its patients.
     stored: HashMap<Id, Vec<Id>>,
+    /// An earlier import of this source has held a patient back, so the network lacks somebody whom a name may mean.
+    pub(super) lacks_patients: bool,
     /// Those that this import has set or found again.
     confirmed: HashSet<(Id, Id)>,
     /// Those whose reason has ended, unless they are confirmed.
@@ -106,7 +108,7 @@ impl Run<'_> {
 
     pub(super) async fn load_markers(&mut self) -> Result<(), Halt> {
         let (network, mut page) = (self.network, v1::Page { size: COMPARED_MAX as u32, ..Default::default() });
-        while self.keeps_holds() && self.holds.stored.len() < MARKERS_MAX {
+        while network.can.holds_items && self.holds.stored.len() < MARKERS_MAX {
             let source = Some(network.options.source.clone().unwrap_or_default());
             let request =
                 v1::ListHeldRequest { read: Some(network.read), source, with_record: false, page: Some(page.clone()) };
@@ -116,6 +118,7 @@ impl Run<'_> {
                 answer => answer?,
             };
             for item in answer.items {
+                self.holds.lacks_patients |= item.reason() == HeldReason::Number;
                 self.holds.stored.entry(id_from(&item.id)?).or_default().push(id_from(&item.patient_id)?);
             }
             page.token = answer.next_page_token;

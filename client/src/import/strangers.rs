@@ -6,6 +6,7 @@ use super::intake::values::key;
 use super::intake::{Fault, Phase, Place, Who, is_chart_number};
 use super::labels::{derived, is_uuid, sha256};
 use super::ledger::{Change, Kind, Trouble, Unsure};
+use super::names::Likeness;
 use super::network::id_from;
 use super::patients::Arrival;
 use super::roster::Chart;
@@ -268,7 +269,12 @@ impl Run<'_> {
             Choice::One(at) => {
                 let (evidence, one) = (reference.against(&personas[at]), &found.patients[at]);
                 let is_enough = is_booking || evidence.is_confirmed() || evidence.phone == Some(true);
-                if !found.more && (is_enough || self.is_ours(one).await?) {
+                let may_be_held = self.holds.lacks_patients
+                    && !is_booking
+                    && evidence.cpf != Some(true)
+                    && (evidence.name != Some(Likeness::Equal)
+                        || (!is_enough && self.finding_of(one).await?.is_in_doubt));
+                if !found.more && !may_be_held && (is_enough || self.is_ours(one).await?) {
                     return chart(one);
                 }
                 let own = chart(one)?;
@@ -286,15 +292,16 @@ impl Run<'_> {
 
     /// Whether an earlier import under this source's name registered the patient.
     pub(super) async fn is_ours(&self, patient: &v1::Patient) -> Result<bool, Trouble> {
-        if self.network.options.source.is_none() {
-            return Ok(false);
-        }
+        Ok(self.network.options.source.is_some() && self.finding_of(patient).await?.is_of_source)
+    }
+
+    async fn finding_of(&self, patient: &v1::Patient) -> Result<v1::ItemFinding, Trouble> {
         let query = v1::ItemQuery {
             unit_id: patient.unit_id.clone(),
             sha256: sha256(&[]),
             ..patient_query(id_from(&patient.id)?)
         };
-        Ok(self.network.compare_one(query).await?.is_of_source)
+        self.network.compare_one(query).await
     }
 
     pub(super) async fn search_name(&self, name: &str) -> Result<v1::FindPatientsResponse, Trouble> {

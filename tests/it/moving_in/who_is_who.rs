@@ -93,7 +93,7 @@ impl Clinic {
         table.extend(self.listed.iter().map(|person| person.row(&person.name)));
     }
 
-    /// A wrong number comes only with something that speaks against it: no importer could tell otherwise.
+    /// A wrong number or CPF comes only with something that speaks against it: no importer could tell otherwise.
     fn write_note(&mut self, table: &mut String) {
         let [person, other] = [self.anybody(), self.anybody()].map(|at| self.listed[at].clone());
         let name = if self.dice.below(3) == 0 { respelled(&person.name, &mut self.dice) } else { person.name.clone() };
@@ -104,7 +104,7 @@ impl Clinic {
             2 => format!(";{name};;"),
             3 => format!(";{name};;{born}"),
             4 => format!(";{name};{cpf};"),
-            5 => format!(";{name};{};{born}", other.cpf),
+            5 => format!(";{};{};{born}", person.name, other.cpf),
             6 if other.name != person.name => format!("{};{name};;", other.number),
             _ => format!("{};{name};;{born}", other.number),
         };
