@@ -5,7 +5,7 @@ use crate::outcome::Rejection;
 use crate::row::put;
 use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::time::ClusterTime;
-use crate::time_of_day::{TimeOfDayRow, row_key};
+use crate::time_of_day::{TimeOfDayRow, row_key, time_of_day};
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use crate::{members, people};
@@ -50,6 +50,14 @@ impl Rule for NoteTimeOfDay {
             if access != person.access {
                 person.access = access;
                 put(&mut changes, people::rows::person_key(person.id), &person);
+            }
+        }
+        // A join token ends by network time, so it loses the time that has passed since the last note.
+        let passed_ms = day.millis().saturating_sub(time_of_day(case.view, case.at)?.millis());
+        if passed_ms > 0 {
+            for mut row in members::rows::join_tokens(case.view, members::TOKENS_MAX)? {
+                row.not_after = ClusterTime::saturating_from_millis(row.not_after.millis().saturating_sub(passed_ms));
+                put(&mut changes, members::rows::join_token_key(&row.token), &row);
             }
         }
         Ok(Done::unlisted(changes))

@@ -23,7 +23,7 @@ const ADDRESS_BYTES_MAX: usize = 255;
 /// Outdated tokens that go with each new one.
 const PURGED_TOKENS_MAX: usize = 8;
 /// Unspent tokens: far more than nodes that join at the same time.
-pub(super) const TOKENS_MAX: usize = 64;
+pub(crate) const TOKENS_MAX: usize = 64;
 
 /// The first command of a network. The epoch's number is the one that both keys name.
 pub(crate) struct CreateCluster<'a> {

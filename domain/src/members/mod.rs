@@ -16,7 +16,7 @@ pub(crate) mod rows;
 mod standings;
 mod stores;
 
-pub(crate) use cluster::{CreateCluster, CreateJoinToken, NoteRootHanded, RedeemJoinToken};
+pub(crate) use cluster::{CreateCluster, CreateJoinToken, NoteRootHanded, RedeemJoinToken, TOKENS_MAX};
 pub(crate) use layout::{ChangeMembers, PlanReplacement, StageLayout, SucceedMember};
 pub(crate) use rights::scope;
 pub(crate) use stores::{RegisterStore, RetireStore};

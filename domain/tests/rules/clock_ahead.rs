@@ -91,3 +91,14 @@ fn blocks_of_the_coming_days_stay_and_a_date_before_the_network_began_is_refused
     assert_eq!(story.map(|command| send_ahead(&mut world, command)), [Rejection::TimeOutOfRange.code(), 0, 0, 0]);
     assert_eq!(agenda::blocks(&world.rows, resource, hours(0, 9)).unwrap().len(), 2);
 }
+
+#[test]
+fn a_join_token_lives_as_long_as_it_was_given() {
+    let mut world = World::begun_at(6);
+    let token = |n| Command::CreateJoinToken { token: tag(n), not_after: time(AHEAD + HOUR), keyed: true, voter: true };
+    let redeem = |n| Command::RedeemJoinToken { token: tag(n), node: node_description("novo"), level: Some(6) };
+    let after = |ms| note(START + DAY_MS + ms);
+    let story = [after(0), token(1), token(2), after(HOUR - 1), redeem(1), after(HOUR + 1), redeem(2)];
+    let refused = Rejection::TokenRefused.code();
+    assert_eq!(story.map(|command| send_ahead(&mut world, command)), [0, 0, 0, 0, 0, 0, refused]);
+}

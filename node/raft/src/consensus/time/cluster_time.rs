@@ -56,7 +56,7 @@ impl Timekeeper {
     }
 }
 
-/// From here on operators hear that network time is ahead: a join token may live longer by so much.
+/// From here on operators hear that network time is ahead.
 const AHEAD_MIN: Duration = Duration::from_secs(60);
 
 /// Network time that is ahead of the clocks.
