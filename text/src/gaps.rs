@@ -4,6 +4,9 @@ crate::sentences::sentences! {
     silent_unit(unit, since) =
         "{unit} está sem contato desde {since}. O que foi feito lá depois disso ainda não aparece aqui.",
         "{unit} has been out of contact since {since}. What was done there after that does not show here yet.";
+    undelivered(unit) =
+        "{unit} trabalhou sem a rede e ainda não entregou tudo. O que falta não aparece aqui.",
+        "{unit} has worked without the network, and has not delivered everything yet. The rest does not show here.";
     cut_off(since) =
         "Esta unidade está sem contato com a rede desde {since}. O que as outras fizeram depois disso ainda não aparece aqui.",
         "This node has been out of contact with the network since {since}. What other units did after that does not show here yet.";

@@ -71,11 +71,13 @@ pub struct Entry {
     pub set_aside: Vec<Problem>,
     /// Why the item must not go in as it is.
     pub doubt: Option<Doubt>,
+    /// The patients whose charts may lack a FHIR resource that cannot be imported.
+    pub unread_for: Vec<Who>,
 }
 
 impl Entry {
     pub(crate) const fn new(place: Place, item: Result<Item, Problem>) -> Self {
-        Self { place, item, set_aside: Vec::new(), doubt: None }
+        Self { place, item, set_aside: Vec::new(), doubt: None, unread_for: Vec::new() }
     }
 }
 

@@ -159,7 +159,7 @@ impl Run<'_> {
         for ((at, id), finding) in ids.iter().zip(self.network.compare(queries.collect()).await?) {
             let (one, start_ms) = (&mut candidates[*at], finding.slot.map(|slot| slot.start_ms));
             let wanted = one.query.booking.as_ref().and_then(|booking| booking.slot.as_ref());
-            if finding.patient_id == one.patient.to_wire() && start_ms == wanted.map(|slot| slot.start_ms) {
+            if finding.patient_id == one.chart.patient.to_wire() && start_ms == wanted.map(|slot| slot.start_ms) {
                 one.id = *id;
             }
         }
@@ -240,7 +240,7 @@ impl Run<'_> {
             kind: Kind::Booking,
             id,
             has_own_id: !booking.id.is_empty(),
-            patient: chart.patient,
+            chart,
             record_kind: String::new(),
             content: short(&[&booking.document]),
             query: query(unit, wanted),

@@ -118,10 +118,14 @@ impl Run<'_> {
             Need::Folder if !who.id.is_empty() => self.roster.find_by_any_number(who),
             _ => self.roster.find(who, self.seen_phones.of(who)),
         };
-        match listed? {
-            Some(member) => member.chart(),
-            None => self.stranger(place, who, need).await,
+        let chart = match listed? {
+            Some(member) => member.chart()?,
+            None => self.stranger(place, who, need).await?,
+        };
+        if !who.possible_names.is_empty() {
+            Box::pin(self.check_possible_names(place, &who.possible_names, chart)).await?;
         }
+        Ok(chart)
     }
 
     /// The charts that a reference may mean. It registers nobody, and asks nobody.

@@ -4,6 +4,7 @@
 //! ones. The network keeps it under a label that derives from the reference: as a note that leads to a patient, or as the
 //! registration of a new one.
 
+use super::arrival::Arrival;
 use super::charts::{Need, UNKNOWN};
 use super::directory::only;
 use super::identity;
@@ -11,7 +12,6 @@ use super::intake::{Fault, Place, Who};
 use super::labels::derived;
 use super::ledger::{Trouble, Unsure};
 use super::network::id_from;
-use super::patients::Arrival;
 use super::roster::Chart;
 use super::run::Run;
 use super::strangers::{REMEMBERED_MAX, patient_query};

@@ -3,13 +3,13 @@
 //! | what stays out | the network gets | until |
 //! |---|---|---|
 //! | an item whose patient is in doubt | a marker in each such chart | the item goes in |
-//! | rows that were not read | a marker for their table, in the charts that they name | the table has no such row |
+//! | rows or resources that were not read | a marker for their file, in the charts that they name | the file has none |
 //! | a record that only a clinician can decide | the record | a clinician decides |
 //!
 //! The id of a marker derives from a label with the network's secret key, so that it confirms no guess at the content.
 
 use super::intake::values::name_pattern;
-use super::intake::{Meaning, Phase, Place, Verdict, Who};
+use super::intake::{Format, Meaning, Outline, Phase, Place, Verdict, Who};
 use super::labels::{Labels, derived};
 use super::ledger::{Kind, Trouble};
 use super::network::id_from;
@@ -46,6 +46,8 @@ pub(super) struct Holds {
     cleared: Vec<v1::HeldItem>,
     /// The lines of each table that may have had something for a chart.
     missing: BTreeMap<u32, BTreeSet<u32>>,
+    /// For each FHIR file, the patients of the resources that could not be read.
+    named: BTreeMap<u32, HashSet<Who>>,
 }
 
 impl Labels {
@@ -93,6 +95,12 @@ impl Holds {
         if lines.len() < MARKERS_MAX {
             lines.insert(place.line);
         }
+    }
+
+    /// A resource of this file has stayed out that names these patients.
+    pub(super) fn miss_for(&mut self, part: u32, patients: Vec<Who>) {
+        let named = self.named.entry(part).or_default();
+        named.extend(patients.into_iter().take(MARKERS_MAX.saturating_sub(named.len())));
     }
 }
 
@@ -178,13 +186,13 @@ impl Run<'_> {
     /// After all phases: marks the charts that rows which were not read name, and clears the markers whose reason has ended.
     pub(super) async fn finish_holds(&mut self) -> Result<(), Halt> {
         let export = Arc::clone(&self.export);
-        for (part, outline) in (0..).zip(export.outlines()).filter(|(_, outline)| outline.table.is_some()) {
-            let pattern = name_pattern(outline.name.rsplit('/').next().unwrap_or_default());
-            let label = self.labels.marker("table", &[pattern.as_bytes()]);
-            let (lines, is_unread) = (self.holds.missing.remove(&part), matches!(outline.verdict, Verdict::Unread(..)));
-            if self.keeps_holds() && (is_unread || lines.is_some()) {
-                self.mark_named(part, lines.filter(|_| !is_unread), &label).await?;
+        let has_rows = |outline: &Outline| outline.table.is_some() || outline.format == Format::Fhir;
+        for (part, outline) in (0..).zip(export.outlines()).filter(|(_, outline)| has_rows(outline)) {
+            if self.keeps_holds() {
+                let named = self.named_in_vain(part, outline).await;
+                self.mark_named(part, &named).await?;
             }
+            let label = self.unread_label(part);
             // The file of refused rows is only a part of its table.
             if !export.has_refused_rows() {
                 self.holds.pass(|| label);
@@ -199,23 +207,40 @@ impl Run<'_> {
         self.send_holds().await
     }
 
-    /// `lines` is `None` for the whole table.
-    async fn mark_named(&mut self, part: u32, lines: Option<BTreeSet<u32>>, label: &str) -> Result<(), Halt> {
-        let export = Arc::clone(&self.export);
-        let named = tokio::task::spawn_blocking(move || {
-            let mut named = HashSet::new();
-            export.patients_named(part, &|line| lines.as_ref().is_none_or(|lines| lines.contains(&line)), &mut |who| {
+    /// Marks charts that lack something of this file.
+    pub(super) fn mark_unread(&mut self, part: u32, charts: &[Chart]) {
+        self.holds.mark(&self.unread_label(part), charts, HeldReason::Unread);
+    }
+
+    fn unread_label(&self, part: u32) -> String {
+        let name = self.export.outlines().get(part as usize).and_then(|outline| outline.name.rsplit('/').next());
+        self.labels.marker("table", &[name_pattern(name.unwrap_or_default()).as_bytes()])
+    }
+
+    /// The patients whom a file names where it was not read.
+    async fn named_in_vain(&mut self, part: u32, outline: &Outline) -> Vec<Who> {
+        let (lines, is_unread) = (self.holds.missing.remove(&part), matches!(outline.verdict, Verdict::Unread(..)));
+        let (export, mut named) = (Arc::clone(&self.export), self.holds.named.remove(&part).unwrap_or_default());
+        if !is_unread && lines.is_none() {
+            return Vec::from_iter(named);
+        }
+        let reading = tokio::task::spawn_blocking(move || {
+            let is_wanted = |line| is_unread || lines.as_ref().is_some_and(|lines| lines.contains(&line));
+            export.patients_named(part, &is_wanted, &mut |who| {
                 named.insert(who);
                 if named.len() < MARKERS_MAX { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
             });
             Vec::from_iter(named)
         });
-        let named: Vec<Who> = named.await.unwrap_or_default();
+        reading.await.unwrap_or_default()
+    }
+
+    async fn mark_named(&mut self, part: u32, named: &[Who]) -> Result<(), Halt> {
         for some in named.chunks(COMPARED_MAX) {
             self.learn_labels(some.iter().collect()).await?;
             for who in some {
                 let suspects = self.suspects(Place { part, line: 0 }, who).await;
-                self.holds.mark(label, &suspects, HeldReason::Unread);
+                self.mark_unread(part, &suspects);
             }
             self.send_holds().await?;
         }

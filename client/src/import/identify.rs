@@ -7,6 +7,7 @@ use super::intake::{Fault, Phase, Place};
 use super::labels::short;
 use super::ledger::{Change, Kind, Outcome, Trouble};
 use super::network::id_from;
+use super::roster::Chart;
 use super::run::{Halt, Run};
 use crate::id::{Id, LabelKind, id_for_label};
 use plantao_proto::public::v1;
@@ -20,7 +21,7 @@ pub(super) struct Candidate<T> {
     /// The id that its source gives it, or that derives from it.
     pub(super) id: Id,
     pub(super) has_own_id: bool,
-    pub(super) patient: Id,
+    pub(super) chart: Chart,
     /// Of a record; otherwise empty.
     pub(super) record_kind: String,
     /// Tells a copy of a line from another line with the same id.
@@ -106,12 +107,12 @@ impl Claims {
 
 impl<T> Candidate<T> {
     fn claim(&self) -> Claim {
-        let owner = short(&[&[self.kind as u8], self.record_kind.as_bytes(), self.patient.as_bytes()]);
+        let owner = short(&[&[self.kind as u8], self.record_kind.as_bytes(), self.chart.patient.as_bytes()]);
         Claim { place: self.place, owner, content: self.content }
     }
 
     fn second_query(&self) -> v1::ItemQuery {
-        let label = format!("{} {} {} {}", self.id, self.query.kind, self.record_kind, self.patient);
+        let label = format!("{} {} {} {}", self.id, self.query.kind, self.record_kind, self.chart.patient);
         v1::ItemQuery { id: id_for_label(LabelKind::Record, &label).to_wire(), ..self.query.clone() }
     }
 
@@ -138,7 +139,7 @@ impl Run<'_> {
         for ((mut one, first), asked) in candidates.into_iter().zip(findings).zip(seconds) {
             let second = asked.and_then(|_| of_seconds.next());
             let is_other_kind = first.exists && first.record_kind != one.record_kind;
-            let is_other_patient = first.exists && first.patient_id != one.patient.to_wire();
+            let is_other_patient = first.exists && first.patient_id != one.chart.patient.to_wire();
             let is_claimed = self.claims.claimed.get(&one.id).is_some_and(|earlier| one.differs_from(earlier));
             // The table that has the first id may be missing tonight.
             let has_second = second.as_ref().is_some_and(|second| second.exists && second.is_same);
@@ -205,14 +206,14 @@ impl Run<'_> {
         // A holder of a slot is known by the id that it has in the network.
         self.claims.claim(id, one.claim());
         if one.has_own_id && one.kind != Kind::Record {
-            self.claims.note_move(one.id, one.patient, id);
+            self.claims.note_move(one.id, one.chart.patient, id);
         }
         Ok(Some(Identified { place: one.place, query: one.query, finding, displaced, item: one.item }))
     }
 
     fn refuse<T>(&mut self, one: &Candidate<T>, trouble: Trouble) {
         if one.kind == Kind::Record {
-            self.holds.miss(one.place);
+            self.mark_unread(one.place.part, &[one.chart]);
         }
         self.ledger.count(one.kind, one.place, Err(trouble));
     }

@@ -15,6 +15,7 @@
 //! back until a person decides, and so is what may mean something else. `identity` has the rule, and `holds` tells the charts.
 //! What belongs to an erased patient is only counted.
 
+mod arrival;
 mod attachments;
 mod blocks;
 mod bookings;
@@ -41,6 +42,7 @@ mod overlaps;
 mod pace;
 mod patients;
 mod places;
+mod possible_names;
 mod record;
 mod records;
 mod released;

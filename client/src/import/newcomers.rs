@@ -1,9 +1,9 @@
 //! Patients without a number whom an update finds under no known label. A corrected name or birth date makes a new label, so such
 //! a row may be a patient who has vanished from the export. They wait until all others are known, and are then looked for.
 
+use super::arrival::Arrival;
 use super::identity::Persona;
 use super::ledger::Trouble;
-use super::patients::Arrival;
 use super::run::Run;
 use crate::id::Id;
 use plantao_proto::public::v1::{self, find_patients_request::By};

@@ -129,7 +129,7 @@ impl Run<'_> {
             return Ok(());
         }
         let jobs = certain.into_iter().map(|one| write(network, one).boxed()).collect();
-        for Written { kind, place, outcome, moved, is_rewritten } in concurrently(jobs, ITEMS_AT_ONCE).await {
+        for Written { kind, place, chart, outcome, moved, is_rewritten } in concurrently(jobs, ITEMS_AT_ONCE).await {
             if let Some([from, patient, to]) = moved {
                 self.claims.note_move(from, patient, to);
             }
@@ -142,7 +142,7 @@ impl Run<'_> {
                     Err(Trouble::Call(_) | Trouble::Different(_) | Trouble::About(Fault::OtherRecord, _))
                 )
             {
-                self.holds.miss(place);
+                self.mark_unread(place.part, &[chart]);
             }
             self.ledger.count(kind, place, outcome);
         }
@@ -260,6 +260,7 @@ impl Run<'_> {
                     ..Default::default()
                 };
                 query.set_kind(v1::ItemKind::Record);
+                query.patient_id = request.patient_id.clone();
                 let is_row = self.ledger.is_row(place);
                 if !has_own_id && (is_row || doubt.is_some()) && self.network.can.holds_items {
                     query.nameless = Some(nameless(&request));
@@ -275,17 +276,7 @@ impl Run<'_> {
             _ => return None,
         };
         let (digest, item) = (short(&[&query.sha256]), Entry { chart, doubt, content });
-        Some(Candidate {
-            place,
-            kind,
-            id,
-            has_own_id,
-            patient: chart.patient,
-            record_kind,
-            content: digest,
-            query,
-            item,
-        })
+        Some(Candidate { place, kind, id, has_own_id, chart, record_kind, content: digest, query, item })
     }
 }
 
@@ -310,6 +301,7 @@ fn expectation(one: &Identified<Entry>) -> Option<Expected> {
 struct Written {
     kind: Kind,
     place: Place,
+    chart: Chart,
     outcome: Outcome,
     /// The id in the source, the patient and the id in the network of a consent that was replaced.
     moved: Option<[Id; 3]>,
@@ -319,19 +311,20 @@ struct Written {
 
 async fn write(network: &Network, one: Identified<Entry>) -> Written {
     let Identified { place, query, finding, item, .. } = one;
-    match item.content {
+    let Entry { chart, content, .. } = item;
+    match content {
         Content::Record { request, is_entered_in_error, may_be_cut, is_row } => {
             let mut record =
                 Record { network, query: &query, finding: &finding, request, may_be_cut, is_row, is_rewritten: false };
             let outcome = if is_entered_in_error { record.withdraw().await } else { record.store().await };
             let outcome = network.unless_overtaken(outcome, &query).await;
-            Written { kind: Kind::Record, place, outcome, moved: None, is_rewritten: record.is_rewritten }
+            Written { kind: Kind::Record, place, chart, outcome, moved: None, is_rewritten: record.is_rewritten }
         }
         Content::Consent(mut stated) => {
             let outcome = Box::pin(stated.write(network, &query, &finding)).await;
             let ids = [&query.id, &stated.request.patient_id, &stated.request.consent_id].map(|id| id_from(id).ok());
             let moved = if let [Some(from), Some(patient), Some(to)] = ids { Some([from, patient, to]) } else { None };
-            Written { kind: Kind::Consent, place, outcome, moved, is_rewritten: false }
+            Written { kind: Kind::Consent, place, chart, outcome, moved, is_rewritten: false }
         }
     }
 }

@@ -66,7 +66,7 @@ impl Member {
         Unsure::new(Fault::OfHeldPatient, self.possible_chart())
     }
 
-    fn possible_chart(&self) -> Option<Chart> {
+    pub(super) fn possible_chart(&self) -> Option<Chart> {
         if let Standing::Accepted(chart) | Standing::Perhaps(chart) = self.standing { Some(chart) } else { None }
     }
 }
@@ -342,7 +342,7 @@ impl Roster {
         let persona = self.persona(holder);
         let has_others_cpf = who.name.is_empty() && holder.numbers.cpf == 0 && self.has_cpf(&who.cpf);
         let others = match identity::weigh(reference, &persona) {
-            Weight::For if !has_others_cpf => return self.unless_another_is_named(who, holder),
+            Weight::For if !has_others_cpf => return Ok(holder),
             Weight::ForIfAlone => {
                 let mut rivals = self.alike(reference);
                 rivals.retain(|other| identity::is_rival(reference, &persona, &self.persona(other)));
@@ -361,15 +361,6 @@ impl Roster {
             Unsure { likeliest: holder.chart().ok(), ..Unsure::new(Fault::OtherPatient, holder.possible_chart()) };
         unsure.suspect(others.into_iter().chain(self.get(By::Cpf, &who.cpf)).filter_map(Member::possible_chart));
         Err(unsure)
-    }
-
-    /// A column with an unknown title may have the name that the row seems to lack.
-    fn unless_another_is_named<'a>(&'a self, who: &Who, holder: &'a Member) -> Result<&'a Member, Unsure> {
-        let named: Vec<&Member> = who.possible_names.iter().flat_map(|name| self.with_name(name)).collect();
-        if named.is_empty() || named.iter().any(|member| member.place == holder.place) {
-            return Ok(holder);
-        }
-        Err(Unsure::new(Fault::RivalColumns, named.into_iter().chain([holder]).filter_map(Member::possible_chart)))
     }
 
     fn find_unnumbered(&self, who: &Who, reference: &Persona<'_>, seen: Phones) -> Result<Option<&Member>, Unsure> {

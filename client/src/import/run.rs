@@ -13,6 +13,7 @@ use super::ledger::{Kind, Ledger, Trouble};
 use super::memory::Memory;
 use super::merges::Merges;
 use super::network::{Lost, Network};
+use super::possible_names::PossibleNames;
 use super::roster::Roster;
 use super::strangers::Strangers;
 use super::vanished::Coverage;
@@ -62,6 +63,7 @@ pub(super) struct Run<'a> {
     pub(super) directory: Directory,
     pub(super) roster: Roster,
     pub(super) strangers: Strangers,
+    pub(super) possible_names: PossibleNames,
     pub(super) seen_phones: SeenPhones,
     pub(super) decisions: Decisions,
     pub(super) holds: Holds,
@@ -144,6 +146,7 @@ impl<'a> Run<'a> {
             directory: Directory::default(),
             roster: Roster::default(),
             strangers: Strangers::default(),
+            possible_names: PossibleNames::default(),
             seen_phones: SeenPhones::default(),
             decisions: Decisions::of(&network.options),
             holds: Holds::default(),
@@ -222,7 +225,7 @@ impl<'a> Run<'a> {
         let Some(entries) = batches.next().await? else { return Ok(None) };
         batches.handed_out = entries.len();
         let mut items = Vec::with_capacity(entries.len());
-        for Entry { place, item, set_aside, doubt } in entries {
+        for Entry { place, item, set_aside, doubt, unread_for } in entries {
             let problem = match (item, doubt) {
                 (Err(problem), _) => {
                     self.coverage.has_holes |= batches.phase == Phase::Appointments;
@@ -244,6 +247,7 @@ impl<'a> Run<'a> {
             if self.may_be_clinical(batches.phase, place) {
                 self.holds.miss(place);
             }
+            self.holds.miss_for(place.part, unread_for);
             self.ledger.count(Kind::of_phase(batches.phase), place, Err(Trouble::Problem(problem)));
         }
         Ok(Some(items))

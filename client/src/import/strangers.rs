@@ -1,5 +1,6 @@
 //! Patients whom the files do not list: those of the network, and those whom only an agenda names.
 
+use super::arrival::Arrival;
 use super::charts::{Need, UNKNOWN};
 use super::identity::{self, Choice, Persona, Weight};
 use super::intake::values::key;
@@ -8,7 +9,6 @@ use super::labels::{derived, is_uuid, sha256};
 use super::ledger::{Change, Kind, Trouble, Unsure};
 use super::names::Likeness;
 use super::network::id_from;
-use super::patients::Arrival;
 use super::roster::Chart;
 use super::run::{Halt, Run};
 use super::{ISSUES_MAX, names};
@@ -218,7 +218,8 @@ impl Run<'_> {
 
     /// Checks the patient to whom a number or a CPF leads against all else that the reference says.
     async fn vouch_for(&self, who: &Who, holder: &v1::Patient) -> Result<Chart, Trouble> {
-        let (reference, persona, own) = (Persona::of_reference(who), Persona::of_stored(holder), chart(holder)?);
+        let (reference, persona, own) =
+            (Persona::of_reference(who), Persona::of_stored(holder), chart_of_stored(holder)?);
         let (weight, evidence) = (identity::weigh(&reference, &persona), reference.against(&persona));
         if weight == Weight::For {
             return Ok(own);
@@ -237,7 +238,7 @@ impl Run<'_> {
             return Ok(own);
         }
         let mut unsure = Unsure { likeliest: Some(own), ..Unsure::new(Fault::OtherPatient, Some(own)) };
-        unsure.suspect(others.iter().filter_map(|other| chart(other).ok()));
+        unsure.suspect(others.iter().filter_map(|other| chart_of_stored(other).ok()));
         Err(unsure.into())
     }
 
@@ -275,14 +276,15 @@ impl Run<'_> {
                     && (evidence.name != Some(Likeness::Equal)
                         || (!is_enough && self.finding_of(one).await?.is_in_doubt));
                 if !found.more && !may_be_held && (is_enough || self.is_ours(one).await?) {
-                    return chart(one);
+                    return chart_of_stored(one);
                 }
-                let own = chart(one)?;
+                let own = chart_of_stored(one)?;
                 return Err(Unsure { likeliest: Some(own), ..Unsure::new(Fault::AmbiguousPatient, Some(own)) }.into());
             }
             Choice::Doubt(indexes) => indexes,
         };
-        let charts: Vec<Chart> = indexes.into_iter().filter_map(|at| chart(&found.patients[at]).ok()).collect();
+        let charts: Vec<Chart> =
+            indexes.into_iter().filter_map(|at| chart_of_stored(&found.patients[at]).ok()).collect();
         Err(match charts[..] {
             [one] => Unsure { likeliest: Some(one), ..Unsure::new(Fault::OtherPatient, charts) },
             _ => Unsure::new(Fault::AmbiguousPatient, charts),
@@ -345,6 +347,6 @@ fn has_other_chart_number(patient: &v1::Patient, number: &str) -> bool {
     kept.iter().any(|fact| is_chart_number(&fact.label) && fact.value != number)
 }
 
-fn chart(patient: &v1::Patient) -> Result<Chart, Trouble> {
+pub(super) fn chart_of_stored(patient: &v1::Patient) -> Result<Chart, Trouble> {
     Ok(Chart { patient: id_from(&patient.id)?, unit: id_from(&patient.unit_id)? })
 }

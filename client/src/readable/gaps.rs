@@ -7,6 +7,7 @@ use plantao_text::{Lang, gaps};
 pub fn gap_sentences(lang: Lang, all: &[Gap], moment: &dyn Fn(i64) -> String) -> Vec<String> {
     let sentence = |gap: &Gap| match gap.kind() {
         GapKind::SilentUnit => gaps::silent_unit(lang, &gap.unit_name, moment(gap.since_ms)),
+        GapKind::Undelivered => gaps::undelivered(lang, &gap.unit_name),
         GapKind::CutOff => gaps::cut_off(lang, moment(gap.since_ms)),
         GapKind::HeldImport => gaps::held_import(lang),
         GapKind::AwaitsClinician => gaps::awaits_clinician(lang),

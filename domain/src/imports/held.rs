@@ -19,7 +19,7 @@ use crate::patients;
 use crate::records::{self, AddRecord};
 use crate::row::{Edit, KeyRange, PAGE_ROWS_MAX, decode, delete, key, last_id, prefix, prefix_of, put, read};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
-use crate::terms::Sealed;
+use crate::terms::{Sealed, Tag};
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, Order, View, ViewFault};
@@ -82,6 +82,9 @@ pub struct HeldRow {
     /// A clinician has said that it does not belong into this chart.
     #[n(4)]
     pub is_dismissed: bool,
+    /// A keyed digest of the record. A dismissal holds for that text only, because a source may give its id to another.
+    #[n(5)]
+    pub text: Option<Tag>,
 }
 
 /// The two lists of waiting items. Only those who may write records get to know of the second.
@@ -145,7 +148,7 @@ impl Rule for HoldItem {
             return Err(Rejection::Denied.into());
         }
         patients::check_active(case.view, self.key.patient)?;
-        if held(case.view, self.key)?.is_some_and(|row| row.is_dismissed)
+        if held(case.view, self.key)?.is_some_and(|row| row.dismisses(self.row.text))
             || records::rows::record(case.view, self.key.item)?.is_some()
         {
             return Ok(Done::unchanged(0));
@@ -226,6 +229,12 @@ impl Rule for SettleHeld {
 }
 
 impl HeldRow {
+    /// Whether a clinician has dismissed the item with this text.
+    #[must_use]
+    pub fn dismisses(&self, text: Option<Tag>) -> bool {
+        self.is_dismissed && self.text == text
+    }
+
     const fn shelf(&self) -> HeldShelf {
         if self.record.is_some() { HeldShelf::Records } else { HeldShelf::Markers }
     }

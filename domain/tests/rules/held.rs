@@ -23,7 +23,7 @@ fn holding(key: HeldKey, reason: HeldReason, text: Option<&str>) -> Command {
     });
     Command::HoldItem(HoldItem {
         key,
-        row: HeldRow { import: import(1), unit: unit(1), reason, record, is_dismissed: false },
+        row: HeldRow { import: import(1), unit: unit(1), reason, record, is_dismissed: false, text: None },
     })
 }
 

@@ -212,6 +212,12 @@ impl OutboxFiles {
         Some(disk.f_bavail.saturating_mul(disk.f_frsize))
     }
 
+    /// Whether a request waits here or in the mirror. It needs no key.
+    pub fn has_requests(&self) -> bool {
+        let mut names = self.directories().filter_map(|directory| list(directory).ok()).flatten();
+        names.any(|name| matches!(name, Name::Request { .. }))
+    }
+
     fn directories(&self) -> impl Iterator<Item = &Path> {
         std::iter::once(self.directory.as_path()).chain(self.mirror.as_deref())
     }

@@ -122,14 +122,20 @@ pub(crate) async fn a_node_that_was_away_catches_up_from_a_snapshot(world: &mut 
     assert!(status.snapshot_index >= kept, "no snapshot came: {} < {kept}", status.snapshot_index);
 }
 
+/// Gives the configuration as it was.
+pub(crate) fn remove_root_slot(config: &std::path::Path) -> String {
+    let whole = fs::read_to_string(config).unwrap();
+    let (before, slot) = whole.split_once("[slots.root]\n").unwrap();
+    let after = slot.find("\n[").map_or("", |end| &slot[end..]);
+    fs::write(config, format!("{before}{after}")).unwrap();
+    whole
+}
+
 pub(crate) async fn a_unit_without_its_root_slot_votes_and_serves_no_content(world: &mut World) {
     let network = &mut world.network;
     network.stop("jardins").await;
     let config = network.node("jardins").config().to_owned();
-    let whole = fs::read_to_string(&config).unwrap();
-    let (before, slot) = whole.split_once("[slots.root]\n").unwrap();
-    let after = slot.find("\n[").map_or("", |end| &slot[end..]);
-    fs::write(&config, format!("{before}{after}")).unwrap();
+    let whole = remove_root_slot(&config);
     network.run_node("jardins").await;
     network.digests_agree().await;
     assert!(!network.status("jardins").await.unwrap().unsealed);

@@ -67,6 +67,7 @@ async fn an_outbox_survives_accidents() {
     disks::a_rescued_outbox_is_delivered_through_another_unit(&mut world).await;
     disks::the_mirror_replaces_a_lost_outbox(&mut world).await;
     disks::a_damaged_request_is_reported_and_the_others_are_delivered(&mut world).await;
+    noticing::charts_warn_of_a_unit_that_answers_and_cannot_deliver(&mut world).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

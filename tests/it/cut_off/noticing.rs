@@ -4,6 +4,7 @@ use super::{
     ISLAND, appointment, assert_nothing_pending, assert_results, cut, desk, impatient, inside, new_patient,
     provisional, reconnect, report, slot,
 };
+use crate::cluster::faults::remove_root_slot;
 use crate::cluster::machine::lead_to;
 use crate::support::world::{NOON, World, booking, code, id};
 use plantao_client::Error;
@@ -93,4 +94,30 @@ pub(super) async fn callers_who_do_not_opt_in_see_no_provisional_work(world: &Wo
     reconnect(world).await;
     assert!(!desk.book(booking(patient, slot(world, 1, 2))).await.unwrap().is_provisional);
     assert_nothing_pending(world).await;
+}
+
+pub(super) async fn charts_warn_of_a_unit_that_answers_and_cannot_deliver(world: &mut World) {
+    let patient = new_patient(world).await;
+    let charts_show = async |world: &World, expected: &[wire::GapKind]| {
+        until("a chart to say what it may lack", || async {
+            let request = wire::ListRecordsRequest { patient_id: patient.to_wire(), ..Default::default() };
+            let gaps = world.through("centro").list_records(request).await.map_err(|error| error.to_string())?.gaps;
+            if gaps.iter().map(wire::Gap::kind).eq(expected.to_vec()) { Ok(()) } else { Err(format!("{gaps:?}")) }
+        })
+        .await;
+    };
+    cut(world).await;
+    provisional(desk(world).book(booking(patient, slot(world, 3, 0))).await);
+    world.network.stop(ISLAND).await;
+    let config = world.network.node(ISLAND).config().to_owned();
+    let whole = remove_root_slot(&config);
+    world.network.links().mend();
+    world.network.run_node(ISLAND).await;
+    charts_show(world, &[wire::GapKind::Undelivered]).await;
+
+    world.network.stop(ISLAND).await;
+    std::fs::write(&config, whole).unwrap();
+    world.network.run_node(ISLAND).await;
+    reconnect(world).await;
+    charts_show(world, &[]).await;
 }

@@ -102,6 +102,56 @@ pub(super) async fn a_note_in_doubt_warns_in_each_chart_that_it_may_belong_to(wo
     assert_eq!(seen().await, [(1, vec![HeldImport]), (1, vec![HeldImport]), (0, vec![HeldImport])]);
 }
 
+pub(super) async fn a_name_under_an_unknown_title_counts_without_a_table_of_patients(world: &World) {
+    let (software, options) = (world.through("centro"), of_source("so-evolucoes"));
+    let patients = "Código;Nome;Nascimento\n12;Gumercinda Valadão;01/02/1950\n21;Hermengarda Valadão;03/04/1960\n";
+    assert!(Folder::with(&[("pacientes.csv", patients)]).import(&software, &options).await.is_clean());
+    let notes = "Código do paciente;Tipo Int;Pcte;Data;Evolução\n\
+                 12;Primeira vez;Hermengarda Valadão;21/02/2024;Iodo\n12;Primeira vez;Gumercinda Valadão;22/02/2024;Alta\n";
+    assert_eq!(codes(&Folder::with(&[("evolucoes.csv", notes)]).import(&software, &options).await), [9323]);
+    let seen = [state(&software, "Gumercinda").await, state(&software, "Hermengarda").await];
+    assert_eq!(seen, [(1, vec![HeldImport]), (0, vec![HeldImport])]);
+}
+
+pub(super) async fn a_resource_that_cannot_be_read_warns_in_its_chart(world: &World) {
+    let (software, options) = (world.through("centro"), of_source("recursos"));
+    let names = ["Ildefonsa", "Jacinta", "Laurinda"];
+    let person = |name| format!(r#"{{"resourceType":"Patient","id":"{name}","name":[{{"text":"{name} Xexéo"}}]}}"#);
+    let allergy = |id: &str, name: &str, end: &str| {
+        format!(r#"{{"resourceType":"AllergyIntolerance","id":"{id}","patient":{{"reference":"Patient/{name}"}}{end}"#)
+    };
+    let folder = Folder::with(&[("Patient.ndjson", &names.map(person).join("\n"))]);
+    let seen = async || futures_util::future::join_all(names.map(|name| state(&software, name))).await;
+    let damaged = [allergy("c", names[2], "}"), allergy("a", names[0], ","), allergy(&"b".repeat(999), names[1], "}")];
+    folder.write("AllergyIntolerance.ndjson", damaged.join("\n"));
+    assert_eq!(folder.import(&software, &options).await.issue_count, 2);
+    assert_eq!(seen().await, [(0, vec![HeldImport]), (0, vec![HeldImport]), (1, vec![])]);
+    folder.write("AllergyIntolerance.ndjson", [allergy("a", names[0], "}"), allergy("b", names[1], "}")].join("\n"));
+    assert!(folder.import(&software, &options).await.is_clean());
+    assert_eq!(seen().await, [(1, vec![]), (1, vec![]), (1, vec![])]);
+}
+
+pub(super) async fn a_dismissal_holds_for_every_importer_and_for_that_text_only(world: &World) {
+    let (software, options) = (world.through("centro"), ImportOptions { is_update: true, ..of_source("recusada") });
+    let [manager, clinician] = [MANAGER, CLINICIAN].map(|who| world.network.client(who, &["centro"]));
+    let folder = Folder::with(&[
+        ("pacientes.csv", "Código;Nome;Nascimento\n1;Maximiliana Uchoa;01/02/1971\n"),
+        ("evolucoes.csv", "Código;Código do paciente;Data;Evolução\n7;1;20/02/2024;Gestante\n"),
+    ]);
+    let dismiss = async || {
+        assert_eq!(folder.import(&manager, &options).await.awaiting_clinician, 1);
+        assert!(settle(&clinician, Dismissed, open(&software, "Maximiliana").await.held).await);
+        assert_eq!(folder.import(&software, &options).await.changes(), 0);
+    };
+    dismiss().await;
+    assert_eq!(state(&software, "Maximiliana").await, (0, vec![]));
+    folder.replace("evolucoes.csv", "Gestante", "Retorno em um mês");
+    assert_eq!(folder.import(&software, &options).await.records.new, 1, "nobody has dismissed this text");
+    folder.replace("evolucoes.csv", "um mês", "um ano");
+    dismiss().await;
+    assert!(chart(&software, patient(&software, "Maximiliana").await.0).await.concat().contains("um mês"));
+}
+
 pub(super) async fn the_clinical_part_of_a_managers_import_waits_for_a_clinician(world: &World) {
     let (software, options) = (world.through("centro"), of_source("gestora"));
     let [manager, clinician] = [MANAGER, CLINICIAN].map(|who| world.network.client(who, &["centro"]));

@@ -38,6 +38,9 @@ async fn a_clinic_moves_in() {
     charts::no_pair_of_sources_puts_a_record_into_another_persons_chart(&world).await;
     doubts::a_possible_allergy_warns_in_its_chart_until_the_source_is_explained(&world).await;
     doubts::a_note_in_doubt_warns_in_each_chart_that_it_may_belong_to(&world).await;
+    doubts::a_name_under_an_unknown_title_counts_without_a_table_of_patients(&world).await;
+    doubts::a_resource_that_cannot_be_read_warns_in_its_chart(&world).await;
+    doubts::a_dismissal_holds_for_every_importer_and_for_that_text_only(&world).await;
     doubts::the_clinical_part_of_a_managers_import_waits_for_a_clinician(&world).await;
     doubts::a_nightly_import_distrusts_its_export(&world).await;
     rights::other_units_and_roles_neither_import_nor_undo(&world).await;

@@ -8,6 +8,8 @@ use crate::clinic::undo::now;
 use crate::cut_off::report;
 use crate::support::gallery;
 use crate::support::world::{NOON, SOFTWARE, World, id};
+use plantao_client::import::intake::{self, Corrections, Export};
+use plantao_client::import::{ImportOptions, ImportReport, Importer};
 use plantao_client::{Cluster, Id};
 use plantao_domain::rows::{self, KeyOwner};
 use plantao_domain::{PatientId, RecordId};
@@ -25,6 +27,8 @@ use std::io::Write as _;
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
+
+const FORM: &str = "Código;Pcte;Nascimento;Tem alergia a algum remédio?\n1;Anísia Bulhões;01/02/1971;Dipirona\n";
 
 /// The papers are `papel.txt`, `segunda.txt` and `terceira.txt`. The disk `disco` is in use, and a thief has `roubado`.
 struct Trial {
@@ -48,6 +52,7 @@ async fn a_network_changes_its_keys_twice_and_loses_nothing() {
     trial.the_old_paper_restores_only_what_it_knew();
     trial.an_absent_unit_returns_with_its_provisional_work().await;
     trial.the_new_paper_restores_the_time_before_whole();
+    trial.what_an_import_held_back_still_waits().await;
     trial.drills_pass_after_an_erasure_too().await;
 }
 
@@ -101,6 +106,10 @@ impl Trial {
         for patient in &patients[..3] {
             stolen.push(Visit::add(world, *patient, LONG_AGO).await);
         }
+        fs::create_dir(clinic.path("antigo")).unwrap();
+        fs::write(clinic.path("antigo/fichas.csv"), FORM).unwrap();
+        let corrections = Corrections::parse("colunas = { \"Pcte\" = \"nome\" }").unwrap();
+        assert_eq!(import(&clinic, Some(corrections)).await.patients.new, 1);
         gallery::settled(world).await;
         let stolen_at = now(world).await;
         // A copy reaches up to its last entry.
@@ -301,6 +310,20 @@ impl Trial {
         }
     }
 
+    async fn what_an_import_held_back_still_waits(&self) {
+        let report = import(&self.clinic, None).await;
+        assert_eq!((report.patients.unchanged, report.changes()), (1, 0), "the source's answers are lost: {report:?}");
+        let extract = "plantaod extract --from virgem --recovery-file terceira.txt --out retido";
+        self.clinic.says(0, extract, "held.ndjson");
+        self.clinic.says(0, "cat retido/held/*", "Dipirona");
+        let line: serde_json::Value =
+            serde_json::from_slice(&fs::read(self.clinic.path("retido/held.ndjson")).unwrap()).unwrap();
+        let patient_id = line["patient"].as_str().unwrap().parse::<Id>().unwrap().to_wire();
+        let request = wire::OpenChartRequest { patient_id, ..Default::default() };
+        let held = self.world().through("jardins").open_chart(request).await.unwrap().held;
+        assert!(String::from_utf8_lossy(&held[0].record.as_ref().unwrap().document).contains("Dipirona"));
+    }
+
     async fn drills_pass_after_an_erasure_too(&self) {
         let (clinic, erased) = (&self.clinic, &self.patients[..1]);
         let mut search = Search::new(&self.thief, erased);
@@ -328,6 +351,17 @@ impl Trial {
             true
         );
     }
+}
+
+/// Without `corrections`, it uses those that the network remembers.
+async fn import(clinic: &Clinic, corrections: Option<Corrections>) -> ImportReport {
+    let options = ImportOptions { unit: Some("centro".into()), source: Some("antigo".into()), ..Default::default() };
+    let software = clinic.world.through("centro");
+    let importer = Importer::new(&software).with(options);
+    let corrections = corrections.unwrap_or(importer.remembered_corrections().await.unwrap());
+    let reading = intake::Options { corrections, ..Default::default() };
+    let export = Export::open(&[clinic.path("antigo")], reading, &|_| {}).unwrap();
+    importer.run_export(export.into(), &|_| {}).await.unwrap()
 }
 
 fn patient(id: Id) -> Owner {

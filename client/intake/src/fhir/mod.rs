@@ -36,6 +36,7 @@ use crate::{APPOINTMENT_DOCUMENT_BYTES_MAX, DOCUMENT_BYTES_MAX, Sink};
 use bytes::Bytes;
 use index::Index;
 use resource::Resource;
+use split::Broken;
 use std::io::{self, BufRead};
 use std::ops::ControlFlow;
 
@@ -105,7 +106,9 @@ impl Reader {
         // A part of a record could mislead, so the whole one in its attachment replaces it.
         let is_replaced = fitted.is_abridged && !attachments.is_empty() && matches!(item, Ok(Item::Record(_)));
         if !is_replaced {
-            sink(phase, Entry { set_aside, ..Entry::new(place, item.map_err(Problem::from)) })?;
+            let is_missed = item.is_err() && phase == Phase::Records && resource.kind != "Consent";
+            let unread_for = if is_missed { record::patients_named(resource, &self.index) } else { Vec::new() };
+            sink(phase, Entry { set_aside, unread_for, ..Entry::new(place, item.map_err(Problem::from)) })?;
         }
         for attachment in attachments {
             sink(Phase::Images, Entry::new(place, Ok(Item::Attachment(attachment))))?;
@@ -143,12 +146,19 @@ fn each_resource(
     let mut phase = Phase::Records;
     split::split(text, &mut |line, piece| {
         let place = Place { part, line };
-        match piece.and_then(|piece| Resource::parse(&piece, part, standard)) {
+        let parsed = piece.and_then(|piece| {
+            Resource::parse(&piece, part, standard).map_err(|fault| Broken { fault, remains: piece.bytes })
+        });
+        match parsed {
             Ok(resource) => {
                 phase = phase_of(&resource.kind);
                 on_resource(&resource, place, sink)
             }
-            Err(fault) => sink(standard.unwrap_or(phase), Entry::new(place, Err(fault.into()))),
+            Err(Broken { fault, remains }) => {
+                let is_clinical = standard.is_none_or(|phase| phase == Phase::Records);
+                let unread_for = if is_clinical { reference::patients_in(remains) } else { Vec::new() };
+                sink(standard.unwrap_or(phase), Entry { unread_for, ..Entry::new(place, Err(fault.into())) })
+            }
         }
     })
 }

@@ -2,7 +2,7 @@
 
 use super::index::Index;
 use super::json::{Object, write_object, write_string};
-use super::reference::Reference;
+use super::reference::{Reference, patients_in};
 use super::resource::{Resource, concept_codes, start_of};
 use super::split::compact;
 use crate::DOCUMENT_BYTES_MAX;
@@ -65,6 +65,16 @@ fn patient_reference(resource: &Resource<'_>) -> Result<Reference, Fault> {
 
 pub(super) fn patient_of(resource: &Resource<'_>, index: &Index) -> Result<Who, Fault> {
     index.patient(&patient_reference(resource)?, resource)
+}
+
+/// Whom a resource may be about that cannot be imported.
+pub(super) fn patients_named(resource: &Resource<'_>, index: &Index) -> Vec<Who> {
+    match patient_of(resource, index) {
+        Ok(who) => vec![who],
+        // The reference is clear, and leads to nobody here.
+        Err(Fault::UnknownReference { .. }) => Vec::new(),
+        Err(_) => patients_in(&resource.document()),
+    }
 }
 
 pub(super) fn record(

@@ -1,12 +1,16 @@
 //! The ways in which one resource points at another, taken apart. [`super::index`] finds what they mean.
 
 use super::json::Json;
+use super::resource::is_fhir_id;
+use crate::item::Who;
 use crate::values::{self, NAME_CHARS_MAX};
 
 /// Identifier system of the CPF, as an OID.
 const CPF_OID: &str = "2.16.840.1.113883.13.237";
 /// No real URL or identifier is longer. The limit bounds what the index remembers.
 const KEY_BYTES_MAX: usize = 256;
+/// Patients that are taken from one damaged resource.
+const NAMED_MAX: usize = 32;
 
 /// A FHIR `Reference`. What it does not say is empty.
 #[derive(Clone, Default)]
@@ -63,6 +67,17 @@ impl Reference {
 pub fn referenced_id<'a>(reference: &'a str, kind: &str) -> Option<&'a str> {
     let (found, id) = kind_and_id(reference);
     (!id.is_empty() && (found == kind || reference.starts_with("urn:"))).then_some(id)
+}
+
+/// The patients that the references in a text may mean. The text need not be JSON.
+pub(super) fn patients_in(text: &[u8]) -> Vec<Who> {
+    let text = String::from_utf8_lossy(text);
+    // The last piece may be a part of an id.
+    let whole = text.rsplit_once('"').map_or("", |(whole, _)| whole);
+    let strings = whole.split('"').filter(|string| string.len() <= 2 * KEY_BYTES_MAX);
+    let urls = strings.map(|string| string.replace("\\/", "/"));
+    let ids = urls.filter_map(|url| Some(referenced_id(&url, "Patient").filter(|id| is_fhir_id(id))?.to_owned()));
+    ids.map(|id| Who { id, ..Who::default() }).take(NAMED_MAX).collect()
 }
 
 fn kind_and_id(url: &str) -> (&str, &str) {

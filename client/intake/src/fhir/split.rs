@@ -32,8 +32,15 @@ pub(super) struct Piece<'a> {
     pub(super) full_url: &'a str,
 }
 
+/// What stands where a resource should.
+pub(super) struct Broken<'a> {
+    pub(super) fault: Fault,
+    /// What is kept of it, and perhaps of what surrounds it.
+    pub(super) remains: &'a [u8],
+}
+
 /// Takes the line on which a resource begins, and the resource or the reason why there is none.
-pub(super) type OnPiece<'a> = &'a mut dyn FnMut(u32, Result<Piece<'_>, Fault>) -> ControlFlow<()>;
+pub(super) type OnPiece<'a> = &'a mut dyn FnMut(u32, Result<Piece<'_>, Broken<'_>>) -> ControlFlow<()>;
 
 /// Hands every resource of `text` to `on_piece`.
 pub(super) fn split(text: &mut dyn BufRead, on_piece: OnPiece<'_>) -> io::Result<()> {
@@ -320,7 +327,7 @@ impl Splitter<'_, '_> {
     }
 
     fn refuse(&mut self, line: u32, fault: Fault) -> Result<(), Stop> {
-        stop_on_break((self.on_piece)(line, Err(fault)))
+        stop_on_break((self.on_piece)(line, Err(Broken { fault, remains: &self.kept })))
     }
 
     /// Keeps bytes up to the first one for which `stops` holds, and returns that one without passing it.

@@ -41,12 +41,12 @@ pub(crate) fn is_view(file_name: &str, source: &Source) -> bool {
     if let Some((_, titles)) = TABLES_FOR_PEOPLE.iter().find(|(name, _)| *name == file_name) {
         return first_line(source).is_some_and(|line| values::key(&line).starts_with(titles));
     }
-    ["index.ndjson", "versions.ndjson", "pending.ndjson", "withdrawn.csv"].contains(&file_name)
+    ["index.ndjson", "versions.ndjson", "pending.ndjson", "held.ndjson", "withdrawn.csv"].contains(&file_name)
 }
 
 /// Whether a folder of this name in the output of `extract` holds only such files.
 pub(crate) fn is_folder_of_views(name: &str) -> bool {
-    ["patients", "records", "consents", "appointments", "withdrawn", "pending"].contains(&name)
+    ["patients", "records", "consents", "appointments", "withdrawn", "pending", "held"].contains(&name)
 }
 
 fn first_line(source: &Source) -> Option<String> {

@@ -187,6 +187,9 @@ impl Extract {
                 found.pending_items
             )?;
         }
+        if found.held_items > 0 {
+            writeln!(out, "{} items that imports held back are in held.ndjson, and in no chart", found.held_items)?;
+        }
         if !computers.is_empty() {
             writeln!(out, "backups of computers are left out; --computer writes one of: {}", computers.join(", "))?;
         }

@@ -1,6 +1,7 @@
 //! Every item of a state, opened and written out: the directory first, because the others refer to it.
 
 mod files;
+mod held;
 mod pending;
 
 use super::convert;
@@ -37,6 +38,7 @@ pub(super) struct Found {
     pub(super) counts: Counts,
     pub(super) erased_patients: u64,
     pub(super) pending_items: u64,
+    pub(super) held_items: u64,
     pub(super) incomplete_images: Vec<ImageId>,
 }
 
@@ -205,6 +207,7 @@ impl<'a> Walk<'a> {
         let cells: [&str; 9] =
             [name, cpf, birth_date, &phones.join(" "), email, &unit.name, &uuid(id), &main, &social_name];
         self.out.row(PATIENTS_TABLE, &cells)?;
+        self.held(patient)?;
         for version in self.history(row.version) {
             let (person, stored) = self.person(patient, version)?;
             let change = Change { at: stored.at, by: stored.by, reason: Some(version).zip(stored.reason.as_ref()) };

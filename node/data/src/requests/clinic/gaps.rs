@@ -2,13 +2,15 @@
 
 use crate::requests::outbox::Undecided;
 use crate::requests::{Error, Requests};
-use plantao_domain::rows::{HeldKey, HeldReason, HeldRow};
-use plantao_domain::{ClusterTime, PatientId, UnitId};
+use plantao_domain::rows::{self, HeldKey, HeldReason, HeldRow};
+use plantao_domain::{ClusterTime, NodeId, PatientId, UnitId};
+use std::collections::BTreeSet;
 
 /// One reason; `common.proto` explains each.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Gap {
     SilentUnit { unit: UnitId, name: String, since: ClusterTime },
+    Undelivered { unit: UnitId, name: String },
     CutOff { since: ClusterTime },
     HeldImport,
     AwaitsClinician,
@@ -49,12 +51,19 @@ impl Requests {
         if self.is_without_news() {
             return Ok(vec![Gap::CutOff { since: ago(self.data_age_ms()) }]);
         }
-        let silent =
-            self.all_silent_units()?.into_iter().filter(|(unit, _)| of_unit.is_none_or(|asked| asked == *unit));
-        let gap = |(unit, lasting): (UnitId, std::time::Duration)| {
+        let (silent, mut gaps) = (self.all_silent_units()?, Vec::new());
+        let is_asked = |unit: &UnitId| of_unit.is_none_or(|asked| asked == *unit);
+        for (unit, lasting) in silent.iter().filter(|(unit, _)| is_asked(unit)) {
             let since = ago(i64::try_from(lasting.as_millis()).unwrap_or(i64::MAX));
-            Ok(Gap::SilentUnit { unit, name: self.unit_name(unit)?, since })
-        };
-        silent.map(gap).collect()
+            gaps.push(Gap::SilentUnit { unit: *unit, name: self.unit_name(*unit)?, since });
+        }
+        let nodes = self.consensus().reachability().with_undelivered();
+        let units = nodes.into_iter().filter_map(|node| rows::home_unit(self.view(), NodeId(node)).transpose());
+        for unit in units.collect::<Result<BTreeSet<_>, _>>()? {
+            if is_asked(&unit) && !silent.contains_key(&unit) {
+                gaps.push(Gap::Undelivered { unit, name: self.unit_name(unit)? });
+            }
+        }
+        Ok(gaps)
     }
 }

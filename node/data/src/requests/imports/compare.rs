@@ -37,7 +37,11 @@ pub enum Wanted {
         cpf: String,
         phone: String,
     },
-    Record(Option<Nameless>),
+    Record {
+        /// Whose it would be, if the caller says so.
+        patient: Option<PatientId>,
+        nameless: Option<Nameless>,
+    },
     Consent,
     Booking(Booking),
     Block {
@@ -140,7 +144,7 @@ impl Comparer {
         let (id, may) = (query.id, |module, unit| self.rights.has(module, Action::Create, unit));
         let (module, subject, unit) = match &query.wanted {
             Wanted::Patient { .. } => (Module::Patients, Subject::Patient(PatientId::from_bytes(id)), query.unit),
-            Wanted::Record(_) => (Module::Records, Subject::Record(RecordId::from_bytes(id)), query.unit),
+            Wanted::Record { .. } => (Module::Records, Subject::Record(RecordId::from_bytes(id)), query.unit),
             Wanted::Consent => (Module::Consents, Subject::Consent(ConsentId::from_bytes(id)), query.unit),
             Wanted::Booking(booking) => {
                 (Module::Agenda, Subject::Booking(AppointmentId::from_bytes(id)), Some(booking.slot.unit))
@@ -172,13 +176,18 @@ impl Comparer {
                 return Ok(finding);
             }
             (Subject::Booking(id), Wanted::Booking(booking)) => self.booking(id, &now, booking, &mut finding)?,
-            (Subject::Record(item), Wanted::Record(Some(nameless))) if now.version == 0 => {
-                let held = rows::held(self.view(), rows::HeldKey { patient: nameless.patient, item })?;
-                (finding.alike, finding.is_dismissed) =
-                    (self.alike(nameless)?, held.is_some_and(|row| row.is_dismissed));
+            (Subject::Record(item), Wanted::Record { patient, nameless }) => {
+                match nameless {
+                    _ if now.version != 0 => self.record(item, &now, query, &mut finding)?,
+                    Some(nameless) => finding.alike = self.alike(nameless)?,
+                    None => {}
+                }
+                if let Some(patient) = patient.filter(|_| !finding.is_same) {
+                    finding.is_dismissed =
+                        self.requests.is_dismissed(rows::HeldKey { patient, item }, &query.sha256)?;
+                }
             }
             _ if now.version == 0 => {}
-            (Subject::Record(id), _) => self.record(id, &now, query, &mut finding)?,
             (Subject::Consent(id), _) => self.consent(id, query, &mut finding)?,
             (Subject::File(id), _) => module = self.file(id, query, &mut finding)?,
             (Subject::Block(_), wanted) => self.block(&now, wanted, &mut finding)?,

@@ -11,7 +11,7 @@ use crate::requests::privacy::patient_copy::all_pages;
 use crate::requests::{Error, REQUEST_TIME_MAX, Requests};
 use plantao_client_core::essence::essence;
 use plantao_domain::audit::{Action, Module, Object};
-use plantao_domain::command::KeyOwner;
+use plantao_domain::command::{KeyOwner, Tag};
 use plantao_domain::imports::{HeldVerdict, HoldItem, SettleHeld, Subject, current_subject};
 use plantao_domain::outcome::What;
 use plantao_domain::rows::{self, HeldKey, HeldReason, HeldRecord, HeldRow, HeldShelf, PAGE_ROWS_MAX};
@@ -21,6 +21,7 @@ use plantao_domain::{
 };
 use plantao_node_base::work;
 use plantao_node_store::crypto::Kind;
+use sha2::{Digest, Sha256};
 
 /// Items that a chart shows at once. With the largest documents, they are less than 1 MiB.
 const SHOWN_MAX: usize = 20;
@@ -68,7 +69,8 @@ impl Requests {
     /// `None` if the network has it already, held or in the chart.
     fn seal_held(&self, import: ImportId, draft: HeldDraft) -> Result<Option<HoldItem>, Error> {
         let HeldDraft { mut key, unit, mut reason, record, is_nameless } = draft;
-        if let Some(plain) = &record {
+        let text = record.as_ref().map(|it| self.text_tag(key.patient, &Sha256::digest(&it.document))).transpose()?;
+        if let Some((plain, text)) = record.as_ref().zip(text) {
             key.item = RecordId::from_bytes(current_subject(self.view(), Subject::Record(key.item))?.id());
             match rows::record(self.view(), key.item)? {
                 Some(row)
@@ -78,18 +80,14 @@ impl Requests {
                 }
                 Some(row) => {
                     reason = if row.patient == key.patient { HeldReason::OtherVersion } else { reason };
-                    key.item = self.id_of_other_version(key, plain)?;
+                    key.item = id_of_other_version(key.item, text);
                 }
                 None if is_nameless && self.has_alike(key.patient, plain)? => return Ok(None),
                 None => {}
             }
         }
         let is_known = match rows::held(self.view(), key)? {
-            Some(held) if held.is_dismissed => true,
-            Some(held) => {
-                self.open_held_record(key, &held)?.map(|it| it.document).as_ref()
-                    == record.as_ref().map(|it| &it.document)
-            }
+            Some(held) => held.text == text,
             None => rows::record(self.view(), key.item)?.is_some(),
         };
         if is_known {
@@ -101,7 +99,7 @@ impl Requests {
             Ok::<_, Error>(HeldRecord { kind, authored_at, content })
         };
         let record = record.map(seal).transpose()?;
-        Ok(Some(HoldItem { key, row: HeldRow { import, unit, reason, record, is_dismissed: false } }))
+        Ok(Some(HoldItem { key, row: HeldRow { import, unit, reason, record, is_dismissed: false, text } }))
     }
 
     /// Whether any version of a record is the one that is wanted.
@@ -146,10 +144,22 @@ impl Requests {
     }
 
     /// It derives from a secret key, so it does not confirm a guess at the content.
-    fn id_of_other_version(&self, key: HeldKey, plain: &PlainRecord) -> Result<RecordId, Error> {
-        let parts = [&b"held version"[..], key.patient.as_bytes(), key.item.as_bytes(), &plain.document];
-        let tag = self.with_keys(|| self.keyring().content_tag(&parts.concat()))?;
-        Ok(RecordId::from_bytes(tag.0.first_chunk().copied().unwrap_or_default()))
+    fn text_tag(&self, patient: PatientId, sha256: &[u8]) -> Result<Tag, Error> {
+        let canonical = [&b"held text"[..], patient.as_bytes(), sha256].concat();
+        self.with_keys(|| self.keyring().content_tag(&canonical))
+    }
+
+    /// Whether a clinician has dismissed this text, as a new record or as another version of a stored one.
+    pub(super) fn is_dismissed(&self, key: HeldKey, sha256: &[u8]) -> Result<bool, Error> {
+        if rows::held_of_patient(self.view(), key.patient, None, 1)?.is_empty() {
+            return Ok(false);
+        }
+        let text = self.text_tag(key.patient, sha256)?;
+        let dismisses = |item| {
+            let row = rows::held(self.view(), HeldKey { item, ..key })?;
+            Ok::<_, Error>(row.is_some_and(|row| row.dismisses(Some(text))))
+        };
+        Ok(dismisses(key.item)? || dismisses(id_of_other_version(key.item, text))?)
     }
 
     fn open_held_record(&self, key: HeldKey, row: &HeldRow) -> Result<Option<PlainRecord>, Error> {
@@ -254,6 +264,11 @@ impl Requests {
         let item = HeldDraft { key, unit: row.unit, reason: row.reason, record, is_nameless: false };
         Ok(OpenHeld { item, source, has_record: row.record.is_some() })
     }
+}
+
+fn id_of_other_version(record: RecordId, text: Tag) -> RecordId {
+    let digest = blake3::derive_key("plantao 2026-12 held version", &[&record.as_bytes()[..], &text.0].concat());
+    RecordId::from_bytes(digest.first_chunk().copied().unwrap_or_default())
 }
 
 /// Whether the verdict does only what the caller's own import of the same file would. Any other one needs the chart.

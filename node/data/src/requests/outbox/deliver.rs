@@ -27,6 +27,7 @@ use plantao_domain::rows::{self, Fate};
 use plantao_domain::upgrade::LEVEL_HISTORIES;
 use plantao_domain::{Changes, ClusterTime, Command, Envelope, PatientId, Rejection, codec};
 use plantao_node_raft::consensus::Progress;
+use plantao_node_store::outbox::OutboxFiles;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -50,7 +51,10 @@ pub async fn deliver_requests(requests: Requests, identity: Identity) {
         forecast_keys: BTreeMap::new(),
     };
     let mut warned: Option<Instant> = None;
+    // A sealed node cannot read its outbox, and still has to say that it is not empty.
+    let has_files = courier.requests.outbox().on_disk(OutboxFiles::has_requests).await.unwrap_or(false);
     loop {
+        courier.announce_undelivered(has_files);
         match courier.step().await {
             Ok(Step::Delivered) => {}
             Ok(Step::Idle) => drop(timeout(LOOK_EVERY, courier.requests.outbox().news.notified()).await),
@@ -109,6 +113,15 @@ impl Courier {
         requests.count_delivered(&entry)?;
         requests.forget(&waiting).await?;
         Ok(Step::Delivered)
+    }
+
+    /// Charts on all nodes warn while this one has work that they lack.
+    fn announce_undelivered(&self, has_files: bool) {
+        let has_work = {
+            let queue = self.requests.outbox().queue();
+            if queue.is_loaded { queue.has_changes() } else { has_files }
+        };
+        self.requests.consensus().reachability().note_undelivered(has_work, Instant::now().into_std());
     }
 
     async fn refresh_forecast(&mut self) -> Result<(), Error> {

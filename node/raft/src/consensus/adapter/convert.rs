@@ -445,7 +445,7 @@ fn millis(duration: Duration) -> u64 {
 
 pub(crate) fn wire_links(told: Vec<Told>) -> Vec<wire::LinkReport> {
     let place = |(node_id, address)| wire::link_report::Place { node_id, address };
-    let report = |Told { node, age, address, peers, detours, elsewhere }: Told| {
+    let report = |Told { node, age, address, peers, detours, elsewhere, has_undelivered }: Told| {
         let peer = |(node_id, reachable, lasting): (u64, bool, Duration)| {
             let way = detours.get(&node_id).copied().unwrap_or_default();
             let (reverse, relay_node_id) = (way == Way::Reverse, way.relay().unwrap_or(0));
@@ -457,6 +457,7 @@ pub(crate) fn wire_links(told: Vec<Told>) -> Vec<wire::LinkReport> {
             peers: peers.into_iter().map(peer).collect(),
             address: address.unwrap_or_default(),
             elsewhere: elsewhere.into_iter().map(place).collect(),
+            has_undelivered,
         }
     };
     told.into_iter().map(report).collect()
@@ -475,6 +476,7 @@ pub(crate) fn links(reports: Vec<wire::LinkReport>) -> Vec<Told> {
         detours: report.peers.iter().filter_map(detour).collect(),
         peers: report.peers.into_iter().map(peer).collect(),
         elsewhere: report.elsewhere.into_iter().map(|place| (place.node_id, place.address)).collect(),
+        has_undelivered: report.has_undelivered,
     };
     reports.into_iter().map(report).collect()
 }

@@ -9,7 +9,8 @@
 //! also cut:     a relay has carried both directions for 5 s, although it can call one of the two ends
 //! ```
 //! So a node that is down does not count as a cut link, and a node that is itself cut off blames no other. Two units that
-//! nobody can call never had a link to lose. The reports also carry the nodes' addresses, which `addresses` uses.
+//! nobody can call never had a link to lose. The reports also carry the nodes' addresses, which `addresses` uses, and
+//! whether a node has provisional work to deliver.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -53,6 +54,7 @@ struct Report {
     elsewhere: BTreeMap<u64, String>,
     /// Only in this node's own report: the peers whose last answer came through a relay, and that relay.
     last_relays: BTreeMap<u64, u64>,
+    has_undelivered: bool,
 }
 
 impl Report {
@@ -63,7 +65,14 @@ impl Report {
     }
 
     fn new(made: Instant) -> Self {
-        Self { made, address: None, peers: BTreeMap::new(), elsewhere: BTreeMap::new(), last_relays: BTreeMap::new() }
+        Self {
+            made,
+            address: None,
+            peers: BTreeMap::new(),
+            elsewhere: BTreeMap::new(),
+            last_relays: BTreeMap::new(),
+            has_undelivered: false,
+        }
     }
 }
 
@@ -82,6 +91,8 @@ pub struct Told {
     pub detours: BTreeMap<u64, Way>,
     /// Whom it reaches at another address than the membership has, and where.
     pub elsewhere: Vec<(u64, String)>,
+    /// Its outbox has work that the network lacks.
+    pub has_undelivered: bool,
 }
 
 /// One direction of a link, as the calling node reports it.
@@ -151,6 +162,18 @@ impl Reachability {
         report.elsewhere = elsewhere;
     }
 
+    /// Whether this node's outbox has work that the network lacks.
+    pub fn note_undelivered(&self, has_undelivered: bool, now: Instant) {
+        let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
+        reports.entry(self.node).or_insert_with(|| Report::new(now)).has_undelivered = has_undelivered;
+    }
+
+    /// The nodes that last said that their outbox has such work.
+    pub fn with_undelivered(&self) -> Vec<u64> {
+        let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
+        reports.iter().filter(|(_, report)| report.has_undelivered).map(|(node, _)| *node).collect()
+    }
+
     /// Where a node says that it is to be called.
     pub(in crate::consensus) fn said_address(&self, node: u64, now: Instant) -> Option<String> {
         let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
@@ -184,7 +207,8 @@ impl Reachability {
     /// What another node told. Of each report the youngest stands; nobody tells this node about itself.
     pub fn learn(&self, told: Vec<Told>, now: Instant) {
         let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
-        for Told { node, age, address, peers, detours, elsewhere } in told.into_iter().take(NODES_MAX) {
+        for Told { node, age, address, peers, detours, elsewhere, has_undelivered } in told.into_iter().take(NODES_MAX)
+        {
             let Some(made) = now.checked_sub(age).filter(|_| node != self.node && age <= REPORT_AGE_MAX) else {
                 continue;
             };
@@ -200,7 +224,7 @@ impl Reachability {
                 let elsewhere = elsewhere.into_iter().take(NODES_MAX).filter(|(_, at)| address::check(at).is_ok());
                 let (peers, elsewhere) = (peers.collect(), elsewhere.collect());
                 let address = address.filter(|at| address::check(at).is_ok());
-                reports.insert(node, Report { address, peers, elsewhere, ..Report::new(made) });
+                reports.insert(node, Report { address, peers, elsewhere, has_undelivered, ..Report::new(made) });
             }
         }
     }
@@ -246,6 +270,7 @@ impl Reachability {
                     })
                     .collect(),
                 elsewhere: report.elsewhere.into_iter().collect(),
+                has_undelivered: report.has_undelivered,
             })
             .collect()
     }
@@ -339,7 +364,15 @@ mod tests {
     }
 
     fn said(node: u64, age: Duration, peers: Vec<(u64, bool, Duration)>) -> Told {
-        Told { node, age, address: None, peers, detours: BTreeMap::new(), elsewhere: Vec::new() }
+        Told {
+            node,
+            age,
+            address: None,
+            peers,
+            detours: BTreeMap::new(),
+            elsewhere: Vec::new(),
+            has_undelivered: false,
+        }
     }
 
     /// Three nodes that call each other every second, from `from` to `to`, except over the links that are down.

@@ -22,6 +22,7 @@ pub(crate) fn gaps(gaps: Vec<Gap>) -> Vec<v1::Gap> {
         Gap::SilentUnit { unit, name, since } => {
             v1::Gap { since_ms: since.millis(), ..of_unit(v1::GapKind::SilentUnit, unit, name) }
         }
+        Gap::Undelivered { unit, name } => of_unit(v1::GapKind::Undelivered, unit, name),
         Gap::CutOff { since } => v1::Gap { since_ms: since.millis(), ..plain(v1::GapKind::CutOff) },
         Gap::HeldImport => plain(v1::GapKind::HeldImport),
         Gap::AwaitsClinician => plain(v1::GapKind::AwaitsClinician),

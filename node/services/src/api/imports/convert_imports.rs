@@ -109,7 +109,13 @@ fn query(item: &v1::ItemQuery) -> Checked<Query> {
         v1::ItemKind::Patient => {
             Wanted::Patient { cpf: cpf("items.cpf", &item.cpf)?, phone: line("items.phone", &item.phone, 0, 64)? }
         }
-        v1::ItemKind::Record => Wanted::Record(item.nameless.as_ref().map(nameless).transpose()?),
+        v1::ItemKind::Record => {
+            let patient = Some(&item.patient_id).filter(|id| !id.is_empty());
+            Wanted::Record {
+                patient: patient.map(|id| convert::patient_id("items.patient_id", id)).transpose()?,
+                nameless: item.nameless.as_ref().map(nameless).transpose()?,
+            }
+        }
         v1::ItemKind::Consent => Wanted::Consent,
         v1::ItemKind::Appointment => Wanted::Booking(booking(item.booking.as_ref())?),
         v1::ItemKind::Block => {

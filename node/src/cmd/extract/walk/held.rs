@@ -1,0 +1,54 @@
+//! Writes out what imports have held back. A possible allergy among these items is in no chart.
+
+use super::super::convert;
+use super::{Walk, uuid};
+use crate::crypto::Kind;
+use crate::storage::fs::create_dir_durably;
+use anyhow::Result;
+use plantao_domain::rows::{self, HeldReason, HeldRow, PAGE_ROWS_MAX};
+use plantao_domain::{PatientId, RecordId};
+use serde_json::json;
+
+const FOLDER: &str = "held";
+
+impl Walk<'_> {
+    pub(super) fn held(&mut self, patient: PatientId) -> Result<()> {
+        let mut after = None;
+        loop {
+            let page = rows::held_of_patient(self.plain.view(), patient, after, PAGE_ROWS_MAX)?;
+            for (item, row) in page.iter().filter(|(_, row)| !row.is_dismissed) {
+                self.held_item(patient, *item, row)?;
+            }
+            after = page.last().filter(|_| page.len() == PAGE_ROWS_MAX).map(|(item, _)| *item);
+            if after.is_none() {
+                return Ok(());
+            }
+        }
+    }
+
+    fn held_item(&mut self, patient: PatientId, item: RecordId, row: &HeldRow) -> Result<()> {
+        let source = rows::import(self.plain.view(), row.import)?.map(|import| import.source).unwrap_or_default();
+        let mut line = json!({ "patient": patient.to_string(), "source": source, "reason": reason(row.reason) });
+        if let Some(record) = &row.record {
+            let document = self.plain.of_patient(patient, item.as_bytes(), 1, Kind::Record, &record.content)?;
+            let path = format!("{FOLDER}/{}", uuid(*item.as_bytes()));
+            create_dir_durably(&self.out.path(FOLDER))?;
+            std::fs::write(self.out.path(&path), &document)?;
+            (line["kind"], line["path"]) = (record.kind.as_str().into(), path.into());
+            line["authored_at"] = convert::time(record.authored_at).into();
+        }
+        self.found.held_items += 1;
+        Ok(self.out.line("held.ndjson", line)?)
+    }
+}
+
+const fn reason(reason: HeldReason) -> &'static str {
+    match reason {
+        HeldReason::Identity => "identity",
+        HeldReason::Number => "number",
+        HeldReason::Unread => "unread",
+        HeldReason::Meaning => "meaning",
+        HeldReason::OtherVersion => "other_version",
+        HeldReason::Clinician => "clinician",
+    }
+}
