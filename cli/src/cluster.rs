@@ -309,6 +309,19 @@ impl ClusterCalls {
         }
     }
 
+    /// What a restore of a computer can take. `None` from a node of an earlier version.
+    pub(crate) async fn snapshots(
+        &self,
+        name: &str,
+        as_of_ms: i64,
+    ) -> Result<Option<v1::ListSnapshotsResponse>, Failure> {
+        let request = v1::ListSnapshotsRequest { read: Some(self.read), name: name.to_owned(), as_of_ms };
+        match self.cluster.list_snapshots(request).await {
+            Err(error) if error.is_unknown_method() => Ok(None),
+            answer => Ok(Some(answer?)),
+        }
+    }
+
     /// The computers as the quickest node knows them, also without a majority. Each node is asked once.
     pub(crate) async fn computers_of_any_node(&self) -> Option<Vec<v1::Computer>> {
         let once =

@@ -4,6 +4,7 @@
 //! times and states, and its other fields stay.
 
 use crate::Id;
+use crate::import::intake::{CONFIRMED_URL, WRITTEN_URL};
 use crate::import::{PURPOSE_SYSTEM, is_cpf_system};
 use crate::time::{TIME_MS_MIN, format_rfc3339};
 use data_encoding::BASE64;
@@ -175,6 +176,44 @@ pub fn record(id: &str, row: &Record<'_>, document: &[u8]) -> String {
         "content": [{ "attachment": attachment }],
     });
     resource("DocumentReference", id, &[], fields).to_string()
+}
+
+/// Adds to a line of [`record`] when, in which unit and by whom it was written. A line that says so already stays as it is, because
+/// it has the first author.
+pub fn written(line: String, authored_ms: i64, unit: &str, author: Option<&str>) -> String {
+    let Ok(mut fields) = serde_json::from_str::<BTreeMap<String, Box<RawValue>>>(&line) else { return line };
+    let others = fields.get("extension").map(|list| serde_json::from_str::<Vec<Box<RawValue>>>(list.get()));
+    let Ok(mut extensions) = others.unwrap_or(Ok(Vec::new())) else { return line };
+    if extensions.iter().any(|extension| extension.get().contains(WRITTEN_URL)) {
+        return line;
+    }
+    let parts = [
+        (authored_ms > TIME_MS_MIN).then(|| json!({ "url": "at", "valueInstant": time(authored_ms) })),
+        Some(json!({ "url": "unit", "valueString": unit })),
+        author.map(|name| json!({ "url": "by", "valueString": name })),
+    ];
+    extensions
+        .extend(to_raw_value(&json!({ "url": WRITTEN_URL, "extension": Vec::from_iter(parts.into_iter().flatten()) })));
+    fields.extend(to_raw_value(&extensions).map(|list| ("extension".to_owned(), list)));
+    serde_json::to_string(&fields).unwrap_or(line)
+}
+
+/// Makes an `Appointment` say whether the patient has promised to come.
+pub fn confirmed(mut appointment: Value, is_confirmed: bool) -> Value {
+    let mut extensions = appointment["extension"].as_array().cloned().unwrap_or_default();
+    extensions.retain(|extension| extension["url"] != CONFIRMED_URL);
+    extensions.extend(is_confirmed.then(|| json!({ "url": CONFIRMED_URL, "valueBoolean": true })));
+    if let Some(fields) = appointment.as_object_mut() {
+        fields.remove("extension");
+        fields.extend((!extensions.is_empty()).then(|| ("extension".to_owned(), extensions.into())));
+    }
+    appointment
+}
+
+/// In which organization a professional works.
+pub fn practitioner_role(practitioner: &str, unit: &str) -> Value {
+    let fields = json!({ "practitioner": reference("Practitioner", practitioner), "organization": reference("Organization", unit) });
+    resource("PractitionerRole", practitioner, &[], fields)
 }
 
 /// An image or a document whose bytes lie at `url`.

@@ -905,4 +905,20 @@ pub enum Command {
     /// What is remembered of a source changes.
     #[n(185)]
     NoteSource(#[n(0)] imports::NoteSource),
+
+    /// A computer's script vouches for one of its snapshots.
+    #[n(186)]
+    ReportBackupComplete(#[n(0)] computers::ReportComplete),
+    /// Chunks that no copy has are accepted as lost.
+    #[n(187)]
+    GiveUpChunks(#[n(0)] archive::GiveUpChunks),
+    /// A removed node or a forgotten copy was stolen.
+    #[n(188)]
+    DeclareStolen(#[n(0)] privacy::DeclareStolen),
+    /// An item has come from a source by way of another network.
+    #[n(189)]
+    NoteOrigin(#[n(0)] imports::NoteOrigin),
+    /// Another network has erased the patient of a label.
+    #[n(190)]
+    NoteErasedLabel(#[n(0)] imports::NoteErasedLabel),
 }

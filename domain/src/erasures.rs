@@ -3,7 +3,7 @@
 //! ```text
 //! e0 patient[16]      HoldRow             e4 node u64           Drained
 //! e1 number u32       ErasureRow          e5 key id[16]         ClusterTime: the erasure list
-//! e2 patient[16]      u32: its erasure    e7 kind u8 | id[16]   ClusterTime: a node or copy was declared destroyed
+//! e2 patient[16]      u32: its erasure    e7 kind u8 | id[16]   ClusterTime: a node or copy was declared destroyed or stolen
 //! e3                  PrivacyHead
 //! ```
 
@@ -351,6 +351,18 @@ pub(crate) fn destroyed_key(holder: Holder) -> Vec<u8> {
         Holder::Node(node) => key(prefix::DESTROYED, &[&[0], &u128::from(node.0).to_be_bytes()]),
         Holder::Copy(copy) => key(prefix::DESTROYED, &[&[1], copy.as_bytes()]),
     }
+}
+
+pub(crate) fn stolen_key(holder: Holder) -> Vec<u8> {
+    match holder {
+        Holder::Node(node) => key(prefix::DESTROYED, &[&[2], &u128::from(node.0).to_be_bytes()]),
+        Holder::Copy(copy) => key(prefix::DESTROYED, &[&[3], copy.as_bytes()]),
+    }
+}
+
+/// When an operator declared that a node's computer or a copy was stolen or lost.
+pub fn stolen_at(view: &dyn View, holder: Holder) -> Result<Option<ClusterTime>, ViewFault> {
+    read(view, &stolen_key(holder))
 }
 
 /// When an operator declared that a node's disks or a copy were destroyed.

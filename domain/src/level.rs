@@ -33,6 +33,9 @@ pub const LEVEL_APPROVALS: u32 = 6;
 pub const LEVEL_TIME_OF_DAY: u32 = 6;
 /// The level of held import items, of the memory of sources, of consents to publication and of revocations in any unit.
 pub const LEVEL_DOUBTS: u32 = 6;
+/// The level of complete snapshots, of names for disks and papers, of lost images and stolen copies, and of items that keep their
+/// origin in another network.
+pub const LEVEL_RESTORES: u32 = 6;
 
 /// What the log carries, by the level that it needs.
 pub trait Leveled {

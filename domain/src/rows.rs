@@ -20,7 +20,7 @@ pub use crate::consents::rows::*;
 pub use crate::directory::rows::*;
 pub use crate::erasures::{
     CHART_YEARS_MIN, Drained, ListSignature, PrivacyHead, destroyed_at, drained, erased_keys, erasure, erasures, hold,
-    holds, is_hidden, open_erasures, privacy_head, undecided_erasure_of,
+    holds, is_hidden, open_erasures, privacy_head, stolen_at, undecided_erasure_of,
 };
 pub use crate::images::rows::*;
 pub use crate::imports::rows::*;
@@ -33,7 +33,7 @@ pub use crate::patients::rows::*;
 pub use crate::people::rows::*;
 pub use crate::provisional::rows::*;
 pub use crate::records::rows::*;
-pub use crate::rotation::rows::{is_paper_check_due, paper_checked_at, root_held, rotation};
+pub use crate::rotation::rows::{is_paper_check_due, paper_checked_at, paper_made_at, root_held, rotation};
 pub use crate::row::{KeyRange, PAGE_ROWS_MAX, successor};
 pub use kinds::{OnErasure, ROW_KINDS, Reencoded, RowKind, prefix};
 

@@ -7,6 +7,12 @@ crate::sentences::sentences! {
     shared_folder(place) =
         "{place} é uma pasta em um servidor de arquivos. Ela não conta como cópia fora da rede: um ransomware a alcança.",
         "{place} is a folder on a file server. It is not an offline copy: ransomware can reach it.";
+    write_on_disk(name) =
+        "Escreva este nome no disco, pois as mensagens vão chamá-lo assim: {name}",
+        "Write this name on the disk, because messages will call it so: {name}";
+    outbox_left(count, place) =
+        "A caixa de saída deste nó tem {count} pedidos de trabalho provisório, que nenhuma restauração traz. Entregue-os depois: plantao outbox import {place}",
+        "This node's outbox has {count} requests of provisional work, which no restore brings. Deliver them afterwards: plantao outbox import {place}";
     all_written() = "Nenhuma gravação está em andamento.", "Nothing is being written.";
     clone_found() =
         "Esta cópia foi duplicada de outra. A rede passa a acompanhar as duas, cada uma com o seu id.",

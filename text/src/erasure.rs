@@ -42,6 +42,8 @@ pub enum ErasureWord {
     AwaitsPaper,
     Rewrapping,
     Done,
+    Stolen,
+    Paper,
 }
 
 impl ErasureWord {
@@ -67,6 +69,8 @@ impl ErasureWord {
             Self::ByRestore => ("por uma restauração", "by a restore"),
             Self::Clean => ("limpo", "clean"),
             Self::Destroyed => ("declarado destruído", "declared destroyed"),
+            Self::Stolen => ("furtado ou perdido", "stolen or lost"),
+            Self::Paper => ("papel", "paper"),
             Self::InUse => ("em uso", "in use"),
             Self::Bucket => ("bucket", "bucket"),
             Self::Verified => ("assinada por esta rede", "signed by this network"),
@@ -102,16 +106,19 @@ crate::sentences::sentences! {
     complete(number) =
         "A eliminação {number} está completa: nenhum nó e nenhuma cópia conhecida tem as chaves dos pacientes.",
         "Erasure {number} is complete: no node and no known copy has the patients' keys.";
+    complete_but_stolen(number, names) =
+        "A eliminação {number} foi até onde pode ir. O que foi furtado ou perdido ainda pode ter as chaves dos pacientes: {names}.",
+        "Erasure {number} has gone as far as it can. What was stolen or lost may still have the patients' keys: {names}.";
     incomplete(number) = "A eliminação {number} ainda não está completa.", "Erasure {number} is not complete yet.";
     node_waits(name) =
         "O nó {name} apaga as chaves sozinho quando está ligado.",
         "The node {name} removes the keys by itself when it runs.";
     copy_waits(name) =
-        "Uma cópia guarda cada arquivo por 30 dias. Atualize {name} agora e de novo após 31 dias: plantao archive attach DIR",
-        "A copy keeps each file for 30 days. Update {name} now, and again after 31 days: plantao archive attach DIR";
+        "Uma cópia guarda cada arquivo por 30 dias, e só conectar um disco não apaga nenhum. Atualize {name} agora e de novo após 31 dias: plantao archive attach DIR",
+        "A copy keeps each file for 30 days, and plugging a disk in removes none. Update {name} now, and again after 31 days: plantao archive attach DIR";
     unused_waits(name, command) =
-        "{name} saiu de uso. Destrua ou apague seus dados e declare isso: {command}",
-        "{name} is out of use. Destroy or wipe it, and declare that: {command}";
+        "{name} saiu de uso. Se foi furtado ou perdido, use plantao erasure stolen. Senão, destrua ou apague seus dados e declare isso: {command}",
+        "{name} is out of use. If it was stolen or lost, use plantao erasure stolen. Otherwise destroy or wipe it, and declare that: {command}";
     pending_items(count) =
         "Pendências que chegaram depois da eliminação: {count}. Descarte-as: plantao pending",
         "Pending items that arrived after the erasure: {count}. Discard them: plantao pending";
@@ -138,6 +145,9 @@ crate::sentences::sentences! {
     ask_destroyed(name) =
         "Você declara que os dados de {name} não existem mais? Os relatórios de eliminação vão afirmar isso. [s/N]",
         "Do you declare that the data of {name} no longer exists? The erasure reports will state that. [y/N]";
+    ask_stolen(name) =
+        "Você declara que {name} foi furtado ou perdido? Os relatórios de eliminação vão afirmar isso. [s/N]",
+        "Do you declare that {name} was stolen or lost? The erasure reports will state that. [y/N]";
     ask_release(patient) =
         "Permitir que importações tragam de novo o paciente eliminado {patient}? [s/N]",
         "Let imports bring the erased patient {patient} again? [y/N]";

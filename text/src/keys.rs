@@ -32,6 +32,12 @@ crate::sentences::sentences! {
     paper_in_file(file) =
         "A nova senha de papel está em {file}. Anote-a em papel e apague o arquivo ao terminar.",
         "The new paper passphrase is in {file}. Write it on paper, and delete the file when you are done.";
+    paper_name(number, date) = "papel {number}, de {date}", "paper {number}, of {date}";
+    paper_without_date(number) = "papel {number}", "paper {number}";
+    paper_in_use(name) = "A rede usa o {name}.", "The network uses {name}.";
+    write_on_paper(name) =
+        "Escreva no alto do papel, pois as mensagens vão chamá-lo assim: {name}",
+        "Write this at the top of the paper, because messages will call it so: {name}";
     starts_anew(id) =
         "Sem a nova senha de papel, a troca {id} não pode continuar. Ela será cancelada, e outra começa.",
         "Without its new paper passphrase, rotation {id} cannot continue. It will be cancelled, and another one begins.";
@@ -112,7 +118,7 @@ crate::sentences::sentences! {
         "- Estes nós ainda têm as chaves antigas em seus arquivos, e as apagam sozinhos quando estão ligados: {nodes}.",
         "- These nodes still have the former keys in their files, and remove them by themselves when they run: {nodes}.";
     attach_outdated(copies) =
-        "- Estas cópias ainda dependem do papel antigo: {copies}. Atualize cada uma: plantao archive attach DIR",
+        "- Estas cópias ainda dependem de um papel antigo: {copies}. Atualize cada uma: plantao archive attach DIR",
         "- These copies still need the former paper: {copies}. Update each of them: plantao archive attach DIR";
     attach_one() =
         "- Faça um backup com as novas chaves: plantao archive attach DIR",

@@ -320,6 +320,12 @@ pub const COMPUTER_REMOVED: Step = [
     "Ele não faz mais backups, e os que existem serão apagados em 30 dias.",
     "Veja qual é na página Proteção. Se foi engano, a TI desfaz com plantao protect undelete.",
 ];
+/// For at most an hour, a computer can delete its own backups.
+pub const PRUNING_ALLOWED: Step = [
+    "a TI permitiu apagar backups de um computador",
+    "Por até uma hora, esse computador pode apagar os próprios backups. O que ele apagar pode voltar por 30 dias.",
+    "Se ninguém planejou essa limpeza, peça à TI que a desfaça com plantao protect undelete.",
+];
 /// The officer asked for an erasure.
 pub const ERASURE_REQUESTED: Step = [
     "há um pedido de eliminação de pacientes",

@@ -137,6 +137,15 @@ crate::sentences::sentences! {
     reads_last_protected(time) =
         "Parte dos backups ainda não saiu da unidade, por isso o script vai até o último protegido: {time}. Se o nó da unidade funciona, --at 0s inclui os mais novos.",
         "Some backups have not left their unit, so the script goes up to the last protected one: {time}. If the unit's node works, --at 0s includes the newer ones.";
+    takes_snapshot(id, time) =
+        "O script restaura o último snapshot completo: {id}, de {time}.",
+        "The script restores the last complete snapshot: {id}, of {time}.";
+    nothing_complete() =
+        "Atenção: nenhum snapshot é completo, e o script só restaura um que você indicar.",
+        "Warning: no snapshot is complete, so the script restores only one that you name.";
+    is_incomplete(id, time) =
+        "Atenção: o snapshot {id}, de {time}, é mais novo, mas incompleto. Para restaurar o que ele tem, use o passo: files {id}",
+        "Warning: the snapshot {id}, of {time}, is newer, but incomplete. To restore what it has, use the step: files {id}";
     nothing_protected() =
         "Atenção: nenhum backup está protegido ainda. A restauração só funciona se o nó da unidade responder.",
         "Warning: no backup is protected yet. The restore works only if the unit's node answers.";

@@ -99,6 +99,19 @@ enum Counted {
 
 impl Attempts {
     pub(crate) fn count(&self, peer: Peer, headers: &HeaderMap, now: Instant) -> Result<(), Problem> {
+        if self.add(1, peer, headers, now) {
+            return Ok(());
+        }
+        Err(Problem::new(StatusCode::TOO_MANY_REQUESTS, "Tentativas demais neste computador.", "Espere um minuto."))
+    }
+
+    /// For callers that count only wrong passwords.
+    pub(crate) fn has_one_left(&self, peer: Peer, headers: &HeaderMap, now: Instant) -> bool {
+        self.add(0, peer, headers, now)
+    }
+
+    /// Whether the sender had an attempt left.
+    fn add(&self, attempts: u32, peer: Peer, headers: &HeaderMap, now: Instant) -> bool {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         all.retain(|_, (since, _)| now - *since < Duration::from_secs(60));
         let mut admits = |counted, most| {
@@ -110,20 +123,15 @@ impl Attempts {
                 all.remove(&oldest);
             }
             let (_, count) = all.entry(counted).or_insert((now, 0));
-            *count = count.saturating_add(1);
-            *count <= most
+            std::mem::replace(count, count.saturating_add(attempts)) < most
         };
         // Through a mere port forwarder a visitor can invent the header, so the proxy has a limit as well.
-        let is_admitted = if peer.side == Side::Proxy {
+        if peer.side == Side::Proxy {
             visitor(headers).is_none_or(|visitor| admits(Counted::Visitor(visitor), ATTEMPTS_PER_MINUTE))
                 && admits(Counted::Source(peer.source()), PROXY_ATTEMPTS_PER_MINUTE)
         } else {
             admits(Counted::Source(peer.source()), ATTEMPTS_PER_MINUTE)
-        };
-        if is_admitted {
-            return Ok(());
         }
-        Err(Problem::new(StatusCode::TOO_MANY_REQUESTS, "Tentativas demais neste computador.", "Espere um minuto."))
     }
 }
 

@@ -62,6 +62,8 @@ struct App {
     copy_requests: per_person::PerPerson<Option<usize>>,
     held_records: per_person::PerPerson<usize>,
     restic: restic::Memory,
+    /// Apart from `attempts`, so that a script with an old password keeps nobody from signing in at that computer.
+    restic_attempts: guard::Attempts,
     /// `None` with the clinic's own certificate.
     root_pem: Option<String>,
 }
@@ -98,6 +100,7 @@ async fn serve(options: options::Options) -> anyhow::Result<()> {
         copy_requests: per_person::PerPerson::default(),
         held_records: per_person::PerPerson::default(),
         restic: restic::Memory::default(),
+        restic_attempts: guard::Attempts::default(),
         root_pem: certificate.root_pem(),
         sight,
         options,

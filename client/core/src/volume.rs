@@ -135,19 +135,34 @@ impl BlockDevice {
         if !parts(&self.0).is_empty() {
             return None;
         }
+        let text = self.probe()?;
+        Some((probed(&text, "ID_FS_UUID=")?.to_owned(), probed(&text, "ID_FS_TYPE=")?.to_owned()))
+    }
+
+    /// The label of its file system, as a file manager shows it.
+    pub fn label(&self) -> Option<String> {
+        // udev writes a blank as an underscore there, and keeps it in the encoded form.
+        let text = self.probe()?;
+        let spaced = probed(&text, "ID_FS_LABEL_ENC=").map(|label| label.replace("\\x20", " "));
+        spaced.filter(|label| !label.contains('\\')).or_else(|| probed(&text, "ID_FS_LABEL=").map(str::to_owned))
+    }
+
+    fn probe(&self) -> Option<String> {
         // Root asks the disk. Other users get what udev found.
         let probed = Command::new("/sbin/blkid").args(["--probe", "--output", "udev"]).arg(self.node()).output().ok();
-        let text = match probed.filter(|probed| probed.status.success()) {
-            Some(probed) => String::from_utf8(probed.stdout).ok()?,
-            None => fs::read_to_string(format!("/run/udev/data/b{}", self.attribute("dev")?)).ok()?,
-        };
-        let value = |name| text.lines().find_map(|line| line.trim_start_matches("E:").strip_prefix(name));
-        Some((value("ID_FS_UUID=")?.to_owned(), value("ID_FS_TYPE=")?.to_owned()))
+        match probed.filter(|probed| probed.status.success()) {
+            Some(probed) => String::from_utf8(probed.stdout).ok(),
+            None => fs::read_to_string(format!("/run/udev/data/b{}", self.attribute("dev")?)).ok(),
+        }
     }
 
     fn attribute(&self, name: &str) -> Option<String> {
         fs::read_to_string(self.0.join(name)).ok().map(|text| text.trim().to_owned())
     }
+}
+
+fn probed<'a>(text: &'a str, name: &str) -> Option<&'a str> {
+    text.lines().find_map(|line| line.trim_start_matches("E:").strip_prefix(name))
 }
 
 /// The devices of which a logical one is made.

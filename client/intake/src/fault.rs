@@ -331,7 +331,7 @@ impl Fault {
             Self::PossibleAllergy => (9320, "give the column the meaning allergies or keep with --columns, or let a clinician decide in the chart"),
             Self::CellNote => (9321, "put notes = \"import\" or notes = \"ignore\" into the file of --columns"),
             Self::StruckThrough => (9322, "put struck = \"import\" or struck = \"ignore\" into the file of --columns"),
-            Self::RivalColumns => (9323, "give one of the two the meaning keep with --columns"),
+            Self::RivalColumns => (9323, "give one of the two the meaning keep with --columns; if a cell names another patient than the number, give its column the meaning name"),
             Self::MayBeCancelled => (9324, "give the column the meaning cancellation or keep with --columns; in a calendar, end the title with its status"),
             Self::FutureStatus => (9325, "correct the date or the status, or say what the status means with --columns"),
             Self::MarkedPatient => (9326, "give the column the meaning keep or administrative with --columns, which imports these patients"),

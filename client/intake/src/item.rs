@@ -237,6 +237,8 @@ pub struct Record {
     pub is_entered_in_error: bool,
     /// A FHIR resource.
     pub document: Bytes,
+    /// Where it was written, if the source says so. Otherwise that is its patient's unit.
+    pub unit: Option<Mention>,
     /// Set if its row is a booking or a visit, which registers a patient whom nobody knows.
     pub visit: Option<VisitAt>,
 }

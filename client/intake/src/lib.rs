@@ -25,9 +25,9 @@ mod text;
 pub mod values;
 
 pub use calendar::{Named, named_in};
-pub use export::{Export, Interrupted, OpenError, Options};
+pub use export::{CARRIED_FILE, Export, Interrupted, OpenError, Options};
 pub use fault::{Fault, Problem};
-pub use fhir::{PURPOSE_SYSTEM, is_cpf_system, is_fhir_id, read_resource};
+pub use fhir::{CONFIRMED_URL, PURPOSE_SYSTEM, WRITTEN_URL, is_cpf_system, is_fhir_id, read_resource};
 pub use folders::is_common_name;
 pub use item::*;
 pub use limits::Limits;

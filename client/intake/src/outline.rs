@@ -70,6 +70,8 @@ pub struct Layout {
 pub struct Questions {
     /// The indexes of the columns whose meaning is in doubt.
     pub columns: std::collections::BTreeSet<usize>,
+    /// Those that may hold the patient's name, in rows without one. They need no answer until one names another patient.
+    pub possible_names: std::collections::BTreeSet<usize>,
     /// The first [`STATUSES_MAX`] words of an agenda for a status, each with what it becomes.
     pub statuses: Vec<StatusWord>,
     /// Some cells have notes.

@@ -8,7 +8,6 @@
 use super::charts::{Need, UNKNOWN};
 use super::consents::{consents_of, has_objection};
 use super::intake::{Attachment, Body, Content, Fault, Item, Location, Owner, Phase, Place, Who};
-use super::labels::derived;
 use super::ledger::{Change, Kind, Outcome, Trouble, Unsure};
 use super::network::{Network, concurrently, id_from};
 use super::roster::Chart;
@@ -78,14 +77,24 @@ impl Run<'_> {
                 let mut kind = if file.is_document { Kind::Document } else { Kind::Image };
                 match Box::pin(self.prepare(&mut gallery, place, file, &mut kind)).await {
                     Ok(Some(upload)) => {
-                        sent.push((kind, place, upload.consent == Some(NO_CONSENT)));
+                        // Such a file stands for a resource that was too large for a record.
+                        let is_record = matches!(upload.file.location, Location::Inline(_));
+                        let chart =
+                            upload.patient.filter(|_| is_record).map(|patient| Chart { patient, unit: upload.unit });
+                        let marker = chart.map(|chart| (self.labels.marker("file", &[&upload.content.sha256]), chart));
+                        sent.push((kind, place, upload.consent == Some(NO_CONSENT), marker));
                         jobs.push(upload.put(network, kind).boxed());
                     }
                     Ok(None) => self.ledger.count_change(kind, Change::Unchanged),
                     Err(trouble) => self.ledger.count(kind, place, Err(trouble)),
                 }
             }
-            for ((kind, place, lacks_consent), outcome) in sent.into_iter().zip(concurrently(jobs, CONCURRENCY).await) {
+            for ((kind, place, lacks_consent, marker), outcome) in
+                sent.into_iter().zip(concurrently(jobs, CONCURRENCY).await)
+            {
+                if let Some((label, chart)) = marker.filter(|_| outcome.is_err()) {
+                    self.holds.mark(&label, &[chart], v1::HeldReason::Unread);
+                }
                 self.ledger.report.images_without_consent +=
                     u64::from(lacks_consent && matches!(outcome, Ok(Change::New)));
                 self.ledger.count(kind, place, outcome);
@@ -251,10 +260,11 @@ impl Run<'_> {
     ) -> Result<v1::ItemFinding, Trouble> {
         let (file, content) = (&upload.file, &upload.content);
         let owner = upload.patient.unwrap_or(upload.unit);
-        let by_content = derived("file", &[owner.as_bytes(), &content.sha256]);
+        let by_content = super::label_by_content(owner, &content.sha256);
         // The standard layout vouches for everything that its ids are made of.
         let is_described = file.date.is_some() && file.bytes.is_some() && file.sha256.is_some() && kind == Kind::Image;
         let first = match (file.id.is_empty(), is_described) {
+            _ if self.known_by_content.contains(&upload.id) => self.network.secret_id(by_content.clone()).await?,
             (false, _) => upload.id,
             (true, false) => self.network.secret_id(by_content.clone()).await?,
             (true, true) => {

@@ -21,10 +21,18 @@ const NOTED_MAX: usize = 100_000;
 
 pub(super) struct Block {
     place: Place,
-    practitioner: Id,
+    resource: Id,
     is_cancelled: bool,
     start_ms: i64,
     query: v1::ItemQuery,
+}
+
+impl Block {
+    pub(super) fn new(place: Place, (unit, resource): (Id, Id), block: v1::Block, is_cancelled: bool) -> Self {
+        let (kind, id, start_ms) = (v1::ItemKind::Block.into(), block.id.clone(), block.start_ms);
+        let query = v1::ItemQuery { kind, id, unit_id: unit.to_wire(), block: Some(block), ..Default::default() };
+        Self { place, resource, is_cancelled, start_ms, query }
+    }
 }
 
 impl Run<'_> {
@@ -51,15 +59,8 @@ impl Run<'_> {
         let own = if booking.id.is_empty() { start_ms.to_string() } else { self.labels.named(&booking.id) };
         let id = id_for_label(LabelKind::Appointment, &format!("block {practitioner} {own}")).to_wire();
         let resource = Some(v1::Resource { kind: v1::ResourceKind::Practitioner.into(), id: practitioner.to_wire() });
-        let block = Some(v1::Block { id: id.clone(), resource, start_ms, end_ms, reason: booking.service.clone() });
-        let query = v1::ItemQuery {
-            kind: v1::ItemKind::Block.into(),
-            id,
-            unit_id: unit.to_wire(),
-            block,
-            ..Default::default()
-        };
-        blocks.push(Block { place, practitioner, is_cancelled: booking.status == Status::Cancelled, start_ms, query });
+        let block = v1::Block { id, resource, start_ms, end_ms, reason: booking.service.clone() };
+        blocks.push(Block::new(place, (unit, practitioner), block, booking.status == Status::Cancelled));
         Ok(())
     }
 
@@ -68,7 +69,7 @@ impl Run<'_> {
         let mut counts: HashMap<Id, usize> = HashMap::new();
         let mut ids = HashSet::new();
         blocks.retain(|block| {
-            let count = counts.entry(block.practitioner).or_default();
+            let count = counts.entry(block.resource).or_default();
             *count += 1;
             if *count > BLOCKS_MAX {
                 self.ledger.set_aside(block.place, Fault::BlockLeftOut);

@@ -57,6 +57,7 @@ impl Agenda {
                 authored: None,
                 is_entered_in_error: false,
                 document,
+                unit: None,
                 visit: Some(intake::VisitAt { unit: booking.unit.clone() }),
             };
             let doubt = Doubt::Possible { problem: Fault::PossibleAllergy.into(), is_answered: false };

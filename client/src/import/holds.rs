@@ -3,7 +3,7 @@
 //! | what stays out | the network gets | until |
 //! |---|---|---|
 //! | an item whose patient is in doubt | a marker in each such chart | the item goes in |
-//! | rows or resources that were not read | a marker for their file, in the charts that they name | the file has none |
+//! | rows or resources that were not read | a marker for their file, in the charts that they name | a later file of that name has read them |
 //! | a record that only a clinician can decide | the record | a clinician decides |
 //!
 //! The id of a marker derives from a label with the network's secret key, so that it confirms no guess at the content.
@@ -48,6 +48,8 @@ pub(super) struct Holds {
     missing: BTreeMap<u32, BTreeSet<u32>>,
     /// For each FHIR file, the patients of the resources that could not be read.
     named: BTreeMap<u32, HashSet<Who>>,
+    /// The patients who have a marker, and each with the parts that have a readable record of theirs.
+    met: HashMap<Id, Vec<u32>>,
 }
 
 impl Labels {
@@ -78,6 +80,13 @@ impl Holds {
     pub(super) fn pass(&mut self, label: impl FnOnce() -> String) {
         if !self.stored.is_empty() {
             self.passing.push(label());
+        }
+    }
+
+    /// A record of this patient was read.
+    pub(super) fn meet(&mut self, part: u32, patient: Id) {
+        if let Some(parts) = self.met.get_mut(&patient).filter(|parts| parts.last() != Some(&part)) {
+            parts.push(part);
         }
     }
 
@@ -127,6 +136,7 @@ impl Run<'_> {
             };
             for item in answer.items {
                 self.holds.lacks_patients |= item.reason() == HeldReason::Number;
+                self.holds.met.entry(id_from(&item.patient_id)?).or_default();
                 self.holds.stored.entry(id_from(&item.id)?).or_default().push(id_from(&item.patient_id)?);
             }
             page.token = answer.next_page_token;
@@ -186,23 +196,44 @@ impl Run<'_> {
     /// After all phases: marks the charts that rows which were not read name, and clears the markers whose reason has ended.
     pub(super) async fn finish_holds(&mut self) -> Result<(), Halt> {
         let export = Arc::clone(&self.export);
+        let mut whole: BTreeMap<String, Vec<u32>> = BTreeMap::new();
         let has_rows = |outline: &Outline| outline.table.is_some() || outline.format == Format::Fhir;
         for (part, outline) in (0..).zip(export.outlines()).filter(|(_, outline)| has_rows(outline)) {
             if self.keeps_holds() {
                 let named = self.named_in_vain(part, outline).await;
                 self.mark_named(part, &named).await?;
             }
-            let label = self.unread_label(part);
-            // The file of refused rows is only a part of its table.
-            if !export.has_refused_rows() {
+            if matches!(outline.verdict, Verdict::Ignored(_)) {
+                let label = self.unread_label(part);
                 self.holds.pass(|| label);
+            }
+            // The file of refused rows is only a part of its table.
+            if !export.has_refused_rows() && !self.holds.stored.is_empty() && !self.brings_only_news(part) {
+                whole.entry(self.unread_label(part)).or_default().push(part);
             }
         }
         self.send_holds().await?;
-        let Holds { stored, confirmed, passed, .. } = std::mem::take(&mut self.holds);
-        for (id, patients) in stored.into_iter().filter(|(id, _)| passed.contains(id)) {
-            let ended = patients.into_iter().filter(|patient| !confirmed.contains(&(id, *patient)));
-            ended.for_each(|patient| self.holds.clear(patient, id));
+        let labels = Vec::from_iter(whole.keys().filter(|_| self.keeps_holds()).cloned());
+        let files: HashMap<Id, Vec<u32>> =
+            self.network.secret_ids(&labels).await?.into_iter().zip(whole.into_values()).collect();
+        let Holds { stored, confirmed, passed, met, .. } = std::mem::take(&mut self.holds);
+        // A table of patients or an agenda may have no record of a patient once its row is mended.
+        let has_more_than_records = |part: &u32| {
+            let counts = export.outlines().get(*part as usize).filter(|it| it.table.is_some()).map(|it| it.entries);
+            counts.is_some_and(|counts| counts.iter().sum::<u32>() > counts[Phase::Records as usize])
+        };
+        for (id, patients) in stored {
+            let is_read = |patient| {
+                let has_patient = |part: &u32| met.get(patient).is_some_and(|parts| parts.contains(part));
+                files
+                    .get(&id)
+                    .is_some_and(|parts| parts.iter().any(|part| has_more_than_records(part) || has_patient(part)))
+            };
+            for patient in patients.iter().filter(|patient| !confirmed.contains(&(id, **patient))) {
+                if passed.contains(&id) || is_read(patient) {
+                    self.holds.clear(*patient, id);
+                }
+            }
         }
         self.send_holds().await
     }

@@ -149,6 +149,8 @@ impl Kind {
 
 pub(super) struct Ledger<'a> {
     pub(super) report: ImportReport,
+    /// The parts of which an item has gone in, each with whether the network had one of them before.
+    pub(super) taken: std::collections::BTreeMap<u32, bool>,
     export: Arc<Export>,
     on_progress: OnProgress<'a>,
     progress: Progress,
@@ -168,7 +170,8 @@ impl<'a> Ledger<'a> {
         };
         let progress = Progress { phase: Phase::Organizations, done: 0, total: 0, rate: 0.0 };
         let (began, phase_began) = (Instant::now(), Instant::now());
-        let mut ledger = Self { report, export: Arc::clone(&export), on_progress, progress, phase_began, began };
+        let taken = Default::default();
+        let mut ledger = Self { report, taken, export: Arc::clone(&export), on_progress, progress, phase_began, began };
         for (part, outline) in (0..).zip(outlines) {
             if let Verdict::Unread(problem, line) = outline.verdict {
                 let issue = ledger.issue_of(Place { part, line }, problem);
@@ -194,7 +197,10 @@ impl<'a> Ledger<'a> {
     /// Counts an entry.
     pub(super) fn count(&mut self, kind: Kind, place: Place, outcome: Outcome) {
         let trouble = match outcome {
-            Ok(change) => return self.count_change(kind, change),
+            Ok(change) => {
+                *self.taken.entry(place.part).or_default() |= change != Change::New;
+                return self.count_change(kind, change);
+            }
             Err(trouble) if trouble.is_erased() => return self.count_erased(place),
             Err(trouble) => trouble,
         };

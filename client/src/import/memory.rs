@@ -50,6 +50,8 @@ struct Table {
     is_renewed: bool,
     /// A person has accepted that it stays as it is.
     has_ended: bool,
+    /// Some of its rows have gone in.
+    is_taken: bool,
 }
 
 #[derive(Default)]
@@ -176,6 +178,17 @@ impl Run<'_> {
         Ok(())
     }
 
+    /// Whether a file repeats nothing of what earlier ones of its name have brought. It is then no corrected export, but only the
+    /// next piece.
+    pub(super) fn brings_only_news(&self, part: u32) -> bool {
+        let table = self
+            .export
+            .outlines()
+            .get(part as usize)
+            .and_then(|outline| self.memory.notes.tables.get(&pattern(outline)));
+        table.is_some_and(|table| table.is_taken) && self.ledger.taken.get(&part) != Some(&true)
+    }
+
     /// Writes what the next import must know, and what status and e-mail are to say about this one.
     pub(super) async fn remember_source(&mut self) -> Result<(), Error> {
         let (network, options, memory) = (self.network, &self.network.options, &mut self.memory);
@@ -205,6 +218,9 @@ impl Run<'_> {
             request.shortfall = shortfall.filter(|it| *it != memory.stored.shortfall.unwrap_or_default());
             let notes = &mut memory.notes;
             notes.corrections = self.export.corrections_for_later().with_those_of(&notes.corrections);
+            for outline in self.ledger.taken.keys().filter_map(|part| self.export.outlines().get(*part as usize)) {
+                notes.tables.entry(pattern(outline)).and_modify(|table| table.is_taken = true);
+            }
             while notes.tables.len() > TABLES_MAX {
                 let oldest =
                     notes.tables.iter().min_by_key(|(_, table)| table.modified_ms).map(|(name, _)| name.clone());

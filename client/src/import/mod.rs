@@ -19,6 +19,7 @@ mod arrival;
 mod attachments;
 mod blocks;
 mod bookings;
+mod carried;
 mod charts;
 mod conflicting;
 mod consents;
@@ -57,8 +58,10 @@ mod vanished;
 mod verify;
 mod zone;
 
+pub use carried::{Carried, CarriedRecord, label_by_content, possible_labels};
 pub use conflicting::{ConflictReport, submit_conflicting, submit_conflicting_of};
 pub use intake::{Fault, LINE_BYTES_MAX, PURPOSE_SYSTEM, Phase, guard_cell, is_cpf_system, is_fhir_id};
+pub use plantao_client_core::essence::essence;
 pub use plantao_client_intake as intake;
 pub use released::{ImageFault, fhir_again, image_rows_again};
 pub use report::{

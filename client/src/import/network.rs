@@ -276,6 +276,15 @@ impl Network {
         Ok(())
     }
 
+    /// Tells the network where another one had the items from that this import has brought.
+    pub(super) async fn note_origins(&self, request: v1::NoteOriginsRequest) -> Result<(), Trouble> {
+        if self.writer().await?.is_some() {
+            self.ask(self.cluster.note_origins(v1::NoteOriginsRequest { import_id: self.id.to_wire(), ..request }))
+                .await?;
+        }
+        Ok(())
+    }
+
     /// Leaves items for a person to decide.
     pub(super) async fn hold(&self, items: Vec<v1::HeldItem>) -> Result<(), Error> {
         match self.writer().await {

@@ -1,5 +1,5 @@
 //! A row that has only a number may have its patient's name under a title that nobody has explained. If such a cell is the
-//! whole name of another patient, in the files or in the network, the row waits.
+//! name of another patient, whole or shortened, in the files or in the network, the row waits.
 
 use super::identity::Persona;
 use super::intake::{Fault, Place, Who};
@@ -23,7 +23,7 @@ pub(super) struct PossibleNames {
 
 fn is_name_of(text: &str, patient: &v1::Patient) -> bool {
     let reference = Persona::of_reference(&Who { name: text.to_owned(), ..Who::default() });
-    reference.against(&Persona::of_stored(patient)).has_whole_name()
+    reference.may_name(&Persona::of_stored(patient))
 }
 
 impl Run<'_> {
@@ -34,7 +34,7 @@ impl Run<'_> {
         texts: &[String],
         own: Chart,
     ) -> Result<(), Trouble> {
-        let listed: Vec<_> = texts.iter().flat_map(|text| self.roster.with_name(text)).collect();
+        let listed: Vec<_> = texts.iter().flat_map(|text| self.roster.named_by(text)).collect();
         let (is_listed, mut named) =
             (!listed.is_empty(), Vec::from_iter(listed.iter().filter_map(|member| member.possible_chart())));
         let has_own = |named: &[Chart]| named.iter().any(|chart| chart.patient == own.patient);
@@ -55,7 +55,7 @@ impl Run<'_> {
         Err(Unsure::new(Fault::RivalColumns, named.into_iter().chain([own])).into())
     }
 
-    /// The network's patients whose whole name a text is.
+    /// The network's patients whom a text may name.
     async fn bearers(&mut self, part: u32, text: &str) -> Result<Vec<Chart>, Trouble> {
         if let Some(known) = self.possible_names.bearers.get(text) {
             return Ok(known.clone());

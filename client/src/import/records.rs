@@ -210,6 +210,7 @@ impl Run<'_> {
             match found {
                 Ok(chart) => {
                     self.holds.pass(marker);
+                    self.holds.meet(place.part, chart.patient);
                     // Without an id, its content identifies it.
                     nameless.extend(label.is_empty().then(|| derived("entry", &[chart.patient.as_bytes(), document])));
                     candidates.extend(self.chart_candidate(place, (chart, doubt), item));
@@ -250,9 +251,11 @@ impl Run<'_> {
         let (kind, id, record_kind, content) = match item {
             Item::Record(record) => {
                 let id = self.labels.own(LabelKind::Record, &record.id);
+                let unit = record.unit.as_ref().and_then(|unit| self.directory.unit_meant(unit)).unwrap_or(chart.unit);
+                query.unit_id = unit.to_wire();
                 let request = v1::AddRecordRequest {
                     patient_id: chart.patient.to_wire(),
-                    unit_id: chart.unit.to_wire(),
+                    unit_id: unit.to_wire(),
                     kind: record.kind.clone(),
                     // Not the epoch, which is a date that a record may really have.
                     authored_ms: record.authored.map_or(TIME_MS_MIN, |moment| self.instant(chart.unit, moment)),

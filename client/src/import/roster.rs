@@ -244,6 +244,14 @@ impl Roster {
         all
     }
 
+    /// As [`Self::with_name`], also for a text that leaves some of the name out.
+    pub(super) fn named_by(&self, text: &str) -> Vec<&Member> {
+        let reference = Persona::of_reference(&Who { name: text.to_owned(), ..Who::default() });
+        let mut all = self.alike(&reference);
+        all.retain(|member| reference.may_name(&self.persona(member)));
+        all
+    }
+
     /// The charts of the patients whose names begin with these words.
     pub(super) fn beginning_with(&self, text: &str) -> Vec<Chart> {
         let start = names::normal(text) + " ";

@@ -1,5 +1,6 @@
 //! One import from its first call to its report: the order of the phases, and the batches in which files are read.
 
+use super::carried::Stage;
 use super::charts::SeenPhones;
 use super::consents::Objections;
 use super::decisions::Decisions;
@@ -21,8 +22,10 @@ use super::verify::Expected;
 use super::{ImportError, ImportOptions, ImportReport, Issue, OnProgress};
 use crate::connect::Cluster;
 use crate::error::Error;
+use crate::id::Id;
 use crate::services::LINEARIZABLE;
 use plantao_proto::imports::COMPARED_MAX;
+use std::collections::HashSet;
 use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -73,6 +76,8 @@ pub(super) struct Run<'a> {
     pub(super) objections: Objections,
     pub(super) merges: Merges,
     pub(super) inactive: Vec<(Place, Inactive)>,
+    /// Files of an extract, by their ids there, that get the ids which an import of their source would give them here.
+    pub(super) known_by_content: HashSet<Id>,
     /// For a read-back: records, consents and files are only listed here.
     pub(super) expected: Option<Vec<Expected>>,
 }
@@ -88,7 +93,7 @@ pub(super) async fn import(
     }
     let mut ledger = Ledger::new(Arc::clone(&export), on_progress);
     ledger.report.is_dry_run = options.is_dry_run;
-    let network = match Network::connect(cluster, options.clone(), LINEARIZABLE, export.exported_ms()).await {
+    let mut network = match Network::connect(cluster, options.clone(), LINEARIZABLE, export.exported_ms()).await {
         Ok(network) => network,
         Err(error) => {
             ledger.stop(error.to_string(), error.code());
@@ -96,6 +101,9 @@ pub(super) async fn import(
         }
     };
     check_options(&network)?;
+    // Bookings that overlapped in another network were allowed to.
+    network.options.allows_encaixes |=
+        export.carried().is_some() && network.can.keeps_imports && network.can.may_encaixe;
     let mut run = Run::new(&network, export, ledger);
     if let Err(halt) = Box::pin(run.phases()).await {
         run.halt(halt)?;
@@ -156,6 +164,7 @@ impl<'a> Run<'a> {
             objections: Objections::default(),
             merges: Merges::default(),
             inactive: Vec::new(),
+            known_by_content: HashSet::new(),
             expected: None,
         }
     }
@@ -169,6 +178,7 @@ impl<'a> Run<'a> {
         Box::pin(self.merge()).await;
         Box::pin(self.retire()).await;
         Box::pin(self.attachments()).await?;
+        Box::pin(self.carry(Stage::AfterItems)).await?;
         self.check_contact()?;
         self.report_unused_decisions();
         Box::pin(self.finish_holds()).await
@@ -182,6 +192,7 @@ impl<'a> Run<'a> {
         Box::pin(self.units()).await?;
         Box::pin(self.practitioners()).await?;
         Box::pin(self.rooms()).await?;
+        Box::pin(self.carry(Stage::BeforePatients)).await?;
         Box::pin(self.patients()).await
     }
 

@@ -161,6 +161,7 @@ impl Reader<'_> {
         if let Some((field, title)) = TITLES.into_iter().find_map(|field| Some((field, resource.remove(field)?))) {
             self.summary.title = self.describe(field, &title);
         }
+        self.read_writer(&mut resource);
         if let Some(name) = resource.get("assessor").and_then(|assessor| assessor["display"].as_str()) {
             name.clone_into(&mut self.summary.author);
             resource.remove("assessor");
@@ -188,6 +189,18 @@ impl Reader<'_> {
         let is_bare = self.summary.title.is_empty() && self.summary.facts.is_empty();
         if let Some(narrative) = narrative.filter(|narrative| is_bare || narrative["status"] != "generated") {
             self.add("", without_tags(narrative["div"].as_str().unwrap_or_default()));
+        }
+    }
+
+    /// Takes the author whom another network has stated. Its date and unit are the record's own now.
+    fn read_writer(&mut self, resource: &mut Map<String, Value>) {
+        let Some(Value::Array(extensions)) = resource.get_mut("extension") else { return };
+        let Some(at) = extensions.iter().position(|it| it["url"] == crate::import::intake::WRITTEN_URL) else { return };
+        let written = extensions.remove(at);
+        let by = written["extension"].as_array().into_iter().flatten().find(|part| part["url"] == "by");
+        by.and_then(|by| by["valueString"].as_str()).unwrap_or_default().clone_into(&mut self.summary.author);
+        if extensions.is_empty() {
+            resource.remove("extension");
         }
     }
 

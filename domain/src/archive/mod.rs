@@ -2,6 +2,7 @@
 //! The files themselves are the node's subject, and no command removes one.
 
 mod commands;
+mod given_up;
 mod image_wait;
 mod report;
 mod restore;
@@ -9,8 +10,9 @@ mod restored;
 pub(crate) mod rows;
 
 pub use commands::{BeginDrill, EndDrill, FINDING_BYTES_MAX, LEVEL_OF_DRILLS, NoteCopy, PLACE_BYTES_MAX};
+pub use given_up::{GIVEN_UP_MAX, GiveUpChunks, give_up};
 pub use image_wait::{EndImageWait, begin_image_wait, without_image_wait};
-pub use report::{CopyEvent, ReportCopy};
+pub use report::{COPY_NAME_BYTES_MAX, CopyEvent, ReportCopy};
 pub use restore::{FirstNode, prepare_restore, without_mail};
 pub use restored::{reason_of_restore, restored_at};
 pub use rows::{

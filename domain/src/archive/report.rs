@@ -2,16 +2,19 @@
 
 use super::commands::{check_content, check_path};
 use super::rows::{self, COPIES_MAX, CopyContent, CopyMedium, CopyRow};
-use crate::bounds::ids;
+use crate::bounds::{hold, ids};
 use crate::id::CopyId;
-use crate::level::LEVEL_HISTORIES;
+use crate::level::{LEVEL_HISTORIES, LEVEL_RESTORES};
 use crate::members::rows::cluster;
-use crate::outcome::Rejection;
+use crate::outcome::{Field, Rejection};
 use crate::row::put;
 use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
+
+/// It must fit on a sticker.
+pub const COPY_NAME_BYTES_MAX: usize = 64;
 
 /// An operator, or the backup service of a node's computer, reports about a copy.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
@@ -52,13 +55,18 @@ impl Rule for ReportCopy {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        match &self.event {
+            CopyEvent::Attached(_, medium) if medium.name.is_some() || medium.paper.is_some() => LEVEL_RESTORES,
+            _ => LEVEL_HISTORIES,
+        }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
         ids(&[self.copy.is_nil()])?;
         let CopyEvent::Attached(content, medium) = &self.event else { return Ok(()) };
         check_content(content)?;
+        let fits = |name: &String| (1..=COPY_NAME_BYTES_MAX).contains(&name.len()) && !name.contains(char::is_control);
+        hold(medium.name.as_ref().is_none_or(fits), Field::Content)?;
         [&medium.mount_point, &medium.volume, &medium.folder].into_iter().try_for_each(|path| check_path(path))
     }
 
@@ -81,8 +89,10 @@ impl Rule for ReportCopy {
                 let has_stayed =
                     (connection != 0 && connection == medium.connection) || (self.is_unattended && is_here);
                 let stayed = before.filter(|_| has_stayed);
+                // A released tool sends no name.
+                let name = medium.name.clone().or(before.and_then(CopyRow::name).map(str::to_owned));
                 CopyRow {
-                    medium: Some(medium.clone()),
+                    medium: Some(CopyMedium { name, ..medium.clone() }),
                     confirmed_in: Some(incarnation),
                     connected_since: stayed.and_then(|row| row.connected_since).or(Some(case.at)),
                     plugged_into: self.is_unattended.then_some(case.via).or(stayed.and_then(|row| row.plugged_into)),

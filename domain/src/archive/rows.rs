@@ -4,10 +4,11 @@
 //! 1c copy[16]                         CopyRow
 //! 1d number u32                       DrillRow
 //! b2                                  mark: a restore has left the images on the copy
+//! b3 chunk[32]                        mark: an operator has accepted that the chunk is lost
 //! e6 copy[16]                         CopyRow of a copy that is out of use, from format level 5 on
 //! ```
 
-use crate::id::{CopyId, NodeId};
+use crate::id::{ChunkId, CopyId, NodeId};
 use crate::row::{KeyRange, PAGE_ROWS_MAX, by_id, decode, key, prefix, read};
 use crate::time::{ClusterTime, Interval};
 use crate::trail::Module;
@@ -26,6 +27,15 @@ pub(super) fn image_wait_key() -> Vec<u8> {
 /// Whether a restore has left the images on the copy, and no operator has brought them yet.
 pub fn awaits_images(view: &dyn View) -> Result<bool, ViewFault> {
     Ok(view.get(&image_wait_key())?.is_some())
+}
+
+pub(super) fn given_up_key(chunk: ChunkId) -> Vec<u8> {
+    key(prefix::GIVEN_UP, &[chunk.as_bytes()])
+}
+
+/// Whether an operator has accepted that this chunk is lost. A copy without it is whole all the same.
+pub fn is_given_up(view: &dyn View, chunk: ChunkId) -> Result<bool, ViewFault> {
+    Ok(view.get(&given_up_key(chunk))?.is_some())
 }
 
 /// What a disk or a bucket holds.
@@ -85,6 +95,17 @@ impl CopyRow {
         }
     }
 
+    /// What is written on its disk, if it has a name.
+    pub fn name(&self) -> Option<&str> {
+        self.medium.as_ref()?.name.as_deref()
+    }
+
+    /// What messages call it: its name or else its place, and the start of its id.
+    pub fn label(&self, id: CopyId) -> String {
+        let place = self.content.place.strip_suffix("/.").unwrap_or(&self.content.place);
+        format!("{} ({:.8})", self.name().unwrap_or(place), id.to_string())
+    }
+
     /// The UUID of its file system, if plugging in its disk starts a backup in this incarnation.
     pub fn automatic_volume(&self, incarnation: u32) -> Option<&str> {
         let medium = self.medium.as_ref().filter(|_| self.confirmed_in == Some(incarnation))?;
@@ -131,6 +152,12 @@ pub struct CopyMedium {
     /// The time of the oldest file with patients' keys that the copy holds. It has no key that was erased before then.
     #[n(5)]
     pub keys_from: Option<ClusterTime>,
+    /// What is written on the disk. This and the next field need format level 6.
+    #[n(6)]
+    pub name: Option<String>,
+    /// The number of the paper that opens its newest data.
+    #[n(7)]
+    pub paper: Option<u32>,
 }
 
 /// The disaster that a drill plays.

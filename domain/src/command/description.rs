@@ -175,6 +175,8 @@ impl Command {
             Self::AbandonUpload { .. }
             | Self::Import { .. }
             | Self::Deliver { .. }
+            | Self::NoteOrigin(_)
+            | Self::NoteErasedLabel(_)
             | Self::HoldItem(_)
             | Self::SettleHeld(_) => unmarked(Description { fits_a_batch: true, ..Description::ALONE }),
 
@@ -247,6 +249,9 @@ impl Command {
             | Self::BeginUndo(_)
             | Self::NoteLabel(_)
             | Self::NoteSource(_)
+            | Self::ReportBackupComplete(_)
+            | Self::GiveUpChunks(_)
+            | Self::DeclareStolen(_)
             | Self::ProposeRotation(_)
             | Self::NotePaper(_)
             | Self::ConfirmRotation(_)

@@ -223,24 +223,3 @@ impl Rule for Remove {
         Ok(Done::changed(1, edit.into_changes()))
     }
 }
-
-/// The computer's script could not make its backup.
-#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct ReportFailure {
-    /// The computer's name.
-    #[n(0)]
-    pub computer: String,
-}
-
-impl Rule for ReportFailure {
-    upon_computer!(Hold);
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
-
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let row = sender(case, &self.computer)?;
-        Ok(save(&row, &ComputerRow { failed_at: Some(case.at), ..row.clone() }))
-    }
-}

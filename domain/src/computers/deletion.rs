@@ -5,13 +5,16 @@
 use super::accounts::sender;
 use super::files::{charge, done, put_in_use};
 use super::rights::{in_use, known, upon_computer};
-use super::rows::{self, ComputerRow, Content, Damage, FileKind, FileName, FileRow};
+use super::rows::{self, ComputerRow, Content, Damage, Deletions, FileKind, FileName, FileRow};
+use super::snapshots::last_complete;
 use crate::archive;
 use crate::bounds::hold;
 use crate::images::{self, RESTORABLE_MS};
+use crate::level::{LEVEL_RESTORES, level};
+use crate::notices::{Sensitive, announce_in};
 use crate::outcome::{Field, Rejection, What};
 use crate::row::{Edit, prefix};
-use crate::rule::{Case, Done, Rule, Ruling};
+use crate::rule::{Case, Done, Rule, Ruling, Stop};
 use crate::time::ClusterTime;
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -45,11 +48,21 @@ impl Rule for AllowPruning {
         let mut row = in_use(case.view, &self.computer)?;
         let until = ClusterTime::saturating_from_millis(case.at.millis().saturating_add(self.for_ms.into()));
         row.pruning_until = (self.for_ms > 0).then_some(until);
+        let mut edit = Edit::new(case.view);
+        if self.for_ms > 0 && level(case.view)? >= LEVEL_RESTORES {
+            // Whatever restic deletes from now on, those packs stay missing.
+            if row.missing_packs() > 0 {
+                row.damage.get_or_insert(Damage { files: row.missing_packs(), replace_below: None });
+            }
+            row.deletions = None;
+            announce_in(case, &mut edit, Sensitive::PruningAllowed)?;
+        }
         if let Some(damage) = row.damage.as_mut().filter(|_| self.for_ms > 0) {
             damage.replace_below = Some(row.next_number);
         }
         end_repair(case.view, &mut row)?;
-        Ok(Done::row(rows::computer_key(&row.name), &row))
+        edit.put(rows::computer_key(&row.name), &row);
+        Ok(Done::changed(1, edit.into_changes()))
     }
 }
 
@@ -94,6 +107,9 @@ impl Rule for DeleteFile {
             drop_file(&mut edit, &mut computer, self.file)?;
             return Ok(done(kind, edit));
         }
+        if level(case.view)? >= LEVEL_RESTORES {
+            note_deletion(case.view, &mut computer, kind, row.number)?;
+        }
         computer.deleted_files = computer.deleted_files.saturating_add(1);
         computer.deleted_bytes = computer.deleted_bytes.saturating_add(charge(kind, row.bytes));
         take_out_of_use(&mut edit, &computer, kind, &row);
@@ -103,6 +119,25 @@ impl Rule for DeleteFile {
         edit.put(rows::computer_key(&computer.name), &computer);
         Ok(done(kind, edit))
     }
+}
+
+/// Refuses to delete the last complete snapshot, and follows whether the index may name a pack that is gone.
+fn note_deletion(view: &dyn View, computer: &mut ComputerRow, kind: FileKind, number: u64) -> Result<(), Stop> {
+    match kind {
+        FileKind::Snapshot if last_complete(view, computer, 0..u64::MAX)?.is_some_and(|last| last.number == number) => {
+            return Err(Rejection::AppendOnly.into());
+        }
+        FileKind::Index => computer.deletions = Some(Deletions::Index),
+        // No index names a pack that came after the last index file.
+        FileKind::Pack
+            if computer.deletions != Some(Deletions::Index)
+                && !rows::in_use(view, (computer.id, FileKind::Index), number..u64::MAX, 1)?.is_empty() =>
+        {
+            computer.deletions = Some(Deletions::OnlyPacks(computer.missing_packs().saturating_add(1)));
+        }
+        _ => {}
+    }
+    Ok(())
 }
 
 fn take_out_of_use(edit: &mut Edit<'_>, computer: &ComputerRow, kind: FileKind, row: &FileRow) {
@@ -122,6 +157,9 @@ fn take_out_of_deleted(edit: &mut Edit<'_>, computer: &mut ComputerRow, kind: Fi
 pub(super) fn reinstate(edit: &mut Edit<'_>, computer: &mut ComputerRow, file: FileName, row: FileRow) {
     if file.kind == FileKind::Index && row.number < computer.whole_from {
         computer.damage.get_or_insert(Damage::default());
+    }
+    if file.kind == FileKind::Pack && computer.missing_packs() > 0 {
+        computer.deletions = Some(computer.missing_packs() - 1).filter(|left| *left > 0).map(Deletions::OnlyPacks);
     }
     take_out_of_deleted(edit, computer, file.kind, &row);
     put_in_use(edit, computer, file, &FileRow { deleted_at: None, ..row });

@@ -2,14 +2,16 @@
 
 use super::accounts::sender;
 use super::deletion::reinstate;
-use super::rights::upon_computer;
-use super::rows::{self, Arrival, ComputerRow, Content, FileKind, FileName, FileRow};
+use super::rights::upon;
+use super::rows::{self, Arrival, ComputerRow, Content, FileKind, FileName, FileRow, Flaw};
 use crate::bounds::{contents, hold};
 use crate::images::{self, BackupUpload};
+use crate::level::{LEVEL_HISTORIES, LEVEL_RESTORES};
 use crate::outcome::{Field, Rejection};
-use crate::row::Edit;
-use crate::rule::{Case, Done, Rule, Ruling};
+use crate::row::{Edit, PAGE_ROWS_MAX};
+use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::terms::Sealed;
+use crate::trail::Action;
 use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
 
@@ -95,15 +97,25 @@ pub struct StoreFile {
     /// Its bytes.
     #[n(3)]
     pub content: NewContent,
+    /// Set for a snapshot whose script will report it if it is complete.
+    #[n(4)]
+    pub flaw: Option<Flaw>,
 }
 
 impl Rule for StoreFile {
-    upon_computer!(Commit);
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        upon(view, &self.computer, Action::Commit)
+    }
+
+    fn level(&self) -> u32 {
+        if self.flaw.is_some() { LEVEL_RESTORES } else { LEVEL_HISTORIES }
+    }
 
     fn check_limits(&self) -> Result<(), Rejection> {
         let is_small = self.file.kind.is_small();
         hold((1..=if is_small { SMALL_FILE_BYTES_MAX } else { FILE_BYTES_MAX }).contains(&self.bytes), Field::Size)?;
         hold(self.file.kind != FileKind::Config || self.file.sha256 == [0; 32], Field::Id)?;
+        hold(self.flaw.is_none() || self.file.kind == FileKind::Snapshot, Field::Kind)?;
         match &self.content {
             NewContent::Small(frame) => hold(is_small, Field::Content).and(contents(&[frame])),
             NewContent::Chunks(upload) => hold(!is_small, Field::Content).and(upload.check_limits()),
@@ -134,11 +146,12 @@ impl Rule for StoreFile {
                         Content::Chunks(upload)
                     }
                 };
-                let row = FileRow { number, bytes: self.bytes, stored_at: case.at, content, deleted_at: None };
+                let Self { bytes, flaw, .. } = *self;
+                let row = FileRow { number, bytes, stored_at: case.at, content, deleted_at: None, flaw };
                 put_in_use(&mut edit, &computer, self.file, &row);
                 computer.next_number = number.saturating_add(1);
                 computer.used_bytes = computer.used_bytes.saturating_add(charge(kind, self.bytes));
-                computer.failed_at = computer.failed_at.filter(|_| kind != FileKind::Snapshot);
+                computer.failed_at = computer.failed_at.filter(|_| kind != FileKind::Snapshot || flaw.is_some());
             }
         }
         edit.put(rows::computer_key(&computer.name), &computer);
@@ -151,6 +164,18 @@ impl Rule for StoreFile {
 fn takes_keys(case: &Case<'_>, computer: &ComputerRow) -> Result<bool, ViewFault> {
     Ok(computer.may_prune(case.at)
         || rows::in_use(case.view, (computer.id, FileKind::Config), 0..u64::MAX, 1)?.is_empty())
+}
+
+/// restic must see no key with a lower number. Such a key is of a `restic init` that was cut off before its config: it would keep
+/// the next one from starting, and it opens nothing.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn first_key_number(view: &dyn View, computer: &ComputerRow) -> Result<u64, ViewFault> {
+    let config = FileName { kind: FileKind::Config, sha256: [0; 32] };
+    let Some(config) = rows::file(view, computer.id, config)? else { return Ok(u64::MAX) };
+    let keys = rows::files(view, (computer.id, FileKind::Key), None, PAGE_ROWS_MAX)?;
+    Ok(keys.iter().map(|(_, key)| key.number).filter(|number| *number < config.number).max().unwrap_or(0))
 }
 
 pub(super) fn put_in_use(edit: &mut Edit<'_>, computer: &ComputerRow, file: FileName, row: &FileRow) {

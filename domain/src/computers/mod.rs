@@ -5,6 +5,7 @@
 //!     │               └► NoteLost ─► nothing is protected ─► AllowPruning, and restic replaces every index file
 //!     └► DeleteFile, in an allowed hour ─► deleted ─► RestoreDeleted, or after 30 days ExpireFiles
 //! ```
+//! Only a [complete](snapshots) snapshot counts as protected.
 //! A large file is a committed upload without an image, so `images` keeps its copies and no list of images shows it.
 //! No rule can read restic's index. So each assumes that a snapshot needs every file that arrived before it.
 
@@ -16,17 +17,17 @@ mod handover;
 mod rights;
 pub mod rows;
 mod servers;
+mod snapshots;
 mod standing;
 
 pub(crate) use rights::scope;
 
-pub use accounts::{
-    Add, COMPUTERS_MAX, Change, QUOTA_BYTES_MIN, Remove, Renew, ReportFailure, carry_over, check_account,
-};
+pub use accounts::{Add, COMPUTERS_MAX, Change, QUOTA_BYTES_MIN, Remove, Renew, carry_over, check_account};
 pub use copies::{LOST_MAX, NoteCopied, NoteLost, can_advance, copied_below, waiting};
 pub use deletion::{AllowPruning, DeleteFile, ExpireFiles, PRUNING_MS_MAX, RestoreDeleted, is_expiry_due};
-pub use files::{Admission, FILE_BYTES_MAX, NewContent, SMALL_FILE_BYTES_MAX, StoreFile, admit};
+pub use files::{Admission, FILE_BYTES_MAX, NewContent, SMALL_FILE_BYTES_MAX, StoreFile, admit, first_key_number};
 pub use handover::{AskHandover, CollectSecrets, DecideHandover};
-pub use rows::{Account, Arrival, ComputerRow, Content, FileKind, FileName, FileRow, Handover, ServerRow};
+pub use rows::{Account, Arrival, ComputerRow, Content, FileKind, FileName, FileRow, Flaw, Handover, ServerRow};
 pub use servers::NoteServer;
+pub use snapshots::{ReportComplete, ReportFailure, Snapshot, snapshots};
 pub use standing::{Standing, State};

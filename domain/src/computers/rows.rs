@@ -74,7 +74,7 @@ pub struct ComputerRow {
     /// Set while its account is closed.
     #[n(15)]
     pub removed_at: Option<ClusterTime>,
-    /// When its script reported a failure. The next snapshot clears it.
+    /// When its script reported a failure. The next complete snapshot clears it.
     #[n(16)]
     pub failed_at: Option<ClusterTime>,
     /// How many handovers were asked for, which is the number of the last one.
@@ -86,6 +86,20 @@ pub struct ComputerRow {
     /// A snapshot with a lower number arrived before the last repair ended, so it may need a lost file.
     #[n(19)]
     pub repaired_from: u64,
+    /// What restic has deleted since an operator last allowed pruning; from format level 6 on.
+    #[n(20)]
+    pub deletions: Option<Deletions>,
+}
+
+/// restic takes a pack out of its index before it deletes that pack. So packs that go while every index file stays may be needed.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub enum Deletions {
+    /// This many packs, and no index file.
+    #[n(0)]
+    OnlyPacks(#[n(0)] u64),
+    /// An index file, as in an ordinary pruning.
+    #[n(1)]
+    Index,
 }
 
 impl ComputerRow {
@@ -98,6 +112,11 @@ impl ComputerRow {
     /// Whether restic may delete at this time.
     pub fn may_prune(&self, at: ClusterTime) -> bool {
         self.pruning_until.is_some_and(|until| at < until)
+    }
+
+    /// How many packs are deleted that the index may still name.
+    pub const fn missing_packs(&self) -> u64 {
+        if let Some(Deletions::OnlyPacks(count)) = self.deletions { count } else { 0 }
     }
 
     /// When the repository of a removed computer is deleted.
@@ -198,7 +217,7 @@ pub struct FileName {
     pub sha256: [u8; 32],
 }
 
-/// A file of a repository. Only `deleted_at` ever changes.
+/// A file of a repository. Only `deleted_at` and `flaw` ever change.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct FileRow {
     /// Its place in the order of arrival.
@@ -216,6 +235,21 @@ pub struct FileRow {
     /// Set while restic does not see it.
     #[n(4)]
     pub deleted_at: Option<ClusterTime>,
+    /// Why a snapshot does not count; from format level 6 on.
+    #[n(5)]
+    pub flaw: Option<Flaw>,
+}
+
+/// Why a snapshot is incomplete.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+#[cbor(index_only)]
+pub enum Flaw {
+    /// Its script reports each complete snapshot, and has not reported this one.
+    #[n(0)]
+    Unreported,
+    /// The run that made it has failed.
+    #[n(1)]
+    Failed,
 }
 
 impl FileRow {
@@ -364,6 +398,25 @@ pub(super) fn in_use(
     }
     let [from, to] = [numbers.start, numbers.end].map(|number| in_use_key(computer, kind, number));
     all(view, KeyRange { from, to }, Order::Descending, limit)
+}
+
+/// As [`in_use`], with the files that have chunks instead of their times.
+pub(super) fn arrivals_in_use(
+    view: &dyn View,
+    (computer, kind): (ComputerId, FileKind),
+    numbers: Range<u64>,
+    limit: usize,
+) -> Result<Vec<Arrival>, ViewFault> {
+    if numbers.is_empty() {
+        return Ok(Vec::new());
+    }
+    let [from, to] = [numbers.start, numbers.end].map(|number| in_use_key(computer, kind, number));
+    let fault = || ViewFault::Row { prefix: prefix::REPOSITORY_IN_USE.byte() };
+    let arrival = |(key, _): &(Vec<u8>, Vec<u8>)| {
+        let number = u64::from_be_bytes(*key.last_chunk().ok_or_else(fault)?);
+        read(view, &arrival_key(computer, number))?.ok_or_else(fault)
+    };
+    view.range(&from, &to, Order::Descending, limit)?.iter().map(arrival).collect()
 }
 
 pub(super) fn copied_key(computer: ComputerId) -> Vec<u8> {

@@ -3,20 +3,21 @@
 use super::accounts::is_current;
 use super::copies::{copied, waiting};
 use super::rows::{self, ComputerRow, FileKind};
+use super::snapshots::last_complete;
 use crate::images::Holders;
 use crate::time::ClusterTime;
 use crate::view::{View, ViewFault};
 
-/// How safe the newest backup of a computer is.
+/// How safe the newest complete backup of a computer is.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum State {
-    /// There is no snapshot, or none since the index was repaired.
+    /// There is no complete snapshot, or none since the index was repaired.
     NoBackup,
     /// The newest snapshot, and every file before it, is at two sites.
     Protected,
     /// The newest snapshot still depends on one site.
     OnlyInUnit,
-    /// Files were lost, and restic's index may still name them.
+    /// Files were lost or deleted, and restic's index may still name them.
     NeedsRepair,
     /// The account is closed.
     Removed,
@@ -27,7 +28,7 @@ pub enum State {
 pub struct Standing {
     /// Of the newest backup.
     pub state: State,
-    /// When the newest snapshot arrived.
+    /// When the newest snapshot arrived, complete or not.
     pub last_backup: Option<ClusterTime>,
     /// When the newest protected one arrived.
     pub last_protected: Option<ClusterTime>,
@@ -44,11 +45,12 @@ impl Standing {
     /// The rows cannot be read.
     pub fn of(view: &dyn View, holders: &Holders, row: &ComputerRow, now: ClusterTime) -> Result<Self, ViewFault> {
         let copied = copied(view, holders, row.id)?;
-        let newest = |numbers| Ok(rows::in_use(view, (row.id, FileKind::Snapshot), numbers, 1)?.pop());
-        let last_protected = if row.damage.is_some() { None } else { newest(row.repaired_from..copied.below)? };
+        let newest = |numbers| Ok::<_, ViewFault>(last_complete(view, row, numbers)?.map(|one| one.stored_at));
+        let is_damaged = row.damage.is_some() || row.missing_packs() > 0;
+        let last_protected = if is_damaged { None } else { newest(row.repaired_from..copied.below)? };
         let state = if row.removed_at.is_some() {
             State::Removed
-        } else if row.damage.is_some() {
+        } else if is_damaged {
             State::NeedsRepair
         } else if newest(row.repaired_from.max(copied.below)..u64::MAX)?.is_some() {
             State::OnlyInUnit
@@ -63,7 +65,7 @@ impl Standing {
         let waiting_bytes = row.arrived_bytes.saturating_sub(copied.arrived_bytes).min(row.used_bytes);
         Ok(Self {
             state,
-            last_backup: newest(0..u64::MAX)?,
+            last_backup: rows::in_use(view, (row.id, FileKind::Snapshot), 0..u64::MAX, 1)?.pop(),
             last_protected,
             is_late: is_watched && age_ms.is_ok_and(|age_ms| age_ms > row.every_ms + row.every_ms / 2),
             is_expired: !is_current(view, &row.account)?,

@@ -1,12 +1,12 @@
 //! What an erasure does to the marks and items of imports.
 
 use super::labels;
-use super::rows::{self, ImportMark, ItemCursor, Subject};
+use super::rows::{self, ImportMark, ItemCursor, Origin, Subject};
 use super::standing::{standing, successor};
 use crate::id::PatientId;
 use crate::patients::rows::is_erased;
 use crate::row::Edit;
-use crate::view::ViewFault;
+use crate::view::{View as _, ViewFault};
 use std::collections::BTreeSet;
 
 /// Deletes the items of an erased object, so that no undo looks for it, and adds the names of its sources.
@@ -17,6 +17,13 @@ pub(crate) fn forget(edit: &mut Edit<'_>, subject: Subject, sources: &mut BTreeS
     let Some(newest) = rows::import_mark(edit, subject)? else { return Ok(()) };
     if !newest.is_superseded && !matches!(subject, Subject::Patient(_)) {
         edit.delete(rows::mark_key(subject));
+    }
+    if let Some(origin) = &newest.origin {
+        sources.extend(origin.source.clone());
+        if edit.get(&rows::mark_key(subject))?.is_some() {
+            let origin = Some(Origin { brought: Vec::new(), ..origin.clone() });
+            edit.put(rows::mark_key(subject), &ImportMark { origin, ..newest.clone() });
+        }
     }
     let mut mark = Some(newest);
     while let Some(ImportMark { import: Some(import), item, .. }) = mark {
@@ -32,6 +39,10 @@ pub(crate) fn forget(edit: &mut Edit<'_>, subject: Subject, sources: &mut BTreeS
 /// label has named no erased patient.
 pub(crate) fn release(edit: &mut Edit<'_>, label: PatientId) -> Result<Option<bool>, ViewFault> {
     let (notes, mut is_new) = (labels::stored(edit, label)?, None);
+    if notes.iter().any(|(patient, _)| *patient == label) {
+        edit.delete(labels::note_key(label, label));
+        is_new = Some(true);
+    }
     for patient in notes.iter().map(|(patient, _)| *patient).chain([label]) {
         if is_erased(edit, patient)? {
             let now = standing(edit, Subject::Patient(patient))?;

@@ -68,7 +68,7 @@ impl Rule for NoteLabel {
 pub struct Named {
     /// The registrations besides the label's own.
     pub others: Vec<PatientId>,
-    /// The label's own registration is erased or hidden. If it has none, one of the others is.
+    /// The label's own registration is erased or hidden. If it has none, one of the others is, or another network has erased it.
     pub is_erased: bool,
     /// They are several people, and not all of them are erased or hidden.
     pub is_shared: bool,
@@ -95,7 +95,8 @@ pub fn named(view: &dyn View, label: PatientId) -> Result<Named, ViewFault> {
         }
         _ => false,
     };
-    let is_erased = own.map_or(visible.len() < all.len(), |own| !visible.contains(&own));
+    let is_erased_elsewhere = own.is_none() && view.get(&note_key(label, label))?.is_some();
+    let is_erased = own.map_or(visible.len() < all.len() || is_erased_elsewhere, |own| !visible.contains(&own));
     let is_in_doubt = rows::held(view, HeldKey { patient: label, item: RecordId::from_bytes(*label.as_bytes()) })?
         .is_some_and(|row| row.reason == HeldReason::Number);
     Ok(Named { others, is_erased, is_shared, is_in_doubt })
@@ -112,7 +113,7 @@ pub fn is_erased_or_hidden(view: &dyn View, patient: PatientId) -> Result<bool, 
 /// Without the notes of undone imports, and without registrations that were undone or released.
 pub(super) fn noted(view: &dyn View, label: PatientId) -> Result<Vec<PatientId>, ViewFault> {
     let mut noted = Vec::new();
-    for (patient, import) in stored(view, label)? {
+    for (patient, import) in stored(view, label)?.into_iter().filter(|(patient, _)| *patient != label) {
         let erased_at = patients::rows::patient(view, patient)?.and_then(|row| row.erased_at);
         // An undo that comes after the erasure must not open the way back.
         let is_undone = rows::import(view, import)?

@@ -101,14 +101,19 @@ impl Imported<'_> {
             Some(earlier) => ImportItem { after: version, ..earlier },
             None => self.new_item(case.view, &mut row, (subject, version), &before)?,
         };
-        let mark = ImportMark {
-            import: Some(self.import),
-            item: item.number,
-            version,
-            overruled: before.as_mark().overruled.filter(|_| !target.is_whole),
-            is_superseded: is_retraction,
-            detail,
-        };
+        let mark =
+            ImportMark {
+                import: Some(self.import),
+                item: item.number,
+                version,
+                overruled: before.as_mark().overruled.filter(|_| !target.is_whole),
+                is_superseded: is_retraction,
+                detail,
+                // The source's label must still lead to the patient.
+                origin: before.mark.origin.as_ref().filter(|origin| origin.label.is_some()).map(|origin| {
+                    rows::Origin { source: Some(row.source.clone()), brought: Vec::new(), label: origin.label }
+                }),
+            };
         let right = self.rule.right(case.view)?;
         row.units.extend(right.unit.filter(|unit| !row.units.contains(unit)));
         if let (Subject::Record(item), Some(patient)) = (subject, right.patient) {

@@ -13,7 +13,7 @@
 use crate::agenda::BlockTime;
 use crate::id::{AppointmentId, ConsentId, ImageId, ImportId, PatientId, RecordId, UnitId};
 use crate::row::{KeyRange, PAGE_ROWS_MAX, decode, key, last_id, prefix, prefix_of, read};
-use crate::terms::Actor;
+use crate::terms::{Actor, Tag};
 use crate::time::ClusterTime;
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -147,12 +147,40 @@ pub struct ImportMark {
     /// For objects that keep no versions.
     #[n(5)]
     pub detail: Option<Detail>,
+    /// Set if the import took the object from the extract of another network; from format level 6 on.
+    #[n(6)]
+    pub origin: Option<Origin>,
+}
+
+/// Where another network had an object from.
+#[derive(Clone, Default, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Origin {
+    /// The name of the source, if it is known.
+    #[n(0)]
+    pub source: Option<String>,
+    /// Keyed digests of what that source brought last. The extract has rewritten it, so the stored version differs.
+    #[n(1)]
+    pub brought: Vec<Tag>,
+    /// Of a patient: the id that the source's label has in this network.
+    #[n(2)]
+    pub label: Option<PatientId>,
 }
 
 impl ImportMark {
     /// Version 1 counts as imported, because imports below format level 5 left no marks.
     pub(super) const NONE: Self =
-        Self { import: None, item: 0, version: 1, overruled: None, is_superseded: false, detail: None };
+        Self { import: None, item: 0, version: 1, overruled: None, is_superseded: false, detail: None, origin: None };
+
+    /// The name of the source that the object is from; `None` if no import wrote it.
+    ///
+    /// # Errors
+    /// The rows cannot be read.
+    pub fn source(&self, view: &dyn View) -> Result<Option<String>, ViewFault> {
+        if let Some(origin) = &self.origin {
+            return Ok(origin.source.clone());
+        }
+        Ok(self.import.map(|id| import(view, id)).transpose()?.flatten().map(|row| row.source))
+    }
 }
 
 /// What a mark needs to tell whether an object without versions is still as it was written.

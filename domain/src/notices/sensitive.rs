@@ -90,6 +90,9 @@ pub enum Sensitive {
     /// A computer's backups will be deleted in 30 days.
     #[n(16)]
     ComputerRemoved,
+    /// An operator lets restic delete a computer's backups.
+    #[n(17)]
+    PruningAllowed,
 }
 
 /// As [`announce`], after the changes of `rows`.

@@ -1,15 +1,13 @@
 //! Carries an erasure out, and records what follows it.
 
 use super::request::{choose, done, step, stopped};
-use super::rows::{self, Basis, Chosen, ErasureRow, Holder, Interruption, Stage};
+use super::rows::{self, Basis, Chosen, ErasureRow, Interruption, Stage};
 use super::sweep::{destroy_key, sweep};
 use super::wait::undrained_units;
-use crate::archive::rows::{archive_copies, forgotten_copies};
 use crate::id::PatientId;
 use crate::level::LEVEL_HISTORIES;
-use crate::members::layout::is_removed;
 use crate::notices::Sensitive;
-use crate::outcome::{Rejection, What};
+use crate::outcome::Rejection;
 use crate::planted::{Bug, planted};
 use crate::row::Edit;
 use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
@@ -149,46 +147,5 @@ impl Rule for Release {
         let mut edit = Edit::new(case.view);
         let is_new = imports::release(&mut edit, self.0)?.ok_or(Rejection::NotThisStep)?;
         Ok(if is_new { Done::changed(0, edit.into_changes()) } else { Done::unchanged(0) })
-    }
-}
-
-/// An operator declares that the disks of a removed node, or a forgotten copy, are destroyed.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct DeclareDestroyed(#[n(0)] pub Holder);
-
-impl Rule for DeclareDestroyed {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Privacy, Action::NoteCopies, Object::Cluster))
-    }
-
-    fn level(&self) -> u32 {
-        LEVEL_HISTORIES
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
-
-    fn decide(&self, case: &Case<'_>) -> Ruling {
-        let is_out_of_use = match self.0 {
-            Holder::Node(node) => {
-                crate::members::rows::node(case.view, node)?.ok_or(Rejection::Unknown { what: What::Node })?;
-                is_removed(case.view, node)?
-            }
-            Holder::Copy(copy) => {
-                let is_used = archive_copies(case.view)?.iter().any(|(id, _)| *id == copy);
-                if !is_used && forgotten_copies(case.view)?.iter().all(|(id, _)| *id != copy) {
-                    return Err(Rejection::Unknown { what: What::Copy }.into());
-                }
-                !is_used
-            }
-        };
-        if !is_out_of_use {
-            return Err(Rejection::StillAMember.into());
-        }
-        if rows::destroyed_at(case.view, self.0)?.is_some() {
-            return Ok(Done::unchanged(1));
-        }
-        Ok(Done::row(rows::destroyed_key(self.0), &case.at))
     }
 }

@@ -24,6 +24,10 @@ pub fn replace_computer(view: &dyn View, node: NodeId, at: ClusterTime) -> Resul
             Some(_) => edit.delete(rows::destroyed_key(Holder::Node(node))),
             None => note_computer(&mut edit, node, &row, at),
         }
+        if let Some(stolen_at) = rows::stolen_at(view, Holder::Node(node))? {
+            edit.delete(rows::stolen_key(Holder::Node(node)));
+            edit.put(rows::stolen_key(Holder::Copy(id_of_computer(node, &row))), &stolen_at);
+        }
     }
     Ok(edit.into_changes())
 }
@@ -65,15 +69,19 @@ pub(super) fn note_later(edit: &mut Edit<'_>, newest: &dyn View, at: ClusterTime
     Ok(())
 }
 
-fn note_computer(edit: &mut Edit<'_>, node: NodeId, row: &NodeRow, at: ClusterTime) {
+fn id_of_computer(node: NodeId, row: &NodeRow) -> CopyId {
     let mut id = [0; 16];
     let mut hasher = blake3::Hasher::new();
     hasher.update(&node.0.to_be_bytes()).update(&row.joined_at.millis().to_be_bytes()).finalize_xof().fill(&mut id);
+    CopyId::from_bytes(id)
+}
+
+fn note_computer(edit: &mut Edit<'_>, node: NodeId, row: &NodeRow, at: ClusterTime) {
     let content = CopyContent {
         place: format!("{} (computador anterior, former computer)", row.description.name),
         period: Interval { start: row.joined_at, end: at },
         bytes: 0,
         missing_chunks: 0,
     };
-    edit.put(forgotten_copy_key(CopyId::from_bytes(id)), &CopyRow::new(content, at));
+    edit.put(forgotten_copy_key(id_of_computer(node, row)), &CopyRow::new(content, at));
 }

@@ -6,6 +6,7 @@
 //! ```
 //! Expiry deletes nothing. The erasure list (`list`) makes restores repeat each erasure.
 
+mod declare;
 mod erase;
 mod holds;
 mod left_behind;
@@ -23,7 +24,8 @@ pub(crate) use holds::forget_agreements;
 pub(crate) use request::interrupt;
 pub(crate) use rights::scope;
 
-pub use erase::{DeclareDestroyed, Erase, Release, Sweep};
+pub use declare::{DeclareDestroyed, DeclareStolen};
+pub use erase::{Erase, Release, Sweep};
 pub use holds::{LiftHold, SetHold, first_lifter};
 pub use left_behind::{note_source, replace_computer};
 pub use list::{LISTED_MAX, Listed, LoadList, SignList, holders, is_changed_since};

@@ -4,6 +4,7 @@
 //! ea              RotationRow: the latest one
 //! eb node u64     KeyId: the newest root key that the node has in a slot
 //! ef              ClusterTime: when the paper passphrase was last typed
+//! ef epoch u32    ClusterTime: when the paper of that epoch was made, from format level 6 on
 //! ```
 
 use crate::id::{KeyId, NodeId};
@@ -11,6 +12,7 @@ use crate::members::rows::cluster;
 use crate::row::{key, prefix, read};
 use crate::terms::{Actor, Sealed};
 use crate::time::ClusterTime;
+use crate::time_of_day::time_of_day;
 use crate::view::{View, ViewFault};
 use crate::waits;
 use minicbor::{Decode, Encode};
@@ -130,7 +132,21 @@ pub fn paper_checked_at(view: &dyn View) -> Result<Option<ClusterTime>, ViewFaul
     Ok(read(view, &paper_checked_key())?.or(cluster(view)?.map(|row| row.created_at)))
 }
 
+pub(super) fn paper_made_key(epoch: u32) -> Vec<u8> {
+    key(prefix::PAPER_CHECKED, &[&epoch.to_be_bytes()])
+}
+
+/// When the paper with this number was made, if that is known. A paper has the number of its epoch.
+pub fn paper_made_at(view: &dyn View, number: u32) -> Result<Option<ClusterTime>, ViewFault> {
+    if number == 1 {
+        return Ok(cluster(view)?.map(|row| row.created_at));
+    }
+    let latest = rotation(view)?.filter(|row| row.epoch == number && !matches!(row.stage, Stage::Cancelled(_)));
+    Ok(read(view, &paper_made_key(number))?.or(latest.map(|row| row.proposed_at)))
+}
+
 /// Whether the operator should type the paper passphrase again.
 pub fn is_paper_check_due(view: &dyn View, now: ClusterTime) -> Result<bool, ViewFault> {
+    let now = time_of_day(view, now)?;
     Ok(paper_checked_at(view)?.is_some_and(|at| now.millis().saturating_sub(at.millis()) > PAPER_CHECK_EVERY_MS))
 }

@@ -123,6 +123,7 @@ macro_rules! with_table {
             DOCUMENT_BY_PATIENT = 0xb0: (Mark, 5, Deleted);
             DOCUMENT_BY_UNIT = 0xb1: (Mark, 5, Untouched);
             IMAGE_WAIT = 0xb2: (Mark, 5, Untouched);
+            GIVEN_UP = 0xb3: (Mark, 6, Untouched);
 
             // Backups of other computers
             COMPUTER = 0xb8: (computers::ComputerRow, 5, Untouched);

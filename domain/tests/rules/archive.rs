@@ -71,7 +71,16 @@ fn report(n: u8, event: CopyEvent, is_unattended: bool) -> Command {
 fn attached(volume: &str, connection: u64) -> CopyEvent {
     let content = CopyContent { place: "/media/cofre".into(), period: hours(0, 1), bytes: 7, missing_chunks: 0 };
     let (mount_point, volume, folder) = ("/media/cofre".into(), volume.into(), "/".into());
-    let medium = CopyMedium { kind: CopyKind::Disk, mount_point, volume, folder, connection, keys_from: None };
+    let medium = CopyMedium {
+        kind: CopyKind::Disk,
+        mount_point,
+        volume,
+        folder,
+        connection,
+        keys_from: None,
+        name: None,
+        paper: None,
+    };
     CopyEvent::Attached(content, medium)
 }
 

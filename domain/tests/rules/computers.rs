@@ -1,5 +1,6 @@
 //! Computers and their restic repositories: who may do what, what a repair needs, and who gets the passwords.
 
+pub(crate) mod complete;
 mod model;
 
 use crate::bytes::{check_row, print_rows, printed};
@@ -72,7 +73,7 @@ fn store_at(kind: FileKind, serial: u16, bytes: u32, store: (u8, u8)) -> StoreFi
             receipt: receipt_of(serial, bytes, store),
         })
     };
-    StoreFile { computer: NAME.into(), file: name(kind, serial), bytes: bytes.into(), content }
+    StoreFile { computer: NAME.into(), file: name(kind, serial), bytes: bytes.into(), content, flaw: None }
 }
 
 /// Node 1 takes a file of 100 bytes.
@@ -122,7 +123,7 @@ fn remove() -> Command {
 }
 
 fn report_failure() -> Command {
-    Command::ReportBackupFailure(ReportFailure { computer: NAME.into() })
+    Command::ReportBackupFailure(ReportFailure { computer: NAME.into(), snapshot: None })
 }
 
 pub(crate) fn ask() -> Command {

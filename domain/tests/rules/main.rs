@@ -26,6 +26,7 @@ mod layout;
 mod lead;
 mod notices;
 mod old_photographs;
+mod origins;
 mod oversight;
 mod people;
 mod provisional;

@@ -116,6 +116,8 @@ pub(crate) fn stories() -> Vec<(World, Vec<Command>)> {
     let mut stories = released_stories();
     stories.push((World::begun_at(6), crate::clock_ahead::samples()));
     stories.push((World::begun_at(6), crate::held::samples()));
+    stories.push((World::begun_at(6), crate::origins::samples()));
+    stories.push((World::begun_at(6), crate::computers::complete::samples()));
     stories
 }
 

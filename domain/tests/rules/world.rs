@@ -201,7 +201,7 @@ pub(crate) fn entitled(command: &Command) -> Actor {
         Authenticate(_) | NoteName(_) | NoteDelivery(_) | ServeUnit(_) => Role::Node,
         Deliver { command, .. } | Import { command, .. } => return entitled(command),
         BreakGlass(_) => return signed_in(9, Role::Clinician),
-        SetMail(_) | EndImageWait(_) => Role::Operator,
+        SetMail(_) | EndImageWait(_) | GiveUpChunks(_) | DeclareStolen(_) => Role::Operator,
         OpenUpload { image, .. } if image.patient.is_none() => Role::Integration,
         WithdrawFile(_) | ReinstateFile(_) => Role::Integration,
         MergePatients(_) | SetUnitZone(_) => Role::Manager,
@@ -216,7 +216,9 @@ pub(crate) fn entitled(command: &Command) -> Actor {
         AskHandover(_) | CollectSecrets(_) | AllowPruning(_) | RestoreDeleted(_) => Role::Operator,
         ExpireBackupFiles(_) | NoteBackupCopied(_) | NoteBackupLost(_) | NoteBackupServer(_) => Role::Node,
         DecideHandover(_) => return signed_in(1, Role::Manager),
-        StoreBackupFile(_) | DeleteBackupFile(_) | ReportBackupFailure(_) => return computer_actor(),
+        StoreBackupFile(_) | DeleteBackupFile(_) | ReportBackupFailure(_) | ReportBackupComplete(_) => {
+            return computer_actor();
+        }
         SetDeskSettings(_) | SetStatement(_) | OpenCopy(_) | EndCopy(_) | ReviewAlert(_) | SignReview(_) => Role::Dpo,
         OpenIncident(_) | AddIncidentEntry(_) | SetTransferBasis(_) | DeclareCountry(_) => Role::Dpo,
         NoteUse(_) | NoteTimeOfDay(_) => Role::Node,

@@ -40,6 +40,12 @@ impl Backup {
         self.row.content.place.strip_suffix("/.").unwrap_or(&self.row.content.place)
     }
 
+    /// What a warning calls it. Disks that take turns at one path are separate incidents, and the operator must know which one is meant.
+    pub(crate) fn called(&self, all: &[Self]) -> String {
+        let is_ambiguous = all.iter().any(|other| other.id != self.id && other.place() == self.place());
+        if is_ambiguous || self.row.name().is_some() { self.row.label(self.id) } else { self.place().to_owned() }
+    }
+
     pub(crate) fn age_ms(&self) -> i64 {
         self.now.millis() - self.row.seen_at.millis()
     }
@@ -117,6 +123,8 @@ mod tests {
                     folder,
                     connection: 1,
                     keys_from: None,
+                    name: None,
+                    paper: None,
                 });
                 (row.connected_since, row.plugged_into) = (Some(hour(since)), plugged_into.map(NodeId));
                 row.confirmed_in = Some(confirmed_in);

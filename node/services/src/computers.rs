@@ -32,8 +32,10 @@ pub(crate) fn warnings(requests: &Requests, warn: &mut dyn FnMut(u32, String, &s
     let all = rows::computers(&**requests.state()).and_then(|rows| standings(requests, rows)).unwrap_or_default();
     for (row, standing) in all.iter().filter(|(_, standing)| standing.state != State::Removed) {
         let name = &row.name;
+        // restic's pruning may delete packs that no index names before it replaces the index.
+        let is_pruning = row.damage.is_none() && row.may_prune(requests.consensus().time());
         // A cause with its own remedy explains a late backup.
-        if standing.state == State::NeedsRepair {
+        if standing.state == State::NeedsRepair && !is_pruning {
             warn(
                 2361,
                 format!("files of the backups of {name} were lost, so none of them is protected"),

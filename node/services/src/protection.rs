@@ -80,7 +80,7 @@ impl Protection {
             attached_ms_ago: backups.iter().filter(|one| one.is_offline()).map(Backup::age_ms).min(),
             has_plugged_disk: backups.iter().any(Backup::is_plugged_in),
             has_folder: backups.iter().any(|one| matches!(one.kind(), Some(CopyKind::Folder | CopyKind::Share))),
-            backup_faults: backups.iter().filter_map(|one| Some((one.place().to_owned(), fault(one)?))).collect(),
+            backup_faults: backups.iter().filter_map(|one| Some((one.called(&backups), fault(one)?))).collect(),
             drill: last_drill(view, now)?,
             stoppages_ms: within.filter(|length| *length > 0).collect(),
             certificates: self.certificates(view, now)?,

@@ -10,8 +10,8 @@ use std::time::Duration;
 use tracing::debug;
 
 const LOOK_EVERY: Duration = Duration::from_secs(2);
-/// The shortest term that the time of day ends is a lockout of 15 minutes. Each step costs an entry of the log.
-const STEP_MS: u64 = 5 * 60_000;
+/// A consent or a lockout ends so late at most. Each step costs an entry of the log.
+const STEP_MS: u64 = 60_000;
 
 pub async fn keep(requests: Requests, identity: Identity) {
     loop {

@@ -1,13 +1,15 @@
-//! What `restore` and `extract` share: the flags that choose archives and a time, and progress for the person who waits.
+//! The one way to open a copy, for `verify`, `restore`, `extract` and drills: the flags that choose archives and a time, and
+//! progress for the person who waits. `lacks` says what the opened copy does not give.
 
-use super::unseal::read_phrase;
+use super::console::Console;
 use super::{erasures, histories};
 use crate::archive::{Loss, Secret, Sources};
 use crate::clock::{Clock as _, SystemClock};
-use crate::crypto::{Keyring, RootKey};
+use crate::crypto::{Keyring, RecoveryPhrase, RootKey};
 use crate::entropy::SystemEntropy;
 use plantao_client::time::{ZONE_DEFAULT, format_rfc3339, parse_in_zone};
 use std::cell::Cell;
+use std::io::IsTerminal as _;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -16,14 +18,14 @@ use tokio::runtime::Handle;
 const PROGRESS_EVERY: Duration = Duration::from_secs(2);
 
 /// Which archives, which time.
-#[derive(Debug, clap::Args)]
+#[derive(Debug, Default, clap::Args)]
 pub(super) struct ArchiveArguments {
     /// An attached disk, s3://BUCKET/PREFIX, or a node's data directory. Repeat it to replace damaged files.
     #[arg(long, value_name = "DIR")]
     pub(super) from: Vec<String>,
-    /// File with the paper passphrase.
-    #[arg(long, value_name = "FILE")]
-    pub(super) recovery_file: PathBuf,
+    /// File with the paper passphrase; default: ask for it.
+    #[arg(long, value_name = "FILE", required = !std::io::stdin().is_terminal())]
+    pub(super) recovery_file: Option<PathBuf>,
     /// As '2026-12-22 17:55' in the zone of PLANTAO_ZONE or São Paulo, or with an offset. Default: the end of the archive.
     #[arg(long, value_name = "TIME", requires = "from", value_parser = past_time)]
     pub(super) at: Option<i64>,
@@ -39,17 +41,32 @@ pub(super) struct ArchiveArguments {
 }
 
 impl ArchiveArguments {
-    pub(super) fn open(&self, runtime: &Handle) -> anyhow::Result<Sources> {
+    pub(super) fn paper(&self) -> anyhow::Result<RecoveryPhrase> {
+        super::unseal::paper(self.recovery_file.as_deref(), "add --recovery-file FILE", Console::current())
+    }
+
+    pub(super) fn open(&self, paper: &RecoveryPhrase, runtime: &Handle) -> anyhow::Result<Sources> {
+        self.open_with(|| Ok(Secret::Paper(RecoveryPhrase::parse(&paper.to_text())?)), runtime)
+    }
+
+    /// What the secret does not open counts as lost, like a damaged file.
+    pub(super) fn open_with(
+        &self,
+        secret: impl Fn() -> anyhow::Result<Secret>,
+        runtime: &Handle,
+    ) -> anyhow::Result<Sources> {
         let loss = if self.accept_loss { Loss::Accept } else { Loss::Refuse };
         let mut sources = histories::choose(self.history.as_deref(), |history| {
-            let secret = Secret::Paper(read_phrase(&self.recovery_file)?);
-            Ok(Sources::open_history(runtime.clone(), &self.from, secret, loss, history)?)
+            Ok(Sources::open_history(runtime.clone(), &self.from, secret()?, loss, history)?)
         })?;
         let (network, key) = (sources.cluster(), sources.newest().grant.network_key);
         erasures::add_files(sources.erasures_mut(), &self.erasures, network, &key)?;
         if let Some(until_ms) = sources.rotated_until_ms().filter(|_| self.at.is_none()) {
             let [from, until] = [sources.newest().until_ms, until_ms].map(|ms| format_rfc3339(ms).unwrap_or_default());
-            sources.note_loss([format!("the changes from {from} to {until}, which need the newer paper passphrase")]);
+            let paper = sources.newest_paper();
+            sources.note_loss([format!(
+                "the changes from {from} to {until}, which need the newer paper passphrase: {paper}"
+            )]);
         }
         Ok(sources)
     }
@@ -69,14 +86,6 @@ pub(super) fn past_time(text: &str) -> Result<i64, String> {
     Ok(at_ms)
 }
 
-/// Says on the standard error if a bucket was attacked, or if that cannot be seen.
-#[expect(clippy::print_stderr, reason = "a warning is no result")]
-pub(super) fn warn_of_buckets(sources: &Sources) {
-    for warning in sources.bucket_warnings() {
-        eprintln!("{}", super::console::Console::current().translate(warning));
-    }
-}
-
 /// A line on the standard error now and then, so short work prints nothing.
 pub(super) struct Progress(Cell<Instant>);
 
@@ -89,7 +98,7 @@ impl Progress {
     pub(super) fn show(&self, line: std::fmt::Arguments<'_>) {
         if self.0.get().elapsed() >= PROGRESS_EVERY {
             self.0.set(Instant::now());
-            eprintln!("{}", super::console::Console::current().translate(line));
+            eprintln!("{}", Console::current().translate(line));
         }
     }
 }

@@ -14,6 +14,7 @@ pub mod init;
 pub mod inspect;
 mod install;
 pub mod join;
+mod lacks;
 mod late;
 pub mod log_copies;
 pub mod manual;

@@ -1,7 +1,7 @@
 //! The restic repositories in restored rows, for `restore`, `verify`, `extract` and drills. No node runs here.
 
 use super::archived::Progress;
-use super::console::Console;
+use super::lacks::{Take, Walked};
 use crate::archive::{Sources, chunks_of_upload};
 use crate::requests::Plaintext;
 use anyhow::{Result, ensure};
@@ -13,26 +13,19 @@ use plantao_domain::rows::PAGE_ROWS_MAX;
 use plantao_domain::{ChunkId, View};
 
 /// Offers `take` each chunk of all computers' files, also of those that restic has deleted and an operator can restore.
-/// It answers whether the sources have the chunk. A missing one is a loss, unless its file had not reached two sites: a
-/// backup that was still being copied must not keep the clinic from its charts. Gives the number of such files.
-pub(super) fn each_chunk(
-    sources: &Sources,
-    view: &dyn View,
-    take: &mut dyn FnMut(ChunkId) -> Result<bool>,
-) -> Result<u64> {
-    let (progress, mut done, mut unfinished) = (Progress::new(), 0_u64, 0);
+/// A missing one is a loss, unless its file had not reached two sites.
+pub(super) fn each_chunk(sources: &Sources, view: &dyn View, take: Take<'_>, walked: &mut Walked) -> Result<()> {
+    let (progress, mut done) = (Progress::new(), 0_u64);
     for computer in rows::computers(view)? {
         let (mut from, copied_below) = (0, copied_below(view, computer.id)?);
         while let files @ [.., last] = &rows::arrivals(view, computer.id, from, PAGE_ROWS_MAX)?[..] {
             for file in files {
-                let mut is_whole = true;
-                for chunk in chunks_of_upload(view, file.upload)? {
-                    is_whole &= take(chunk)?;
-                }
-                if !is_whole && file.number < copied_below {
+                let lost = walked.offer(view, chunks_of_upload(view, file.upload)?, take)?;
+                if !lost.is_empty() && file.number < copied_below {
                     sources.note_loss([format!("{} of the backups of {}", path(file.file), computer.name)]);
-                } else if !is_whole {
-                    unfinished += 1;
+                    walked.lost_chunks.extend(lost);
+                } else if !lost.is_empty() {
+                    walked.unfinished += 1;
                 }
                 done += 1;
                 progress.show(format_args!("backups of computers: {done} files"));
@@ -40,16 +33,7 @@ pub(super) fn each_chunk(
             from = last.number + 1;
         }
     }
-    Ok(unfinished)
-}
-
-/// Tells the operator of the files that [`each_chunk`] counted.
-#[expect(clippy::print_stderr, reason = "the standard output may be JSON")]
-pub(super) fn warn_of_unfinished(files: u64) {
-    if files > 0 {
-        let warning = format!("{files} files of computers' backups were not protected yet, and this copy lacks them");
-        eprintln!("{}", Console::current().translate(warning));
-    }
+    Ok(())
 }
 
 /// The bytes of a file, compared with its name. `None` if a chunk is missing.

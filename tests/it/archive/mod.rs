@@ -8,6 +8,7 @@ pub(crate) mod drills;
 pub(crate) mod extract;
 pub(crate) mod history;
 mod images_later;
+mod leaving;
 mod model;
 pub(crate) mod restore;
 

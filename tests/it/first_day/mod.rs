@@ -139,7 +139,9 @@ fn only_confirmed_machines_join_and_their_number_decides_the_voters() {
         assert!(text.contains(expected), "{text}");
         site.run(machine, "grep 'replace_silent_after = \"10min\"' plantaod.toml");
     }
-    assert!(site.run("centro", "plantao status >/dev/null; plantao context show").contains(&site.address("lapa")));
+    // The tool waits only briefly for the list of members.
+    let address = site.address("lapa");
+    site.until("centro", "plantao status >/dev/null; plantao context show", 0, &address);
 }
 
 #[test]

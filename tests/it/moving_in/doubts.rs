@@ -104,11 +104,19 @@ pub(super) async fn a_note_in_doubt_warns_in_each_chart_that_it_may_belong_to(wo
 
 pub(super) async fn a_name_under_an_unknown_title_counts_without_a_table_of_patients(world: &World) {
     let (software, options) = (world.through("centro"), of_source("so-evolucoes"));
-    let patients = "Código;Nome;Nascimento\n12;Gumercinda Valadão;01/02/1950\n21;Hermengarda Valadão;03/04/1960\n";
+    let patients = "Código;Nome;Nascimento\n12;Gumercinda Valadão;01/02/1950\n21;Hermengarda Sá Valadão;03/04/1960\n";
     assert!(Folder::with(&[("pacientes.csv", patients)]).import(&software, &options).await.is_clean());
     let notes = "Código do paciente;Tipo Int;Pcte;Data;Evolução\n\
                  12;Primeira vez;Hermengarda Valadão;21/02/2024;Iodo\n12;Primeira vez;Gumercinda Valadão;22/02/2024;Alta\n";
-    assert_eq!(codes(&Folder::with(&[("evolucoes.csv", notes)]).import(&software, &options).await), [9323]);
+    let folder = Folder::with(&[("evolucoes.csv", notes)]);
+    assert_eq!(codes(&folder.import(&software, &options).await), [9323]);
+    for name in ["Valadão, Hermengarda", "21 - Hermengarda Valadão", "Hermengarda Valadão (retorno)"] {
+        let other_form = Folder::with(&[("evolucoes.csv", &notes.replace("Hermengarda Valadão", name))]);
+        assert_eq!(codes(&other_form.import(&software, &options).await), [9323], "{name}");
+    }
+    let export = Export::open(&[folder.0.path().to_owned()], Default::default(), &|_| {}).unwrap();
+    let unedited = Corrections::default().to_toml(export.outlines());
+    assert_eq!(codes(&folder.import_corrected(&software, &options, &unedited).await), [9323], "{unedited}");
     let seen = [state(&software, "Gumercinda").await, state(&software, "Hermengarda").await];
     assert_eq!(seen, [(1, vec![HeldImport]), (0, vec![HeldImport])]);
 }
@@ -126,9 +134,26 @@ pub(super) async fn a_resource_that_cannot_be_read_warns_in_its_chart(world: &Wo
     folder.write("AllergyIntolerance.ndjson", damaged.join("\n"));
     assert_eq!(folder.import(&software, &options).await.issue_count, 2);
     assert_eq!(seen().await, [(0, vec![HeldImport]), (0, vec![HeldImport]), (1, vec![])]);
-    folder.write("AllergyIntolerance.ndjson", [allergy("a", names[0], "}"), allergy("b", names[1], "}")].join("\n"));
+    folder.write("AllergyIntolerance.ndjson", allergy("d", names[0], "}"));
     assert!(folder.import(&software, &options).await.is_clean());
-    assert_eq!(seen().await, [(1, vec![]), (1, vec![]), (1, vec![])]);
+    assert_eq!(
+        seen().await,
+        [(1, vec![HeldImport]), (0, vec![HeldImport]), (1, vec![])],
+        "a file of news mends nothing"
+    );
+    let mended = [allergy("a", names[0], "}"), allergy("b", names[1], "}"), allergy("c", names[2], "}")];
+    folder.write("AllergyIntolerance.ndjson", mended.join("\n"));
+    assert!(folder.import(&software, &options).await.is_clean());
+    assert_eq!(seen().await, [(2, vec![]), (1, vec![]), (1, vec![])]);
+
+    folder.write("sozinha.json", allergy("e", names[0], ","));
+    folder.write("sem-tipo.ndjson", allergy("f", names[1], "}").replace(r#""resourceType":"AllergyIntolerance","#, ""));
+    let url = "urn:uuid:11111111-2222-4333-8444-555555555555";
+    let broken = allergy("g", "x", r#","code":{"text":"Iodo "forte""}}"#).replace("Patient/x", url);
+    let entries = format!("{{\"fullUrl\":\"{url}\",\"resource\":{}}},\n{{\"resource\":{broken}}}", person(names[2]));
+    folder.write("pacote.json", format!("{{\"resourceType\":\"Bundle\",\"entry\":[\n{entries}\n]}}"));
+    folder.import(&software, &options).await;
+    assert_eq!(seen().await, [(2, vec![HeldImport]), (1, vec![HeldImport]), (1, vec![HeldImport])]);
 }
 
 pub(super) async fn a_dismissal_holds_for_every_importer_and_for_that_text_only(world: &World) {

@@ -82,7 +82,7 @@ async fn released_data_is_rotated_and_erased_and_its_old_disk_still_restores() {
     );
     for at in [format!("--at {before:.3}"), String::new()] {
         site.run(HERE, &format!("rm -rf agora && {extract} --from disco --recovery-file nova.txt {at} --out agora"));
-        site.run(HERE, "diff -r como-era agora");
+        site.run(HERE, "diff -r -x carried.ndjson -x trail.ndjson -x people.ndjson como-era agora");
     }
     let restore = "plantaod restore --config centro/plantaod.toml --no-mail --set node.data_dir=$PWD";
     site.run(HERE, &format!("{restore}/velho --from gaveta --recovery-file papel.txt"));

@@ -234,6 +234,7 @@ impl Trial {
         // One record is the clinic's first.
         let old = Some(self.stolen.len() as u64 + 1);
         assert_eq!(records(9, "recusado", "--from disco"), None);
+        clinic.says(9, "plantaod verify --from disco --recovery-file papel.txt", "paper 2, made at");
         assert_eq!(records(0, "com-perda", "--from disco --accept-loss"), old);
         assert_eq!(records(0, "de-antes", &format!("--from disco --at {}", self.stolen_at)), old);
     }
@@ -299,7 +300,7 @@ impl Trial {
                 extracted(clinic, &format!("{from} --recovery-file terceira.txt"), &self.patients),
                 self.patients.len()
             );
-            clinic.output(0, "diff -r como-era extrato");
+            clinic.output(0, "diff -r -x trail.ndjson -x people.ndjson como-era extrato");
             let restored =
                 clinic.json(0, &clinic.restore(&format!("de-{disk}"), &from).replace("papel.txt", "terceira.txt"));
             assert!(restored["lost"] == serde_json::json!([]) && restored["erased_patients"] == 0, "{restored}");

@@ -130,7 +130,9 @@ fn old_disks_are_disposed_of(clinic: &mut Clinic) {
     });
     site.run(OFFICE, "mkdir -p /media/novo");
     site.follow(disposal);
+    let (check, stolen) = check.split_once("## A disk that you cannot find").unwrap();
     site.follow(check);
+    site.follow(stolen);
 
     let report = page!("erase", "eliminar");
     if has_tools("openssl") {

@@ -107,3 +107,25 @@ impl Office {
         (used, text(&self.clinic.output(0, "find centro/data/chunks -type f -size +500k | sort")))
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
+async fn a_released_script_spoils_only_the_snapshot_of_its_failed_run_and_wrong_passwords_are_limited() {
+    let Some(restic) = super::restics().pop().filter(|_| has_tools("curl")) else { return };
+    let office = Office::start(&[super::NO_MANAGER]).await;
+    let computer = office.add("caixa", &restic).await;
+    office.write("dados/a", 100);
+    let incomplete = || office.protect_json("restore caixa")["incomplete_snapshots"].as_array().unwrap().len();
+    computer.does("backup dados");
+    office.answers(&computer, "--output /dev/null config", 200, "");
+    office.answers(&computer, "--data-binary '' failed", 200, "noted");
+    assert_eq!(incomplete(), 0, "that run made no snapshot");
+    computer.does("backup dados");
+    office.answers(&computer, "--data-binary '' failed", 200, "noted");
+    assert_eq!(incomplete(), 1);
+
+    let mut thief = computer.clone();
+    thief.secrets.account_password.push('0');
+    (0..30).for_each(|_| office.answers(&thief, "config", 401, "PLT-1901"));
+    office.answers(&thief, "config", 429, "wait a minute");
+}

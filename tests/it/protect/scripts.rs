@@ -83,7 +83,13 @@ async fn databases_that_the_script_backed_up_come_back_after_they_were_dropped()
     host.run(0, "rm -r raiz");
     host.print(&office, "restore.sh", "restore servidor --via jardins --lang en", &[]);
     host.use_restic(restics.last().unwrap());
-    host.run(0, "sh restore.sh");
+    host.run(0, "sh restore.sh files");
+    host.run(0, r#"for dump in $(find plantao-restore-servidor -name dump); do cp $dump $dump.whole; truncate -s $(($(wc -c < $dump) / 2)) $dump; done"#);
+    host.run(0, "for dump in $(find . -path '*-mariadb/dump'); do echo \"segredo;\" >> $dump; done");
+    let failed = host.run(1, "sh restore.sh databases");
+    assert!(failed.matches("NOT loaded").count() == 3 && !failed.contains("segredo"), "{failed}");
+    host.run(0, "for dump in $(find plantao-restore-servidor -name dump); do mv $dump.whole $dump; done");
+    host.run(0, "sh restore.sh databases");
     let restored = format!("plantao-restore-servidor{}/laudo.txt", folder.display());
     assert_eq!(fs::read_to_string(host.file(&restored)).unwrap(), PATIENT);
     let read = "select nome from pacientes;";
@@ -93,6 +99,8 @@ async fn databases_that_the_script_backed_up_come_back_after_they_were_dropped()
     assert!(host.firebird(&format!("connect '{}'; {read}", firebird.display())).contains(PATIENT));
 
     host.mariadb("clínica 1", "insert into pacientes values ('depois')");
+    host.run(0, "sh restore.sh databases");
+    host.run(0, "find plantao-restore-servidor -name loaded -delete");
     assert_eq!(host.run(1, "sh restore.sh databases").matches("NOT loaded").count(), 3);
     assert!(host.mariadb("clínica 1", read).contains("depois"), "a second run overwrites nothing");
 }
@@ -133,6 +141,18 @@ async fn the_script_reports_each_failure_keeps_its_list_when_renewed_and_prunes_
     host.run(0, &format!("{PROGRAM} repair"));
     assert!(office.protect_json("undelete servidor")["restored_files"].as_u64() > Some(0));
 
+    host.run(0, "mkdir fora && echo x > fora/b.txt && ln -s ../fora exames/imagens && ln -s 2026 exames/dentro");
+    let said = host.run(3, &format!("{PROGRAM} backup"));
+    assert!(said.contains("exames/imagens") && !said.contains("exames/dentro"), "{said}");
+    let access = office.protect_json("restore servidor");
+    let complete = host.run(0, "cat raiz/var/lib/plantao-protect/servidor/complete");
+    assert!(access["snapshot"].as_str().unwrap().starts_with(complete.trim()), "{access}");
+    assert_eq!(access["incomplete_snapshots"].as_array().unwrap().len(), 1);
+    host.run(0, &format!("{PROGRAM} restore --target volta && ! find volta | grep imagens"));
+    host.run(0, &format!("echo omit $PWD/exames/imagens >> {CONFIG}/sources && {PROGRAM} backup"));
+    host.run(0, "echo $PWD/exames/disco > raiz/var/lib/plantao-protect/servidor/mounts");
+    assert!(host.run(3, &format!("{PROGRAM} backup")).contains("exames/disco (it is not mounted)"));
+
     // Root reads every file, so a stand-in gives restic's exit code for an unreadable one.
     let unreadable = r#"printf '#!/bin/sh\ncase "$*" in *--host*) exit 3; esac\n'"#;
     host.run(0, &format!("rm {CONFIG}/restic && {unreadable} > {CONFIG}/restic && chmod +x {CONFIG}/restic"));
@@ -144,6 +164,90 @@ async fn the_script_reports_each_failure_keeps_its_list_when_renewed_and_prunes_
         assert_eq!(host.run(0, &format!("LC_ALL=C.UTF-8 shellcheck install.sh restore.sh {PROGRAM}")), "");
     }
 }
+
+/// PowerShell 7 on Linux. Small stand-ins replace what only Windows has: the scheduler, `icacls` and the shadow copy.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
+async fn the_scripts_for_windows_back_up_and_restore_in_powershell() {
+    let (restics, mut host) = (restics(), Host::new());
+    if restics.is_empty()
+        || !host.has("pwsh curl runuser initdb pg_dump mariadbd mariadb-install-db mariadb-dump gbak isql-fb")
+    {
+        return;
+    }
+    let office = Office::start(&[NO_MANAGER]).await;
+    host.use_restic(restics.last().unwrap());
+    host.start_databases().await;
+    host.postgres("postgres", "create database clinica");
+    host.mariadb("mysql", "create database clinica character set utf8mb4");
+    host.postgres("clinica", TABLE);
+    host.mariadb("clinica", TABLE);
+    host.firebird(&format!("create database '{}'; {TABLE} commit;", host.file("clinica.fdb").display()));
+    host.run(0, WINDOWS);
+    let add = r#"add servidor --unit centro --os windows --lang en --folder 'C:\Exames' --postgres clinica --mariadb clinica --firebird "$1""#;
+    host.print(&office, "install.ps1", add, &[host.file("clinica.fdb").to_str().unwrap()]);
+    let said = host.run(0, r#"sed -i "s|^folder C:.Exames|folder $PWD/exames|" install.ps1 && windows install.ps1"#);
+    assert!(said.contains("protect.ps1\" scheduled") && said.contains("started"), "{said}");
+    let config = "programas/plantao-protect/servidor";
+    let backup = format!("windows {config}/protect.ps1 backup");
+    host.run(0, &format!("cp .my.cnf {config}/mariadb.cnf && {backup}"));
+
+    host.run(0, "mkdir fora && ln -s ../fora exames/imagens && touch sem-sombra");
+    let said = host.run(1, &backup);
+    assert!(
+        said.contains("exames/imagens") && said.contains("omit shadow-copy c:") && said.contains("noted the failed"),
+        "{said}"
+    );
+    assert!(state(&office).await.failed_at_ms > 0);
+    host.print(&office, "restore.ps1", "restore servidor --os windows --lang en", &[]);
+    host.run(
+        0,
+        &format!(r#"printf 'omit %s\n' "$PWD/exames/imagens" 'shadow-copy c:' >> {config}/sources.txt && {backup}"#),
+    );
+    assert_eq!(state(&office).await.failed_at_ms, 0);
+
+    host.postgres("postgres", "drop database clinica");
+    host.mariadb("mysql", "drop database clinica");
+    assert!(host.run(0, "rm clinica.fdb && windows restore.ps1").contains("newer, but incomplete"));
+    host.run(0, "windows restore.ps1 databases && grep -r laudo plantao-restore-servidor/$PWD/exames");
+    let read = "select nome from pacientes;";
+    assert!(host.postgres("clinica", read).contains(PATIENT) && host.mariadb("clinica", read).contains(PATIENT));
+    assert!(host.firebird(&format!("connect '{}'; {read}", host.file("clinica.fdb").display())).contains(PATIENT));
+}
+
+const WINDOWS: &str = r##"
+mkdir exames && echo laudo > exames/a.txt
+for tool in curl psql pg_dump pg_dumpall pg_restore dropdb mariadb mariadb-dump gbak; do
+    printf '#!/bin/sh\nexec %s "$@"\n' $tool > bin/$tool.exe
+done
+printf '#!/bin/sh\nexec isql-fb "$@"\n' > bin/isql.exe
+printf '#!/bin/sh\n' > bin/icacls.exe
+cat > bin/restic.exe <<'END'
+#!/bin/sh
+for argument; do
+    shift
+    if [ "$argument" != --use-fs-snapshot ]; then set -- "$@" "$argument"
+    elif [ -e "$HOME/sem-sombra" ]; then echo 'error: failed to create snapshot for [c:\]: VSS error' >&2; fi
+done
+exec restic "$@"
+END
+cat > windows.ps1 <<'END'
+function global:New-ScheduledTaskAction { Write-Host $args }
+'New-ScheduledTaskTrigger', 'New-ScheduledTaskSettingsSet', 'New-ScheduledTaskPrincipal', 'Register-ScheduledTask' |
+    ForEach-Object { Set-Item "function:global:$_" {} }
+function global:Start-ScheduledTask { Write-Host started }
+$script, $rest = $args[0], @($args | Select-Object -Skip 1)
+$ErrorActionPreference = 'Stop'
+& "./$script" @rest
+exit $LASTEXITCODE
+END
+cat > bin/windows <<'END'
+#!/bin/sh
+export ProgramFiles="$HOME/programas" SystemRoot="$HOME" DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1 POWERSHELL_TELEMETRY_OPTOUT=1
+exec pwsh -NoProfile -NonInteractive -File windows.ps1 "$@"
+END
+chmod +x bin/*.exe bin/windows
+"##;
 
 async fn state(office: &Office) -> wire::Computer {
     office.list().await.computers.remove(0)

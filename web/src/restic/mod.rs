@@ -18,9 +18,10 @@ pub(crate) use offer::offer;
 pub(crate) use upload::Memory;
 
 use crate::App;
+use crate::networks::Peer;
 use axum::Router;
 use axum::extract::{Request, State};
-use axum::http::{HeaderValue, Method, StatusCode};
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::any;
 use plantao_client::Cluster;
@@ -28,6 +29,7 @@ use plantao_proto::public::v1;
 use refusal::Refusal;
 use request::Target;
 use std::sync::Arc;
+use std::time::Instant;
 
 /// About what restic sends as one pack.
 const PACK_BYTES: u64 = 16 << 20;
@@ -45,7 +47,17 @@ struct Repository {
 }
 
 async fn serve(State(app): State<Arc<App>>, request: Request) -> Response {
-    let mut response = answer(&app, request).await.unwrap_or_else(Refusal::into_response);
+    let (peer, headers) = (request.extensions().get::<Peer>().copied(), request.headers().clone());
+    let mut response = match peer {
+        Some(peer) if app.restic_attempts.has_one_left(peer, &headers, Instant::now()) => {
+            let response = answer(&app, request).await.unwrap_or_else(Refusal::into_response);
+            if response.status() == StatusCode::UNAUTHORIZED {
+                drop(app.restic_attempts.count(peer, &headers, Instant::now()));
+            }
+            response
+        }
+        _ => Refusal::TOO_MANY_ATTEMPTS.into_response(),
+    };
     for (name, value) in [("cache-control", "no-store"), ("x-content-type-options", "nosniff")] {
         response.headers_mut().insert(name, HeaderValue::from_static(value));
     }
@@ -55,9 +67,10 @@ async fn serve(State(app): State<Arc<App>>, request: Request) -> Response {
 async fn answer(app: &App, request: Request) -> Result<Response, Refusal> {
     let (head, body) = request.into_parts();
     let (path, as_of_ms) = request::without_time(head.uri.path());
+    let (path, reports) = request::without_promise(&path);
     let (repository, target) = request::target(&path).ok_or(Refusal::NO_SUCH_PATH)?;
     let (user, password) = request::login(&head.headers).ok_or(Refusal::NO_LOGIN)?;
-    let access = v1::RepositoryAccess { repository: repository.to_owned(), user, password, as_of_ms };
+    let access = v1::RepositoryAccess { repository: repository.to_owned(), user, password, as_of_ms, reports };
     let repository = Repository { node: app.sight.borrow().own_node.clone(), access };
     match (head.method, target) {
         (Method::GET, Target::List(kind)) => return repository.list(kind, &head.headers).await,
@@ -70,7 +83,8 @@ async fn answer(app: &App, request: Request) -> Result<Response, Refusal> {
         }
         // The repository exists as soon as its account does.
         (Method::POST, Target::Root) => drop(repository.page(v1::RepositoryFileKind::Lock, Default::default()).await?),
-        (Method::POST, Target::Failure) => return repository.report_failure().await,
+        (Method::POST, Target::Failure) => return repository.report_failure(&head.headers).await,
+        (Method::POST, Target::Complete(snapshot)) => repository.report_complete(snapshot).await?,
         (Method::DELETE, Target::Root) => return Err(Refusal::WHOLE_REPOSITORY),
         _ => return Err(Refusal::OTHER_METHOD),
     }
@@ -79,10 +93,25 @@ async fn answer(app: &App, request: Request) -> Result<Response, Refusal> {
 
 impl Repository {
     /// restic prints only the status of a refusal. So this answer tells the script's log why a pack would be refused.
-    async fn report_failure(&self) -> Result<Response, Refusal> {
+    async fn report_failure(&self, headers: &HeaderMap) -> Result<Response, Refusal> {
         self.node.report_failed_backup(v1::ReportFailedBackupRequest { access: Some(self.access.clone()) }).await?;
         let pack = v1::RepositoryFile { kind: v1::RepositoryFileKind::Pack.into(), name: vec![0; 32].into() };
         self.admit(pack, PACK_BYTES).await?;
-        Ok("Plantão noted the failed backup.\n".into_response())
+        let is_portuguese = headers.get("accept-language").is_some_and(|wanted| wanted.as_bytes().starts_with(b"pt"));
+        let noted = if is_portuguese {
+            "O Plantão anotou a falha do backup.\n"
+        } else {
+            "Plantão noted the failed backup.\n"
+        };
+        Ok(noted.into_response())
+    }
+
+    async fn report_complete(&self, snapshot: Vec<u8>) -> Result<(), Refusal> {
+        let request = v1::ReportCompleteBackupRequest { access: Some(self.access.clone()), snapshot: snapshot.into() };
+        match self.node.report_complete_backup(request).await {
+            // A node of an earlier version counts every snapshot.
+            Err(error) if !error.is_unknown_method() => Err(error.into()),
+            _ => Ok(()),
+        }
     }
 }

@@ -5,7 +5,7 @@ use axum::response::{IntoResponse as _, Response};
 use plantao_client::Error;
 use std::borrow::Cow;
 
-/// restic gives up at once on 401, 403, 404, 416 and 507, and repeats a request after any other status.
+/// From 0.18.1 on, restic gives up at once on 401, 403, 404, 416 and 507, and repeats a request after any other status.
 pub(super) struct Refusal(StatusCode, Cow<'static, str>);
 
 impl Refusal {
@@ -32,6 +32,8 @@ impl Refusal {
         Self::new(StatusCode::RANGE_NOT_SATISFIABLE, "the range begins after the end of the file");
     pub(super) const BUSY: Self =
         Self::new(StatusCode::SERVICE_UNAVAILABLE, "too many backups are running in this unit; send it again");
+    pub(super) const TOO_MANY_ATTEMPTS: Self =
+        Self::new(StatusCode::TOO_MANY_REQUESTS, "too many wrong passwords came from this address; wait a minute");
 
     const fn new(status: StatusCode, text: &'static str) -> Self {
         Self(status, Cow::Borrowed(text))

@@ -12,6 +12,8 @@ pub(super) enum Target {
     Root,
     /// Our own addition, for the scripts.
     Failure,
+    /// Ours too. It has the start of a snapshot's id.
+    Complete(Vec<u8>),
     List(Kind),
     File(RepositoryFile),
 }
@@ -26,6 +28,15 @@ pub(super) fn without_time(path: &str) -> (Cow<'_, str>, i64) {
     split().unwrap_or((path.into(), 0))
 }
 
+/// Takes `/reported` out of a path, and says whether it was there.
+pub(super) fn without_promise(path: &str) -> (Cow<'_, str>, bool) {
+    let split = || {
+        let (repository, rest) = path.strip_prefix("/restic/")?.split_once('/')?;
+        Some((format!("/restic/{repository}/{}", rest.strip_prefix("reported/")?).into(), true))
+    };
+    split().unwrap_or((path.into(), false))
+}
+
 /// The name of the repository, and the rest of the path.
 pub(super) fn target(path: &str) -> Option<(&str, Target)> {
     let path = path.strip_prefix("/restic/")?;
@@ -34,6 +45,7 @@ pub(super) fn target(path: &str) -> Option<(&str, Target)> {
     let kind = match directory {
         "" if rest.is_empty() => return Some((repository, Target::Root)),
         "failed" if rest == directory => return Some((repository, Target::Failure)),
+        "complete" => return Some((repository, Target::Complete(HEXLOWER.decode(name.as_bytes()).ok()?))),
         "config" if rest == directory => {
             return Some((
                 repository,
@@ -121,6 +133,13 @@ mod tests {
     }
 
     #[test]
+    fn a_script_that_reports_says_so_in_the_path() {
+        let (path, reports) = without_promise("/restic/caixa/reported/complete/0a1b2c3d");
+        assert_eq!((target(&path), reports), (Some(("caixa", Target::Complete(vec![10, 27, 44, 61]))), true));
+        assert_eq!(without_promise("/restic/reported/keys/"), ("/restic/reported/keys/".into(), false));
+    }
+
+    #[test]
     fn a_range_includes_its_last_byte_and_ends_with_the_file() {
         let of_ten = |header| Wanted::parse(header).map(|wanted| wanted.within(10));
         assert_eq!([of_ten("bytes=2-4"), of_ten("bytes=2-"), of_ten("bytes=8-99")], [2..5, 2..10, 8..10].map(Some));
@@ -134,12 +153,12 @@ mod tests {
 
         #[test]
         fn no_request_leads_outside_a_file_or_a_repository(
-            path in "(/|\\.\\.|at/[0-9]{0,20}|data|keys|config|[0-9a-f]{63,65}|\\PC){0,6}",
+            path in "(/|\\.\\.|at/[0-9]{0,20}|reported|complete|data|keys|config|[0-9a-f]{63,65}|\\PC){0,6}",
             range in "(-|,|[0-9]{1,21}|\\PC){0,4}",
             encoded in "[A-Za-z0-9+/= ]{0,12}",
             bytes: u64,
         ) {
-            if let Some((repository, target)) = target(&without_time(&format!("/restic/{path}")).0) {
+            if let Some((repository, target)) = target(&without_promise(&without_time(&format!("/restic/{path}")).0).0) {
                 prop_assert!(!repository.contains('/'));
                 prop_assert!(!matches!(target, Target::File(file) if ![0, 32].contains(&file.name.len())));
             }

@@ -4,7 +4,7 @@ use super::feed::feed_from_any;
 use super::identity::{self, Identity};
 use super::target::{self, Remembered};
 use super::view::Reader;
-use super::{Archives, PlaceArgs, record};
+use super::{Archives, PlaceArgs, naming, record};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::names::Subject;
@@ -14,7 +14,7 @@ use crate::session::Session;
 use crate::when;
 use clap::Args;
 use plantao_client::AdminNode;
-use plantao_client::archive::{ArchiveCopy, Error, OtherHistories, Place, Recheck};
+use plantao_client::archive::{ArchiveCopy, Error, Label, OtherHistories, Place, Recheck};
 use plantao_client::country::Country;
 use plantao_proto::admin::v1::{self, CopyKind, GetArchiveResponse};
 use plantao_proto::public::v1::declare_country_request::Place as Declared;
@@ -27,6 +27,9 @@ use std::path::Path;
 pub(crate) struct AttachArgs {
     #[command(flatten)]
     to: PlaceArgs,
+    /// The name to write on the disk; default: the one that it has, or its label
+    #[arg(long, value_name = "NAME", value_parser = naming::parse)]
+    name: Option<String>,
     /// Copy from this node; default: the one that fed this copy last, else the first that answers
     #[arg(long, value_name = "NODE")]
     node: Option<String>,
@@ -49,6 +52,8 @@ pub(super) struct Job<'a> {
     pub(super) place: &'a str,
     /// How the network is to record it.
     pub(super) target: v1::ArchiveCopy,
+    /// A name that the operator gives it now.
+    pub(super) name: Option<&'a str>,
     pub(super) recheck: Recheck,
     pub(super) others: OtherHistories,
     pub(super) pruning: Pruning,
@@ -86,7 +91,8 @@ pub(super) async fn run(args: AttachArgs, session: &Session) -> Result<Exit, Fai
     }
     let recheck = if args.verify { Recheck::Content } else { Recheck::Names };
     let others = if args.take_over { OtherHistories::SetAside } else { OtherHistories::Refuse };
-    let job = Job { place: &args.to.place, target, recheck, others, pruning: Pruning::Expired, network: &network };
+    let (place, name) = (&args.to.place, args.name.as_deref());
+    let job = Job { place, target, name, recheck, others, pruning: Pruning::Expired, network: &network };
     let Updated { held, is_recorded, exit } = update(job, nodes, session).await?;
     if held.kind() == CopyKind::Folder {
         remembered.remove(|disk| Path::new(&held.place).starts_with(&disk.mount_point));
@@ -152,6 +158,7 @@ pub(super) async fn update(
     match (&updated, tracked) {
         // These say nothing about the copy.
         (Err(Failure::Archive(Error::InUse { .. }) | Failure::Output(_) | Failure::OutputClosed), _) => {}
+        (Err(Failure::BadValue { field: "--name", .. }), _) => {}
         (Err(failure), Some(copy)) if failure.exit() != Exit::Denied => {
             record::failed(&writers, copy, failure, session).await
         }
@@ -168,6 +175,8 @@ async fn write(
     nodes: Vec<(AdminNode, GetArchiveResponse)>,
     session: &Session,
 ) -> Result<Updated, Failure> {
+    let (before, known_id) = (place.label().await?, if let Identity::Same(id) = identity { Some(id) } else { None });
+    let name = naming::choose((known_id, &job.target), (job.name, before.name.clone()), &job.network.copies)?;
     let bar = session.out.progress(0, "{wide_bar} {bytes}/{total_bytes} {eta}");
     let fed = feed_from_any(&mut copy, nodes, job.others, &bar, session).await;
     bar.finish_and_clear();
@@ -177,6 +186,8 @@ async fn write(
         Identity::Same(id) => id,
         Identity::New | Identity::Duplicate => place.assign_copy_id().await?,
     };
+    let papers = job.network.papers.iter().map(|paper| (paper.number, paper.made_ms)).collect();
+    place.put_label(&Label { name: name.clone(), papers }).await?;
     if job.pruning == Pruning::Expired {
         // The earlier of two clocks, so that neither can make young files look old.
         copy.prune(catalog, when::now_ms().min(catalog.head.until_ms)).await?;
@@ -191,6 +202,8 @@ async fn write(
         missing_chunks: progress.missing_chunks,
         seen_ms: when::now_ms(),
         keys_from_ms: keys_from_ms.unwrap_or_default(),
+        name: name.clone().unwrap_or_default(),
+        paper: catalog.head.paper(),
         ..job.target.clone()
     };
     // A network without a majority, or in the middle of an upgrade, needs its copy most.
@@ -204,6 +217,8 @@ async fn write(
     let reader = Reader::of(session);
     let mut report = holding.added_to(reader.attached(&held, progress, job.network), &reader);
     report.table.footer.extend((identity == Identity::Duplicate).then(|| say::clone_found(session.out.lang)));
+    let is_newly_named = name != before.name && held.kind() == CopyKind::Disk;
+    report.table.footer.extend(is_newly_named.then(|| say::write_on_disk(session.out.lang, &held.name)));
     session.out.report(&report)?;
     let exit = if progress.missing_chunks == 0 { Exit::Done } else { Exit::Partial };
     Ok(Updated { held, is_recorded: recorded.is_ok(), exit })

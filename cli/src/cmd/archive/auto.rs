@@ -262,6 +262,7 @@ impl Service<'_> {
         let job = Job {
             place: &place,
             target,
+            name: None,
             recheck: Recheck::Names,
             others: OtherHistories::Refuse,
             pruning: Pruning::Never,

@@ -160,6 +160,7 @@ impl Run<'_> {
         loop {
             let page = node.list_image_chunks(request).await?;
             self.copy.add_chunks(&chunk_ids(&page.chunk_ids), node, &on_progress).await?;
+            self.copy.add_lost_chunks(&chunk_ids(&page.lost_chunk_ids), node).await?;
             of_backups.extend(chunk_ids(&page.backup_chunk_ids));
             if page.next_page_token.is_empty() {
                 break;

@@ -7,6 +7,7 @@ mod feed;
 mod holding;
 mod identity;
 mod mount;
+mod naming;
 mod record;
 pub(crate) mod restore_images;
 mod target;

@@ -26,7 +26,11 @@ pub(super) async fn attached(
     network: &GetArchiveResponse,
     held: &ArchiveCopy,
 ) -> Result<(), Failure> {
-    let copy = if network.records_kinds { held.clone() } else { without_kind(held) };
+    let copy = match (network.records_names, network.records_kinds) {
+        (true, _) => held.clone(),
+        (false, true) => ArchiveCopy { name: String::new(), paper: 0, ..held.clone() },
+        (false, false) => without_kind(held),
+    };
     node.note_copy(v1::NoteCopyRequest { copy: Some(copy), forget: false }).await.map(drop).map_err(Failure::of_order)
 }
 

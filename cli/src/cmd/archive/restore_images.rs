@@ -13,7 +13,7 @@ use clap::Args;
 use futures_util::{StreamExt as _, stream};
 use plantao_client::AdminNode;
 use plantao_client::archive::{self, Files as _, Place, Survey, chunk_path};
-use plantao_proto::admin::v1::{ListMissingChunksRequest, MissingChunk, ReturnChunkRequest};
+use plantao_proto::admin::v1::{GiveUpChunksRequest, ListMissingChunksRequest, MissingChunk, ReturnChunkRequest};
 use plantao_text::archive::ArchiveSay;
 use plantao_text::{Lang, Word};
 use serde_json::{Map, json};
@@ -21,6 +21,8 @@ use std::collections::HashSet;
 
 /// Chunks on their way: one is read while the node syncs the others.
 const CHUNKS_AT_ONCE: usize = 4;
+/// The node asks all others for each of them before it answers.
+const GIVEN_UP_AT_ONCE: usize = 32;
 
 /// From where, to which node.
 #[derive(Debug, Args)]
@@ -61,11 +63,13 @@ pub(super) async fn run(args: RestoreImagesArgs, session: &Session) -> Result<Ex
         .progress(chunks.iter().map(|chunk| u64::from(chunk.bytes)).sum(), "{wide_bar} {bytes}/{total_bytes} {eta}");
     let mut sent = stream::iter(&chunks).map(|chunk| send(&node, &places, chunk)).buffered(CHUNKS_AT_ONCE);
     let mut returned = Returned { is_loss_accepted: args.accept_loss, ..Returned::default() };
-    while let Some(bytes) = sent.next().await {
-        match bytes? {
+    let mut lost = Vec::new();
+    for chunk in &chunks {
+        match sent.next().await.transpose()?.flatten() {
             Some(bytes) => (returned.chunks, returned.bytes) = (returned.chunks + 1, returned.bytes + bytes),
-            None => returned.missing += 1,
+            None => lost.push(chunk.id.clone()),
         }
+        returned.missing = lost.len() as u64;
         bar.set_position(returned.bytes);
         if returned.chunks == booked && returned.missing == 0 {
             bar.suspend(|| session.out.remark(&ArchiveSay::BookedImagesHere.say(session.out.lang)));
@@ -73,6 +77,9 @@ pub(super) async fn run(args: RestoreImagesArgs, session: &Session) -> Result<Ex
     }
     bar.finish_and_clear();
     let is_done = returned.missing == 0 || args.accept_loss;
+    for ids in lost.chunks(GIVEN_UP_AT_ONCE).filter(|_| args.accept_loss && about.records_names) {
+        node.give_up_chunks(GiveUpChunksRequest { ids: ids.to_vec() }).await.map_err(Failure::of_order)?;
+    }
     if is_done && about.awaits_images {
         node.end_image_wait().await.map_err(Failure::of_order)?;
     }

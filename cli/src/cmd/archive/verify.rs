@@ -3,19 +3,19 @@
 //! The replay with the paper passphrase runs in `plantaod`. It must apply the very rules that a restore applies, and this
 //! tool contains none of them.
 
-use super::PlaceArgs;
 use super::holding::{self, Holding, summaries};
 use super::view::{Reader, periods};
+use super::{PlaceArgs, naming};
 use crate::escape::shell_word;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::{Items, Report};
 use crate::session::Session;
 use clap::Args;
-use plantao_client::archive::{self, History, Place, Recheck, Undecided, Verification};
+use plantao_client::archive::{self, History, Label, Place, Recheck, Undecided, Verification};
 use plantao_text::archive::ArchiveSay;
 use plantao_text::histories::HistorySay;
-use plantao_text::{Lang, Word, reasons};
+use plantao_text::{Lang, Word, disks, reasons};
 use serde_json::{Map, Value, json};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -31,6 +31,9 @@ pub(crate) struct VerifyArgs {
     /// File with the paper passphrase: also replay the copy as a restore would. Needs plantaod on this computer
     #[arg(long, value_name = "FILE")]
     recovery_file: Option<PathBuf>,
+    /// As --recovery-file, but ask for the paper passphrase on the terminal
+    #[arg(long, conflicts_with = "recovery_file")]
+    ask_paper: bool,
     /// The history to check, if the copy holds several
     #[arg(long, value_name = "ID")]
     history: Option<String>,
@@ -55,6 +58,25 @@ pub(super) struct Check<'a> {
     /// `None` if a person must choose.
     pub(super) chosen: Option<&'a History>,
     pub(super) depth: Depth,
+    pub(super) beside: Beside,
+}
+
+/// What a place has beside its archive.
+#[derive(Default)]
+pub(super) struct Beside {
+    id: Option<plantao_client::Id>,
+    label: Label,
+    waiting_requests: usize,
+}
+
+impl Beside {
+    async fn of(place: &Place) -> Result<Self, Failure> {
+        Ok(Self {
+            id: place.copy_id().await?,
+            label: place.label().await?,
+            waiting_requests: place.waiting_requests().await?,
+        })
+    }
 }
 
 pub(super) async fn run(args: VerifyArgs, session: &Session) -> Result<Exit, Failure> {
@@ -66,18 +88,19 @@ pub(super) async fn run(args: VerifyArgs, session: &Session) -> Result<Exit, Fai
         }
         chosen => chosen.ok(),
     };
-    let depth = match args.recovery_file.zip(chosen) {
-        Some((paper, history)) => replay(&place, &paper, history, session.out.lang).await?,
+    let depth = match chosen.filter(|_| args.ask_paper || args.recovery_file.is_some()) {
+        Some(history) => replay(&place, args.recovery_file.as_deref(), history, session.out.lang).await?,
         None => Depth::Content,
     };
-    Check { place: place.to_string(), found: &found, chosen, depth }.finish(session)
+    Check { place: place.to_string(), found: &found, chosen, depth, beside: Beside::of(&place).await? }.finish(session)
 }
 
 /// Checks names and lengths only.
 pub(super) async fn before_unplugging(place: &Place, session: &Session) -> Result<Exit, Failure> {
     let found = read(place, Recheck::Names, session).await?;
     let chosen = found.histories.choose(None).ok();
-    Check { place: place.to_string(), found: &found, chosen, depth: Depth::Names }.finish(session)
+    Check { place: place.to_string(), found: &found, chosen, depth: Depth::Names, beside: Beside::of(place).await? }
+        .finish(session)
 }
 
 async fn read(place: &Place, recheck: Recheck, session: &Session) -> Result<Verification, Failure> {
@@ -93,13 +116,17 @@ async fn read(place: &Place, recheck: Recheck, session: &Session) -> Result<Veri
 }
 
 /// `plantaod` writes its progress and its errors to our standard error.
-async fn replay(place: &Place, paper: &Path, history: &History, lang: Lang) -> Result<Depth, Failure> {
+async fn replay(place: &Place, paper: Option<&Path>, history: &History, lang: Lang) -> Result<Depth, Failure> {
     // A tool that was called by a path has its daemon beside it. Otherwise the search path has both.
     let tool = std::env::args_os().next().map(PathBuf::from).filter(|tool| tool.components().count() > 1);
     let beside = tool.map(|tool| tool.with_file_name("plantaod")).filter(|path| path.exists());
     let mut command = tokio::process::Command::new(beside.unwrap_or_else(|| "plantaod".into()));
     command.args(["verify", "--output=json", if lang == Lang::PtBr { "--lang=pt-br" } else { "--lang=en" }]);
-    command.args(["--from", &place.to_string(), "--history", &history.id.to_string(), "--recovery-file"]).arg(paper);
+    command.args(["--from", &place.to_string(), "--history", &history.id.to_string()]);
+    match paper {
+        Some(file) => command.arg("--recovery-file").arg(file),
+        None => command.arg("--ask-paper"),
+    };
     let running = command.stdout(Stdio::piped()).kill_on_drop(true).spawn().map_err(Failure::NoReplay)?;
     let ended = running.wait_with_output().await.map_err(Failure::NoReplay)?;
     Ok(match ended.status.code() {
@@ -134,7 +161,8 @@ impl Check<'_> {
         let Verification { newest, files, damaged, histories, .. } = self.found;
         let holding = self.chosen.map(|chosen| Holding::of(histories, chosen));
         let held = holding.as_ref().map_or(&[][..], |holding| &holding.periods);
-        let grant = &newest.head.grant;
+        let (grant, Beside { id, label, waiting_requests }) = (&newest.head.grant, &self.beside);
+        let paper = self.chosen.map_or(newest, |chosen| &chosen.catalogs[0]).head.paper();
         let replay = match &self.depth {
             Depth::Replayed(told) => json!({ "last_change_at": told["last_change_at"], "counts": told["counts"] }),
             _ => Value::Null,
@@ -143,15 +171,13 @@ impl Check<'_> {
             "place": self.place, "cluster_name": grant.network, "network_key": grant.network_key.to_string(),
             "periods": periods(held), "files": files, "damaged": damaged, "missing_chunks": self.missing_chunks(),
             "branches": holding::values(histories.branches()), "restore": holding.as_ref().map(Holding::value),
-            "replay": replay,
+            "replay": replay, "name": label.name, "paper": paper, "outbox_requests": waiting_requests,
         });
         let footer = self.footer(holding.as_ref(), reader);
-        Report {
-            kind: "archive_check",
-            head: Map::new(),
-            items: Items::One("check", value),
-            table: reader.pairs(&self.place, held, (Word::Cluster, grant.network.clone()), footer),
-        }
+        let mut table = reader.pairs(&self.place, held, (Word::Cluster, grant.network.clone()), footer);
+        let name = label.name.as_ref().zip(*id).map(|(name, id)| naming::called(name, id.as_bytes()));
+        reader.add_label(&mut table, name, reader.paper(paper, label.papers.get(&paper).copied().unwrap_or(0)));
+        Report { kind: "archive_check", head: Map::new(), items: Items::One("check", value), table }
     }
 
     fn footer(&self, holding: Option<&Holding>, reader: &Reader<'_>) -> Vec<String> {
@@ -178,6 +204,8 @@ impl Check<'_> {
             lines.extend(time.map(|time| HistorySay::Gives { time: &time }.say(lang)));
             lines.extend(holding.origin_line(reader).filter(|_| !matches!(self.depth, Depth::Names)));
         }
+        let waiting = self.beside.waiting_requests;
+        lines.extend((waiting > 0).then(|| disks::outbox_left(lang, waiting, place)));
         match &self.depth {
             Depth::Content if is_whole && holding.is_some() => {
                 lines.extend([HistorySay::WithoutPaper, HistorySay::ReplayNext { place }].map(|one| one.say(lang)));

@@ -1,5 +1,6 @@
 //! Archives and copies as tables and as JSON.
 
+use super::naming;
 use crate::escape::shell_word;
 use crate::ids;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
@@ -9,7 +10,8 @@ use plantao_client::archive::Progress;
 use plantao_proto::admin::v1::{ArchiveCopy, ArchivePeriod, ArchiveState, CopyKind, GetArchiveResponse};
 use plantao_text::archive::{ArchiveSay, ArchiveWord};
 use plantao_text::disks as say;
-use plantao_text::{Lang, Word, size, span};
+use plantao_text::erasure::ErasureWord;
+use plantao_text::{Lang, Word, keys, size, span};
 use serde_json::{Map, Value, json};
 
 /// Language and zone of the person who reads.
@@ -25,6 +27,25 @@ impl<'a> Reader<'a> {
 
     pub(crate) fn time(&self, ms: i64) -> String {
         self.zone.second(ms, self.lang)
+    }
+
+    /// What messages call a paper. `made_ms` is 0 if its date is not known.
+    pub(crate) fn paper(&self, number: u32, made_ms: i64) -> String {
+        match made_ms {
+            0 => keys::paper_without_date(self.lang, number),
+            ms => keys::paper_name(
+                self.lang,
+                number,
+                self.zone.minute(ms, self.lang).split(' ').next().unwrap_or_default(),
+            ),
+        }
+    }
+
+    /// Adds the name of a copy and its paper to the table of a report.
+    pub(super) fn add_label(&self, table: &mut Table, name: Option<String>, paper: String) {
+        let pairs =
+            name.map(|name| (Word::Name, name.into())).into_iter().chain([(ErasureWord::Paper.into(), paper.into())]);
+        table.rows.splice(1..1, Table::pairs(self.lang, pairs.collect()).rows);
     }
 
     pub(super) fn status(&self, nodes: &[&GetArchiveResponse], silent: &[String]) -> Report {
@@ -44,7 +65,7 @@ impl<'a> Reader<'a> {
                 "medium": "node", "id": node.node_id.to_string(), "place": node.node_name, "state": key,
                 "periods": periods(&node.periods), "bytes": node.bytes, "seen_at": rfc3339(node.now_ms),
                 "image_backlog_bytes": node.image_backlog_bytes, "image_backlog_ms": node.image_backlog_ms,
-                "offline": false, "automatic": false, "failure_code": null,
+                "offline": false, "automatic": false, "failure_code": null, "name": null, "paper": null,
             }));
             footer.extend(self.remarks(node));
         }
@@ -58,7 +79,9 @@ impl<'a> Reader<'a> {
             let (_, word, tone) = copy_state(copy);
             let state = Cell { text: word.say(self.lang).to_owned(), tone };
             let id = ids::hex(&copy.id).chars().take(8).collect();
-            rows.push(self.row(&copy.place, id, state, copy.period.as_slice(), copy.bytes, now_ms));
+            let place =
+                if copy.name.is_empty() { copy.place.clone() } else { format!("{}: {}", copy.name, copy.place) };
+            rows.push(self.row(&place, id, state, copy.period.as_slice(), copy.bytes, now_ms));
             values.push(copy_value(copy));
         }
         footer.extend(copies.iter().all(is_folder).then(|| ArchiveSay::NoCopies.say(self.lang)));
@@ -116,6 +139,11 @@ impl<'a> Reader<'a> {
             footer.push(ArchiveSay::DetachNext { place: &shell_word(&copy.place) }.say(self.lang));
             footer.extend(copy.automatic.then(|| say::starts_by_itself(self.lang)));
         }
+        let mut table =
+            self.pairs(&copy.place, copy.period.as_slice(), (Word::Size, size(self.lang, copy.bytes)), footer);
+        let made_ms = network.papers.iter().find(|paper| paper.number == copy.paper).map_or(0, |paper| paper.made_ms);
+        let name = (!copy.name.is_empty()).then(|| naming::called(&copy.name, &copy.id));
+        self.add_label(&mut table, name, self.paper(copy.paper, made_ms));
         Report {
             kind: "archive_attach",
             head: Map::from_iter([
@@ -123,7 +151,7 @@ impl<'a> Reader<'a> {
                 ("written_bytes".to_owned(), json!(bytes)),
             ]),
             items: Items::One("copy", copy_value(copy)),
-            table: self.pairs(&copy.place, copy.period.as_slice(), (Word::Size, size(self.lang, copy.bytes)), footer),
+            table,
         }
     }
 
@@ -228,6 +256,7 @@ fn copy_value(copy: &ArchiveCopy) -> Value {
         "periods": periods(copy.period.as_slice()), "bytes": copy.bytes, "seen_at": rfc3339(copy.seen_ms),
         "image_backlog_bytes": null, "image_backlog_ms": null,
         "offline": is_offline(copy), "automatic": copy.automatic,
+        "name": Some(&copy.name).filter(|name| !name.is_empty()), "paper": Some(copy.paper).filter(|paper| *paper != 0),
         "failure_code": (copy.failure_code != 0).then(|| format!("PLT-{:04}", copy.failure_code)),
     })
 }
@@ -242,7 +271,7 @@ pub(crate) mod samples {
 
     use super::*;
     use crate::cmd::archive::holding::Holding;
-    use crate::cmd::archive::verify::{Check, Depth};
+    use crate::cmd::archive::verify::{Beside, Check, Depth};
     use crate::golden::{MOMENT, zone};
     use plantao_client::archive::{Catalog, DAY_MS, FileKind, FileName, Grant, Head, Histories, Signer, Verification};
 
@@ -260,6 +289,8 @@ pub(crate) mod samples {
             seen_ms: MOMENT - days * DAY_MS,
             overdue: days > 31,
             kind: CopyKind::Disk.into(),
+            name: "Azul".into(),
+            paper: 1,
             ..ArchiveCopy::default()
         }
     }
@@ -330,7 +361,7 @@ pub(crate) mod samples {
             files: 11,
         };
         let chosen = found.histories.choose(None).ok();
-        Check { place: "/media/backup".into(), found: &found, chosen, depth: Depth::Content }
+        Check { place: "/media/backup".into(), found: &found, chosen, depth: Depth::Content, beside: Beside::default() }
             .report(&Reader { lang, zone: &zone() })
     }
 }

@@ -65,6 +65,8 @@ pub(crate) enum ErasureCommand {
     },
     /// Declare that a removed node's disks, or a forgotten copy, no longer exist
     Destroyed(DestroyedArgs),
+    /// Declare that a removed node or a forgotten copy was stolen or lost
+    Stolen(DestroyedArgs),
     /// Let imports bring an erased patient again
     Release {
         /// Patient
@@ -89,6 +91,12 @@ pub(crate) struct DestroyedArgs {
     yes: bool,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Fate {
+    Destroyed,
+    Stolen,
+}
+
 /// Runs one of them.
 pub(crate) async fn run(command: ErasureCommand, session: &Session) -> Result<Exit, Failure> {
     let (cluster, lang) = (session.decided_cluster()?, session.out.lang);
@@ -109,7 +117,8 @@ pub(crate) async fn run(command: ErasureCommand, session: &Session) -> Result<Ex
             session.list(&view::saved(lang, &out.display().to_string()))
         }
         ErasureCommand::LoadList { file, yes, .. } => load(file.as_deref(), yes, &cluster, session).await,
-        ErasureCommand::Destroyed(args) => destroyed(args, session).await,
+        ErasureCommand::Destroyed(args) => declare(args, Fate::Destroyed, session).await,
+        ErasureCommand::Stolen(args) => declare(args, Fate::Stolen, session).await,
         ErasureCommand::Release { patient, yes } => {
             let patient_id = ids::patient_label(&cluster, &patient).await?.to_wire();
             session.confirm_text(yes, &say::ask_release(lang, patient))?;
@@ -149,7 +158,7 @@ async fn load(file: Option<&Path>, yes: bool, cluster: &ClusterCalls, session: &
     session.list(&view::loaded(&Reader::of(session), &loaded))
 }
 
-async fn destroyed(args: DestroyedArgs, session: &Session) -> Result<Exit, Failure> {
+async fn declare(args: DestroyedArgs, fate: Fate, session: &Session) -> Result<Exit, Failure> {
     let (cluster, lang) = (session.operator_cluster()?, session.out.lang);
     let (what, text) = match args.node {
         Some(node) => (Word::Node, node),
@@ -160,10 +169,14 @@ async fn destroyed(args: DestroyedArgs, session: &Session) -> Result<Exit, Failu
         (Word::Disk, _, Ok(id)) => Place::CopyId(id.to_wire()),
         _ => pick(what, &text, &reported_places(&cluster).await?)?,
     };
-    session.confirm_text(args.yes, &say::ask_destroyed(lang, text))?;
-    let request = v1::DeclareDestroyedRequest { header: None, place: Some(place) };
+    let (action, question) = match fate {
+        Fate::Destroyed => ("erasure.destroyed", say::ask_destroyed(lang, text)),
+        Fate::Stolen => ("erasure.stolen", say::ask_stolen(lang, text)),
+    };
+    session.confirm_text(args.yes, &question)?;
+    let request = v1::DeclareDestroyedRequest { header: None, place: Some(place), stolen: fate == Fate::Stolen };
     let written = cluster.declare_destroyed(&session.header(&Write::default())?, request).await?;
-    session.list(&view::changed(lang, "erasure.destroyed", written.changed))
+    session.list(&view::changed(lang, action, written.changed))
 }
 
 /// Only reports name the nodes and copies that are out of use.
@@ -184,8 +197,11 @@ fn pick(what: Word, text: &str, places: &[ErasurePlace]) -> Result<Place, Failur
     let is_node = |place: &ErasurePlace| place.kind() == PlaceKind::Node;
     let rank = |place: &ErasurePlace| (!place.in_use, place.state() == PlaceState::Waiting);
     // `archive status` shows the first eight digits of a copy's id.
-    let is_named =
-        |place: &ErasurePlace| place.name == text || text.len() >= 8 && view::place_id(place).starts_with(text);
+    let is_named = |place: &ErasurePlace| {
+        let on_disk = place.label.rsplit_once(" (").map_or("", |(name, _)| name);
+        [&*place.name, &place.label, on_disk].contains(&text)
+            || text.len() >= 8 && view::place_id(place).starts_with(text)
+    };
     let mut named: Vec<&ErasurePlace> =
         places.iter().filter(|place| is_node(place) == (what == Word::Node) && is_named(place)).collect();
     let best = named.iter().map(|place| rank(place)).max();

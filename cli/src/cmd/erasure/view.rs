@@ -59,6 +59,7 @@ fn place_state(place: &ErasurePlace) -> (&'static str, ErasureWord, Tone) {
     match place.state() {
         PlaceState::Clean => ("clean", ErasureWord::Clean, Tone::Good),
         PlaceState::Destroyed => ("destroyed", ErasureWord::Destroyed, Tone::Plain),
+        PlaceState::Stolen => ("stolen", ErasureWord::Stolen, Tone::Bad),
         PlaceState::Waiting | PlaceState::Unspecified => ("waiting", ErasureWord::Waiting, Tone::Warn),
     }
 }
@@ -66,6 +67,11 @@ fn place_state(place: &ErasurePlace) -> (&'static str, ErasureWord, Tone) {
 /// As `erasure destroyed` takes it.
 pub(super) fn place_id(place: &ErasurePlace) -> String {
     if place.kind() == PlaceKind::Node { place.node_id.to_string() } else { ids::text(&place.copy_id) }
+}
+
+/// A node of an earlier version sends no label.
+fn label(place: &ErasurePlace) -> &str {
+    if place.label.is_empty() { &place.name } else { &place.label }
 }
 
 pub(crate) fn yes_or_no(lang: Lang, yes: bool) -> Cell {
@@ -136,7 +142,7 @@ pub(super) fn report(reader: &Reader<'_>, signed: &GetErasureReportResponse, fil
         let (_, state, tone) = place_state(place);
         vec![
             lang.word(place_kind(place).1).into(),
-            place.name.as_str().into(),
+            label(place).into(),
             place_id(place).into(),
             yes_or_no(lang, place.in_use),
             Cell { text: state.say(lang).to_owned(), tone },
@@ -155,6 +161,7 @@ pub(super) fn report(reader: &Reader<'_>, signed: &GetErasureReportResponse, fil
         json!({
             "kind": place_kind(place).0, "id": place_id(place), "name": place.name, "state": place_state(place).0,
             "since": rfc3339_if_set(place.since_ms), "in_use": place.in_use, "chunks_left": place.chunks_left,
+            "label": label(place),
         })
     };
     let written =
@@ -177,15 +184,20 @@ pub(super) fn report(reader: &Reader<'_>, signed: &GetErasureReportResponse, fil
 
 fn next_steps(lang: Lang, signed: &GetErasureReportResponse) -> Vec<String> {
     let Erasure { number, sources, .. } = signed.erasure.clone().unwrap_or_default();
-    let mut lines = vec![if signed.complete { say::complete(lang, number) } else { say::incomplete(lang, number) }];
+    let stolen = Vec::from_iter(signed.places.iter().filter(|place| place.state() == PlaceState::Stolen).map(label));
+    let mut lines = vec![match signed.complete {
+        true if stolen.is_empty() => say::complete(lang, number),
+        true => say::complete_but_stolen(lang, number, stolen.join(", ")),
+        false => say::incomplete(lang, number),
+    }];
     for place in signed.places.iter().filter(|place| place.state() == PlaceState::Waiting) {
         let is_node = place.kind() == PlaceKind::Node;
         lines.push(match (place.in_use, is_node) {
             (true, true) => say::node_waits(lang, &place.name),
-            (true, false) => say::copy_waits(lang, &place.name),
+            (true, false) => say::copy_waits(lang, label(place)),
             (false, _) => {
                 let flag = if is_node { "--node" } else { "--copy" };
-                say::unused_waits(lang, &place.name, format!("plantao erasure destroyed {flag} {}", place_id(place)))
+                say::unused_waits(lang, label(place), format!("plantao erasure destroyed {flag} {}", place_id(place)))
             }
         });
     }

@@ -71,8 +71,9 @@ async fn status(
 }
 
 async fn check_paper(file: Option<&Path>, cluster: &ClusterCalls, session: &Session) -> Result<(), Failure> {
-    let units = Units::of(&keys(cluster).await?, session);
-    units.obtain(file, &install::ask_paper(session.out.lang), None).await?;
+    let keys = keys(cluster).await?;
+    session.advise(&say::paper_in_use(session.out.lang, Reader::of(session).paper(keys.epoch, keys.paper_made_ms)));
+    Units::of(&keys, session).obtain(file, &install::ask_paper(session.out.lang), None).await?;
     session.advise(&say::paper_fits(session.out.lang));
     Ok(())
 }

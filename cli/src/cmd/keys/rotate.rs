@@ -149,6 +149,8 @@ impl Run<'_> {
         if let Some(path) = self.papers.new_file {
             session.advise(&say::paper_in_file(lang, path.display()));
         }
+        let number = super::keys(self.cluster).await?.epoch + 1;
+        session.advise(&say::write_on_paper(lang, super::Reader::of(session).paper(number, crate::when::now_ms())));
         // Also a file is read back, so that the network switches only to a passphrase that is really there.
         let new = units.obtain(self.papers.new_file, &say::ask_new(lang), Some(&proposed.rotation_id)).await?;
         self.papers.new = Some(new);

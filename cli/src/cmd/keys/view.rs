@@ -6,9 +6,9 @@ use crate::cmd::erasure::view::wait;
 use crate::ids;
 use crate::output::{Cell, Items, Report, Table};
 use crate::when::rfc3339_if_set;
-use plantao_proto::public::v1::{KeyHolder, Keys, Rotation, RotationCause, RotationStage};
+use plantao_proto::public::v1::{KeyHolder, Keys, OutdatedCopy, Rotation, RotationCause, RotationStage};
 use plantao_text::erasure::ErasureWord;
-use plantao_text::{Lang, Word, keys as say, protect};
+use plantao_text::{Word, keys as say, protect};
 use serde_json::{Map, Value, json};
 
 /// The digits that operator and manager compare.
@@ -55,6 +55,7 @@ pub(super) fn status(reader: &Reader<'_>, keys: &Keys, stick: Option<&Stick>, ex
     };
     let mut fields: Vec<(Word, Cell)> = vec![
         (ErasureWord::Epoch.into(), keys.epoch.to_string().into()),
+        (ErasureWord::Paper.into(), reader.paper(keys.epoch, keys.paper_made_ms).into()),
         (ErasureWord::PaperChecked.into(), reader.zone.minute_if_set(keys.paper_checked_ms, lang).into()),
         (Word::Nodes, keys.units.iter().map(unit).collect::<Vec<_>>().join(", ").into()),
     ];
@@ -66,7 +67,7 @@ pub(super) fn status(reader: &Reader<'_>, keys: &Keys, stick: Option<&Stick>, ex
             (Word::State, stage(rotation).1.say(lang).into()),
             (Word::Start, reader.zone.minute(rotation.proposed_ms, lang).into()),
         ]);
-        footer.extend(next_steps(lang, keys, rotation, stick));
+        footer.extend(next_steps(reader, keys, rotation, stick));
     }
     footer.extend(expired.iter().map(|name| protect::renew_after_rotation(lang, name)));
     let authority = stick.map(|stick| match stick {
@@ -86,9 +87,10 @@ pub(super) fn status(reader: &Reader<'_>, keys: &Keys, stick: Option<&Stick>, ex
     }
 }
 
-fn next_steps(lang: Lang, keys: &Keys, rotation: &Rotation, stick: Option<&Stick>) -> Vec<String> {
+fn next_steps(reader: &Reader<'_>, keys: &Keys, rotation: &Rotation, stick: Option<&Stick>) -> Vec<String> {
+    let lang = reader.lang;
     let step = match rotation.stage() {
-        RotationStage::Done => return checklist(lang, keys, rotation, stick),
+        RotationStage::Done => return checklist(reader, keys, rotation, stick),
         RotationStage::Cancelled | RotationStage::Unspecified => return Vec::new(),
         RotationStage::AwaitsPaper => return vec![say::awaits_paper(lang)],
         RotationStage::AwaitsManager => {
@@ -100,7 +102,21 @@ fn next_steps(lang: Lang, keys: &Keys, rotation: &Rotation, stick: Option<&Stick
     [step].into_iter().chain((rotation.cause() != RotationCause::PaperLost).then(|| say::keep_both(lang))).collect()
 }
 
-fn checklist(lang: Lang, keys: &Keys, rotation: &Rotation, stick: Option<&Stick>) -> Vec<String> {
+/// Each with the paper that it needs. A node of an earlier version knows only their places.
+fn outdated(reader: &Reader<'_>, rotation: &Rotation) -> Vec<String> {
+    let with_paper = |copy: &OutdatedCopy| match copy.paper {
+        0 => copy.label.clone(),
+        paper => format!("{}: {}", copy.label, reader.paper(paper, copy.paper_made_ms)),
+    };
+    if rotation.outdated.is_empty() {
+        rotation.outdated_copies.clone()
+    } else {
+        rotation.outdated.iter().map(with_paper).collect()
+    }
+}
+
+fn checklist(reader: &Reader<'_>, keys: &Keys, rotation: &Rotation, stick: Option<&Stick>) -> Vec<String> {
+    let lang = reader.lang;
     let mut lines = Vec::from_iter(stick.map(|stick| match stick {
         Stick::Unknown | Stick::NeedsFormerPaper => say::stick_pending(lang),
         Stick::Missing => say::stick_missing(lang),
@@ -114,10 +130,10 @@ fn checklist(lang: Lang, keys: &Keys, rotation: &Rotation, stick: Option<&Stick>
         left.push(if is_new { say::carry_over(lang) } else { say::change_root(lang) });
         left.extend([say::change_mail(lang), say::change_bucket(lang), say::change_key_files(lang)]);
     }
-    let (people, nodes, copies) = (keys.exposed_person_ids.len(), &rotation.unpurged_nodes, &rotation.outdated_copies);
+    let (people, nodes, copies) = (keys.exposed_person_ids.len(), &rotation.unpurged_nodes, outdated(reader, rotation));
     left.extend((people > 0).then(|| say::reset_people(lang, people)));
     left.extend((!nodes.is_empty()).then(|| say::nodes_purge(lang, nodes.join(", "))));
-    left.extend((!copies.is_empty()).then(|| say::attach_outdated(lang, copies.join(", "))));
+    left.extend((!copies.is_empty()).then(|| say::attach_outdated(lang, copies.join("; "))));
     left.extend((copies.is_empty() && !rotation.has_new_copy).then(|| say::attach_one(lang)));
     left.extend((!rotation.has_passed_drill).then(|| say::run_drill(lang)));
     lines.extend((!left.is_empty()).then(|| say::checklist(lang)));
@@ -149,6 +165,7 @@ fn value(keys: &Keys, stick: Option<&Stick>) -> Value {
     };
     json!({
         "epoch": keys.epoch,
+        "paper_made_at": rfc3339_if_set(keys.paper_made_ms),
         "paper_checked_at": rfc3339_if_set(keys.paper_checked_ms),
         "paper_check_due": keys.paper_check_due,
         "units": keys.units.iter().map(unit).collect::<Vec<_>>(),
@@ -163,6 +180,7 @@ pub(crate) mod samples {
 
     use super::*;
     use crate::golden::{MOMENT, id, zone};
+    use plantao_text::Lang;
 
     fn keys(stage: RotationStage) -> Keys {
         let unit = |(node_id, name): (u64, &str)| KeyHolder {
@@ -206,7 +224,9 @@ pub(crate) mod samples {
     #[test]
     fn the_old_paper_may_go_only_when_nothing_needs_it() {
         let says_destroy = |rotation: Rotation, stick: Option<&Stick>| {
-            next_steps(Lang::En, &Keys::default(), &rotation, stick).concat().contains("destroy")
+            next_steps(&Reader { lang: Lang::En, zone: &crate::golden::zone() }, &Keys::default(), &rotation, stick)
+                .concat()
+                .contains("destroy")
         };
         let stage = RotationStage::Done.into();
         let free = || Rotation { stage, has_new_copy: true, has_passed_drill: true, ..Rotation::default() };

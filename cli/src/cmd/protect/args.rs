@@ -119,6 +119,9 @@ pub(crate) struct Sources {
     /// A Firebird database to dump, by its path or alias; may be repeated
     #[arg(long, value_name = "DATABASE")]
     pub(super) firebird: Vec<String>,
+    /// A link or a mount point whose files a complete backup may lack; may be repeated
+    #[arg(long, value_name = "PATH")]
+    pub(super) omit: Vec<String>,
 }
 
 /// What every command that prints passwords takes.

@@ -26,7 +26,7 @@ use handover::{Unit, find_page};
 use plantao_proto::public::v1::{self, BackupState, Computer};
 use plantao_text::protect::{self as say, ProtectWord};
 use plantao_text::{Word, size, span};
-use script::Access;
+use script::{Access, Choice};
 use std::os::fd::AsFd as _;
 use std::os::unix::fs::PermissionsExt as _;
 use view::Change;
@@ -145,7 +145,13 @@ impl Run<'_> {
             None => {}
         }
         let access = Access { as_of_ms, ..handover::obtain((name, server), delivery.wait_ms, cluster, session).await? };
-        self.print(&access, &access.restorer((delivery.os, lang)))?;
+        let snapshots = cluster.snapshots(name, as_of_ms.unwrap_or(0)).await?;
+        snapshots
+            .iter()
+            .flat_map(|found| view::choice(&Reader::of(session), found))
+            .for_each(|line| session.advise(&line));
+        let choice = snapshots.as_ref().map_or_else(Choice::by_restic, Choice::of);
+        self.print(&access, &access.restorer((delivery.os, lang), &choice), Some(&choice))?;
         session.advise(&say::run_restore(lang));
         Ok(Exit::Done)
     }
@@ -221,7 +227,7 @@ impl Run<'_> {
 
     fn print_installer(&self, access: &Access, os: Os, list: &str, every_ms: u64) -> Result<Exit, Failure> {
         let (session, lang) = (self.session, self.session.out.lang);
-        self.print(access, &access.installer((os, lang), list, every_ms))?;
+        self.print(access, &access.installer((os, lang), list, every_ms), None)?;
         if list.is_empty() {
             session.advise(&say::no_sources(lang));
         }
@@ -232,10 +238,14 @@ impl Run<'_> {
         Ok(Exit::Done)
     }
 
-    fn print(&self, access: &Access, script: &str) -> Result<(), Failure> {
+    fn print(&self, access: &Access, script: &str, choice: Option<&Choice>) -> Result<(), Failure> {
         make_output_private();
         let out = &self.session.out;
-        if out.format.is_json() { out.report(&view::access(access, script)) } else { out.raw(script.as_bytes()) }
+        if out.format.is_json() {
+            out.report(&view::access(access, script, choice))
+        } else {
+            out.raw(script.as_bytes())
+        }
     }
 }
 

@@ -69,7 +69,7 @@ pub(crate) fn list(lang: Lang) -> Report {
 }
 
 pub(crate) fn added(_: Lang) -> Report {
-    view::access(&access(), "#!/bin/sh\n…\n")
+    view::access(&access(), "#!/bin/sh\n…\n", None)
 }
 
 pub(crate) fn pruning(lang: Lang) -> Report {

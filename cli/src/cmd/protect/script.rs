@@ -6,7 +6,8 @@
 use super::args::{Os, Sources};
 use crate::escape;
 use crate::failure::Failure;
-use plantao_proto::public::v1::{ComputerSecrets, RepositoryServer};
+use crate::ids::hex;
+use plantao_proto::public::v1::{ComputerSecrets, ComputerSnapshot, ListSnapshotsResponse, RepositoryServer};
 use plantao_text::Lang;
 
 const DAY_MINUTES: u64 = 24 * 60;
@@ -14,6 +15,35 @@ const DAY_MINUTES: u64 = 24 * 60;
 const EVENING: &str = "20:00";
 /// Windows PowerShell reads a file without it in the computer's code page, which would change every path with an accent.
 const BYTE_ORDER_MARK: char = '\u{feff}';
+/// A backup that fails is started so often.
+const STARTS_MAX: u64 = 6;
+const PAUSE_SECONDS_MAX: u64 = 10 * 60;
+/// Shorter than a working day, so that the failures of a morning do not use up the starts of the evening.
+const STARTS_WINDOW_SECONDS_MAX: u64 = 8 * 3_600;
+
+/// The snapshots that a restore offers, by restic's ids.
+pub(super) struct Choice {
+    /// Empty if none is complete.
+    pub(super) complete: String,
+    pub(super) newer_incomplete: Vec<String>,
+}
+
+impl Choice {
+    pub(super) fn of(found: &ListSnapshotsResponse) -> Self {
+        let complete = found.last_complete.as_ref().map(|one| hex(&one.id)).unwrap_or_default();
+        Self { complete, newer_incomplete: found.newer_incomplete.iter().map(short_id).collect() }
+    }
+
+    /// A node of an earlier version cannot name a snapshot.
+    pub(super) fn by_restic() -> Self {
+        Self { complete: "latest".to_owned(), newer_incomplete: Vec::new() }
+    }
+}
+
+/// As restic shows it.
+pub(super) fn short_id(snapshot: &ComputerSnapshot) -> String {
+    hex(snapshot.id.get(..4).unwrap_or_default())
+}
 
 /// What restic needs to open the repository of a computer.
 pub(super) struct Access {
@@ -38,23 +68,28 @@ impl Access {
             Os::Linux => (include_str!("templates/install.sh"), include_str!("templates/program.sh")),
             Os::Windows => (include_str!("templates/install.ps1"), include_str!("templates/program.ps1")),
         };
-        let (program, (calendar, trigger)) = (self.render(program, lang, &[]), schedule(every_ms));
+        let ((calendar, trigger), [starts, pause, window]) =
+            (schedule(every_ms), repeats(every_ms).map(|it| it.to_string()));
+        let repeats = [("STARTS", &*starts), ("PAUSE", &pause), ("WINDOW", &window)];
+        let program = self.render(program, lang, &repeats);
         let more = [("SOURCES", list), ("PROGRAM", &program), ("CALENDAR", &calendar), ("TRIGGER", &trigger)];
-        as_file(os, self.render(installer, lang, &more))
+        as_file(os, self.render(installer, lang, &[&more[..], &repeats].concat()))
     }
 
     /// The script that brings a backup back.
-    pub(super) fn restorer(&self, (os, lang): (Os, Lang)) -> String {
+    pub(super) fn restorer(&self, (os, lang): (Os, Lang), choice: &Choice) -> String {
         let template = match os {
             Os::Linux => include_str!("templates/restore.sh"),
             Os::Windows => include_str!("templates/restore.ps1"),
         };
-        as_file(os, self.render(template, lang, &[]))
+        let more = [("COMPLETE", &*choice.complete), ("INCOMPLETE", &choice.newer_incomplete.join(" "))];
+        as_file(os, self.render(template, lang, &more))
     }
 
     fn render(&self, template: &str, lang: Lang, more: &[(&str, &str)]) -> String {
         let values = [
             ("NAME", &*self.computer),
+            ("ADDRESS", &self.server.address),
             ("URL", &format!("https://{}/restic/{}/", self.server.address, self.computer)),
             ("REPOSITORY", &self.repository()),
             ("PASSWORD", &self.secrets.restic_password),
@@ -87,11 +122,19 @@ fn is_made_of(text: &str, signs: &str) -> bool {
 
 /// One line for each source. It begins with its kind, so no line can end the block that holds the list.
 pub(super) fn list(sources: &Sources, os: Os) -> Result<String, Failure> {
-    let Sources { folder, postgres, mariadb, firebird } = sources;
+    let Sources { folder, postgres, mariadb, firebird, omit } = sources;
+    if !omit.is_empty() && folder.is_empty() {
+        let why = "the script replaces the computer's whole list, so name its folders and databases too";
+        return Err(Failure::BadValue { field: "--omit", why: why.to_owned() });
+    }
     let mut list = String::new();
-    for (field, names) in
-        [("--folder", folder), ("--postgres", postgres), ("--mariadb", mariadb), ("--firebird", firebird)]
-    {
+    for (field, names) in [
+        ("--folder", folder),
+        ("--postgres", postgres),
+        ("--mariadb", mariadb),
+        ("--firebird", firebird),
+        ("--omit", omit),
+    ] {
         let kind = field.trim_start_matches('-');
         for name in names {
             if let Some(why) = objection(kind, name, os) {
@@ -114,7 +157,7 @@ fn objection(kind: &str, name: &str, os: Os) -> Option<&'static str> {
         }
         // Windows PowerShell does not escape it in the arguments of a program.
         (_, Os::Windows) if name.contains('"') => "on Windows it cannot have a double quote",
-        ("folder", Os::Linux) if !name.starts_with('/') => {
+        ("folder" | "omit", Os::Linux) if !name.starts_with('/') => {
             "a folder on Linux needs its whole path, such as /srv/exames; for Windows, add --os windows"
         }
         ("folder", Os::Windows) if !is_whole_on_windows => {
@@ -141,6 +184,14 @@ fn schedule(every_ms: u64) -> (String, String) {
         minutes if minutes < 7 * DAY_MINUTES => (EVENING.to_owned(), format!("-Daily -At '{EVENING}'")),
         _ => (format!("Fri {EVENING}"), format!("-Weekly -DaysOfWeek Friday -At '{EVENING}'")),
     }
+}
+
+/// The starts that a failing backup gets, the seconds between two, and the seconds for which they count. All of them fit into
+/// half a period, so that the next period begins afresh.
+fn repeats(every_ms: u64) -> [u64; 3] {
+    let half_period = if every_ms == 0 { u64::MAX } else { (every_ms / 2_000).max(30) };
+    let window = half_period.min(STARTS_WINDOW_SECONDS_MAX);
+    [STARTS_MAX, (window / (2 * STARTS_MAX)).min(PAUSE_SECONDS_MAX), window]
 }
 
 fn as_file(os: Os, script: String) -> String {
@@ -185,7 +236,7 @@ mod tests {
     #[test]
     fn no_mark_of_a_template_is_left_in_a_script() {
         for form in [Os::Linux, Os::Windows].into_iter().flat_map(|os| [(os, Lang::PtBr), (os, Lang::En)]) {
-            for script in [access().installer(form, "", 0), access().restorer(form)] {
+            for script in [access().installer(form, "", 0), access().restorer(form, &Choice::by_restic())] {
                 let is_key = |part: &&str| !part.is_empty() && part.chars().all(|c| c.is_ascii_uppercase() || c == '_');
                 assert_eq!(script.split('@').find(is_key), None, "{form:?}");
                 assert!(!script.contains("{{") && !script.contains("}}"), "{form:?}");
@@ -222,5 +273,6 @@ mod tests {
         let calendars = [0, 25, 60, 7 * 60, 24 * 60, 72 * 60, 30 * 24 * 60].map(|minutes| schedule(minutes * 60_000).0);
         assert_eq!(calendars, ["20:00", "*:0/20", "0/1:00", "0/6:00", "20:00", "20:00", "Fri 20:00"]);
         assert_eq!(schedule(1_000).0, "*:0/1");
+        assert_eq!([0, 3_600_000].map(repeats), [[6, 600, 28_800], [6, 150, 1_800]]);
     }
 }

@@ -1,18 +1,17 @@
 //! Computers as tables and as JSON, with what to do about each.
 
-use super::script::Access;
+use super::script::{Access, Choice, short_id};
 use crate::cmd::archive::view::Reader;
 use crate::ids;
 use crate::output::json::list_head;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::when::rfc3339_if_set;
-use plantao_proto::public::v1::{BackupState, Computer, ListComputersResponse};
+use plantao_proto::public::v1::{BackupState, Computer, ListComputersResponse, ListSnapshotsResponse};
 use plantao_text::protect::{self as say, ProtectWord};
 use plantao_text::{Lang, Word, size, span};
 use serde_json::{Map, Value, json};
 
-/// Every backup of a month, then fewer. Each rule counts time and not snapshots, so fake snapshots push out no recent one.
-const POLICY: &str = "--keep-within 30d --keep-within-weekly 6m --keep-within-monthly 2y";
+const DAY_MS: i64 = 24 * 3_600_000;
 
 /// What a command did to a computer.
 #[derive(Clone, Copy, Debug)]
@@ -53,14 +52,17 @@ pub(super) fn changed(reader: &Reader<'_>, computer: &Computer, change: Change) 
             ("protect.set", is_changed, Vec::from_iter(lines))
         }
         Change::Prune => {
+            let policy = policy(computer);
             let lines = vec![
                 say::on_computer(lang, name),
                 say::look_at_snapshots(lang),
                 command("restic snapshots"),
                 say::try_policy(lang),
-                command(&format!("restic forget {POLICY} --dry-run")),
+                command(&format!("restic forget {policy} --dry-run")),
                 say::then_prune(lang),
-                command(&format!("restic forget {POLICY} --prune")),
+                // With `forget --prune`, restic may prune the data of a snapshot that the network did not let it delete.
+                command(&format!("restic forget {policy}")),
+                command("restic prune"),
                 say::on_windows(lang, &program, on_windows),
                 say::may_undelete(lang, name),
             ];
@@ -96,14 +98,39 @@ pub(super) fn changed(reader: &Reader<'_>, computer: &Computer, change: Change) 
     Report { kind: "computer_change", head, items: Items::One("computer", value(computer)), table }
 }
 
+/// Every backup of a month, then fewer. Each rule counts time and not snapshots, so fake snapshots push out no recent one.
+/// restic counts from its newest snapshot, so the month grows until it includes the last protected one. Without the grouping,
+/// the snapshots of an earlier list of folders would never age.
+fn policy(computer: &Computer) -> String {
+    let behind_ms =
+        if computer.last_protected_ms == 0 { 0 } else { computer.last_backup_ms - computer.last_protected_ms };
+    let days = (behind_ms / DAY_MS + 2).max(30);
+    format!("--group-by host --keep-within {days}d --keep-within-weekly 6m --keep-within-monthly 2y")
+}
+
+/// Which snapshot the script of a restore takes, and which it passes over.
+pub(super) fn choice(reader: &Reader<'_>, found: &ListSnapshotsResponse) -> Vec<String> {
+    let lang = reader.lang;
+    let taken = match &found.last_complete {
+        Some(one) => say::takes_snapshot(lang, short_id(one), time(reader, one.arrived_at_ms)),
+        None => say::nothing_complete(lang),
+    };
+    let newer = found.newer_incomplete.iter();
+    std::iter::once(taken)
+        .chain(newer.map(|one| say::is_incomplete(lang, short_id(one), time(reader, one.arrived_at_ms))))
+        .collect()
+}
+
 /// Only for programs: people get the script itself.
-pub(super) fn access(access: &Access, script: &str) -> Report {
+pub(super) fn access(access: &Access, script: &str, choice: Option<&Choice>) -> Report {
     let head = [
         ("computer", json!(access.computer)),
         ("node", json!(access.server.node)),
         ("repository", json!(access.repository())),
         ("password", json!(access.secrets.restic_password)),
         ("ca_pem", json!(access.server.ca_pem)),
+        ("snapshot", json!(choice.map(|choice| &choice.complete).filter(|id| !id.is_empty()))),
+        ("incomplete_snapshots", json!(choice.map_or(&[][..], |choice| &choice.newer_incomplete))),
     ];
     let head: Map<_, _> = head.into_iter().map(|(key, value)| (key.to_owned(), value)).collect();
     Report { kind: "computer_access", head, items: Items::One("script", script.into()), table: Table::default() }

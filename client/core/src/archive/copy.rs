@@ -275,6 +275,17 @@ impl ArchiveCopy {
         Ok(())
     }
 
+    /// Copies those chunks that have turned up again, of some that an operator has accepted as lost. The others do not count.
+    ///
+    /// # Errors
+    /// The place or the node fails.
+    pub async fn add_lost_chunks(&mut self, ids: &[[u8; 32]], from: &dyn Files) -> Result<(), Error> {
+        let missing_chunks = self.progress.missing_chunks;
+        self.add_chunks(ids, from, &|_| ()).await?;
+        self.progress.missing_chunks = missing_chunks;
+        Ok(())
+    }
+
     /// Copies chunks that may take days, or may not fit. If the copy lacks any, it first gets its head, which counts them as
     /// missing until [`Self::commit`].
     ///

@@ -125,6 +125,11 @@ pub struct Head {
 }
 
 impl Head {
+    /// The number of the paper that opens it. Each rotation makes the next one.
+    pub fn paper(&self) -> u32 {
+        u32::try_from(self.former_keys.len() + 1).unwrap_or(u32::MAX)
+    }
+
     /// The key with which the network began. All heads of one network state the same.
     pub fn first_key(&self) -> PublicKey {
         self.former_keys.first().copied().unwrap_or(self.grant.network_key)

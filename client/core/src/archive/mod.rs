@@ -24,6 +24,7 @@ mod history;
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod history_tests;
+mod label;
 mod lineage;
 mod name;
 mod place;
@@ -42,6 +43,7 @@ pub use copy_id::COPY_ID_FILE;
 pub use erasures::{ErasedKey, ErasureList};
 pub use head::{Grant, Head, SignedGrant};
 pub use history::{Gap, Histories, History, Undecided};
+pub use label::Label;
 pub use lineage::{Fork, HistoryId};
 pub use name::{FileKind, FileName, chunk_path, parse_chunk_path};
 pub use place::{Entry, Files, Place, enclosing_copy, names_a_bucket};

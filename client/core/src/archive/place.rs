@@ -115,6 +115,17 @@ impl Place {
         Ok(!self.is_bucket() && self.read("identity").await?.is_some())
     }
 
+    /// If this is a node's data directory: the requests in its outbox, which no archive has.
+    ///
+    /// # Errors
+    /// The place fails.
+    pub async fn waiting_requests(&self) -> Result<usize, Error> {
+        if !self.is_data_directory().await? {
+            return Ok(0);
+        }
+        Ok(self.list("outbox").await?.keys().filter(|path| path.ends_with(".request")).count())
+    }
+
     /// Whether it is a bucket.
     pub fn is_bucket(&self) -> bool {
         names_a_bucket(&self.name)

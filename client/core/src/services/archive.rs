@@ -35,6 +35,8 @@ admin_calls! {
     return_chunk(ReturnChunkRequest) -> ReturnChunkResponse, PIECE_TIMEOUT;
     /// Ends the wait for the images that a restore has left on the copy.
     end_image_wait{EndImageWaitRequest} -> EndImageWaitResponse, ORDER_TIMEOUT;
+    /// Accepts that chunks are lost, so that they fail no later backup.
+    give_up_chunks(GiveUpChunksRequest) -> GiveUpChunksResponse, ORDER_TIMEOUT;
     /// Records what a copy holds, or forgets it.
     note_copy(NoteCopyRequest) -> NoteCopyResponse, ORDER_TIMEOUT;
     /// Records that a backup failed, or that a disk was plugged in or unplugged.

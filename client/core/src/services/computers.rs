@@ -35,6 +35,8 @@ writes! {
 reads! {
     /// All computers with the state of their backups, and the pages that serve restic.
     list_computers(ComputerServiceClient, ListComputersRequest) -> v1::ListComputersResponse;
+    /// A computer's last complete snapshot, and the incomplete ones after it.
+    list_snapshots(ComputerServiceClient, ListSnapshotsRequest) -> v1::ListSnapshotsResponse;
     /// Tells the network where restic reaches a page.
     offer_repositories(RepositoryServiceClient, OfferRepositoriesRequest) -> v1::OfferRepositoriesResponse;
     /// One page of a repository's files of one kind.
@@ -47,6 +49,8 @@ reads! {
     delete_repository_file(RepositoryServiceClient, DeleteRepositoryFileRequest) -> v1::DeleteRepositoryFileResponse;
     /// Reports that a computer's script has failed.
     report_failed_backup(RepositoryServiceClient, ReportFailedBackupRequest) -> v1::ReportFailedBackupResponse;
+    /// Reports that a snapshot leaves nothing out.
+    report_complete_backup(RepositoryServiceClient, ReportCompleteBackupRequest) -> v1::ReportCompleteBackupResponse;
 }
 
 impl Cluster {

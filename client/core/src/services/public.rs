@@ -237,6 +237,8 @@ reads! {
     undo_import(ImportServiceClient, UndoImportRequest) -> v1::UndoImportResponse;
     /// Leaves items of an import for a person to decide. It is retried like a read, because a repetition is harmless.
     hold_items(ImportServiceClient, HoldItemsRequest) -> v1::HoldItemsResponse;
+    /// Says where another network had imported items from. A repetition is harmless.
+    note_origins(ImportServiceClient, NoteOriginsRequest) -> v1::NoteOriginsResponse;
     /// Ends the wait of held items. It is retried like a read too.
     settle_held(ImportServiceClient, SettleHeldRequest) -> v1::SettleHeldResponse;
     /// One page of the items that wait.

@@ -20,9 +20,14 @@ use crate::{fhir, media};
 use part::{Meter, Opener, Part, Reading};
 use paths::Paths;
 use std::fs::File;
-use std::io::{self, Write};
+use std::io::{self, BufRead as _, Read as _, Write};
 use std::ops::ControlFlow;
 use std::path::PathBuf;
+
+/// See [`Export::carried`].
+pub const CARRIED_FILE: &str = "carried.ndjson";
+/// A held record in Base64 is the longest.
+const CARRIED_LINE_BYTES_MAX: u64 = 1 << 20;
 
 /// How an export is read.
 #[derive(Clone, Default)]
@@ -125,7 +130,8 @@ impl Export {
         self.parts.iter().any(|part| matches!(&part.reading, Reading::Table(it) if it.table.is_of_refused_rows()))
     }
 
-    /// Visits the patients whom a table names on the wanted lines, also if the table or those rows are not read.
+    /// Visits the patients whom a table names on the wanted lines, also if the table or those rows are not read, and those of a
+    /// FHIR file of which nothing is read.
     pub fn patients_named(
         &self,
         part: u32,
@@ -140,7 +146,47 @@ impl Export {
             // The table is reported already, and a file that has changed names nobody.
             let _ =
                 opener.with_rows(source, listing.sheet, &mut |rows| listing.table.each_patient(rows, is_wanted, visit));
+        } else if let Some(Part { source: Some(source), reading: Reading::Fhir(standard), .. }) =
+            self.parts.get(part as usize)
+        {
+            let mut sink = |_, entry: Entry| entry.unread_for.into_iter().try_for_each(&mut *visit);
+            let (meter, limits) = (Meter::silent(), &self.limits);
+            let text = Opener { limits, meter: &meter }.text(source);
+            let _ = text.and_then(|mut text| self.fhir.read(part, *standard, &mut text, &mut sink));
         }
+    }
+
+    /// The part that says what a network brings along besides its items, if this is the output of `plantaod extract`.
+    pub fn carried(&self) -> Option<u32> {
+        let is_carried = |outline: &Outline| {
+            outline.verdict == Verdict::Ignored(Fault::SecondView.into())
+                && outline.name.rsplit('/').next() == Some(CARRIED_FILE)
+        };
+        (0..).zip(&self.outlines).find(|(_, outline)| is_carried(outline)).map(|(part, _)| part)
+    }
+
+    /// Visits the lines of a part, each with its number.
+    ///
+    /// # Errors
+    /// The file cannot be read as it was, or has a line that is too long.
+    pub fn lines(&self, part: u32, visit: &mut dyn FnMut(u32, &[u8]) -> ControlFlow<()>) -> Result<(), Interrupted> {
+        let failed = |fault| Interrupted { part, fault };
+        let source =
+            self.parts.get(part as usize).and_then(|part| part.source.as_ref()).ok_or(failed(Fault::NoFile))?;
+        let (meter, mut line) = (Meter::silent(), Vec::new());
+        let mut text =
+            Opener { limits: &self.limits, meter: &meter }.text(source).map_err(|_| failed(Fault::Changed))?;
+        for number in 1.. {
+            line.clear();
+            match (&mut text).take(CARRIED_LINE_BYTES_MAX).read_until(b'\n', &mut line) {
+                Ok(0) => break,
+                Ok(bytes) if bytes as u64 == CARRIED_LINE_BYTES_MAX => return Err(failed(Fault::Damaged)),
+                Ok(_) if visit(number, &line).is_break() => break,
+                Ok(_) => {}
+                Err(_) => return Err(failed(Fault::Changed)),
+            }
+        }
+        Ok(())
     }
 
     /// Hands the entries of one phase to `take`, part after part, until it breaks.

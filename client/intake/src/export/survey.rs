@@ -258,7 +258,10 @@ impl Parts<'_> {
 /// Whether a resource stands near the beginning of a file. A damaged line of any length that is allowed may come before it.
 fn mentions_fhir(file: &Found) -> bool {
     let head = file.source.as_ref().and_then(|source| source.head(2 * LINE_BYTES_MAX as u64).ok());
-    head.is_some_and(|head| text::decode(&head).contains("\"resourceType\""))
+    let is_fhir = |text: String| {
+        text.contains("\"resourceType\"") || (text.contains("\"reference\"") && text.contains("\"Patient/"))
+    };
+    head.is_some_and(|head| is_fhir(text::decode(&head)))
 }
 
 fn outline(name: &str, format: Format, verdict: Verdict) -> Outline {

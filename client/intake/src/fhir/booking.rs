@@ -10,6 +10,8 @@ use crate::values::{self, DateOrder, SERVICE_CHARS_MAX};
 use bytes::Bytes;
 use jiff::SignedDuration;
 
+/// The extension by which `plantaod extract` says that the patient has promised to come.
+pub const CONFIRMED_URL: &str = "urn:plantao:confirmed";
 /// The participants of one booking that are read.
 const PARTICIPANTS_MAX: usize = 64;
 
@@ -22,6 +24,7 @@ pub(super) fn booking(
     let fields = &resource.fields;
     let id = resource.id()?;
     let status = match fields.text("status").as_ref() {
+        "booked" if resource.extension(CONFIRMED_URL).is_some() => Status::Confirmed,
         "" | "waitlist" => Status::Booked,
         word => values::status(word).ok_or(Fault::Status)?,
     };

@@ -26,17 +26,20 @@ mod split;
 mod tests;
 mod wording;
 
+pub use booking::CONFIRMED_URL;
 pub use consent::PURPOSE_SYSTEM;
+pub use record::WRITTEN_URL;
 pub use reference::{is_cpf_system, referenced_id};
 pub use resource::is_fhir_id;
 
 use crate::fault::{Fault, Problem};
-use crate::item::{Entry, Item, Phase, Place};
+use crate::item::{Entry, Item, Phase, Place, Who};
 use crate::{APPOINTMENT_DOCUMENT_BYTES_MAX, DOCUMENT_BYTES_MAX, Sink};
 use bytes::Bytes;
 use index::Index;
 use resource::Resource;
 use split::Broken;
+use std::collections::HashMap;
 use std::io::{self, BufRead};
 use std::ops::ControlFlow;
 
@@ -44,7 +47,13 @@ use std::ops::ControlFlow;
 #[derive(Default)]
 pub(crate) struct Reader {
     index: Index,
+    /// For each file, the ids of the patients whose `fullUrl` ends in another id. A damaged resource may refer to them by it.
+    called: HashMap<(u32, String), Vec<String>>,
 }
+
+/// Of all files, and of one id: some programs use the same `fullUrl` in every Bundle.
+const CALLED_MAX: usize = 500_000;
+const NAMESAKES_MAX: usize = 32;
 
 /// What the first reading of a file found.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -68,6 +77,7 @@ impl Reader {
         let mut surveyed = Surveyed::default();
         each_resource(part, standard, text, sink, &mut |resource, place, sink| {
             self.index.remember(resource);
+            self.remember_call(part, resource);
             surveyed.resources = surveyed.resources.saturating_add(1);
             if is_passed_over(resource) {
                 surveyed.passed_over = surveyed.passed_over.saturating_add(1);
@@ -85,9 +95,25 @@ impl Reader {
         text: &mut dyn BufRead,
         sink: Sink<'_>,
     ) -> io::Result<()> {
-        each_resource(part, standard, text, sink, &mut |resource, place, sink| {
+        let mut sink = |phase, mut entry: Entry| {
+            let meant = entry.unread_for.iter().filter_map(|who| self.called.get(&(part, who.id.clone()))).flatten();
+            let meant = Vec::from_iter(meant.map(|id| Who { id: id.clone(), ..Who::default() }));
+            entry.unread_for.extend(meant);
+            sink(phase, entry)
+        };
+        each_resource(part, standard, text, &mut sink, &mut |resource, place, sink| {
             if is_passed_over(resource) { ControlFlow::Continue(()) } else { self.hand_on(resource, place, sink) }
         })
+    }
+
+    fn remember_call(&mut self, part: u32, resource: &Resource<'_>) {
+        if let ("Patient", Some(call)) = (resource.kind.as_ref(), referenced_id(resource.full_url, "Patient"))
+            && let Some(id) = resource.id().ok().filter(|id| id != call && is_fhir_id(call))
+            && self.called.len() < CALLED_MAX
+        {
+            let ids = self.called.entry((part, call.to_owned())).or_default();
+            ids.extend((ids.len() < NAMESAKES_MAX).then_some(id));
+        }
     }
 
     fn hand_on(&self, resource: &Resource<'_>, place: Place, sink: Sink<'_>) -> ControlFlow<()> {
@@ -105,6 +131,11 @@ impl Reader {
         }
         // A part of a record could mislead, so the whole one in its attachment replaces it.
         let is_replaced = fitted.is_abridged && !attachments.is_empty() && matches!(item, Ok(Item::Record(_)));
+        // A chart lists no allergy that is only an attachment, so it must warn.
+        let (item, is_replaced) = match is_replaced && resource.kind == "AllergyIntolerance" {
+            true => (Err(Fault::DocumentTooLarge { bytes: resource.document().len(), max: bytes_max }), false),
+            false => (item, is_replaced),
+        };
         if !is_replaced {
             let is_missed = item.is_err() && phase == Phase::Records && resource.kind != "Consent";
             let unread_for = if is_missed { record::patients_named(resource, &self.index) } else { Vec::new() };

@@ -7,9 +7,12 @@ use super::resource::{Resource, concept_codes, start_of};
 use super::split::compact;
 use crate::DOCUMENT_BYTES_MAX;
 use crate::fault::{Fault, Problem};
-use crate::item::{Record, Who};
+use crate::item::{Mention, Record, Who};
 use bytes::Bytes;
 use std::borrow::Cow;
+
+/// The extension in which `plantaod extract` says when, in which unit and by whom a record was written: `at`, `unit` and `by`.
+pub const WRITTEN_URL: &str = "urn:plantao:written";
 
 /// The members that name a resource's patient. The first one that is there counts.
 const PATIENT_MEMBERS: [&str; 5] = ["subject", "patient", "beneficiary", "for", "individual"];
@@ -84,7 +87,7 @@ pub(super) fn record(
     set_aside: &mut Vec<Problem>,
 ) -> Result<Record, Fault> {
     let (id, patient) = (resource.id()?, patient_of(resource, index)?);
-    let date = first_date(&resource.fields);
+    let date = written(resource, "at", "valueInstant").or_else(|| first_date(&resource.fields));
     let authored = date.as_deref().and_then(start_of);
     if date.is_some() && authored.is_none() {
         set_aside.push(Fault::BadDate.into());
@@ -93,6 +96,7 @@ pub(super) fn record(
     let document = with_drug_name(resource, index, &document).unwrap_or(document);
     Ok(Record {
         visit: None,
+        unit: written(resource, "unit", "valueString").map(|unit| Mention::Id(unit.into_owned())),
         id,
         patient,
         kind,
@@ -100,6 +104,12 @@ pub(super) fn record(
         is_entered_in_error: is_entered_in_error(&resource.fields),
         document,
     })
+}
+
+fn written<'a>(resource: &Resource<'a>, part: &str, member: &str) -> Option<Cow<'a, str>> {
+    resource.standard?;
+    let parts = resource.extension(WRITTEN_URL)?.get("extension").items();
+    parts.into_iter().find(|one| one.get("url").text() == part).map(|one| one.get(member).text())
 }
 
 fn first_date<'a>(fields: &Object<'a>) -> Option<Cow<'a, str>> {

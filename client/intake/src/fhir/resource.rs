@@ -30,6 +30,10 @@ pub(super) struct Resource<'a> {
 }
 
 impl<'a> Resource<'a> {
+    pub(super) fn extension(&self, url: &str) -> Option<super::json::Json<'a>> {
+        self.fields.get("extension").items().into_iter().find(|one| one.get("url").text() == url)
+    }
+
     pub(super) fn parse(piece: &Piece<'a>, part: u32, standard: Option<Phase>) -> Result<Self, Fault> {
         let text = std::str::from_utf8(piece.bytes).map_err(|error| Fault::NotUtf8 { at: error.valid_up_to() })?;
         let fields = Object::parse(text)?;

@@ -41,7 +41,8 @@ pub(crate) fn is_view(file_name: &str, source: &Source) -> bool {
     if let Some((_, titles)) = TABLES_FOR_PEOPLE.iter().find(|(name, _)| *name == file_name) {
         return first_line(source).is_some_and(|line| values::key(&line).starts_with(titles));
     }
-    ["index.ndjson", "versions.ndjson", "pending.ndjson", "held.ndjson", "withdrawn.csv"].contains(&file_name)
+    let lists = ["index.ndjson", "versions.ndjson", "pending.ndjson", "held.ndjson", "withdrawn.csv"];
+    lists.into_iter().chain(["trail.ndjson", "people.ndjson", crate::CARRIED_FILE]).any(|list| list == file_name)
 }
 
 /// Whether a folder of this name in the output of `extract` holds only such files.

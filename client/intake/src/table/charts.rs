@@ -139,6 +139,7 @@ impl Visit {
                 authored: self.authored,
                 is_entered_in_error: self.is_deleted,
                 document,
+                unit: None,
                 visit: None,
             };
             fields.give(Phase::Records, Ok(Item::Record(record)));
@@ -173,6 +174,7 @@ impl Visit {
             authored: self.authored,
             is_entered_in_error: false,
             document,
+            unit: None,
             visit: None,
         })
     }
@@ -187,7 +189,16 @@ impl Visit {
             "summary": text,
         }));
         let (id, kind, patient) = (String::new(), "ClinicalImpression".to_owned(), who.clone());
-        Item::Record(Record { id, patient, kind, authored: None, is_entered_in_error: false, document, visit: None })
+        Item::Record(Record {
+            id,
+            patient,
+            kind,
+            authored: None,
+            is_entered_in_error: false,
+            document,
+            unit: None,
+            visit: None,
+        })
     }
 
     fn plain_text(&self, kept: &Kept) -> String {

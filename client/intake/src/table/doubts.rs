@@ -27,6 +27,8 @@ const GONE: &str = "excluido excluida obito falecido falecida deleted deceased";
 const FOLLOW_UPS: [&str; 9] = ["qual", "quais", "se sim", "a que", "especifi", "descrev", "detalh", "which", "if yes"];
 /// "Alergia medicamentosa" is a label. A longer text is none.
 const LABEL_BYTES_MAX: usize = 24;
+/// Each costs the importer a search.
+const NAMES_IN_CELL_MAX: usize = 2;
 /// Beside a column of allergies, these describe them.
 const REACTIONS: [&str; 3] = ["reacao", "reacoes", "tipo de reacao"];
 
@@ -143,14 +145,28 @@ impl Table {
         }
     }
 
-    /// The cells that may name the row's patient under a title that nobody has explained.
-    pub(super) fn possible_names(&self, row: &Row) -> Vec<String> {
-        let is_name = |cell: &&String| {
-            let is_of_name = |c: char| c.is_alphabetic() || " .'-".contains(c);
-            cell.len() <= values::NAME_CHARS_MAX && cell.trim().contains(' ') && cell.chars().all(is_of_name)
-        };
-        let unknown = self.headings.iter().zip(&row.cells).filter(|(it, _)| it.sense.is_none() && !it.is_corrected);
-        unknown.map(|(_, cell)| cell).filter(is_name).cloned().collect()
+    /// The texts that may name the row's patient under a title that nobody has explained, each with its column. A name may stand
+    /// beside a number or a remark: "2 - Bruno Dias (retorno)".
+    pub(super) fn possible_names(&self, row: &Row) -> Vec<(usize, String)> {
+        let unknown = self
+            .headings
+            .iter()
+            .zip(&row.cells)
+            .enumerate()
+            .filter(|(_, (it, _))| it.sense.is_none() && !it.is_corrected);
+        let mut names = Vec::new();
+        for (at, (_, cell)) in unknown.filter(|(_, (_, cell))| cell.len() <= values::NAME_CHARS_MAX) {
+            let pieces =
+                cell.split(" - ").flat_map(|part| part.split(|c: char| !(c.is_alphabetic() || " .,'’-".contains(c))));
+            let pieces = pieces.map(|piece| piece.trim_matches(|c: char| !c.is_alphabetic()));
+            names.extend(
+                pieces
+                    .filter(|piece| piece.contains([' ', ',']))
+                    .take(NAMES_IN_CELL_MAX)
+                    .map(|name| (at, name.to_owned())),
+            );
+        }
+        names
     }
 
     /// The allergies that the row may name outside a column of allergies, and the notes on its cells.

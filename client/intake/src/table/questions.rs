@@ -25,6 +25,9 @@ pub(super) fn add(questions: &mut Questions, table: &Table, row: &Row) {
             questions.columns.insert(chosen);
         }
     }
+    if table.kind != TableKind::Practitioners && value(table, row, Meaning::Name).is_none() {
+        questions.possible_names.extend(table.possible_names(row).into_iter().map(|(column, _)| column));
+    }
     let Some(written) = value(table, row, Meaning::Status).filter(|_| table.kind == TableKind::Agenda) else { return };
     let (word, statuses) = (values::line(&written, WORD_CHARS_MAX), &mut questions.statuses);
     let same = statuses.iter().position(|known| known.word == word);

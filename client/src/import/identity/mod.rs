@@ -125,6 +125,11 @@ impl Persona<'_> {
         self.names.split('\n').next().unwrap_or_default()
     }
 
+    /// Whether this name has two words or more, and all of them are the other's.
+    pub(super) fn may_name(&self, other: &Persona<'_>) -> bool {
+        self.name().contains(' ') && self.against(other).name >= Some(Likeness::Shorter)
+    }
+
     /// For a person who decides. The name has lost its accents.
     pub(super) fn shown(&self) -> Person {
         let Numbers { cpf, birth, .. } = self.numbers;

@@ -23,6 +23,20 @@ impl WriteError {
     }
 }
 
+/// What messages call a paper passphrase.
+#[derive(Clone, Copy, Debug)]
+pub struct Paper {
+    pub(super) number: u32,
+    pub(super) made_ms: Option<i64>,
+}
+
+impl std::fmt::Display for Paper {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "paper {}", self.number)?;
+        self.made_ms.map_or(Ok(()), |ms| write!(f, ", made at {}", time(ms)))
+    }
+}
+
 /// Why the rows could not be restored from the archives.
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
@@ -30,12 +44,12 @@ pub enum ReadError {
     #[error(transparent)]
     Files(#[from] archive::Error),
     /// The secret is another network's.
-    #[error(
-        "the paper passphrase does not open this archive: use the paper of the network {network} from the time of this backup"
-    )]
+    #[error("the paper passphrase does not open this archive: the network {network} wrote it for {paper}")]
     OtherSecret {
         /// What the archive calls its network.
         network: String,
+        /// The one that opens its newest data.
+        paper: Paper,
     },
     /// A series has no signature of this network.
     #[error("this network did not sign {series}: it is foreign or was replaced. Move it away, or use another copy")]

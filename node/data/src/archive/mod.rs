@@ -25,7 +25,7 @@ mod writer;
 
 pub use archiver::{Archiver, ArchiverOptions, Parts, State, Status};
 pub use erasures::Erasures;
-pub use error::ReadError;
+pub use error::{Paper, ReadError};
 pub use lineage::tag_of_restore;
 pub use peers::{ArchivePeers, PeerArchiveService};
 pub use replay::{Replayed, replay, scratch_state};

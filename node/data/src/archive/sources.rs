@@ -3,7 +3,7 @@
 //! on other threads.
 
 use super::erasures::Erasures;
-use super::error::ReadError;
+use super::error::{Paper, ReadError};
 use super::key_files::ArchivedKeys;
 use bytes::Bytes;
 use minicbor::Decode;
@@ -15,7 +15,7 @@ use plantao_client_core::archive::{
 use plantao_domain::{Changes, ChunkId, ClusterId, CopyId};
 use plantao_node_store::crypto::archive_seal::ArchiveKeys;
 use plantao_node_store::crypto::{RecoveryPhrase, RootKey, Slot, chunk_id};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use tokio::runtime::Handle;
 
@@ -48,6 +48,7 @@ pub struct Sources {
     erasures: Erasures,
     /// The end of the series that need the paper of a later rotation.
     rotated_until_ms: Option<i64>,
+    newest_paper: Paper,
     loss: Loss,
     findings: Mutex<Findings>,
 }
@@ -81,7 +82,9 @@ impl Sources {
     ) -> Result<Self, ReadError> {
         let places = names.iter().map(|name| Place::open(name)).collect::<Result<Vec<_>, _>>()?;
         let (mut found, mut damaged_heads) = (Vec::new(), Vec::new());
+        let mut papers = BTreeMap::new();
         for place in &places {
+            papers.extend(runtime.block_on(place.label())?.papers);
             let survey = runtime.block_on(Survey::of(place))?;
             found.extend(survey.catalogs.into_iter().map(|catalog| (place, catalog)));
             damaged_heads.extend(survey.damaged_heads.into_iter().map(|path| format!("{place}/{path}")));
@@ -93,10 +96,11 @@ impl Sources {
             None if damaged_heads.is_empty() => return Err(archive::Error::Empty { place: names.join(", ") }.into()),
             None => return Err(ReadError::NoSnapshot(damaged_heads)),
         };
+        let newest_paper = Paper { number: newest.paper(), made_ms: papers.get(&newest.paper()).copied() };
         let root = match secret {
             Secret::Root(root) => *root,
             Secret::Paper(phrase) => open_recovery_slot(found.iter().map(|(_, catalog)| &catalog.head), &phrase)
-                .ok_or_else(|| ReadError::OtherSecret { network: newest.grant.network.clone() })?,
+                .ok_or_else(|| ReadError::OtherSecret { network: newest.grant.network.clone(), paper: newest_paper })?,
         };
         let keys = ArchiveKeys::of(&root, cluster_of(newest));
         let Sorted { trusted, erasures, rotated_until_ms } = Sorted::of(found, keys.signer().public())?;
@@ -106,8 +110,19 @@ impl Sources {
             Undecided::NoSuchId => ReadError::NoSuchHistory(histories.all().to_vec()),
         })?;
         let findings = Mutex::new(Findings::of(&chosen.catalogs, damaged_heads));
-        let mut sources =
-            Self { runtime, places, histories, chosen, root, keys, erasures, rotated_until_ms, loss, findings };
+        let mut sources = Self {
+            runtime,
+            places,
+            histories,
+            chosen,
+            root,
+            keys,
+            erasures,
+            rotated_until_ms,
+            newest_paper,
+            loss,
+            findings,
+        };
         if !sources.newest().former_keys.is_empty() {
             // Files from before a rotation need secrets that only the key files have.
             let archived = sources.archived_keys(&[])?;
@@ -131,6 +146,24 @@ impl Sources {
     /// If the secret is that of a time before a rotation: up to when these places hold series that it does not open.
     pub fn rotated_until_ms(&self) -> Option<i64> {
         self.rotated_until_ms
+    }
+
+    /// The paper that opens the most recent series of these places.
+    pub fn newest_paper(&self) -> Paper {
+        self.newest_paper
+    }
+
+    /// Each place that is a node's directory with requests in its outbox, and their number.
+    ///
+    /// # Errors
+    /// A place fails.
+    pub fn outboxes(&self) -> Result<Vec<(String, usize)>, ReadError> {
+        let mut outboxes = Vec::new();
+        for place in &self.places {
+            let count = self.runtime.block_on(place.waiting_requests())?;
+            outboxes.extend((count > 0).then(|| (place.to_string(), count)));
+        }
+        Ok(outboxes)
     }
 
     /// The most recent head of the history that is restored.

@@ -302,9 +302,12 @@ impl v1::cluster_service_server::ClusterService for AdminServices {
         request: Request<v1::CreateJoinTokenRequest>,
     ) -> Result<Response<v1::CreateJoinTokenResponse>, Status> {
         let actor = self.requests.operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
-        let new = convert::join_token(request.get_ref(), self.requests.consensus().time(), &*self.entropy)?;
+        let now = self.requests.consensus().time();
+        let new = convert::join_token(request.get_ref(), now, &*self.entropy)?;
+        // A person reads the end by the clock, also while network time is ahead.
+        let ahead_ms = self.requests.time_of_day().map_or(0, |day| now.millis().saturating_sub(day.millis()).max(0));
         let written = self.requests.propose_once(actor, new.command).await.map_err(|error| status_of(&error))?;
         convert::confirmed(&written)?;
-        Ok(Response::new(v1::CreateJoinTokenResponse { token: new.token, not_after_ms: new.not_after_ms }))
+        Ok(Response::new(v1::CreateJoinTokenResponse { token: new.token, not_after_ms: new.not_after_ms - ahead_ms }))
     }
 }

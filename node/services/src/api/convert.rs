@@ -20,6 +20,7 @@ pub use fuzzing::*;
 pub(crate) use patients::*;
 pub(crate) use records::*;
 pub(crate) use trail::*;
+pub use trail::{audit_entry, role};
 
 use super::check::*;
 use bytes::Bytes;

@@ -40,6 +40,7 @@ pub(super) fn recent(requests: &Requests) -> BTreeMap<u64, (u32, &'static str)> 
         Sensitive::HandoverAsked => (COMPUTER, "an operator asked for the passwords of a computer"),
         Sensitive::HandedOver => (COMPUTER, "the passwords of a computer were handed over"),
         Sensitive::ComputerRemoved => (COMPUTER, "a computer was removed"),
+        Sensitive::PruningAllowed => (COMPUTER, "an operator let a computer delete its backups"),
     };
     changes.into_iter().filter(|change| change.at >= since).map(|change| (change.number, told(change.kind))).collect()
 }

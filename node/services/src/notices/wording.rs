@@ -33,6 +33,7 @@ pub(crate) fn written(notice: Notice, zone: &Zone) -> Notice {
         Sensitive::HandoverAsked => say::step(say::HANDOVER_ASKED, &at),
         Sensitive::HandedOver => say::step(say::HANDED_OVER, &at),
         Sensitive::ComputerRemoved => say::step(say::COMPUTER_REMOVED, &at),
+        Sensitive::PruningAllowed => say::step(say::PRUNING_ALLOWED, &at),
     };
     Notice { subject, body, ..notice }
 }

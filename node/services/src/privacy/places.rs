@@ -14,12 +14,15 @@ pub(crate) enum PlaceState {
     Waiting,
     Clean(ClusterTime),
     Destroyed(ClusterTime),
+    Stolen(ClusterTime),
 }
 
 /// A node, a disk or a bucket.
 pub(crate) struct Place {
     pub(crate) holder: Holder,
     pub(crate) name: String,
+    /// It tells places of one name apart.
+    pub(crate) label: String,
     pub(crate) is_bucket: bool,
     pub(crate) is_in_use: bool,
     pub(crate) state: PlaceState,
@@ -42,23 +45,34 @@ impl Report {
         let patients: BTreeSet<PatientId> = erasure.patients.iter().map(|one| one.patient).collect();
         let (chunks, mut places) = (chunks_left(view, &patients)?, Vec::new());
         let state = |holder, is_in_use: bool, clean_since: Option<ClusterTime>| {
-            let destroyed = rows::destroyed_at(view, holder)?.filter(|_| !is_in_use).map(PlaceState::Destroyed);
-            Ok::<_, ViewFault>(clean_since.map(PlaceState::Clean).or(destroyed).unwrap_or(PlaceState::Waiting))
+            // A stolen disk may be found and destroyed.
+            let destroyed = rows::destroyed_at(view, holder)?.map(PlaceState::Destroyed);
+            let declared = destroyed.or(rows::stolen_at(view, holder)?.map(PlaceState::Stolen)).filter(|_| !is_in_use);
+            Ok::<_, ViewFault>(clean_since.map(PlaceState::Clean).or(declared).unwrap_or(PlaceState::Waiting))
         };
         for (node, row) in rows::every_node(view)? {
             let (holder, is_in_use, purged) =
                 (Holder::Node(node), !layout::is_removed(view, node)?, purge::purged(view, node)?);
             let state = state(holder, is_in_use, number.filter(|number| purged.number >= *number).map(|_| purged.at))?;
             let chunks_left = chunks.get(&node).copied().unwrap_or(0);
-            places.push(Place { holder, name: row.description.name, is_bucket: false, is_in_use, state, chunks_left });
+            let (label, name) = (format!("{} ({node})", row.description.name), row.description.name);
+            places.push(Place { holder, name, label, is_bucket: false, is_in_use, state, chunks_left });
         }
         let forgotten = rows::forgotten_copies(view)?.into_iter().map(|(id, row)| (id, (row, false)));
         let copies = forgotten.chain(rows::archive_copies(view)?.into_iter().map(|(id, row)| (id, (row, true))));
         for (id, (row, is_in_use)) in copies.collect::<BTreeMap<_, _>>() {
             let keys_from = row.medium.as_ref().and_then(|medium| medium.keys_from);
-            let (holder, name) = (Holder::Copy(id), row.content.place);
+            let (holder, label, name) = (Holder::Copy(id), row.label(id), row.content.place);
             let state = state(holder, is_in_use, (keys_from >= Some(erased_at)).then_some(row.seen_at))?;
-            places.push(Place { holder, is_bucket: names_a_bucket(&name), name, is_in_use, state, chunks_left: 0 });
+            places.push(Place {
+                holder,
+                is_bucket: names_a_bucket(&name),
+                name,
+                label,
+                is_in_use,
+                state,
+                chunks_left: 0,
+            });
         }
         Ok(Some(Self { pending_items: pending_items(view, &patients)?, erasure, erased_at, places }))
     }
@@ -94,10 +108,11 @@ impl Report {
                 PlaceState::Waiting => ("waiting", None),
                 PlaceState::Clean(since) => ("clean", time(since)),
                 PlaceState::Destroyed(since) => ("destroyed", time(since)),
+                PlaceState::Stolen(since) => ("stolen", time(since)),
             };
             json!({
-                "kind": kind, "id": id, "name": place.name, "in_use": place.is_in_use, "state": state, "since": since,
-                "chunks_left": place.chunks_left,
+                "kind": kind, "id": id, "name": place.name, "label": place.label, "in_use": place.is_in_use,
+                "state": state, "since": since, "chunks_left": place.chunks_left,
             })
         });
         let report = json!({

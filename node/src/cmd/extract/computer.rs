@@ -6,7 +6,9 @@ use crate::cmd::console::Translated;
 use crate::cmd::repositories;
 use crate::requests::Plaintext;
 use anyhow::{Context as _, Result, bail};
-use plantao_domain::computers::{FileKind, rows};
+use data_encoding::HEXLOWER;
+use plantao_client::time::format_rfc3339;
+use plantao_domain::computers::{FileKind, first_key_number, rows, snapshots};
 use plantao_domain::rows::PAGE_ROWS_MAX;
 use std::fs;
 use std::io::Write as _;
@@ -21,12 +23,13 @@ pub(super) fn write(plain: &Plaintext<'_>, name: &str, chunks: Chunks<'_>, out: 
     let (repository, password) = (out.join("repository"), out.join("password"));
     let (progress, mut written, mut incomplete) = (Progress::new(), 0_u64, Vec::new());
     for kind in FileKind::ALL.into_iter().filter(|kind| *kind != FileKind::Lock) {
+        let first_number = if kind == FileKind::Key { first_key_number(plain.view(), &computer)? } else { 0 };
         let mut after = None;
         loop {
             let page = rows::files(plain.view(), (computer.id, kind), after, PAGE_ROWS_MAX)?;
             let Some((last, _)) = page.last() else { break };
             after = Some(last.sha256);
-            for (file, row) in page.iter().filter(|(_, row)| row.deleted_at.is_none()) {
+            for (file, row) in page.iter().filter(|(_, row)| row.deleted_at.is_none() && row.number >= first_number) {
                 let Some(bytes) = repositories::read(plain, &computer, (*file, row), chunks)? else {
                     incomplete.push(format!("{} of the backups of {name}", repositories::path(*file)));
                     continue;
@@ -46,10 +49,21 @@ pub(super) fn write(plain: &Plaintext<'_>, name: &str, chunks: Chunks<'_>, out: 
     let mut file = fs::File::options().write(true).create_new(true).mode(0o600).open(&password)?;
     writeln!(file, "{}", plain.computer_secrets(&computer)?.restic_password)?;
     let (repository, password) = (repository.display(), password.display());
-    writeln!(
-        Translated::default(),
-        "{written} files of {name} written to {repository}\nnext: restic --repo {repository} --password-file {password} snapshots"
-    )?;
+    let (mut said, restic) = (Translated::default(), format!("restic --repo {repository} --password-file {password}"));
+    writeln!(said, "{written} files of {name} written to {repository}")?;
+    for snapshot in snapshots(plain.view(), &computer, None)? {
+        let (id, time) =
+            (HEXLOWER.encode(&snapshot.id[..4]), format_rfc3339(snapshot.stored_at.millis()).unwrap_or_default());
+        if snapshot.is_complete {
+            writeln!(
+                said,
+                "the last complete snapshot is {id}, of {time}\nnext: {restic} restore {id} --target FOLDER"
+            )?;
+            return Ok(incomplete);
+        }
+        writeln!(said, "the snapshot {id}, of {time}, is incomplete")?;
+    }
+    writeln!(said, "no snapshot is complete\nnext: {restic} snapshots")?;
     Ok(incomplete)
 }
 

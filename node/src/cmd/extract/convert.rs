@@ -17,11 +17,14 @@ pub(super) fn id(patient: PatientId) -> Id {
     Id::from_bytes(*patient.as_bytes())
 }
 
+pub(super) fn demographics(person: &DemographicsContent) -> v1::Demographics {
+    let DemographicsContent { name, cpf, phones, email, birth_date, document, social_name } = person.clone();
+    v1::Demographics { name, cpf, phones, email, birth_date, document: document.into(), social_name }
+}
+
 /// `group` has all registrations of this person, the main one first.
 pub(super) fn patient(patient: PatientId, unit: &str, person: &DemographicsContent, group: &[PatientId]) -> Value {
-    let DemographicsContent { name, cpf, phones, email, birth_date, document, social_name } = person.clone();
-    let person = v1::Demographics { name, cpf, phones, email, birth_date, document: document.into(), social_name };
-    fhir::patient(id(patient), unit, &person, &Vec::from_iter(group.iter().copied().map(id)))
+    fhir::patient(id(patient), unit, &demographics(person), &Vec::from_iter(group.iter().copied().map(id)))
 }
 
 pub(super) fn record(record: &str, row: &RecordRow, document: &[u8]) -> String {

@@ -15,8 +15,8 @@ mod output;
 mod walk;
 
 use super::archived::{ArchiveArguments, Progress, zone};
-use super::unseal::read_phrase;
-use super::{ConfigArguments, erasures, histories};
+use super::lacks::{Lacks, Walked};
+use super::{ConfigArguments, erasures};
 use crate::archive::{Erasures, ReadError, replay, scratch_state};
 use crate::cmd::console::Translated;
 use crate::cmd::node_directory::{NodeDirectory, Reach};
@@ -74,7 +74,7 @@ pub fn run(arguments: &Extract, runtime: &Handle) -> anyhow::Result<()> {
 
 impl Extract {
     fn read_archive(&self, runtime: &Handle) -> anyhow::Result<()> {
-        let sources = self.archive.open(runtime)?;
+        let sources = self.archive.open(&self.archive.paper()?, runtime)?;
         self.create_out()?;
         let scratch = tempfile::tempdir_in(&self.out)?;
         let (state, progress) =
@@ -84,7 +84,7 @@ impl Extract {
         let mut state = Overlay::new(&state);
         let (changes, hidden) = privacy::hide(&state, &sources.erasures().doubted, replayed.time)?;
         state.write(changes);
-        let mut lost = sources.check_loss()?;
+        let lacks = Lacks::of(&sources, &replayed, &Walked::default())?;
         let chunks = |id| Ok(sources.chunk(id)?.map(Vec::from));
         let until_ms = sources.newest().until_ms.min(self.archive.at.unwrap_or(i64::MAX));
         let source = Source {
@@ -93,16 +93,15 @@ impl Extract {
             until: ClusterTime::saturating_from_millis(until_ms),
             chunks: &chunks,
         };
-        lost.extend(self.write(&state, source)?);
-        histories::describe(&sources);
+        let lost = self.write(&state, source)?;
         erasures::describe(sources.erasures(), replayed.erased_patients - replayed.lost_keys, hidden)?;
-        super::archived::warn_of_buckets(&sources);
+        lacks.print(&sources)?;
         self.report_loss(lost)
     }
 
     fn read_directory(&self) -> anyhow::Result<()> {
         let config = self.config.load()?;
-        let phrase = read_phrase(&self.archive.recovery_file)?;
+        let phrase = self.archive.paper()?;
         let node = NodeDirectory::open(
             &config,
             "the directory is in use: stop the node first, or read its archive with --from",
@@ -177,8 +176,21 @@ impl Extract {
         let counts = found.counts;
         let documents = counts.patients + counts.bookings + counts.records + counts.consents;
         writeln!(out, "{documents} documents written to {}\n{counts}", self.out.display())?;
+        writeln!(out, "this copy holds what happened up to {}", convert::time(until))?;
+        writeln!(
+            out,
+            "{} entries of the audit trail are in trail.ndjson, and the people in people.ndjson",
+            found.trail_entries
+        )?;
         if found.erased_patients > 0 {
-            writeln!(out, "{} patients have no key and are left out", found.erased_patients)?;
+            writeln!(out, "{} patients are erased or have no key, and are left out", found.erased_patients)?;
+        }
+        if found.without_label > 0 {
+            writeln!(
+                out,
+                "the numbers of {} imported patients were not found: check the next import of their source with --dry-run",
+                found.without_label
+            )?;
         }
         if found.pending_items > 0 {
             writeln!(
@@ -193,7 +205,19 @@ impl Extract {
         if !computers.is_empty() {
             writeln!(out, "backups of computers are left out; --computer writes one of: {}", computers.join(", "))?;
         }
-        Ok(found.incomplete_images.iter().map(|image| format!("image {image}")).collect())
+        if !self.versions {
+            writeln!(out, "earlier versions are left out; --versions writes them")?;
+        }
+        writeln!(
+            out,
+            "left out: passwords, keys, settings, legal holds, the officer's files, and what clinicians dismissed"
+        )?;
+        let (given_up, lost): (Vec<_>, Vec<_>) =
+            found.incomplete_images.into_iter().partition(|(_, is_given_up)| *is_given_up);
+        if !given_up.is_empty() {
+            writeln!(out, "{} files are missing, whose loss was accepted earlier", given_up.len())?;
+        }
+        Ok(lost.iter().map(|(image, _)| format!("image {image}")).collect())
     }
 
     fn report_loss(&self, lost: Vec<String>) -> anyhow::Result<()> {

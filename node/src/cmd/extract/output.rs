@@ -31,12 +31,13 @@ impl Output {
         }
         let mut output = Self { directory: directory.to_owned(), zone, lists: BTreeMap::new() };
         output.list("index.ndjson")?;
+        output.list(plantao_client::import::intake::CARRIED_FILE)?;
         // A Brazilian spreadsheet wants semicolons, and a byte order mark for UTF-8.
         output
             .line(PATIENTS_TABLE, "\u{feff}nome;cpf;nascimento;telefones;e-mail;unidade;id;duplicata de;nome social")?;
         output.line(
             AGENDA_TABLE,
-            "\u{feff}início;término;unidade;profissional;sala;paciente;telefones;situação;encaixe;id;fuso",
+            "\u{feff}início;término;unidade;profissional;sala;paciente;telefones;situação;encaixe;id;fuso;serviço",
         )?;
         output
             .line(IMAGES_TABLE, "path,patient_id,kind,content_type,bytes,sha256,taken_at,id,consent_id,name,remarks")?;

@@ -1,8 +1,10 @@
 //! Every item of a state, opened and written out: the directory first, because the others refer to it.
 
+mod carried;
 mod files;
 mod held;
 mod pending;
+mod staff;
 
 use super::convert;
 use super::output::{AGENDA_TABLE, Output, PATIENTS_TABLE, local_time};
@@ -11,17 +13,22 @@ use crate::crypto::Kind;
 use crate::requests::{DemographicsContent, Error, Plaintext};
 use crate::storage::scan::{Counts, scan};
 use anyhow::{Context as _, Result};
-use data_encoding::HEXLOWER;
 use minicbor::Decode;
 use plantao_client::fhir;
 use plantao_client::id::{LabelKind, id_for_label};
-use plantao_client::import::is_fhir_id;
+use plantao_client::import::essence;
+use plantao_client::import::{Carried, is_fhir_id};
+use plantao_client::time::TIME_MS_MIN;
 use plantao_domain::command::{AppointmentState, Sealed, Slot};
+use plantao_domain::imports::Subject;
+use plantao_domain::outcome::Resource;
 use plantao_domain::rows::{
     self, AppointmentRow, ConsentRow, PatientRow, PractitionerRow, RecordRow, RoomRow, UnitRow, prefix,
 };
 use plantao_domain::*;
+use plantao_node_data::requests::imports::Booking;
 use serde_json::{Value, json};
+use sha2::{Digest as _, Sha256};
 use std::collections::BTreeMap;
 
 /// Gives a verified chunk, if the source has it.
@@ -39,7 +46,11 @@ pub(super) struct Found {
     pub(super) erased_patients: u64,
     pub(super) pending_items: u64,
     pub(super) held_items: u64,
-    pub(super) incomplete_images: Vec<ImageId>,
+    pub(super) trail_entries: u64,
+    /// Patients of imports, present or erased, whom the next import of their source cannot find by their label.
+    pub(super) without_label: u64,
+    /// Each with whether an operator has accepted its loss.
+    pub(super) incomplete_images: Vec<(ImageId, bool)>,
 }
 
 /// A unit, a professional or a room.
@@ -56,6 +67,10 @@ pub(super) struct Walk<'a> {
     versions: Versions,
     /// By the prefix of its row, and its id.
     directory: BTreeMap<(u8, [u8; 16]), Named>,
+    authors: BTreeMap<ActorId, String>,
+    numbering: carried::Numbering,
+    /// They must follow the origins of all patients.
+    notes: Vec<Carried>,
     found: Found,
 }
 
@@ -108,19 +123,24 @@ of_patient!(AppointmentRow, rows::ConsentRow, rows::RecordRow, rows::ImageRow);
 
 impl<'a> Walk<'a> {
     pub(super) fn new(plain: Plaintext<'a>, out: Output, chunks: Chunks<'a>, versions: Versions) -> Self {
-        Self { plain, out, chunks, versions, directory: BTreeMap::new(), found: Found::default() }
+        let (directory, authors, numbering, notes, found) = Default::default();
+        Self { plain, out, chunks, versions, directory, authors, numbering, notes, found }
     }
 
     pub(super) fn run(mut self) -> Result<Found> {
         self.each(prefix::UNIT, Self::unit)?;
         self.each(prefix::PRACTITIONER, Self::practitioner)?;
         self.each(prefix::ROOM, Self::room)?;
+        self.people()?;
+        self.sources()?;
         self.found.counts.patients = self.each(prefix::PATIENT, Self::patient)?;
+        self.found.without_label += self.unlisted_labels()?;
         self.found.counts.bookings = self.each(prefix::APPOINTMENT, Self::booking)?;
         self.found.counts.consents = self.each(prefix::CONSENT, Self::consent)?;
         self.found.counts.records = self.each(prefix::RECORD, Self::record)?;
         self.found.counts.images = self.each(prefix::IMAGE, Self::file)? - self.found.incomplete_images.len() as u64;
         self.found.pending_items = self.each(prefix::PENDING, Self::pending)?;
+        self.found.trail_entries = self.trail()?;
         self.out.finish()?;
         Ok(self.found)
     }
@@ -160,19 +180,20 @@ impl<'a> Walk<'a> {
         let organization = fhir::organization(&row.slug, &content.name, &content.document);
         self.out.line("organizations.ndjson", fhir::retired(organization, row.retired_at.map(ClusterTime::millis)))?;
         self.directory.insert((prefix::UNIT, id), Named { fhir_id: row.slug.clone(), name: content.name });
-        Ok(())
+        let zone = rows::unit_zone(self.plain.view(), UnitId::from_bytes(id))?;
+        zone.map_or(Ok(()), |zone| self.carry(&Carried::Zone { unit: row.slug.clone(), zone }))
     }
 
     fn practitioner(&mut self, id: [u8; 16], row: &PractitionerRow) -> Result<()> {
         let content = self.plain.directory(row.unit, &id, &row.content)?;
-        // An import takes a professional's unit from the beginning of the id.
-        let unit = self.named(prefix::UNIT, row.unit.as_bytes())?.fhir_id + "-";
-        let fhir_id = label_of(LabelKind::Practitioner, id, &content.label).filter(|label| label.starts_with(&unit));
-        let fhir_id = fhir_id.unwrap_or_else(|| unit + &HEXLOWER.encode(&digest::of_bytes(&id)[..12]));
+        // The ids of bookings may derive from this one, so it must stay the same in the next network.
+        let fhir_id = label_of(LabelKind::Practitioner, id, &content.label).unwrap_or_else(|| uuid(id));
+        let unit = self.named(prefix::UNIT, row.unit.as_bytes())?.fhir_id;
+        self.out.line("roles.ndjson", fhir::practitioner_role(&fhir_id, &unit))?;
         let practitioner = fhir::practitioner(&fhir_id, &content.name, &content.document);
         self.out.line("practitioners.ndjson", fhir::retired(practitioner, row.retired_at.map(ClusterTime::millis)))?;
         self.directory.insert((prefix::PRACTITIONER, id), Named { fhir_id, name: content.name });
-        Ok(())
+        self.blocks(Resource::Practitioner(PractitionerId::from_bytes(id)), id, row.unit)
     }
 
     fn room(&mut self, id: [u8; 16], row: &RoomRow) -> Result<()> {
@@ -182,7 +203,7 @@ impl<'a> Walk<'a> {
         let location = fhir::location(&fhir_id, &unit.fhir_id, &content.name, &content.document);
         self.out.line("locations.ndjson", fhir::retired(location, row.retired_at.map(ClusterTime::millis)))?;
         self.directory.insert((prefix::ROOM, id), Named { fhir_id, name: content.name });
-        Ok(())
+        self.blocks(Resource::Room(RoomId::from_bytes(id)), id, row.unit)
     }
 
     fn person(&self, patient: PatientId, version: u32) -> Result<(DemographicsContent, rows::PatientVersionRow)> {
@@ -208,6 +229,13 @@ impl<'a> Walk<'a> {
             [name, cpf, birth_date, &phones.join(" "), email, &unit.name, &uuid(id), &main, &social_name];
         self.out.row(PATIENTS_TABLE, &cells)?;
         self.held(patient)?;
+        if let Some(imported) = self.imported(Subject::Patient(patient))? {
+            let [first, last] = [self.person(patient, 1)?.0, self.person(patient, imported.0.imported_version())?.0];
+            let label = self.label(patient, row.unit, &imported.1, [&first, &last])?;
+            let has_own_uuid = String::from_utf8_lossy(&last.document).contains(&uuid(id));
+            self.found.without_label += u64::from(label.is_none() && !has_own_uuid);
+            self.origin(("patient", id), imported, label, &[Sha256::digest(&last.document).into()])?;
+        }
         for version in self.history(row.version) {
             let (person, stored) = self.person(patient, version)?;
             let change = Change { at: stored.at, by: stored.by, reason: Some(version).zip(stored.reason.as_ref()) };
@@ -243,18 +271,19 @@ impl<'a> Walk<'a> {
                 document: &stored,
                 service: service.as_deref().map(Vec::as_slice),
             };
-            anyhow::Ok(fhir::appointment(&uuid(id), &booking).to_string())
+            anyhow::Ok(fhir::appointment(&uuid(id), &booking))
         };
         let (document, now) = (
             Document { folder: "appointments", id, patient, kind: "Appointment", version: row.version },
-            resource(self, slot, row.state, row.service.as_ref())?,
+            fhir::confirmed(resource(self, slot, row.state, row.service.as_ref())?, row.confirmed_at.is_some())
+                .to_string(),
         );
         self.current(&document, if stored.is_empty() { now.as_bytes() } else { &stored })?;
         self.out.line("appointments.ndjson", now)?;
         let encaixe =
             row.encaixe.as_ref().map(|frame| self.plain.encaixe_reason(slot.unit, appointment, frame)).transpose()?;
         let zone = self.out.zone(rows::unit_zone(view, slot.unit)?.as_deref());
-        let cells: [&str; 11] = [
+        let cells: [&str; 12] = [
             &local_time(slot.interval.start, &zone),
             &local_time(slot.interval.end, &zone),
             &self.named(prefix::UNIT, slot.unit.as_bytes())?.name,
@@ -266,8 +295,17 @@ impl<'a> Walk<'a> {
             &String::from_utf8_lossy(encaixe.as_deref().map_or(&[], Vec::as_slice)),
             &uuid(id),
             zone.iana_name().unwrap_or_default(),
+            &self.plain.service(appointment, row, row.service.as_ref())?,
         ];
         self.out.row(AGENDA_TABLE, &cells)?;
+        if let Some(imported) = self.imported(Subject::Booking(appointment))?
+            && let Some(then) = rows::appointment_version(view, appointment, imported.0.imported_version())?
+        {
+            let (is_confirmed, service) =
+                (then.confirmed_at.is_some(), self.plain.service(appointment, row, then.service.as_ref())?);
+            let brought = Booking { patient, slot: then.slot, state: then.state, is_confirmed, service }.digest();
+            self.origin(("appointment", id), imported, None, &[brought])?;
+        }
         for version in self.history(row.version) {
             // Networks below format level 3 kept none.
             let Some(then) = rows::appointment_version(view, appointment, version)? else { continue };
@@ -276,7 +314,7 @@ impl<'a> Walk<'a> {
             self.version(
                 &Document { version, ..document },
                 &change,
-                resource(self, then.slot, then.state, then.service.as_ref())?.as_bytes(),
+                resource(self, then.slot, then.state, then.service.as_ref())?.to_string().as_bytes(),
             )?;
         }
         Ok(())
@@ -290,6 +328,9 @@ impl<'a> Walk<'a> {
             &Document { folder: "consents", id, patient: row.patient, kind: "Consent", version: row.version },
             &bytes,
         )?;
+        if let Some(imported) = self.imported(Subject::Consent(ConsentId::from_bytes(id)))? {
+            self.origin(("consent", id), imported, None, &[Sha256::digest(&bytes).into()])?;
+        }
         Ok(self.out.line("records.ndjson", convert::consent(&uuid(id), row))?)
     }
 
@@ -301,17 +342,34 @@ impl<'a> Walk<'a> {
         };
         let document = Document { folder: "records", id, patient: row.patient, kind: &row.kind, version: row.version };
         let (bytes, _) = open(&self.plain, row.version)?;
+        let (by, unit) = (open(&self.plain, 1)?.1.by, self.named(prefix::UNIT, row.unit.as_bytes())?.fhir_id);
+        let ending = if row.withdrawn_in.is_some() { ".withdrawn" } else { "" };
+        let mut line = self.store(&document, format!("records/{}{ending}", uuid(id)), &bytes)?;
+        line["authored_at"] = json!((row.authored_at.millis() > TIME_MS_MIN).then(|| convert::time(row.authored_at)));
+        (line["unit"], line["by"], line["author"]) =
+            (unit.as_str().into(), by.to_string().into(), json!(self.authors.get(&by)));
         if let Some(version) = row.withdrawn_in {
             // It is kept, but an import must not put it back into the chart.
             let frame = open(&self.plain, version)?.1.reason.unwrap_or_default();
             let reason = self.plain.of_patient(row.patient, &id, version, Kind::Reason, &frame)?;
-            let mut line = self.store(&document, format!("records/{}.withdrawn", uuid(id)), &bytes)?;
             line["withdrawn"] = String::from_utf8_lossy(&reason).into();
-            self.out.line("index.ndjson", line)?;
         } else {
-            self.current(&document, &bytes)?;
-            self.out.line("records.ndjson", convert::record(&uuid(id), row, &bytes))?;
+            let (mut resource, imported) =
+                (convert::record(&uuid(id), row, &bytes), self.imported(Subject::Record(RecordId::from_bytes(id)))?);
+            // A source has said what it knows of its own record. Whoever imported it is not its author.
+            let author = self.authors.get(&by).filter(|_| imported.is_none());
+            if imported.is_none()
+                || rows::patient(self.plain.view(), row.patient)?.is_none_or(|patient| patient.unit != row.unit)
+            {
+                resource = fhir::written(resource, row.authored_at.millis(), &unit, author.map(String::as_str));
+            }
+            self.out.line("records.ndjson", resource)?;
+            if let Some(imported) = imported {
+                let (brought, _) = open(&self.plain, imported.0.imported_version())?;
+                self.origin(("record", id), imported, None, &[Sha256::digest(&brought).into(), essence(&brought)])?;
+            }
         }
+        self.out.line("index.ndjson", line)?;
         for version in self.history(row.version) {
             let (bytes, stored) = open(&self.plain, version)?;
             let change = Change { at: stored.at, by: stored.by, reason: Some(version).zip(stored.reason.as_ref()) };
@@ -334,6 +392,7 @@ impl<'a> Walk<'a> {
         let mut line =
             self.store(document, format!("{}/{}.v{}", document.folder, uuid(document.id), document.version), bytes)?;
         (line["at"], line["by"]) = (convert::time(change.at).into(), change.by.to_string().into());
+        line["author"] = json!(self.authors.get(&change.by));
         if let Some((version, frame)) = change.reason {
             let reason = self.plain.of_patient(document.patient, &document.id, version, Kind::Reason, frame)?;
             line["reason"] = String::from_utf8_lossy(&reason).into();

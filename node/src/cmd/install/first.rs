@@ -4,10 +4,9 @@ use super::machine::{Machine, MachineArguments, NOT_FINISHED, Purpose, Unfinishe
 use super::residence::Residence;
 use super::{defaults, service};
 use crate::app::Platform;
-use crate::cmd::archived::{ArchiveArguments, past_time};
+use crate::cmd::archived::{ArchiveArguments, past_time, zone};
 use crate::cmd::console::Console;
 use crate::cmd::inspect::Output;
-use crate::cmd::unseal::read_phrase;
 use crate::cmd::{ConfigArguments, date, init, restore};
 use crate::config::Config;
 use crate::crypto::recovery_phrase::RecoveryPhrase;
@@ -19,7 +18,8 @@ use plantao_client::identity::{Identity, Slug};
 use plantao_client::pki::{Authority, KeyRequest, OperatorAccess, Passphrase, Request, Terms};
 use plantao_client::transport::unix_seconds;
 use plantao_client::{Cluster, ConnectOptions};
-use plantao_text::install as say;
+use plantao_text::{Lang, install as say, keys};
+use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 use tokio::runtime::Handle;
@@ -45,7 +45,7 @@ pub(in crate::cmd) struct Setup {
     #[arg(long, value_name = "FILE")]
     recovery_file: Option<PathBuf>,
     /// Start with the data of this copy of the archive, as `plantaod restore --from` does; may be repeated.
-    #[arg(long, value_name = "DIR", requires = "recovery_file")]
+    #[arg(long, value_name = "DIR", requires_all = (!std::io::stdin().is_terminal()).then_some("recovery_file"))]
     restore: Vec<String>,
     /// Restore the state at this time instead of the newest.
     #[arg(long, value_name = "TIME", requires = "restore", value_parser = past_time)]
@@ -116,7 +116,7 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
 
     let archive = arguments.archive();
     let phrase = match &archive {
-        Some(archive) => read_phrase(&archive.recovery_file)?,
+        Some(archive) => archive.paper()?,
         None => RecoveryPhrase::generate(&SystemEntropy),
     };
     let config = machine.prepare(&name, &ports, Purpose::Unit)?;
@@ -125,7 +125,7 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
         Some(archive) => {
             let mailing = if arguments.no_mail { restore::Mailing::End } else { restore::Mailing::Keep };
             let images = if arguments.images_later { restore::Images::Later } else { restore::Images::Now };
-            restore::restore(&config, archive, restore::Choices { mailing, images }, Output::Text, runtime)?;
+            restore::restore(&config, (archive, &phrase), restore::Choices { mailing, images }, Output::Text, runtime)?;
         }
         None => {
             runtime.block_on(init::begin_with(&config, network.as_str(), (&phrase, None), &Platform::default()))?;
@@ -138,6 +138,9 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
                 }
                 None => console.say(say::paper(lang, phrase.to_text().as_str())),
             }
+            let today = jiff::Zoned::now().with_time_zone(zone()?);
+            let date = today.strftime(if lang == Lang::PtBr { "%d/%m/%Y" } else { "%Y-%m-%d" });
+            console.say(keys::write_on_paper(lang, keys::paper_name(lang, 1, date)));
         }
     }
     machine.commit(Purpose::Unit, &Unfinished::Setup { authority: medium })?;
@@ -180,10 +183,9 @@ async fn revoke_earlier_certificates(cluster: &Cluster, authority: &Authority) -
 
 impl Setup {
     fn archive(&self) -> Option<ArchiveArguments> {
-        let recovery_file = self.recovery_file.clone().filter(|_| !self.restore.is_empty())?;
-        Some(ArchiveArguments {
+        (!self.restore.is_empty()).then(|| ArchiveArguments {
             from: self.restore.clone(),
-            recovery_file,
+            recovery_file: self.recovery_file.clone(),
             at: self.at,
             history: self.history.clone(),
             accept_loss: self.accept_loss,

@@ -9,19 +9,23 @@ use crate::cmd::archived::Progress;
 use crate::cmd::init::first_node;
 use crate::config::Config;
 use crate::consensus::offline;
+use crate::requests::outbox::lost_with_former_computer;
 use crate::requests::{node_actor, node_envelope};
 use crate::storage::identity::NodeIdentity;
 use crate::storage::scan::scan;
 use crate::storage::state::{Batch, EntryId, StateStore};
 use anyhow::{Context, ensure};
 use plantao_client::identity::Identity;
-use plantao_domain::archive::{FirstNode, begin_image_wait, prepare_restore, without_image_wait, without_mail};
+use plantao_domain::archive::{
+    FirstNode, begin_image_wait, give_up, prepare_restore, without_image_wait, without_mail,
+};
 use plantao_domain::audit::{Action, Object};
 use plantao_domain::layout::{self, Standing};
 use plantao_domain::recovery::Recovery;
 use plantao_domain::rows::{self, ConsentRow, prefix};
+use plantao_domain::upgrade::{LEVEL_HISTORIES, level};
 use plantao_domain::{Actor, Command, ConsentId, Envelope, LogId, NodeId, Outcome, Overlay, PatientId, View, digest};
-use plantao_domain::{Changes, ClusterTime, computers, privacy};
+use plantao_domain::{Changes, ChunkId, ClusterTime, Interval, computers, privacy};
 use std::path::Path;
 
 /// What becomes of the restored mail settings.
@@ -92,6 +96,11 @@ impl Later {
         Ok(later)
     }
 
+    pub(super) fn give_up(&mut self, restored: &dyn View, lost: &[ChunkId]) -> anyhow::Result<()> {
+        self.ended.extend(give_up(restored, lost)?);
+        Ok(())
+    }
+
     /// Cancels the erasures that wait, notes the sources for their reports, and hides the patients of lists that cannot be
     /// verified. Gives their number.
     pub(super) fn keep_erasures(
@@ -145,6 +154,12 @@ pub(super) fn begin(
         dropped_voters: voters.map(|(id, _)| id).collect(),
         reason: tag_of_restore(replayed.known_index, crate::entropy::random(&*platform.entropy)),
     };
+    // A lone voter always has its majority, and takes no provisional work.
+    let was_one_of_several = !recovery.dropped_voters.is_empty() && !layout::is_removed(&state, node)?;
+    let silence = Interval { start: replayed.time, end: at };
+    let may_have_outbox = was_one_of_several && level(&state)? >= LEVEL_HISTORIES && silence.start < silence.end;
+    let unit = rows::home_unit(&state, node)?.filter(|_| may_have_outbox);
+    let lost_outbox = unit.map(|unit| lost_with_former_computer(node, unit, silence));
     let us = node_actor(&Identity::Node { cluster: identity.cluster_name.parse()?, id: node.0 });
     let (member, description) = first_node(config);
     let cluster = rows::cluster(&state)?.context("the archive holds no network")?;
@@ -164,7 +179,8 @@ pub(super) fn begin(
     let revocations = later.revocations.len() as u64;
     let mut applied =
         EntryId { term: replayed.last.term + 1, node: node.0, ..state.meta().applied.unwrap_or_default() };
-    for (actor, command) in [(us, Command::NoteRecovery { recovery })].into_iter().chain(later.revocations) {
+    let ours = [Command::NoteRecovery { recovery }].into_iter().chain(lost_outbox);
+    for (actor, command) in ours.map(|command| (us, command)).chain(later.revocations) {
         applied.index += 1;
         let envelope = Envelope { proposed_at: at, ..node_envelope(node, actor, command, at, &*platform.entropy) };
         let done = plantao_domain::apply(&rows, LogId { term: applied.term, index: applied.index }, &envelope)?;

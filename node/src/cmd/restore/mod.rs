@@ -12,12 +12,14 @@ mod incarnation;
 
 use super::archived::{ArchiveArguments, Progress};
 use super::inspect::Output;
+use super::lacks::{Lacks, Walked};
 use super::ownership::KeepOwner;
-use super::{ConfigArguments, erasures, histories, init};
+use super::{ConfigArguments, erasures, init};
 use crate::app::{Platform, certificates, log_identity, owner};
 use crate::archive::{Replayed, Sources, replay};
 use crate::cmd::console::Translated;
 use crate::config::Config;
+use crate::crypto::RecoveryPhrase;
 use crate::storage::fs::DataDir;
 use crate::storage::identity::{NodeIdentity, Raised};
 use crate::storage::level::{LEVEL_FIRST, PROGRAM};
@@ -31,12 +33,12 @@ use crate::storage::wal::{Ballot, EntryId, Wal, WalOptions};
 use crate::transport::{TlsReloader, error_chain};
 use anyhow::{Context, bail};
 use directory::Unfinished;
-pub(super) use images::put_chunks;
+pub(super) use images::store_of;
 use incarnation::Later;
 pub(super) use incarnation::{Choices, Images, Mailing};
 use plantao_client::identity::Identity;
 use plantao_client::time::format_rfc3339;
-use plantao_domain::{NodeId, computers, rows, upgrade};
+use plantao_domain::{ChunkId, NodeId, View, computers, rows, upgrade};
 use serde_json::json;
 use std::io::Write;
 use std::sync::Arc;
@@ -69,7 +71,8 @@ pub fn run(arguments: &Restore, runtime: &Handle) -> anyhow::Result<()> {
     crate::crypto::process::close_to_others().context("core dumps cannot be turned off")?;
     let mailing = if arguments.no_mail { Mailing::End } else { Mailing::Keep };
     let images = if arguments.images_later { Images::Later } else { Images::Now };
-    restore(&arguments.config.load()?, &arguments.archive, Choices { mailing, images }, arguments.output, runtime)?;
+    let (config, archive) = (arguments.config.load()?, &arguments.archive);
+    restore(&config, (archive, &archive.paper()?), Choices { mailing, images }, arguments.output, runtime)?;
     if arguments.output == Output::Text {
         writeln!(Translated::default(), "next: plantaod run; then plantao member add NAME for each other computer")?;
     }
@@ -79,22 +82,22 @@ pub fn run(arguments: &Restore, runtime: &Handle) -> anyhow::Result<()> {
 /// Makes the node's directory, and reports what it holds.
 pub(super) fn restore(
     config: &Config,
-    archive: &ArchiveArguments,
+    (archive, paper): (&ArchiveArguments, &RecoveryPhrase),
     choices: Choices,
     output: Output,
     runtime: &Handle,
 ) -> anyhow::Result<()> {
     let _owner = KeepOwner::of(&DataDir::new(&config.node.data_dir));
-    let sources = archive.open(runtime)?;
-    let node = NewNode::from_archive(config, &sources, archive.at, choices)?;
-    if choices.images == Images::Now {
-        put_chunks(config, &sources, &node.state, |_| true)?;
-        images::put_backups(config, &sources, &node.state)?;
-    }
+    let (sources, mut walked) = (archive.open(paper, runtime)?, Walked::default());
+    let node = NewNode::from_archive(config, &sources, archive.at, choices, |view| {
+        if choices.images == Images::Now {
+            walked = Walked::all(&sources, view, &mut store_of(config, &sources)?)?;
+        }
+        Ok(walked.lost_chunks.clone())
+    })?;
     let absent = if choices.images == Images::Later { images::count_absent(&sources, &node.state)? } else { 0 };
     let revoked = sources.revoked_certificates()?;
-    super::archived::warn_of_buckets(&sources);
-    let lost = sources.check_loss()?;
+    let lacks = Lacks::of(&sources, &node.replayed, &walked)?;
     let revoked = revoked.map(|list| node.tls.install_revocations(&list).map(|list| list.len()));
     let (counts, replayed, consents) = (Counts::of(&node.state)?, node.replayed, node.consents_revoked);
     let hidden = node.hidden_patients;
@@ -105,16 +108,17 @@ pub(super) fn restore(
 
     let (time, mut out) = (format_rfc3339(replayed.time.millis()).unwrap_or_default(), Translated::default());
     if output == Output::Json {
-        let report = json!({
+        let mut report = json!({
             "schema_version": 1, "kind": "restored",
             "cluster": identity.cluster_name, "incarnation": identity.incarnation, "node": identity.node.0,
             "last_change_at": time, "last_index": replayed.last.index, "counts": counts,
             "erased_patients": replayed.erased_patients, "consents_revoked_again": consents,
-            "revoked_certificates": revoked.map_or(Some(0), Result::ok), "damaged": sources.damaged(), "lost": lost,
+            "revoked_certificates": revoked.map_or(Some(0), Result::ok),
             "history": sources.history().id.to_string(), "people_to_review": people,
             "images_later": choices.images == Images::Later, "images_not_on_copy": absent,
             "computers": computers, "hidden_patients": hidden, "erasures_until": format_rfc3339(sources.erasures().until_ms),
         });
+        lacks.add_to(&mut report);
         return Ok(writeln!(std::io::stdout(), "{report:#}")?);
     }
     let NodeIdentity { cluster_name, node, name, .. } = identity;
@@ -123,14 +127,8 @@ pub(super) fn restore(
     if !computers.is_empty() {
         writeln!(out, "backups of computers: {}", computers.join(", "))?;
     }
-    histories::describe(&sources);
-    for (count, what) in [
-        (consents, "consents revoked since then stay revoked"),
-        (replayed.lost_keys, "patients have no key and are unreadable"),
-    ] {
-        if count > 0 {
-            writeln!(out, "{count} {what}")?;
-        }
+    if consents > 0 {
+        writeln!(out, "{consents} consents revoked since then stay revoked")?;
     }
     erasures::describe(sources.erasures(), replayed.erased_patients - replayed.lost_keys, hidden)?;
     let newest = format_rfc3339(sources.newest().until_ms).unwrap_or_default();
@@ -148,8 +146,7 @@ pub(super) fn restore(
         )?,
         None => {}
     }
-    sources.damaged().iter().try_for_each(|path| writeln!(out, "damaged: {path}"))?;
-    lost.iter().try_for_each(|what| writeln!(out, "lost: {what}"))?;
+    lacks.print(&sources)?;
     access::report(&people, &time);
     if choices.images == Images::Later {
         writeln!(
@@ -190,12 +187,14 @@ pub(super) struct NewNode {
 }
 
 impl NewNode {
-    /// The rows at `at_ms`, or the newest ones, in the data directory of `config`.
+    /// The rows at `at_ms`, or the newest ones, in the data directory of `config`. `bring_chunks` gives those that are
+    /// lost. The restore ends only if the operator accepts that, so they are given up.
     pub(super) fn from_archive(
         config: &Config,
         sources: &Sources,
         at_ms: Option<i64>,
         choices: Choices,
+        bring_chunks: impl FnOnce(&dyn View) -> anyhow::Result<Vec<ChunkId>>,
     ) -> anyhow::Result<Self> {
         let (platform, head) = (Platform::default(), sources.newest());
         let tls = certificates(config, &platform.clock)?;
@@ -238,6 +237,7 @@ impl NewNode {
             Some(_) => Later::find(sources, &directory.scratch(), &state, &progress)?,
             None => Later::default(),
         };
+        later.give_up(&state, &bring_chunks(&state)?)?;
         let hidden_patients = later.keep_erasures(sources, &*state, platform.clock.now().max(replayed.time))?;
         let consents_revoked = incarnation::begin(config, &identity, &*state, replayed, later, choices, &platform)?;
         let level = upgrade::level(&state)?;

@@ -4,10 +4,12 @@
 mod client;
 mod machine;
 
+use super::archived::ArchiveArguments;
+use super::lacks::{Lacks, Walked};
 use super::repositories;
-use super::restore::{Choices, Images, Mailing, NewNode, put_chunks};
+use super::restore::{Choices, Images, Mailing, NewNode, store_of};
 use crate::app::{App, Platform};
-use crate::archive::{Loss, ReadError, Secret, Sources, chunks_of_image};
+use crate::archive::{ReadError, Secret, Sources};
 use crate::crypto::RootKey;
 use crate::crypto::keys::KEY_BYTES;
 use crate::drill::{BackupSample, Findings, Order, Samples, Served, backup_files};
@@ -15,10 +17,10 @@ use crate::requests::Plaintext;
 use crate::storage::scan::{Counts, scan};
 use anyhow::Context;
 use machine::Machine;
-use plantao_client::archive::{DAY_MS, ErasedKey, chunk_path};
+use plantao_client::archive::{DAY_MS, ErasedKey};
 use plantao_domain::command::AppointmentState;
 use plantao_domain::computers::{self, Arrival};
-use plantao_domain::rows::{self, AppointmentRow, AuditPlace, ImageRow, prefix};
+use plantao_domain::rows::{self, AppointmentRow, AuditPlace, prefix};
 use plantao_domain::{AppointmentId, ImageId, RecordId, View, ViewFault, codec, digest};
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, Read as _};
@@ -54,7 +56,8 @@ pub(super) fn run(runtime: &Handle) -> anyhow::Result<()> {
 
 fn rehearse(mut order: Order, root: RootKey, runtime: &Handle) -> anyhow::Result<Findings> {
     let began = Instant::now();
-    let mut sources = Sources::open(runtime.clone(), &order.places, Secret::Root(root.into()), Loss::Refuse)?;
+    let archive = ArchiveArguments { from: order.places.clone(), ..ArchiveArguments::default() };
+    let mut sources = archive.open_with(|| Ok(Secret::Root(RootKey::from_bytes(&root.to_bytes()).into())), runtime)?;
     sources
         .erasures_mut()
         .add_verified(&Vec::from_iter(order.erased.iter().map(|&(key, at_ms)| ErasedKey { key, at_ms })), 0);
@@ -64,6 +67,7 @@ fn rehearse(mut order: Order, root: RootKey, runtime: &Handle) -> anyhow::Result
         &sources,
         None,
         Choices { mailing: Mailing::Keep, images: Images::Now },
+        |_| Ok(Vec::new()),
     )?;
     let (view, last_index): (&dyn View, _) = (&node.state, node.replayed.last.index);
     let restored_ms = node.replayed.time.millis();
@@ -71,14 +75,15 @@ fn rehearse(mut order: Order, root: RootKey, runtime: &Handle) -> anyhow::Result
 
     let chunks_began = Instant::now();
     let is_sample = |id: ImageId| order.samples.images.iter().any(|sample| sample.id == *id.as_bytes());
-    let sample_bytes = put_chunks(&machine.config, &sources, view, is_sample)?;
+    let sampled = Walked::images(&sources, view, is_sample, &mut store_of(&machine.config, &sources)?)?;
     let chunks_time = chunks_began.elapsed();
     let backups = read_backups(&order.samples.backups, &sources, view)?;
     let backup_files = backup_files(view)?.unwrap_or(0);
     if order.has_all_images {
-        note_missing_chunks(&sources, view)?;
+        let listed = sources.listed_chunks()?;
+        Walked::all(&sources, view, &mut |chunk| Ok(listed.contains(&chunk)))?;
     }
-    sources.check_loss()?;
+    Lacks::of(&sources, &node.replayed, &sampled)?;
     let last = rows::audit_newest(view, Some(AuditPlace { index: last_index + 1, ordinal: 0 }), 1)?.pop();
     let (_, last) = last.context("the restored audit trail is empty")?;
     let (counts, image_bytes) = (Counts::of(view)?, rows::images_head(view)?.image_bytes);
@@ -103,7 +108,7 @@ fn rehearse(mut order: Order, root: RootKey, runtime: &Handle) -> anyhow::Result
             chunks_ms: millis(chunks_time),
             last_index,
             counts,
-            sample_bytes,
+            sample_bytes: sampled.bytes,
             image_bytes,
         };
         drop(cluster);
@@ -122,15 +127,6 @@ fn keep_restored(samples: &mut Samples, view: &dyn View) {
         Ok(row) => row.is_some_and(|row| row.withdrawal.is_none()),
         Err(_) => true,
     });
-}
-
-fn note_missing_chunks(sources: &Sources, view: &dyn View) -> anyhow::Result<()> {
-    let listed = sources.listed_chunks()?;
-    for image in scan::<ImageRow>(view, prefix::IMAGE) {
-        let missing = chunks_of_image(view, &image?.1)?.into_iter().filter(|chunk| !listed.contains(chunk));
-        sources.note_loss(missing.map(|chunk| chunk_path(chunk.as_bytes())));
-    }
-    repositories::each_chunk(sources, view, &mut |chunk| Ok(listed.contains(&chunk))).map(drop)
 }
 
 /// Opens the password and the sampled files of each computer, and gives the number of files. A sample that is newer than

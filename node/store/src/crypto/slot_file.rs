@@ -1,14 +1,15 @@
 //! Slots on disk: two copies of one slot, so that a crash while one is written, or one rotten sector, costs nothing.
 //!
 //! ```text
-//! store: second copy ─ synced ─> first copy ─ synced          (each by a temporary file and a rename)
+//! store: second copy ─ synced ─> first copy ─ synced          (a copy that is not sound, or older, goes first)
 //! load:  both are read; of the sound ones the higher serial counts
 //! ```
 //!
-//! Nothing is decided here about what a slot means, and nothing is opened.
+//! A copy is overwritten in place, because a file that is replaced or removed leaves its blocks on the disk, and the key file
+//! that opens them stays the same. Nothing is decided here about what a slot means, and nothing is opened.
 
 use super::slots::{SLOT_BYTES, Slot, SlotError};
-use crate::storage::fs::{FsError, create_dir_durably, read_bounded, remove_durably, write_durably};
+use crate::storage::fs::{FsError, create_dir_durably, read_bounded, remove_durably, write_durably, write_over};
 use std::path::{Path, PathBuf};
 
 /// A slot's place on disk: `NAME.slot` and `NAME.slot2` in one directory.
@@ -117,16 +118,21 @@ impl SlotFile {
         if let Some(directory) = self.first.parent() {
             create_dir_durably(directory).map_err(|source| SlotFileError::Write { path: directory.into(), source })?;
         }
-        // A sound first copy of an older slot stays in place until the second one is durable.
-        for path in [&self.second, &self.first] {
-            write_durably(path, &bytes).map_err(|source| SlotFileError::Write { path: path.clone(), source })?;
+        // A crash may tear the copy that is being written, so the one that counts stays until the other is durable.
+        let first_counts =
+            matches!((read_copy(&self.first), self.load()), (Copy::Sound(first), Ok(newest)) if first == newest.slot);
+        for path in if first_counts { [&self.second, &self.first] } else { [&self.first, &self.second] } {
+            replace(path, &bytes).map_err(|source| SlotFileError::Write { path: path.clone(), source })?;
         }
         Ok(())
     }
 
-    /// Removes both copies durably. Blocking.
+    /// Overwrites both copies, and removes them durably. Blocking.
     pub fn remove(&self) -> Result<(), FsError> {
-        remove_durably(&self.second).and_then(|()| remove_durably(&self.first))
+        [&self.second, &self.first].into_iter().try_for_each(|path| {
+            wipe(path);
+            remove_durably(path)
+        })
     }
 
     /// Reads both copies and takes the newest sound one. Blocking; changes nothing.
@@ -147,6 +153,21 @@ impl SlotFile {
             }
             (Copy::Unread(source), _) | (_, Copy::Unread(source)) => Err(SlotFileError::Read { path: path(), source }),
         }
+    }
+}
+
+fn replace(path: &Path, bytes: &[u8]) -> Result<(), FsError> {
+    if path.metadata().is_ok_and(|file| file.len() == bytes.len() as u64) && write_over(path, 0, bytes).is_ok() {
+        return Ok(());
+    }
+    wipe(path);
+    write_durably(path, bytes)
+}
+
+/// A bad sector must not keep a slot from being replaced.
+fn wipe(path: &Path) {
+    if let Ok(file) = path.metadata() {
+        let _ = write_over(path, 0, &vec![0; file.len().min(SLOT_BYTES_READ_MAX) as usize]);
     }
 }
 

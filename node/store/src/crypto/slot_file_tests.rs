@@ -86,3 +86,17 @@ fn two_damaged_copies_are_not_a_missing_slot() {
     assert!(matches!(file.load().err(), Some(SlotFileError::NoneSound { .. })));
     assert!(file.exists());
 }
+
+/// A second name shows what becomes of the blocks of a file.
+#[test]
+fn the_blocks_of_a_slot_that_was_replaced_or_removed_do_not_keep_it() {
+    let directory = tempfile::tempdir().unwrap();
+    let (file, blocks) = (SlotFile::new(directory.path(), "root"), SlotFile::new(directory.path(), "blocks"));
+    file.store(&slot(1)).unwrap();
+    fs::hard_link(&file.first, &blocks.first).unwrap();
+    fs::hard_link(&file.second, &blocks.second).unwrap();
+    file.store(&slot(2)).unwrap();
+    assert_eq!(loaded(&blocks), (2, OtherCopy::Same));
+    file.remove().unwrap();
+    assert!(blocks.load().is_err() && !file.exists());
+}

@@ -117,7 +117,9 @@ impl Keys<'_> {
             facts.push(("Computadores que ainda guardam as chaves antigas", rotation.unpurged_nodes.join(", ")));
         }
         if !rotation.outdated_copies.is_empty() {
-            facts.push(("Backups que ainda dependem do papel antigo", rotation.outdated_copies.join(", ")));
+            let labels = Vec::from_iter(rotation.outdated.iter().map(|copy| copy.label.clone()));
+            let copies = if labels.is_empty() { &rotation.outdated_copies } else { &labels };
+            facts.push(("Backups que ainda dependem de um papel antigo", copies.join(", ")));
         }
         facts
     }

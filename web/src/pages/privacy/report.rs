@@ -44,6 +44,9 @@ impl Report<'_> {
 
     fn title(&self) -> String {
         match self.answer.places.iter().filter(|place| place.state() == PlaceState::Waiting).count() {
+            _ if self.answer.complete && self.answer.places.iter().any(|place| place.state() == PlaceState::Stolen) => {
+                "Eliminação concluída, menos nas cópias furtadas ou perdidas".to_owned()
+            }
             _ if self.answer.complete => "Eliminação concluída em todas as cópias".to_owned(),
             0 => "Dados eliminados, falta descartar pendências".to_owned(),
             waiting => format!(
@@ -58,6 +61,11 @@ impl Report<'_> {
         let term = |one: &v1::ErasurePatient| words::last_entry(&self.visit.zone, one.has_chart, one.last_entry_ms);
         self.erasure.patients.iter().map(|one| (id_text(&one.patient_id), term(one))).collect()
     }
+}
+
+/// A node of an earlier version sends no label.
+fn name(place: &v1::ErasurePlace) -> &str {
+    if place.label.is_empty() { &place.name } else { &place.label }
 }
 
 fn kind(place: &v1::ErasurePlace) -> &'static str {
@@ -77,6 +85,7 @@ fn state(place: &v1::ErasurePlace) -> (&'static str, &'static str) {
     match place.state() {
         PlaceState::Clean => ("Limpo", "good"),
         PlaceState::Destroyed => ("Destruído", "good"),
+        PlaceState::Stolen => ("Furtado ou perdido", "warn"),
         PlaceState::Waiting => ("Aguardando", "warn"),
         PlaceState::Unspecified => ("Sem informação", "mute"),
     }
@@ -91,9 +100,12 @@ fn advice(visit: &Visit, place: &v1::ErasurePlace) -> String {
         }
         (PlaceState::Clean, _) => return format!("Desde {since}."),
         (PlaceState::Destroyed, _) => return format!("A TI declarou a destruição em {since}."),
-        _ if !place.in_use => "Peça à TI que destrua esta cópia e declare a destruição.",
+        (PlaceState::Stolen, _) => {
+            return format!("A TI declarou o furto ou a perda em {since}. Ninguém consegue limpar esta cópia, que pode ter os dados.");
+        }
+        _ if !place.in_use => "Peça à TI que destrua esta cópia e declare a destruição, ou que declare o furto.",
         (_, PlaceKind::Node) => "Ele se limpa sozinho quando está ligado e conectado. Se passar de 24 horas, avise a TI.",
-        (_, PlaceKind::Disk) => "Conecte o disco para um backup agora, e de novo 31 dias depois da eliminação.",
+        (_, PlaceKind::Disk) => "Faça um backup neste disco agora. Depois de 31 dias, peça à TI que o atualize com plantao archive attach: só conectar o disco não apaga nada.",
         _ => "Os backups automáticos o limpam cerca de 31 dias depois da eliminação. Se passar disso, avise a TI.",
     }
     .to_owned()

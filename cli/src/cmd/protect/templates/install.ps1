@@ -15,6 +15,7 @@ $ErrorActionPreference = 'Stop'
 #   postgres clinica
 #   mariadb clinica
 #   firebird localhost:C:\Clinica\DADOS.FDB
+#   omit C:\Clinica\Exames\Atalho    {{(um link que pode ficar de fora)|(a link that may be left out)}}
 # {{Sem nenhuma linha, o computador mantém a lista que já tem.
 # O backup roda como SYSTEM, que não vê unidades mapeadas: escreva \\servidor\pasta.|Without any line, the computer keeps the list that it has.
 # The backup runs as SYSTEM, which sees no mapped drives: write \\server\share.}}
@@ -52,13 +53,14 @@ if ($LASTEXITCODE -ne 0) { throw "{{não foi possível restringir o acesso a $co
 if ($restic.Source -ne $own) { Copy-Item -LiteralPath $restic.Source -Destination $own -Force }
 
 Save 'repository' '@REPOSITORY@'
+Save 'repository.reported' '@REPOSITORY@reported/'
 Save 'password' '@PASSWORD@'
 Save 'curl.conf' 'user = "@NAME@:@ACCOUNT_PASSWORD@"'
 Save 'ca.pem' @'
 @CA_PEM@
 '@
 if ($wanted) {
-    $installed | Where-Object { $wanted -notcontains $_ } | ForEach-Object { Write-Warning "{{sai do backup|no longer backed up}}: $_" }
+    $installed | Where-Object { $wanted -notcontains $_ -and $_ -notmatch '^omit ' } | ForEach-Object { Write-Warning "{{sai do backup|no longer backed up}}: $_" }
     [IO.File]::WriteAllLines($list, [string[]]$wanted)
 }
 if (-not (Test-Path -LiteralPath (Join-Path $config 'settings.ps1'))) {
@@ -79,7 +81,7 @@ Save-Script 'protect.ps1' @'
 '@
 
 $shell = Join-Path $env:SystemRoot 'System32\WindowsPowerShell\v1.0\powershell.exe'
-$action = New-ScheduledTaskAction -Execute $shell -Argument "-NoProfile -NonInteractive -ExecutionPolicy Bypass -File `"$program`" backup"
+$action = New-ScheduledTaskAction -Execute $shell -Argument "-NoProfile -NonInteractive -ExecutionPolicy Bypass -File `"$program`" scheduled"
 $trigger = New-ScheduledTaskTrigger @TRIGGER@
 $settings = New-ScheduledTaskSettingsSet -StartWhenAvailable -AllowStartIfOnBatteries -DontStopIfGoingOnBatteries -MultipleInstances IgnoreNew
 $principal = New-ScheduledTaskPrincipal -UserId 'S-1-5-18' -LogonType ServiceAccount -RunLevel Highest
@@ -90,6 +92,7 @@ if ($LASTEXITCODE -ne 0) { exit 1 }
 Write-Host "{{Instalado. O backup inclui|Installed. The backup covers}} (${list}):"
 [IO.File]::ReadAllLines($list) | ForEach-Object { Write-Host "  $_" }
 Write-Host "{{Escreva as senhas dos bancos de dados em settings.ps1 e mariadb.cnf, em $config.|Write the passwords of the databases into settings.ps1 and mariadb.cnf, in $config.}}"
-Write-Host "{{Depois, faça o primeiro backup|Then make the first backup}}: Start-ScheduledTask $task"
+Start-ScheduledTask -TaskName $task
+Write-Host '{{O primeiro backup começou. Se ele falhar, é repetido algumas vezes.|The first backup has begun. If it fails, it is repeated a few times.}}'
 Write-Host "{{O log fica em|Its log is}} $(Join-Path $config 'backup.log')"
 Write-Host '{{Agora apague este script, pois ele contém as senhas.|Now delete this script, because it contains the passwords.}}'

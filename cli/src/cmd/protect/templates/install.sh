@@ -12,6 +12,7 @@ set -eu
 #   postgres clinica
 #   mariadb clinica
 #   firebird /var/lib/firebird/3.0/data/clinica.fdb
+#   omit /srv/exames/atalho    {{(um link ou ponto de montagem que pode ficar de fora)|(a link or a mount point that may be left out)}}
 # {{Sem nenhuma linha, o computador mantém a lista que já tem.|Without any line, the computer keeps the list that it has.}}
 sources() {
     cat <<'END_OF_SOURCES'
@@ -37,7 +38,7 @@ case $prefix in
 *[!A-Za-z0-9/._-]* | [!/]*) fail "{{PLANTAO_PREFIX deve ser um caminho completo, só com letras, dígitos e /._-|PLANTAO_PREFIX must be a whole path of letters, digits and /._-}}" ;;
 esac
 [ -n "$prefix" ] || [ "$(id -u)" = 0 ] || fail "{{execute este script como root|run this script as root}}"
-for tool in restic curl flock; do
+for tool in restic curl flock findmnt; do
     command -v "$tool" >/dev/null || fail "{{falta o programa $tool; instale-o e repita|the program $tool is missing; install it, and repeat}}"
 done
 sources | has_items || { [ -f "$config/sources" ] && has_items <"$config/sources"; } ||
@@ -51,10 +52,14 @@ cat >"$units/$unit.service" <<END_OF_SERVICE
 Description={{Backup de @NAME@ no Plantão|Backup of @NAME@ into Plantão}}
 Wants=network-online.target
 After=network-online.target remote-fs.target postgresql.service mariadb.service firebird3.0.service
+StartLimitIntervalSec=@WINDOW@
+StartLimitBurst=@STARTS@
 
 [Service]
 Type=oneshot
 ExecStart=$program backup
+Restart=on-failure
+RestartSec=@PAUSE@
 Nice=10
 IOSchedulingPriority=7
 END_OF_SERVICE
@@ -78,6 +83,9 @@ chmod 700 "$config"
 cat >"$config/repository" <<'END_OF_FILE'
 @REPOSITORY@
 END_OF_FILE
+cat >"$config/repository.reported" <<'END_OF_FILE'
+@REPOSITORY@reported/
+END_OF_FILE
 cat >"$config/password" <<'END_OF_FILE'
 @PASSWORD@
 END_OF_FILE
@@ -93,7 +101,7 @@ ln -sf "$(command -v restic)" "$config/restic"
 if sources | has_items; then
     if [ -f "$config/sources" ]; then
         sources >"$config/sources.new"
-        grep '^[a-z]' "$config/sources" | grep -Fxv -f "$config/sources.new" |
+        grep '^[a-z]' "$config/sources" | grep -v '^omit ' | grep -Fxv -f "$config/sources.new" |
             sed 's/^/{{atenção: sai do backup|warning: no longer backed up}}: /' >&2
         rm "$config/sources.new"
     fi
@@ -132,6 +140,7 @@ echo "{{Instalado. O backup inclui|Installed. The backup covers}} ($config/sourc
 sed -n 's/^[a-z]/  &/p' "$config/sources"
 echo "{{Acesso aos bancos de dados|Access to the databases}}: $config/settings, $config/mariadb.cnf"
 if [ -z "$prefix" ]; then
+    systemctl reset-failed "$unit.service" 2>/dev/null || true
     systemctl start --no-block "$unit.service"
     echo "{{O primeiro backup começou. Acompanhe|The first backup has begun. Follow it}}: journalctl -f -u $unit"
 else

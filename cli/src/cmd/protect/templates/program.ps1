@@ -15,6 +15,16 @@ $ca = Join-Path $config 'ca.pem'
 $trust = @(if ([IO.File]::ReadAllText($ca).Trim()) { '--cacert', $ca })
 # {{O certificado da página não tem lista de revogação que o Windows possa consultar.|The certificate of the page has no revocation list that Windows could fetch.}}
 $page = @('-q', '--config', (Join-Path $config 'curl.conf'), '--ssl-no-revoke', '--globoff', '--silent', '--show-error', '--max-time', '60') + $trust
+$page += '--retry', '5', '--retry-connrefused', '--header', 'Accept-Language: {{pt-BR|en}}'
+$pageUrl = $url
+# {{Antes da versão 8.11, o curl do Windows ignora os endereços IP de um certificado. O da página também vale para localhost.|Before 8.11, the curl of Windows ignores the IP addresses in a certificate. That of the page names localhost too.}}
+if ($trust) {
+    $page += '--connect-to', 'localhost:443:@ADDRESS@'
+    $pageUrl = 'https://localhost/restic/@NAME@/'
+}
+$post = '--request', 'POST', '--header', 'Content-Length: 0'
+$reported = ''
+$said = New-Object Collections.Generic.List[string]
 
 @TOOLS@
 function Write-Log($text) {
@@ -26,7 +36,8 @@ function Write-Log($text) {
 function Invoke-Tool($tool, [string[]]$arguments) {
     $ErrorActionPreference = 'Continue'
     $global:LASTEXITCODE = 1
-    & $tool @arguments 2>&1 | ForEach-Object { Write-Log "$_" }
+    $said.Clear()
+    & $tool @arguments 2>&1 | ForEach-Object { Write-Log "$_"; $said.Add("$_") }
     $global:LASTEXITCODE -eq 0
 }
 
@@ -35,12 +46,33 @@ function Invoke-Restic([string[]]$arguments) {
 }
 
 # {{O restic insiste por minutos e mostra só o status HTTP; o curl mostra logo o motivo.|restic retries for minutes and shows only the HTTP status; curl shows the reason at once.}}
-function Initialize-Repository {
+function Invoke-Page([string[]]$arguments, [string[]]$expected) {
+    $ErrorActionPreference = 'Continue'
     $answer = Join-Path $config 'answer'
-    $status = curl.exe @page --output $answer --write-out '%{http_code}' "${url}config"
+    $status = curl.exe @page --output $answer --write-out '%{http_code}' @arguments
     if ($LASTEXITCODE -ne 0) { throw "{{sem conexão com $url (curl: $LASTEXITCODE); confira a rede e a página da unidade|cannot reach $url (curl: $LASTEXITCODE); check the network and the page of the unit}}" }
-    if ($status -eq '404') { Invoke-Restic 'init' }
-    elseif ($status -ne '200') { throw "HTTP ${status}: $([IO.File]::ReadAllText($answer))" }
+    if ($expected -notcontains $status) { throw "HTTP ${status}: $([IO.File]::ReadAllText($answer))" }
+    $status
+}
+
+function Initialize-Repository { if ((Invoke-Page "${pageUrl}config" '200', '404') -eq '404') { Invoke-Restic 'init' } }
+
+function Test-Inside($path, [string[]]$folders) {
+    $end = [IO.Path]::DirectorySeparatorChar
+    [bool]($folders | Where-Object { "$path$end".StartsWith($_.Replace([char]'/', $end).TrimEnd($end) + $end, [StringComparison]::OrdinalIgnoreCase) })
+}
+
+# {{O restic guarda só o link, também de uma junção ou de um ponto de montagem. Ele avisa das pastas ilegíveis.|restic stores only the link, also of a junction or a mount point. It reports the folders that cannot be read.}}
+function Find-OutwardLinks($folder, [string[]]$paths) {
+    foreach ($item in Get-ChildItem -LiteralPath $folder -Force -ErrorAction SilentlyContinue) {
+        if (($item.Attributes -band [IO.FileAttributes]::ReparsePoint) -and $item.LinkType) {
+            $goal = "$(@($item.Target)[0])"
+            $isKept = $goal -notmatch '^(\\\\\?\\)?Volume\{' -and (Test-Inside ([IO.Path]::GetFullPath([IO.Path]::Combine($folder, $goal))) $paths)
+            if (-not $isKept) { $item.FullName }
+        } elseif ($item.PSIsContainer) {
+            Find-OutwardLinks $item.FullName $paths
+        }
+    }
 }
 
 function Get-Folder($name) {
@@ -69,13 +101,20 @@ function Save-Dump($kind, $name, $folder) {
         if (-not ((Invoke-Tool $tool $roles) -or (Invoke-Tool $tool ($roles + '--no-role-passwords')))) { throw $failed }
         $hasData = @(& (Find-Tool pg_restore) --list $dump) -cmatch ' TABLE DATA '
     } elseif ($kind -eq 'mariadb') {
-        $options = "--defaults-extra-file=$(Join-Path $config 'mariadb.cnf')", '--comments', '--single-transaction', '--routines', '--events', '--hex-blob'
+        $options = "--defaults-extra-file=$(Join-Path $config 'mariadb.cnf')", '--comments', '--max-allowed-packet=1G', '--single-transaction', '--routines', '--events', '--hex-blob'
         if (-not (Invoke-Tool (Find-Tool mariadb-dump, mysqldump) ($options + "--result-file=$dump", '--databases', $name))) { throw $failed }
         $hasData = (Select-String -LiteralPath $dump -Pattern '^CREATE TABLE' -Quiet) -and
             ((Get-Content -LiteralPath $dump -Tail 1) -match '^-- Dump completed')
     } else {
         $report = Join-Path $folder 'log'
-        if (-not (Invoke-Tool (Find-Tool gbak) ('-backup_database', '-verify', '-y', $report, $name, $dump))) {
+        # {{Se o gbak abre o arquivo sozinho, tranca o programa da clínica do lado de fora. Ele só faz isso quando nenhum servidor responde.|If gbak opens the file itself, it locks the clinic's software out. It does so only if no server answers.}}
+        foreach ($database in @(if ($name -notmatch '^[^:]{2,}:') { "localhost:$name" }) + $name) {
+            Remove-Item -LiteralPath $report -ErrorAction SilentlyContinue
+            $isDumped = Invoke-Tool (Find-Tool gbak) ('-backup_database', '-verify', '-y', $report, $database, $dump)
+            $lines = @($said) + @(Get-Content -LiteralPath $report -Tail 20 -ErrorAction SilentlyContinue)
+            if ($isDumped -or -not ($lines -match 'Unable to complete network request')) { break }
+        }
+        if (-not $isDumped) {
             Get-Content -LiteralPath $report -Tail 5 -ErrorAction SilentlyContinue | ForEach-Object { Write-Log $_ }
             throw $failed
         }
@@ -89,13 +128,19 @@ function Remove-Dumps { if (Test-Path -LiteralPath $dumps) { Remove-Item -Litera
 function Save-Snapshot([string[]]$options) {
     . (Join-Path $config 'settings.ps1')
     Initialize-Repository
+    # {{Neste endereço, um snapshot só conta depois do aviso de que é completo. Uma página de versão anterior não o tem.|At this address, a snapshot counts only once it is reported as complete. A page of an earlier version lacks the address.}}
+    if ((Invoke-Page "${pageUrl}reported/config" '200', '404') -eq '200') {
+        $script:reported = 'reported/'
+        $env:RESTIC_REPOSITORY_FILE = Join-Path $config 'repository.reported'
+    }
     Remove-Dumps
     New-Item -ItemType Directory -Path $dumps | Out-Null
     Copy-Item -LiteralPath (Join-Path $config 'sources.txt') -Destination $dumps
-    $paths, $count = @($dumps), 0
+    $paths, $accepted, $count = @($dumps), @(), 0
     foreach ($line in [IO.File]::ReadAllLines((Join-Path $dumps 'sources.txt')) -notmatch '^\s*(#|$)') {
-        if ($line -cnotmatch '^(folder|postgres|mariadb|firebird) .') { throw "{{esta linha de sources.txt não foi entendida|this line of sources.txt is not understood}}: $line" }
+        if ($line -cnotmatch '^(folder|postgres|mariadb|firebird|omit) .') { throw "{{esta linha de sources.txt não foi entendida|this line of sources.txt is not understood}}: $line" }
         $kind, $name = $line -split ' ', 2
+        if ($kind -eq 'omit') { $accepted += $name; continue }
         if ($kind -eq 'folder') { $paths += Get-Folder $name } else { Save-Dump $kind $name (Join-Path $dumps "$count-$kind") }
         $count++
     }
@@ -105,6 +150,16 @@ function Save-Snapshot([string[]]$options) {
     Invoke-Restic 'unlock', '--quiet'
     # {{O VSS deixa ler arquivos abertos. O código 3 (arquivos ilegíveis) também é uma falha.|VSS lets restic read open files. Exit code 3 (unreadable files) is a failure too.}}
     Invoke-Restic (@('backup', '--use-fs-snapshot', '--host', '@NAME@', '--files-from-verbatim', $list) + $options)
+    $id = $said | ForEach-Object { if ($_ -match '^snapshot ([0-9a-f]+) saved') { $Matches[1] } } | Select-Object -Last 1
+    if (-not $id) { throw '{{o restic não informou o id do snapshot|restic did not print the id of its snapshot}}' }
+    # {{Sem a cópia de sombra, o restic lê os arquivos abertos como estão, e termina com 0.|Without the shadow copy, restic reads open files as they are, and ends with 0.}}
+    $omissions = @($said | ForEach-Object { if ($_ -match 'failed to create snapshot(?: for \[?(\w:))?') { "shadow-copy $($Matches[1])".Trim() } })
+    $omissions += @($paths | ForEach-Object { Find-OutwardLinks $_ $paths })
+    $omissions = @($omissions | Where-Object { -not (Test-Inside $_ $accepted) } | Select-Object -Unique)
+    $omissions | ForEach-Object { Write-Log "{{fica de fora|left out}}: $_; {{para aceitar isso, acrescente esta linha a|to accept that, add this line to}} sources.txt: omit $_" }
+    if ($omissions) { throw '{{o snapshot está incompleto; inclua o destino de cada link com uma linha folder, ou conserte a cópia de sombra|the snapshot is incomplete; add the target of each link with a line folder, or repair the shadow copy}}' }
+    if ($reported) { $null = Invoke-Page ($post + "${pageUrl}reported/complete/$id") '200' }
+    [IO.File]::WriteAllText((Join-Path $config 'complete'), $id)
 }
 
 # {{Toda falha é avisada à rede. A resposta explica uma cota cheia, um disco cheio ou uma conta vencida.|The network hears of every failure. Its answer explains a full quota, a full disk or an expired account.}}
@@ -115,7 +170,7 @@ function Start-Backup([string[]]$options) {
         if ((Test-Path -LiteralPath $log) -and (Get-Item -LiteralPath $log).Length -gt 1MB) { Move-Item -LiteralPath $log -Destination "$log.old" -Force }
         Save-Snapshot $options
     } catch {
-        $null = Invoke-Tool curl.exe ($page + '--request', 'POST', '--header', 'Content-Length: 0', "${url}failed")
+        $null = Invoke-Tool curl.exe ($page + $post + "$pageUrl${reported}failed")
         throw "{{O BACKUP FALHOU|THE BACKUP FAILED}}: $_"
     } finally {
         Remove-Dumps
@@ -123,10 +178,20 @@ function Start-Backup([string[]]$options) {
     }
 }
 
+# {{O Agendador de Tarefas não repete um programa por causa do código de saída.|The Task Scheduler does not repeat a program because of its exit code.}}
+function Start-Scheduled {
+    for ($start = 1; $start -lt @STARTS@; $start++) {
+        try { return Start-Backup @() } catch { Write-Log "{{erro|error}}: $_" }
+        Start-Sleep -Seconds @PAUSE@
+    }
+    Start-Backup @()
+}
+
 $rest = @($args | Select-Object -Skip 1)
 try {
     switch ("$($args[0])") {
         'backup' { Start-Backup @() }
+        'scheduled' { Start-Scheduled }
         'init' { Initialize-Repository }
         'repair' {
             Invoke-Restic 'unlock'
@@ -134,11 +199,16 @@ try {
             else { Invoke-Restic 'rebuild-index', '--read-all-packs' }
             Start-Backup '--force'
         }
+        'restore' {
+            $complete = Join-Path $config 'complete'
+            if (-not (Test-Path -LiteralPath $complete)) { throw '{{esta instalação ainda não fez um backup completo; escolha um snapshot com|this installation has made no complete backup yet; choose a snapshot with}}: restic snapshots' }
+            Invoke-Restic (@('restore', [IO.File]::ReadAllText($complete), '--no-lock') + $rest)
+        }
         'restic' {
             & $restic @trust @rest
             exit $LASTEXITCODE
         }
-        default { throw '{{use um destes|use one of}}: backup, repair, restic snapshots' }
+        default { throw '{{use um destes|use one of}}: backup, repair, restore --target {{PASTA|FOLDER}}, restic snapshots' }
     }
 } catch {
     Write-Log "{{erro|error}}: $_"

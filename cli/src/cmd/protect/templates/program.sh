@@ -26,18 +26,39 @@ fail() {
 
 restic() { "$config/restic" ${ca:+--cacert "$ca"} "$@"; }
 
-page() { curl -q --config "$config/curl.conf" ${ca:+--cacert "$ca"} --globoff --silent --show-error --max-time 60 "$@"; }
+page() {
+    curl -q --config "$config/curl.conf" ${ca:+--cacert "$ca"} --globoff --silent --show-error --max-time 60 \
+        --retry 5 --retry-connrefused --header 'Accept-Language: {{pt-BR|en}}' "$@"
+}
+
+ask() {
+    answer=$(page --output "$state/answer" --write-out '%{http_code}' "$@") ||
+        fail "{{sem conexão com $url; confira a rede e a página da unidade|cannot reach $url; check the network and the page of the unit}}"
+}
+
+refused() { fail "HTTP $answer: $(cat "$state/answer")"; }
 
 # {{O restic insiste por minutos e mostra só o status HTTP; o curl mostra logo o motivo.|restic retries for minutes and shows only the HTTP status; curl shows the reason at once.}}
 init() {
-    answer=$(page --output "$state/answer" --write-out '%{http_code}' "${url}config") ||
-        fail "{{sem conexão com $url; confira a rede e a página da unidade|cannot reach $url; check the network and the page of the unit}}"
+    ask "${url}config"
     case $answer in
     200) ;;
     404) restic init ;;
-    *) fail "HTTP $answer: $(cat "$state/answer")" ;;
+    *) refused ;;
     esac
 }
+
+# {{Neste endereço, um snapshot só conta depois do aviso de que é completo. Uma página de versão anterior não o tem.|At this address, a snapshot counts only once it is reported as complete. A page of an earlier version lacks the address.}}
+promise_report() {
+    ask "${url}reported/config"
+    case $answer in
+    200) reported=reported/ RESTIC_REPOSITORY_FILE=$config/repository.reported ;;
+    404) ;;
+    *) refused ;;
+    esac
+}
+
+has_files() { [ -n "$(find "$1" ! -type d -print -quit 2>/dev/null)" ]; }
 
 add_folder() {
     case $1 in
@@ -47,9 +68,59 @@ add_folder() {
     # {{De um link simbólico, o restic guardaria só o link.|Of a symbolic link, restic would store only the link.}}
     folder=$(cd "$1" && pwd -P) ||
         fail "{{a pasta $1 não existe; monte-a ou corrija $config/sources|the folder $1 is missing; mount it, or correct $config/sources}}"
-    [ -n "$(find "$folder" ! -type d -print -quit)" ] ||
+    has_files "$folder" ||
         fail "{{a pasta $1 não tem arquivos; monte-a ou corrija $config/sources|the folder $1 has no files; mount it, or correct $config/sources}}"
     printf '%s\n' "$folder" >>"$state/paths"
+}
+
+# {{Se o caminho $2 fica em uma das pastas listadas no arquivo $1.|Whether the path $2 lies in one of the folders that the file $1 lists.}}
+lies_in() {
+    while IFS= read -r listed; do
+        case $2/ in "${listed%/}"/*) return 0 ;; esac
+    done <"$1"
+    return 1
+}
+
+leave_out() {
+    lies_in "$state/accepted" "$1" && return
+    printf '{{fica de fora|left out}}: %s (%s)\n  {{para aceitar isso, acrescente esta linha a|to accept that, add this line to}} %s: omit %s\n' "$1" "$2" "$config/sources" "$1" >&2
+    is_complete=
+}
+
+check_links() {
+    while IFS= read -r folder; do
+        # {{O restic avisa das pastas ilegíveis.|restic reports the folders that cannot be read.}}
+        find "$folder" -type l 2>/dev/null || true
+    done <"$state/paths" >"$state/links"
+    while IFS= read -r link; do
+        goal=$(readlink -m -- "$link") || goal=$link
+        lies_in "$state/paths" "$goal" ||
+            leave_out "$link" "{{é um link para $goal; inclua esse destino com uma linha folder|it is a link to $goal; add that target with a line folder}}"
+    done <"$state/links"
+}
+
+mounts() { LC_ALL=C.UTF-8 findmnt --list --noheadings --output TARGET "$@" || true; }
+
+# {{Um ponto de montagem é esperado se está no fstab ou se tinha arquivos em um backup anterior.|A mount point is expected if fstab has it, or if it had files in an earlier backup.}}
+check_mounts() {
+    mounts >"$state/mounted"
+    : >>"$state/mounts"
+    mounts --fstab | sort -u - "$state/mounted" "$state/mounts" >"$state/candidates"
+    while IFS= read -r mount; do
+        printf '%s\n' "$mount" >"$state/mount"
+        holds_folder=$(while IFS= read -r folder; do ! lies_in "$state/mount" "$folder" || echo yes; done <"$state/paths")
+        [ "$mount" != / ] || continue
+        [ -n "$holds_folder" ] || lies_in "$state/paths" "$mount" || continue
+        ! lies_in "$state/accepted" "$mount" || continue
+        if ! grep -Fxq -- "$mount" "$state/mounted"; then
+            leave_out "$mount" '{{não está montado|it is not mounted}}'
+        elif ! has_files "$mount"; then
+            grep -Fxq -- "$mount" "$state/mounts" || continue
+            leave_out "$mount" '{{tinha arquivos, e agora está vazio|it had files, and is empty now}}'
+        fi
+        cat "$state/mount"
+    done <"$state/candidates" >"$state/mounts.new"
+    mv "$state/mounts.new" "$state/mounts"
 }
 
 as_postgres() {
@@ -76,12 +147,29 @@ dump_postgres() {
 
 dump_mariadb() {
     "$(command -v mariadb-dump || echo mysqldump)" --defaults-extra-file="$config/mariadb.cnf" --comments \
-        --single-transaction --routines --events --hex-blob --databases -- "$1" >"$2/dump" || dump_failed "$1"
+        --max-allowed-packet=1G --single-transaction --routines --events --hex-blob --databases -- "$1" >"$2/dump" || dump_failed "$1"
     { grep -q '^CREATE TABLE' "$2/dump" && tail -n 1 "$2/dump" | grep -q '^-- Dump completed'; } || dump_is_empty "$1"
 }
 
+run_gbak() (
+    # {{O Debian guarda a senha de SYSDBA neste arquivo.|Debian keeps the password of SYSDBA in this file.}}
+    for file in /etc/firebird/*/SYSDBA.password; do
+        # shellcheck source=/dev/null
+        [ -n "${ISC_PASSWORD-}" ] || [ ! -r "$file" ] || { set -a && . "$file"; }
+    done
+    ISC_USER=${ISC_USER:-SYSDBA} gbak -backup_database -verify "$1" "$2/dump" >"$2/log" 2>&1
+)
+
+# {{Se o gbak abre o arquivo sozinho, tranca o programa da clínica do lado de fora. Ele só faz isso quando nenhum servidor responde.|If gbak opens the file itself, it locks the clinic's software out. It does so only if no server answers.}}
+read_firebird() {
+    case $1 in
+    [!/]*:*) run_gbak "$1" "$2" ;;
+    *) run_gbak "localhost:$1" "$2" || { grep -q 'Unable to complete network request' "$2/log" && run_gbak "$1" "$2"; } ;;
+    esac
+}
+
 dump_firebird() {
-    if ! ISC_USER=${ISC_USER:-SYSDBA} gbak -backup_database -verify "$1" "$2/dump" >"$2/log" 2>&1; then
+    if ! read_firebird "$1" "$2"; then
         tail -n 5 "$2/log" >&2
         dump_failed "$1"
     fi
@@ -94,7 +182,7 @@ finish() {
     rm -rf "$dumps" || status=1
     if [ "$status" != 0 ]; then
         echo "{{O BACKUP FALHOU. Avisando a rede|THE BACKUP FAILED. Telling the network}}:" >&2
-        page --data '' "${url}failed" >&2 || true
+        page --data '' "$url${reported}failed" >&2 || true
     fi
     exit "$status"
 }
@@ -102,19 +190,26 @@ finish() {
 backup() {
     exec 9>"$state/lock"
     flock -n 9 || fail "{{outro backup está em andamento; espere o fim dele|another backup is running; wait for its end}}"
+    reported=
     trap finish EXIT
     trap 'exit 1' HUP INT TERM
     cd /
     init
+    promise_report
     rm -rf "$dumps"
     mkdir "$dumps"
     cp "$config/sources" "$dumps/sources"
     printf '%s\n' "$dumps" >"$state/paths"
+    : >"$state/accepted"
     count=0
     while IFS= read -r line <&3 || [ -n "$line" ]; do
         kind=${line%% *} name=${line#* }
         case $line in
         '' | '#'*) continue ;;
+        'omit /'*)
+            printf '%s\n' "$name" >>"$state/accepted"
+            continue
+            ;;
         'folder '?*) add_folder "$name" ;;
         'postgres '?* | 'mariadb '?* | 'firebird '?*)
             mkdir "$dumps/$count-$kind"
@@ -126,10 +221,42 @@ backup() {
         count=$((count + 1))
     done 3<"$dumps/sources"
     [ "$count" != 0 ] || fail "{{não há nada para o backup; preencha $config/sources|there is nothing to back up; fill in $config/sources}}"
+    is_complete=yes
+    check_links
+    check_mounts
     # {{Isto remove só as travas de execuções interrompidas.|This removes only the locks of interrupted runs.}}
     restic unlock --quiet
-    # {{O código 3 (arquivos ilegíveis) deixa um snapshot incompleto, e também é uma falha.|Exit code 3 (unreadable files) leaves an incomplete snapshot, and is a failure too.}}
-    restic backup --host @NAME@ --files-from-verbatim "$state/paths" "$@"
+    save_snapshot "$@"
+}
+
+# {{O código 3 (arquivos ilegíveis) deixa um snapshot incompleto, e também é uma falha. O que fica de fora dá o mesmo código.|Exit code 3 (unreadable files) leaves an incomplete snapshot, and is a failure too. An omission gives the same code.}}
+save_snapshot() {
+    [ ! -t 1 ] || export RESTIC_PROGRESS_FPS=0.1
+    echo 1 >"$state/status"
+    {
+        code=0
+        restic backup --host @NAME@ --files-from-verbatim "$state/paths" "$@" || code=$?
+        echo "$code" >"$state/status"
+    } | tee "$state/said"
+    code=$(cat "$state/status")
+    [ "$code" = 0 ] || exit "$code"
+    [ -n "$is_complete" ] || {
+        echo '{{O snapshot está incompleto; veja acima o que ficou de fora.|The snapshot is incomplete; see above what was left out.}}' >&2
+        exit 3
+    }
+    id=$(sed -n 's/^snapshot \([0-9a-f]*\) saved$/\1/p' "$state/said" | tail -n 1)
+    [ -n "$id" ] || fail '{{o restic não informou o id do snapshot|restic did not print the id of its snapshot}}'
+    if [ -n "$reported" ]; then
+        ask --data '' "${url}reported/complete/$id"
+        [ "$answer" = 200 ] || refused
+    fi
+    echo "$id" >"$state/complete"
+}
+
+restore() {
+    [ -s "$state/complete" ] ||
+        fail "{{esta instalação ainda não fez um backup completo; escolha um snapshot com|this installation has made no complete backup yet; choose a snapshot with}}: $0 restic snapshots"
+    restic --no-lock restore "$(cat "$state/complete")" "$@"
 }
 
 repair() {
@@ -149,6 +276,7 @@ case $action in
 backup) backup ;;
 init) init ;;
 repair) repair ;;
+restore) restore "$@" ;;
 restic) restic "$@" ;;
-*) fail "{{use um destes|use one of}}: $0 backup, $0 repair, $0 restic snapshots" ;;
+*) fail "{{use um destes|use one of}}: $0 backup, $0 repair, $0 restore --target {{PASTA|FOLDER}}, $0 restic snapshots" ;;
 esac

@@ -2,7 +2,7 @@
 # {{Restaura o backup de @NAME@ em um computador vazio. Instale antes o restic e os servidores de banco de dados.
 # Execute como root. Este arquivo contém senhas: apague-o depois.
 #
-#   sh ARQUIVO                     os dois últimos passos abaixo, com o snapshot mais recente
+#   sh ARQUIVO                     os dois últimos passos abaixo, com o último snapshot completo
 #   sh ARQUIVO snapshots           lista os snapshots; depois de um ransomware, gere este script com --at
 #   sh ARQUIVO files [SNAPSHOT]    restaura as pastas e os dumps em ./plantao-restore-@NAME@, ou em PLANTAO_TARGET
 #   sh ARQUIVO databases           carrega esses dumps; um banco de dados que já existe fica como está
@@ -10,7 +10,7 @@
 # Se os servidores pedem senha, defina PGUSER e PGPASSWORD, MYSQL_PWD, ou ISC_USER e ISC_PASSWORD.|Restores the backup of @NAME@ on an empty computer. Install restic and the database servers first.
 # Run it as root. This file contains passwords: delete it afterwards.
 #
-#   sh FILE                     the last two steps below, with the newest snapshot
+#   sh FILE                     the last two steps below, with the last complete snapshot
 #   sh FILE snapshots           lists the snapshots; after ransomware, print this script with --at
 #   sh FILE files [SNAPSHOT]    restores folders and dumps into ./plantao-restore-@NAME@, or into PLANTAO_TARGET
 #   sh FILE databases           loads those dumps; a database that exists already stays as it is
@@ -25,6 +25,8 @@ case $target in
 *) target=$PWD/$target ;;
 esac
 dumps=$target${PLANTAO_PREFIX-}/var/lib/plantao-protect/@NAME@/dumps
+complete='@COMPLETE@'
+incomplete='@INCOMPLETE@'
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -48,7 +50,12 @@ run_restic() {
         restic --no-lock --cache-dir "$work/cache" ${ca:+--cacert "$ca"} "$@"
 }
 
+# {{O latest do restic segue o relógio do computador, e aceita um snapshot incompleto.|restic's latest goes by the computer's clock, and takes an incomplete snapshot too.}}
 files() {
+    [ -z "$incomplete" ] ||
+        echo "{{atenção: estes snapshots são mais novos, mas incompletos|warning: these snapshots are newer, but incomplete}}: $incomplete; {{para restaurar um deles|to restore one of them}}: sh $0 files SNAPSHOT" >&2
+    [ "$1" != latest ] || set -- "$complete"
+    [ -n "$1" ] || fail '{{nenhum snapshot é completo; indique um pelo id|no snapshot is complete; name one by its id}}'
     [ ! -e "$target" ] || [ -z "$(ls -A "$target")" ] ||
         fail "{{$target já tem arquivos; apague essa pasta ou escolha outra com PLANTAO_TARGET|$target has files already; delete that folder, or choose another with PLANTAO_TARGET}}"
     mkdir -p "$target"
@@ -66,33 +73,77 @@ as_postgres() {
 
 query_postgres() { as_postgres psql --no-psqlrc --quiet --no-align --tuples-only --dbname=postgres "$@"; }
 
-is_new() {
-    ! grep -Fxq -- "$1" "$work/existing" || {
-        printf '%s {{já existe, e fica como está|exists already, and stays as it is}}\n' "$1" >&2
-        return 1
-    }
+query_mariadb() { "$(command -v mariadb || echo mysql)" --batch --raw --skip-column-names "$@"; }
+
+query_firebird() { ISC_USER=${ISC_USER:-SYSDBA} "$(command -v isql-fb || echo isql)" -quiet -bail "$1" >/dev/null 2>&1; }
+
+# {{Cada find_ escreve algo se o banco de dados existe. O banco postgres sempre existe, e só conta se tem tabelas.|Each find_ prints something if the database exists. The database postgres always does, and counts only if it has tables.}}
+find_postgres() {
+    if [ "$1" = postgres ]; then
+        query_postgres --command='select 1 from pg_stat_user_tables limit 1'
+    else
+        query_postgres --command='select datname from pg_database' >"$work/existing" && { grep -Fx -- "$1" "$work/existing" || true; }
+    fi
 }
 
+find_mariadb() { query_mariadb --execute='show databases' >"$work/existing" && { grep -Fxi -- "$1" "$work/existing" || true; }; }
+
+find_firebird() { if [ -e "${1#localhost:}" ] || query_firebird "$1" </dev/null; then echo yes; fi; }
+
+# {{Cada load_ que falha remove o que fez.|Each load_ that fails removes what it has made.}}
 load_postgres() {
-    query_postgres --command='select datname from pg_database' >"$work/existing" && is_new "$1" || return 1
     # {{Os usuários que este servidor já tem mantêm suas senhas.|The roles that this server has already keep their passwords.}}
     query_postgres --command='select quote_ident(rolname) from pg_roles' >"$work/roles" || return 1
     awk 'NR == FNR { has[$0]; has[$0 ";"]; next } !($2 == "ROLE" && $3 in has)' "$work/roles" "$2/roles.sql" |
         query_postgres >/dev/null || return 1
-    as_postgres pg_restore --create --exit-on-error --dbname=postgres <"$2/dump"
+    if [ "$1" = postgres ]; then
+        as_postgres pg_restore --single-transaction --no-tablespaces --dbname=postgres <"$2/dump"
+    elif ! as_postgres pg_restore --create --exit-on-error --no-tablespaces --dbname=postgres <"$2/dump"; then
+        as_postgres dropdb --if-exists -- "$1"
+        return 1
+    fi
 }
 
 load_mariadb() {
-    client=$(command -v mariadb || echo mysql)
-    "$client" --batch --raw --skip-column-names --execute='show databases' >"$work/existing" && is_new "$1" || return 1
-    "$client" --binary-mode <"$2/dump" || return 1
+    # {{No dump, um valor binário tem o dobro do tamanho.|In the dump, a binary value has twice its size.}}
+    limit=$(query_mariadb --execute='select @@global.max_allowed_packet') || return 1
+    query_mariadb --execute='set global max_allowed_packet = 1073741824' || limit=
+    code=0
+    query_mariadb --binary-mode --max-allowed-packet=1G <"$2/dump" >/dev/null 2>"$work/errors" || code=1
+    [ -z "$limit" ] || query_mariadb --execute="set global max_allowed_packet = $limit"
+    if [ "$code" != 0 ]; then
+        # {{O comando que falhou tem dados de pacientes.|The statement that failed has patients' data.}}
+        grep -a '^ERROR [0-9]' "$work/errors" | tail -n 1 | sed "s/ near '.*//" | cut -c 1-200 >&2
+        query_mariadb --execute="drop database if exists \`$(printf %s "$1" | sed 's/[`]/&&/g')\`"
+        return 1
+    fi
     echo "{{O dump não tem os usuários do MariaDB. Crie de novo o usuário do programa da clínica.|The dump has no users of MariaDB. Create the user of the clinic's software again.}}"
 }
 
 load_firebird() {
-    ISC_USER=${ISC_USER:-SYSDBA} gbak -create_database "$2/dump" "$1" || return 1
+    if ! ISC_USER=${ISC_USER:-SYSDBA} gbak -create_database -verify "$2/dump" "$1" >"$work/errors" 2>&1; then
+        tail -n 5 "$work/errors" >&2
+        grep -q 'created database' "$work/errors" || return 1
+        if [ -f "${1#localhost:}" ]; then rm -- "${1#localhost:}"; else echo 'drop database;' | query_firebird "$1"; fi
+        return 1
+    fi
     if [ -f "$1" ] && [ "$(id -u)" = 0 ] && id firebird >/dev/null 2>&1; then
         chown firebird: "$1"
+    fi
+    echo "{{O dump não tem os usuários do Firebird. Crie de novo o usuário do programa da clínica.|The dump has no users of Firebird. Create the user of the clinic's software again.}}"
+}
+
+load() {
+    exists=$("find_$1" "$2") || return 1
+    if [ -z "$exists" ]; then
+        rm -f "$3/loaded"
+        : >"$3/begun" && "load_$1" "$2" "$3" && mv "$3/begun" "$3/loaded"
+    elif [ -e "$3/begun" ]; then
+        printf '%s {{pode ser o resto de uma carga interrompida; se for, apague esse banco de dados|may be the rest of a load that was interrupted; if so, drop that database}}\n' "$2" >&2
+        return 1
+    elif [ ! -e "$3/loaded" ]; then
+        printf '%s {{já existe, e fica como está|exists already, and stays as it is}}\n' "$2" >&2
+        return 1
     fi
 }
 
@@ -104,7 +155,7 @@ databases() {
     for dump in "$dumps"/*-postgres "$dumps"/*-mariadb "$dumps"/*-firebird; do
         [ -d "$dump" ] || continue
         name=$(cat "$dump/name")
-        if "load_${dump##*-}" "$name" "$dump"; then
+        if load "${dump##*-}" "$name" "$dump"; then
             printf '{{carregado|loaded}}: %s %s\n' "${dump##*-}" "$name"
         else
             printf '{{NÃO carregado|NOT loaded}}: %s %s (%s)\n' "${dump##*-}" "$name" "$dump/dump" >&2

@@ -60,8 +60,13 @@ impl Section {
             let title = if is_unique { column.title.clone() } else { format!("#{}", at + 1) };
             // As long as the kind is open, the titles keep their say. A printed guess must not count as an answer.
             let is_asked = questions.columns.contains(&at);
-            let comment = if kind.is_none() || is_asked { "# " } else { "" };
-            let question = if is_asked { format!("  {QUESTION}") } else { String::new() };
+            let may_be_name = questions.possible_names.contains(&at);
+            let comment = if kind.is_none() || is_asked || may_be_name { "# " } else { "" };
+            let question = match is_asked {
+                true => format!("  {QUESTION}"),
+                false if may_be_name => "  # se esta coluna tem o nome do paciente, escreva \"nome\"".to_owned(),
+                false => String::new(),
+            };
             let meaning = column.meaning.map_or("guardar", Meaning::portuguese_name);
             writeln!(file, "{comment}{} = \"{meaning}\"{question}", quoted(&title))?;
         }

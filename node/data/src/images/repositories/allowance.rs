@@ -9,7 +9,7 @@ use tokio::time::Instant;
 /// Each kind has its own allowance, so that refused deletions do not stop the next backup.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Use {
-    /// A list of keys, a new lock, or a report of a failure. A run of restic takes two or three.
+    /// A list of keys, a new lock, or a script's report. A run of restic takes two or three.
     Run,
     /// A deletion that the log will refuse. The trail needs some of these, and not all.
     RefusedDeletion,

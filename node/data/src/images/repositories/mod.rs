@@ -9,6 +9,7 @@
 
 mod allowance;
 mod error;
+mod reports;
 mod store;
 
 pub use error::RepositoryError;
@@ -21,11 +22,12 @@ use allowance::{Allowances, Use};
 use bytes::Bytes;
 use plantao_domain::command::KeyOwner;
 use plantao_domain::computers::{
-    self, ComputerRow, Content, DeleteFile, FileKind, FileName, FileRow, NoteServer, ReportFailure, ServerRow,
+    self, ComputerRow, Content, DeleteFile, FileKind, FileName, FileRow, NoteServer, ServerRow,
 };
 use plantao_domain::images::{CHUNK_BYTES, Copies, Holders};
 use plantao_domain::rows::{self, PAGE_ROWS_MAX, PartOf};
 use plantao_domain::{ClusterTime, Command, NodeId, Outcome, Rejection, UploadId};
+use reports::Runs;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
@@ -40,6 +42,8 @@ pub struct Access {
     pub password: String,
     /// Set for reading the repository as it was. What came later, from ransomware or from a unit that is gone, is not seen.
     pub as_of: Option<ClusterTime>,
+    /// The sender reports each complete snapshot.
+    pub reports: bool,
 }
 
 /// One page of names and sizes.
@@ -58,11 +62,13 @@ pub struct Repositories {
     /// A permit for each byte.
     intake: Arc<Semaphore>,
     allowances: Arc<Allowances>,
+    runs: Arc<Runs>,
 }
 
 impl Repositories {
     pub fn new(images: Images, free_bytes_min: u64) -> Self {
-        Self { images, free_bytes_min, intake: Arc::new(Semaphore::new(INTAKE_BYTES_MAX)), allowances: Arc::default() }
+        let intake = Arc::new(Semaphore::new(INTAKE_BYTES_MAX));
+        Self { images, free_bytes_min, intake, allowances: Arc::default(), runs: Arc::default() }
     }
 
     /// Records the page of this node, unless the rows have it already.
@@ -89,13 +95,15 @@ impl Repositories {
     ) -> Result<Listing, RepositoryError> {
         self.catch_up_if_possible().await;
         let computer = self.computer(access)?;
+        let mut first_number = 0;
         if kind == FileKind::Key {
             self.count_run(&computer)?;
             self.requests().note_repository(&computer).await?;
+            first_number = computers::first_key_number(self.requests().view(), &computer)?;
         }
         let page = computers::rows::files(self.requests().view(), (computer.id, kind), after, PAGE_ROWS_MAX)?;
         let next = page.last().filter(|_| page.len() == PAGE_ROWS_MAX).map(|(file, _)| file.sha256);
-        let in_use = page.into_iter().filter(|(_, row)| row.is_seen(access.as_of));
+        let in_use = page.into_iter().filter(|(_, row)| row.is_seen(access.as_of) && row.number >= first_number);
         Ok(Listing { files: in_use.map(|(file, row)| (file.sha256, row.bytes)).collect(), next })
     }
 
@@ -117,6 +125,9 @@ impl Repositories {
                 self.find(access, file)?
             }
         };
+        if file.kind == FileKind::Config {
+            self.runs.begin(computer.id);
+        }
         if length == 0 || offset >= row.bytes {
             return Ok((row.bytes, Bytes::new()));
         }
@@ -133,25 +144,16 @@ impl Repositories {
     pub async fn delete(&self, access: &Access, file: FileName) -> Result<(), RepositoryError> {
         let computer = self.current_computer(access).await?;
         let may_prune = computer.may_prune(self.requests().consensus().time()) && file.kind != FileKind::Config;
-        if may_prune || file.kind == FileKind::Lock {
-            let row = computers::rows::file(self.requests().view(), computer.id, file)?;
-            if row.is_none_or(|row| row.deleted_at.is_some()) {
-                return Ok(());
-            }
-        } else if !self.allowances.take(computer.id, Use::RefusedDeletion, Instant::now()) {
+        // restic deletes a file after each upload that failed. That is no attempt on the backups.
+        let row = computers::rows::file(self.requests().view(), computer.id, file)?;
+        if row.is_none_or(|row| row.deleted_at.is_some()) {
+            return Ok(());
+        }
+        let is_allowed = may_prune || file.kind == FileKind::Lock;
+        if !is_allowed && !self.allowances.take(computer.id, Use::RefusedDeletion, Instant::now()) {
             return Err(Rejection::AppendOnly.into());
         }
         self.propose(&computer, Command::DeleteBackupFile(DeleteFile { computer: computer.name.clone(), file })).await
-    }
-
-    /// Records that the computer's script has failed.
-    ///
-    /// # Errors
-    /// See [`RepositoryError`].
-    pub async fn report_failure(&self, access: &Access) -> Result<(), RepositoryError> {
-        let computer = self.current_computer(access).await?;
-        self.count_run(&computer)?;
-        self.propose(&computer, Command::ReportBackupFailure(ReportFailure { computer: computer.name.clone() })).await
     }
 
     fn requests(&self) -> &Requests {

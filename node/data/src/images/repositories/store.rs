@@ -8,7 +8,8 @@ use bytes::Bytes;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use plantao_domain::command::KeyOwner;
 use plantao_domain::computers::{
-    Admission, ComputerRow, FILE_BYTES_MAX, FileKind, FileName, NewContent, SMALL_FILE_BYTES_MAX, StoreFile, admit,
+    Admission, ComputerRow, FILE_BYTES_MAX, FileKind, FileName, Flaw, NewContent, SMALL_FILE_BYTES_MAX, StoreFile,
+    admit,
 };
 use plantao_domain::images::{BackupUpload, CHUNK_BYTES, ChunkEntry, Receipt, part_digest};
 use plantao_domain::{Command, ImageId, Rejection, UploadId};
@@ -29,6 +30,7 @@ pub struct Admitted {
     file: FileName,
     bytes: u64,
     admission: Admission,
+    flaw: Option<Flaw>,
     pieces: Vec<Bytes>,
     _memory: OwnedSemaphorePermit,
 }
@@ -90,7 +92,9 @@ impl Repositories {
         let (computer, admission) = self.admit(access, file, bytes).await?;
         let permits = u32::try_from(bytes).unwrap_or(u32::MAX);
         let memory = Arc::clone(&self.intake).try_acquire_many_owned(permits).map_err(|_| Error::Busy)?;
-        Ok(Admitted { computer, file, bytes, admission, pieces: Vec::new(), _memory: memory })
+        let awaits_report = access.reports && file.kind == FileKind::Snapshot && self.keeps_reports()?;
+        let flaw = awaits_report.then_some(Flaw::Unreported);
+        Ok(Admitted { computer, file, bytes, admission, flaw, pieces: Vec::new(), _memory: memory })
     }
 
     /// Returns once the file is on this node's disk, and in the log.
@@ -107,7 +111,7 @@ impl Repositories {
         if admitted.missing_bytes() > 0 {
             return Err(invalid("data", "ends before the file does"));
         }
-        let Admitted { computer, file, bytes, admission, pieces, _memory } = admitted;
+        let Admitted { computer, file, bytes, admission, flaw, pieces, _memory } = admitted;
         if file.kind != FileKind::Config && sha256(pieces.clone()).await? != file.sha256 {
             return Err(RepositoryError::OtherDigest);
         }
@@ -125,8 +129,12 @@ impl Repositories {
             }
             Admission::New => NewContent::Chunks(self.write_chunks(&computer, &key, pieces).await?),
         };
-        let command = StoreFile { computer: computer.name.clone(), file, bytes, content };
-        self.propose(&computer, Command::StoreBackupFile(Box::new(command))).await
+        let command = StoreFile { computer: computer.name.clone(), file, bytes, content, flaw };
+        self.propose(&computer, Command::StoreBackupFile(Box::new(command))).await?;
+        if file.kind == FileKind::Snapshot {
+            self.runs.note_snapshot(computer.id, file);
+        }
+        Ok(())
     }
 
     async fn write_chunks(

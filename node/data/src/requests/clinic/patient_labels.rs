@@ -30,13 +30,17 @@ impl Requests {
         labels.iter().map(current).collect()
     }
 
-    fn patient_of_label(&self, label: &str) -> Result<PatientId, Error> {
+    pub(in crate::requests) fn patient_of_label(&self, label: &str) -> Result<PatientId, Error> {
         if let Ok(id) = label.parse::<Id>() {
             return Ok(PatientId::from_bytes(*id.as_bytes()));
         }
         let secret = PatientId::from_bytes(self.with_keys(|| self.keyring().patient_id(label))?);
         if rows::patient(self.view(), secret)?.is_some() {
             return Ok(secret);
+        }
+        let bearer = plantao_domain::imports::bearer(self.view(), secret)?;
+        if bearer != secret {
+            return Ok(bearer);
         }
         let public = PatientId::from_bytes(*id_for_label(LabelKind::Patient, label).as_bytes());
         Ok(if rows::patient(self.view(), public)?.is_some() { public } else { secret })

@@ -165,11 +165,14 @@ impl Comparer {
             finding.is_changed_by_staff = now.is_changed_by_staff();
             finding.is_of_source = self.is_of_source(&now)?;
         }
+        let digest = if let Wanted::Booking(booking) = &query.wanted { &booking.digest()[..] } else { &query.sha256 };
+        let was_brought = self.requests.was_brought(subject, &now, digest)?;
         let mut module = module;
         match (subject, &query.wanted) {
             (Subject::Patient(id), Wanted::Patient { cpf, phone }) => {
                 finding.has_phone = or_erased(self.has_phone(id, now.version, phone))?;
                 self.patient(id, &now, query, &mut finding)?;
+                finding.is_same |= was_brought;
                 finding.named = named(self.view(), id)?;
                 finding.cpf_holder = self.cpf_holder(id, cpf)?;
                 // Patients belong to all units.
@@ -182,7 +185,7 @@ impl Comparer {
                     Some(nameless) => finding.alike = self.alike(nameless)?,
                     None => {}
                 }
-                if let Some(patient) = patient.filter(|_| !finding.is_same) {
+                if let Some(patient) = patient.filter(|_| !finding.is_same && !was_brought) {
                     finding.is_dismissed =
                         self.requests.is_dismissed(rows::HeldKey { patient, item }, &query.sha256)?;
                 }
@@ -193,6 +196,7 @@ impl Comparer {
             (Subject::Block(_), wanted) => self.block(&now, wanted, &mut finding)?,
             _ => {}
         }
+        finding.is_same |= was_brought;
         Ok(if finding.unit.is_none() || may(module, finding.unit) { finding } else { denied })
     }
 
@@ -213,8 +217,7 @@ impl Comparer {
     }
 
     fn is_of_source(&self, standing: &Standing) -> Result<bool, Error> {
-        let Some(import) = standing.mark.import else { return Ok(false) };
-        Ok(rows::import(self.view(), import)?.is_some_and(|row| row.source == self.source))
+        Ok(standing.mark.source(self.view())?.is_some_and(|source| source == self.source))
     }
 
     fn objection(&self, patient: PatientId) -> Result<Finding, Error> {
@@ -276,7 +279,8 @@ impl Comparer {
             let now = standing(self.view(), Subject::Record(id))?;
             let is_ours = now.mark.import.is_none() || self.is_of_source(&now)?;
             if is_ours && self.rights.has(Module::Records, Action::Create, Some(row.unit)) {
-                alike.push((id, or_erased(self.requests.has_essence(id, &row, &wanted.essence))?));
+                let was_brought = self.requests.was_brought(Subject::Record(id), &now, &wanted.essence)?;
+                alike.push((id, was_brought || or_erased(self.requests.has_essence(id, &row, &wanted.essence))?));
             }
         }
         Ok(alike)

@@ -33,13 +33,8 @@ impl Requests {
         let name = match of {
             SourceOf::Name(name) => name,
             SourceOf::Patient(id) => {
-                let import = rows::import_mark(self.view(), Subject::Patient(id))?.and_then(|mark| mark.import);
-                import
-                    .map(|id| rows::import(self.view(), id))
-                    .transpose()?
-                    .flatten()
-                    .map(|row| row.source)
-                    .unwrap_or_default()
+                let mark = rows::import_mark(self.view(), Subject::Patient(id))?;
+                mark.map(|mark| mark.source(self.view())).transpose()?.flatten().unwrap_or_default()
             }
         };
         let (memory, may_import) = (rows::source_memory(self.view(), &name)?, self.rights_of(actor)?.may_import());
@@ -74,7 +69,7 @@ impl Requests {
     }
 }
 
-fn object(source: &str) -> [u8; 16] {
+pub(in crate::requests) fn object(source: &str) -> [u8; 16] {
     blake3::derive_key("plantao 2026-12 notes of a source", source.as_bytes())
         .first_chunk()
         .copied()

@@ -3,13 +3,15 @@
 
 mod compare;
 mod held;
-mod memory;
+pub(in crate::requests) mod memory;
+mod origins;
 mod undo;
 mod write;
 
 pub use compare::{Comparison, Finding, Holder, Nameless, Query, Wanted};
 pub use held::{HeldDraft, OpenHeld, PlainRecord};
 pub use memory::{OpenSource, SourceOf};
+pub use origins::OriginDraft;
 pub use undo::{Step, Tally, UndoMode, UndoPart};
 pub use write::{Booking, ImportDraft};
 

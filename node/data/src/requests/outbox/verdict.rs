@@ -168,15 +168,25 @@ impl Requests {
         unit: UnitId,
         period: Interval,
     ) -> Result<(), Error> {
-        let origin = Origin { request, tag: Tag::default(), unit, made_at: period.start, certificate: String::new() };
-        let verdict = Verdict::Lost(period.end, object);
-        self.propose_note(identity, NoteDelivery { origin, verdict, is_after_approval: false }).await
+        self.propose_note(identity, loss((request, object), unit, period)).await
     }
 
     async fn propose_note(&self, identity: &Identity, note: NoteDelivery) -> Result<(), Error> {
         let written = self.propose_once(node_actor(identity), Command::NoteDelivery(note)).await?;
         self.applied(written).await?.confirmed().map(drop)
     }
+}
+
+/// The item about the outbox of the computer whose number a restore gives to a new one. That node never leaves the network, so
+/// nothing else would note it.
+pub fn lost_with_former_computer(node: NodeId, unit: UnitId, period: Interval) -> Command {
+    let request = derived_request("lost computer", &[&node.0.to_be_bytes(), &period.end.millis().to_be_bytes()]);
+    Command::NoteDelivery(loss((request, Object::Node(node)), unit, period))
+}
+
+fn loss((request, object): (RequestId, Object), unit: UnitId, period: Interval) -> NoteDelivery {
+    let origin = Origin { request, tag: Tag::default(), unit, made_at: period.start, certificate: String::new() };
+    NoteDelivery { origin, verdict: Verdict::Lost(period.end, object), is_after_approval: false }
 }
 
 fn lost_node_id(node: NodeId) -> RequestId {

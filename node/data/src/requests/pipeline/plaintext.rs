@@ -91,6 +91,31 @@ impl<'a> Plaintext<'a> {
         rows::pending_steps(self.view, item.id)?.into_iter().map(open).collect()
     }
 
+    /// What an importer keeps for the next run of a source.
+    pub fn source_notes(&self, source: &str, notes: &rows::SourceNotes) -> Result<Zeroizing<Vec<u8>>, Error> {
+        let object = crate::requests::imports::memory::object(source);
+        self.open(KeyOwner::Unit(notes.unit), &object, 1, Kind::Directory, &notes.content)
+    }
+
+    /// The service of a booking. `corrected` is that of the wanted version.
+    pub fn service(
+        &self,
+        id: AppointmentId,
+        row: &rows::AppointmentRow,
+        corrected: Option<&rows::Service>,
+    ) -> Result<String, Error> {
+        let open = |version, frame| self.of_patient(row.patient, id.as_bytes(), version, Kind::Appointment, frame);
+        Ok(match corrected {
+            Some(service) => String::from_utf8_lossy(&open(service.version, &service.text)?).into_owned(),
+            None => crate::requests::service::named_in(&open(1, &row.content)?),
+        })
+    }
+
+    /// The id that this network derives from a label.
+    pub fn secret_id(&self, label: &str) -> Result<[u8; 16], Error> {
+        self.keyring.patient_id(label).map_err(|_| Error::Damaged)
+    }
+
     /// The passwords of a computer.
     pub fn computer_secrets(&self, row: &ComputerRow) -> Result<ComputerSecrets, Error> {
         let (owner, account) = (KeyOwner::Unit(row.unit), &row.account);

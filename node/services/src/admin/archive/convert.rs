@@ -5,11 +5,12 @@ use crate::backups::Backup;
 use bytes::Bytes;
 pub(super) use plantao_domain::Actor;
 use plantao_domain::archive::{
-    CopyContent, CopyEvent, CopyKind, CopyMedium, DrillRow, NoteCopy, ReportCopy, Scenario, Verdict,
+    CopyContent, CopyEvent, CopyKind, CopyMedium, DrillRow, GIVEN_UP_MAX, GiveUpChunks, NoteCopy, ReportCopy, Scenario,
+    Verdict,
 };
-use plantao_domain::upgrade::LEVEL_HISTORIES;
+use plantao_domain::upgrade::{LEVEL_HISTORIES, LEVEL_RESTORES};
 use plantao_domain::{ChunkId, ClusterTime, Command, CopyId, Interval, Role, UploadId, rows};
-use plantao_node_data::archive::{State, chunks_of_upload};
+use plantao_node_data::archive::{ArchiveSender, State, chunks_of_upload};
 use plantao_node_data::drill::{DRILLS_READ_MAX, Record, module_name};
 use plantao_node_data::images::keeping::{ImagesReport, MissingChunks, MissingFrom};
 use plantao_node_data::requests::{Error, Requests};
@@ -63,7 +64,17 @@ pub(super) fn archive(
         copies: copies.collect(),
         records_kinds: requests.level()? >= LEVEL_HISTORIES,
         awaits_images: rows::awaits_images(&**requests.state())?,
+        records_names: requests.level()? >= LEVEL_RESTORES,
+        papers: papers(requests)?,
     })
+}
+
+fn papers(requests: &Requests) -> Result<Vec<v1::Paper>, Error> {
+    let (view, mut papers) = (&**requests.state(), Vec::new());
+    for number in 1..=rows::cluster(view)?.map_or(0, |row| row.epoch) {
+        papers.extend(rows::paper_made_at(view, number)?.map(|at| v1::Paper { number, made_ms: at.millis() }));
+    }
+    Ok(papers)
 }
 
 fn has_leader(requests: &Requests) -> bool {
@@ -91,6 +102,8 @@ fn copy(backup: &Backup) -> v1::ArchiveCopy {
         automatic: backup.is_automatic(),
         plugged_node_id: backup.plugged_into().map_or(0, |node| node.0),
         stays_plugged: backup.plugged_too_long_ms().is_some(),
+        name: backup.row.name().unwrap_or_default().to_owned(),
+        paper: medium.and_then(|medium| medium.paper).unwrap_or(0),
     }
 }
 
@@ -108,10 +121,16 @@ pub(super) fn image_chunks(requests: &Requests, token: &[u8]) -> Result<v1::List
     let mut page = v1::ListImageChunksResponse::default();
     for (upload, row) in rows::uploads(requests.state(), after, PAGE_IMAGES_MAX)? {
         let chunks = if row.is_committed() { chunks_of_upload(requests.state(), upload)? } else { Vec::new() };
-        let ids = if row.is_backup() { &mut page.backup_chunk_ids } else { &mut page.chunk_ids };
-        ids.extend(chunks.iter().map(|chunk| Bytes::copy_from_slice(chunk.as_bytes())));
+        for chunk in chunks {
+            let ids = match rows::is_given_up(requests.state(), chunk)? {
+                true => &mut page.lost_chunk_ids,
+                false if row.is_backup() => &mut page.backup_chunk_ids,
+                false => &mut page.chunk_ids,
+            };
+            ids.push(Bytes::copy_from_slice(chunk.as_bytes()));
+        }
         page.next_page_token = Bytes::copy_from_slice(upload.as_bytes());
-        if page.chunk_ids.len() + page.backup_chunk_ids.len() >= PAGE_CHUNKS {
+        if page.chunk_ids.len() + page.backup_chunk_ids.len() + page.lost_chunk_ids.len() >= PAGE_CHUNKS {
             break;
         }
     }
@@ -122,6 +141,24 @@ pub(super) const END_IMAGE_WAIT: Command = Command::EndImageWait(plantao_domain:
 
 pub(super) fn chunk_id(bytes: &[u8]) -> Result<ChunkId, Error> {
     bytes.try_into().map(ChunkId::from_bytes).map_err(|_| Error::Invalid { field: "id", why: "must be 32 bytes" })
+}
+
+/// `None` if a node gives each of them.
+pub(super) async fn give_up(
+    giver: &ArchiveSender,
+    request: &v1::GiveUpChunksRequest,
+) -> Result<Option<Command>, Error> {
+    if request.ids.len() > GIVEN_UP_MAX {
+        return Err(Error::Invalid { field: "ids", why: "must be at most 256" });
+    }
+    let mut lost = Vec::new();
+    for id in &request.ids {
+        let id = chunk_id(id)?;
+        if giver.own_chunk(id).await.is_none() && giver.others_chunk(id).await.is_none() {
+            lost.push(id);
+        }
+    }
+    Ok((!lost.is_empty()).then_some(Command::GiveUpChunks(GiveUpChunks(lost))))
 }
 
 /// A token is empty, or a letter and perhaps the id of an upload.
@@ -162,6 +199,8 @@ pub(super) fn note_copy(request: v1::NoteCopyRequest, actor: &Actor) -> Result<C
         folder: copy.folder,
         connection: copy.connection,
         keys_from: (copy.keys_from_ms != 0).then(|| ClusterTime::saturating_from_millis(copy.keys_from_ms)),
+        name: Some(copy.name).filter(|name| !name.is_empty()),
+        paper: Some(copy.paper).filter(|paper| *paper != 0),
     });
     let period = copy.period.unwrap_or_default();
     let [start, end] = [period.from_ms, period.to_ms].map(ClusterTime::saturating_from_millis);

@@ -154,6 +154,17 @@ impl v1::archive_service_server::ArchiveService for ArchiveServices {
         answer(ending.await)
     }
 
+    async fn give_up_chunks(&self, request: Request<v1::GiveUpChunksRequest>) -> Answer<v1::GiveUpChunksResponse> {
+        let actor = self.operator(&request)?;
+        let giving_up = async {
+            if let Some(command) = convert::give_up(&self.giver, request.get_ref()).await? {
+                self.requests.applied(self.requests.propose_once(actor, command).await?).await?.confirmed()?;
+            }
+            Ok(v1::GiveUpChunksResponse {})
+        };
+        answer(giving_up.await)
+    }
+
     async fn start_drill(&self, request: Request<v1::StartDrillRequest>) -> Answer<v1::StartDrillResponse> {
         let (actor, request) = (self.operator(&request)?, request.into_inner());
         let starting = async {

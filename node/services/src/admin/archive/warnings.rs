@@ -44,11 +44,7 @@ pub(in crate::admin) fn warnings(requests: &Requests, archive: &Status, warn: &m
     }
     let copies = Backup::all(&**requests.state(), requests.consensus().time()).unwrap_or_default();
     for copy in &copies {
-        // Disks that take turns at one path are separate incidents, and the operator must know which one is meant.
-        let is_ambiguous = copies.iter().any(|other| other.id != copy.id && other.place() == copy.place());
-        let id: String = copy.id.to_string().chars().take(8).collect();
-        let name = if is_ambiguous { format!("{} ({id})", copy.place()) } else { copy.place().to_string() };
-        warn_of_copy(copy, &name, warn);
+        warn_of_copy(copy, &copy.called(&copies), warn);
     }
     let drills = rows::drills(requests.state(), DRILLS_READ_MAX).unwrap_or_default();
     for scenario in Scenario::ALL {

@@ -3,14 +3,18 @@
 use crate::api::convert::{self, Checked, wire};
 use crate::{computers, units};
 use plantao_domain::computers::{
-    AllowPruning, AskHandover, Change, CollectSecrets, ComputerRow, DecideHandover, Remove, RestoreDeleted, Standing,
-    State,
+    AllowPruning, AskHandover, Change, CollectSecrets, ComputerRow, DecideHandover, Remove, RestoreDeleted, Snapshot,
+    Standing, State, snapshots,
 };
+use plantao_domain::outcome::What;
 use plantao_domain::{ClusterTime, Command, NodeId, Outcome, rows};
 use plantao_node_data::images::keeping::Keeper;
 use plantao_node_data::requests::computers::NewComputer;
 use plantao_node_data::requests::{Asked, Draft, Error, Requests, Written};
 use plantao_proto::public::v1;
+
+/// A person reads them.
+const INCOMPLETE_MAX: usize = 20;
 
 fn name(text: &str) -> Checked<String> {
     let is_sign = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
@@ -108,6 +112,23 @@ pub(super) async fn list(
     Ok(list)
 }
 
+pub(super) async fn last_snapshots(
+    requests: &Requests,
+    (actor, reading): Asked,
+    message: &v1::ListSnapshotsRequest,
+) -> Checked<v1::ListSnapshotsResponse> {
+    let found = requests.computers(&actor).await?.into_iter().find(|row| row.name == message.name);
+    let as_of = (message.as_of_ms != 0).then(|| ClusterTime::saturating_from_millis(message.as_of_ms));
+    let all = snapshots(requests.view(), &found.ok_or(Error::NotFound(What::Computer))?, as_of)?;
+    let snapshot =
+        |one: &Snapshot| v1::ComputerSnapshot { id: one.id.to_vec().into(), arrived_at_ms: one.stored_at.millis() };
+    Ok(v1::ListSnapshotsResponse {
+        as_of: convert::as_of(&reading, requests.node()),
+        last_complete: all.iter().find(|one| one.is_complete).map(snapshot),
+        newer_incomplete: all.iter().take_while(|one| !one.is_complete).take(INCOMPLETE_MAX).map(snapshot).collect(),
+    })
+}
+
 fn unit_of(requests: &Requests, node: NodeId) -> Checked<bytes::Bytes> {
     Ok(rows::home_unit(requests.view(), node)?.map(|unit| wire(unit.as_bytes())).unwrap_or_default())
 }
@@ -140,7 +161,7 @@ fn computer(row: &ComputerRow, standing: Standing, now: ClusterTime) -> v1::Comp
         waiting_bytes: standing.waiting_bytes,
         pruning_until_ms: millis(row.pruning_until.filter(|_| row.may_prune(now))),
         restorable_until_ms: millis(row.restorable_until()),
-        lost_files: row.damage.map_or(0, |damage| damage.files),
+        lost_files: row.damage.map_or(0, |damage| damage.files).saturating_add(row.missing_packs()),
         handover: row.open_handover(now).map(|open| v1::Handover {
             number: row.handovers,
             asked_at_ms: open.asked_at.millis(),

@@ -76,6 +76,15 @@ service! {
         Ok(Response::new(v1::ListComputersResponse { trial: self.is_trial(), ..list }))
     }
 
+    async fn list_snapshots(
+        &self,
+        request: Request<v1::ListSnapshotsRequest>,
+    ) -> Result<Response<v1::ListSnapshotsResponse>, Status> {
+        let consistency = convert::consistency(request.get_ref().read.as_ref()).map_err(refuse)?;
+        let asked = self.requests.begin(&caller(&request)?, consistency).await.map_err(refuse)?;
+        Ok(Response::new(wire::last_snapshots(&self.requests, asked, request.get_ref()).await.map_err(refuse)?))
+    }
+
     async fn collect_secrets(
         &self,
         request: Request<v1::CollectSecretsRequest>,

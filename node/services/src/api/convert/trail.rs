@@ -98,7 +98,7 @@ pub(crate) fn object(object: Object) -> (&'static str, Bytes) {
     }
 }
 
-pub(crate) fn role(role: Role) -> &'static str {
+pub fn role(role: Role) -> &'static str {
     match role {
         Role::Reception => "reception",
         Role::Clinician => "clinician",
@@ -116,7 +116,7 @@ fn some_wire(id: Option<&[u8; 16]>) -> Bytes {
     id.map(wire).unwrap_or_default()
 }
 
-pub(crate) fn audit_entry(entry: &AuditEntry) -> v1::AuditEntry {
+pub fn audit_entry(entry: &AuditEntry) -> v1::AuditEntry {
     let (object_kind, object_id) = object(entry.object);
     v1::AuditEntry {
         sequence: entry.sequence,

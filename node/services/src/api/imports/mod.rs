@@ -2,6 +2,7 @@
 
 mod convert_held;
 mod convert_imports;
+mod convert_origins;
 
 pub(super) use convert_imports::put_draft;
 
@@ -77,6 +78,15 @@ writes! {
         let (actor, _) = self.begin(&request, None).await?;
         Box::pin(self.0.hold_items(&actor, import, drafts)).await.map_err(refuse)?;
         Ok(Response::new(v1::HoldItemsResponse {}))
+    }
+
+    async fn note_origins(&self, request: Request<v1::NoteOriginsRequest>) -> Result<Response<v1::NoteOriginsResponse>, Status> {
+        let message = request.get_ref();
+        let import = convert::import_id("import_id", &message.import_id).map_err(refuse)?;
+        let drafts = convert_origins::drafts(message).map_err(refuse)?;
+        let (actor, _) = self.begin(&request, None).await?;
+        Box::pin(self.0.note_origins((&actor, import), drafts, &message.erased_labels)).await.map_err(refuse)?;
+        Ok(Response::new(v1::NoteOriginsResponse {}))
     }
 
     async fn settle_held(&self, request: Request<v1::SettleHeldRequest>) -> Result<Response<v1::SettleHeldResponse>, Status> {

@@ -32,8 +32,10 @@ pub(super) fn keys(requests: &Requests) -> Checked<v1::Keys> {
             has_new_root: newest.is_some() && rows::root_held(view, node)? == newest,
         });
     }
+    let epoch = rows::cluster(view)?.map_or(0, |row| row.epoch);
     Ok(v1::Keys {
-        epoch: rows::cluster(view)?.map_or(0, |row| row.epoch),
+        epoch,
+        paper_made_ms: paper_made_ms(view, epoch)?,
         paper_checked_ms: rows::paper_checked_at(view)?.unwrap_or_default().millis(),
         paper_check_due: rows::is_paper_check_due(view, consensus.time())?,
         units,
@@ -76,11 +78,19 @@ fn rotation(view: &dyn View, row: &RotationRow) -> Checked<v1::Rotation> {
             shown.unpurged_nodes.push(node_name(view, node)?);
         }
     }
-    for (_, copy) in rows::archive_copies(view)? {
-        match copy.content.period.end >= at {
-            true => shown.has_new_copy = true,
-            false => shown.outdated_copies.push(copy.content.place),
+    for (id, copy) in rows::archive_copies(view)? {
+        if copy.content.period.end >= at {
+            shown.has_new_copy = true;
+            continue;
         }
+        // After the first rotation there is only one former paper.
+        let paper = copy.medium.as_ref().and_then(|medium| medium.paper).unwrap_or(u32::from(row.epoch == 2));
+        shown.outdated.push(v1::OutdatedCopy {
+            label: copy.label(id),
+            paper,
+            paper_made_ms: paper_made_ms(view, paper)?,
+        });
+        shown.outdated_copies.push(copy.content.place);
     }
     let mut ends = rows::drills(view, DRILLS_READ_MAX)?
         .into_iter()
@@ -88,6 +98,10 @@ fn rotation(view: &dyn View, row: &RotationRow) -> Checked<v1::Rotation> {
         .filter_map(|drill| drill.end);
     shown.has_passed_drill = ends.any(|(_, result)| matches!(result.verdict, Verdict::Passed | Verdict::GoalMissed));
     Ok(shown)
+}
+
+fn paper_made_ms(view: &dyn View, number: u32) -> Checked<i64> {
+    Ok(rows::paper_made_at(view, number)?.map_or(0, |at| at.millis()))
 }
 
 pub(super) fn node_name(view: &dyn View, node: NodeId) -> Checked<String> {

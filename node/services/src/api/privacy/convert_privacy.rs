@@ -66,7 +66,10 @@ pub(super) fn destroyed_draft(request: &v1::DeclareDestroyedRequest) -> Checked<
         Some(Place::CopyId(copy)) => Holder::Copy(copy_id("copy_id", copy)?),
         None => return invalid("place", "name a node or a copy"),
     };
-    Ok(Draft::Plain(Command::DeclareDestroyed(privacy::DeclareDestroyed(holder))))
+    Ok(Draft::Plain(match request.stolen {
+        true => Command::DeclareStolen(privacy::DeclareStolen(holder)),
+        false => Command::DeclareDestroyed(privacy::DeclareDestroyed(holder)),
+    }))
 }
 
 pub(super) async fn privacy(requests: &Requests, (actor, reading): Asked) -> Checked<v1::GetPrivacyResponse> {
@@ -267,12 +270,14 @@ fn place(place: &Place) -> v1::ErasurePlace {
         PlaceState::Waiting => (v1::PlaceState::Waiting, 0),
         PlaceState::Clean(since) => (v1::PlaceState::Clean, since.millis()),
         PlaceState::Destroyed(since) => (v1::PlaceState::Destroyed, since.millis()),
+        PlaceState::Stolen(since) => (v1::PlaceState::Stolen, since.millis()),
     };
     v1::ErasurePlace {
         kind: kind.into(),
         node_id,
         copy_id,
         name: place.name.clone(),
+        label: place.label.clone(),
         state: state.into(),
         since_ms,
         in_use: place.is_in_use,

@@ -12,9 +12,15 @@ use tonic::{Code, Status};
 const USER_BYTES_MAX: usize = 64;
 
 pub(super) fn access(access: Option<v1::RepositoryAccess>) -> Access {
-    let v1::RepositoryAccess { repository, user, password, as_of_ms } = access.unwrap_or_default();
+    let v1::RepositoryAccess { repository, user, password, as_of_ms, reports } = access.unwrap_or_default();
     let as_of = (as_of_ms != 0).then(|| ClusterTime::saturating_from_millis(as_of_ms));
-    Access { as_of, repository, user: if user.len() <= USER_BYTES_MAX { user } else { String::new() }, password }
+    let user = if user.len() <= USER_BYTES_MAX { user } else { String::new() };
+    Access { as_of, repository, user, password, reports }
+}
+
+pub(super) fn start_of_id(snapshot: &[u8]) -> Checked<&[u8]> {
+    let is_id = (4..=32).contains(&snapshot.len());
+    is_id.then_some(snapshot).ok_or(Error::Invalid { field: "snapshot", why: "must be 4 to 32 bytes" })
 }
 
 pub(super) fn server(v1::OfferRepositoriesRequest { address, ca_pem }: v1::OfferRepositoriesRequest) -> ServerRow {

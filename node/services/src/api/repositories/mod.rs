@@ -4,7 +4,7 @@ mod convert_repositories;
 
 use super::{caller, refuse};
 use bytes::Bytes;
-use convert_repositories::{access, file, kind, server, status};
+use convert_repositories::{access, file, kind, server, start_of_id, status};
 use plantao_node_data::images::repositories::Repositories;
 use plantao_node_data::requests::Error;
 use plantao_proto::public::v1;
@@ -105,5 +105,15 @@ impl v1::repository_service_server::RepositoryService for RepositoryServices {
     ) -> Result<Response<v1::ReportFailedBackupResponse>, Status> {
         self.0.report_failure(&access(from_page(request)?.access)).await.map_err(status)?;
         Ok(Response::new(v1::ReportFailedBackupResponse {}))
+    }
+
+    async fn report_complete_backup(
+        &self,
+        request: Request<v1::ReportCompleteBackupRequest>,
+    ) -> Result<Response<v1::ReportCompleteBackupResponse>, Status> {
+        let message = from_page(request)?;
+        let snapshot = start_of_id(&message.snapshot).map_err(refuse)?;
+        self.0.report_complete(&access(message.access), snapshot).await.map_err(status)?;
+        Ok(Response::new(v1::ReportCompleteBackupResponse {}))
     }
 }

@@ -8,9 +8,11 @@ use crate::archive::chunks_of_image;
 use crate::images::content_type;
 use anyhow::Result;
 use data_encoding::HEXLOWER;
+use plantao_client::Id;
+use plantao_client::import::{Carried, label_by_content};
 use plantao_domain::ImageId;
 use plantao_domain::images::{Shelf, chunk_count};
-use plantao_domain::rows::{ImageRow, prefix};
+use plantao_domain::rows::{self, ImageRow, prefix};
 use std::fs::File;
 use std::io::Write as _;
 
@@ -26,8 +28,15 @@ impl Walk<'_> {
         let folder = if row.withdrawal.is_some() { "withdrawn" } else { folder };
         let path = format!("{folder}/{file}.{ending}");
         if !self.copy_bytes(row, &path)? {
-            self.found.incomplete_images.push(file);
+            let is_given_up = |chunk| rows::is_given_up(self.plain.view(), chunk);
+            let given_up =
+                chunks_of_image(self.plain.view(), row)?.into_iter().map(is_given_up).collect::<Result<Vec<_>, _>>()?;
+            self.found.incomplete_images.push((file, given_up.contains(&true)));
             return Ok(());
+        }
+        let owner = Id::from_bytes(row.patient.map_or(*row.unit.as_bytes(), |patient| *patient.as_bytes()));
+        if row.shelf() != Shelf::Images && self.plain.secret_id(&label_by_content(owner, &about.sha256))? == id {
+            self.carry(&Carried::FileByContent { id: file.to_string() })?;
         }
 
         let patient = row.patient.map(|patient| patient.to_string()).unwrap_or_default();

@@ -5,7 +5,9 @@ use super::{Walk, uuid};
 use crate::crypto::Kind;
 use crate::storage::fs::create_dir_durably;
 use anyhow::Result;
-use plantao_domain::rows::{self, HeldReason, HeldRow, PAGE_ROWS_MAX};
+use data_encoding::BASE64;
+use plantao_client::import::{Carried, CarriedRecord};
+use plantao_domain::rows::{self, HeldReason, HeldRow, PAGE_ROWS_MAX, prefix};
 use plantao_domain::{PatientId, RecordId};
 use serde_json::json;
 
@@ -29,6 +31,7 @@ impl Walk<'_> {
     fn held_item(&mut self, patient: PatientId, item: RecordId, row: &HeldRow) -> Result<()> {
         let source = rows::import(self.plain.view(), row.import)?.map(|import| import.source).unwrap_or_default();
         let mut line = json!({ "patient": patient.to_string(), "source": source, "reason": reason(row.reason) });
+        let mut carried = None;
         if let Some(record) = &row.record {
             let document = self.plain.of_patient(patient, item.as_bytes(), 1, Kind::Record, &record.content)?;
             let path = format!("{FOLDER}/{}", uuid(*item.as_bytes()));
@@ -36,7 +39,17 @@ impl Walk<'_> {
             std::fs::write(self.out.path(&path), &document)?;
             (line["kind"], line["path"]) = (record.kind.as_str().into(), path.into());
             line["authored_at"] = convert::time(record.authored_at).into();
+            let (kind, authored_ms) = (record.kind.clone(), record.authored_at.millis());
+            carried = Some(CarriedRecord { kind, authored_ms, base64: BASE64.encode(&document) });
         }
+        let (unit, reason) = (self.named(prefix::UNIT, row.unit.as_bytes())?.fhir_id, reason(row.reason).to_owned());
+        self.carry(&Carried::Held {
+            id: item.to_string(),
+            patient: patient.to_string(),
+            unit,
+            reason,
+            record: carried,
+        })?;
         self.found.held_items += 1;
         Ok(self.out.line("held.ndjson", line)?)
     }

@@ -1,0 +1,51 @@
+//! The file `label.json`, which tells a person what a copy is called and which paper opens it, when no network is left to ask.
+//! Nothing signs it, so it only ever goes into messages.
+
+use super::Error;
+use super::place::{Files as _, Place};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+const FILE: &str = "label.json";
+const FILE_BYTES_MAX: usize = 16 << 10;
+/// As the network takes it.
+const NAME_BYTES_MAX: usize = 64;
+
+/// What stands on a copy.
+#[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Label {
+    /// The name that is written on the disk.
+    pub name: Option<String>,
+    /// When each paper was made, by its number.
+    pub papers: BTreeMap<u32, i64>,
+}
+
+impl Label {
+    /// Whether a copy can have this name.
+    pub fn is_name(text: &str) -> bool {
+        (1..=NAME_BYTES_MAX).contains(&text.len()) && text.trim() == text && !text.contains(char::is_control)
+    }
+}
+
+impl Place {
+    /// The label of the copy that lies here. It is empty if the file is missing or damaged.
+    ///
+    /// # Errors
+    /// The place fails.
+    pub async fn label(&self) -> Result<Label, Error> {
+        let file = self.read(FILE).await?.filter(|bytes| bytes.len() <= FILE_BYTES_MAX);
+        let label: Label = file.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
+        Ok(Label { name: label.name.filter(|name| Label::is_name(name)), ..label })
+    }
+
+    /// Writes the label, unless the copy has it already.
+    ///
+    /// # Errors
+    /// The place fails.
+    pub async fn put_label(&self, label: &Label) -> Result<(), Error> {
+        if self.label().await? == *label {
+            return Ok(());
+        }
+        self.write(FILE, format!("{:#}\n", serde_json::json!(label)).into()).await
+    }
+}

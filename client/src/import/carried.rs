@@ -1,0 +1,233 @@
+//! What a clinic takes from one network to the next besides its items (docs/decisions/leaving.md). `plantaod extract` writes these
+//! lines, and an import of its output reads them twice.
+//!
+//! ```text
+//! before the patients:   zones, erased labels, what is remembered of each source
+//! after all items:       origins, notes of labels, blocks, held items
+//! ```
+
+use super::Zone;
+use super::blocks::Block;
+use super::intake::values::key;
+use super::intake::{Fault, Interrupted, Place};
+use super::labels::derived;
+use super::ledger::Trouble;
+use super::run::{Halt, Run};
+use super::strangers::patient_query;
+use crate::id::{Id, LabelKind, id_of};
+use bytes::Bytes;
+use data_encoding::{BASE64, HEXLOWER};
+use plantao_proto::imports::COMPARED_MAX;
+use plantao_proto::public::v1;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use std::ops::ControlFlow;
+use std::sync::Arc;
+use tokio::sync::mpsc;
+
+/// One line. An id is a UUID, and a unit is named as in `organizations.ndjson`.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(tag = "line", rename_all = "snake_case")]
+#[expect(missing_docs, reason = "docs/formats.md explains the fields")]
+pub enum Carried {
+    /// The time zone of a unit.
+    Zone { unit: String, zone: String },
+    /// No import may register the patient with this label.
+    Erased { label: String },
+    /// The answers that people gave about a source.
+    Source { name: String, notes: String, open_titles: Vec<String> },
+    /// An import knows this file by its bytes, from which each network derives another id.
+    FileByContent { id: String },
+    /// Which source an item is from, and the digests of what that source brought last.
+    Origin {
+        kind: String,
+        id: String,
+        source: String,
+        label: Option<String>,
+        brought: Vec<String>,
+        changed_by_staff: bool,
+    },
+    /// The data of a label goes to this registration.
+    Noted { label: String, patient: String },
+    /// Time without a patient.
+    Block { id: String, unit: String, resource: String, is_room: bool, start_ms: i64, end_ms: i64, reason: String },
+    /// What waits for a person in a chart.
+    Held { id: String, patient: String, unit: String, reason: String, record: Option<CarriedRecord> },
+}
+
+/// The record that a held item becomes.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[expect(missing_docs, reason = "as in HeldRecord of imports.proto")]
+pub struct CarriedRecord {
+    pub kind: String,
+    pub authored_ms: i64,
+    pub base64: String,
+}
+
+/// The labels under which a source may have brought this patient. A network keeps only their keyed digests, so `extract` tries each.
+pub fn possible_labels(who: &v1::Demographics, unit: Id) -> Vec<String> {
+    let document: Value = serde_json::from_slice(&who.document).unwrap_or_default();
+    let numbers = document["identifier"].as_array().into_iter().flatten().map(|identifier| &identifier["value"]);
+    let mut labels = Vec::from_iter(numbers.chain([&document["id"]]).filter_map(Value::as_str).map(str::to_owned));
+    let (name, phone) =
+        (key(&who.name), String::from_iter(who.phones.iter().take(1).flat_map(|it| it.matches(char::is_numeric))));
+    for other in [&who.birth_date, &who.cpf, &phone, ""] {
+        let label = derived("patient", &[name.as_bytes(), other.as_bytes()]);
+        labels.extend([&who.cpf, &phone].map(|more| derived("patient", &[label.as_bytes(), more.as_bytes()])));
+        labels.push(label);
+    }
+    labels.push(derived("agenda", &[unit.as_bytes(), name.as_bytes(), who.birth_date.as_bytes(), who.cpf.as_bytes()]));
+    labels
+}
+
+/// The label of a file that its source gave no id.
+pub fn label_by_content(owner: Id, sha256: &[u8]) -> String {
+    derived("file", &[owner.as_bytes(), sha256])
+}
+
+/// When the lines are read.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Stage {
+    BeforePatients,
+    AfterItems,
+}
+
+impl Carried {
+    const fn stage(&self) -> Stage {
+        match self {
+            Self::Zone { .. } | Self::Erased { .. } | Self::Source { .. } | Self::FileByContent { .. } => {
+                Stage::BeforePatients
+            }
+            Self::Origin { .. } | Self::Noted { .. } | Self::Block { .. } | Self::Held { .. } => Stage::AfterItems,
+        }
+    }
+}
+
+/// What goes to the network together.
+#[derive(Default)]
+struct Gathered {
+    origins: v1::NoteOriginsRequest,
+    blocks: Vec<Block>,
+}
+
+fn id(text: &str) -> Result<Id, Fault> {
+    text.parse().map_err(|_| Fault::Damaged)
+}
+
+impl Run<'_> {
+    /// Nothing happens unless the export is the output of `extract`.
+    pub(super) async fn carry(&mut self, stage: Stage) -> Result<(), Halt> {
+        let Some(part) = self.export.carried() else { return Ok(()) };
+        let ((sender, mut lines), export) = (mpsc::channel(COMPARED_MAX), Arc::clone(&self.export));
+        let reader = tokio::task::spawn_blocking(move || {
+            export.lines(part, &mut |number, line| {
+                let line = serde_json::from_slice::<Carried>(line).ok();
+                let is_wanted = line.as_ref().map_or(Stage::AfterItems, Carried::stage) == stage;
+                if is_wanted && sender.blocking_send((number, line)).is_err() {
+                    ControlFlow::Break(())
+                } else {
+                    ControlFlow::Continue(())
+                }
+            })
+        });
+        let (mut gathered, mut place) = (Gathered::default(), Place { part, line: 0 });
+        while let Some((line, carried)) = lines.recv().await {
+            place.line = line;
+            let outcome = match carried {
+                Some(carried) => Box::pin(self.take_along(place, carried, &mut gathered)).await,
+                None => Err(Fault::Damaged.into()),
+            };
+            outcome.unwrap_or_else(|trouble| self.ledger.remark(place, trouble));
+            if gathered.origins.origins.len() + gathered.origins.erased_labels.len() >= COMPARED_MAX {
+                self.send_origins(place, &mut gathered).await;
+            }
+        }
+        reader.await.unwrap_or(Err(Interrupted { part, fault: Fault::Damaged })).map_err(Halt::Interrupted)?;
+        self.send_origins(place, &mut gathered).await;
+        Box::pin(self.blocks(gathered.blocks)).await
+    }
+
+    async fn send_origins(&mut self, place: Place, gathered: &mut Gathered) {
+        let request = std::mem::take(&mut gathered.origins);
+        if request != v1::NoteOriginsRequest::default() {
+            self.network.note_origins(request).await.unwrap_or_else(|trouble| self.ledger.remark(place, trouble));
+        }
+    }
+
+    fn unit_carried(&self, name: &str) -> Result<Id, Fault> {
+        let unit = self.directory.unit_labels.get(name).copied().unwrap_or_else(|| id_of(LabelKind::Unit, name));
+        Some(unit)
+            .filter(|unit| self.directory.units.contains_key(unit))
+            .ok_or(Fault::UnknownReference { field: "unit" })
+    }
+
+    async fn take_along(&mut self, place: Place, carried: Carried, gathered: &mut Gathered) -> Result<(), Trouble> {
+        let network = self.network;
+        match carried {
+            Carried::Zone { unit, zone: name } => {
+                let (unit, zone) = (self.unit_carried(&unit)?, Zone::named(&name).ok_or(Fault::Damaged)?);
+                if self.directory.zones.insert(unit, zone).is_none() {
+                    let zone = Some(v1::UnitZone { unit_id: unit.to_wire(), name });
+                    network
+                        .write(|cluster| cluster.set_unit_zone(v1::SetUnitZoneRequest { header: None, zone }))
+                        .await?;
+                }
+            }
+            Carried::FileByContent { id: file } => drop(self.known_by_content.insert(id(&file)?)),
+            Carried::Block { id: block, unit, resource, is_room, start_ms, end_ms, reason } => {
+                let (kind, resource) =
+                    (if is_room { v1::ResourceKind::Room } else { v1::ResourceKind::Practitioner }, id(&resource)?);
+                let of = Some(v1::Resource { kind: kind.into(), id: resource.to_wire() });
+                let block = v1::Block { id: id(&block)?.to_wire(), resource: of, start_ms, end_ms, reason };
+                gathered.blocks.push(Block::new(place, (self.unit_carried(&unit)?, resource), block, false));
+            }
+            _ if !network.can.holds_items => return Err(Fault::OldNetwork.into()),
+            Carried::Erased { label } => gathered.origins.erased_labels.push(label),
+            Carried::Source { name, notes, open_titles } => {
+                let request =
+                    v1::GetSourceRequest { read: Some(network.read), name: name.clone(), ..Default::default() };
+                let here = network.ask(network.cluster.get_source(request)).await?;
+                if here.notes.is_empty() && here.open_titles.is_empty() {
+                    let request =
+                        v1::NoteSourceRequest { name, notes: notes.into(), open_titles, ..Default::default() };
+                    network.write(|cluster| cluster.note_source(request)).await?;
+                }
+            }
+            Carried::Origin { kind, id: item, source, label, brought, changed_by_staff: is_changed_by_staff } => {
+                let kind = v1::ItemKind::from_str_name(&format!("ITEM_KIND_{}", kind.to_uppercase()))
+                    .ok_or(Fault::Damaged)?
+                    .into();
+                let brought = brought.iter().map(|digest| HEXLOWER.decode(digest.as_bytes()).map(Bytes::from));
+                let brought = brought.collect::<Result<_, _>>().map_err(|_| Fault::Damaged)?;
+                let (id, label) = (id(&item)?.to_wire(), label.unwrap_or_default());
+                gathered.origins.origins.push(v1::ItemOrigin { kind, id, source, label, brought, is_changed_by_staff });
+            }
+            Carried::Noted { label, patient } => {
+                // The label may lead to a patient only through an origin that has not gone out yet.
+                self.send_origins(place, gathered).await;
+                let finding = network.compare_one(patient_query(network.secret_id(label).await?)).await?;
+                network.note_label(&finding, id(&patient)?).await?;
+            }
+            Carried::Held { id: item, patient, unit, reason, record } => {
+                let reason = v1::HeldReason::from_str_name(&format!("HELD_REASON_{}", reason.to_uppercase()))
+                    .ok_or(Fault::Damaged)?;
+                let record = record.map(|CarriedRecord { kind, authored_ms, base64 }| {
+                    let document = BASE64.decode(base64.as_bytes()).map_err(|_| Fault::Damaged)?.into();
+                    Ok::<_, Fault>(v1::HeldRecord { kind, authored_ms, document })
+                });
+                let (id, patient_id, unit_id) =
+                    (id(&item)?.to_wire(), id(&patient)?.to_wire(), self.unit_carried(&unit)?.to_wire());
+                let item = v1::HeldItem {
+                    id,
+                    patient_id,
+                    unit_id,
+                    reason: reason.into(),
+                    record: record.transpose()?,
+                    ..Default::default()
+                };
+                network.hold(vec![item]).await?;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,163 @@
+//! Which snapshots are complete. restic writes a snapshot also when it has left files out, and dates it by the computer's clock.
+//! So the order of arrival counts, and the word of the script.
+//!
+//! | who made the snapshot | it is complete |
+//! |---|---|
+//! | a script that reports | once the script has reported its id |
+//! | a released script, or restic alone | unless a failure is reported for its run |
+
+use super::accounts::{save, sender};
+use super::rights::upon;
+use super::rows::{self, ComputerRow, FileKind, FileName, FileRow, Flaw};
+use crate::level::{LEVEL_HISTORIES, LEVEL_RESTORES, reached_at};
+use crate::outcome::{Field, Rejection};
+use crate::row::{Edit, PAGE_ROWS_MAX};
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::time::ClusterTime;
+use crate::trail::Action;
+use crate::view::{View, ViewFault};
+use minicbor::{Decode, Encode};
+use std::ops::Range;
+
+/// Below [`LEVEL_RESTORES`] a failure names no snapshot. A script reports it this soon after a snapshot of the same run.
+const SAME_RUN_MS: i64 = 60_000;
+/// The newest snapshot is usually complete.
+const READ_AT_ONCE: usize = 4;
+
+/// One backup.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Snapshot {
+    /// restic's id of it.
+    pub id: [u8; 32],
+    /// Its place in the order of arrival.
+    pub number: u64,
+    /// When it arrived.
+    pub stored_at: ClusterTime,
+    /// See the module.
+    pub is_complete: bool,
+}
+
+impl Snapshot {
+    fn of(view: &dyn View, computer: &ComputerRow, id: [u8; 32], row: &FileRow) -> Result<Self, ViewFault> {
+        let is_soon_after = |failed_at: ClusterTime| {
+            (0..SAME_RUN_MS).contains(&failed_at.millis().saturating_sub(row.stored_at.millis()))
+        };
+        let has_failed = computer.failed_at.is_some_and(is_soon_after)
+            && reached_at(view, LEVEL_RESTORES)?.is_none_or(|since| row.stored_at < since)
+            && rows::in_use(view, (computer.id, FileKind::Snapshot), row.number + 1..u64::MAX, 1)?.is_empty();
+        Ok(Self { id, number: row.number, stored_at: row.stored_at, is_complete: row.flaw.is_none() && !has_failed })
+    }
+}
+
+/// The snapshots that restic sees, today or as the repository was at a time. The one that arrived last comes first.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn snapshots(
+    view: &dyn View,
+    computer: &ComputerRow,
+    as_of: Option<ClusterTime>,
+) -> Result<Vec<Snapshot>, ViewFault> {
+    let (mut all, mut after) = (Vec::new(), None);
+    while let page @ [.., (last, _)] = &rows::files(view, (computer.id, FileKind::Snapshot), after, PAGE_ROWS_MAX)?[..]
+    {
+        for (file, row) in page.iter().filter(|(_, row)| row.is_seen(as_of)) {
+            all.push(Snapshot::of(view, computer, file.sha256, row)?);
+        }
+        after = Some(last.sha256);
+    }
+    all.sort_by_key(|snapshot| std::cmp::Reverse(snapshot.number));
+    Ok(all)
+}
+
+/// The last complete snapshot in use among those with these numbers. It reads no older one.
+pub(super) fn last_complete(
+    view: &dyn View,
+    computer: &ComputerRow,
+    mut numbers: Range<u64>,
+) -> Result<Option<Snapshot>, ViewFault> {
+    let of_computer = (computer.id, FileKind::Snapshot);
+    while let page @ [.., oldest] = &rows::arrivals_in_use(view, of_computer, numbers.clone(), READ_AT_ONCE)?[..] {
+        for arrival in page {
+            let Some(row) = rows::file(view, computer.id, arrival.file)? else { continue };
+            let snapshot = Snapshot::of(view, computer, arrival.file.sha256, &row)?;
+            if snapshot.is_complete {
+                return Ok(Some(snapshot));
+            }
+        }
+        numbers.end = oldest.number;
+    }
+    Ok(None)
+}
+
+/// The computer's script has made a snapshot without leaving anything out.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ReportComplete {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+    /// The snapshot.
+    #[n(1)]
+    pub snapshot: FileName,
+}
+
+impl Rule for ReportComplete {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        upon(view, &self.computer, Action::Commit)
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_RESTORES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let (computer, mut edit) = (sender(case, &self.computer)?, Edit::new(case.view));
+        let row = rows::file(case.view, computer.id, self.snapshot)?.ok_or(Rejection::Invalid { field: Field::Id })?;
+        if row.flaw == Some(Flaw::Unreported) {
+            edit.put(rows::file_key(computer.id, self.snapshot), &FileRow { flaw: None, ..row });
+            edit.put(rows::computer_key(&computer.name), &ComputerRow { failed_at: None, ..computer.clone() });
+        }
+        // The trail has the snapshot already.
+        Ok(Done::unlisted(edit.into_changes()))
+    }
+}
+
+/// The computer's script could not make its backup.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ReportFailure {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+    /// The snapshot that the failed run has left.
+    #[n(1)]
+    pub snapshot: Option<FileName>,
+}
+
+impl Rule for ReportFailure {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        upon(view, &self.computer, Action::Hold)
+    }
+
+    fn level(&self) -> u32 {
+        if self.snapshot.is_some() { LEVEL_RESTORES } else { LEVEL_HISTORIES }
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        crate::bounds::hold(self.snapshot.is_none_or(|file| file.kind == FileKind::Snapshot), Field::Id)
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let row = sender(case, &self.computer)?;
+        let failed = ComputerRow { failed_at: Some(case.at), ..row.clone() };
+        let left = self.snapshot.map(|file| rows::file(case.view, row.id, file)).transpose()?.flatten();
+        let Some((file, left)) = self.snapshot.zip(left) else { return Ok(save(&row, &failed)) };
+        let mut edit = Edit::new(case.view);
+        edit.put(rows::file_key(row.id, file), &FileRow { flaw: Some(Flaw::Failed), ..left });
+        edit.put(rows::computer_key(&row.name), &failed);
+        Ok(Done::changed(1, edit.into_changes()))
+    }
+}

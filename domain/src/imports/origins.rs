@@ -1,0 +1,147 @@
+//! What an item brings along when a clinic moves from one network to another, so that the next import of its old program finds
+//! it again (docs/decisions/leaving.md).
+//!
+//! The id of a patient derives from the source's label with a secret key, and each network has its own. So the label's new id
+//! gets a note that leads to the patient, and the patient's mark names that id.
+
+use super::labels::{note_key, stored};
+use super::note::is_source_name;
+use super::rows::{self, ImportMark, ImportRow, Origin, Subject};
+use super::standing::standing;
+use crate::bounds::{hold, ids};
+use crate::id::{ImportId, PatientId};
+use crate::level::LEVEL_RESTORES;
+use crate::outcome::{Field, Rejection};
+use crate::patients;
+use crate::row::{Edit, KeyRange, each, last_id, prefix};
+use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
+use crate::trail::{Action, Module, Object};
+use crate::view::{View, ViewFault};
+use minicbor::{Decode, Encode};
+use std::collections::BTreeMap;
+
+/// That of a document, and that of its essence.
+const DIGESTS_MAX: usize = 2;
+
+/// An import says where another network had an object from. It counts once, and only for what the caller has just imported.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteOrigin {
+    /// Which import.
+    #[n(0)]
+    pub import: ImportId,
+    /// The object.
+    #[n(1)]
+    pub subject: Subject,
+    /// Where it is from.
+    #[n(2)]
+    pub origin: Origin,
+    /// The staff of the other network had changed it, so no update may overwrite it.
+    #[n(3)]
+    pub is_changed_by_staff: bool,
+}
+
+impl Rule for NoteOrigin {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Patients, Action::Create, Object::Many))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_RESTORES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        let Origin { source, brought, label } = &self.origin;
+        hold(source.as_deref().is_none_or(is_source_name), Field::Source)?;
+        hold(brought.len() <= DIGESTS_MAX, Field::Content)?;
+        let may_have_label = matches!(self.subject, Subject::Patient(patient) if Some(patient) != *label);
+        hold(label.is_none() || may_have_label, Field::Patients)
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let (import, now, mut edit) =
+            (own_import(case, self.import)?, standing(case.view, self.subject)?, Edit::new(case.view));
+        // An earlier run that was interrupted may have written it.
+        let writer = now.mark.import.map(|id| rows::import(case.view, id)).transpose()?.flatten();
+        let is_ours = writer.is_some_and(|row| (row.author.id, &row.source) == (import.author.id, &import.source));
+        if !is_ours || now.mark.origin.is_some() || now.mark.is_superseded {
+            return Ok(Done::unlisted(edit.into_changes()));
+        }
+        let mut origin = self.origin.clone();
+        if let (Subject::Patient(patient), Some(label)) = (self.subject, origin.label) {
+            patients::check_active(case.view, patient)?;
+            edit.put(note_key(label, patient), &self.import);
+            // If the label has a patient here already, it has named two people now, and the note says so.
+            origin.label = origin.label.filter(|_| matches!(patients::rows::patient(case.view, label), Ok(None)));
+        }
+        let overruled = now.mark.overruled.or(self.is_changed_by_staff.then_some(now.mark.version));
+        edit.put(rows::mark_key(self.subject), &ImportMark { origin: Some(origin), overruled, ..now.mark });
+        Ok(Done::unlisted(edit.into_changes()))
+    }
+}
+
+/// Keeps imports from bringing a patient whom another network has erased. The label gets a note that leads to itself.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteErasedLabel {
+    /// Which import. Its undo leaves the note.
+    #[n(0)]
+    pub import: ImportId,
+    /// The id of the label.
+    #[n(1)]
+    pub label: PatientId,
+}
+
+impl Rule for NoteErasedLabel {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Patients, Action::Create, Object::Many))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_RESTORES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        ids(&[self.label.is_nil()])
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        own_import(case, self.import)?;
+        let mut edit = Edit::new(case.view);
+        if patients::rows::patient(case.view, self.label)?.is_none() && stored(case.view, self.label)?.is_empty() {
+            edit.put(note_key(self.label, self.label), &self.import);
+        }
+        Ok(Done::unlisted(edit.into_changes()))
+    }
+}
+
+fn own_import(case: &Case<'_>, import: ImportId) -> Result<ImportRow, Stop> {
+    let row = rows::import(case.view, import)?.filter(|row| row.undone_at.is_none()).ok_or(Rejection::ImportClosed)?;
+    if row.author.id == case.actor.id { Ok(row) } else { Err(Rejection::Denied.into()) }
+}
+
+/// The patient who had this label in another network, or else the label itself.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn bearer(view: &dyn View, label: PatientId) -> Result<PatientId, ViewFault> {
+    for (patient, _) in stored(view, label)? {
+        let mark = rows::import_mark(view, Subject::Patient(patient))?.filter(|mark| !mark.is_superseded);
+        if mark.and_then(|mark| mark.origin?.label) == Some(label) {
+            return Ok(patient);
+        }
+    }
+    Ok(label)
+}
+
+/// Each label that has a note, with the registrations that its notes lead to.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn all_notes(view: &dyn View) -> Result<BTreeMap<PatientId, Vec<PatientId>>, ViewFault> {
+    let mut notes: BTreeMap<PatientId, Vec<PatientId>> = BTreeMap::new();
+    each(view, KeyRange::with_start(vec![prefix::IMPORT_LABEL.byte()]), &mut |key, _| {
+        let label = last_id(key.split_last_chunk::<16>().map_or(key, |(start, _)| start))?;
+        notes.entry(PatientId::from_bytes(label)).or_default().push(PatientId::from_bytes(last_id(key)?));
+        Ok(())
+    })?;
+    Ok(notes)
+}

@@ -1,0 +1,80 @@
+//! What became of a computer or a copy that is out of use. Only an operator can know that, and the erasure reports repeat it.
+
+use super::rows::{self, Holder};
+use crate::archive::rows::{archive_copies, forgotten_copies};
+use crate::level::{LEVEL_HISTORIES, LEVEL_RESTORES};
+use crate::members::layout::is_removed;
+use crate::outcome::{Rejection, What};
+use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
+use crate::trail::{Action, Module, Object};
+use crate::view::{View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// An operator declares that the disks of a removed node, or a forgotten copy, are destroyed.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct DeclareDestroyed(#[n(0)] pub Holder);
+
+impl Rule for DeclareDestroyed {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Privacy, Action::NoteCopies, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_HISTORIES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        check_out_of_use(case.view, self.0)?;
+        if rows::destroyed_at(case.view, self.0)?.is_some() {
+            return Ok(Done::unchanged(1));
+        }
+        Ok(Done::row(rows::destroyed_key(self.0), &case.at))
+    }
+}
+
+/// An operator declares that a removed node or a forgotten copy is stolen or lost, so that nobody can clean it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct DeclareStolen(#[n(0)] pub Holder);
+
+impl Rule for DeclareStolen {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Privacy, Action::NoteCopies, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_RESTORES
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        check_out_of_use(case.view, self.0)?;
+        if rows::stolen_at(case.view, self.0)?.is_some() {
+            return Ok(Done::unchanged(1));
+        }
+        Ok(Done::row(rows::stolen_key(self.0), &case.at))
+    }
+}
+
+fn check_out_of_use(view: &dyn View, holder: Holder) -> Result<(), Stop> {
+    let is_out_of_use = match holder {
+        Holder::Node(node) => {
+            crate::members::rows::node(view, node)?.ok_or(Rejection::Unknown { what: What::Node })?;
+            is_removed(view, node)?
+        }
+        Holder::Copy(copy) => {
+            let is_used = archive_copies(view)?.iter().any(|(id, _)| *id == copy);
+            if !is_used && forgotten_copies(view)?.iter().all(|(id, _)| *id != copy) {
+                return Err(Rejection::Unknown { what: What::Copy }.into());
+            }
+            !is_used
+        }
+    };
+    if is_out_of_use { Ok(()) } else { Err(Rejection::StillAMember.into()) }
+}

@@ -1,0 +1,125 @@
+//! What format level 6 adds to backups: complete snapshots, packs that were deleted, and copies that are named, short or stolen.
+
+use super::*;
+use crate::erasure::clinic_at;
+use plantao_domain::archive::{CopyContent, CopyEvent, CopyKind, CopyMedium, GiveUpChunks, NoteCopy, ReportCopy};
+use plantao_domain::privacy::{DeclareStolen, Holder};
+
+fn promised(serial: u16) -> Command {
+    let file = StoreFile { flaw: Some(Flaw::Unreported), ..store_at(Snapshot, serial, 100, (1, 1)) };
+    Command::StoreBackupFile(Box::new(file))
+}
+
+fn report_complete(serial: u16) -> Command {
+    Command::ReportBackupComplete(ReportComplete { computer: NAME.into(), snapshot: name(Snapshot, serial) })
+}
+
+fn fail(serial: u16) -> Command {
+    Command::ReportBackupFailure(ReportFailure { computer: NAME.into(), snapshot: Some(name(Snapshot, serial)) })
+}
+
+fn disk() -> CopyId {
+    CopyId::from_bytes(id(0x1c, 1))
+}
+
+fn attach(name: Option<&str>) -> Command {
+    let period = Interval { start: time(START), end: time(START + 1) };
+    let content = CopyContent { place: "/media/backup".into(), period, bytes: 1, missing_chunks: 0 };
+    let (mount_point, volume, folder) = Default::default();
+    let (name, paper) = (name.map(str::to_owned), name.map(|_| 1));
+    let medium =
+        CopyMedium { kind: CopyKind::Disk, mount_point, volume, folder, connection: 0, keys_from: None, name, paper };
+    Command::ReportCopy(ReportCopy { copy: disk(), event: CopyEvent::Attached(content, medium), is_unattended: false })
+}
+
+pub(crate) fn samples() -> Vec<Command> {
+    vec![
+        add(NAME, id(18, 1)),
+        promised(1),
+        report_complete(1),
+        store(Snapshot, 2),
+        fail(2),
+        attach(Some("Azul")),
+        Command::NoteCopy(NoteCopy { copy: disk(), content: None }),
+        Command::DeclareStolen(DeclareStolen(Holder::Copy(disk()))),
+        Command::GiveUpChunks(GiveUpChunks(vec![ChunkId::from_bytes(bytes_of(9))])),
+    ]
+}
+
+fn office_at(level: u32) -> World {
+    let mut world = clinic_at(level);
+    done(&mut world, [add(NAME, id(18, 1))]);
+    world
+}
+
+#[test]
+fn nothing_of_this_is_written_below_level_6() {
+    let mut world = office_at(5);
+    done(&mut world, [store(Snapshot, 2)]);
+    for command in [1, 2, 4, 5, 7, 8].map(|at| samples().swap_remove(at)) {
+        assert!(matches!(world.send(command.clone()), Outcome::Rejected(_)), "{command:?}");
+    }
+    done(&mut clinic_at(6), samples());
+}
+
+#[test]
+fn only_a_complete_snapshot_is_protected_and_pruning_keeps_the_last_one() {
+    let mut world = office_at(6);
+    store_and_copy(&mut world, &[(Snapshot, 1)]);
+    let whole = standing(&world).last_protected;
+    done(&mut world, [promised(2), fetched(2), store(Snapshot, 3), fail(3), fetched(3), note_copied()]);
+    assert!(whole.is_some() && standing(&world).last_protected == whole && standing(&world).last_backup > whole);
+    let complete = |world: &World| {
+        Vec::from_iter(snapshots(&world.rows, &row(world), None).unwrap().iter().map(|it| it.is_complete))
+    };
+    assert_eq!(complete(&world), [false, false, true]);
+
+    done(&mut world, [allow_pruning(PRUNING_MS_MAX)]);
+    assert_eq!(rows::sensitive_changes(&world.rows, 1).unwrap()[0].kind, Sensitive::PruningAllowed);
+    assert_eq!(world.send(delete(Snapshot, 1)), rejected(Rejection::AppendOnly));
+    world.send(report_complete(3));
+    done(&mut world, [report_complete(2), delete(Snapshot, 1)]);
+    assert_eq!((complete(&world), row(&world).failed_at), (vec![false, true], None), "no report mends a failed run");
+}
+
+#[test]
+fn below_level_6_a_failure_spoils_only_the_snapshot_of_its_own_run() {
+    let mut world = office_at(5);
+    store_and_copy(&mut world, &[(Snapshot, 1)]);
+    let mut next_night = world.clone();
+    next_night.now += DAY;
+    [&mut world, &mut next_night].into_iter().for_each(|world| done(world, [report_failure()]));
+    assert_eq!([standing(&world).state, standing(&next_night).state], [State::NoBackup, State::Protected]);
+}
+
+#[test]
+fn a_pack_that_goes_while_its_index_stays_leaves_nothing_protected() {
+    let mut world = office_at(6);
+    store_and_copy(&mut world, &[(Pack, 1), (Index, 2), (Snapshot, 3), (Pack, 4)]);
+    done(&mut world, [allow_pruning(PRUNING_MS_MAX), delete(Pack, 4)]);
+    assert_eq!(standing(&world).state, State::Protected, "no index names that pack");
+    let mut pruned = world.clone();
+    done(&mut pruned, [delete(Index, 2), delete(Pack, 1)]);
+    done(&mut world, [delete(Pack, 1)]);
+    assert_eq!([standing(&pruned).state, standing(&world).state], [State::Protected, State::NeedsRepair]);
+    done(&mut world, [undo(START)]);
+    assert_eq!(standing(&world).state, State::Protected);
+}
+
+#[test]
+fn the_key_of_an_init_that_was_cut_off_stays_hidden() {
+    let mut world = office_at(6);
+    done(&mut world, [store(Key, 1)]);
+    assert_eq!(first_key_number(&world.rows, &row(&world)).unwrap(), u64::MAX);
+    done(&mut world, [store(Key, 2), store(Config, 3)]);
+    assert_eq!(first_key_number(&world.rows, &row(&world)).unwrap(), 1);
+}
+
+#[test]
+fn a_disk_keeps_its_name_under_a_released_tool_and_is_stolen_only_once_it_is_out_of_use() {
+    let mut world = clinic_at(6);
+    done(&mut world, [attach(Some("Azul")), attach(None)]);
+    assert!(rows::archive_copies(&world.rows).unwrap()[0].1.label(disk()).starts_with("Azul (1c"));
+    let stolen = Command::DeclareStolen(DeclareStolen(Holder::Copy(disk())));
+    assert_eq!(world.send(stolen), rejected(Rejection::StillAMember));
+}

@@ -1,0 +1,74 @@
+//! What a computer's script says about its run.
+//!
+//! A released script reports only a failure, and names no snapshot. Each of its runs begins by reading the config, so the
+//! failure belongs to the snapshot that has arrived since then, if there is one.
+
+use super::{Access, Repositories, RepositoryError};
+use plantao_domain::computers::{FileKind, FileName, ReportComplete, ReportFailure, snapshots};
+use plantao_domain::upgrade::LEVEL_RESTORES;
+use plantao_domain::{Command, ComputerId};
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// Between its snapshot and its report, a script only deletes its dumps.
+const REPORT_TIME_MAX: Duration = Duration::from_secs(10 * 60);
+
+/// For each computer, the snapshot of its current run.
+#[derive(Default)]
+pub(super) struct Runs(Mutex<BTreeMap<ComputerId, (FileName, Instant)>>);
+
+impl Runs {
+    pub(super) fn note_snapshot(&self, computer: ComputerId, snapshot: FileName) {
+        self.all().insert(computer, (snapshot, Instant::now()));
+    }
+
+    pub(super) fn begin(&self, computer: ComputerId) {
+        self.all().remove(&computer);
+    }
+
+    fn snapshot(&self, computer: ComputerId) -> Option<FileName> {
+        self.all().get(&computer).filter(|(_, at)| at.elapsed() < REPORT_TIME_MAX).map(|(snapshot, _)| *snapshot)
+    }
+
+    fn all(&self) -> MutexGuard<'_, BTreeMap<ComputerId, (FileName, Instant)>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Repositories {
+    /// Records that the computer's script has failed.
+    ///
+    /// # Errors
+    /// See [`RepositoryError`].
+    pub async fn report_failure(&self, access: &Access) -> Result<(), RepositoryError> {
+        let computer = self.current_computer(access).await?;
+        self.count_run(&computer)?;
+        let is_named = !access.reports && self.keeps_reports()?;
+        let snapshot = self.runs.snapshot(computer.id).filter(|_| is_named);
+        let report = ReportFailure { computer: computer.name.clone(), snapshot };
+        self.propose(&computer, Command::ReportBackupFailure(report)).await
+    }
+
+    /// Records that the snapshot whose id starts with these bytes is complete.
+    ///
+    /// # Errors
+    /// See [`RepositoryError`].
+    pub async fn report_complete(&self, access: &Access, start: &[u8]) -> Result<(), RepositoryError> {
+        let computer = self.current_computer(access).await?;
+        self.count_run(&computer)?;
+        let all = snapshots(self.requests().view(), &computer, None)?;
+        let found = all.iter().find(|one| one.id.starts_with(start)).ok_or(RepositoryError::NoSuchFile)?;
+        if !self.keeps_reports()? {
+            return Ok(());
+        }
+        let snapshot = FileName { kind: FileKind::Snapshot, sha256: found.id };
+        let report = ReportComplete { computer: computer.name.clone(), snapshot };
+        self.propose(&computer, Command::ReportBackupComplete(report)).await
+    }
+
+    pub(super) fn keeps_reports(&self) -> Result<bool, RepositoryError> {
+        Ok(self.requests().level()? >= LEVEL_RESTORES)
+    }
+}

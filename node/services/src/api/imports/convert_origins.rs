@@ -1,0 +1,52 @@
+//! Origins on the wire.
+
+use crate::api::convert::{Checked, invalid};
+use plantao_domain::imports::Subject;
+use plantao_domain::{AppointmentId, ConsentId, ImageId, PatientId, RecordId};
+use plantao_node_data::requests::Error;
+use plantao_node_data::requests::imports::OriginDraft;
+use plantao_proto::imports::COMPARED_MAX;
+use plantao_proto::public::v1::{self, ItemKind};
+
+/// A source's name, a colon and an id of 64 bytes fit.
+const LABEL_BYTES_MAX: usize = 256;
+
+pub(super) fn drafts(request: &v1::NoteOriginsRequest) -> Checked<Vec<OriginDraft>> {
+    if request.origins.len() + request.erased_labels.len() > COMPARED_MAX {
+        return invalid("origins", "must be at most 500");
+    }
+    if request
+        .origins
+        .iter()
+        .map(|one| &one.label)
+        .chain(&request.erased_labels)
+        .any(|label| label.len() > LABEL_BYTES_MAX)
+    {
+        return invalid("origins.label", "is too long");
+    }
+    request.origins.iter().map(draft).collect()
+}
+
+fn draft(origin: &v1::ItemOrigin) -> Checked<OriginDraft> {
+    let id = (*origin.id)
+        .try_into()
+        .map_err(|_| Error::Invalid { field: "origins.id", why: "must be 16 bytes, not all zero" })?;
+    let subject = match origin.kind() {
+        ItemKind::Patient => Subject::Patient(PatientId::from_bytes(id)),
+        ItemKind::Record => Subject::Record(RecordId::from_bytes(id)),
+        ItemKind::Consent => Subject::Consent(ConsentId::from_bytes(id)),
+        ItemKind::Appointment => Subject::Booking(AppointmentId::from_bytes(id)),
+        ItemKind::Image | ItemKind::Document => Subject::File(ImageId::from_bytes(id)),
+        ItemKind::Block | ItemKind::Objection | ItemKind::Unspecified => return invalid("origins.kind", "is missing"),
+    };
+    let digest = |digest: &bytes::Bytes| {
+        (**digest).try_into().map_err(|_| Error::Invalid { field: "origins.brought", why: "must be 32 bytes" })
+    };
+    Ok(OriginDraft {
+        subject,
+        source: origin.source.clone(),
+        label: Some(origin.label.clone()).filter(|label| !label.is_empty()),
+        brought: origin.brought.iter().map(digest).collect::<Checked<_>>()?,
+        is_changed_by_staff: origin.is_changed_by_staff,
+    })
+}

@@ -1,0 +1,191 @@
+//! Writes out what the next network needs to go on where this one ends (docs/decisions/leaving.md).
+
+use super::{Walk, uuid};
+use crate::cmd::extract::convert::demographics;
+use crate::requests::DemographicsContent;
+use crate::storage::scan::scan;
+use anyhow::Result;
+use data_encoding::HEXLOWER;
+use plantao_client::Id;
+use plantao_client::id::{LabelKind, id_for_label};
+use plantao_client::import::intake::CARRIED_FILE;
+use plantao_client::import::{Carried, possible_labels};
+use plantao_domain::imports::{
+    Standing, Subject, all_notes, bearer, current_subject, is_erased_or_hidden, named, standing,
+};
+use plantao_domain::outcome::Resource;
+use plantao_domain::rows::{self, PatientRow, prefix};
+use plantao_domain::{ClusterTime, Interval, PatientId, UnitId, agenda};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Numbers that are tried beyond the highest one of a source, and in all.
+const NUMBERS_BEYOND: u64 = 100_000;
+const NUMBERS_MAX: u64 = 5_000_000;
+
+/// The forms of the numbers that sources give to patients: all before the digits, and how many digits there are at least.
+/// Each has the highest number that was seen.
+#[derive(Default)]
+pub(super) struct Numbering(BTreeMap<(String, usize), u64>);
+
+impl Numbering {
+    fn add(&mut self, label: &str) {
+        let (start, digits) = label.split_at(label.trim_end_matches(|c: char| c.is_ascii_digit()).len());
+        if let Some(number) = digits.parse::<u64>().ok().filter(|number| *number < NUMBERS_MAX && !start.contains('#'))
+        {
+            let width = if digits.starts_with('0') { digits.len() } else { 1 };
+            let highest = self.0.entry((start.to_owned(), width)).or_default();
+            *highest = number.max(*highest);
+        }
+    }
+
+    fn labels(&self) -> impl Iterator<Item = String> {
+        let of_form = |((start, width), highest): (&(String, usize), &u64)| {
+            let (start, width) = (start.clone(), *width);
+            (0..=highest + NUMBERS_BEYOND).map(move |number| format!("{start}{number:0width$}"))
+        };
+        self.0.iter().flat_map(of_form).take(NUMBERS_MAX as usize)
+    }
+}
+
+fn with_source(source: &str, label: &str) -> String {
+    if source.is_empty() { label.to_owned() } else { format!("{source}:{label}") }
+}
+
+impl Walk<'_> {
+    pub(super) fn carry(&mut self, line: &Carried) -> Result<()> {
+        Ok(self.out.line(CARRIED_FILE, serde_json::to_string(line)?)?)
+    }
+
+    /// How an item stands to its import, and the name of its source. `None` if no import wrote it.
+    pub(super) fn imported(&self, subject: Subject) -> Result<Option<(Standing, String)>> {
+        let now = standing(self.plain.view(), subject)?;
+        Ok(now.mark.source(self.plain.view())?.map(|source| (now, source)))
+    }
+
+    pub(super) fn origin(
+        &mut self,
+        (kind, id): (&str, [u8; 16]),
+        (now, source): (Standing, String),
+        label: Option<String>,
+        brought: &[[u8; 32]],
+    ) -> Result<()> {
+        let (kind, brought) = (kind.to_owned(), brought.iter().map(|digest| HEXLOWER.encode(digest)).collect());
+        self.carry(&Carried::Origin {
+            kind,
+            id: uuid(id),
+            source,
+            label,
+            brought,
+            changed_by_staff: now.is_changed_by_staff(),
+        })
+    }
+
+    /// The ids to which a label may lead in this network.
+    fn ids_of(&self, label: &str) -> Result<[PatientId; 2]> {
+        let public = *id_for_label(LabelKind::Patient, label).as_bytes();
+        Ok([self.plain.secret_id(label)?, public].map(PatientId::from_bytes))
+    }
+
+    /// The label of the source that leads to this patient, if their first or their last imported version shows it.
+    pub(super) fn label(
+        &mut self,
+        patient: PatientId,
+        unit: UnitId,
+        source: &str,
+        versions: [&DemographicsContent; 2],
+    ) -> Result<Option<String>> {
+        let view = self.plain.view();
+        for who in versions.map(demographics) {
+            for label in
+                possible_labels(&who, Id::from_bytes(*unit.as_bytes())).iter().map(|label| with_source(source, label))
+            {
+                for id in self.ids_of(&label)? {
+                    if current_subject(view, Subject::Patient(bearer(view, id)?))? == Subject::Patient(patient) {
+                        self.numbering.add(&label);
+                        self.carry_notes(&label, patient)?;
+                        return Ok(Some(label));
+                    }
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    fn carry_notes(&mut self, label: &str, id: PatientId) -> Result<()> {
+        for other in named(self.plain.view(), id)?.others {
+            if !is_erased_or_hidden(self.plain.view(), other)? {
+                self.notes.push(Carried::Noted { label: label.to_owned(), patient: other.to_string() });
+            }
+        }
+        Ok(())
+    }
+
+    /// Labels that lead to an erased patient or to another registration. No row shows them, so their numbers are searched for.
+    /// Gives the erased patients of imports whose label was not found.
+    pub(super) fn unlisted_labels(&mut self) -> Result<u64> {
+        let view = self.plain.view();
+        let mut wanted: BTreeSet<PatientId> = all_notes(view)?.into_keys().collect();
+        let (mut erased, mut unfound) = (Vec::new(), BTreeSet::new());
+        for row in scan::<PatientRow>(view, prefix::PATIENT) {
+            let id = PatientId::from_bytes(row?.0);
+            if !named(view, id)?.is_erased {
+                wanted.remove(&id);
+                continue;
+            }
+            let imported = self.imported(Subject::Patient(id))?;
+            if imported.as_ref().is_none_or(|(now, _)| !now.mark.is_superseded) {
+                imported.iter().for_each(|(_, source)| self.numbering.add(&with_source(source, "1")));
+                unfound.extend(imported.map(|_| id));
+                wanted.insert(id);
+                erased.push(id.to_string());
+            }
+        }
+        for label in std::mem::take(&mut self.numbering).labels().take_while(|_| !wanted.is_empty()) {
+            for id in self.ids_of(&label)?.into_iter().filter(|id| wanted.contains(id)) {
+                let found = named(view, id)?;
+                if found.is_erased {
+                    unfound.retain(|patient| *patient != id && !found.others.contains(patient));
+                    erased.push(label.clone());
+                } else if bearer(view, id)? == id {
+                    self.carry_notes(&label, id)?;
+                }
+            }
+        }
+        let erased = erased.into_iter().map(|label| Carried::Erased { label });
+        erased.chain(std::mem::take(&mut self.notes)).try_for_each(|line| self.carry(&line))?;
+        Ok(unfound.len() as u64)
+    }
+
+    pub(super) fn sources(&mut self) -> Result<()> {
+        for (name, memory) in rows::source_memories(self.plain.view())? {
+            let notes =
+                memory.notes.map(|notes| self.plain.source_notes(&name, &notes)).transpose()?.unwrap_or_default();
+            let notes = String::from_utf8_lossy(&notes).into_owned();
+            if !(notes.is_empty() && memory.open_titles.is_empty()) {
+                self.carry(&Carried::Source { name, notes, open_titles: memory.open_titles })?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Those that were not over at the network's last change.
+    pub(super) fn blocks(&mut self, resource: Resource, id: [u8; 16], unit: UnitId) -> Result<()> {
+        let (view, is_room) = (self.plain.view(), matches!(resource, Resource::Room(_)));
+        let ahead = Interval { start: rows::trail_head(view)?.last_time.unwrap_or_default(), end: ClusterTime::MAX };
+        for block in agenda::blocks(view, resource, ahead)? {
+            let reason = self.plain.directory(unit, block.id.as_bytes(), &block.reason)?.name;
+            let (start_ms, end_ms) = (block.during.start.millis(), block.during.end.millis());
+            let unit = self.named(prefix::UNIT, unit.as_bytes())?.fhir_id;
+            self.carry(&Carried::Block {
+                id: block.id.to_string(),
+                unit,
+                resource: uuid(id),
+                is_room,
+                start_ms,
+                end_ms,
+                reason,
+            })?;
+        }
+        Ok(())
+    }
+}

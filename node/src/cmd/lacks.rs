@@ -1,0 +1,148 @@
+//! What an opened copy lacks. Every command that reads a copy finds that here and prints it from here, so that none approves what
+//! another refuses.
+
+use super::archived::Progress;
+use super::console::{Console, Translated};
+use super::{histories, repositories};
+use crate::archive::{Replayed, Sources, chunks_of_image};
+use crate::storage::scan::scan;
+use anyhow::Result;
+use plantao_client::archive::chunk_path;
+use plantao_domain::rows::{self, ImageRow, prefix};
+use plantao_domain::{ChunkId, ImageId, View};
+use serde_json::{Value, json};
+use std::io::Write as _;
+
+/// Answers whether the sources have a chunk, and may store it.
+pub(super) type Take<'a> = &'a mut dyn FnMut(ChunkId) -> Result<bool>;
+
+/// What a walk over the chunks has found. The sources have a note of each loss.
+#[derive(Default)]
+pub(super) struct Walked {
+    /// Of the images.
+    pub(super) bytes: u64,
+    /// No source has them, and nobody has accepted that before.
+    pub(super) lost_chunks: Vec<ChunkId>,
+    /// Images and files of backups whose loss an operator has accepted earlier.
+    pub(super) given_up: u64,
+    /// Files of backups that had not reached two sites. They must not keep the clinic from its charts.
+    pub(super) unfinished: u64,
+}
+
+impl Walked {
+    /// Offers `take` each chunk of all images, documents and backups of computers.
+    pub(super) fn all(sources: &Sources, view: &dyn View, take: Take<'_>) -> Result<Self> {
+        let mut walked = Self::images(sources, view, |_| true, take)?;
+        repositories::each_chunk(sources, view, take, &mut walked)?;
+        Ok(walked)
+    }
+
+    /// The same for the wanted images alone.
+    pub(super) fn images(
+        sources: &Sources,
+        view: &dyn View,
+        is_wanted: impl Fn(ImageId) -> bool,
+        take: Take<'_>,
+    ) -> Result<Self> {
+        let (progress, total, mut walked) = (Progress::new(), rows::images_head(view)?.image_bytes, Self::default());
+        for image in scan::<ImageRow>(view, prefix::IMAGE) {
+            let (id, row) = image.map(|(id, row)| (ImageId::from_bytes(id), row))?;
+            if !is_wanted(id) {
+                continue;
+            }
+            let lost = walked.offer(view, chunks_of_image(view, &row)?, take)?;
+            sources.note_loss(lost.iter().map(|chunk| format!("{} of image {id}", chunk_path(chunk.as_bytes()))));
+            walked.lost_chunks.extend(lost);
+            walked.bytes += row.bytes;
+            progress.show(format_args!("images: {} of {} MiB", walked.bytes >> 20, total >> 20));
+        }
+        Ok(walked)
+    }
+
+    /// Gives the chunks of one file that are missing and were not given up.
+    pub(super) fn offer(&mut self, view: &dyn View, chunks: Vec<ChunkId>, take: Take<'_>) -> Result<Vec<ChunkId>> {
+        let (mut lost, mut is_given_up) = (Vec::new(), false);
+        for chunk in chunks {
+            match take(chunk)? {
+                true => {}
+                false if rows::is_given_up(view, chunk)? => is_given_up = true,
+                false => lost.push(chunk),
+            }
+        }
+        self.given_up += u64::from(is_given_up);
+        Ok(lost)
+    }
+}
+
+/// All that a command must tell besides what the copy gives.
+pub(super) struct Lacks {
+    /// Empty unless the operator accepts the loss.
+    lost: Vec<String>,
+    damaged: Vec<String>,
+    lost_keys: u64,
+    given_up: u64,
+    unfinished: u64,
+    outboxes: Vec<(String, usize)>,
+}
+
+impl Lacks {
+    /// Called after the last read. It warns of an attacked bucket first, because that may explain the error.
+    ///
+    /// # Errors
+    /// Something is lost, and the operator has not accepted that.
+    pub(super) fn of(sources: &Sources, replayed: &Replayed, walked: &Walked) -> Result<Self> {
+        sources.bucket_warnings().into_iter().for_each(warn);
+        Ok(Self {
+            lost: sources.check_loss()?,
+            damaged: sources.damaged(),
+            lost_keys: replayed.lost_keys,
+            given_up: walked.given_up,
+            unfinished: walked.unfinished,
+            outboxes: sources.outboxes()?,
+        })
+    }
+
+    pub(super) fn print(&self, sources: &Sources) -> std::io::Result<()> {
+        let mut out = Translated::default();
+        histories::describe(sources);
+        self.damaged.iter().try_for_each(|path| writeln!(out, "damaged: {path}"))?;
+        self.lost.iter().try_for_each(|what| writeln!(out, "lost: {what}"))?;
+        if self.lost_keys > 0 {
+            writeln!(out, "{} patients have no key and are unreadable", self.lost_keys)?;
+        }
+        self.warn_of_files();
+        for (place, count) in &self.outboxes {
+            writeln!(
+                out,
+                "warning: {count} requests of provisional work are only in the outbox of {place}, and are left out\n\
+                 keep that directory, and once a unit's node runs, deliver them with plantao outbox import {place}"
+            )?;
+        }
+        Ok(())
+    }
+
+    /// Adds the same to a report in JSON.
+    pub(super) fn add_to(&self, report: &mut Value) {
+        self.warn_of_files();
+        let outboxes = self.outboxes.iter().map(|(place, requests)| json!({ "place": place, "requests": requests }));
+        (report["damaged"], report["lost"]) = (json!(self.damaged), json!(self.lost));
+        (report["files_given_up"], report["outboxes"]) = (self.given_up.into(), outboxes.collect());
+    }
+
+    fn warn_of_files(&self) {
+        if self.given_up > 0 {
+            warn(format!("{} files are missing, whose loss was accepted earlier", self.given_up));
+        }
+        if self.unfinished > 0 {
+            warn(format!(
+                "{} files of computers' backups were not protected yet, and this copy lacks them",
+                self.unfinished
+            ));
+        }
+    }
+}
+
+#[expect(clippy::print_stderr, reason = "the standard output may be JSON")]
+fn warn(warning: impl std::fmt::Display) {
+    eprintln!("{}", Console::current().translate(warning));
+}

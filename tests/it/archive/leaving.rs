@@ -1,0 +1,96 @@
+//! What a copy lacks is named, and a clinic leaves with everything.
+
+use super::Clinic;
+use crate::support::world::PROGRAM;
+use plantao_client::import::{ImportOptions, ImportReport, Importer};
+use plantao_client::{Cluster, Id};
+use plantao_node::local_network::NodeSpec;
+use plantao_proto::public::v1::{self, find_patients_request::By};
+use plantao_tests::network::{Network, text};
+use plantao_tests::wait::until;
+use std::fs;
+use std::path::Path;
+
+const EXPORT: [(&str, &str); 4] = [
+    (
+        "pacientes.csv",
+        "Código;Nome;Nascimento;Tem alergia a algum remédio?\n1042;Helena Quaresma;25/01/1981;Dipirona\n;Otávio Quaresma;02/03/1975;Não\n",
+    ),
+    ("evolucoes.csv", "Código do paciente;Data;Evolução\n1042;20/02/2024;Sem queixas\n"),
+    (
+        "agenda.csv",
+        "Código do paciente;Data;Hora;Profissional;Serviço;Situação\n1042;20/02/2024;09:00;Dra. Ilka;Retorno;Confirmado\n\
+         ;20/02/2099;12:00;Dra. Ilka;Almoço;Agendado\n",
+    ),
+    ("1042 Helena Quaresma/laudo.pdf", "%PDF-1.4 laudo"),
+];
+
+async fn import(cluster: &Cluster, folder: &Path, source: Option<&str>) -> ImportReport {
+    let (source, unit) = (source.map(str::to_owned), source.map(|_| "centro".to_owned()));
+    let options = ImportOptions { is_update: source.is_some(), source, unit, ..Default::default() };
+    Importer::new(cluster).with(options).run(folder, &|_| {}).await.unwrap()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_second_network_takes_an_extract_and_the_next_night_changes_nothing() {
+    let mut first = Clinic::start(&[]).await;
+    let (export, extract, software) = (first.path("antigo"), first.path("saida"), first.world.through("centro"));
+    fs::create_dir_all(export.join("1042 Helena Quaresma")).unwrap();
+    EXPORT.iter().for_each(|(file, content)| fs::write(export.join(file), content).unwrap());
+    let report = import(&software, &export, Some("antigo")).await;
+    assert_eq!((report.patients.new, report.records.new, report.documents.new), (2, 1, 1), "{report:#?}");
+    let zone = v1::UnitZone { unit_id: first.world.centro.unit.to_wire(), name: "America/Sao_Paulo".into() };
+    software.set_unit_zone(v1::SetUnitZoneRequest { header: None, zone: Some(zone) }).await.unwrap();
+    first.output(0, "plantao archive attach disco --folder");
+    first.world.network.kill_all().await;
+    first.says(0, "plantaod extract --from disco --recovery-file papel.txt --out saida", "left out: passwords");
+    first.says(0, "cat saida/agenda.csv", "Retorno");
+    first.says(0, "grep -c integration saida/trail.ndjson saida/people.ndjson", "trail");
+    let erased = "{\"line\":\"erased\",\"label\":\"antigo:7\"}";
+    first.output(0, &format!("echo '{erased}' >> saida/carried.ndjson"));
+
+    let nodes = vec![NodeSpec::unit("centro"), NodeSpec::off_site("cofre")];
+    let mut second = Network::start(PROGRAM, nodes, &[]).await;
+    let software = second.client("rede/integration/mudanca", &["centro"]);
+    // Files are refused until the second site has registered its store.
+    until("the extract to go in", || async {
+        let report = import(&software, &extract, None).await;
+        if report.is_clean() { Ok(()) } else { Err(report.issues) }
+    })
+    .await;
+    let request = v1::FindPatientsRequest { read: None, by: Some(By::Name("Helena Quaresma".into())) };
+    let patient_id = software.find_patients(request).await.unwrap().patients.remove(0).id;
+    let chart = software.open_chart(v1::OpenChartRequest { patient_id, ..Default::default() }).await.unwrap();
+    assert_eq!((chart.records.len(), chart.held.len()), (1, 1), "the possible allergy still waits");
+    let request = v1::GetRecordRequest { read: None, record_id: Id::to_wire(first.record), version: 0 };
+    let note = software.get_record(request).await.unwrap();
+    assert!(String::from_utf8_lossy(&note.document).contains("urn:plantao:written"));
+    assert_eq!(software.list_units(Default::default()).await.unwrap().zones.len(), 1);
+
+    fs::write(export.join("pacientes.csv"), format!("{}7;Eliminada Quaresma;04/05/1960;Não\n", EXPORT[0].1)).unwrap();
+    let report = import(&software, &export, Some("antigo")).await;
+    assert_eq!((report.changes(), report.of_erased_patients), (0, 1), "{report:#?}");
+    assert!(report.issues.iter().all(|issue| issue.code == Some(9320)), "{report:#?}");
+    second.kill_all().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
+async fn a_copy_has_a_name_an_outbox_is_named_and_an_accepted_loss_fails_no_later_backup() {
+    let mut clinic = Clinic::start(&[]).await;
+    clinic.says(0, "plantao archive attach disco --folder --name 'Disco azul'", "Disco azul (");
+    clinic.says(2, "plantao archive attach outro --folder --name 'disco AZUL'", "outra cópia tem este nome");
+    clinic.says(0, "plantao archive verify disco --lang en", "paper 1, of");
+    clinic.world.network.kill_all().await;
+    clinic.output(0, "mv centro/data velho && rm -r velho/chunks jardins/data cofre/data && find disco/chunks -type f -size +1000k -delete");
+    clinic.output(0, "mkdir -p velho/outbox && touch velho/outbox/0000000001-x.request");
+    clinic.says(9, "plantaod verify --from disco --recovery-file papel.txt", "of image");
+    clinic.says(0, &clinic.restore("centro/data", "--from disco --from velho --accept-loss"), "plantao outbox import");
+    clinic.world.network.run_node("centro").await;
+    clinic.world.network.leader().await;
+    let pending = text(&clinic.desk.run(&clinic.world, "plantao pending --lang en"));
+    assert!(pending.lines().any(|line| line.contains("possible loss") && line.contains("centro")), "{pending}");
+    clinic.output(0, "plantao archive attach novo --folder");
+    clinic.says(0, "plantaod verify --from novo --recovery-file papel.txt", "loss was accepted earlier");
+    clinic.says(0, "plantaod extract --from novo --recovery-file papel.txt --out tudo", "loss was accepted earlier");
+}
