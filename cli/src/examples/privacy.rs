@@ -42,6 +42,12 @@ pub(super) static EXAMPLES: &[Examples] = &[
         "plantao erasure destroyed --copy /media/backup --yes",
         CHANGE,
     ),
+    of(
+        "erasure stolen",
+        "plantao erasure stolen --node jardins",
+        "plantao erasure stolen --copy 3f9a01c2 --yes",
+        CHANGE,
+    ),
     of("erasure release", "plantao erasure release paciente-17", "plantao erasure release paciente-17 --yes", CHANGE),
     of("retention", "plantao retention expired", "plantao retention show paciente-17", READ),
     of("retention expired", "plantao retention expired", "plantao retention expired -o tsv", READ),

@@ -11,6 +11,7 @@ mod images_later;
 mod leaving;
 mod model;
 pub(crate) mod restore;
+mod year;
 
 use crate::clinic::undo::book_day;
 use crate::cluster::quorum::Desk;

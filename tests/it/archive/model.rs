@@ -91,12 +91,41 @@ struct Disk {
 
 struct Life {
     site: Site,
-    chance: u64,
+    chance: Chance,
     histories: Vec<Timeline>,
     networks: BTreeMap<Role, Network>,
     disks: [Disk; DISKS],
     names: usize,
     checks: usize,
+}
+
+/// SplitMix64.
+pub(super) struct Chance(pub(super) u64);
+
+impl Chance {
+    pub(super) fn below(&mut self, bound: usize) -> usize {
+        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+        (mixed ^ (mixed >> 31)) as usize % bound
+    }
+}
+
+pub(super) fn site_with_programs() -> Site {
+    let site = Site::new();
+    if let Some(programs) = std::env::var_os(PROGRAMS) {
+        for name in ["plantao", "plantaod"] {
+            fs::remove_file(site.path(name)).unwrap();
+            std::os::unix::fs::symlink(std::path::Path::new(&programs).join(name), site.path(name)).unwrap();
+        }
+    }
+    site
+}
+
+pub(super) fn seeds() -> std::ops::RangeInclusive<u64> {
+    let seeds = std::env::var("PLANTAO_MODEL_SEEDS").unwrap_or_else(|_| "1..1".to_owned());
+    let (first, last) = seeds.split_once("..").unwrap();
+    first.parse().unwrap()..=last.parse().unwrap()
 }
 
 fn now() -> i64 {
@@ -122,37 +151,26 @@ fn at_flag(at_ms: Option<i64>) -> String {
 
 impl Life {
     fn new(seed: u64) -> Self {
-        let site = Site::new();
-        if let Some(programs) = std::env::var_os(PROGRAMS) {
-            for name in ["plantao", "plantaod"] {
-                fs::remove_file(site.path(name)).unwrap();
-                std::os::unix::fs::symlink(std::path::Path::new(&programs).join(name), site.path(name)).unwrap();
-            }
-        }
+        let site = site_with_programs();
         fs::create_dir(site.path("media")).unwrap();
         let (histories, networks, disks) = Default::default();
-        let mut life = Self { site, chance: seed, histories, networks, disks, names: 0, checks: 0 };
+        let mut life = Self { site, chance: Chance(seed), histories, networks, disks, names: 0, checks: 0 };
         life.install(Role::Real, "", Timeline::default());
         life.site.run(&life.office(Role::Real), "plantao unit add centro --name Centro");
         life.write(Role::Real);
         life
     }
 
-    /// SplitMix64.
-    fn below(&mut self, bound: usize) -> usize {
-        self.chance = self.chance.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (self.chance ^ (self.chance >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        (mixed ^ (mixed >> 31)) as usize % bound
-    }
-
     fn draw(&mut self) -> Step {
         // Trouble needs the same disk again and again.
-        let disk = [0, 0, 0, 1, 1, 2][self.below(6)];
-        let role =
-            if self.networks.contains_key(&Role::Spare) && self.below(2) == 0 { Role::Spare } else { Role::Real };
-        let when = [When::Newest, When::Earlier][self.below(2)];
-        match self.below(24) {
+        let disk = [0, 0, 0, 1, 1, 2][self.chance.below(6)];
+        let role = if self.networks.contains_key(&Role::Spare) && self.chance.below(2) == 0 {
+            Role::Spare
+        } else {
+            Role::Real
+        };
+        let when = [When::Newest, When::Earlier][self.chance.below(2)];
+        match self.chance.below(24) {
             0..4 => Step::Write(role),
             4..12 => Step::Attach(role, disk),
             // Released programs have no such flag.
@@ -313,14 +331,14 @@ impl Life {
 
     fn moment(&mut self, timeline: &Timeline, periods: &[(i64, i64)]) -> Option<i64> {
         let held: Vec<i64> = timeline.0.iter().map(|(ms, _)| *ms).filter(|ms| holds(periods, *ms)).collect();
-        (!held.is_empty()).then(|| held[self.below(held.len())])
+        (!held.is_empty()).then(|| held[self.chance.below(held.len())])
     }
 
     fn pull(&mut self, disk: usize) {
         self.write(Role::Real);
         let (office, history) = (self.office(Role::Real), self.networks[&Role::Real].history);
         let running = self.site.spawn(&office, &format!("exec plantao archive attach /media/{disk}"));
-        std::thread::sleep(Duration::from_millis(20 + self.below(300) as u64));
+        std::thread::sleep(Duration::from_millis(20 + self.chance.below(300) as u64));
         drop(running);
         self.disks[disk].writers.insert(history);
         self.disks[disk].pulled = Some(history);
@@ -331,7 +349,7 @@ impl Life {
         if self.disks[disk].attached.is_some()
             && self.disks[disk].writers == [self.networks[&Role::Real].history].into()
         {
-            let how = ["truncate -s 0", "truncate -s 100", "shred -x -n 1"][self.below(3)];
+            let how = ["truncate -s 0", "truncate -s 100", "shred -x -n 1"][self.chance.below(3)];
             let files = "$(ls -t archive/*/snapshots/*.plt | head -n 1) $(ls chunks/??/* | head -n 1)";
             self.site.run(LAPTOP, &format!("cd /media/{disk} && {how} {files}"));
             self.disks[disk].is_spoiled = true;
@@ -397,9 +415,7 @@ fn live(steps: &[Step]) -> Life {
 #[expect(clippy::print_stdout, reason = "a failed test shows how to repeat it")]
 #[ignore = "tier long"]
 fn whatever_happens_to_a_backup_success_means_that_it_restores() {
-    let seeds = std::env::var("PLANTAO_MODEL_SEEDS").unwrap_or_else(|_| "1..1".to_owned());
-    let (first, last) = seeds.split_once("..").unwrap();
-    for seed in first.parse::<u64>().unwrap()..=last.parse().unwrap() {
+    for seed in seeds() {
         println!("PLANTAO_MODEL_SEEDS={seed}..{seed} tests/run model::whatever");
         let mut life = Life::new(seed);
         for step in [Step::Grow, Step::Write(Role::Real), Step::Attach(Role::Real, 0)] {

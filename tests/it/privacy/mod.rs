@@ -28,7 +28,7 @@ const RECOVERY_CODES: usize = 16;
 
 /// The officer and the manager of a network. They sign in again when a rotation or a restore has ended their sessions.
 pub(crate) struct People {
-    page: Cluster,
+    pub(crate) page: Cluster,
     officer: Login,
     manager: Login,
 }
@@ -57,6 +57,11 @@ impl People {
 
     /// For any network without a manager. `page` has a certificate of the role `web`, and `inviter` one of `manager`.
     pub(crate) async fn hire(page: Cluster, inviter: &Cluster) -> Self {
+        Self::hire_at(page, inviter, jiff::Timestamp::now()).await
+    }
+
+    /// The same, for a network whose clocks show `now`.
+    pub(crate) async fn hire_at(page: Cluster, inviter: &Cluster, now: jiff::Timestamp) -> Self {
         let codes: Vec<String> = (0..RECOVERY_CODES).map(|nth| format!("RESERVA{nth:03}")).collect();
         let login = |name| Login::new(name, PASSWORD, codes.clone());
         let people = Self { page, officer: login("encarregada"), manager: login("gerente") };
@@ -74,7 +79,7 @@ impl People {
                 header: None,
                 token: invited.token,
                 password: PASSWORD.into(),
-                code: factors::code(&key, jiff::Timestamp::now().as_millisecond()),
+                code: factors::code(&key, now.as_millisecond()),
                 authenticator_key: key,
                 recovery_codes: codes.clone(),
             };

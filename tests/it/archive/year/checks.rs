@@ -1,0 +1,109 @@
+//! What comes back, compared with the ledger.
+
+use super::work::{ON_COMPUTER, SOFTWARE};
+use super::{Disk, HubDisk, Year};
+use crate::first_day::site::eventually;
+use plantao_client::Id;
+use rustix::process::Signal;
+use serde_json::Value;
+use std::collections::BTreeSet;
+
+/// Reads disks, and is no part of any network.
+const LAPTOP: &str = "laptop";
+
+impl Year {
+    /// Waits for a majority.
+    pub(super) fn found_patients(&self) -> Vec<(String, Id)> {
+        let said = self.site.until(&self.office, &format!("{SOFTWARE} patient find --name paciente -o json"), 0, "");
+        let found: Value = serde_json::from_str(&said).unwrap();
+        let text = |patient: &Value, key| patient[key].as_str().unwrap().to_owned();
+        let patients = found["patients"].as_array().unwrap().iter();
+        patients.map(|patient| (text(patient, "name"), text(patient, "id").parse().unwrap())).collect()
+    }
+
+    /// Nobody is missing, doubled, or back after an erasure.
+    pub(super) fn check_patients(&mut self) {
+        self.found_patients();
+        self.note_erasures();
+        let found = eventually(|| {
+            let found = Vec::from_iter(self.found_patients().into_iter().map(|(name, _)| name));
+            let missing = self.ledger.patients.difference(&self.doomed).find(|name| !found.contains(name));
+            missing.map_or(Ok(found), |name| Err(format!("{name} is missing")))
+        });
+        let distinct = BTreeSet::from_iter(found.iter().cloned());
+        assert!(distinct.len() == found.len() && distinct.is_disjoint(&self.ledger.erased), "{found:?}");
+    }
+
+    pub(super) fn check_disks(&self) {
+        for (number, disk) in self.disks.iter().enumerate().filter_map(|(at, disk)| Some((at, disk.as_ref()?))) {
+            (0..self.papers.0).for_each(|paper| self.check_disk(number, disk, paper));
+        }
+    }
+
+    fn check_disk(&self, number: usize, disk: &Disk, paper: usize) {
+        let open = format!("/media/{number} --recovery-file /media/paper{paper}");
+        let checks = ["plantao archive verify", "plantaod verify --from"]
+            .map(|command| self.site.spawn(LAPTOP, &format!("{command} {open}")).end());
+        let is_approved = checks.each_ref().map(|(code, _)| *code == 0);
+        assert!(paper != disk.paper || is_approved == [true; 2], "the disk's own paper is refused: {checks:?}");
+        if is_approved.contains(&true) {
+            let extract = format!("rm -rf out && plantaod extract --from {open} --out out && grep -rh '' out");
+            let (code, all) = self.site.spawn(LAPTOP, &extract).end();
+            let mut owed = disk.ledger.patients.difference(&self.doomed).chain(&disk.ledger.notes);
+            let missing = owed.find(|entry| code != 0 || !all.contains(*entry));
+            assert_eq!(missing, None, "paper {paper} is approved for disk {number}, and extract ends with {code}");
+            assert_eq!(disk.ledger.erased.iter().find(|name| all.contains(*name)), None, "disk {number}");
+        }
+    }
+
+    pub(super) fn restore_computer(&self) {
+        let restore = "rm -rf plantao-restore-* && plantao protect restore servidor >restore.sh && sh restore.sh files";
+        let said = self.site.until(&self.office, &format!("{ON_COMPUTER} && {restore}"), 0, "");
+        let read = self.site.run(&self.office, "find plantao-restore-servidor -name a.txt -exec cat {} +");
+        assert_eq!(self.ledger.files.iter().find(|file| !read.contains(*file)), None, "{said}");
+    }
+
+    /// The restore names the time of the disk's last change, so it owes nothing that was confirmed later.
+    pub(super) fn lose_all(&mut self, number: usize, hub: HubDisk) {
+        let Some(disk) = self.disks[number].clone() else { return };
+        Vec::from_iter(self.site.nodes.keys().cloned())
+            .iter()
+            .for_each(|machine| self.site.stop(machine, Signal::KILL));
+        let data = self.site.path(&self.machines["centro"]).join("data").display().to_string();
+        let mut flags = format!("--restore /media/{number}");
+        match hub {
+            HubDisk::Readable => flags += &format!(" --restore {data}"),
+            HubDisk::Lost => self.papers.1 = disk.paper,
+        }
+        self.site.run(LAPTOP, &format!("cp /media/paper{} papel.txt", self.papers.1));
+        let said = self.install(&flags);
+        (self.ledger, self.is_restored) = (disk.ledger, true);
+        self.erasing.clear();
+        let mut provisional = std::mem::take(&mut self.provisional);
+        if hub == HubDisk::Readable && !provisional.is_empty() {
+            assert!(said.contains("plantao outbox import"), "the restore does not name the outbox: {said}");
+            self.site.run(&self.office, &format!("plantao outbox import {data}"));
+            self.ledger.patients.append(&mut provisional);
+        }
+        self.reach_page();
+        self.check_network();
+        // The manual asks for empty disks after a restore.
+        self.site.run(LAPTOP, "rm -rf /media/[0-9]");
+        self.disks = Default::default();
+        self.attach(number);
+    }
+
+    fn check_network(&mut self) {
+        self.check_patients();
+        for note in &self.ledger.notes {
+            self.site.until(&self.office, &format!("{SOFTWARE} record get {note} --raw"), 0, note);
+        }
+        let listed =
+            self.runtime.block_on(async { self.people().officer().await.list_incidents(Default::default()).await });
+        let titles = BTreeSet::from_iter(listed.unwrap().incidents.into_iter().map(|incident| incident.title));
+        assert!(titles.is_superset(&self.ledger.incidents), "{titles:?}");
+        if !self.ledger.files.is_empty() {
+            self.restore_computer();
+        }
+    }
+}

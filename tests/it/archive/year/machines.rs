@@ -1,0 +1,180 @@
+//! How the year's machines are installed, and what befalls them.
+
+use super::Year;
+use crate::cluster::machine::FAKETIME;
+use crate::privacy::People;
+use plantao_client::Cluster;
+use plantao_client::config::Context;
+use plantao_client::connect::ConnectOptions;
+use plantao_client::transport::CredentialsPaths;
+use rustix::process::Signal;
+use std::fs;
+use std::time::Duration;
+
+pub(super) const BLACKOUT_DAYS: usize = 21;
+const NETWORK: &str = "clinica";
+/// The seven days before an erasure take twenty seconds.
+const SETTINGS: &str =
+    "--set drills.monthly=false --set privacy.confirm_handovers=false --set 'privacy.minute=\"2ms\"'";
+
+impl Year {
+    pub(super) fn found(&mut self) {
+        fs::create_dir(self.site.path("media")).unwrap();
+        if self.days_behind > 0 {
+            self.set_clocks();
+            self.site.environment = vec![
+                ("LD_PRELOAD", FAKETIME.into()),
+                ("FAKETIME_TIMESTAMP_FILE", self.site.path("clock").display().to_string()),
+                ("FAKETIME_CACHE_DURATION", "1".into()),
+                ("FAKETIME_DONT_FAKE_MONOTONIC", "1".into()),
+            ];
+        }
+        self.install("");
+        self.site.run(&self.office, "cp papel.txt /media/paper0 && plantao unit add centro --name Centro");
+        let (page, inviter) = (self.page(), self.client(&self.office.clone(), "gerencia"));
+        let now = jiff::Timestamp::now() - jiff::SignedDuration::from_hours(24 * self.days_behind as i64);
+        self.people = Some(self.runtime.block_on(People::hire_at(page, &inviter, now)));
+    }
+
+    /// The hub, a second unit and an off-site machine. Gives what `setup` said.
+    pub(super) fn install(&mut self, flags: &str) -> String {
+        let (hub, authority) = (self.name("machine"), self.name("/media/authority"));
+        let host = self.site.address(&hub);
+        let mut setup = self.site.spawn(
+            &hub,
+            &format!(
+                "plantaod setup --network {NETWORK} --name centro --host {host} --authority {authority} \
+                 --recovery-file papel.txt {SETTINGS} {flags} </dev/null"
+            ),
+        );
+        let said = setup.succeed();
+        self.site.adopt(&hub, &mut setup);
+        (self.office, self.machines) = (self.name("office"), [("centro", hub)].into());
+        self.off.clear();
+        self.site.run(
+            &self.office,
+            &format!(
+                "plantao context setup {host} --dir {authority} --name office && \
+                 plantao pki issue --name software --role integration --out . && \
+                 plantao pki issue --name gerencia --role manager --out ."
+            ),
+        );
+        self.add_machine("cofre", "plantao member add cofre --off-site");
+        self.add_machine("jardins", "plantao member add jardins");
+        said
+    }
+
+    fn add_machine(&mut self, node: &'static str, command: &str) {
+        let machine = self.name("machine");
+        let inviting = self.site.spawn(&self.office, command);
+        self.site.join(inviting, &machine, SETTINGS);
+        self.machines.insert(node, machine);
+        let active = self.machines.len().to_string();
+        self.site.until(&self.office, "plantao archive status --lang en | grep -c ' active '", 0, &active);
+    }
+
+    fn client(&mut self, directory: &str, name: &str) -> Cluster {
+        let paths = CredentialsPaths::in_directory(&self.site.path(directory), name);
+        let context = Context {
+            cluster: NETWORK.into(),
+            endpoints: vec![format!("{}:7400", self.site.address(&self.machines["centro"].clone()))],
+            ca: paths.roots,
+            cert: paths.certificate,
+            key: paths.key,
+            ..Context::default()
+        };
+        let _inside = self.runtime.enter();
+        Cluster::open(&context, &ConnectOptions::default()).unwrap()
+    }
+
+    fn page(&mut self) -> Cluster {
+        self.client(&format!("{}/web", self.machines["centro"]), "web")
+    }
+
+    /// People use the page of the hub's present machine.
+    pub(super) fn reach_page(&mut self) {
+        let page = self.page();
+        self.people.as_mut().unwrap().page = page;
+    }
+
+    fn set_clocks(&self) {
+        fs::write(self.site.path("clock.new"), format!("-{}d", self.days_behind)).unwrap();
+        fs::rename(self.site.path("clock.new"), self.site.path("clock")).unwrap();
+    }
+
+    pub(super) fn is_cut_off(&self) -> bool {
+        self.off.contains("cofre")
+    }
+
+    pub(super) fn switch_off(&mut self, node: &'static str) {
+        if self.off.insert(node) {
+            self.site.stop(&self.machines[node].clone(), Signal::KILL);
+            self.wait_for_majority();
+        }
+    }
+
+    fn wait_for_majority(&self) {
+        if self.off.len() < 2 && !self.off.contains("centro") {
+            self.found_patients();
+        }
+    }
+
+    pub(super) fn cut_off(&mut self) {
+        self.switch_off("jardins");
+        self.switch_off("cofre");
+        self.write();
+    }
+
+    /// Switches these nodes on. The hub then delivers its outbox.
+    pub(super) fn reconnect(&mut self, nodes: &[&'static str]) {
+        for node in nodes.iter().filter(|node| self.off.remove(*node)) {
+            self.site.start(&self.machines[node].clone());
+        }
+        self.ledger.patients.append(&mut self.provisional);
+        self.check_patients();
+        if nodes.contains(&"jardins") {
+            self.site.until(&self.office, "plantao digest", 0, "");
+        }
+    }
+
+    pub(super) fn rotate(&mut self) {
+        let absent = if self.off.contains("jardins") { "--absent jardins" } else { "" };
+        let paper = format!("/media/paper{}", self.papers.0);
+        let mut rotating = self.site.spawn(
+            &self.office,
+            &format!("plantao keys rotate --recovery-file papel.txt --new-recovery-file {paper} --yes {absent}"),
+        );
+        rotating.word_after("/privacidade");
+        self.runtime.block_on(self.people().confirm_rotation());
+        rotating.succeed();
+        self.site.run(&self.office, &format!("cp {paper} papel.txt"));
+        self.papers = (self.papers.0 + 1, self.papers.0);
+    }
+
+    pub(super) fn theft(&mut self) {
+        self.switch_off("jardins");
+        self.site
+            .run(&self.office, "plantao member remove jardins --reason furto --confirm jardins --allow-fewer-voters");
+        self.off.clear();
+        self.rotate();
+        self.add_machine("jardins", "plantao member add jardins");
+    }
+
+    pub(super) fn lose_hub(&mut self) {
+        self.site.stop(&self.machines["centro"].clone(), Signal::KILL);
+        self.check_patients();
+        self.add_machine("centro", "plantao member replace centro --invite --reason queimou --confirm centro");
+        self.reach_page();
+    }
+
+    pub(super) fn blackout(&mut self) {
+        let running = Vec::from_iter(self.site.nodes.keys().cloned());
+        running.iter().for_each(|machine| self.site.stop(machine, Signal::KILL));
+        self.days_behind -= BLACKOUT_DAYS;
+        self.set_clocks();
+        // The faked clocks of the pages read their file once a second.
+        std::thread::sleep(Duration::from_millis(1_200));
+        running.iter().for_each(|machine| self.site.start(machine));
+        self.wait_for_majority();
+    }
+}

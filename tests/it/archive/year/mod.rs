@@ -1,0 +1,243 @@
+//! A clinic's year, against a ledger of everything that the network has acknowledged.
+//!
+//! The promises: each entry comes back, or the command that leaves it out names it; nobody who was erased returns; and
+//! whatever a check approves, with any disk and any paper, restores. The variables are those of [`super::model`].
+//! A new capability joins as an [`Event`], and as a part of the [`Ledger`].
+
+mod checks;
+mod machines;
+mod work;
+
+use super::model::{Chance, seeds, site_with_programs};
+use crate::cluster::machine::has_faketime;
+use crate::first_day::site::Site;
+use crate::privacy::People;
+use plantao_test_needs::has_tools;
+use std::collections::{BTreeMap, BTreeSet};
+use tokio::runtime::Runtime;
+
+const EVENTS: usize = 14;
+const DISKS: usize = 2;
+
+/// Numbers are disks.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Event {
+    /// A patient with a note, provisional while the hub is cut off.
+    Write,
+    /// The old program's export, with one more patient.
+    Import,
+    /// The officer opens an incident.
+    Incident,
+    /// It ends some events later, when its days have passed.
+    Erase,
+    Backup,
+    /// One folder of the computer is unreadable.
+    FailBackup,
+    RestoreComputer,
+    Attach(usize),
+    /// Every disk is checked with every paper.
+    Check,
+    Rotate,
+    /// The second unit is switched off.
+    Absence,
+    /// The hub reaches no other node.
+    CutOff,
+    /// The second unit's machine is stolen, and the keys are changed.
+    Theft,
+    LoseHub,
+    /// No machine has power for three weeks.
+    Blackout,
+    /// All nodes are lost, and the disk is restored.
+    LoseAll(usize, HubDisk),
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum HubDisk {
+    Lost,
+    Readable,
+}
+
+/// Names and texts that are unique in a life.
+#[derive(Clone, Default, Debug)]
+struct Ledger {
+    patients: BTreeSet<String>,
+    notes: BTreeSet<String>,
+    incidents: BTreeSet<String>,
+    /// Those of the computer's last complete backup.
+    files: BTreeSet<String>,
+    /// The rows of the old program's export, by their numbers.
+    exported: BTreeMap<usize, String>,
+    erased: BTreeSet<String>,
+}
+
+/// What the network had acknowledged when `attach` last ended with 0.
+#[derive(Clone)]
+struct Disk {
+    ledger: Ledger,
+    paper: usize,
+}
+
+struct Year {
+    site: Site,
+    runtime: Runtime,
+    people: Option<People>,
+    /// The operator's computer. Each restore has a new one.
+    office: String,
+    /// Machines by the names of their nodes.
+    machines: BTreeMap<&'static str, String>,
+    /// The nodes that are switched off.
+    off: BTreeSet<&'static str>,
+    ledger: Ledger,
+    /// Patients that only the hub's outbox has.
+    provisional: BTreeSet<String>,
+    /// Patients by the numbers of their unfinished erasures.
+    erasing: BTreeMap<u32, String>,
+    /// Every patient whose erasure was ever confirmed. No restore owes them.
+    doomed: BTreeSet<String>,
+    disks: [Option<Disk>; DISKS],
+    /// The number of papers that were made, and the one that opens the network.
+    papers: (usize, usize),
+    /// The clocks begin in the past, because restic takes no certificate from the future.
+    days_behind: usize,
+    is_last_backup_failed: bool,
+    is_restored: bool,
+    names: usize,
+    /// Each event with each condition that stood when it began.
+    pairs: BTreeSet<(&'static str, String)>,
+}
+
+impl Year {
+    fn live(events: &[Event]) -> Self {
+        let mut year = Self {
+            site: site_with_programs(),
+            runtime: Runtime::new().unwrap(),
+            people: None,
+            office: String::new(),
+            machines: BTreeMap::new(),
+            off: BTreeSet::new(),
+            ledger: Ledger::default(),
+            provisional: BTreeSet::new(),
+            erasing: BTreeMap::new(),
+            doomed: BTreeSet::new(),
+            disks: Default::default(),
+            papers: (1, 0),
+            days_behind: machines::BLACKOUT_DAYS * events.iter().filter(|event| **event == Event::Blackout).count(),
+            is_last_backup_failed: false,
+            is_restored: false,
+            names: 0,
+            pairs: BTreeSet::new(),
+        };
+        year.found();
+        events.iter().for_each(|event| year.take(*event));
+        year
+    }
+
+    fn conditions(&self) -> impl Iterator<Item = &'static str> + use<> {
+        let conditions = [
+            ("a unit is absent", self.off.len() == 1),
+            ("the hub is cut off", self.is_cut_off()),
+            ("an erasure waits", !self.erasing.is_empty()),
+            ("a patient is erased", !self.ledger.erased.is_empty()),
+            ("a disk needs a former paper", self.disks.iter().flatten().any(|disk| disk.paper != self.papers.1)),
+            ("the last backup failed", self.is_last_backup_failed),
+            ("the network was restored", self.is_restored),
+        ];
+        conditions.into_iter().filter_map(|(condition, stands)| stands.then_some(condition))
+    }
+
+    #[expect(clippy::print_stdout, reason = "a failed test shows the life up to its last event")]
+    fn take(&mut self, event: Event) {
+        let name = format!("{event:?}");
+        println!("{name}");
+        match event {
+            Event::Write | Event::Check | Event::CutOff | Event::Blackout | Event::LoseAll(..) => {}
+            Event::LoseHub => self.reconnect(&["cofre", "jardins"]),
+            _ => self.reconnect(&["cofre"]),
+        }
+        let kind = name.split('(').next().unwrap();
+        self.pairs.extend(self.conditions().map(|condition| (condition, kind.to_owned())));
+        match event {
+            Event::Write => self.write(),
+            Event::Import => self.import(),
+            Event::Incident => self.open_incident(),
+            Event::Erase => self.erase(),
+            Event::Backup => self.back_up(),
+            Event::FailBackup => self.fail_backup(),
+            Event::RestoreComputer => self.restore_computer(),
+            Event::Attach(disk) => self.attach(disk),
+            Event::Check => self.check_disks(),
+            Event::Rotate => self.rotate(),
+            Event::Absence => self.switch_off("jardins"),
+            Event::CutOff => self.cut_off(),
+            Event::Theft => self.theft(),
+            Event::LoseHub => self.lose_hub(),
+            Event::Blackout => self.blackout(),
+            Event::LoseAll(disk, hub) => self.lose_all(disk, hub),
+        }
+    }
+
+    /// Letters only, and of one length, so that no name contains another.
+    fn name(&mut self, kind: &str) -> String {
+        self.names += 1;
+        let letters = format!("{:03}", self.names).into_bytes().into_iter().map(|digit| char::from(b'a' + digit % 16));
+        kind.chars().chain(letters).collect()
+    }
+
+    fn people(&self) -> &People {
+        self.people.as_ref().unwrap()
+    }
+}
+
+fn draw(chance: &mut Chance) -> Event {
+    use Event::*;
+    let (disk, hub) = (chance.below(DISKS), [HubDisk::Lost, HubDisk::Readable][chance.below(2)]);
+    let work = [Write, Import, Incident, Erase, Backup, FailBackup, RestoreComputer, Attach(disk), Attach(disk), Check];
+    let trouble = [Rotate, Absence, CutOff, Theft, LoseHub, Blackout, LoseAll(disk, hub)];
+    [&work[..], &trouble].concat()[chance.below(work.len() + trouble.len())]
+}
+
+#[test]
+#[expect(clippy::print_stdout, reason = "a failed test shows how to repeat it, and the gate what was covered")]
+#[ignore = "tier long"]
+fn whatever_a_year_brings_each_entry_comes_back_or_is_named() {
+    use Event::*;
+    if !has_tools("restic curl flock setpriv") || !has_faketime() {
+        return;
+    }
+    let mut pairs = BTreeSet::new();
+    for seed in seeds() {
+        println!("PLANTAO_MODEL_SEEDS={seed}..{seed} tests/run year::whatever");
+        let mut chance = Chance(seed);
+        let drawn = Vec::from_iter((0..EVENTS).map(|_| draw(&mut chance)));
+        let end = [Attach(0), Check, LoseAll(0, HubDisk::Lost)];
+        pairs.append(
+            &mut Year::live(&[&[Write, Import, Backup, Attach(0), Attach(1)], &drawn[..], &end].concat()).pairs,
+        );
+    }
+    for pairs in Vec::from_iter(pairs).chunk_by(|one, next| one.0 == next.0) {
+        println!("while {}: {}", pairs[0].0, Vec::from_iter(pairs.iter().map(|pair| pair.1.as_str())).join(", "));
+    }
+}
+
+#[test]
+#[ignore = "tier long"]
+fn a_former_paper_is_not_approved_for_a_newer_disk() {
+    use Event::*;
+    Year::live(&[Write, Attach(0), Rotate, Write, Attach(0), Check]);
+}
+
+#[test]
+#[ignore = "tier long"]
+fn a_restore_names_the_work_that_a_cut_off_hub_took() {
+    use Event::*;
+    Year::live(&[Attach(0), CutOff, LoseAll(0, HubDisk::Readable)]);
+}
+
+#[test]
+#[ignore = "tier long"]
+fn a_computer_comes_back_from_its_last_complete_backup() {
+    use Event::*;
+    if has_tools("restic curl flock setpriv") {
+        Year::live(&[Backup, FailBackup, RestoreComputer]);
+    }
+}
