@@ -260,7 +260,7 @@ impl Run<'_> {
     ) -> Result<v1::ItemFinding, Trouble> {
         let (file, content) = (&upload.file, &upload.content);
         let owner = upload.patient.unwrap_or(upload.unit);
-        let by_content = super::label_by_content(owner, &content.sha256);
+        let by_content = super::label_by_content(&super::content_digest(owner, &content.sha256));
         // The standard layout vouches for everything that its ids are made of.
         let is_described = file.date.is_some() && file.bytes.is_some() && file.sha256.is_some() && kind == Kind::Image;
         let first = match (file.id.is_empty(), is_described) {
@@ -280,7 +280,8 @@ impl Run<'_> {
             ..Default::default()
         };
         let mut finding = self.network.compare_one(query(first.to_wire())).await?;
-        if finding.exists && finding.patient_id != upload.patient.map(Id::to_wire).unwrap_or_default() {
+        // A file that another network has withdrawn has neither a version nor a patient.
+        if finding.version != 0 && finding.patient_id != upload.patient.map(Id::to_wire).unwrap_or_default() {
             finding = self.network.compare_one(query(self.network.secret_id(by_content).await?.to_wire())).await?;
         }
         // The chart may have it already from the page, from `image put`, or from a table.

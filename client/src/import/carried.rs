@@ -10,7 +10,7 @@ use super::Zone;
 use super::blocks::Block;
 use super::intake::values::key;
 use super::intake::{Fault, Interrupted, Place};
-use super::labels::derived;
+use super::labels::{derived, digest, of_digest};
 use super::ledger::Trouble;
 use super::run::{Halt, Run};
 use super::strangers::patient_query;
@@ -47,6 +47,8 @@ pub enum Carried {
         brought: Vec<String>,
         changed_by_staff: bool,
     },
+    /// Staff have withdrawn it, or an import has taken it back. The id of a file `by_content` derives from the last digest.
+    Gone { kind: String, id: String, source: String, brought: Vec<String>, by_content: bool, is_superseded: bool },
     /// The data of a label goes to this registration.
     Noted { label: String, patient: String },
     /// Time without a patient.
@@ -80,9 +82,14 @@ pub fn possible_labels(who: &v1::Demographics, unit: Id) -> Vec<String> {
     labels
 }
 
-/// The label of a file that its source gave no id.
-pub fn label_by_content(owner: Id, sha256: &[u8]) -> String {
-    derived("file", &[owner.as_bytes(), sha256])
+/// What tells apart files that their source gave no id.
+pub fn content_digest(owner: Id, sha256: &[u8]) -> [u8; 32] {
+    digest(&[owner.as_bytes(), sha256])
+}
+
+/// The label of such a file.
+pub fn label_by_content(content_digest: &[u8]) -> String {
+    of_digest("file", content_digest)
 }
 
 /// When the lines are read.
@@ -98,7 +105,9 @@ impl Carried {
             Self::Zone { .. } | Self::Erased { .. } | Self::Source { .. } | Self::FileByContent { .. } => {
                 Stage::BeforePatients
             }
-            Self::Origin { .. } | Self::Noted { .. } | Self::Block { .. } | Self::Held { .. } => Stage::AfterItems,
+            Self::Origin { .. } | Self::Gone { .. } | Self::Noted { .. } | Self::Block { .. } | Self::Held { .. } => {
+                Stage::AfterItems
+            }
         }
     }
 }
@@ -112,6 +121,13 @@ struct Gathered {
 
 fn id(text: &str) -> Result<Id, Fault> {
     text.parse().map_err(|_| Fault::Damaged)
+}
+
+fn origin(kind: &str, item: &str, source: String, brought: &[String]) -> Result<v1::ItemOrigin, Fault> {
+    let kind = v1::ItemKind::from_str_name(&format!("ITEM_KIND_{}", kind.to_uppercase())).ok_or(Fault::Damaged)?;
+    let brought = brought.iter().map(|digest| HEXLOWER.decode(digest.as_bytes()).map(Bytes::from));
+    let brought = brought.collect::<Result<_, _>>().map_err(|_| Fault::Damaged)?;
+    Ok(v1::ItemOrigin { kind: kind.into(), id: id(item)?.to_wire(), source, brought, ..Default::default() })
 }
 
 impl Run<'_> {
@@ -194,13 +210,15 @@ impl Run<'_> {
                 }
             }
             Carried::Origin { kind, id: item, source, label, brought, changed_by_staff: is_changed_by_staff } => {
-                let kind = v1::ItemKind::from_str_name(&format!("ITEM_KIND_{}", kind.to_uppercase()))
-                    .ok_or(Fault::Damaged)?
-                    .into();
-                let brought = brought.iter().map(|digest| HEXLOWER.decode(digest.as_bytes()).map(Bytes::from));
-                let brought = brought.collect::<Result<_, _>>().map_err(|_| Fault::Damaged)?;
-                let (id, label) = (id(&item)?.to_wire(), label.unwrap_or_default());
-                gathered.origins.origins.push(v1::ItemOrigin { kind, id, source, label, brought, is_changed_by_staff });
+                let (label, origin) = (label.unwrap_or_default(), origin(&kind, &item, source, &brought)?);
+                gathered.origins.origins.push(v1::ItemOrigin { label, is_changed_by_staff, ..origin });
+            }
+            Carried::Gone { kind, id: item, source, brought, by_content, is_superseded } => {
+                let mut origin = origin(&kind, &item, source, &brought)?;
+                if let Some(digest) = origin.brought.last().filter(|_| by_content) {
+                    origin.id = network.secret_id(label_by_content(digest)).await?.to_wire();
+                }
+                gathered.origins.origins.push(v1::ItemOrigin { is_withdrawn: !is_superseded, is_superseded, ..origin });
             }
             Carried::Noted { label, patient } => {
                 // The label may lead to a patient only through an origin that has not gone out yet.

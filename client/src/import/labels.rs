@@ -47,7 +47,11 @@ pub(super) fn digest(parts: &[&[u8]]) -> [u8; 32] {
 /// A label for something that has none, from what it consists of. Such a label may reveal its parts to somebody who can guess
 /// them, so its id must be a secret one.
 pub(super) fn derived(kind: &str, parts: &[&[u8]]) -> String {
-    digest(parts)[..16].iter().fold(format!("{kind}#"), |mut label, byte| {
+    of_digest(kind, &digest(parts))
+}
+
+pub(super) fn of_digest(kind: &str, digest: &[u8]) -> String {
+    digest.iter().take(16).fold(format!("{kind}#"), |mut label, byte| {
         let _ = write!(label, "{byte:02x}");
         label
     })

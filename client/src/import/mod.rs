@@ -58,7 +58,7 @@ mod vanished;
 mod verify;
 mod zone;
 
-pub use carried::{Carried, CarriedRecord, label_by_content, possible_labels};
+pub use carried::{Carried, CarriedRecord, content_digest, label_by_content, possible_labels};
 pub use conflicting::{ConflictReport, submit_conflicting, submit_conflicting_of};
 pub use intake::{Fault, LINE_BYTES_MAX, PURPOSE_SYSTEM, Phase, guard_cell, is_cpf_system, is_fhir_id};
 pub use plantao_client_core::essence::essence;

@@ -111,7 +111,7 @@ impl Imported<'_> {
                 detail,
                 // The source's label must still lead to the patient.
                 origin: before.mark.origin.as_ref().filter(|origin| origin.label.is_some()).map(|origin| {
-                    rows::Origin { source: Some(row.source.clone()), brought: Vec::new(), label: origin.label }
+                    rows::Origin { source: Some(row.source.clone()), label: origin.label, ..Default::default() }
                 }),
             };
         let right = self.rule.right(case.view)?;

@@ -23,7 +23,8 @@ use std::collections::BTreeMap;
 /// That of a document, and that of its essence.
 const DIGESTS_MAX: usize = 2;
 
-/// An import says where another network had an object from. It counts once, and only for what the caller has just imported.
+/// An import says where another network had an object from. It counts once: for what the caller has just imported, or
+/// for an object that was out of use there and is unknown here.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NoteOrigin {
     /// Which import.
@@ -38,6 +39,9 @@ pub struct NoteOrigin {
     /// The staff of the other network had changed it, so no update may overwrite it.
     #[n(3)]
     pub is_changed_by_staff: bool,
+    /// An import of the other network had taken it back, and its source's data went to the id's successor.
+    #[n(4)]
+    pub is_superseded: bool,
 }
 
 impl Rule for NoteOrigin {
@@ -50,7 +54,7 @@ impl Rule for NoteOrigin {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        let Origin { source, brought, label } = &self.origin;
+        let Origin { source, brought, label, .. } = &self.origin;
         hold(source.as_deref().is_none_or(is_source_name), Field::Source)?;
         hold(brought.len() <= DIGESTS_MAX, Field::Content)?;
         let may_have_label = matches!(self.subject, Subject::Patient(patient) if Some(patient) != *label);
@@ -60,6 +64,13 @@ impl Rule for NoteOrigin {
     fn decide(&self, case: &Case<'_>) -> Ruling {
         let (import, now, mut edit) =
             (own_import(case, self.import)?, standing(case.view, self.subject)?, Edit::new(case.view));
+        if self.is_superseded || self.origin.is_withdrawn {
+            if now.version == 0 && rows::import_mark(case.view, self.subject)?.is_none() {
+                let (origin, is_superseded) = (Some(Origin { label: None, ..self.origin.clone() }), self.is_superseded);
+                edit.put(rows::mark_key(self.subject), &ImportMark { origin, is_superseded, ..ImportMark::NONE });
+            }
+            return Ok(Done::unlisted(edit.into_changes()));
+        }
         // An earlier run that was interrupted may have written it.
         let writer = now.mark.import.map(|id| rows::import(case.view, id)).transpose()?.flatten();
         let is_ours = writer.is_some_and(|row| (row.author.id, &row.source) == (import.author.id, &import.source));

@@ -158,12 +158,15 @@ pub struct Origin {
     /// The name of the source, if it is known.
     #[n(0)]
     pub source: Option<String>,
-    /// Keyed digests of what that source brought last. The extract has rewritten it, so the stored version differs.
+    /// Masked digests of what that source brought last. The extract has rewritten it, so the stored version differs.
     #[n(1)]
     pub brought: Vec<Tag>,
     /// Of a patient: the id that the source's label has in this network.
     #[n(2)]
     pub label: Option<PatientId>,
+    /// The staff of that network had withdrawn it. It does not exist here, and no import may bring it.
+    #[n(3)]
+    pub is_withdrawn: bool,
 }
 
 impl ImportMark {

@@ -8,12 +8,18 @@ use plantao_domain::privacy::Release;
 use plantao_domain::*;
 
 fn origin(whom: u8, label: u8) -> Command {
-    let origin = Origin { source: Some("primeiro".into()), brought: vec![tag(3)], label: Some(patient(label)) };
+    let origin = Origin {
+        source: Some("primeiro".into()),
+        brought: vec![tag(3)],
+        label: Some(patient(label)),
+        is_withdrawn: false,
+    };
     Command::NoteOrigin(NoteOrigin {
         import: import(1),
         subject: Subject::Patient(patient(whom)),
         origin,
         is_changed_by_staff: true,
+        is_superseded: false,
     })
 }
 

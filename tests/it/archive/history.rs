@@ -89,7 +89,12 @@ pub(crate) async fn without_one_key_exactly_that_patient_is_unreadable(clinic: &
     let extract = "plantaod extract --from apagado --recovery-file papel.txt";
     clinic.says(9, &format!("{extract} --out recusado"), "the keys of 1 patients");
     clinic.says(0, &format!("{extract} --accept-loss --out sem-uma"), "1 patients have no key");
-    clinic.output(1, &format!("grep -r -e Esquecida -e {patient} sem-uma"));
+    clinic.output(
+        1,
+        &format!(
+            "grep -r Esquecida sem-uma || grep -r {patient} sem-uma --exclude=trail.ndjson --exclude=carried.ndjson"
+        ),
+    );
     PEOPLE.iter().for_each(|(name, ..)| clinic.says(0, "cat sem-uma/pacientes.csv", name));
 }
 

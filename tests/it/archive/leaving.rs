@@ -16,7 +16,10 @@ const EXPORT: [(&str, &str); 4] = [
         "pacientes.csv",
         "Código;Nome;Nascimento;Tem alergia a algum remédio?\n1042;Helena Quaresma;25/01/1981;Dipirona\n;Otávio Quaresma;02/03/1975;Não\n",
     ),
-    ("evolucoes.csv", "Código do paciente;Data;Evolução\n1042;20/02/2024;Sem queixas\n"),
+    (
+        "evolucoes.csv",
+        "Código do paciente;Data;Evolução\n1042;20/02/2024;Sem queixas\n1042;21/02/2024;De outra paciente\n",
+    ),
     (
         "agenda.csv",
         "Código do paciente;Data;Hora;Profissional;Serviço;Situação\n1042;20/02/2024;09:00;Dra. Ilka;Retorno;Confirmado\n\
@@ -26,19 +29,72 @@ const EXPORT: [(&str, &str); 4] = [
 ];
 
 async fn import(cluster: &Cluster, folder: &Path, source: Option<&str>) -> ImportReport {
-    let (source, unit) = (source.map(str::to_owned), source.map(|_| "centro".to_owned()));
+    let (source, unit) = (source.map(str::to_owned), source.map(|_| "sul".to_owned()));
     let options = ImportOptions { is_update: source.is_some(), source, unit, ..Default::default() };
     Importer::new(cluster).with(options).run(folder, &|_| {}).await.unwrap()
+}
+
+async fn move_on(extract: &Path) -> Network {
+    let nodes = vec![NodeSpec::unit("centro"), NodeSpec::off_site("cofre")];
+    let network = Network::start(PROGRAM, nodes, &[]).await;
+    let software = network.client("rede/integration/mudanca", &["centro"]);
+    // Files are refused until the second site has registered its store.
+    until("the extract to go in", || async {
+        let report = import(&software, extract, None).await;
+        if report.is_clean() { Ok(()) } else { Err(report.issues) }
+    })
+    .await;
+    network
+}
+
+async fn helena(software: &Cluster) -> bytes::Bytes {
+    let request = v1::FindPatientsRequest { read: None, by: Some(By::Name("Helena Quaresma".into())) };
+    software.find_patients(request).await.unwrap().patients.remove(0).id
+}
+
+async fn helenas_chart(software: &Cluster) -> v1::OpenChartResponse {
+    software
+        .open_chart(v1::OpenChartRequest { patient_id: helena(software).await, ..Default::default() })
+        .await
+        .unwrap()
+}
+
+async fn withdraw_the_second_note_and_the_file(software: &Cluster) {
+    let reason = "paciente errada".to_owned();
+    let request = v1::ListRecordsRequest { patient_id: helena(software).await, ..Default::default() };
+    let note = software.list_records(request).await.unwrap().records.into_iter().max_by_key(|note| note.authored_ms);
+    let (record_id, seen_version) = (note.unwrap().id, 1);
+    let request = v1::WithdrawRecordRequest { record_id, seen_version, reason: reason.clone(), ..Default::default() };
+    software.withdraw_record(request).await.unwrap();
+    let of = Some(v1::list_files_request::Of::DocumentsOfPatientId(helena(software).await));
+    let file_id = software
+        .list_files(v1::ListFilesRequest { of, ..Default::default() })
+        .await
+        .unwrap()
+        .files
+        .remove(0)
+        .stored
+        .unwrap()
+        .id;
+    software.withdraw_file(v1::WithdrawFileRequest { header: None, file_id, reason }).await.unwrap();
+}
+
+async fn the_night_changes_nothing(software: &Cluster, export: &Path) {
+    let report = import(software, export, Some("antigo")).await;
+    assert_eq!((report.changes(), report.of_erased_patients), (0, 1), "{report:#?}");
+    assert!(report.issues.iter().all(|issue| issue.code == Some(9320)), "{report:#?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_second_network_takes_an_extract_and_the_next_night_changes_nothing() {
     let mut first = Clinic::start(&[]).await;
     let (export, extract, software) = (first.path("antigo"), first.path("saida"), first.world.through("centro"));
+    first.output(0, "plantao unit add sul --name Sul");
     fs::create_dir_all(export.join("1042 Helena Quaresma")).unwrap();
     EXPORT.iter().for_each(|(file, content)| fs::write(export.join(file), content).unwrap());
     let report = import(&software, &export, Some("antigo")).await;
-    assert_eq!((report.patients.new, report.records.new, report.documents.new), (2, 1, 1), "{report:#?}");
+    assert_eq!((report.patients.new, report.records.new, report.documents.new), (2, 2, 1), "{report:#?}");
+    withdraw_the_second_note_and_the_file(&software).await;
     let zone = v1::UnitZone { unit_id: first.world.centro.unit.to_wire(), name: "America/Sao_Paulo".into() };
     software.set_unit_zone(v1::SetUnitZoneRequest { header: None, zone: Some(zone) }).await.unwrap();
     first.output(0, "plantao archive attach disco --folder");
@@ -49,18 +105,9 @@ async fn a_second_network_takes_an_extract_and_the_next_night_changes_nothing() 
     let erased = "{\"line\":\"erased\",\"label\":\"antigo:7\"}";
     first.output(0, &format!("echo '{erased}' >> saida/carried.ndjson"));
 
-    let nodes = vec![NodeSpec::unit("centro"), NodeSpec::off_site("cofre")];
-    let mut second = Network::start(PROGRAM, nodes, &[]).await;
+    let mut second = move_on(&extract).await;
     let software = second.client("rede/integration/mudanca", &["centro"]);
-    // Files are refused until the second site has registered its store.
-    until("the extract to go in", || async {
-        let report = import(&software, &extract, None).await;
-        if report.is_clean() { Ok(()) } else { Err(report.issues) }
-    })
-    .await;
-    let request = v1::FindPatientsRequest { read: None, by: Some(By::Name("Helena Quaresma".into())) };
-    let patient_id = software.find_patients(request).await.unwrap().patients.remove(0).id;
-    let chart = software.open_chart(v1::OpenChartRequest { patient_id, ..Default::default() }).await.unwrap();
+    let chart = helenas_chart(&software).await;
     assert_eq!((chart.records.len(), chart.held.len()), (1, 1), "the possible allergy still waits");
     let request = v1::GetRecordRequest { read: None, record_id: Id::to_wire(first.record), version: 0 };
     let note = software.get_record(request).await.unwrap();
@@ -68,10 +115,14 @@ async fn a_second_network_takes_an_extract_and_the_next_night_changes_nothing() 
     assert_eq!(software.list_units(Default::default()).await.unwrap().zones.len(), 1);
 
     fs::write(export.join("pacientes.csv"), format!("{}7;Eliminada Quaresma;04/05/1960;Não\n", EXPORT[0].1)).unwrap();
-    let report = import(&software, &export, Some("antigo")).await;
-    assert_eq!((report.changes(), report.of_erased_patients), (0, 1), "{report:#?}");
-    assert!(report.issues.iter().all(|issue| issue.code == Some(9320)), "{report:#?}");
+    the_night_changes_nothing(&software, &export).await;
+
+    second.admin("centro").flush_archive(Default::default()).await.unwrap();
     second.kill_all().await;
+    let (data, paper) = (second.node("centro").data_dir().display(), second.recovery());
+    first.output(0, &format!("plantaod extract --from {data} --recovery-file {} --out de-novo", paper.display()));
+    let third = move_on(&first.path("de-novo")).await;
+    the_night_changes_nothing(&third.client("rede/integration/mudanca", &["centro"]), &export).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -134,8 +134,10 @@ impl Archives {
 async fn forget(text: String, session: &Session) -> Result<Exit, Failure> {
     let (node, archive) = Archives::ask(session).await?.best_unit();
     let digits = text.replace('-', "").to_lowercase();
-    let found: Vec<_> =
-        archive.copies.iter().filter(|copy| !digits.is_empty() && ids::hex(&copy.id).starts_with(&digits)).collect();
+    let is_meant = |copy: &&v1::ArchiveCopy| {
+        ids::hex(&copy.id).starts_with(&digits) || copy.name.to_lowercase() == text.to_lowercase()
+    };
+    let found: Vec<_> = archive.copies.iter().filter(|copy| !digits.is_empty() && is_meant(copy)).collect();
     let copy = match found[..] {
         [copy] => copy,
         [] => return Err(Failure::NotFound { what: Word::Id, text }),

@@ -45,9 +45,9 @@ impl Report {
         let patients: BTreeSet<PatientId> = erasure.patients.iter().map(|one| one.patient).collect();
         let (chunks, mut places) = (chunks_left(view, &patients)?, Vec::new());
         let state = |holder, is_in_use: bool, clean_since: Option<ClusterTime>| {
-            // A stolen disk may be found and destroyed.
+            // A stolen disk that is found and destroyed may have been copied.
             let destroyed = rows::destroyed_at(view, holder)?.map(PlaceState::Destroyed);
-            let declared = destroyed.or(rows::stolen_at(view, holder)?.map(PlaceState::Stolen)).filter(|_| !is_in_use);
+            let declared = rows::stolen_at(view, holder)?.map(PlaceState::Stolen).or(destroyed).filter(|_| !is_in_use);
             Ok::<_, ViewFault>(clean_since.map(PlaceState::Clean).or(declared).unwrap_or(PlaceState::Waiting))
         };
         for (node, row) in rows::every_node(view)? {

@@ -2,6 +2,7 @@
 
 mod carried;
 mod files;
+mod gone;
 mod held;
 mod pending;
 mod staff;
@@ -139,6 +140,7 @@ impl<'a> Walk<'a> {
         self.found.counts.consents = self.each(prefix::CONSENT, Self::consent)?;
         self.found.counts.records = self.each(prefix::RECORD, Self::record)?;
         self.found.counts.images = self.each(prefix::IMAGE, Self::file)? - self.found.incomplete_images.len() as u64;
+        self.marks_without_items()?;
         self.found.pending_items = self.each(prefix::PENDING, Self::pending)?;
         self.found.trail_entries = self.trail()?;
         self.out.finish()?;
@@ -234,7 +236,7 @@ impl<'a> Walk<'a> {
             let label = self.label(patient, row.unit, &imported.1, [&first, &last])?;
             let has_own_uuid = String::from_utf8_lossy(&last.document).contains(&uuid(id));
             self.found.without_label += u64::from(label.is_none() && !has_own_uuid);
-            self.origin(("patient", id), imported, label, &[Sha256::digest(&last.document).into()])?;
+            self.origin(Subject::Patient(patient), imported, label, &[Sha256::digest(&last.document).into()])?;
         }
         for version in self.history(row.version) {
             let (person, stored) = self.person(patient, version)?;
@@ -279,7 +281,12 @@ impl<'a> Walk<'a> {
                 .to_string(),
         );
         self.current(&document, if stored.is_empty() { now.as_bytes() } else { &stored })?;
-        self.out.line("appointments.ndjson", now)?;
+        // Its source's booking has another id now, which the next network must find.
+        if !rows::import_mark(view, Subject::Booking(appointment))?
+            .is_some_and(|mark| mark.is_superseded && mark.version == row.version)
+        {
+            self.out.line("appointments.ndjson", now)?;
+        }
         let encaixe =
             row.encaixe.as_ref().map(|frame| self.plain.encaixe_reason(slot.unit, appointment, frame)).transpose()?;
         let zone = self.out.zone(rows::unit_zone(view, slot.unit)?.as_deref());
@@ -304,7 +311,7 @@ impl<'a> Walk<'a> {
             let (is_confirmed, service) =
                 (then.confirmed_at.is_some(), self.plain.service(appointment, row, then.service.as_ref())?);
             let brought = Booking { patient, slot: then.slot, state: then.state, is_confirmed, service }.digest();
-            self.origin(("appointment", id), imported, None, &[brought])?;
+            self.origin(Subject::Booking(appointment), imported, None, &[brought])?;
         }
         for version in self.history(row.version) {
             // Networks below format level 3 kept none.
@@ -329,7 +336,7 @@ impl<'a> Walk<'a> {
             &bytes,
         )?;
         if let Some(imported) = self.imported(Subject::Consent(ConsentId::from_bytes(id)))? {
-            self.origin(("consent", id), imported, None, &[Sha256::digest(&bytes).into()])?;
+            self.origin(Subject::Consent(ConsentId::from_bytes(id)), imported, None, &[Sha256::digest(&bytes).into()])?;
         }
         Ok(self.out.line("records.ndjson", convert::consent(&uuid(id), row))?)
     }
@@ -348,25 +355,28 @@ impl<'a> Walk<'a> {
         line["authored_at"] = json!((row.authored_at.millis() > TIME_MS_MIN).then(|| convert::time(row.authored_at)));
         (line["unit"], line["by"], line["author"]) =
             (unit.as_str().into(), by.to_string().into(), json!(self.authors.get(&by)));
+        let subject = Subject::Record(RecordId::from_bytes(id));
+        let imported = self.imported(subject)?;
+        let brought = imported.as_ref().map(|(now, _)| open(&self.plain, now.imported_version())).transpose()?;
+        let brought = brought.map(|(bytes, _)| [Sha256::digest(&bytes).into(), essence(&bytes)]).unwrap_or_default();
         if let Some(version) = row.withdrawn_in {
+            self.withdrawn(subject, &brought)?;
             // It is kept, but an import must not put it back into the chart.
             let frame = open(&self.plain, version)?.1.reason.unwrap_or_default();
             let reason = self.plain.of_patient(row.patient, &id, version, Kind::Reason, &frame)?;
             line["withdrawn"] = String::from_utf8_lossy(&reason).into();
         } else {
-            let (mut resource, imported) =
-                (convert::record(&uuid(id), row, &bytes), self.imported(Subject::Record(RecordId::from_bytes(id)))?);
+            let mut resource = convert::record(&uuid(id), row, &bytes);
             // A source has said what it knows of its own record. Whoever imported it is not its author.
             let author = self.authors.get(&by).filter(|_| imported.is_none());
-            if imported.is_none()
+            if imported.as_ref().is_none_or(|(now, _)| now.is_changed_by_staff())
                 || rows::patient(self.plain.view(), row.patient)?.is_none_or(|patient| patient.unit != row.unit)
             {
                 resource = fhir::written(resource, row.authored_at.millis(), &unit, author.map(String::as_str));
             }
             self.out.line("records.ndjson", resource)?;
             if let Some(imported) = imported {
-                let (brought, _) = open(&self.plain, imported.0.imported_version())?;
-                self.origin(("record", id), imported, None, &[Sha256::digest(&brought).into(), essence(&brought)])?;
+                self.origin(subject, imported, None, &brought)?;
             }
         }
         self.out.line("index.ndjson", line)?;

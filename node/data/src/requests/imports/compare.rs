@@ -167,6 +167,13 @@ impl Comparer {
         }
         let digest = if let Wanted::Booking(booking) = &query.wanted { &booking.digest()[..] } else { &query.sha256 };
         let was_brought = self.requests.was_brought(subject, &now, digest)?;
+        if let Some(origin) = now.mark.origin.as_ref().filter(|origin| origin.is_withdrawn && now.version == 0) {
+            (finding.exists, finding.is_withdrawn, finding.is_changed_by_staff) = (true, true, true);
+            (finding.is_same, finding.unit) = (was_brought || origin.brought.is_empty(), unit);
+            finding.is_of_source = self.is_of_source(&now)?;
+            finding.patient = if let Wanted::Record { patient, .. } = query.wanted { patient } else { None };
+            return Ok(finding);
+        }
         let mut module = module;
         match (subject, &query.wanted) {
             (Subject::Patient(id), Wanted::Patient { cpf, phone }) => {

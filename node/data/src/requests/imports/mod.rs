@@ -12,6 +12,7 @@ pub use compare::{Comparison, Finding, Holder, Nameless, Query, Wanted};
 pub use held::{HeldDraft, OpenHeld, PlainRecord};
 pub use memory::{OpenSource, SourceOf};
 pub use origins::OriginDraft;
+pub(super) use origins::masked;
 pub use undo::{Step, Tally, UndoMode, UndoPart};
 pub use write::{Booking, ImportDraft};
 

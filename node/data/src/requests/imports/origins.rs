@@ -5,6 +5,7 @@ use crate::requests::{Error, Requests};
 use plantao_domain::command::Tag;
 use plantao_domain::imports::{NoteErasedLabel, NoteOrigin, Origin, Standing, Subject};
 use plantao_domain::{Actor, Command, ImportId, PatientId, codec};
+use plantao_node_store::crypto::{KeyError, Keyring};
 use sha2::{Digest as _, Sha256};
 
 /// An origin as an importer sends it.
@@ -14,6 +15,8 @@ pub struct OriginDraft {
     pub label: Option<String>,
     pub brought: Vec<[u8; 32]>,
     pub is_changed_by_staff: bool,
+    pub is_withdrawn: bool,
+    pub is_superseded: bool,
 }
 
 impl Booking {
@@ -35,12 +38,20 @@ impl Requests {
         let _permit = self.admit()?;
         self.importer(actor).await?;
         let mut commands = Vec::new();
-        for OriginDraft { subject, source, label, brought, is_changed_by_staff } in drafts {
+        for OriginDraft { subject, source, label, brought, is_changed_by_staff, is_withdrawn, is_superseded } in drafts
+        {
             let label = label.map(|label| self.with_keys(|| self.keyring().patient_id(&label))).transpose()?;
             let label = label.filter(|label| *label != subject.id()).map(PatientId::from_bytes);
-            let brought = brought.iter().map(|digest| self.brought_tag(subject, digest)).collect::<Result<_, _>>()?;
-            let origin = Origin { source: Some(source), brought, label };
-            commands.push(Command::NoteOrigin(NoteOrigin { import, subject, origin, is_changed_by_staff }));
+            let brought = self.with_keys(|| masked(self.keyring(), subject, brought.iter().copied()))?;
+            let brought = brought.into_iter().map(Tag).collect();
+            let origin = Origin { source: Some(source), brought, label, is_withdrawn };
+            commands.push(Command::NoteOrigin(NoteOrigin {
+                import,
+                subject,
+                origin,
+                is_changed_by_staff,
+                is_superseded,
+            }));
         }
         for label in erased_labels {
             commands.push(Command::NoteErasedLabel(NoteErasedLabel { import, label: self.patient_of_label(label)? }));
@@ -53,12 +64,21 @@ impl Requests {
         let Some(origin) = now.mark.origin.as_ref().filter(|origin| !origin.brought.is_empty()) else {
             return Ok(false);
         };
-        Ok(origin.brought.contains(&self.brought_tag(subject, digest)?))
+        let brought = self.with_keys(|| masked(self.keyring(), subject, origin.brought.iter().map(|tag| tag.0)))?;
+        Ok(brought.iter().any(|brought| brought == digest))
     }
+}
 
-    /// It derives from a secret key, so it does not confirm a guess at the content.
-    fn brought_tag(&self, subject: Subject, digest: &[u8]) -> Result<Tag, Error> {
-        let canonical = [&b"brought"[..], &subject.id(), digest].concat();
-        self.with_keys(|| self.keyring().content_tag(&canonical))
-    }
+/// Masks the digests of one item with a secret key, so that its mark confirms no guess at the content. Masking them again gives
+/// them back, which a further extract needs.
+pub(in crate::requests) fn masked(
+    keyring: &Keyring,
+    subject: Subject,
+    digests: impl Iterator<Item = [u8; 32]>,
+) -> Result<Vec<[u8; 32]>, KeyError> {
+    let mask = |(digest, nth): ([u8; 32], u8)| {
+        let pad = keyring.content_tag(&[&b"brought"[..], &subject.id(), &[nth]].concat())?;
+        Ok(std::array::from_fn(|at| digest[at] ^ pad.0[at]))
+    };
+    digests.zip(0..=u8::MAX).map(mask).collect()
 }

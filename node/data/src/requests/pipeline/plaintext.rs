@@ -7,12 +7,14 @@ use super::seal::{Binding, ENCAIXE_VERSION};
 use crate::requests::Error;
 use crate::requests::clinic::computers::{ComputerSecrets, FILE_VERSION};
 use crate::requests::clinic::images::{CONTENT_VERSION, FOUND_VERSION, REASON_VERSION};
+use crate::requests::imports::masked;
 use crate::requests::outbox::{Entry, step_binding};
 use crate::requests::people::{self, PROFILE, Profile};
 use bytes::Bytes;
 use minicbor::Decode;
 use plantao_domain::command::{KeyOwner, Sealed};
 use plantao_domain::computers::ComputerRow;
+use plantao_domain::imports::{Origin, Subject};
 use plantao_domain::rows::{self, ImageRow, PendingRow, PersonRow};
 use plantao_domain::{ActorId, AppointmentId, ImageId, PatientId, UnitId, View, ViewFault};
 use plantao_node_store::crypto::{DataKey, Keyring, Kind, open_chunk};
@@ -114,6 +116,11 @@ impl<'a> Plaintext<'a> {
     /// The id that this network derives from a label.
     pub fn secret_id(&self, label: &str) -> Result<[u8; 16], Error> {
         self.keyring.patient_id(label).map_err(|_| Error::Damaged)
+    }
+
+    /// The digests that an item's origin keeps.
+    pub fn brought(&self, subject: Subject, origin: &Origin) -> Result<Vec<[u8; 32]>, Error> {
+        masked(&self.keyring, subject, origin.brought.iter().map(|tag| tag.0)).map_err(|_| Error::Damaged)
     }
 
     /// The passwords of a computer.

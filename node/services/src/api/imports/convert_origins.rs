@@ -37,7 +37,8 @@ fn draft(origin: &v1::ItemOrigin) -> Checked<OriginDraft> {
         ItemKind::Consent => Subject::Consent(ConsentId::from_bytes(id)),
         ItemKind::Appointment => Subject::Booking(AppointmentId::from_bytes(id)),
         ItemKind::Image | ItemKind::Document => Subject::File(ImageId::from_bytes(id)),
-        ItemKind::Block | ItemKind::Objection | ItemKind::Unspecified => return invalid("origins.kind", "is missing"),
+        ItemKind::Block => Subject::Block(AppointmentId::from_bytes(id)),
+        ItemKind::Objection | ItemKind::Unspecified => return invalid("origins.kind", "is missing"),
     };
     let digest = |digest: &bytes::Bytes| {
         (**digest).try_into().map_err(|_| Error::Invalid { field: "origins.brought", why: "must be 32 bytes" })
@@ -48,5 +49,7 @@ fn draft(origin: &v1::ItemOrigin) -> Checked<OriginDraft> {
         label: Some(origin.label.clone()).filter(|label| !label.is_empty()),
         brought: origin.brought.iter().map(digest).collect::<Checked<_>>()?,
         is_changed_by_staff: origin.is_changed_by_staff,
+        is_withdrawn: origin.is_withdrawn,
+        is_superseded: origin.is_superseded,
     })
 }

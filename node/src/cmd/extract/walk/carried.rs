@@ -14,7 +14,7 @@ use plantao_domain::imports::{
     Standing, Subject, all_notes, bearer, current_subject, is_erased_or_hidden, named, standing,
 };
 use plantao_domain::outcome::Resource;
-use plantao_domain::rows::{self, PatientRow, prefix};
+use plantao_domain::rows::{self, ImportMark, PatientRow, prefix};
 use plantao_domain::{ClusterTime, Interval, PatientId, UnitId, agenda};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -47,6 +47,22 @@ impl Numbering {
     }
 }
 
+/// As `ItemKind` names it.
+pub(super) const fn kind(subject: Subject) -> &'static str {
+    match subject {
+        Subject::Patient(_) | Subject::Merge(_) => "patient",
+        Subject::Booking(_) => "appointment",
+        Subject::Consent(_) => "consent",
+        Subject::Record(_) => "record",
+        Subject::File(_) => "document",
+        Subject::Block(_) => "block",
+    }
+}
+
+pub(super) fn hexadecimal(digests: &[[u8; 32]]) -> Vec<String> {
+    digests.iter().map(|digest| HEXLOWER.encode(digest)).collect()
+}
+
 fn with_source(source: &str, label: &str) -> String {
     if source.is_empty() { label.to_owned() } else { format!("{source}:{label}") }
 }
@@ -62,22 +78,22 @@ impl Walk<'_> {
         Ok(now.mark.source(self.plain.view())?.map(|source| (now, source)))
     }
 
+    /// `brought` is what this network has stored as the source's. If the item came from an earlier network, its origin knows better.
     pub(super) fn origin(
         &mut self,
-        (kind, id): (&str, [u8; 16]),
+        subject: Subject,
         (now, source): (Standing, String),
         label: Option<String>,
         brought: &[[u8; 32]],
     ) -> Result<()> {
-        let (kind, brought) = (kind.to_owned(), brought.iter().map(|digest| HEXLOWER.encode(digest)).collect());
-        self.carry(&Carried::Origin {
-            kind,
-            id: uuid(id),
-            source,
-            label,
-            brought,
-            changed_by_staff: now.is_changed_by_staff(),
-        })
+        let brought = hexadecimal(&self.brought(subject, &now.mark, brought)?);
+        let (kind, id, changed_by_staff) = (kind(subject).to_owned(), uuid(subject.id()), now.is_changed_by_staff());
+        self.carry(&Carried::Origin { kind, id, source, label, brought, changed_by_staff })
+    }
+
+    pub(super) fn brought(&self, subject: Subject, mark: &ImportMark, own: &[[u8; 32]]) -> Result<Vec<[u8; 32]>> {
+        let earlier = mark.origin.as_ref().filter(|origin| !origin.brought.is_empty());
+        Ok(earlier.map_or_else(|| Ok(own.to_vec()), |origin| self.plain.brought(subject, origin))?)
     }
 
     /// The ids to which a label may lead in this network.

@@ -9,9 +9,10 @@ use crate::images::content_type;
 use anyhow::Result;
 use data_encoding::HEXLOWER;
 use plantao_client::Id;
-use plantao_client::import::{Carried, label_by_content};
+use plantao_client::import::{Carried, content_digest};
 use plantao_domain::ImageId;
 use plantao_domain::images::{Shelf, chunk_count};
+use plantao_domain::imports::Subject;
 use plantao_domain::rows::{self, ImageRow, prefix};
 use std::fs::File;
 use std::io::Write as _;
@@ -20,6 +21,12 @@ impl Walk<'_> {
     pub(super) fn file(&mut self, id: [u8; 16], row: &ImageRow) -> Result<()> {
         let file = ImageId::from_bytes(id);
         let about = self.plain.image(file, row)?;
+        let owner = Id::from_bytes(row.patient.map_or(*row.unit.as_bytes(), |patient| *patient.as_bytes()));
+        let by_content = content_digest(owner, &about.sha256);
+        if row.withdrawal.is_some() {
+            let brought = about.sha256[..].try_into().into_iter().chain([by_content]);
+            self.withdrawn(Subject::File(file), &Vec::from_iter(brought))?;
+        }
         let media_type = content_type(row.media_type).as_str();
         let (folder, ending) = match plantao_client::images::named(media_type) {
             Some(known) => ("images", plantao_client::images::ending(known)),
@@ -34,8 +41,7 @@ impl Walk<'_> {
             self.found.incomplete_images.push((file, given_up.contains(&true)));
             return Ok(());
         }
-        let owner = Id::from_bytes(row.patient.map_or(*row.unit.as_bytes(), |patient| *patient.as_bytes()));
-        if row.shelf() != Shelf::Images && self.plain.secret_id(&label_by_content(owner, &about.sha256))? == id {
+        if row.withdrawal.is_none() && row.shelf() != Shelf::Images && self.is_by_content(id, &by_content)? {
             self.carry(&Carried::FileByContent { id: file.to_string() })?;
         }
 

@@ -1,0 +1,70 @@
+//! Writes out which imported items are out of use, so that the next network's imports neither bring them back nor double them.
+
+use super::carried::{hexadecimal, kind};
+use super::{Walk, uuid};
+use crate::storage::scan::scan;
+use anyhow::Result;
+use plantao_client::import::{Carried, label_by_content};
+use plantao_domain::imports::{Detail, Subject, current_subject};
+use plantao_domain::rows::{self, ImportMark, prefix};
+use plantao_domain::{AppointmentId, ConsentId, ImageId, RecordId, agenda};
+
+impl Walk<'_> {
+    /// A record or a file that is withdrawn. If its source took it back, that source may bring it again.
+    pub(super) fn withdrawn(&mut self, subject: Subject, brought: &[[u8; 32]]) -> Result<()> {
+        match self.imported(subject)? {
+            Some((now, _)) if now.is_changed_by_staff() && !now.mark.is_superseded => {
+                self.gone(subject, &now.mark, brought)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// What only a mark shows: a superseded id, a block that staff removed, and what an earlier network had withdrawn.
+    pub(super) fn marks_without_items(&mut self) -> Result<()> {
+        let view = self.plain.view();
+        for row in scan::<ImportMark>(view, prefix::IMPORT_MARK) {
+            let (id, mark) = row?;
+            let is_removed = match &mark.detail {
+                Some(Detail::Block(set)) if !set.remove => {
+                    agenda::blocks(view, set.resource, set.block.during)?.iter().all(|block| block.id != set.block.id)
+                        && set.block.during.end > rows::trail_head(view)?.last_time.unwrap_or_default()
+                }
+                _ => false,
+            };
+            if !(is_removed || mark.is_superseded || mark.origin.as_ref().is_some_and(|origin| origin.is_withdrawn)) {
+                continue;
+            }
+            // A patient is found by a label, because the ids differ in each network.
+            for subject in [
+                Subject::Record(RecordId::from_bytes(id)),
+                Subject::File(ImageId::from_bytes(id)),
+                Subject::Consent(ConsentId::from_bytes(id)),
+                Subject::Booking(AppointmentId::from_bytes(id)),
+                Subject::Block(AppointmentId::from_bytes(id)),
+            ] {
+                if rows::import_mark(view, subject)?.as_ref() == Some(&mark) {
+                    self.gone(subject, &mark, &[])?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn gone(&mut self, subject: Subject, mark: &ImportMark, brought: &[[u8; 32]]) -> Result<()> {
+        let brought = self.brought(subject, mark, brought)?;
+        let by_content = match (subject, brought.last()) {
+            (Subject::File(id), Some(digest)) => self.is_by_content(*id.as_bytes(), digest)?,
+            _ => false,
+        };
+        let (kind, id, brought) = (kind(subject).to_owned(), uuid(subject.id()), hexadecimal(&brought));
+        let source = mark.source(self.plain.view())?.unwrap_or_default();
+        self.carry(&Carried::Gone { kind, id, source, brought, by_content, is_superseded: mark.is_superseded })
+    }
+
+    /// Whether an import has derived this id from the file's content.
+    pub(super) fn is_by_content(&self, id: [u8; 16], content_digest: &[u8]) -> Result<bool> {
+        let first = ImageId::from_bytes(self.plain.secret_id(&label_by_content(content_digest))?);
+        Ok(current_subject(self.plain.view(), Subject::File(first))?.id() == id)
+    }
+}
