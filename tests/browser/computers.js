@@ -71,7 +71,8 @@ run(`${restic} init && ${restic} backup world.json`);
 await until(async () => /answer good">Protegido/.test(await text(marcos)));
 assert.match(await text(marcos), /1 computador com backup em dois locais/);
 
-// A failure is not hidden by the protected backup before it.
+// A failure is not hidden by the protected backup before it. It spoils the snapshot of its own run.
+run(`${restic} backup world.json`);
 const { username, password } = new URL(secrets.repository.replace("rest:", ""));
 await new Client("jardins").post("/restic/servidor/failed", {}, 200, { authorization: `Basic ${btoa(`${username}:${password}`)}` });
 await until(async () => /O último backup falhou/.test(await text(marcos)));

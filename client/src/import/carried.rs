@@ -47,7 +47,7 @@ pub enum Carried {
         brought: Vec<String>,
         changed_by_staff: bool,
     },
-    /// Staff have withdrawn it, or an import has taken it back. The id of a file `by_content` derives from the last digest.
+    /// Staff have withdrawn it, or an import has taken it back. An id `by_content` derives from the last digest.
     Gone { kind: String, id: String, source: String, brought: Vec<String>, by_content: bool, is_superseded: bool },
     /// The data of a label goes to this registration.
     Noted { label: String, patient: String },
@@ -216,7 +216,10 @@ impl Run<'_> {
             Carried::Gone { kind, id: item, source, brought, by_content, is_superseded } => {
                 let mut origin = origin(&kind, &item, source, &brought)?;
                 if let Some(digest) = origin.brought.last().filter(|_| by_content) {
-                    origin.id = network.secret_id(label_by_content(digest)).await?.to_wire();
+                    match origin.kind() {
+                        v1::ItemKind::Record => origin.label = HEXLOWER.encode(digest),
+                        _ => origin.id = network.secret_id(label_by_content(digest)).await?.to_wire(),
+                    }
                 }
                 gathered.origins.origins.push(v1::ItemOrigin { is_withdrawn: !is_superseded, is_superseded, ..origin });
             }

@@ -2,6 +2,7 @@
 
 use super::Clinic;
 use crate::support::world::PROGRAM;
+use plantao_client::id::{LabelKind, id_for_label};
 use plantao_client::import::{ImportOptions, ImportReport, Importer};
 use plantao_client::{Cluster, Id};
 use plantao_node::local_network::NodeSpec;
@@ -89,7 +90,10 @@ async fn the_night_changes_nothing(software: &Cluster, export: &Path) {
 async fn a_second_network_takes_an_extract_and_the_next_night_changes_nothing() {
     let mut first = Clinic::start(&[]).await;
     let (export, extract, software) = (first.path("antigo"), first.path("saida"), first.world.through("centro"));
-    first.output(0, "plantao unit add sul --name Sul");
+    // As `plantao unit add` makes it: the ids of the import's own rooms derive from the unit's.
+    let id = id_for_label(LabelKind::Unit, "sul").to_wire();
+    let unit = Some(v1::Unit { id, slug: "sul".into(), name: "Sul".into(), ..Default::default() });
+    software.register_unit(v1::RegisterUnitRequest { header: None, unit }).await.unwrap();
     fs::create_dir_all(export.join("1042 Helena Quaresma")).unwrap();
     EXPORT.iter().for_each(|(file, content)| fs::write(export.join(file), content).unwrap());
     let report = import(&software, &export, Some("antigo")).await;

@@ -360,7 +360,7 @@ impl<'a> Walk<'a> {
         let brought = imported.as_ref().map(|(now, _)| open(&self.plain, now.imported_version())).transpose()?;
         let brought = brought.map(|(bytes, _)| [Sha256::digest(&bytes).into(), essence(&bytes)]).unwrap_or_default();
         if let Some(version) = row.withdrawn_in {
-            self.withdrawn(subject, &brought)?;
+            self.withdrawn_record(subject, row.patient, &brought)?;
             // It is kept, but an import must not put it back into the chart.
             let frame = open(&self.plain, version)?.1.reason.unwrap_or_default();
             let reason = self.plain.of_patient(row.patient, &id, version, Kind::Reason, &frame)?;

@@ -290,6 +290,9 @@ impl Comparer {
                 alike.push((id, was_brought || or_erased(self.requests.has_essence(id, &row, &wanted.essence))?));
             }
         }
+        alike.extend(
+            self.requests.withdrawn_elsewhere(wanted.patient, &wanted.essence)?.into_iter().map(|id| (id, true)),
+        );
         Ok(alike)
     }
 

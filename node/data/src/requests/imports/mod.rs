@@ -11,8 +11,8 @@ mod write;
 pub use compare::{Comparison, Finding, Holder, Nameless, Query, Wanted};
 pub use held::{HeldDraft, OpenHeld, PlainRecord};
 pub use memory::{OpenSource, SourceOf};
-pub use origins::OriginDraft;
 pub(super) use origins::masked;
+pub use origins::{OriginDraft, essence_in_chart};
 pub use undo::{Step, Tally, UndoMode, UndoPart};
 pub use write::{Booking, ImportDraft};
 

@@ -2,9 +2,10 @@
 
 use super::write::Booking;
 use crate::requests::{Error, Requests};
+use data_encoding::HEXLOWER;
 use plantao_domain::command::Tag;
 use plantao_domain::imports::{NoteErasedLabel, NoteOrigin, Origin, Standing, Subject};
-use plantao_domain::{Actor, Command, ImportId, PatientId, codec};
+use plantao_domain::{Actor, Command, ImportId, PatientId, RecordId, codec, rows};
 use plantao_node_store::crypto::{KeyError, Keyring};
 use sha2::{Digest as _, Sha256};
 
@@ -41,6 +42,10 @@ impl Requests {
         for OriginDraft { subject, source, label, brought, is_changed_by_staff, is_withdrawn, is_superseded } in drafts
         {
             let label = label.map(|label| self.with_keys(|| self.keyring().patient_id(&label))).transpose()?;
+            let (subject, label) = match (subject, label) {
+                (Subject::Record(_), Some(id)) if is_withdrawn => (Subject::Record(RecordId::from_bytes(id)), None),
+                other => other,
+            };
             let label = label.filter(|label| *label != subject.id()).map(PatientId::from_bytes);
             let brought = self.with_keys(|| masked(self.keyring(), subject, brought.iter().copied()))?;
             let brought = brought.into_iter().map(Tag).collect();
@@ -59,6 +64,17 @@ impl Requests {
         self.propose_about_held(actor, commands).await
     }
 
+    /// The marks of records with this essence that another network had withdrawn from this person's chart.
+    pub(super) fn withdrawn_elsewhere(&self, patient: PatientId, essence: &[u8]) -> Result<Vec<RecordId>, Error> {
+        let mut found = Vec::new();
+        for patient in rows::same_person(self.view(), patient)? {
+            let label = HEXLOWER.encode(&essence_in_chart(patient, essence));
+            let id = RecordId::from_bytes(self.with_keys(|| self.keyring().patient_id(&label))?);
+            found.extend(rows::import_mark(self.view(), Subject::Record(id))?.map(|_| id));
+        }
+        Ok(found)
+    }
+
     /// Whether the source of an item brought this to the network that had the item before.
     pub(super) fn was_brought(&self, subject: Subject, now: &Standing, digest: &[u8]) -> Result<bool, Error> {
         let Some(origin) = now.mark.origin.as_ref().filter(|origin| !origin.brought.is_empty()) else {
@@ -67,6 +83,11 @@ impl Requests {
         let brought = self.with_keys(|| masked(self.keyring(), subject, origin.brought.iter().map(|tag| tag.0)))?;
         Ok(brought.iter().any(|brought| brought == digest))
     }
+}
+
+/// Names a record without an id alike in every network. In hexadecimal digits, it is the label of a withdrawn one's mark.
+pub fn essence_in_chart(patient: PatientId, essence: &[u8]) -> [u8; 32] {
+    Sha256::digest([patient.as_bytes(), essence].concat()).into()
 }
 
 /// Masks the digests of one item with a secret key, so that its mark confirms no guess at the content. Masking them again gives

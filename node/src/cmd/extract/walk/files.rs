@@ -25,7 +25,7 @@ impl Walk<'_> {
         let by_content = content_digest(owner, &about.sha256);
         if row.withdrawal.is_some() {
             let brought = about.sha256[..].try_into().into_iter().chain([by_content]);
-            self.withdrawn(Subject::File(file), &Vec::from_iter(brought))?;
+            self.withdrawn_file(Subject::File(file), &Vec::from_iter(brought))?;
         }
         let media_type = content_type(row.media_type).as_str();
         let (folder, ending) = match plantao_client::images::named(media_type) {

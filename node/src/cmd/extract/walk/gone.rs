@@ -2,22 +2,40 @@
 
 use super::carried::{hexadecimal, kind};
 use super::{Walk, uuid};
+use crate::requests::imports::essence_in_chart;
 use crate::storage::scan::scan;
 use anyhow::Result;
+use data_encoding::HEXLOWER;
 use plantao_client::import::{Carried, label_by_content};
 use plantao_domain::imports::{Detail, Subject, current_subject};
 use plantao_domain::rows::{self, ImportMark, prefix};
-use plantao_domain::{AppointmentId, ConsentId, ImageId, RecordId, agenda};
+use plantao_domain::{AppointmentId, ConsentId, ImageId, PatientId, RecordId, agenda};
 
 impl Walk<'_> {
-    /// A record or a file that is withdrawn. If its source took it back, that source may bring it again.
-    pub(super) fn withdrawn(&mut self, subject: Subject, brought: &[[u8; 32]]) -> Result<()> {
-        match self.imported(subject)? {
-            Some((now, _)) if now.is_changed_by_staff() && !now.mark.is_superseded => {
-                self.gone(subject, &now.mark, brought)
-            }
-            _ => Ok(()),
-        }
+    /// Its source may have given it no id. The next network then knows it only by its essence.
+    pub(super) fn withdrawn_record(
+        &mut self,
+        subject: Subject,
+        patient: PatientId,
+        brought: &[[u8; 32]],
+    ) -> Result<()> {
+        let Some(mark) = self.withdrawn_by_staff(subject)? else { return Ok(()) };
+        self.gone(subject, &mark, brought)?;
+        let Some(essence) = self.brought(subject, &mark, brought)?.pop() else { return Ok(()) };
+        let (kind, id, source) =
+            (kind(subject).to_owned(), uuid(subject.id()), mark.source(self.plain.view())?.unwrap_or_default());
+        let brought = hexadecimal(&[essence_in_chart(patient, &essence)]);
+        self.carry(&Carried::Gone { kind, id, source, brought, by_content: true, is_superseded: false })
+    }
+
+    pub(super) fn withdrawn_file(&mut self, subject: Subject, brought: &[[u8; 32]]) -> Result<()> {
+        self.withdrawn_by_staff(subject)?.map_or(Ok(()), |mark| self.gone(subject, &mark, brought))
+    }
+
+    /// The mark of a withdrawn item, unless its source took it back and may bring it again.
+    fn withdrawn_by_staff(&self, subject: Subject) -> Result<Option<ImportMark>> {
+        let now = self.imported(subject)?.map(|(now, _)| now);
+        Ok(now.filter(|now| now.is_changed_by_staff() && !now.mark.is_superseded).map(|now| now.mark))
     }
 
     /// What only a mark shows: a superseded id, a block that staff removed, and what an earlier network had withdrawn.
@@ -55,6 +73,7 @@ impl Walk<'_> {
         let brought = self.brought(subject, mark, brought)?;
         let by_content = match (subject, brought.last()) {
             (Subject::File(id), Some(digest)) => self.is_by_content(*id.as_bytes(), digest)?,
+            (Subject::Record(id), Some(digest)) => self.plain.secret_id(&HEXLOWER.encode(digest))? == *id.as_bytes(),
             _ => false,
         };
         let (kind, id, brought) = (kind(subject).to_owned(), uuid(subject.id()), hexadecimal(&brought));
