@@ -138,8 +138,9 @@ impl Run<'_> {
         let mut identified = Vec::new();
         for ((mut one, first), asked) in candidates.into_iter().zip(findings).zip(seconds) {
             let second = asked.and_then(|_| of_seconds.next());
-            let is_other_kind = first.exists && first.record_kind != one.record_kind;
-            let is_other_patient = first.exists && first.patient_id != one.chart.patient.to_wire();
+            // What another network has withdrawn has no version, and neither a kind nor a patient.
+            let is_other_kind = first.version != 0 && first.record_kind != one.record_kind;
+            let is_other_patient = first.version != 0 && first.patient_id != one.chart.patient.to_wire();
             let is_claimed = self.claims.claimed.get(&one.id).is_some_and(|earlier| one.differs_from(earlier));
             // The table that has the first id may be missing tonight.
             let has_second = second.as_ref().is_some_and(|second| second.exists && second.is_same);

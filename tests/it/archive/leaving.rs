@@ -12,7 +12,8 @@ use plantao_tests::wait::until;
 use std::fs;
 use std::path::Path;
 
-const EXPORT: [(&str, &str); 4] = [
+const EXPORT: [(&str, &str); 5] = [
+    ("atendimentos.csv", "Código;Código do paciente;Data;Evolução\n9;1042;22/02/2024;De mais outra\n"),
     (
         "pacientes.csv",
         "Código;Nome;Nascimento;Tem alergia a algum remédio?\n1042;Helena Quaresma;25/01/1981;Dipirona\n;Otávio Quaresma;02/03/1975;Não\n",
@@ -60,13 +61,20 @@ async fn helenas_chart(software: &Cluster) -> v1::OpenChartResponse {
         .unwrap()
 }
 
-async fn withdraw_the_second_note_and_the_file(software: &Cluster) {
+async fn withdraw_the_later_notes_and_the_file(software: &Cluster) {
     let reason = "paciente errada".to_owned();
     let request = v1::ListRecordsRequest { patient_id: helena(software).await, ..Default::default() };
-    let note = software.list_records(request).await.unwrap().records.into_iter().max_by_key(|note| note.authored_ms);
-    let (record_id, seen_version) = (note.unwrap().id, 1);
-    let request = v1::WithdrawRecordRequest { record_id, seen_version, reason: reason.clone(), ..Default::default() };
-    software.withdraw_record(request).await.unwrap();
+    let mut notes = software.list_records(request).await.unwrap().records;
+    notes.sort_by_key(|note| note.authored_ms);
+    for note in notes.split_off(1) {
+        let request = v1::WithdrawRecordRequest {
+            record_id: note.id,
+            seen_version: 1,
+            reason: reason.clone(),
+            ..Default::default()
+        };
+        software.withdraw_record(request).await.unwrap();
+    }
     let of = Some(v1::list_files_request::Of::DocumentsOfPatientId(helena(software).await));
     let file_id = software
         .list_files(v1::ListFilesRequest { of, ..Default::default() })
@@ -97,8 +105,8 @@ async fn a_second_network_takes_an_extract_and_the_next_night_changes_nothing() 
     fs::create_dir_all(export.join("1042 Helena Quaresma")).unwrap();
     EXPORT.iter().for_each(|(file, content)| fs::write(export.join(file), content).unwrap());
     let report = import(&software, &export, Some("antigo")).await;
-    assert_eq!((report.patients.new, report.records.new, report.documents.new), (2, 2, 1), "{report:#?}");
-    withdraw_the_second_note_and_the_file(&software).await;
+    assert_eq!((report.patients.new, report.records.new, report.documents.new), (2, 3, 1), "{report:#?}");
+    withdraw_the_later_notes_and_the_file(&software).await;
     let zone = v1::UnitZone { unit_id: first.world.centro.unit.to_wire(), name: "America/Sao_Paulo".into() };
     software.set_unit_zone(v1::SetUnitZoneRequest { header: None, zone: Some(zone) }).await.unwrap();
     first.output(0, "plantao archive attach disco --folder");
@@ -118,7 +126,7 @@ async fn a_second_network_takes_an_extract_and_the_next_night_changes_nothing() 
     assert!(String::from_utf8_lossy(&note.document).contains("urn:plantao:written"));
     assert_eq!(software.list_units(Default::default()).await.unwrap().zones.len(), 1);
 
-    fs::write(export.join("pacientes.csv"), format!("{}7;Eliminada Quaresma;04/05/1960;Não\n", EXPORT[0].1)).unwrap();
+    fs::write(export.join("pacientes.csv"), format!("{}7;Eliminada Quaresma;04/05/1960;Não\n", EXPORT[1].1)).unwrap();
     the_night_changes_nothing(&software, &export).await;
 
     second.admin("centro").flush_archive(Default::default()).await.unwrap();
