@@ -120,7 +120,7 @@ impl<'a> Plaintext<'a> {
 
     /// The digests that an item's origin keeps.
     pub fn brought(&self, subject: Subject, origin: &Origin) -> Result<Vec<[u8; 32]>, Error> {
-        masked(&self.keyring, subject, origin.brought.iter().map(|tag| tag.0)).map_err(|_| Error::Damaged)
+        masked(self.keyring, subject, origin.brought.iter().map(|tag| tag.0)).map_err(|_| Error::Damaged)
     }
 
     /// The passwords of a computer.
