@@ -175,6 +175,8 @@ impl Year {
         // The faked clocks of the pages read their file once a second.
         std::thread::sleep(Duration::from_millis(1_200));
         running.iter().for_each(|machine| self.site.start(machine));
+        // A client remembers how far the network's clock was from its own, and none outlasts a blackout.
+        self.reach_page();
         self.wait_for_majority();
     }
 }
