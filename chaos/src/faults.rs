@@ -10,6 +10,9 @@ use plantao_chaos_common::seed::Chance;
 use serde::Serialize;
 use std::time::Duration;
 
+/// How far [`Fault::Clocks`] sets the clocks.
+pub(crate) const JUMPS_MS: [i64; 2] = [3_600_000, 86_400_000];
+
 /// Whom a fault meets, found when it begins.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
@@ -376,7 +379,7 @@ impl Kind {
             Self::Clocks => {
                 let (first, count) = (node(chance), chance.one_of(&[1, 2, nodes]).copied().unwrap_or(nodes));
                 // Summer time or a wrong zone, and a wrong date.
-                let size = chance.one_of(&[3_600_000, 86_400_000_i64]).copied().unwrap_or(3_600_000);
+                let size = chance.one_of(&JUMPS_MS).copied().unwrap_or(JUMPS_MS[0]);
                 Fault::Clocks { first, count, offset_ms: if chance.percent(50) { size } else { -size } }
             }
             Self::NewAddress => Fault::NewAddress(whom(chance)),

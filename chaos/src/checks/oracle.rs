@@ -147,6 +147,7 @@ impl Replay {
                 && !call.again
                 && !entry.is_delivery
                 && !heard_decision_in_time(call, life)
+                && !is_in_time_but_for_a_jump(entry.at_ms, life)
             {
                 findings.require(entry.at_ms <= life.not_after_ms, "late", || {
                     format!("{} was decided {} ms after its time", told(), entry.at_ms - life.not_after_ms)
@@ -348,6 +349,14 @@ fn check_repetitions(calls: &[Call], findings: &mut Findings) {
             format!("request {request} was told {:?}, and again {:?}", first.get(&request), call.outcome)
         });
     }
+}
+
+/// A program dates its request again when all clocks have jumped, and may never hear the answer. The stamp then lies within the
+/// request's life, moved by exactly that jump.
+fn is_in_time_but_for_a_jump(at_ms: i64, life: Life) -> bool {
+    crate::faults::JUMPS_MS
+        .iter()
+        .any(|jump| (life.not_after_ms - life.for_ms..=life.not_after_ms).contains(&(at_ms - jump)))
 }
 
 fn heard_decision_in_time(call: &Call, life: Life) -> bool {
