@@ -147,7 +147,7 @@ impl Replay {
                 && !call.again
                 && !entry.is_delivery
                 && !heard_decision_in_time(call, life)
-                && !is_in_time_but_for_a_jump(entry.at_ms, life)
+                && !is_stamp_of_a_jump(entry.at_ms, life)
             {
                 findings.require(entry.at_ms <= life.not_after_ms, "late", || {
                     format!("{} was decided {} ms after its time", told(), entry.at_ms - life.not_after_ms)
@@ -351,12 +351,11 @@ fn check_repetitions(calls: &[Call], findings: &mut Findings) {
     }
 }
 
-/// A program dates its request again when all clocks have jumped, and may never hear the answer. The stamp then lies within the
-/// request's life, moved by exactly that jump.
-fn is_in_time_but_for_a_jump(at_ms: i64, life: Life) -> bool {
-    crate::faults::JUMPS_MS
-        .iter()
-        .any(|jump| (life.not_after_ms - life.for_ms..=life.not_after_ms).contains(&(at_ms - jump)))
+/// After all clocks have jumped and come back, network time stands still for the rest of a run. Such a stamp does not say when
+/// a request was decided.
+fn is_stamp_of_a_jump(at_ms: i64, life: Life) -> bool {
+    const STANDS_MS_MAX: i64 = 600_000;
+    crate::faults::JUMPS_MS.iter().any(|jump| (jump - STANDS_MS_MAX..=*jump).contains(&(at_ms - life.not_after_ms)))
 }
 
 fn heard_decision_in_time(call: &Call, life: Life) -> bool {
