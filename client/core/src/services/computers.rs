@@ -59,20 +59,21 @@ impl Cluster {
     /// # Errors
     /// As any write.
     pub fn collect_secrets(&self, name: String) -> BoxFuture<'_, Result<v1::ComputerSecrets, Error>> {
-        Box::pin(async move {
-            let header = self.new_header()?;
-            let request = v1::CollectSecretsRequest { header: Some(header.clone()), name };
-            let calling = |channel, timeout| {
-                let mut message = self.request(request.clone());
-                message.set_timeout(timeout);
-                async move {
-                    let response = ComputerServiceClient::new(channel).collect_secrets(message).await?;
-                    Ok(response.map(|response| (response.outcome, response.secrets)))
-                }
-            };
-            let (_, secrets) = self.write_telling(&header, calling).await?;
-            secrets.ok_or(Error::Protocol("the secrets are missing"))
-        })
+        Box::pin(async move { self.with_new_header(|header| self.collect_under(header, name.clone())).await })
+    }
+
+    async fn collect_under(&self, header: v1::RequestHeader, name: String) -> Result<v1::ComputerSecrets, Error> {
+        let request = v1::CollectSecretsRequest { header: Some(header.clone()), name };
+        let calling = |channel, timeout| {
+            let mut message = self.request(request.clone());
+            message.set_timeout(timeout);
+            async move {
+                let response = ComputerServiceClient::new(channel).collect_secrets(message).await?;
+                Ok(response.map(|response| (response.outcome, response.secrets)))
+            }
+        };
+        let (_, secrets) = self.write_telling(&header, calling).await?;
+        secrets.ok_or(Error::Protocol("the secrets are missing"))
     }
 
     /// Stores a file of a repository. Each of its `pieces` but the last has 1 MiB.

@@ -128,6 +128,19 @@ impl Cluster {
         decided(request_id, retry::call(self, Intent::Write { request_id }, until, call).await?)
     }
 
+    /// Runs a write under a fresh header, and once more if only this computer's clock was in its way.
+    pub(crate) async fn with_new_header<T, Fut>(&self, write: impl Fn(v1::RequestHeader) -> Fut) -> Result<T, Error>
+    where
+        Fut: Future<Output = Result<T, Error>>,
+    {
+        let header = self.new_header()?;
+        let written = write(header.clone()).await;
+        match self.redated_after(&header, &written) {
+            Some(next) => write(next).await,
+            None => written,
+        }
+    }
+
     pub(crate) async fn read<T, F, Fut>(&self, call: F) -> Result<T, Error>
     where
         F: Fn(Channel, Duration) -> Fut,

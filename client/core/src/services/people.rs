@@ -113,20 +113,24 @@ impl Cluster {
     /// Returns the session's token.
     pub fn sign_in(&self, request: v1::SignInRequest) -> BoxFuture<'_, Result<String, Error>> {
         Box::pin(async move {
-            let header = self.new_header()?;
-            let request = v1::SignInRequest { header: Some(header.clone()), secret: secret()?, ..request };
-            let call = |channel, timeout| {
-                let mut message = self.request(request.clone());
-                message.set_timeout(timeout);
-                async move {
-                    Ok(SessionServiceClient::new(channel)
-                        .sign_in(message)
-                        .await?
-                        .map(|answer| (answer.outcome, answer.token)))
-                }
-            };
-            Ok(self.write_telling(&header, call).await?.1)
+            let request = &v1::SignInRequest { secret: secret()?, ..request };
+            self.with_new_header(|header| self.sign_in_under(header, request)).await
         })
+    }
+
+    async fn sign_in_under(&self, header: v1::RequestHeader, request: &v1::SignInRequest) -> Result<String, Error> {
+        let request = v1::SignInRequest { header: Some(header.clone()), ..request.clone() };
+        let call = |channel, timeout| {
+            let mut message = self.request(request.clone());
+            message.set_timeout(timeout);
+            async move {
+                Ok(SessionServiceClient::new(channel)
+                    .sign_in(message)
+                    .await?
+                    .map(|answer| (answer.outcome, answer.token)))
+            }
+        };
+        Ok(self.write_telling(&header, call).await?.1)
     }
 
     /// All pages of one patient's trail.
