@@ -58,6 +58,9 @@ pub(crate) enum Command {
     /// E-mail about incidents, and the monthly report
     #[command(subcommand)]
     Notice(cmd::notice::NoticeCommand),
+    /// Let staff and programs go on through another unit when a computer stops
+    #[command(subcommand)]
+    Door(cmd::door::DoorCommand),
     /// Show the provisional work that waits on each node
     Outbox(cmd::outbox::OutboxArgs),
     /// List provisional work that the network could not apply, and that waits for a person
@@ -197,6 +200,7 @@ impl Command {
         match self {
             Self::Person(command) => Box::pin(cmd::person::run(command, session)),
             Self::Notice(command) => Box::pin(cmd::notice::run(command, session)),
+            Self::Door(command) => Box::pin(cmd::door::run(command, session)),
             Self::Outbox(args) => Box::pin(cmd::outbox::run(args, session)),
             Self::Pending(args) => Box::pin(cmd::pending::run(args, session)),
             Self::Status(args) => Box::pin(cmd::status::run(args, session)),

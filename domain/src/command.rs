@@ -21,8 +21,8 @@ use crate::provisional::{NoteDelivery, Origin, Resolve, ServeUnit};
 use crate::time::ClusterTime;
 use crate::upgrade::Capability;
 use crate::{
-    agenda, archive, certificates, clock_ahead, computers, consents, directory, imports, notices, oversight, patients,
-    people, privacy, purge, retirement, rotation,
+    agenda, archive, certificates, clock_ahead, computers, consents, directory, door, imports, notices, oversight,
+    patients, people, privacy, purge, retirement, rotation,
 };
 use minicbor::{Decode, Encode};
 
@@ -921,4 +921,19 @@ pub enum Command {
     /// Another network has erased the patient of a label.
     #[n(190)]
     NoteErasedLabel(#[n(0)] imports::NoteErasedLabel),
+    /// Opens, changes or closes the door.
+    #[n(191)]
+    SetDoor(#[n(0)] door::Door),
+    /// Replaces the door's certificate.
+    #[n(192)]
+    RenewDoor(#[n(0)] door::RenewDoor),
+    /// Makes a browser known.
+    #[n(193)]
+    NoteBrowser(#[n(0)] door::NoteBrowser),
+    /// Records that a browser comes through the door.
+    #[n(194)]
+    NoteDoorUse(#[n(0)] door::NoteDoorUse),
+    /// Ends browsers, or lifts their suspension.
+    #[n(195)]
+    JudgeBrowsers(#[n(0)] door::JudgeBrowsers),
 }

@@ -12,7 +12,7 @@
 //! ```text
 //! apply, access, codec, rows      what joins the areas
 //! command                         the list of commands: number, fields, area
-//! oversight, computers, privacy, rotation, purge, waits, clock_ahead,
+//! oversight, computers, privacy, rotation, purge, waits, clock_ahead, door,
 //! imports, provisional, people, retirement, notices, certificates,
 //! erasures, archive, images, audit, upgrade, lead, agenda, records, consents, patients, directory, members, keys
 //! rule, level, row, bounds, trail, outcome, terms, id, time, time_of_day, view, …   what every area stands on
@@ -36,6 +36,7 @@ pub mod computers;
 pub mod consents;
 pub mod digest;
 pub mod directory;
+pub mod door;
 mod erasures;
 pub mod id;
 pub mod images;

@@ -9,14 +9,24 @@ import { PASSWORD, origin, run, until, world } from "./clinic.js";
 
 /** Loads the packages that `.ci/browser` installed outside the tree. */
 export const require = createRequire(realpathSync(run("command -v playwright-core").trim()));
-run("mkdir -p .pki/nssdb && certutil -d sql:.pki/nssdb -N --empty-password");
-for (const unit of ["centro", "jardins"]) run(`certutil -d sql:.pki/nssdb -A -t C,, -n ${unit} -i ../${unit}/web/raiz.crt`);
-/** @type {import("playwright-core").Browser} */
-export const browser = await require("playwright-core").chromium.launch({
+/** Makes the certificates of the clinic trusted in this database of NSS. @param {string} folder */
+export function trust(folder) {
+  run(`mkdir -p ${folder} && certutil -d sql:${folder} -N --empty-password`);
+  /** @type {string[]} */
+  const roots = ["../centro/web/raiz.crt", "../jardins/web/raiz.crt", ...(world.roots ?? [])];
+  roots.forEach((root, at) => run(`certutil -d sql:${folder} -A -t C,, -n root-${at} -i ${root}`));
+}
+
+trust(".pki/nssdb");
+/** @type {string[]} */
+const reachable = world.reachable ?? [world.namespace ? "10.0.0.*" : "127.*"];
+export const LAUNCH = {
   executablePath: run("command -v chromium").trim(),
   env: { ...process.env, HOME: process.cwd(), LANGUAGE: "pt_BR" },
-  args: ["--no-proxy-server", `--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE ${world.namespace ? "10.0.0.*" : "127.*"}`],
-});
+  args: ["--no-proxy-server", `--host-resolver-rules=MAP * ~NOTFOUND, ${reachable.map((host) => `EXCLUDE ${host}`).join(", ")}`],
+};
+/** @type {import("playwright-core").Browser} */
+export const browser = await require("playwright-core").chromium.launch(LAUNCH);
 
 /** Each page has cookies of its own. @param {string} address @param {import("playwright-core").BrowserContextOptions} options */
 export async function open(address, options = {}) {
@@ -53,7 +63,7 @@ export async function bookAnyway(page, fields) {
   if (await find(page, "Agendar mesmo assim").isVisible()) await submit(page, "Agendar mesmo assim");
 }
 
-/** @param {string} unit @param {string} usuario @param {import("playwright-core").BrowserContextOptions} options */
+/** @param {string} unit @param {string} usuario @param {import("playwright-core").BrowserContextOptions} [options] */
 export async function signIn(unit, usuario, options) {
   const page = await open(`${origin(unit)}/entrar`, options);
   await submit(page, "Entrar", { usuario, senha: PASSWORD });

@@ -41,6 +41,7 @@ static SUBJECTS: &[(&str, &str, &str)] = &[
     ("D35", "versões", "versions"),
     ("D36", "número de votantes", "number of voters"),
     ("D37", "locais e mídias", "places and media"),
+    ("D38", "equipe sem o computador", "staff without their computer"),
 ];
 
 /// What a check is about.
@@ -563,6 +564,13 @@ static OF_TOOL: &[OwnCase] = &[
             "ponha uma cópia em outra mídia: plantao compliance 321",
             "put a copy on another medium: plantao compliance 321",
         ),
+    ),
+    // Its other cases are in `door`.
+    own(
+        "D38",
+        "ok",
+        ("a equipe continua por meio de outra unidade", "its staff would go on through another unit"),
+        ("", ""),
     ),
 ];
 

@@ -18,6 +18,7 @@ pub mod codes;
 pub mod desk;
 pub mod disks;
 pub mod doctor;
+pub mod door;
 mod en;
 pub mod erasure;
 pub mod exits;

@@ -326,6 +326,24 @@ pub const PRUNING_ALLOWED: Step = [
     "Por até uma hora, esse computador pode apagar os próprios backups. O que ele apagar pode voltar por 30 dias.",
     "Se ninguém planejou essa limpeza, peça à TI que a desfaça com plantao protect undelete.",
 ];
+/// The off-site node takes visitors from the internet.
+pub const DOOR_OPENED: Step = [
+    "a TI abriu a porta",
+    "Se o computador de uma unidade parar, os navegadores conhecidos dela continuam pela internet, por meio de outra unidade.",
+    "Se isso não foi combinado, pergunte à TI. Ela fecha a porta com plantao door close.",
+];
+/// It takes none any more.
+pub const DOOR_CLOSED: Step = [
+    "a TI fechou a porta",
+    "Se o computador de uma unidade parar, a equipe dela não continua por meio de outra unidade.",
+    "Se isso não foi combinado, pergunte à TI.",
+];
+/// The first browser of a unit has come through the door in an outage.
+pub const DOOR_USED: Step = [
+    "uma unidade está trabalhando pela porta",
+    "O computador dela parou, ou a gerência está ensaiando a troca. Enquanto isso, os navegadores dela entram pela internet só com a senha.",
+    "Veja na página Proteção quais navegadores usaram a porta. Se houve um furto, encerre lá os que foram levados.",
+];
 /// The officer asked for an erasure.
 pub const ERASURE_REQUESTED: Step = [
     "há um pedido de eliminação de pacientes",

@@ -15,7 +15,7 @@ const { person = "" } = document.body.dataset;
 const { draftKey = "", posted } = document.querySelector("main")?.dataset ?? {};
 /** Names the draft that this person last typed into, until they move on by themselves. */
 const LAST = `last:${person}`;
-/** The form that the page before this one sent, if any. @type {{name: string, at: number}} */
+/** The form that the page before this one sent, if any. @type {{name: string, at: number, isRedirected?: boolean}} */
 const sent = JSON.parse(take("sent") ?? "{}");
 
 /** @param {HTMLFormElement} form @returns {string} */
@@ -80,7 +80,7 @@ function restore(form, { values }) {
 function forgetIfSaved() {
   const [navigation] = /** @type {PerformanceNavigationTiming[]} */ (performance.getEntriesByType("navigation"));
   const isAnswer = Math.abs(Date.now() - performance.now() - sent.at) < ANSWER_MS;
-  if (person && isAnswer && navigation.redirectCount > 0) sessionStorage.removeItem(sent.name);
+  if (person && isAnswer && (navigation.redirectCount > 0 || sent.isRedirected)) sessionStorage.removeItem(sent.name);
 }
 
 /** @returns {Promise<void>} */
@@ -89,7 +89,11 @@ async function start() {
   const forms = [.../** @type {NodeListOf<HTMLFormElement>} */ (document.querySelectorAll("form[data-draft]"))];
   for (const form of forms) {
     form.addEventListener("input", () => store(key, form));
-    form.addEventListener("submit", () => sessionStorage.setItem("sent", JSON.stringify({ name: nameOf(form), at: Date.now() })));
+    // silence.js sends the form by itself, and follows the redirect afterwards.
+    for (const type of ["submit", "redirected"]) {
+      const note = () => JSON.stringify({ name: nameOf(form), at: Date.now(), isRedirected: type === "redirected" });
+      form.addEventListener(type, () => sessionStorage.setItem("sent", note()));
+    }
   }
 
   const [wasInterrupted, last] = [take(`interrupted:${person}`), take(LAST) ?? ""];

@@ -1,9 +1,14 @@
 // Keeps an open page true: it follows changes, locks with its person, and admits silence. Pages work without it.
 
-/** @typedef {{version: string, tone: string, word: string, banner?: string, pending?: number, privacy?: number, protection?: number, copies?: number | null}} Beat */
+import { follow, show, shown } from "./silence.js";
+
+/** @typedef {{version: string, tone: string, word: string, door: boolean | null, banner?: string, pending?: number, privacy?: number, protection?: number, copies?: number | null}} Beat */
 
 const SILENCE_MS = 10_000;
 const ANSWER_MS = 6_000;
+/** For the second question after a pulse has failed. A browser gives up on a dead connection after ten seconds. */
+const CONFIRM_MS = 1_500;
+const IDLE_WARNING_MS = 60_000;
 const PAUSE_MS = 100;
 const RETRY_MS = 1_000;
 const REPORT_MS = 30_000;
@@ -14,7 +19,11 @@ const { person = "", unit = "" } = document.body.dataset;
 const isAgenda = location.pathname === "/agenda";
 let { version = "" } = document.body.dataset;
 let silence = 0;
-let isCleared = false;
+/** The address that locks this desk, once the page has been emptied without the server. */
+let lock = "";
+/** The same while the server may still answer that form. */
+let locking = "";
+let hasAskedForWorker = false;
 let usedAt = Date.now();
 let reportedAt = usedAt;
 
@@ -22,14 +31,15 @@ let reportedAt = usedAt;
 const part = (id, page = document) => /** @type {HTMLElement} */ (page.getElementById(id));
 
 /** @param {string} address @returns {Promise<Response>} */
-const ask = (address) =>
-  fetch(address, { headers: { "plantao-background": "1" }, redirect: "manual", signal: AbortSignal.timeout(ANSWER_MS) });
+const ask = (address, ms = ANSWER_MS) =>
+  fetch(address, { headers: { "plantao-background": "1" }, redirect: "manual", signal: AbortSignal.timeout(ms) });
 
 /** @param {string} tone @param {string} word @returns {void} */
 function showStanding(tone, word) {
   Object.assign(part("standing"), { className: `pill ${tone}`, textContent: word });
   part("silence").hidden = tone !== "mute";
   document.body.classList.toggle("silent", tone === "mute");
+  follow(tone === "mute" || (tone === "bad" && person) ? "stopped" : "answers");
 }
 
 /** Every page follows the banner and the counts in the menu, also one with a form. @param {Beat} beat @returns {void} */
@@ -85,19 +95,40 @@ async function refresh() {
   // The person is locked or no node is left; the next pulse tells which.
   if (answer.type === "opaqueredirect") return;
   if (!answer.ok) throw new Error(answer.statusText);
-  const [shown, fresh] = [part("content"), part("content", new DOMParser().parseFromString(await answer.text(), "text/html"))];
-  const known = new Set([...shown.querySelectorAll("a")].map((card) => card.dataset.id));
+  const [old, fresh] = [part("content"), part("content", new DOMParser().parseFromString(await answer.text(), "text/html"))];
+  const known = new Set([...old.querySelectorAll("a")].map((card) => card.dataset.id));
   for (const card of fresh.querySelectorAll("a")) if (!known.has(card.dataset.id)) card.classList.add("new");
-  if (shown.children.length !== fresh.children.length) return shown.replaceWith(fresh);
+  if (old.children.length !== fresh.children.length) return old.replaceWith(fresh);
   const focused = document.activeElement?.getAttribute("data-id");
   [...fresh.children].forEach((child, at) => {
-    const old = shown.children[at];
-    if (old.isEqualNode(child) || old.querySelector(".more[open]")) return;
-    const { scrollLeft, scrollTop } = old;
-    old.replaceWith(child);
+    const former = old.children[at];
+    if (former.isEqualNode(child) || former.querySelector(".more[open]")) return;
+    const { scrollLeft, scrollTop } = former;
+    former.replaceWith(child);
     child.scrollTo(scrollLeft, scrollTop);
   });
-  if (focused) [...shown.querySelectorAll("a")].find((card) => card.dataset.id === focused)?.focus({ preventScroll: true });
+  if (focused) [...old.querySelectorAll("a")].find((card) => card.dataset.id === focused)?.focus({ preventScroll: true });
+}
+
+/** A browser that does not trust the certificate refuses the worker, and *Posso atender?* says so.
+ * @param {boolean | null} isDoorOpen @returns {Promise<void>} */
+async function keepWorker(isDoorOpen) {
+  const workers = navigator.serviceWorker;
+  if (isDoorOpen === false && workers?.controller) {
+    await (await workers.getRegistration())?.unregister();
+    await caches.delete("door");
+  } else if (isDoorOpen && person && !hasAskedForWorker) {
+    hasAskedForWorker = true;
+    await workers?.register("/door.js").catch(() => {});
+  }
+}
+
+/** Some browsers end a pulse when a click leaves the page, so one failure proves nothing. @returns {Promise<number>} */
+async function confirmSilence() {
+  if (await ask("/pulso", CONFIRM_MS).then(({ ok }) => ok, () => false)) return RETRY_MS;
+  follow(document.body.classList.contains("silent") ? "stopped" : "missed");
+  lock ||= locking;
+  return RETRY_MS;
 }
 
 /** @returns {Promise<void>} */
@@ -110,10 +141,12 @@ async function pulse() {
   }
   /** @type {Beat} */
   const beat = await answer.json();
-  if (isCleared) {
+  if (lock) {
+    await fetch(lock, { method: "POST", redirect: "manual" });
     location.replace("/entrar");
     return new Promise(() => {});
   }
+  keepWorker(beat.door);
   const isOutdated = isOutdatedBy(beat);
   // Each refresh of an agenda is an audited read, so a hidden tab waits until somebody looks.
   if (isOutdated && document.hidden) await pause(RETRY_MS);
@@ -139,9 +172,13 @@ function reportUse() {
 
 /** A silent server cannot lock an idle page. The agenda stays: the clinic works from it meanwhile. @returns {void} */
 function clearIfIdle() {
-  const isIdle = Date.now() - usedAt > idleMs();
-  isCleared ||= isIdle && !isAgenda && document.body.classList.contains("silent");
-  if (isCleared) part("content").replaceChildren();
+  const leftMs = !isAgenda && document.body.classList.contains("silent") ? idleMs() - (Date.now() - usedAt) : Infinity;
+  if (leftMs < 0) lock ||= "/trocar";
+  if (lock) {
+    part("content").replaceChildren();
+    show("locked");
+  } else if (leftMs < Math.min(IDLE_WARNING_MS, idleMs() / 2)) show("idle");
+  else if (shown() === "idle") show("stopped");
 }
 
 /** @param {number} ms @returns {Promise<void>} */
@@ -149,10 +186,12 @@ const pause = (ms) => new Promise((done) => setTimeout(done, ms));
 
 addEventListener("click", ({ target }) => target === part("print") && print());
 addEventListener("input", reportUse);
-addEventListener("submit", (event) => {
-  if (event.submitter?.ariaBusy) return event.preventDefault();
-  event.submitter?.setAttribute("aria-busy", "true");
-  setTimeout(() => event.submitter?.removeAttribute("aria-busy"), SILENCE_MS);
+addEventListener("pointerdown", () => shown() && reportUse());
+addEventListener("locking", (event) => {
+  locking = /** @type {CustomEvent<string>} */ (event).detail;
+  part("content").replaceChildren();
+  // A page that is down still answers, and nothing else would lock its desk.
+  if (shown()) lock = locking;
 });
 // Today opens at the present hour. After a check-in, a day returns to where it was.
 const now = /** @type {HTMLElement | null} */ (document.querySelector(".now"));
@@ -177,8 +216,11 @@ if (["/pacientes", "/paciente", "/juntar", "/privacidade/paciente"].includes(loc
 // The back button must not bring the last person's page out of the browser's memory.
 addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
 
+// Only a request that a script makes can tell the page which browser this is.
+if (location.pathname === "/" && navigator.serviceWorker?.controller) refresh().catch(() => {});
+
 expectAnswer();
 for (;;) {
-  await pause(await pulse().then(() => PAUSE_MS, () => RETRY_MS));
+  await pause(await pulse().then(() => PAUSE_MS, confirmSilence));
   clearIfIdle();
 }

@@ -9,6 +9,8 @@ const LOCKED = { what: "A página foi bloqueada ou não permite este envio.", fi
 /** The page's answer: where to go next, or a problem. @typedef {{next?: string, what?: string, fix?: string}} Answer */
 
 let isSending = false;
+/** @type {XMLHttpRequest | undefined} */
+let current;
 
 /** @param {ParentNode} parent @param {string} selector @returns {HTMLElement} */
 const find = (parent, selector) => /** @type {HTMLElement} */ (parent.querySelector(selector));
@@ -26,9 +28,24 @@ function post(address, body, onProgress) {
     request.setRequestHeader("plantao-upload", "1");
     request.upload.addEventListener("progress", ({ loaded, total }) => onProgress(loaded, total));
     request.addEventListener("load", () => done(request.response ?? LOCKED));
-    request.addEventListener("error", () => done(CUT_OFF));
+    for (const type of ["error", "abort"]) request.addEventListener(type, () => done(CUT_OFF));
+    current = request;
     request.send(body);
   });
+}
+
+/**
+ * With the door's worker, a file whose computer has stopped goes to another unit. The question in between waits for that switch.
+ * @param {string} address @param {FormData} body @param {(sent: number, total: number) => void} onProgress
+ * @returns {Promise<Answer>}
+ */
+async function postAnywhere(address, body, onProgress) {
+  let answer = await post(address, body, onProgress);
+  for (let tries = 0; tries < 2 && navigator.serviceWorker?.controller && [CUT_OFF, LOCKED].some((failure) => failure === answer); tries++) {
+    if (!(await fetch("/icon.svg").then(({ ok }) => ok, () => false))) break;
+    answer = await post(address, body, onProgress);
+  }
+  return answer;
 }
 
 /** @param {HTMLFormElement} form @param {string} which @param {number} sent @param {number} total @returns {void} */
@@ -49,7 +66,7 @@ async function send(form) {
     const which = files.length > 1 ? ` ${at + 1} de ${files.length}` : "";
     body.set("arquivo", file);
     showProgress(form, which, 0, file.size || 1);
-    const answer = await post(form.action, body, (sent, total) => showProgress(form, which, sent, total));
+    const answer = await postAnywhere(form.action, body, (sent, total) => showProgress(form, which, sent, total));
     if (!answer.next) {
       const saved = at > 0 ? ` Já guardados: ${at} de ${files.length}.` : "";
       return { what: files.length > 1 ? `${file.name}: ${answer.what}` : answer.what, fix: answer.fix + saved };
@@ -101,5 +118,6 @@ addEventListener("submit", (event) => {
   event.preventDefault();
   if (!isSending) submit(form, event.submitter);
 });
+navigator.serviceWorker?.addEventListener("message", ({ data }) => data.route === "door" && current?.abort());
 const cameraButton = find(document, "[data-camera]");
 if (cameraButton) offerCamera(cameraButton, /** @type {HTMLInputElement} */ (find(document, "[name=arquivo]")));

@@ -1,5 +1,6 @@
 //! The note above every page of a person while the unit does not simply work, and for a while afterwards.
 
+use crate::door::Through;
 use crate::standing::Standing;
 use crate::visit::Visit;
 use crate::when::{self, Zone};
@@ -17,7 +18,7 @@ pub(crate) struct Banner {
     tone: &'static str,
     title: String,
     text: String,
-    /// When provisional work ends, if that is soon.
+    /// When provisional work ends, if that is soon, or that some of it is out of reach.
     warning: String,
     /// Why the day that is shown as today may be wrong.
     date: &'static str,
@@ -28,18 +29,54 @@ pub(crate) struct Banner {
 impl Banner {
     pub(crate) fn of(visit: &Visit) -> Option<Self> {
         let (sight, now_ms) = (&visit.call.sight, when::now_ms());
-        let banner = match (visit.standing(), sight.outbox_of(&visit.unit.id)) {
-            (Standing::Provisional, Some(outbox)) => Some(Self::provisional(outbox, &visit.zone, now_ms)),
-            (Standing::Works, outbox) => {
-                outbox.and_then(|outbox| Self::returned(outbox, visit.unit.pending, &visit.zone, now_ms))
-            }
-            _ => Some(Self::read_only(visit)),
-        };
+        let banner =
+            match (visit.standing(), sight.outbox_of(&visit.unit.id)) {
+                (Standing::Provisional, Some(outbox)) => Some(Self::provisional(outbox, &visit.zone, now_ms)),
+                (Standing::Works, outbox) => visit.call.through().map(Self::at_the_door).or_else(|| {
+                    outbox.and_then(|outbox| Self::returned(outbox, visit.unit.pending, &visit.zone, now_ms))
+                }),
+                _ => Some(Self::read_only(visit)),
+            };
         let banner = if sight.has_internet { banner.map(Self::of_the_network) } else { banner };
         match (banner, sight.date_warning()) {
             (banner, "") => banner,
             (Some(banner), date) => Some(Self { date, ..banner }),
             (None, date) => Some(Self { tone: "warn", title: date.to_owned(), ..Self::default() }),
+        }
+    }
+
+    fn at_the_door(through: &Through) -> Self {
+        let (title, text) = match through {
+            Through { is_replaced: true, .. } => (
+                "O computador desta unidade foi trocado. Pode continuar trabalhando.",
+                "Você está usando outra unidade, pela internet. Para voltar, peça à TI que instale aqui o certificado do computador novo.",
+            ),
+            Through { is_rehearsal: true, .. } => (
+                "Ensaio: você está trabalhando por meio de outra unidade.",
+                "Tudo o que você fizer vale de verdade. Em poucos minutos a página volta sozinha.",
+            ),
+            _ => (
+                "O computador desta unidade parou. Pode continuar trabalhando.",
+                "Você está usando outra unidade, pela internet. Avise a TI. A página volta sozinha quando ele voltar.",
+            ),
+        };
+        let missing = match through.stranded {
+            0 => None,
+            1 => Some("Falta 1 alteração que ficou".to_owned()),
+            count => Some(format!("Faltam {count} alterações que ficaram")),
+        };
+        let warning = missing.map(|missing| {
+            format!(
+                "{missing} só naquele computador. Agenda e prontuários podem estar incompletos, inclusive nas alergias."
+            )
+        });
+        let tone = if warning.is_some() { "warn" } else { "booked" };
+        Self {
+            tone,
+            title: title.to_owned(),
+            text: text.to_owned(),
+            warning: warning.unwrap_or_default(),
+            ..Self::default()
         }
     }
 

@@ -2,9 +2,11 @@
 
 use crate::App;
 use crate::banner::Banner;
+use crate::door::Through;
 use crate::fields::Fields;
 use crate::guard::{authority, is_outside};
 use crate::networks::Peer;
+use crate::options::Options;
 use crate::problem::Problem;
 use crate::sight::Sight;
 use crate::standing::Standing;
@@ -12,8 +14,8 @@ use crate::unit_links;
 use crate::visit::Visit;
 use askama::Template;
 use axum::extract::{FromRequest, Request};
-use axum::http::StatusCode;
 use axum::http::request::Parts;
+use axum::http::{HeaderMap, StatusCode};
 use axum::response::{Html, IntoResponse as _, Response};
 use plantao_client::Error;
 use plantao_client::services::LOCAL;
@@ -106,6 +108,25 @@ impl Call {
         self.app.options.origin_for_others(authority(&self.head.uri, &self.head.headers))
     }
 
+    /// Set if the browser belongs to another unit, and has come through the door.
+    pub(crate) fn through(&self) -> Option<&Through> {
+        self.head.extensions.get()
+    }
+
+    /// The short name of the unit in which the browser stands.
+    pub(crate) fn home(&self) -> &str {
+        self.through().map_or(&self.sight.name, |through| &through.unit)
+    }
+
+    /// Another unit's page, if this person or anybody at all could sign in there. The other units that a stand-in reaches are of
+    /// no use to its visitors.
+    pub(crate) fn other_page(&self, visit: Option<&Visit>) -> Option<&str> {
+        let has_app = visit.is_some_and(|visit| visit.person.has_authenticator);
+        let other =
+            self.sight.other_page.as_ref().filter(|other| (has_app || !other.needs_code) && self.through().is_none());
+        other.map(|other| other.address.as_str())
+    }
+
     pub(crate) fn is_outside(&self) -> bool {
         is_outside(self.peer, &self.head.headers)
     }
@@ -141,12 +162,7 @@ impl Call {
     }
 
     pub(crate) fn cookie(&self, cookie: Cookie) -> &str {
-        let (start, lines) = (self.cookie_start(cookie), self.head.headers.get_all("cookie").into_iter());
-        lines
-            .filter_map(|line| line.to_str().ok())
-            .flat_map(|line| line.split("; "))
-            .find_map(|pair| pair.strip_prefix(&start))
-            .unwrap_or_default()
+        cookie_in(&self.head.headers, &self.app.options, cookie)
     }
 
     pub(crate) fn set_cookie(&self, cookie: Cookie, value: &str) -> (&'static str, String) {
@@ -157,17 +173,30 @@ impl Call {
             // The link is opened from an e-mail or a messenger, where a browser withholds strict cookies.
             Cookie::Key => (self.head.uri.path(), "SameSite=Lax; Max-Age=86400"),
         };
-        ("set-cookie", format!("{}{value}; Path={path}; Secure; HttpOnly; {rest}", self.cookie_start(cookie)))
+        (
+            "set-cookie",
+            format!("{}{value}; Path={path}; Secure; HttpOnly; {rest}", cookie_start(&self.app.options, cookie)),
+        )
     }
+}
 
-    /// Browsers share cookies between the ports of a host.
-    fn cookie_start(&self, cookie: Cookie) -> String {
-        let name = match cookie {
-            Cookie::Desk => "__Host-mesa",
-            Cookie::People => "__Host-pessoas",
-            // `__Host-` allows no path of its own.
-            Cookie::Key => "__Secure-convite",
-        };
-        format!("{name}-{}=", self.app.options.https.port())
-    }
+/// Empty if the request has no such cookie.
+pub(crate) fn cookie_in<'a>(headers: &'a HeaderMap, options: &Options, cookie: Cookie) -> &'a str {
+    let (start, lines) = (cookie_start(options, cookie), headers.get_all("cookie").into_iter());
+    lines
+        .filter_map(|line| line.to_str().ok())
+        .flat_map(|line| line.split("; "))
+        .find_map(|pair| pair.strip_prefix(&start))
+        .unwrap_or_default()
+}
+
+/// Browsers share cookies between the ports of a host.
+pub(crate) fn cookie_start(options: &Options, cookie: Cookie) -> String {
+    let name = match cookie {
+        Cookie::Desk => "__Host-mesa",
+        Cookie::People => "__Host-pessoas",
+        // `__Host-` allows no path of its own.
+        Cookie::Key => "__Secure-convite",
+    };
+    format!("{name}-{}=", options.https.port())
 }

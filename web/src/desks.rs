@@ -1,6 +1,7 @@
 //! Who is at which browser right now. A browser keeps the sessions of several people, and none of them opens a page by itself:
 //! a password turns one into a desk, which lives in this process until it is idle.
 
+use crate::door::PASS_LIFE;
 use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -12,41 +13,99 @@ pub(crate) struct Desk {
     pub(crate) token: String,
     /// The short name that the person chose last.
     pub(crate) unit: String,
-    used: Instant,
+    pub(crate) used: Instant,
+    /// Stands for the browser and the door for which this sign-in has been reported to the node.
+    pub(crate) noted: Option<[u8; 32]>,
 }
 
 pub(crate) struct Desks {
     idle: Duration,
-    by_ticket: Mutex<HashMap<String, Desk>>,
+    all: Mutex<All>,
+}
+
+#[derive(Default)]
+struct All {
+    by_ticket: HashMap<String, Desk>,
+    /// The desks that were locked while a pass for them may still be valid.
+    closed: HashMap<String, Instant>,
 }
 
 impl Desks {
     pub(crate) fn new(idle: Duration) -> Self {
-        Self { idle, by_ticket: Mutex::default() }
+        Self { idle, all: Mutex::default() }
     }
 
     pub(crate) fn open(&self, ticket: String, token: String) {
         let mut all = self.all();
-        let oldest = all.values().map(|desk| desk.used).min().filter(|_| all.len() >= DESKS_MAX);
-        all.retain(|_, desk| desk.token != token && desk.used.elapsed() < self.idle && Some(desk.used) != oldest);
-        all.insert(ticket, Desk { token, unit: String::new(), used: Instant::now() });
+        let others = Vec::from_iter(all.by_ticket.extract_if(|_, desk| desk.token == token));
+        others.into_iter().for_each(|(other, _)| all.remember_closed(other));
+        all.insert(ticket, Desk { token, unit: String::new(), used: Instant::now(), noted: None }, self.idle);
+    }
+
+    /// Takes over a desk that a pass has brought from another page, unless it was locked here.
+    pub(crate) fn adopt(&self, ticket: &str, brought: Desk) {
+        let mut all = self.all();
+        let is_newer = all.by_ticket.get(ticket).is_none_or(|known| known.used < brought.used);
+        if is_newer && !all.closed.contains_key(ticket) {
+            all.insert(ticket.to_owned(), brought, self.idle);
+        }
     }
 
     pub(crate) fn get(&self, ticket: &str) -> Option<Desk> {
-        self.all().get(ticket).filter(|desk| desk.used.elapsed() < self.idle).cloned()
+        self.all().by_ticket.get(ticket).filter(|desk| desk.used.elapsed() < self.idle).cloned()
     }
 
     pub(crate) fn touch(&self, ticket: &str, unit: &str) {
-        if let Some(desk) = self.all().get_mut(ticket) {
+        if let Some(desk) = self.all().by_ticket.get_mut(ticket) {
             (desk.used, desk.unit) = (Instant::now(), unit.to_owned());
         }
     }
 
-    pub(crate) fn close(&self, ticket: &str) -> Option<Desk> {
-        self.all().remove(ticket)
+    pub(crate) fn set_noted(&self, ticket: &str, noted: Option<[u8; 32]>) {
+        if let Some(desk) = self.all().by_ticket.get_mut(ticket) {
+            desk.noted = noted;
+        }
     }
 
-    fn all(&self) -> MutexGuard<'_, HashMap<String, Desk>> {
-        self.by_ticket.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(crate) fn close(&self, ticket: &str) -> Option<Desk> {
+        let mut all = self.all();
+        let (ticket, desk) = all.by_ticket.remove_entry(ticket)?;
+        all.remember_closed(ticket);
+        Some(desk)
+    }
+
+    fn all(&self) -> MutexGuard<'_, All> {
+        self.all.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl All {
+    fn insert(&mut self, ticket: String, desk: Desk, idle: Duration) {
+        let is_full = self.by_ticket.len() >= DESKS_MAX;
+        let oldest = self.by_ticket.values().map(|desk| desk.used).min().filter(|_| is_full);
+        self.by_ticket.retain(|_, desk| desk.used.elapsed() < idle && Some(desk.used) != oldest);
+        self.by_ticket.insert(ticket, desk);
+    }
+
+    /// Each entry has cost a password, and the limit on those bounds this list.
+    fn remember_closed(&mut self, ticket: String) {
+        self.closed.retain(|_, at| at.elapsed() < 2 * PASS_LIFE);
+        self.closed.insert(ticket, Instant::now());
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_pass_that_was_on_its_way_does_not_undo_a_lock() {
+        let [here, there] = [(); 2].map(|()| Desks::new(Duration::from_secs(60)));
+        there.open("ticket".to_owned(), "token".to_owned());
+        here.adopt("ticket", there.get("ticket").unwrap());
+        assert_eq!(here.close("ticket").unwrap().token, "token");
+        here.adopt("ticket", there.get("ticket").unwrap());
+        assert!(here.get("ticket").is_none());
     }
 }

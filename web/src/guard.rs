@@ -3,11 +3,12 @@
 use crate::App;
 use crate::call::Call;
 use crate::networks::{Peer, Side, subscriber};
+use crate::options::Options;
 use crate::problem::Problem;
 use axum::Router;
-use axum::extract::Request;
-use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri};
-use axum::middleware::{Next, from_fn};
+use axum::extract::{Request, State};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri};
+use axum::middleware::{Next, from_fn, from_fn_with_state};
 use axum::response::{IntoResponse as _, Redirect, Response};
 use std::collections::HashMap;
 use std::net::IpAddr;
@@ -28,6 +29,11 @@ const HEADERS: [(&str, &str); 5] = [
     ("cross-origin-resource-policy", "same-origin"),
 ];
 
+/// With this header in a request, a redirect comes as status 204 and the header `plantao-location`. A script cannot read a real one.
+pub(crate) const REDIRECT_AS_HEADER: &str = "plantao-redirect";
+/// As long as a browser stays known at the door.
+const KNOWN_SECONDS: u32 = 30 * 86_400;
+
 /// A proxy that the operator has not named may still reveal itself by a header.
 pub(crate) fn is_outside(peer: Peer, headers: &HeaderMap) -> bool {
     peer.side != Side::Inside
@@ -40,8 +46,40 @@ pub(crate) fn plain(pages: Router<Arc<App>>, app: &Arc<App>) -> Router {
         Some(peer) => refuse_outside(peer).into_response(),
         None => Problem::denied().into_response(),
     };
-    let to_https = async |call: Call| Redirect::to(&format!("{}/entrar", call.origin()));
-    pages.fallback(to_https).layer(from_fn(only_inside)).layer(from_fn(protect)).with_state(Arc::clone(app))
+    let to_https = async |call: Call| {
+        // Another unit's page links to its own agenda here.
+        let agenda = call.head.uri.path_and_query().filter(|asked| asked.path() == "/agenda");
+        Redirect::to(&format!("{}{}", call.origin(), agenda.map_or("/entrar", |asked| asked.as_str())))
+    };
+    pages
+        .fallback(to_https)
+        .layer(from_fn_with_state(Arc::clone(app), move_bookmark))
+        .layer(from_fn(only_inside))
+        .layer(from_fn(protect))
+        .with_state(Arc::clone(app))
+}
+
+/// No worker runs at a plain address. So a browser that has one learns for 30 days that its old bookmark leads to HTTPS.
+async fn move_bookmark(State(app): State<Arc<App>>, request: Request, next: Next) -> Response {
+    let (headers, mark) = (request.headers(), known_browser_mark(&app.options));
+    let is_known =
+        headers.get_all("cookie").iter().filter_map(|line| line.to_str().ok()).any(|line| line.contains(&mark));
+    if request.uri().path() != "/" || !is_known || app.door.is_open() != Some(true) {
+        return next.run(request).await;
+    }
+    let secure = app.options.origin(authority(request.uri(), headers));
+    ([("cache-control", format!("private, max-age={KNOWN_SECONDS}"))], Redirect::permanent(&format!("{secure}/")))
+        .into_response()
+}
+
+/// It grants nothing, so it may travel without TLS.
+pub(crate) fn known_browser_cookie(options: &Options) -> Option<(HeaderName, HeaderValue)> {
+    let line = format!("{}; Path=/; HttpOnly; SameSite=Lax; Max-Age={KNOWN_SECONDS}", known_browser_mark(options));
+    Some((axum::http::header::SET_COOKIE, line.try_into().ok()?))
+}
+
+fn known_browser_mark(options: &Options) -> String {
+    format!("porta-{}=1", options.https.port())
 }
 
 pub(crate) fn secure(pages: Router<Arc<App>>, app: &Arc<App>) -> Router {
@@ -50,6 +88,7 @@ pub(crate) fn secure(pages: Router<Arc<App>>, app: &Arc<App>) -> Router {
 
 async fn protect(request: Request, next: Next) -> Response {
     let own = format!("https://{}", authority(request.uri(), request.headers()));
+    let is_scripted = request.headers().contains_key(REDIRECT_AS_HEADER);
     let mut response =
         if request.method().is_safe() || request.headers().get("origin").is_some_and(|origin| origin == &own) {
             next.run(request).await
@@ -62,7 +101,12 @@ async fn protect(request: Request, next: Next) -> Response {
             .into_response()
         };
     for (name, value) in HEADERS {
-        response.headers_mut().insert(name, HeaderValue::from_static(value));
+        // The worker's script and the redirect of a bookmark have their own.
+        response.headers_mut().entry(name).or_insert(HeaderValue::from_static(value));
+    }
+    if is_scripted && let Some(location) = response.headers_mut().remove("location") {
+        response.headers_mut().insert("plantao-location", location);
+        *response.status_mut() = StatusCode::NO_CONTENT;
     }
     response
 }

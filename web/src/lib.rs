@@ -5,12 +5,14 @@
 //! browser ─► transport ─► guard ─► Call ─► Visit (a person) ─► pages ─► client ─► node
 //!                                           ▲ desks: who is unlocked      ▲ monitor: which node, and can it work?
 //! restic  ─► transport ─► restic ─► client ─► the own node, which checks the computer's account
+//! another unit's browser ─► the door ─► the own node ─► transport ─► door, which unwraps the request ─► guard
 //! ```
 
 mod banner;
 mod call;
 mod copy_tasks;
 mod desks;
+mod door;
 mod fields;
 mod guard;
 mod handover_tasks;
@@ -51,6 +53,7 @@ struct App {
     options: options::Options,
     sight: watch::Receiver<sight::Sight>,
     desks: desks::Desks,
+    door: door::Door,
     attempts: guard::Attempts,
     agendas: Semaphore,
     exports: Arc<Semaphore>,
@@ -89,6 +92,7 @@ async fn serve(options: options::Options) -> anyhow::Result<()> {
     log(format_args!("ready http={} https={}", options.http, options.https));
     let app = Arc::new(App {
         desks: desks::Desks::new(options.idle()),
+        door: door::Door::default(),
         attempts: guard::Attempts::default(),
         agendas: Semaphore::new(AGENDAS_AT_ONCE),
         exports: Arc::new(Semaphore::new(EXPORTS_AT_ONCE)),
@@ -105,15 +109,16 @@ async fn serve(options: options::Options) -> anyhow::Result<()> {
         sight,
         options,
     });
-    let secure_routes = guard::secure(pages::all(), &app).merge(restic::routes(&app));
+    let secure_routes = door::local::routes(&app).merge(restic::routes(&app));
     let mut terminate = signal(SignalKind::terminate())?;
     tokio::select! {
         () = other_page::follow(monitor.sight(), &app.options) => {}
         () = monitor.run() => {}
         () = app.imports.sweep() => {}
         () = restic::offer(&app) => {}
-        () = transport::serve(plain, None, &app.options.networks, guard::plain(pages::public(), &app)) => {}
-        () = transport::serve(secure, Some(certificate), &app.options.networks, secure_routes) => {}
+        () = door::follow(&app) => {}
+        () = transport::serve(&plain, None, &app.options.networks, guard::plain(pages::public(), &app)) => {}
+        () = transport::serve(&secure, Some(certificate), &app.options.networks, secure_routes) => {}
         _ = terminate.recv() => {}
     }
     app.imports.discard_all();

@@ -3,7 +3,7 @@
 
 use crate::options::Options;
 use crate::saved_time::SavedTime;
-use crate::sight::{Sight, waiting_in};
+use crate::sight::{OtherPage, Sight, waiting_in};
 use crate::standing::Standing;
 use crate::when::{self, FLOOR};
 use anyhow::{Context as _, ensure};
@@ -71,7 +71,8 @@ impl Monitor {
             data_ms: 0,
             name: String::new(),
             contact: String::new(),
-            other_page: options.other_page.clone(),
+            other_page: (options.other_page.as_ref())
+                .map(|named| OtherPage { address: named.trim_end_matches('/').to_owned(), needs_code: false }),
             other_units: Vec::new(),
             disk: BackupDisk::Unspecified,
             outbox: None,

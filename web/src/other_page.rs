@@ -1,13 +1,14 @@
 //! Finds the page of another unit to which staff can turn when this one fails.
 //!
 //! Behind NAT, the address at which nodes call a unit often leads to no page. This computer shares its network with the
-//! staff, so the page offers only an address to which it has connected itself.
+//! staff, so the page offers only an address to which it has connected itself, and asks whether it counts as inside there.
 
 use crate::options::Options;
-use crate::sight::Sight;
+use crate::sight::{OtherPage, Sight};
 use plantao_client::config::Ports;
 use plantao_proto::public::v1::GetConditionRequest;
 use std::time::Duration;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
@@ -32,14 +33,17 @@ pub(crate) async fn follow(sight: watch::Sender<Sight>, options: &Options) {
     }
 }
 
-async fn find(sight: &Sight, options: &Options) -> Option<String> {
+/// A page at which everybody can sign in, or else the first that answers.
+async fn find(sight: &Sight, options: &Options) -> Option<OtherPage> {
+    let mut first = None;
     for unit in &sight.other_units {
         let announced = announced_address(sight, unit).await;
-        if let Some(link) = reachable_page(unit, announced, options).await {
-            return Some(link);
+        match reachable_page(unit, announced, options).await {
+            Some(page) if !page.needs_code => return Some(page),
+            page => first = first.or(page),
         }
     }
-    None
+    first
 }
 
 /// The HTTPS address that the unit's own staff use.
@@ -49,18 +53,38 @@ async fn announced_address(sight: &Sight, unit: &Ports) -> Option<String> {
     Some(answer.page_address).filter(|address| !address.is_empty())
 }
 
-async fn reachable_page(unit: &Ports, announced: Option<String>, options: &Options) -> Option<String> {
-    // The status page is the better one where both are on one host, because it needs no trusted certificate.
-    let elsewhere = announced.filter(|address| *address != unit.https()).map(|address| ("https", address));
-    for (scheme, address) in elsewhere.into_iter().chain([("http", unit.http())]) {
-        // Two units often use the same private address.
-        if !options.is_own(&address)
-            && matches!(timeout(ANSWER_TIME_MAX, TcpStream::connect(&address)).await, Ok(Ok(_)))
-        {
-            return Some(format!("{scheme}://{address}"));
-        }
+async fn reachable_page(unit: &Ports, announced: Option<String>, options: &Options) -> Option<OtherPage> {
+    // Two units often use the same private address.
+    let answers = async |address: &str| {
+        !options.is_own(address) && matches!(timeout(ANSWER_TIME_MAX, TcpStream::connect(address)).await, Ok(Ok(_)))
+    };
+    let page = |scheme: &str, address: &str, needs_code| {
+        Some(OtherPage { address: format!("{scheme}://{address}"), needs_code })
+    };
+    let elsewhere = announced.filter(|address| *address != unit.https());
+    if let Some(address) = elsewhere.as_deref()
+        && answers(address).await
+    {
+        let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
+        let status = Ports { host: host.trim_matches(['[', ']']).to_owned(), first: unit.first }.http();
+        return page("https", address, !counts_us_as_inside(&status).await);
     }
-    None
+    // The status page is the better one where both are on one host, because it needs no trusted certificate.
+    if !options.is_own(&unit.http()) && counts_us_as_inside(&unit.http()).await {
+        return page("http", &unit.http(), false);
+    }
+    if answers(&unit.https()).await { page("https", &unit.https(), true) } else { None }
+}
+
+/// A status page opens only inside the clinic, and this computer leaves its network as the staff's do.
+async fn counts_us_as_inside(status_page: &str) -> bool {
+    const OK: &[u8; 12] = b"HTTP/1.1 200";
+    let asking = async {
+        let (mut stream, mut start) = (TcpStream::connect(status_page).await?, [0; OK.len()]);
+        stream.write_all(format!("HEAD /icon.svg HTTP/1.1\r\nHost: {status_page}\r\n\r\n").as_bytes()).await?;
+        stream.read_exact(&mut start).await.map(|_| start == *OK)
+    };
+    matches!(timeout(ANSWER_TIME_MAX, asking).await, Ok(Ok(true)))
 }
 
 #[cfg(test)]
@@ -68,7 +92,7 @@ async fn reachable_page(unit: &Ports, announced: Option<String>, options: &Optio
 mod tests {
     use super::*;
     use clap::Parser as _;
-    use tokio::net::TcpSocket;
+    use tokio::net::{TcpListener, TcpSocket};
 
     /// A port of this test that refuses connections until it listens.
     fn reserve() -> (TcpSocket, std::net::SocketAddr) {
@@ -78,18 +102,30 @@ mod tests {
         (socket, address)
     }
 
+    async fn answer(listener: TcpListener, status: watch::Receiver<u16>) {
+        while let Ok((mut stream, _)) = listener.accept().await {
+            let line = format!("HTTP/1.1 {} x\r\n\r\n", *status.borrow());
+            let _ = (stream.read(&mut [0; 200]).await, stream.write_all(line.as_bytes()).await);
+        }
+    }
+
     #[tokio::test]
-    async fn only_a_page_that_answers_and_is_not_this_one_is_offered() {
+    async fn only_a_page_that_answers_and_is_not_this_one_is_offered_and_to_all_only_if_we_are_inside_there() {
         let [(status, status_at), (named, named_at), (own, own_at)] = [(); 3].map(|()| reserve());
         let options = Options::parse_from(["plantao-web", "--host=127.0.0.1", &format!("--https={own_at}")]);
         let unit = Ports { host: "127.0.0.1".to_owned(), first: status_at.port() - 80 };
-        let offered =
-            async |announced: std::net::SocketAddr| reachable_page(&unit, Some(announced.to_string()), &options).await;
+        let offered = async |announced: std::net::SocketAddr| {
+            let page = reachable_page(&unit, Some(announced.to_string()), &options).await;
+            page.map(|page| (page.address, page.needs_code))
+        };
         let _own = own.listen(8).unwrap();
         assert_eq!((offered(named_at).await, offered(own_at).await), (None, None));
-        let _status = status.listen(8).unwrap();
-        assert_eq!(offered(named_at).await, Some(format!("http://{status_at}")));
+        let code = watch::Sender::new(200);
+        tokio::spawn(answer(status.listen(8).unwrap(), code.subscribe()));
+        assert_eq!(offered(named_at).await, Some((format!("http://{status_at}"), false)));
         let _named = named.listen(8).unwrap();
-        assert_eq!(offered(named_at).await, Some(format!("https://{named_at}")));
+        assert_eq!(offered(named_at).await, Some((format!("https://{named_at}"), false)));
+        code.send_replace(403);
+        assert_eq!(offered(named_at).await, Some((format!("https://{named_at}"), true)));
     }
 }

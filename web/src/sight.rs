@@ -15,7 +15,7 @@ pub(crate) struct Sight {
     pub(crate) data_ms: i64,
     pub(crate) name: String,
     pub(crate) contact: String,
-    pub(crate) other_page: Option<String>,
+    pub(crate) other_page: Option<OtherPage>,
     pub(crate) other_units: Vec<Ports>,
     /// At the computer of this unit, whichever node answers the pages.
     pub(crate) disk: BackupDisk,
@@ -36,6 +36,15 @@ pub(crate) struct Sight {
     pub(crate) best: usize,
     /// Counts changes for each unit; the empty id counts those that concern all.
     pub(crate) changes: BTreeMap<Vec<u8>, u64>,
+}
+
+/// The page of another unit, as this computer reaches it.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct OtherPage {
+    /// With its scheme, and without a path.
+    pub(crate) address: String,
+    /// This unit counts as outside there, so only a person with an authenticator gets in.
+    pub(crate) needs_code: bool,
 }
 
 impl Sight {

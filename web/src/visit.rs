@@ -93,7 +93,7 @@ impl Visit {
         units.sort_by_cached_key(|unit| (unit.retired_ms != 0, unit.name.clone()));
         // A retired unit opens only where the address names it.
         let is_in_use = |slug: &&str| units.iter().any(|unit| unit.slug == **slug && unit.retired_ms == 0);
-        let usual = [desk.unit.as_str(), call.sight.name.as_str()].into_iter().find(is_in_use);
+        let usual = [desk.unit.as_str(), call.home()].into_iter().find(is_in_use);
         let wishes = [call.fields.get("unidade"), usual.unwrap_or_default()];
         let unit = wishes
             .iter()

@@ -163,7 +163,10 @@ impl Finding {
             (Some(told), Lang::En) => told.clone(),
             (Some(told), Lang::PtBr) => text::of_node(&self.id, &self.case, &self.values)
                 .map_or_else(|| told.clone(), |(seen, help)| (seen, help.to_owned())),
-            (None, _) => own().unwrap_or_default(),
+            (None, _) => own().unwrap_or_else(|| {
+                let (seen, help) = plantao_text::door::lack(lang, &self.case);
+                (seen.to_owned(), help.to_owned())
+            }),
         }
     }
 
@@ -229,6 +232,9 @@ fn advice(findings: &[Finding], lang: Lang) -> Vec<See> {
 fn report(gathered: &Gathered, findings: &[Finding], all: bool, lang: Lang) -> Report {
     let mut report = view(findings, all, lang);
     add_pairs(&mut report, &pairs(gathered), all, lang);
+    if let Some(door) = own::door(gathered).filter(|door| !door.open) {
+        report.table.footer.extend(super::door::staff_lines(door, lang));
+    }
     report
 }
 

@@ -13,6 +13,7 @@ pub(crate) mod copies;
 pub(crate) mod digest;
 pub(crate) mod directory;
 pub(crate) mod doctor;
+pub(crate) mod door;
 pub(crate) mod drill;
 pub(crate) mod endpoint;
 pub(crate) mod erasure;

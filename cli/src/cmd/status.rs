@@ -28,7 +28,7 @@ use crate::when;
 use ask::FRESH_MS;
 use clap::Args;
 use plantao_client::config::Ports;
-use plantao_proto::admin::v1::{GetStatusResponse, ImageCopies, LeadPolicy, Link, Member, NodeCopies, NodeRole};
+use plantao_proto::admin::v1::{Door, GetStatusResponse, ImageCopies, LeadPolicy, Link, Member, NodeCopies, NodeRole};
 use plantao_text::see::See;
 use plantao_text::{CopiesOfNode, CutLink, LeadSay, Say};
 use std::collections::BTreeMap;
@@ -137,6 +137,8 @@ pub(crate) struct Status {
     copies: BTreeMap<u64, NodeCopies>,
     /// What automation does about the lead.
     lead: LeadPolicy,
+    /// `None` from a node of an earlier version.
+    pub(crate) door: Option<Door>,
     /// Endpoints of nobody that the membership names, with why they are silent.
     strangers: Vec<(String, String)>,
     voters: usize,
@@ -257,6 +259,7 @@ impl Status {
             links: links(&answers),
             images: source.images.clone(),
             lead: source.lead.clone().unwrap_or_default(),
+            door: source.door.clone(),
             copies: copies(&answers),
             strangers: silent,
             source: Source {

@@ -74,6 +74,15 @@ pub(super) static EXAMPLES: &[Examples] = &[
         "plantao history --since 2026-11-01T00:00-03:00 -o json",
         &[Done, Failed, Usage, NoLeader, Connect],
     ),
+    of("door", "plantao door show", "plantao door open porta.clinica.example", POLICY),
+    of(
+        "door open",
+        "plantao door open porta.clinica.example --programs",
+        "plantao door open porta.clinica.example --certificate fullchain.pem --certificate-key privkey.pem",
+        &[Done, Failed, Usage, NoLeader, Partial, Refused, Denied, Connect, Interrupted],
+    ),
+    of("door close", "plantao door close", "plantao door close -o json", POLICY),
+    of("door show", "plantao door show", "plantao door show -o json", MEMBERS),
     of("notice", "plantao notice show", "plantao notice test", POLICY),
     of(
         "notice retire-page",

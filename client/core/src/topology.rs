@@ -85,6 +85,12 @@ impl Topology {
         self.linked.keys().copied().filter_map(hub).collect()
     }
 
+    /// Whether a majority would still work after this node had failed.
+    #[must_use]
+    pub fn survives(&self, node: u64) -> bool {
+        self.survives_any(0, &mut vec![node])
+    }
+
     /// The same network after these members have been removed.
     #[must_use]
     pub fn without(mut self, removed: &[u64]) -> Self {

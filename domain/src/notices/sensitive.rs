@@ -1,5 +1,5 @@
 //! Changes that the clinic must hear of: those with which an operator could take over a manager's login or hide that, and
-//! the steps of a key rotation and of an erasure, and who gets or ends a computer's backups.
+//! the steps of a key rotation and of an erasure, who gets or ends a computer's backups, and the use of the door.
 //!
 //! The entry that makes such a change also queues its announcement, so no later command can get in between.
 
@@ -93,6 +93,15 @@ pub enum Sensitive {
     /// An operator lets restic delete a computer's backups.
     #[n(17)]
     PruningAllowed,
+    /// An operator opened the door, or gave it another name or port.
+    #[n(18)]
+    DoorOpened,
+    /// An operator closed it.
+    #[n(19)]
+    DoorClosed,
+    /// The first browser of a unit came through it in an outage.
+    #[n(20)]
+    DoorUsed,
 }
 
 /// As [`announce`], after the changes of `rows`.

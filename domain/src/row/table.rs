@@ -152,6 +152,10 @@ macro_rules! with_table {
             PENDING_STEP = 0xd3: (rows::StepRow, 5, KeptSealed);
             SERVED_UNIT = 0xd4: (UnitId, 5, Untouched);
 
+            // The door
+            DOOR = 0xd8: (door::Door, 6, Untouched);
+            BROWSER = 0xd9: (door::Browser, 6, Untouched);
+
             // Network time that is ahead
             TIME_OF_DAY = 0xdf: (time_of_day::TimeOfDayRow, 6, Untouched);
 

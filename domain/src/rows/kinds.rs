@@ -7,7 +7,9 @@ use crate::level::{LEVEL_FIRST, LEVEL_NEWEST};
 use crate::members::{cluster, layout};
 use crate::row::with_table;
 use crate::time::ClusterTime;
-use crate::{agenda, audit, computers, lead, notices, oversight, privacy, purge, rotation, rows, time_of_day, upgrade};
+use crate::{
+    agenda, audit, computers, door, lead, notices, oversight, privacy, purge, rotation, rows, time_of_day, upgrade,
+};
 use minicbor::bytes::ByteVec;
 use minicbor::{Decode, Encode};
 use std::fmt;

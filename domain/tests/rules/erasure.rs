@@ -151,7 +151,7 @@ fn booking(n: u8, whom: u8, hour: i64) -> Command {
     book(n, whom, slot(1, 1, 1, hours(hour, hour + 1)), Overlap::Refuse)
 }
 
-fn remove_node(node: u64) -> Command {
+pub(crate) fn remove_node(node: u64) -> Command {
     let changes = vec![MemberChange { node: NodeId(node), to: Standing::Removed }];
     Command::ChangeMembers { changes, version: 0, reason: "roubado".into(), allow_fewer_voters: true }
 }

@@ -16,6 +16,7 @@ mod cluster;
 mod computers;
 mod desk;
 mod documents;
+mod door;
 mod erasure;
 mod held;
 mod history;

@@ -118,6 +118,7 @@ pub(crate) fn stories() -> Vec<(World, Vec<Command>)> {
     stories.push((World::begun_at(6), crate::held::samples()));
     stories.push((World::begun_at(6), crate::origins::samples()));
     stories.push((World::begun_at(6), crate::computers::complete::samples()));
+    stories.push((World::begun_at(6), crate::door::samples()));
     stories
 }
 

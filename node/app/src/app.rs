@@ -33,7 +33,7 @@ use plantao_node_data::proof::OwnEvidence;
 use plantao_node_data::requests::outbox::Outbox;
 use plantao_node_data::requests::{Parts as RequestParts, Requests, node_actor};
 use plantao_node_raft::consensus::{Consensus, Stopped, take_leave};
-use plantao_node_raft::transport::{Acceptor, AcceptorOptions, Inlets, Plane, PlaneLayer, TlsReloader, Tunnels};
+use plantao_node_raft::transport::{Acceptor, AcceptorOptions, Inlet, Inlets, Plane, PlaneLayer, TlsReloader, Tunnels};
 use plantao_node_services::api::Serving;
 use plantao_node_services::join::Invitations;
 use plantao_node_services::lead::ForcedElection;
@@ -61,6 +61,7 @@ use listeners::{Listener, Listeners};
 use opening::superseded;
 pub use opening::{Core, certificates, log_identity, owner, passphrase_cost, slot_secret, storage_key};
 pub use platform::{Platform, Storage, Store};
+use services::Doorway;
 
 /// How long open requests may take once the node stops.
 const DRAIN_TIME_MAX: Duration = Duration::from_secs(5);
@@ -136,8 +137,10 @@ impl App {
         let invitations = Invitations::new(Arc::clone(&tls)).calling(network.clone(), peer.inlet());
         let tunnels =
             Tunnels::new(tls.client().with_network(network.clone()), u64::from_be_bytes(random(&*platform.entropy)));
+        let (page, visitors) = Inlet::new();
         let (inlets, layer) =
-            (inlets(&public, &admin, &peer), PlaneLayer::new(Plane::Peer, tls.server(), clock.clone()));
+            (inlets(&public, &admin, &peer, page), PlaneLayer::new(Plane::Peer, tls.server(), clock.clone()));
+        let doorway = Doorway { visitors, takes_programs: inlets.public.is_some() };
         tasks.once(Task::Tunnels, tunnels.clone().serve(peer.tunnel_calls(), layer, inlets));
         let listener = |acceptor, plane, counts| {
             Listener::new(acceptor, PlaneLayer::new(plane, tls.server(), clock.clone()), counts)
@@ -251,7 +254,7 @@ impl App {
             forced: ForcedElection::default(),
             orders,
         };
-        app.serve(config, health, survivors, invitations, started)?;
+        app.serve(config, health, survivors, invitations, doorway, started)?;
         drop(early);
         app.start_tasks(config, started)?;
         info!(
@@ -373,10 +376,10 @@ async fn bind(
 }
 
 /// A tunnel must not open a port that the operator has kept to this computer.
-fn inlets(public: &Acceptor, admin: &Acceptor, peer: &Acceptor) -> Inlets {
+fn inlets(public: &Acceptor, admin: &Acceptor, peer: &Acceptor, page: Inlet) -> Inlets {
     let is_local = |port: &Acceptor| port.local_addr().ip().is_loopback();
     let inlet = |port: &Acceptor| (!is_local(port) || is_local(peer)).then(|| port.inlet());
-    Inlets { public: inlet(public), admin: inlet(admin), peer: peer.inlet() }
+    Inlets { public: inlet(public), admin: inlet(admin), peer: peer.inlet(), page: Some(page) }
 }
 
 /// Images never stop the agenda: a directory that cannot be used costs this node its copies, and nothing else.

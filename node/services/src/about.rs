@@ -1,5 +1,6 @@
 //! What the running node is: its identity, its start, and the parts whose state several services report.
 
+use crate::door::Door;
 use crate::pages::Pages;
 use crate::tasks::TaskReport;
 use plantao_node_data::archive::Archiver;
@@ -21,4 +22,5 @@ pub struct About {
     pub tasks: TaskReport,
     pub archiver: Archiver,
     pub pages: Pages,
+    pub door: Door,
 }

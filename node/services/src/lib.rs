@@ -1,7 +1,7 @@
 //! The gRPC services for programs (`api`) and operators (`admin`), and the background work of running a network.
 //!
 //! ```text
-//! admin ─► health, join ─► api ─► outages, protection ─► backups, plugged_disk, about ─► pages, tasks ◄─ telemetry
+//! admin ─► health, join ─► api ─► outages, protection ─► backups, plugged_disk, about ─► door ─► pages, tasks ◄─ telemetry
 //!       └► notices, keys, privacy, oversight, lead, leases, members, survivor, upgrade
 //! ```
 //! No service knows the whole configuration or starts another one. `plantao-node-app` does that.
@@ -13,6 +13,7 @@ pub mod api;
 mod backups;
 pub mod compact;
 mod computers;
+pub mod door;
 pub mod health;
 pub mod join;
 pub mod keys;

@@ -36,7 +36,7 @@ pub(crate) fn play_on(mut site: Site, scene: &str, more: serde_json::Value) {
     world.as_object_mut().unwrap().extend(serde_json::from_value::<serde_json::Map<_, _>>(more).unwrap());
     std::fs::write(site.path(OFFICE).join("world.json"), world.to_string()).unwrap();
     let script = plantao_tidy::root().join("tests/browser").join(scene);
-    let mut playing = site.spawn(OFFICE, &format!("timeout 600 node '{}'", script.display()));
+    let mut playing = site.spawn(OFFICE, &format!("timeout 1800 node '{}'", script.display()));
     playing.wait();
     println!("{}", playing.succeed());
 }
@@ -68,6 +68,12 @@ fn a_chart_hides_nothing_and_loses_no_typed_text() {
 #[ignore = "tier long"]
 fn each_change_of_the_agenda_is_confirmed_and_can_be_undone() {
     play_without_provisional_work("agenda.js");
+}
+
+#[test]
+#[ignore = "tier long"]
+fn without_a_door_a_dead_page_keeps_the_note_and_the_day() {
+    play("dead_page.js", BROWSER);
 }
 
 #[test]

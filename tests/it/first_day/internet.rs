@@ -7,6 +7,8 @@
 //! ```
 
 use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
 use std::process::{Child, Command};
 use std::time::Duration;
 
@@ -18,6 +20,9 @@ pub(crate) const IPV6: &str = "2001:db8::";
 
 /// The same for a machine in the clinic's VPN, as the manual numbers them.
 pub(crate) const VPN: &str = "10.0.0.";
+
+/// Where `ip netns exec` looks for the files of a namespace.
+const SETTINGS: &str = "/etc/netns";
 
 pub(crate) struct Internet {
     prefix: String,
@@ -82,6 +87,13 @@ impl Internet {
         self.shell(receiver, &format!("nft 'table inet cut {{ chain arriving {{ {chain} }}; }}'"));
     }
 
+    /// The machine hears and says nothing any more, and closes no connection.
+    pub(crate) fn unplug(&self, machine: &str) {
+        let chains = "chain arriving { type filter hook input priority 0; iifname != lo drop; };
+                      chain leaving { type filter hook output priority 0; oifname != lo drop; };";
+        self.shell(machine, &format!("nft 'table inet cut {{ {chains} }}'"));
+    }
+
     pub(crate) fn mend(&self, receiver: &str) {
         self.shell(receiver, "nft delete table inet cut");
     }
@@ -122,6 +134,35 @@ impl Internet {
             ),
         );
         self.addresses.insert(machine.to_owned(), address.to_owned());
+    }
+
+    /// A second computer behind the router of `unit`. It stays on the internet when the unit's machine is unplugged.
+    pub(crate) fn beside(&mut self, machine: &str, unit: &str, address: &str) {
+        self.add(machine);
+        let inside = self.namespace(machine);
+        self.shell(
+            &format!("{unit}-router"),
+            &format!(
+                "ip link add desk type veth peer name eth0 netns {inside}; ip address add 192.168.0.1/32 dev desk; ip link set desk up
+                 ip route add {address}/32 dev desk; echo 1 >/proc/sys/net/ipv4/conf/lan/proxy_arp
+                 ip -n {inside} address add {address}/32 dev eth0; ip -n {inside} link set eth0 gso_max_segs 1 up
+                 ip -n {inside} route add default via 192.168.0.1 dev eth0 onlink"
+            ),
+        );
+        self.addresses.insert(machine.to_owned(), address.to_owned());
+    }
+
+    /// Lets these machines behind NAT use the web: their routers drop large packets, which only our own connections avoid.
+    pub(crate) fn narrow(&self, machines: &[&str]) {
+        machines.iter().for_each(|machine| drop(self.shell(machine, "ip link set eth0 mtu 1400")));
+    }
+
+    /// All machines so far ask this name server. `ip netns exec` shows them the file.
+    pub(crate) fn use_name_server(&self, address: &str) {
+        for folder in self.namespaces.iter().map(|namespace| Path::new(SETTINGS).join(namespace)) {
+            fs::create_dir_all(&folder).unwrap();
+            fs::write(folder.join("resolv.conf"), format!("nameserver {address}\n")).unwrap();
+        }
     }
 
     /// The provider gives the router of `machine` another address, and all its connections are lost.
@@ -203,6 +244,7 @@ impl Drop for Internet {
         }
         for namespace in &self.namespaces {
             let _ = Command::new("ip").args(["netns", "delete", namespace]).status();
+            let _ = fs::remove_dir_all(Path::new(SETTINGS).join(namespace));
         }
     }
 }

@@ -2,6 +2,7 @@
 
 mod bad_days;
 mod cut_off;
+mod door;
 mod half_cut;
 mod internet;
 mod moving_in;

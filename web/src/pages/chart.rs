@@ -40,6 +40,8 @@ const VISITS: Wanted = Wanted { coming: 4, past: 0, has_cancelled: false };
 const RECORD_EXISTS: u32 = 1202;
 /// The clocks of a browser's user and of this computer may differ by this much.
 const AHEAD_MS_MAX: i64 = 5 * 60_000;
+/// Longer than the worker keeps trying.
+const SENT_MS_MAX: u64 = 60_000;
 
 #[derive(Template)]
 #[template(path = "chart.html")]
@@ -226,7 +228,12 @@ async fn add_note(visit: &Visit) -> Result<String, Problem> {
 fn authored_ms(visit: &Visit) -> Result<i64, Problem> {
     let (fields, now) = (&visit.call.fields, when::now_ms());
     if !fields.has("data") && !fields.has("horario") {
-        return Ok(now);
+        // The worker may send a note to two units. With the time of the click, both store the same one.
+        return Ok(fields
+            .parsed::<i64>("enviado")
+            .ok()
+            .filter(|sent| sent.abs_diff(now) <= SENT_MS_MAX)
+            .unwrap_or(now));
     }
     let day = if fields.has("data") { fields.parsed("data")? } else { visit.zone.today() };
     if !fields.has("horario") {

@@ -46,6 +46,8 @@ mod unit;
 mod viewer;
 pub(crate) mod words;
 
+pub(crate) use sign_in::remember_session;
+
 use crate::App;
 use axum::Router;
 use axum::routing::{MethodRouter, get, post};
@@ -60,6 +62,7 @@ pub(crate) fn public() -> Router<Arc<App>> {
         .route("/style.css", asset("text/css; charset=utf-8", include_str!("../../assets/style.css")))
         .route("/agenda.css", asset("text/css; charset=utf-8", include_str!("../../assets/agenda.css")))
         .route("/live.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/live.js")))
+        .route("/silence.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/silence.js")))
         .route("/patient.css", asset("text/css; charset=utf-8", include_str!("../../assets/patient.css")))
         .route("/drafts.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/drafts.js")))
         .route("/certificado", get(trust::show))

@@ -100,6 +100,13 @@ async fn open_desk(call: &Call) -> Answer {
     Ok((AppendHeaders(cookies), Redirect::to(back.unwrap_or("/inicio"))).into_response())
 }
 
+/// The cookie with which this browser knows the session too, in front of the others.
+pub(crate) fn remember_session(call: &Call, token: &str) -> (&'static str, String) {
+    let person = |token: &str| token.split('.').next().map(str::to_owned);
+    let others = tokens(call).filter(|other| person(other) != person(token));
+    call.set_cookie(Cookie::People, &Vec::from_iter([token].into_iter().chain(others).take(PEOPLE_MAX)).join("|"))
+}
+
 /// Those of this browser who need only their password, last first.
 async fn known(call: &Call) -> Vec<(&str, v1::Person)> {
     let mut known = Vec::new();

@@ -2,6 +2,7 @@
 
 use crate::banner::Banner;
 use crate::call::{Answer, Call, Cookie};
+use crate::door::{self, Browser};
 use crate::problem::Problem;
 use crate::sight::Sight;
 use crate::standing::Standing;
@@ -10,7 +11,8 @@ use crate::{unit_links, when};
 use askama::Template;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
-use plantao_proto::public::v1::BackupDisk;
+use plantao_proto::public::v1::{BackupDisk, CheckBrowserRequest};
+use plantao_text::Lang;
 use std::time::Duration;
 
 /// `live.js` takes ten seconds without an answer for silence.
@@ -21,12 +23,15 @@ const PULSE: Duration = Duration::from_secs(2);
 struct Status<'a> {
     call: &'a Call,
     sight: &'a Sight,
+    /// Whether this browser would go on without this computer. Empty while that is not known.
+    readiness: String,
 }
 
 impl Status<'_> {
     /// Tone, state and advice.
     fn disk(&self) -> Option<(&'static str, &'static str, &'static str)> {
         Some(match self.sight.disk {
+            _ if self.call.through().is_some() => return None,
             BackupDisk::Unspecified => return None,
             BackupDisk::Copying => ("warn", "Backup em andamento", "Não desconecte o disco."),
             BackupDisk::Done => ("good", "Backup concluído", "Pode desconectar o disco e guardá-lo."),
@@ -44,7 +49,35 @@ impl Status<'_> {
 }
 
 pub(super) async fn show(call: Call) -> Answer {
-    call.page(None, "Posso atender?", &Status { call: &call, sight: &call.sight })
+    call.page(None, "Posso atender?", &Status { call: &call, sight: &call.sight, readiness: readiness(&call).await })
+}
+
+/// A navigation cannot carry the worker's secret, so `live.js` asks for the page again once a worker runs.
+async fn readiness(call: &Call) -> String {
+    const NOT_READY: &str = "Se este computador parar, este navegador não continua";
+    if call.through().is_some() {
+        return "Este navegador está usando outra unidade, pela internet.".to_owned();
+    }
+    let unknown = format!("{NOT_READY}. Instale o certificado e entre uma vez em {}.", call.origin());
+    let browser = match (call.app.door.is_open(), Browser::of(&call.head.headers)) {
+        _ if call.sight.standing == Standing::Down || call.is_outside() => return String::new(),
+        (None, _) => return String::new(),
+        (Some(false), _) => return format!("{NOT_READY}: a TI não abriu a porta para outra unidade."),
+        (Some(true), None) => return unknown,
+        (Some(true), Some(browser)) => browser,
+    };
+    let request = CheckBrowserRequest { browser: browser.id() };
+    match door::own_node(&call.sight, PULSE).check_browser(request).await {
+        Err(_) => String::new(),
+        Ok(answer) if !answer.known => unknown,
+        Ok(answer) if answer.lack.is_empty() => {
+            format!(
+                "Se este computador parar, este navegador ({}) continua por meio de outra unidade.",
+                door::short_code(&browser.id())
+            )
+        }
+        Ok(answer) => format!("{NOT_READY}: {}.", plantao_text::door::lack(Lang::PtBr, &answer.lack).0),
+    }
 }
 
 pub(super) async fn root(call: Call) -> Answer {
@@ -54,7 +87,7 @@ pub(super) async fn root(call: Call) -> Answer {
 
 pub(super) async fn pulse(call: Call) -> Answer {
     let sight = next_sight(&call, None).await;
-    Ok(json(&beat(&sight.version(None), sight.standing)))
+    Ok(json(&beat(&call, &sight.version(None), sight.standing)))
 }
 
 /// A page whose person has left, or changed, must empty itself.
@@ -67,7 +100,7 @@ pub(super) async fn pulse_of_person(call: Call) -> Answer {
         return Ok(StatusCode::UNAUTHORIZED.into_response());
     };
     visit.call.sight = next_sight(&visit.call, Some(&visit.unit.id)).await;
-    let mut beat = beat(&visit.version(), visit.standing());
+    let mut beat = beat(&visit.call, &visit.version(), visit.standing());
     if visit.standing() != Standing::Down {
         let banner = Banner::of(&visit).map(|banner| banner.render()).transpose()?.unwrap_or_default();
         beat["banner"] = unit_links::in_page(banner, &visit.unit.slug).into();
@@ -86,8 +119,9 @@ async fn next_sight(call: &Call, unit: Option<&[u8]>) -> Sight {
     sight.borrow().clone()
 }
 
-fn beat(version: &str, standing: Standing) -> serde_json::Value {
-    serde_json::json!({"version": version, "tone": standing.tone(), "word": standing.word()})
+fn beat(call: &Call, version: &str, standing: Standing) -> serde_json::Value {
+    let door = call.app.door.is_open().filter(|_| !call.is_outside());
+    serde_json::json!({"version": version, "tone": standing.tone(), "word": standing.word(), "door": door})
 }
 
 fn json(beat: &serde_json::Value) -> Response {

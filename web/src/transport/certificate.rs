@@ -24,6 +24,7 @@ pub(crate) struct Certificate {
 enum Source {
     Clinic { chain: PathBuf, key: PathBuf },
     Own(BrowserCertificates),
+    Door { chain_pem: String, key_pem: String },
 }
 
 impl Certificate {
@@ -35,6 +36,11 @@ impl Certificate {
         let acceptor =
             source.load().context("the certificate for browsers cannot be used: check --certificate and --key")?;
         Ok(Self { source, acceptor, loaded: Instant::now() })
+    }
+
+    pub(crate) fn of_door(chain_pem: String, key_pem: String) -> anyhow::Result<Self> {
+        let source = Source::Door { chain_pem, key_pem };
+        Ok(Self { acceptor: source.load()?, source, loaded: Instant::now() })
     }
 
     pub(crate) fn root_pem(&self) -> Option<String> {
@@ -61,6 +67,10 @@ impl Source {
             Self::Clinic { chain, key } => {
                 (CertificateDer::pem_file_iter(chain)?.collect::<Result<_, _>>()?, PrivateKeyDer::from_pem_file(key)?)
             }
+            Self::Door { chain_pem, key_pem } => (
+                CertificateDer::pem_slice_iter(chain_pem.as_bytes()).collect::<Result<_, _>>()?,
+                PrivateKeyDer::from_pem_slice(key_pem.as_bytes())?,
+            ),
             Self::Own(own) => (
                 vec![CertificateDer::from_pem_slice(own.certificate_pem(when::now()).as_bytes())?],
                 PrivateKeyDer::from_pem_slice(own.key_pem.as_bytes())?,

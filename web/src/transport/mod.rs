@@ -1,7 +1,6 @@
 //! Connections of browsers. In this crate only this folder names rustls.
 
 mod certificate;
-mod seats;
 
 pub(crate) use certificate::Certificate;
 
@@ -11,7 +10,7 @@ use axum::Router;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto::Builder;
 use hyper_util::service::TowerToHyperService;
-use seats::{Seat, Seats};
+use plantao_client::transport::{Seat, Seats};
 use std::net::SocketAddr;
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -43,7 +42,7 @@ pub(crate) async fn bind(address: SocketAddr) -> anyhow::Result<TcpListener> {
 }
 
 pub(crate) async fn serve(
-    listener: TcpListener,
+    listener: &TcpListener,
     mut certificate: Option<Certificate>,
     networks: &Networks,
     router: Router,

@@ -3,7 +3,7 @@
 
 use super::Finding;
 use crate::cmd::status::{Asked, Status};
-use plantao_proto::admin::v1::{CheckVerdict, DiagnoseResponse, GetStatusResponse, Member, NodeRole};
+use plantao_proto::admin::v1::{CheckVerdict, DiagnoseResponse, Door, DoorUnit, GetStatusResponse, Member, NodeRole};
 use std::collections::BTreeSet;
 
 /// Above this a person's clock makes trouble: requests carry a last instant.
@@ -54,7 +54,26 @@ use CheckVerdict::{Attention, Bad, Ok as Fine, Unknown};
 
 /// All of them.
 pub(super) fn findings(gathered: &Gathered) -> Vec<Finding> {
-    [credentials, clocks, endpoints, networks, versions, voters].iter().flat_map(|check| check(gathered)).collect()
+    [credentials, clocks, endpoints, networks, versions, voters, staff]
+        .iter()
+        .flat_map(|check| check(gathered))
+        .collect()
+}
+
+/// The door as the leader sees it, or else as any node does.
+pub(super) fn door(gathered: &Gathered) -> Option<&Door> {
+    let answers = gathered.nodes.iter().filter_map(|node| node.status.as_ref());
+    answers.max_by_key(|status| status.role() == NodeRole::Leader)?.door.as_ref()
+}
+
+/// A network without a door keeps its exit code, so the report only names that below the table.
+fn staff(gathered: &Gathered) -> Vec<Finding> {
+    let units = door(gathered).filter(|door| door.open).into_iter().flat_map(|door| &door.units);
+    let of = |unit: &DoorUnit| match unit.lack.as_str() {
+        "" => own("D38", "ok", Fine, &unit.node_name, Vec::new()),
+        lack => own("D38", lack, Attention, &unit.node_name, Vec::new()),
+    };
+    units.map(of).collect()
 }
 
 fn credentials(gathered: &Gathered) -> Vec<Finding> {

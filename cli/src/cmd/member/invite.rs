@@ -126,6 +126,12 @@ pub(super) async fn run(
     if voters < 3 {
         session.out.remark(&say::none_may_fail(lang));
     }
+    let (units, all) = (machines(&members).filter(|node| node.keyed).count(), machines(&members).count());
+    let is_closed =
+        async || inviting.leader.get_status().await.is_ok_and(|own| own.door.is_some_and(|door| !door.open));
+    if units >= 2 && all > units && is_closed().await {
+        session.out.remark(&plantao_text::door::suggestion(lang));
+    }
     Ok(Exit::Done)
 }
 

@@ -1,6 +1,7 @@
 //! How a status looks: the table for people, the JSON for programs. What it says is decided in the parent.
 
 use super::{BEHIND_ENTRIES, Node, Status};
+use crate::cmd::door;
 use crate::exit::Exit;
 use crate::output::{Cell, Column, Items, Report, Table, Tone, label_beside};
 use crate::when::{self, Zone};
@@ -48,7 +49,8 @@ impl Status {
         let source = self.view_told();
         let lead = self.lead_told(&|at| view.zone.minute(at, view.lang));
         let said = std::iter::once(&situation).chain(&source).chain(&copies).chain(&lead).chain(&warnings);
-        let footer = said.map(|say| view.lang.say(say)).chain(self.hubs_told(view.lang)).collect();
+        let staff = self.door.iter().flat_map(|door| door::staff_lines(door, view.lang));
+        let footer = said.map(|say| view.lang.say(say)).chain(self.hubs_told(view.lang)).chain(staff).collect();
         let table = Table {
             title: Some(title),
             footer,
@@ -111,6 +113,7 @@ impl Status {
                 "tombstones": images.tombstones,
             })),
             "lead": self.lead(),
+            "door": self.door.as_ref().map(door::json),
             "links": self.links.values().map(|link| self.link(link)).collect::<Vec<_>>(),
             "warnings": self.warnings(&moment).iter().map(|say| Lang::En.say(say)).collect::<Vec<_>>(),
         });

@@ -8,9 +8,10 @@ use crate::files::{self, Readers};
 use crate::transport::{Marks, unix_seconds};
 use rcgen::{
     BasicConstraints, CertificateParams, CidrSubnet, DistinguishedName, DnType, GeneralSubtree, IsCa, Issuer, KeyPair,
-    KeyUsagePurpose, NameConstraints,
+    KeyUsagePurpose, NameConstraints, PublicKeyData as _,
 };
 use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
 use std::net::Ipv4Addr;
 use std::path::Path;
 use std::time::SystemTime;
@@ -57,6 +58,12 @@ impl BrowserCertificates {
     pub fn certificate_pem(&self, now: SystemTime) -> &str {
         let year = usize::try_from((unix_seconds(now) - self.created) / YEAR_SECONDS).unwrap_or(0);
         self.years.get(year).or(self.years.last()).map_or("", String::as_str)
+    }
+
+    /// SHA-256 of the public key in base 64, as Chromium's `--ignore-certificate-errors-spki-list` takes it.
+    pub fn key_pin(&self) -> Result<String, Error> {
+        let key = KeyPair::from_pem(&self.key_pem).map_err(Error::Sign)?.subject_public_key_info();
+        Ok(data_encoding::BASE64.encode(&Sha256::digest(key)))
     }
 
     fn create(names: &[SubjectName], now: i64) -> Result<Self, Error> {

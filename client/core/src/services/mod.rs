@@ -14,6 +14,7 @@ mod archive;
 mod batches;
 mod certificates;
 mod computers;
+mod door;
 mod health;
 mod history;
 mod keys;

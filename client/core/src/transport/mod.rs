@@ -6,13 +6,15 @@
 //! ```
 //! A server is known by its identity, not by its address: addresses are IPs that change, so no DNS or IP name has to
 //! match. What must match is the chain to our own roots, the validity, the purpose, the cluster and, where the caller
-//! knows it, the node's number. Nothing here decides what an identity may do, and nothing here skips a check.
+//! knows it, the node's number. Nothing here decides what an identity may do, and no connection that carries data skips a
+//! check.
 
 mod certificate;
 mod channel;
 mod clock;
 mod credentials;
 mod distrust;
+mod door;
 mod gather;
 mod guard;
 mod line;
@@ -20,6 +22,7 @@ pub(crate) mod marks;
 pub mod names;
 mod race;
 mod revocation;
+mod seats;
 mod time_floor;
 pub mod tunnel;
 mod verify;
@@ -37,12 +40,14 @@ pub use channel::{
 pub use clock::ClockFault;
 pub use credentials::{Credentials, CredentialsError, CredentialsFile, CredentialsPaths};
 pub use distrust::Distrust;
+pub use door::{DoorKey, DoorKeyError, certificate_at};
 pub use gather::Gathered;
 pub use guard::Guarded;
 pub use line::Line;
 pub use marks::Marks;
 pub use race::race;
 pub use revocation::{CertificateId, REVOCATION_BYTES_MAX, RevocationError, RevocationList, Revocations};
+pub use seats::{Seat, Seats};
 pub use time_floor::TimeFloor;
 pub use verify::{ExpectedServer, ServerRefused};
 pub use wire::{Later, Listener, Network, Port, Socket, Sockets, Stream};

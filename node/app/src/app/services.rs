@@ -5,6 +5,7 @@ use super::listeners::services as services_of;
 use super::relay::{Relay, Relayed, around_bad_disk, find_stand_in};
 use crate::config::Config;
 use anyhow::Context;
+use plantao_client_core::transport::Stream;
 use plantao_node_data::archive::PeerArchiveService;
 use plantao_node_data::images::chunk_service::PeerChunkService;
 use plantao_node_data::images::repositories::Repositories;
@@ -20,6 +21,7 @@ use plantao_node_services::api::ConditionServices;
 use plantao_node_services::api::{
     self, ComputerServices, ImageServices, OversightServices, PublicServices, RepositoryServices, add_reflection,
 };
+use plantao_node_services::door::{Door, Parts as DoorParts};
 use plantao_node_services::health::{EventRing, HealthServices, Parts as HealthParts, Setup, Timeline, watch_events};
 use plantao_node_services::join::Invitations;
 use plantao_node_services::join::JoinServer;
@@ -36,6 +38,7 @@ use plantao_node_services::{time_floor, time_of_day};
 use plantao_proto::admin::v1::archive_service_server::ArchiveServiceServer;
 use plantao_proto::admin::v1::certificate_service_server::CertificateServiceServer;
 use plantao_proto::admin::v1::cluster_service_server::ClusterServiceServer;
+use plantao_proto::admin::v1::door_service_server::DoorServiceServer;
 use plantao_proto::admin::v1::health_service_server::HealthServiceServer;
 use plantao_proto::admin::v1::invitation_service_server::InvitationServiceServer;
 use plantao_proto::admin::v1::key_service_server::KeyServiceServer;
@@ -56,11 +59,13 @@ use plantao_proto::peer::v1::succession_service_server::SuccessionServiceServer;
 use plantao_proto::public::v1::agenda_service_server::AgendaServiceServer;
 use plantao_proto::public::v1::audit_service_server::AuditServiceServer;
 use plantao_proto::public::v1::batch_service_server::BatchServiceServer;
+use plantao_proto::public::v1::browser_service_server::BrowserServiceServer;
 use plantao_proto::public::v1::change_service_server::ChangeServiceServer;
 use plantao_proto::public::v1::computer_service_server::ComputerServiceServer;
 use plantao_proto::public::v1::condition_service_server::ConditionServiceServer;
 use plantao_proto::public::v1::consent_service_server::ConsentServiceServer;
 use plantao_proto::public::v1::directory_service_server::DirectoryServiceServer;
+use plantao_proto::public::v1::door_page_service_server::DoorPageServiceServer;
 use plantao_proto::public::v1::file_service_server::FileServiceServer;
 use plantao_proto::public::v1::history_service_server::HistoryServiceServer;
 use plantao_proto::public::v1::image_service_server::ImageServiceServer;
@@ -75,10 +80,16 @@ use plantao_proto::public::v1::record_service_server::RecordServiceServer;
 use plantao_proto::public::v1::repository_service_server::RepositoryServiceServer;
 use plantao_proto::public::v1::session_service_server::SessionServiceServer;
 use std::sync::Arc;
-use tokio::sync::watch;
+use tokio::sync::{mpsc, watch};
 use tonic::service::Routes;
 use tonic_health::pb::health_server::HealthServer;
 use tonic_health::server::{HealthReporter, HealthService};
+
+/// What the tunnels bring from the door.
+pub(super) struct Doorway {
+    pub(super) visitors: mpsc::Receiver<Stream>,
+    pub(super) takes_programs: bool,
+}
 
 impl App {
     pub(super) fn serve(
@@ -87,6 +98,7 @@ impl App {
         health: HealthReporter,
         survivors: Survivors,
         invitations: Invitations,
+        doorway: Doorway,
         started: std::time::Instant,
     ) -> anyhow::Result<()> {
         let leases = Leases::new(self.requests.clone(), Arc::clone(&self.core.tls));
@@ -101,9 +113,11 @@ impl App {
         );
         let outages = Outages::new(self.requests.clone(), self.core.tls.identity(), self.core.data.confirmed());
         let certificates = CertificateServices::new(self.requests.clone(), Arc::clone(&self.core.tls));
+        let door = self.keep_door(doorway, outages.clone());
+        let about = self.about(config, started, door.clone());
         let notices =
-            self.serve_admin(survivors, join.clone(), certificates.clone(), outages.clone(), config, started)?;
-        let public = self.serve_public(config, health, &notices, certificates)?;
+            self.serve_admin(survivors, join.clone(), certificates.clone(), outages.clone(), config, about)?;
+        let public = self.serve_public(config, health, &notices, certificates, door)?;
         let parts =
             (self.core.consensus.clone(), outages.clone(), Arc::clone(&self.core.tls), self.core.data.time_floor());
         self.tasks.supervise(Task::TimeFloor, move || {
@@ -118,6 +132,39 @@ impl App {
         Ok(())
     }
 
+    fn keep_door(&mut self, doorway: Doorway, outages: Outages) -> Door {
+        let door = Door::new(DoorParts {
+            requests: self.requests.clone(),
+            identity: self.core.tls.identity(),
+            outages,
+            tunnels: self.core.channels.tunnels().clone(),
+            admissions: self.core.tls.server().admissions().clone(),
+            is_unit: self.core.identity.keyed,
+            listen: self.addresses.peer.ip(),
+            takes_programs: doorway.takes_programs,
+            visitors: doorway.visitors.into(),
+        });
+        // A simulated node has no page and no name.
+        if !plantao_client_core::work::is_inline() {
+            let door = door.clone();
+            self.tasks.supervise(Task::Door, move || door.clone().run());
+        }
+        door
+    }
+
+    fn about(&self, config: &Config, started: std::time::Instant, door: Door) -> About {
+        About {
+            node: Arc::clone(&self.core.identity),
+            engine: self.core.engine,
+            started,
+            certificate: self.core.tls.status(),
+            tasks: self.report.clone(),
+            archiver: self.giver.archiver().clone(),
+            pages: Pages::load(self.core.data.pages(), config.notices.page_silence),
+            door,
+        }
+    }
+
     /// Gives the services too: other nodes bring requests of their programs.
     fn serve_public(
         &mut self,
@@ -125,6 +172,7 @@ impl App {
         health: HealthReporter,
         notices: &Notices,
         certificates: CertificateServices,
+        door: Door,
     ) -> anyhow::Result<Routes> {
         let services = PublicServices::new(self.requests.clone()).until(self.stopping.clone());
         let condition = ConditionServices {
@@ -147,6 +195,7 @@ impl App {
             .routes()
             .add_service(HealthServer::new(HealthService::from_health_reporter(health)))
             .add_service(PageServiceServer::new(certificates))
+            .add_service(BrowserServiceServer::new(door.clone()))
             .add_service(PeopleServiceServer::new(services.clone()))
             .add_service(SessionServiceServer::new(services.clone()))
             .add_service(DirectoryServiceServer::new(services.clone()))
@@ -171,7 +220,12 @@ impl App {
             )
             .add_service(ChangeServiceServer::new(services));
         let direct = ConditionServices { pages: Some(notices.pages.clone()), ..condition.clone() };
-        let local = services_of(routes.clone().add_service(ConditionServiceServer::new(direct)));
+        let local = services_of(
+            routes
+                .clone()
+                .add_service(ConditionServiceServer::new(direct))
+                .add_service(DoorPageServiceServer::new(door)),
+        );
         let relay = self.find_stand_in();
         self.listeners.public(around_bad_disk(local, self.core.consensus.clone(), relay));
         Ok(routes.add_service(ConditionServiceServer::new(condition)))
@@ -198,17 +252,9 @@ impl App {
         certificates: CertificateServices,
         outages: Outages,
         config: &Config,
-        started: std::time::Instant,
+        about: About,
     ) -> anyhow::Result<Notices> {
-        let about = About {
-            node: Arc::clone(&self.core.identity),
-            engine: self.core.engine,
-            started,
-            certificate: self.core.tls.status(),
-            tasks: self.report.clone(),
-            archiver: self.giver.archiver().clone(),
-            pages: Pages::load(self.core.data.pages(), config.notices.page_silence),
-        };
+        let door = about.door.clone();
         let timeline = Timeline::default();
         let services = AdminServices::new(
             self.requests.clone(),
@@ -256,6 +302,7 @@ impl App {
             .add_service(ClusterServiceServer::new(services))
             .add_service(MembersServiceServer::new(members))
             .add_service(InvitationServiceServer::new(join))
+            .add_service(DoorServiceServer::new(door))
             .add_service(NoticeServiceServer::new(notices.clone()))
             .add_service(AdminOutboxServer::new(outbox))
             .add_service(ProofServiceServer::new(proofs))

@@ -56,7 +56,8 @@ impl StandIn {
             (Tunnels::new(tls.client(), process_id), PlaneLayer::new(Plane::Peer, tls.server(), clock.clone()));
         let node = tls.identity().node_id().unwrap_or_default();
         let greeter = Greeter { node, clock, tunnels: tunnels.clone(), callers: Arc::default() };
-        let (mut tasks, inlets) = (JoinSet::new(), Inlets { public: None, admin: None, peer: acceptor.inlet() });
+        let (mut tasks, inlets) =
+            (JoinSet::new(), Inlets { public: None, admin: None, page: None, peer: acceptor.inlet() });
         tasks.spawn(tunnels.serve(acceptor.tunnel_calls(), layer.clone(), inlets));
         // A Hello of fifty nodes has a few kilobytes.
         let service = ForwardServiceServer::new(greeter.clone()).max_decoding_message_size(256 << 10);

@@ -146,6 +146,12 @@ pub struct Acceptor {
 pub struct Inlet(mpsc::Sender<Stream>);
 
 impl Inlet {
+    /// An inlet, and the queue in which its connections arrive.
+    pub fn new() -> (Self, mpsc::Receiver<Stream>) {
+        let (inlet, queue) = mpsc::channel(READY_MAX);
+        (Self(inlet), queue)
+    }
+
     /// Waits for room in the acceptor's queue. The stream is closed if the acceptor has ended.
     pub async fn accept(&self, stream: Stream) {
         let _ = self.0.send(stream).await;
@@ -169,8 +175,8 @@ impl Acceptor {
         let failed = |source| BindError { address: options.address, source };
         let listener = network.listen(options.address).await.map_err(failed)?;
         let local_addr = listener.local_addr().map_err(failed)?;
-        let (meter, (inlet, from_inlet)) = (AcceptorMeter(Arc::default()), mpsc::channel(READY_MAX));
-        Ok(Self { listener, local_addr, options, tls, meter, inlet: Inlet(inlet), from_inlet, tunnels: None })
+        let (meter, (inlet, from_inlet)) = (AcceptorMeter(Arc::default()), Inlet::new());
+        Ok(Self { listener, local_addr, options, tls, meter, inlet, from_inlet, tunnels: None })
     }
 
     /// The way in for connections that do not come through the port.

@@ -2,7 +2,7 @@
 //! keep them current.
 
 use plantao_client_core::identity::Identity;
-use plantao_client_core::transport::{Fingerprint, Leaf, TimeFloor};
+use plantao_client_core::transport::{DoorKey, Fingerprint, Leaf, TimeFloor};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::time::Instant;
@@ -24,6 +24,8 @@ struct Known {
     used: BTreeMap<String, Arc<Leaf>>,
     invited: Vec<(Fingerprint, Instant)>,
     floor: TimeFloor,
+    /// Set while the door admits programs.
+    door: Option<DoorKey>,
 }
 
 impl Admissions {
@@ -44,6 +46,14 @@ impl Admissions {
             known.used.insert(leaf.serial.clone(), Arc::clone(leaf));
         }
         !lacks_lease
+    }
+
+    pub fn set_door(&self, door: Option<DoorKey>) {
+        self.known().door = door;
+    }
+
+    pub(super) fn door(&self) -> Option<DoorKey> {
+        self.known().door.clone()
     }
 
     pub fn set_valid(&self, valid: BTreeSet<String>) {

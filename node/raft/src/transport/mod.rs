@@ -42,7 +42,7 @@ pub use reload::{REVOKED_FILE, ReloadError, ReloadStatus, Reloaded, TlsReloader}
 pub use round_trips::{ROUND_TRIP_MAX, RoundTrips};
 pub use settings::TlsSettings;
 pub use tls::{ServerTls, ServerTlsError};
-pub use tunnels::{Inlets, Map, Tunnels, Way};
+pub use tunnels::{Inlets, Map, Port as TunnelPort, Tunnels, Way, splice};
 
 use plantao_domain::ClusterTime;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};

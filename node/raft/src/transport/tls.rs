@@ -6,13 +6,17 @@ use super::Admissions;
 use super::acceptor::{PeerIdentity, PresentedChain};
 use plantao_client_core::identity::Slug;
 use plantao_client_core::transport::tunnel::ALPN_TUNNEL;
-use plantao_client_core::transport::{ALPN_H2, Credentials, Leaf, LeafError, Revocations, TlsVersions, provider};
+use plantao_client_core::transport::{
+    ALPN_H2, Credentials, DoorKey, Leaf, LeafError, Revocations, TlsVersions, provider,
+};
 use rustls::client::danger::HandshakeSignatureValid;
 use rustls::client::verify_server_cert_signed_by_trust_anchor;
 use rustls::pki_types::{CertificateDer, UnixTime};
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
-use rustls::server::{NoServerSessionStorage, ParsedCertificate, WebPkiClientVerifier};
-use rustls::sign::SingleCertAndKey;
+use rustls::server::{
+    ClientHello, NoServerSessionStorage, ParsedCertificate, ResolvesServerCert, WebPkiClientVerifier,
+};
+use rustls::sign::CertifiedKey;
 use rustls::{
     CertificateError, DigitallySignedStruct, DistinguishedName, Error, OtherError, ServerConfig, SignatureScheme,
 };
@@ -183,12 +187,26 @@ pub(super) fn prepare(
         .with_protocol_versions(versions.as_rustls())
         .map_err(ServerTlsError::Configuration)?
         .with_client_cert_verifier(Arc::clone(&verifier))
-        .with_cert_resolver(Arc::new(SingleCertAndKey::from(certified)));
+        .with_cert_resolver(Arc::new(ByName { own: certified, admissions: admissions.clone() }));
     configuration.alpn_protocols = vec![ALPN_H2.to_vec(), ALPN_TUNNEL.to_vec()];
     // A resumed session would skip the look at the caller's certificate (RFC 8446 section 2.2).
     configuration.send_tls13_tickets = 0;
     configuration.session_storage = Arc::new(NoServerSessionStorage {});
     Ok(Prepared { configuration: Arc::new(configuration), verifier })
+}
+
+/// A stock client checks the name that it has called. If that is the door's, it gets the door's certificate.
+#[derive(Debug)]
+struct ByName {
+    own: Arc<CertifiedKey>,
+    admissions: Admissions,
+}
+
+impl ResolvesServerCert for ByName {
+    fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
+        let is_called = |door: &DoorKey| hello.server_name().is_some_and(|name| name.eq_ignore_ascii_case(&door.name));
+        Some(self.admissions.door().filter(is_called).map_or_else(|| Arc::clone(&self.own), |door| door.certified))
+    }
 }
 
 fn check_purpose(credentials: &Credentials, chain: &[CertificateDer<'_>], now: SystemTime) -> Result<(), Error> {

@@ -120,6 +120,7 @@ impl AdminServices {
         super::archive::warnings(&self.requests, &self.about.archiver.status(), &mut warn);
         super::outbox::warnings(&self.requests, &mut warn);
         super::keys::warnings(&self.requests, &mut warn);
+        self.about.door.warnings(status, &mut warn);
         crate::computers::warnings(&self.requests, &mut warn);
         // Rows that cannot be read stop the node.
         for name in crate::sources::late(&self.requests).into_iter().flatten().filter(|_| status.leads()) {
@@ -255,6 +256,7 @@ impl v1::cluster_service_server::ClusterService for AdminServices {
             links: links.iter().map(|link| links::wire(link, now_ms)).collect(),
             images: Some(convert::images(&images)),
             lead: Some(lead),
+            door: Some(super::door::convert::door(&self.about.door).map_err(|error| status_of(&error))?),
             lost_hub_node_id: self.requests.consensus().reachability().lost_relay().unwrap_or(0),
             format_level: self.requests.level().map_err(|error| status_of(&error))?,
             format_level_max: self.requests.consensus().levels().newest(),

@@ -5,6 +5,7 @@ mod certificates;
 mod cluster;
 pub(crate) mod convert;
 mod copies;
+mod door;
 mod half_dead;
 mod keys;
 mod lead;

@@ -11,6 +11,7 @@ mod condition;
 mod consents;
 pub mod convert;
 mod directory;
+mod door;
 mod files;
 mod history;
 mod images;

@@ -1,4 +1,4 @@
-//! The events about managers, mail settings, key rotations, erasures and computers. They are no warnings of `status`, because the network is in order.
+//! The events about managers, mail settings, key rotations, erasures, computers and the door. They are no warnings of `status`, because the network is in order.
 
 use crate::outages::earlier;
 use plantao_domain::notices::Sensitive;
@@ -14,6 +14,7 @@ const DUTIES_CHANGED: u32 = 2349;
 const ROTATION: u32 = 2355;
 const ERASURE: u32 = 2356;
 const COMPUTER: u32 = 2365;
+const DOOR: u32 = 2378;
 /// A node that joins or catches up must not report old changes as news.
 const RECENT: Duration = Duration::from_secs(3_600);
 const READ_MAX: usize = 100;
@@ -41,6 +42,9 @@ pub(super) fn recent(requests: &Requests) -> BTreeMap<u64, (u32, &'static str)> 
         Sensitive::HandedOver => (COMPUTER, "the passwords of a computer were handed over"),
         Sensitive::ComputerRemoved => (COMPUTER, "a computer was removed"),
         Sensitive::PruningAllowed => (COMPUTER, "an operator let a computer delete its backups"),
+        Sensitive::DoorOpened => (DOOR, "an operator opened the door"),
+        Sensitive::DoorClosed => (DOOR, "an operator closed the door"),
+        Sensitive::DoorUsed => (DOOR, "the staff of a unit went on through the door"),
     };
     changes.into_iter().filter(|change| change.at >= since).map(|change| (change.number, told(change.kind))).collect()
 }

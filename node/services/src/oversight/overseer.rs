@@ -5,7 +5,9 @@
 
 use super::duties::{Duty, DutyKind, duties};
 use super::tally::{HOUR_MS, Limits, Tally};
+use crate::door::USE_NOTED_EVERY;
 use plantao_client_core::identity::Identity;
+use plantao_domain::door;
 use plantao_domain::notices::{Incident, Notice, QueueNotice};
 use plantao_domain::oversight::{self, Alert, AlertKind, NoteUse, Peak, Use};
 use plantao_domain::rows::{self, PAGE_ROWS_MAX};
@@ -126,7 +128,17 @@ impl Overseer {
         }
         reading.counted.retain(|(at, _)| now.millis() - at.millis() <= HOUR_MS);
         reading.counted.extend(first.map(|sequence| (now, sequence)));
-        let found = reading.tally.judge(&limits)?;
+        let mut found = reading.tally.judge(&limits)?;
+        if found.iter().any(|one| one.kind == AlertKind::TwoPlaces) {
+            // A short outage takes a desk to another unit's page and back, and the door has sent its own e-mail.
+            let door_uses = Vec::from_iter(door::rows::browsers(view)?.into_iter().filter_map(|one| one.used_door_at));
+            let is_near = |at: ClusterTime| {
+                door_uses
+                    .iter()
+                    .any(|used| u128::from(used.millis().abs_diff(at.millis())) <= 2 * USE_NOTED_EVERY.as_millis())
+            };
+            found.retain(|one| one.kind != AlertKind::TwoPlaces || !is_near(one.at));
+        }
         Ok((reading, found))
     }
 

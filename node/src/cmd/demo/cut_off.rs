@@ -199,7 +199,7 @@ async fn has_arrived(node: &Cluster, work: &Work) -> anyhow::Result<bool> {
     Ok(is_in_chart && note.document == NOTE && photograph == work.photograph)
 }
 
-async fn register(node: &Cluster, unit: Id, name: &str) -> anyhow::Result<(Id, plantao_client::Written)> {
+pub(super) async fn register(node: &Cluster, unit: Id, name: &str) -> anyhow::Result<(Id, plantao_client::Written)> {
     let patient = Id::random()?;
     let request = v1::RegisterPatientRequest {
         header: None,

@@ -1,5 +1,5 @@
-//! `demo` without `--once`: the network stays up, a clinic is in it, and the screen says what to try. A node that somebody
-//! kills is shown and started again, and a unit can be cut off ([`super::internet`]).
+//! `demo` without `--once`: the network stays up, a clinic is in it, and the screen says what to try. A node or page that
+//! somebody kills is started again, and a unit can be cut off ([`super::internet`]).
 
 use super::internet::Switches;
 use super::teller::{Teller, grouped, seconds};
@@ -17,7 +17,6 @@ use std::path::Path;
 use std::pin::pin;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
-use tokio::process::Child;
 
 /// How long a node that was killed stays away: long enough to look at the network without it.
 const AWAY: Duration = Duration::from_secs(15);
@@ -29,7 +28,7 @@ const LOOK: Duration = Duration::from_millis(250);
 /// What a visitor uses beside the nodes.
 pub(super) struct Stage {
     switches: Switches,
-    _pages: Vec<Child>,
+    pages: Vec<super::pages::Page>,
 }
 
 /// Starts the network, imports, and prints what to try.
@@ -63,10 +62,17 @@ pub(super) async fn prepare(
     let is_invented = options.import.is_none() && directory.join(SYNTHETIC).is_dir();
     let day = if is_invented { None } else { first_day(&cluster).await };
     let welcome = super::people::invite(network, is_invented).await;
-    let _pages = super::pages::start(network, day.as_deref(), welcome, teller)?;
+    let door = super::door::open(network).await;
+    let pages = super::pages::start(network, day.as_deref(), welcome, teller)?;
     let switches = Switches::new(network)?;
+    // A kept network of an older format has no door.
+    let failover = door.map(|door| super::pages::what_to_try(network, &pages, &door));
+    failover
+        .unwrap_or_else(|error| Some(format!("\nA porta não abriu: {error:#}")))
+        .iter()
+        .for_each(|text| teller.line(text));
     teller.line(&what_to_try(network, day.as_deref(), &switches));
-    Ok(Stage { switches, _pages })
+    Ok(Stage { switches, pages })
 }
 
 /// Keeps the nodes running. Ends only by an error: Ctrl-C is for the caller.
@@ -75,6 +81,7 @@ pub(super) async fn stay(network: &mut LocalNetwork, mut stage: Stage, teller: &
     loop {
         tokio::time::sleep(LOOK).await;
         stage.switches.follow(network, teller)?;
+        stage.pages.iter_mut().try_for_each(|page| page.follow(AWAY))?;
         for (at, reason) in network.fallen_with_reasons().await {
             let node = name(network, at)?;
             if !is_by_a_visitor(&reason) {

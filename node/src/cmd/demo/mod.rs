@@ -8,6 +8,7 @@
 mod charts;
 mod cut_off;
 mod damage;
+mod door;
 mod drill;
 mod figures;
 mod foreground;

@@ -1,20 +1,65 @@
 //! The page of each unit of the demonstration.
 
+use super::door::Door;
 use super::people::{PAGE_IDENTITY, Welcome};
 use super::teller::Teller;
 use crate::cmd::install::page_program;
 use crate::local_network::{LocalNetwork, Node};
+use plantao_client::pki::BrowserCertificates;
 use std::net::{Ipv4Addr, TcpListener};
 use std::process::Stdio;
+use std::time::{Duration, Instant, SystemTime};
 use tokio::process::{Child, Command};
 
-/// The pages end when the result is dropped.
+/// One unit's page. It ends when it is dropped.
+pub(super) struct Page {
+    /// The position of its node.
+    at: usize,
+    command: Command,
+    child: Child,
+    /// When it starts again, after a visitor has killed it.
+    returns: Option<Instant>,
+    key_pin: String,
+    address: String,
+}
+
+impl Page {
+    /// Starts the page again when it has been away for so long.
+    pub(super) fn follow(&mut self, away: Duration) -> std::io::Result<()> {
+        if self.child.try_wait()?.is_some() && *self.returns.get_or_insert(Instant::now() + away) <= Instant::now() {
+            (self.child, self.returns) = (self.command.spawn()?, None);
+        }
+        Ok(())
+    }
+}
+
+/// How to see a desk go on without its computer. Only a browser that accepts the certificates installs the door's worker.
+pub(super) fn what_to_try(network: &LocalNetwork, pages: &[Page], door: &Door) -> Option<String> {
+    let (page, profile) = (pages.first()?, network.directory().join("chromium"));
+    let pins = Vec::from_iter(pages.iter().map(|page| page.key_pin.as_str()).chain([door.key_pin.as_str()])).join(",");
+    let node = network.nodes().get(page.at)?;
+    Some(format!(
+        "\nDerrube o computador de {}: a recepção continua na mesma aba, pela porta.\n  \
+         # entre como julia neste navegador, que aceita só os certificados da demonstração\n  \
+         chromium --user-data-dir={} --ignore-certificate-errors-spki-list={pins} https://{}/agenda\n  \
+         # o nó e a página caem; continue agendando\n  \
+         kill -9 {} {}\n  \
+         # o endereço único para programas é {}",
+        node.name(),
+        profile.display(),
+        page.address,
+        node.pid()?,
+        page.child.id()?,
+        door.programs
+    ))
+}
+
 pub(super) fn start(
     network: &LocalNetwork,
     day: Option<&str>,
     welcome: anyhow::Result<Welcome>,
     teller: &Teller,
-) -> anyhow::Result<Vec<Child>> {
+) -> anyhow::Result<Vec<Page>> {
     let Some(program) = page_program() else {
         teller.line(&format!("\nPara ver também a página: cargo build{} --bin plantao-web", super::profile_flag()));
         return Ok(Vec::new());
@@ -38,7 +83,10 @@ pub(super) fn start(
             .arg(network.context(PAGE_IDENTITY).cert);
         command.args(["--node", &node.public(), "--node", &other_node, "--http", http, "--https", https]);
         command.args(["--other-page", &format!("http://{}", addresses[next].0)]);
-        pages.push(command.stdout(Stdio::null()).kill_on_drop(true).spawn()?);
+        // The page would make the same certificates itself, a moment later.
+        let key_pin = BrowserCertificates::open(&node.directory().join("web"), &[], SystemTime::now())?.key_pin()?;
+        let child = command.stdout(Stdio::null()).kill_on_drop(true).spawn()?;
+        pages.push(Page { at: *at, command, child, returns: None, key_pin, address: https.clone() });
         teller
             .line(&format!("  {:<8} Posso atender? http://{http}   Agenda: https://{https}/agenda{day}", node.name()));
     }
@@ -51,6 +99,10 @@ pub(super) fn start(
 }
 
 fn free_address(usual_port: u16) -> std::io::Result<String> {
+    Ok(format!("{}:{}", Ipv4Addr::LOCALHOST, free_port(usual_port)?))
+}
+
+pub(super) fn free_port(usual_port: u16) -> std::io::Result<u16> {
     let bind = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port));
-    Ok(bind(usual_port).or_else(|_| bind(0))?.local_addr()?.to_string())
+    Ok(bind(usual_port).or_else(|_| bind(0))?.local_addr()?.port())
 }

@@ -1,5 +1,5 @@
 //! `demo --once`: import, refused double bookings, images, a steady load, every node lost once, a blackout, a unit
-//! without internet, and then the question whether all that was promised held.
+//! without internet, the door, and then the question whether all that was promised held.
 
 use super::figures::{DigestFigures, Failover, Fault, Figures, LoadFigures, hexadecimal, millis};
 use super::teller::{Teller, grouped, mebibytes, seconds};
@@ -62,6 +62,7 @@ pub(super) async fn tell(
     Box::pin(images::tell(network, &cluster, &files, &mut figures, teller)).await?;
     Box::pin(faults(options, network, &cluster, &mut figures, teller)).await?;
     Box::pin(super::cut_off::tell(network, &cluster, &mut figures, teller)).await?;
+    Box::pin(super::door::tell(network, &mut figures, teller)).await?;
     proof::tell(network, &mut figures, teller).await?;
     super::drill::tell(network, &mut figures, teller).await?;
 

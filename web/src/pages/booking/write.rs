@@ -2,7 +2,7 @@
 
 use crate::pages::agenda_view::View;
 use crate::pages::{history, occupancy, odd_day, undo, words};
-use crate::problem::Problem;
+use crate::problem::{Problem, STALE_VERSION};
 use crate::receipts::{Receipt, Step, Undo};
 use crate::visit::Visit;
 use axum::body::Bytes;
@@ -53,8 +53,11 @@ pub(super) async fn change(visit: &Visit) -> Result<String, Problem> {
         let request = v1::MoveAppointmentRequest { header: None, appointment_id, seen_version, slot, encaixe_reason };
         ("Remarcado", visit.cluster.move_appointment(request).await)
     };
-    let Written { version, changed, .. } = match written {
-        Ok(written) => visit.note(written),
+    let (version, changed) = match written.map(|written| visit.note(written)) {
+        Ok(written) => (written.version, written.changed),
+        Err(error) if error.code() == Some(STALE_VERSION) && is_done(visit, &id, seen_version, &slot).await => {
+            (seen_version + 1, false)
+        }
         Err(error) => return Err(occupancy::explain(visit, error, slot.start_ms..slot.end_ms).await),
     };
     let receipt = Receipt {
@@ -65,6 +68,21 @@ pub(super) async fn change(visit: &Visit) -> Result<String, Problem> {
         ..Receipt::default()
     };
     View::of(fields, visit.zone.day(slot.start_ms)).confirm(visit, receipt)
+}
+
+/// Whether the one change since the form was shown is the move or the step that it asks for. That happens when its answer was lost.
+async fn is_done(visit: &Visit, id: &Bytes, seen_version: u32, slot: &v1::Slot) -> bool {
+    visit.catch_up().await;
+    let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: false };
+    let Ok(Some(now)) = visit.cluster.get_appointment(request).await.map(|found| found.appointment) else {
+        return false;
+    };
+    let fields = &visit.call.fields;
+    let is_as_asked = match fields.parsed::<i32>("passo") {
+        Ok(state) => now.state == state,
+        Err(_) => amendment(visit).is_none() && now.slot.as_ref() == Some(slot),
+    };
+    is_as_asked && seen_version.checked_add(1) == Some(now.version)
 }
 
 fn amendment(visit: &Visit) -> Option<(&'static str, Amendment)> {

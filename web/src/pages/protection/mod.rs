@@ -1,7 +1,8 @@
-//! *Proteção*: the lines of the monthly report with the problems first, the clinic's other computers, and the handovers of
+//! *Proteção*: the lines of the monthly report with the problems first, the door, the clinic's other computers, and the handovers of
 //! their passwords.
 
 mod computers;
+mod door;
 
 use super::privacy::{check_tick, problem};
 use crate::call::Answer;
@@ -28,6 +29,7 @@ struct Protection<'a> {
     /// The problems first.
     computers: Vec<Card>,
     decides: bool,
+    door: Option<door::Section<'a>>,
 }
 
 pub(super) async fn show(mut visit: Visit) -> Answer {
@@ -41,7 +43,8 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
     let mut computers: Vec<Card> = all.iter().map(|one| Card::of(one, unit_name(&visit, one), &visit.zone)).collect();
     computers.sort_by_key(|card| card.advice.is_empty());
     let decides = handover_tasks::decides(&visit);
-    visit.page("Proteção", &Protection { visit: &visit, lines: &lines, problems, computers, decides })
+    let door = door::Section::of(&visit).await;
+    visit.page("Proteção", &Protection { visit: &visit, lines: &lines, problems, computers, decides, door })
 }
 
 pub(super) async fn save(visit: Visit) -> Answer {
@@ -58,6 +61,9 @@ pub(super) async fn save(visit: Visit) -> Answer {
 
 /// The form names the handover that the person saw, so it never confirms a later one.
 async fn decide(visit: &Visit) -> Result<String, Problem> {
+    if let Some(changed) = door::change(visit).await {
+        return changed;
+    }
     let fields = &visit.call.fields;
     let (name, number) = (fields.get("computador").to_owned(), fields.parsed("pedido")?);
     let all = handover_tasks::computers(visit).await?;

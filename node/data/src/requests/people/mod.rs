@@ -3,6 +3,7 @@
 //! The modules below decide who calls, and in which role.
 
 pub mod caller;
+pub mod door;
 pub(super) mod roles;
 pub mod sessions;
 pub(super) mod settings;

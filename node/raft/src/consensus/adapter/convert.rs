@@ -445,7 +445,7 @@ fn millis(duration: Duration) -> u64 {
 
 pub(crate) fn wire_links(told: Vec<Told>) -> Vec<wire::LinkReport> {
     let place = |(node_id, address)| wire::link_report::Place { node_id, address };
-    let report = |Told { node, age, address, peers, detours, elsewhere, has_undelivered }: Told| {
+    let report = |Told { node, age, address, peers, detours, elsewhere, has_undelivered, offers }: Told| {
         let peer = |(node_id, reachable, lasting): (u64, bool, Duration)| {
             let way = detours.get(&node_id).copied().unwrap_or_default();
             let (reverse, relay_node_id) = (way == Way::Reverse, way.relay().unwrap_or(0));
@@ -458,6 +458,7 @@ pub(crate) fn wire_links(told: Vec<Told>) -> Vec<wire::LinkReport> {
             address: address.unwrap_or_default(),
             elsewhere: elsewhere.into_iter().map(place).collect(),
             has_undelivered,
+            offers,
         }
     };
     told.into_iter().map(report).collect()
@@ -477,6 +478,7 @@ pub(crate) fn links(reports: Vec<wire::LinkReport>) -> Vec<Told> {
         peers: report.peers.into_iter().map(peer).collect(),
         elsewhere: report.elsewhere.into_iter().map(|place| (place.node_id, place.address)).collect(),
         has_undelivered: report.has_undelivered,
+        offers: report.offers,
     };
     reports.into_iter().map(report).collect()
 }

@@ -10,7 +10,7 @@
 //! ```
 //! So a node that is down does not count as a cut link, and a node that is itself cut off blames no other. Two units that
 //! nobody can call never had a link to lose. The reports also carry the nodes' addresses, which `addresses` uses, and
-//! whether a node has provisional work to deliver.
+//! whether a node has provisional work to deliver, and what it offers to the door.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -55,6 +55,7 @@ struct Report {
     /// Only in this node's own report: the peers whose last answer came through a relay, and that relay.
     last_relays: BTreeMap<u64, u64>,
     has_undelivered: bool,
+    offers: u32,
 }
 
 impl Report {
@@ -72,6 +73,7 @@ impl Report {
             elsewhere: BTreeMap::new(),
             last_relays: BTreeMap::new(),
             has_undelivered: false,
+            offers: 0,
         }
     }
 }
@@ -93,6 +95,8 @@ pub struct Told {
     pub elsewhere: Vec<(u64, String)>,
     /// Its outbox has work that the network lacks.
     pub has_undelivered: bool,
+    /// Bits that the services above give a meaning.
+    pub offers: u32,
 }
 
 /// One direction of a link, as the calling node reports it.
@@ -174,6 +178,21 @@ impl Reachability {
         reports.iter().filter(|(_, report)| report.has_undelivered).map(|(node, _)| *node).collect()
     }
 
+    /// What this node offers from now on.
+    pub fn note_offers(&self, offers: u32, now: Instant) {
+        let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
+        reports.entry(self.node).or_insert_with(|| Report::new(now)).offers = offers;
+    }
+
+    /// What a node last offered, and how long ago.
+    pub fn offers(&self, node: u64, now: Instant) -> Option<(u32, Duration)> {
+        let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
+        let age = |report: &Report| {
+            if node == self.node { Duration::ZERO } else { now.saturating_duration_since(report.made) }
+        };
+        reports.get(&node).map(|report| (report.offers, age(report)))
+    }
+
     /// Where a node says that it is to be called.
     pub(in crate::consensus) fn said_address(&self, node: u64, now: Instant) -> Option<String> {
         let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
@@ -207,7 +226,8 @@ impl Reachability {
     /// What another node told. Of each report the youngest stands; nobody tells this node about itself.
     pub fn learn(&self, told: Vec<Told>, now: Instant) {
         let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
-        for Told { node, age, address, peers, detours, elsewhere, has_undelivered } in told.into_iter().take(NODES_MAX)
+        for Told { node, age, address, peers, detours, elsewhere, has_undelivered, offers } in
+            told.into_iter().take(NODES_MAX)
         {
             let Some(made) = now.checked_sub(age).filter(|_| node != self.node && age <= REPORT_AGE_MAX) else {
                 continue;
@@ -224,7 +244,8 @@ impl Reachability {
                 let elsewhere = elsewhere.into_iter().take(NODES_MAX).filter(|(_, at)| address::check(at).is_ok());
                 let (peers, elsewhere) = (peers.collect(), elsewhere.collect());
                 let address = address.filter(|at| address::check(at).is_ok());
-                reports.insert(node, Report { address, peers, elsewhere, has_undelivered, ..Report::new(made) });
+                reports
+                    .insert(node, Report { address, peers, elsewhere, has_undelivered, offers, ..Report::new(made) });
             }
         }
     }
@@ -271,6 +292,7 @@ impl Reachability {
                     .collect(),
                 elsewhere: report.elsewhere.into_iter().collect(),
                 has_undelivered: report.has_undelivered,
+                offers: report.offers,
             })
             .collect()
     }
@@ -371,6 +393,7 @@ mod tests {
             peers,
             detours: BTreeMap::new(),
             elsewhere: Vec::new(),
+            offers: 0,
             has_undelivered: false,
         }
     }

@@ -16,14 +16,15 @@ mod control;
 mod server;
 mod splice;
 
+pub use plantao_proto::peer::v1::Port;
 pub use server::Inlets;
+pub use splice::splice;
 
 use super::RoundTrips;
 use callbacks::Callbacks;
 use plantao_client_core::transport::{
     ChannelOptions, ClientConnection, ClientTls, ConnectError, ExpectedServer, Later, Stream, Target, race, tunnel,
 };
-use plantao_proto::peer::v1::Port;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -204,7 +205,10 @@ impl Tunnels {
     }
 
     /// A stream to `port` of `node` without a third node, for a caller whose traffic this node relays.
-    pub(crate) async fn reach(&self, node: u64, port: Port) -> Result<Stream, ConnectError> {
+    ///
+    /// # Errors
+    /// The node is not reached, or keeps that port closed.
+    pub async fn reach(&self, node: u64, port: Port) -> Result<Stream, ConnectError> {
         match self.calls_back(node) {
             true => self.0.callbacks.ask(node, port).await.map_err(ConnectError::Tcp),
             // The member proves who it is and opens its own port, so no stranger at its address gets the caller's bytes.

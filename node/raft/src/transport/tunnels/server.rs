@@ -2,7 +2,7 @@
 //!
 //! | caller | may reach |
 //! |---|---|
-//! | a member | the peer port of a member; each port of this node, because it relays for operators |
+//! | a member | the peer port of a member; each port of this node, because it relays for operators and for the door |
 //! | an operator | the public and the admin port of a member |
 //!
 //! A request names a member by its number and never an address. The port at the far end checks the caller once more.
@@ -39,6 +39,8 @@ pub struct Inlets {
     pub admin: Option<Inlet>,
     /// The port for nodes.
     pub peer: Inlet,
+    /// For the door's visitors. `None` on a node that only relays.
+    pub page: Option<Inlet>,
 }
 
 impl Inlets {
@@ -47,6 +49,7 @@ impl Inlets {
             Port::Public => self.public.as_ref(),
             Port::Admin => self.admin.as_ref(),
             Port::Peer => Some(&self.peer),
+            Port::Page => self.page.as_ref(),
             Port::Unspecified => None,
         }
     }
@@ -137,7 +140,7 @@ impl Visit {
             return respond(&mut connection, "the relay does not reach that node").await;
         };
         respond(&mut connection, "").await?;
-        splice(Stream::Foreign(connection), far).await
+        splice(Stream::Foreign(connection), far, || {}).await
     }
 
     fn check(&self, purpose: &Purpose) -> Result<(), &'static str> {
@@ -167,6 +170,7 @@ fn permit(
         Purpose::Open(open) if !is_member(open.node_id) => return Err("that node is not a member"),
         Purpose::Open(open) => match open.port() {
             Port::Peer => is_peer,
+            Port::Page => is_peer && Some(open.node_id) == own,
             Port::Public | Port::Admin => is_operator || Some(open.node_id) == own,
             Port::Unspecified => false,
         },

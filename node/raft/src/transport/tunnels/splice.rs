@@ -11,16 +11,16 @@ const BUFFER_BYTES: usize = 16 << 10;
 /// The two ends ping each other at least every 20 s, so a direction that stands still for this long has lost its ends.
 const STANDSTILL_MAX: Duration = Duration::from_secs(60);
 
-/// Ends when either side closes, fails or stands still.
-pub(super) async fn splice(one: Stream, other: Stream) -> io::Result<()> {
+/// Ends when either side closes, fails or stands still. Calls `on_use` whenever `one` has sent something.
+pub async fn splice(one: Stream, other: Stream, on_use: impl Fn()) -> io::Result<()> {
     let ((from_one, to_one), (from_other, to_other)) = (tokio::io::split(one), tokio::io::split(other));
     tokio::select! {
-        ended = copy(from_one, to_other) => ended,
-        ended = copy(from_other, to_one) => ended,
+        ended = copy(from_one, to_other, on_use) => ended,
+        ended = copy(from_other, to_one, || {}) => ended,
     }
 }
 
-async fn copy(mut from: ReadHalf<Stream>, mut to: WriteHalf<Stream>) -> io::Result<()> {
+async fn copy(mut from: ReadHalf<Stream>, mut to: WriteHalf<Stream>, on_use: impl Fn()) -> io::Result<()> {
     let mut buffer = vec![0; BUFFER_BYTES];
     loop {
         let step = async {
@@ -31,5 +31,6 @@ async fn copy(mut from: ReadHalf<Stream>, mut to: WriteHalf<Stream>) -> io::Resu
         if timeout(STANDSTILL_MAX, step).await?? == 0 {
             return timeout(STANDSTILL_MAX, to.shutdown()).await?;
         }
+        on_use();
     }
 }

@@ -68,7 +68,7 @@ fn digest(secret: &str) -> Result<Tag, Error> {
     Ok(Tag(blake3::derive_key("plantao 2026-12 secret of a person", secret.as_bytes())))
 }
 
-pub(super) fn token(text: &str) -> Result<Token, Error> {
+pub(in crate::api) fn token(text: &str) -> Result<Token, Error> {
     let parts = text.split_once('.');
     parts
         .and_then(|(person, secret)| Some(Token { person: person.parse().ok()?, digest: digest(secret).ok()? }))

@@ -15,25 +15,29 @@ use tokio::time::Instant;
 const USUAL_MAX: usize = 16;
 
 /// One open connection.
-pub(super) struct Seat {
-    pub(super) source: IpAddr,
+pub struct Seat {
+    /// What the limits count as one computer.
+    pub source: IpAddr,
     /// When it was opened, or when its latest request arrived.
-    pub(super) used: watch::Receiver<Instant>,
-    pub(super) task: JoinHandle<()>,
+    pub used: watch::Receiver<Instant>,
+    /// It is aborted when the connection must give way.
+    pub task: JoinHandle<()>,
 }
 
-pub(super) struct Seats {
+/// The open connections of one listener.
+pub struct Seats {
     taken: Vec<Seat>,
     count_max: usize,
 }
 
 impl Seats {
-    pub(super) const fn new(count_max: usize) -> Self {
+    /// Room for so many.
+    pub const fn new(count_max: usize) -> Self {
         Self { taken: Vec::new(), count_max }
     }
 
     /// Returns when the connection that had to give way is closed.
-    pub(super) async fn add(&mut self, seat: Seat) {
+    pub async fn add(&mut self, seat: Seat) {
         self.taken.retain(|seat| !seat.task.is_finished());
         self.taken.push(seat);
         if self.taken.len() > self.count_max

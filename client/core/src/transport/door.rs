@@ -1,0 +1,120 @@
+//! The certificate of the door. It comes from a public authority, so it has a DNS name and none of our identities.
+
+use super::{Network, provider};
+use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::crypto::{verify_tls12_signature, verify_tls13_signature};
+use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
+use rustls::server::ParsedCertificate;
+use rustls::sign::CertifiedKey;
+use rustls::{ClientConfig, DigitallySignedStruct, SignatureScheme};
+use std::io;
+use std::sync::Arc;
+use tokio_rustls::TlsConnector;
+
+/// A chain and its key, which were checked against each other and against the door's name.
+#[derive(Clone, Debug)]
+pub struct DoorKey {
+    /// The door's name.
+    pub name: String,
+    /// What a server shows.
+    pub certified: Arc<CertifiedKey>,
+    /// The first and the last second of the certificate, in Unix time.
+    pub validity: (i64, i64),
+}
+
+/// Why a certificate cannot serve the door.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
+pub enum DoorKeyError {
+    /// The chain is empty or damaged.
+    #[error("the file holds no certificate in PEM")]
+    Certificate,
+    /// The key is damaged, encrypted, or that of another certificate.
+    #[error("the key is not the certificate's own, in PEM and without a password")]
+    Key,
+    /// The certificate does not cover the door's name.
+    #[error("the certificate is for another name")]
+    Name,
+}
+
+impl DoorKey {
+    /// Reads and checks both.
+    ///
+    /// # Errors
+    /// See [`DoorKeyError`].
+    pub fn from_pem(name: &str, chain: &str, key: &str) -> Result<Self, DoorKeyError> {
+        use DoorKeyError::{Certificate, Key, Name};
+        let chain: Vec<_> =
+            CertificateDer::pem_slice_iter(chain.as_bytes()).collect::<Result<_, _>>().or(Err(Certificate))?;
+        let leaf = chain.first().ok_or(Certificate)?;
+        let (_, parsed) = x509_parser::parse_x509_certificate(leaf).or(Err(Certificate))?;
+        let validity = (parsed.validity().not_before.timestamp(), parsed.validity().not_after.timestamp());
+        let (parsed, wanted) = (ParsedCertificate::try_from(leaf).or(Err(Certificate))?, ServerName::try_from(name));
+        rustls::client::verify_server_name(&parsed, &wanted.or(Err(Name))?).or(Err(Name))?;
+        let key = PrivateKeyDer::from_pem_slice(key.as_bytes()).or(Err(Key))?;
+        let certified = Arc::new(CertifiedKey::from_der(chain, key, &provider()).or(Err(Key))?);
+        Ok(Self { name: name.to_owned(), certified, validity })
+    }
+
+    /// The door's own certificate, in DER.
+    pub fn leaf(&self) -> &[u8] {
+        self.certified.cert.first().map_or(&[], AsRef::as_ref)
+    }
+}
+
+/// The certificate, in DER, whose key the server at `name:port` holds. No authority is asked: the caller knows the right one.
+///
+/// # Errors
+/// Nobody completes a handshake there.
+pub async fn certificate_at(name: &str, port: u16) -> io::Result<Vec<u8>> {
+    let config = ClientConfig::builder_with_provider(provider())
+        .with_safe_default_protocol_versions()
+        .map_err(io::Error::other)?
+        .dangerous()
+        .with_custom_certificate_verifier(Arc::new(AnyHolderOfItsKey))
+        .with_no_client_auth();
+    let stream = Network::System.connect(&format!("{name}:{port}"), None).await?;
+    let name = ServerName::try_from(name.to_owned()).map_err(io::Error::other)?;
+    let connection = TlsConnector::from(Arc::new(config)).connect(name, stream).await?;
+    let shown = connection.get_ref().1.peer_certificates().and_then(<[_]>::first);
+    Ok(shown.map(|leaf| leaf.to_vec()).unwrap_or_default())
+}
+
+/// Only for [`certificate_at`], which sends nothing over the connection.
+#[derive(Debug)]
+struct AnyHolderOfItsKey;
+
+impl ServerCertVerifier for AnyHolderOfItsKey {
+    fn verify_server_cert(
+        &self,
+        _: &CertificateDer<'_>,
+        _: &[CertificateDer<'_>],
+        _: &ServerName<'_>,
+        _: &[u8],
+        _: UnixTime,
+    ) -> Result<ServerCertVerified, rustls::Error> {
+        Ok(ServerCertVerified::assertion())
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signed: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        verify_tls12_signature(message, certificate, signed, &provider().signature_verification_algorithms)
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signed: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        verify_tls13_signature(message, certificate, signed, &provider().signature_verification_algorithms)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        provider().signature_verification_algorithms.supported_schemes()
+    }
+}

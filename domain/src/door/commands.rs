@@ -1,0 +1,224 @@
+//! Opening and closing the door, renewing its certificate, and keeping the list of known browsers.
+
+use super::rows::{self, BROWSERS_MAX, Browser, BrowserStanding, Door};
+use crate::bounds::{contents, hold, reason};
+use crate::digest;
+use crate::id::NodeId;
+use crate::level::LEVEL_DOOR;
+use crate::notices::{Sensitive, announce};
+use crate::outcome::{Field, Rejection};
+use crate::row::{delete, put};
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::terms::{Role, Sealed, Tag};
+use crate::time::ClusterTime;
+use crate::time_of_day::time_of_day;
+use crate::trail::{Action, Module, Object};
+use crate::view::{Changes, View, ViewFault};
+use minicbor::{Decode, Encode};
+use std::collections::BTreeMap;
+
+/// A DNS name has at most 253 bytes, and a CAA record holds a URL.
+const TEXT_BYTES_MAX: usize = 512;
+
+impl Rule for Door {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_DOOR
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        let is_line = |text: &&String| text.len() <= TEXT_BYTES_MAX && !text.chars().any(char::is_control);
+        let texts = [&self.name, &self.account, &self.thumbprint, &self.caa_record];
+        hold(!self.name.is_empty() && texts.iter().all(is_line), Field::Content)?;
+        contents(&[&self.secrets])
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let mut changes = Changes::new();
+        let former = rows::door(case.view)?.filter(|former| former.is_open);
+        if self.is_open && former.as_ref().is_none_or(|former| (&former.name, former.ports) != (&self.name, self.ports))
+        {
+            announce(case, &mut changes, Sensitive::DoorOpened)?;
+        } else if !self.is_open && former.is_some() {
+            announce(case, &mut changes, Sensitive::DoorClosed)?;
+            for browser in rows::browsers(case.view)? {
+                delete(&mut changes, rows::browser_key(&browser.id));
+            }
+        }
+        put(&mut changes, rows::door_key(), self);
+        Ok(Done::changed(0, changes))
+    }
+}
+
+/// A unit has got a new certificate. It changes nothing if an operator has changed the secrets meanwhile.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct RenewDoor {
+    /// The digest of the sealed secrets that it replaces.
+    #[n(0)]
+    pub seen: Tag,
+    /// Of the new certificate.
+    #[n(1)]
+    pub validity: (ClusterTime, ClusterTime),
+    /// The secrets with the new certificate.
+    #[n(2)]
+    pub secrets: Sealed,
+}
+
+impl Rule for RenewDoor {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(of_a_node())
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_DOOR
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        contents(&[&self.secrets])
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let door = rows::door(case.view)?.filter(|door| digest::of_bytes(&door.secrets.0) == self.seen.0);
+        let renewed = door.map(|door| Door { validity: Some(self.validity), secrets: self.secrets.clone(), ..door });
+        Ok(renewed.map_or(Done::unchanged(1), |door| Done::row(rows::door_key(), &door)))
+    }
+}
+
+/// Somebody has signed in with this browser at the page of the node that proposes this.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteBrowser {
+    /// See [`Browser`].
+    #[n(0)]
+    pub id: Tag,
+    /// See [`Browser`].
+    #[n(1)]
+    pub kind: String,
+}
+
+impl Rule for NoteBrowser {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(of_a_node())
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_DOOR
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        reason(&self.kind)
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let mut changes = Changes::new();
+        if rows::door(case.view)?.is_some_and(|door| door.is_open) {
+            let now = time_of_day(case.view, case.at)?;
+            let used_door_at = rows::browser(case.view, &self.id)?.and_then(|known| known.used_door_at);
+            let others = rows::browsers(case.view)?.into_iter().filter(|other| other.id != self.id);
+            let (lapsed, kept): (Vec<_>, Vec<_>) = others.partition(|other| other.has_lapsed(now));
+            for gone in lapsed.iter().chain(crowded_out(&kept)) {
+                delete(&mut changes, rows::browser_key(&gone.id));
+            }
+            let (id, kind) = (self.id, self.kind.clone());
+            let browser = Browser { id, node: case.via, kind, signed_in_at: now, used_door_at, is_confirmed: false };
+            put(&mut changes, rows::browser_key(&id), &browser);
+        }
+        Ok(Done::unlisted(changes))
+    }
+}
+
+/// In a full list, the oldest browser of the node that has the most. So private windows in one unit harm no other.
+fn crowded_out(browsers: &[Browser]) -> Option<&Browser> {
+    let mut counts = BTreeMap::<NodeId, usize>::new();
+    browsers.iter().for_each(|browser| *counts.entry(browser.node).or_default() += 1);
+    let (node, _) = counts.into_iter().max_by_key(|(_, count)| *count).filter(|_| browsers.len() >= BROWSERS_MAX)?;
+    browsers.iter().filter(|browser| browser.node == node).min_by_key(|browser| browser.signed_in_at)
+}
+
+/// A node admits this browser at the door.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteDoorUse {
+    /// See [`Browser`].
+    #[n(0)]
+    pub browser: Tag,
+    /// The node has admitted no other browser of that unit in this outage.
+    #[n(1)]
+    pub is_first: bool,
+}
+
+impl Rule for NoteDoorUse {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(of_a_node())
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_DOOR
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let (now, mut changes) = (time_of_day(case.view, case.at)?, Changes::new());
+        // The node has judged by its own rows, which may lack a removal.
+        let browser = rows::browser(case.view, &self.browser)?.ok_or(Rejection::Denied)?;
+        if browser.standing(case.view, now)? != BrowserStanding::Good {
+            return Err(Rejection::Denied.into());
+        }
+        if self.is_first {
+            announce(case, &mut changes, Sensitive::DoorUsed)?;
+        }
+        put(&mut changes, rows::browser_key(&self.browser), &Browser { used_door_at: Some(now), ..browser });
+        Ok(Done::unlisted(changes))
+    }
+}
+
+/// A manager ends browsers, or lifts their suspension.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct JudgeBrowsers {
+    /// Unknown ones are passed over.
+    #[n(0)]
+    pub browsers: Vec<Tag>,
+    /// Whether they stay.
+    #[n(1)]
+    pub keeps: bool,
+}
+
+impl Rule for JudgeBrowsers {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::People, if self.keeps { Action::Confirm } else { Action::Revoke }, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_DOOR
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        hold(self.browsers.len() <= BROWSERS_MAX, Field::Tokens)
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        // An operator can issue a manager's certificate, but has no manager's session.
+        let is_signed_in = case.actor.through.is_some_and(|through| !through.is_asserted);
+        if case.actor.role != Role::Manager || !is_signed_in {
+            return Err(Rejection::Denied.into());
+        }
+        let (now, mut changes) = (time_of_day(case.view, case.at)?, Changes::new());
+        for id in &self.browsers {
+            let Some(browser) = rows::browser(case.view, id)? else { continue };
+            if !self.keeps {
+                delete(&mut changes, rows::browser_key(id));
+            } else if browser.standing(case.view, now)? == BrowserStanding::Suspended {
+                put(&mut changes, rows::browser_key(id), &Browser { is_confirmed: true, ..browser });
+            }
+        }
+        Ok(if changes.is_empty() { Done::unchanged(0) } else { Done::changed(0, changes) })
+    }
+}
+
+fn of_a_node() -> Right {
+    Right::new(Module::Cluster, Action::ChangeState, Object::Cluster)
+}

@@ -1,0 +1,142 @@
+//! Rows of the door. None names a person.
+//!
+//! ```text
+//! d8              Door
+//! d9 digest[32]   Browser
+//! ```
+
+use crate::id::NodeId;
+use crate::members::layout::is_removed;
+use crate::row::{KeyRange, all, key, prefix, read};
+use crate::terms::{Sealed, Tag};
+use crate::time::ClusterTime;
+use crate::view::{Order, View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// Twenty for each of fifty units.
+pub const BROWSERS_MAX: usize = 1_000;
+/// A browser lapses this long after the last sign-in inside the clinic.
+const KNOWN_MS: i64 = 30 * 86_400_000;
+
+/// The door's settings, and its secrets. A closed door keeps them.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Door {
+    /// Whether off-site nodes listen.
+    #[n(0)]
+    pub is_open: bool,
+    /// The DNS name.
+    #[n(1)]
+    pub name: String,
+    /// Where they listen.
+    #[n(2)]
+    pub ports: Ports,
+    /// The URL of the ACME account. Empty if the operator supplies the certificate.
+    #[n(3)]
+    pub account: String,
+    /// The public thumbprint of that account's key, from which the off-site node answers challenges.
+    #[n(4)]
+    pub thumbprint: String,
+    /// The CAA record that binds the name to the account, as `flags tag "value"`. Empty without an account.
+    #[n(5)]
+    pub caa_record: String,
+    /// Whether a missing record is worth a warning.
+    #[n(6)]
+    pub needs_caa: bool,
+    /// When the certificate begins and ends. `None` while the first one is ordered.
+    #[n(7)]
+    pub validity: Option<(ClusterTime, ClusterTime)>,
+    /// The generation of the network's keys in which the secrets were made. A thief of that time may have them.
+    #[n(8)]
+    pub generation: u32,
+    /// The certificate with its key, the account's key, and the key of passes.
+    #[n(9)]
+    pub secrets: Sealed,
+}
+
+/// The ports of the door. 0 keeps one closed.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Ports {
+    /// For browsers.
+    #[n(0)]
+    pub pages: u16,
+    /// For ACME's HTTP challenge.
+    #[n(1)]
+    pub challenge: u16,
+    /// For gRPC.
+    #[n(2)]
+    pub programs: u16,
+}
+
+/// A browser in which somebody has signed in inside the clinic.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Browser {
+    /// The digest of its secret.
+    #[n(0)]
+    pub id: Tag,
+    /// The node on whose computer its page runs.
+    #[n(1)]
+    pub node: NodeId,
+    /// The families of the program and of its system.
+    #[n(2)]
+    pub kind: String,
+    /// The last sign-in inside that was noted.
+    #[n(3)]
+    pub signed_in_at: ClusterTime,
+    /// The last use of the door that was noted.
+    #[n(4)]
+    pub used_door_at: Option<ClusterTime>,
+    /// A manager has vouched for it after its node was removed.
+    #[n(5)]
+    pub is_confirmed: bool,
+}
+
+/// Whether a known browser may use the door when its unit is out of service.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum BrowserStanding {
+    /// It may.
+    Good,
+    /// Its node was removed, and a burglar may have taken both.
+    Suspended,
+    /// Nobody has signed in with it inside for too long.
+    Lapsed,
+}
+
+impl Browser {
+    /// Its standing at the time of day `now`.
+    pub fn standing(&self, view: &dyn View, now: ClusterTime) -> Result<BrowserStanding, ViewFault> {
+        Ok(if self.has_lapsed(now) {
+            BrowserStanding::Lapsed
+        } else if !self.is_confirmed && is_removed(view, self.node)? {
+            BrowserStanding::Suspended
+        } else {
+            BrowserStanding::Good
+        })
+    }
+
+    pub(super) fn has_lapsed(&self, now: ClusterTime) -> bool {
+        now.millis().saturating_sub(self.signed_in_at.millis()) > KNOWN_MS
+    }
+}
+
+pub(super) fn door_key() -> Vec<u8> {
+    key(prefix::DOOR, &[])
+}
+
+/// The door, if an operator ever asked for one.
+pub fn door(view: &dyn View) -> Result<Option<Door>, ViewFault> {
+    read(view, &door_key())
+}
+
+pub(super) fn browser_key(id: &Tag) -> Vec<u8> {
+    key(prefix::BROWSER, &[&id.0])
+}
+
+/// One browser, which may have lapsed.
+pub fn browser(view: &dyn View, id: &Tag) -> Result<Option<Browser>, ViewFault> {
+    read(view, &browser_key(id))
+}
+
+/// All browsers, of which some may have lapsed.
+pub fn browsers(view: &dyn View) -> Result<Vec<Browser>, ViewFault> {
+    all(view, KeyRange::with_start(key(prefix::BROWSER, &[])), Order::Ascending, BROWSERS_MAX)
+}

@@ -1,0 +1,53 @@
+//! Seals and opens the secrets of the door. They are sealed like those of people, so only a unit reads them.
+
+use crate::requests::{Error, Requests};
+use minicbor::{Decode, Encode};
+use plantao_domain::{ActorId, Sealed};
+
+/// No person has this id, and no part of a person this number.
+const NOBODY: ActorId = ActorId::from_bytes([0; 16]);
+const DOOR: u32 = 0xd8;
+
+/// Without `Debug`, so that no log gets them.
+#[derive(Clone, Default, Encode, Decode)]
+pub struct DoorSecrets {
+    /// Empty until the first certificate has arrived.
+    #[n(0)]
+    pub certificate_pem: String,
+    #[n(1)]
+    pub key_pem: String,
+    /// Pages seal passes with it.
+    #[cbor(n(2), with = "minicbor::bytes")]
+    pub pass_key: [u8; 32],
+    /// `None` if the operator supplies the certificate.
+    #[n(3)]
+    pub account: Option<AcmeAccount>,
+    /// The account from before a key rotation, until its certificate is replaced and revoked.
+    #[n(4)]
+    pub exposed_account: Option<AcmeAccount>,
+}
+
+#[derive(Clone, Encode, Decode)]
+pub struct AcmeAccount {
+    #[n(0)]
+    pub directory: String,
+    /// For an authority whose own server the system does not trust.
+    #[n(1)]
+    pub roots_pem: String,
+    /// Its URL and its key, as JSON.
+    #[n(2)]
+    pub credentials: String,
+    /// The generation of the network's keys in which it was made.
+    #[n(3)]
+    pub generation: u32,
+}
+
+impl Requests {
+    pub fn seal_door(&self, secrets: &DoorSecrets) -> Result<Sealed, Error> {
+        self.seal_person(NOBODY, DOOR, secrets)
+    }
+
+    pub fn open_door(&self, sealed: &Sealed) -> Result<DoorSecrets, Error> {
+        self.open_person(NOBODY, DOOR, sealed)
+    }
+}

@@ -1,0 +1,95 @@
+//! Converts an operator's order for the door, and the door as `status` shows it.
+
+use crate::door::{Door, Lack, Readiness, Source, Wish};
+use plantao_domain::door::Ports;
+use plantao_node_data::requests::Error;
+use plantao_proto::admin::v1;
+
+const NAME_BYTES_MAX: usize = 253;
+const LABEL_BYTES_MAX: usize = 63;
+
+pub(super) fn wish(request: v1::OpenDoorRequest) -> Result<Wish, Error> {
+    let name = request.name.trim_end_matches('.').to_ascii_lowercase();
+    if !is_dns_name(&name) {
+        return Err(Error::Invalid {
+            field: "name",
+            why: "needs a DNS name such as porta.clinica.example, without https:// or a port",
+        });
+    }
+    let is_supplied = !request.certificate_pem.is_empty();
+    let port = |port: u32| u16::try_from(port).or(Err(Error::Invalid { field: "port", why: "is at most 65535" }));
+    let challenge = if is_supplied { 0 } else { port(request.challenge_port)? };
+    let ports = Ports { pages: port(request.port)?, challenge, programs: port(request.programs_port)? };
+    let others_differ = ports.challenge != ports.programs || ports.programs == 0;
+    if [0, ports.challenge, ports.programs].contains(&ports.pages) || !others_differ || (!is_supplied && challenge == 0)
+    {
+        return Err(Error::Invalid { field: "port", why: "must differ from 0 and from the door's other ports" });
+    }
+    let source = if is_supplied {
+        Source::Supplied { certificate_pem: request.certificate_pem, key_pem: request.key_pem }
+    } else if request.acme_directory.starts_with("https://") {
+        Source::Acme {
+            directory: request.acme_directory,
+            roots_pem: request.acme_roots_pem,
+            needs_caa: !request.without_caa,
+        }
+    } else {
+        return Err(Error::Invalid { field: "acme_directory", why: "must begin with https://" });
+    };
+    Ok(Wish { name, ports, source })
+}
+
+/// The name goes into a header and a script of the page, so nothing else may pass. An address has no CAA record.
+fn is_dns_name(name: &str) -> bool {
+    let is_label = |label: &str| {
+        (1..=LABEL_BYTES_MAX).contains(&label.len())
+            && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
+    };
+    name.len() <= NAME_BYTES_MAX && name.split('.').all(is_label) && name.parse::<std::net::IpAddr>().is_err()
+}
+
+pub(in crate::admin) fn door(door: &Door) -> Result<v1::Door, Error> {
+    let unit = |unit: Readiness| v1::DoorUnit {
+        node_name: unit.name,
+        lack: unit.lack.map_or("", Lack::case).to_owned(),
+        browsers: u32::try_from(unit.browsers).unwrap_or(u32::MAX),
+    };
+    let units = door.readiness()?.into_iter().map(unit).collect();
+    let Some(row) = door.row()? else { return Ok(v1::Door { units, ..Default::default() }) };
+    Ok(v1::Door {
+        open: row.is_open,
+        port: row.ports.pages.into(),
+        programs_port: row.ports.programs.into(),
+        certificate_not_after_ms: row.validity.map_or(0, |(_, end)| end.millis()),
+        caa_record: if row.caa_record.is_empty() {
+            String::new()
+        } else {
+            format!("{}. CAA {}", row.name, row.caa_record)
+        },
+        name: row.name,
+        units,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::is_dns_name;
+
+    #[test]
+    fn a_name_carries_nothing_into_a_header_or_a_script() {
+        assert!(is_dns_name("porta.clinica-sul.example") && is_dns_name("localhost"));
+        for bad in [
+            "",
+            "a..b",
+            "https://a.example",
+            "a.example:443",
+            "a\";b",
+            "a b",
+            "*.example",
+            "203.0.113.3",
+            "são.example",
+        ] {
+            assert!(!is_dns_name(bad), "{bad}");
+        }
+    }
+}

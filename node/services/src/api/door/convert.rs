@@ -1,0 +1,92 @@
+//! Converts the door and its browsers to the messages of the public plane.
+
+use crate::door::{Admission, Door, Lack, Readiness};
+use plantao_domain::command::Tag;
+use plantao_domain::door::{Browser, BrowserStanding, JudgeBrowsers};
+use plantao_domain::{ClusterTime, Command, NodeId, digest, layout, rows};
+use plantao_node_data::requests::{Draft, Error};
+use plantao_proto::public::v1;
+
+pub(super) fn id(bytes: &[u8]) -> Result<Tag, Error> {
+    bytes.try_into().map(Tag).or(Err(Error::Invalid { field: "browser", why: "needs 32 bytes" }))
+}
+
+pub(super) fn for_page(door: &Door, known_revision: u64) -> Result<v1::ReportPageResponse, Error> {
+    let now_ms = door.requests().consensus().clock_time().millis();
+    let Some(open) = door.open() else {
+        // Just after a start, the row has not been read yet. A page that heard "closed" would remove its workers.
+        let is_open = door.row()?.is_some_and(|row| row.is_open);
+        return if is_open { Err(Error::Busy) } else { Ok(v1::ReportPageResponse { revision: 0, door: None, now_ms }) };
+    };
+    let (row, (secrets, _)) = (&open.row, open.secrets.as_ref().ok_or(Error::Busy)?);
+    // Each change of the row seals its secrets anew.
+    let revision = digest::of_bytes(&row.secrets.0).first_chunk().map_or(1, |bytes| u64::from_be_bytes(*bytes).max(1));
+    let door = (revision != known_revision).then(|| v1::OpenDoor {
+        origin: match row.ports.pages {
+            443 => format!("https://{}", row.name),
+            port => format!("https://{}:{port}", row.name),
+        },
+        certificate_pem: secrets.certificate_pem.clone(),
+        key_pem: secrets.key_pem.clone(),
+        pass_key: secrets.pass_key.to_vec().into(),
+    });
+    Ok(v1::ReportPageResponse { revision, door, now_ms })
+}
+
+pub(super) fn check(door: &Door, browser: &[u8]) -> Result<v1::CheckBrowserResponse, Error> {
+    let own = door.requests().node();
+    let known = door.browser(&id(browser)?)?.is_some_and(|(browser, _)| browser.node == own);
+    let lack = door.readiness()?.into_iter().find(|unit| unit.node == own.0).and_then(|unit| unit.lack);
+    Ok(v1::CheckBrowserResponse { known, lack: case(lack) })
+}
+
+pub(super) fn admission(door: &Door, admission: Admission) -> Result<v1::AdmitBrowserResponse, Error> {
+    let only =
+        |admission: v1::Admission| v1::AdmitBrowserResponse { admission: admission.into(), ..Default::default() };
+    Ok(match admission {
+        Admission::Unknown => only(v1::Admission::Unspecified),
+        Admission::NotNeeded => only(v1::Admission::NotNeeded),
+        Admission::Suspended => only(v1::Admission::Suspended),
+        Admission::Granted(Browser { node, .. }) => {
+            let (view, node_name) = (&**door.requests().state(), node_name(door, node)?);
+            let served = rows::home_unit(view, node)?.map(|unit| rows::unit(view, unit)).transpose()?.flatten();
+            v1::AdmitBrowserResponse {
+                unit: served.map_or_else(|| node_name.clone(), |unit| unit.slug),
+                node_removed: layout::is_removed(view, node)?,
+                node_name,
+                ..only(v1::Admission::Granted)
+            }
+        }
+    })
+}
+
+pub(super) fn list(door: &Door) -> Result<v1::ListBrowsersResponse, Error> {
+    let unit = |unit: Readiness| v1::StaffedUnit { node_name: unit.name, lack: case(unit.lack) };
+    let browser = |(browser, standing): (Browser, BrowserStanding)| {
+        Ok(v1::Browser {
+            id: browser.id.0.to_vec().into(),
+            node_name: node_name(door, browser.node)?,
+            kind: browser.kind,
+            signed_in_ms: browser.signed_in_at.millis(),
+            used_door_ms: browser.used_door_at.map_or(0, ClusterTime::millis),
+            suspended: standing == BrowserStanding::Suspended,
+        })
+    };
+    Ok(v1::ListBrowsersResponse {
+        units: door.readiness()?.into_iter().map(unit).collect(),
+        browsers: door.browsers()?.into_iter().map(browser).collect::<Result<_, Error>>()?,
+    })
+}
+
+pub(super) fn judgement(request: &v1::JudgeBrowsersRequest) -> Result<Draft, Error> {
+    let browsers = request.browsers.iter().map(|bytes| id(bytes)).collect::<Result<_, _>>()?;
+    Ok(Draft::Plain(Command::JudgeBrowsers(JudgeBrowsers { browsers, keeps: request.keep })))
+}
+
+fn node_name(door: &Door, node: NodeId) -> Result<String, Error> {
+    Ok(rows::node(&**door.requests().state(), node)?.map(|row| row.description.name).unwrap_or_default())
+}
+
+fn case(lack: Option<Lack>) -> String {
+    lack.map_or("", Lack::case).to_owned()
+}

@@ -1,0 +1,89 @@
+//! What a page asks about the door, and a manager's list of browsers.
+
+mod convert;
+
+use super::people::convert::{may_see_protection, token};
+use super::{caller, refuse};
+use crate::door::{Door, PageReport};
+use plantao_node_data::requests::Error;
+use plantao_node_raft::transport::peer_identity;
+use plantao_proto::public::v1;
+use prost::Message as _;
+use std::net::UdpSocket;
+use tonic::{Request, Response, Status};
+
+/// A page on another computer would not stop when this node does, and its loopback port is out of reach.
+#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
+fn check_is_own_page<T>(request: &Request<T>) -> Result<(), Status> {
+    caller(request)?.check_is_page().map_err(refuse)?;
+    let from = peer_identity(request)?.remote_addr.ip().to_canonical();
+    // Only an address of this computer can be bound.
+    if from.is_loopback() || UdpSocket::bind((from, 0)).is_ok() { Ok(()) } else { Err(refuse(Error::Denied)) }
+}
+
+#[tonic::async_trait]
+impl v1::door_page_service_server::DoorPageService for Door {
+    async fn report_page(
+        &self,
+        request: Request<v1::ReportPageRequest>,
+    ) -> Result<Response<v1::ReportPageResponse>, Status> {
+        check_is_own_page(&request)?;
+        let v1::ReportPageRequest { serves_staff, visitor_port, revision } = request.into_inner();
+        self.note_page(PageReport { serves_staff, visitor_port: visitor_port.try_into().unwrap_or(0) });
+        convert::for_page(self, revision).map(Response::new).map_err(refuse)
+    }
+
+    async fn note_browser(
+        &self,
+        request: Request<v1::NoteBrowserRequest>,
+    ) -> Result<Response<v1::NoteBrowserResponse>, Status> {
+        check_is_own_page(&request)?;
+        let message = request.into_inner();
+        token(&message.token).and_then(|token| self.requests().session(&token)).map_err(refuse)?;
+        Door::note_browser(self, convert::id(&message.browser).map_err(refuse)?, message.kind).await.map_err(refuse)?;
+        Ok(Response::new(v1::NoteBrowserResponse {}))
+    }
+
+    async fn check_browser(
+        &self,
+        request: Request<v1::CheckBrowserRequest>,
+    ) -> Result<Response<v1::CheckBrowserResponse>, Status> {
+        check_is_own_page(&request)?;
+        convert::check(self, &request.get_ref().browser).map(Response::new).map_err(refuse)
+    }
+
+    async fn admit_browser(
+        &self,
+        request: Request<v1::AdmitBrowserRequest>,
+    ) -> Result<Response<v1::AdmitBrowserResponse>, Status> {
+        check_is_own_page(&request)?;
+        let admission = self.admit(convert::id(&request.get_ref().browser).map_err(refuse)?).await.map_err(refuse)?;
+        convert::admission(self, admission).map(Response::new).map_err(refuse)
+    }
+}
+
+#[tonic::async_trait]
+impl v1::browser_service_server::BrowserService for Door {
+    async fn list_browsers(
+        &self,
+        request: Request<v1::ListBrowsersRequest>,
+    ) -> Result<Response<v1::ListBrowsersResponse>, Status> {
+        let actor = self.requests().caller(&caller(&request)?).await.map_err(refuse)?;
+        if !may_see_protection(self.requests().in_role(&actor, may_see_protection).map_err(refuse)?.role) {
+            return Err(refuse(Error::Denied));
+        }
+        convert::list(self).map(Response::new).map_err(refuse)
+    }
+
+    async fn judge_browsers(
+        &self,
+        request: Request<v1::JudgeBrowsersRequest>,
+    ) -> Result<Response<v1::JudgeBrowsersResponse>, Status> {
+        let (who, message, requests) = (caller(&request)?, request.get_ref(), self.requests());
+        let header = super::convert::header(message.header.as_ref(), requests.clock().now()).map_err(refuse)?;
+        let draft = convert::judgement(message).map_err(refuse)?;
+        let written =
+            requests.write(&who, header, "JudgeBrowsers", &message.encode_to_vec(), draft).await.map_err(refuse)?;
+        Ok(Response::new(v1::JudgeBrowsersResponse { outcome: super::convert::outcome(written) }))
+    }
+}

@@ -1,0 +1,138 @@
+//! Orders and revokes the door's certificate at an ACME authority, such as Let's Encrypt.
+
+use super::challenge;
+use anyhow::{Context as _, bail, ensure};
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use instant_acme::{
+    Account, AuthorizationStatus, BodyWrapper, BytesResponse, ChallengeType, HttpClient, Identifier, NewAccount,
+    NewOrder, OrderStatus, RetryPolicy, RevocationRequest,
+};
+use plantao_client_core::transport::provider;
+use plantao_node_data::requests::people::door::AcmeAccount;
+use std::time::Duration;
+
+const REQUEST_TIME_MAX: Duration = Duration::from_secs(15);
+/// For the authority's visit of the door, and again for its signature.
+const ANSWER_WAIT: RetryPolicy = RetryPolicy::new().timeout(Duration::from_secs(40));
+/// The longest answer is a chain of certificates.
+const BODY_BYTES_MAX: usize = 32 << 10;
+
+/// An account, ready for requests.
+pub(super) struct Session {
+    account: Account,
+    http: Http,
+    directory: String,
+}
+
+impl Session {
+    /// Makes a new account, and with that accepts the authority's terms.
+    pub(super) async fn register(directory: &str, roots_pem: &str, generation: u32) -> anyhow::Result<AcmeAccount> {
+        let terms = NewAccount { contact: &[], terms_of_service_agreed: true, only_return_existing: false };
+        let builder = Account::builder_with_http(Box::new(Http::new(roots_pem)?));
+        let (_, credentials) = builder.create(&terms, directory.to_owned(), None).await?;
+        let credentials = serde_json::to_string(&credentials)?;
+        Ok(AcmeAccount { directory: directory.to_owned(), roots_pem: roots_pem.to_owned(), credentials, generation })
+    }
+
+    pub(super) async fn open(stored: &AcmeAccount) -> anyhow::Result<Self> {
+        let http = Http::new(&stored.roots_pem)?;
+        let builder = Account::builder_with_http(Box::new(http.clone()));
+        let account = builder.from_credentials(serde_json::from_str(&stored.credentials)?).await?;
+        Ok(Self { account, http, directory: stored.directory.clone() })
+    }
+
+    pub(super) fn url(&self) -> &str {
+        self.account.id()
+    }
+
+    pub(super) fn thumbprint(&self) -> &str {
+        self.account.key_thumbprint()
+    }
+
+    /// The name under which the authority looks for itself in CAA records. If it states none, its host stands in.
+    pub(super) async fn caa_identity(&self) -> anyhow::Result<String> {
+        let answer = self.http.0.get(&self.directory).send().await?;
+        let host = answer.url().host_str().unwrap_or_default().to_owned();
+        let directory: serde_json::Value = serde_json::from_slice(&body(answer).await?)?;
+        Ok(directory["meta"]["caaIdentities"][0].as_str().map_or(host, str::to_owned))
+    }
+
+    /// Returns the chain and its new key, both in PEM.
+    pub(super) async fn order(&self, name: &str) -> anyhow::Result<(String, String)> {
+        let mut order = self.account.new_order(&NewOrder::new(&[Identifier::Dns(name.to_owned())])).await?;
+        let mut authorizations = order.authorizations();
+        while let Some(mut authorization) = authorizations.next().await.transpose()? {
+            if authorization.status == AuthorizationStatus::Pending {
+                let challenge = authorization.challenge(ChallengeType::Http01);
+                challenge.context("the authority offers no HTTP challenge")?.set_ready().await?;
+            }
+        }
+        if !matches!(order.poll_ready(&ANSWER_WAIT).await, Ok(OrderStatus::Ready)) {
+            let mut authorizations = order.authorizations();
+            while let Some(mut authorization) = authorizations.next().await.transpose()? {
+                let challenges = &authorization.refresh().await?.challenges;
+                if let Some(problem) = challenges.iter().find_map(|challenge| challenge.error.as_ref()) {
+                    bail!("{problem}");
+                }
+            }
+            bail!("the authority did not confirm the name in time");
+        }
+        let key = order.finalize().await?;
+        Ok((order.poll_certificate(&ANSWER_WAIT).await?, key))
+    }
+
+    /// Revokes a certificate that this account ordered, and ends the account.
+    pub(super) async fn retire(self, certificate: Option<&[u8]>) -> anyhow::Result<()> {
+        if let Some(certificate) = certificate {
+            self.account.revoke(&RevocationRequest { certificate: &certificate.into(), reason: None }).await?;
+        }
+        Ok(self.account.deactivate().await?)
+    }
+}
+
+/// Asks the door for a challenge, as the authority will. That costs none of the few failures which an authority allows.
+pub(super) async fn try_challenge(name: &str, port: u16, thumbprint: &str) -> anyhow::Result<()> {
+    const TOKEN: &str = "plantao";
+    let answer = Http::new("")?.0.get(format!("http://{name}:{port}{}{TOKEN}", challenge::PATH)).send().await?;
+    ensure!(body(answer).await? == format!("{TOKEN}.{thumbprint}").as_bytes(), "another server answers there");
+    Ok(())
+}
+
+#[derive(Clone)]
+struct Http(reqwest::Client);
+
+impl Http {
+    fn new(roots_pem: &str) -> anyhow::Result<Self> {
+        // The HTTP client takes the provider of the process. An error means that an earlier call installed it.
+        let _ = (*provider()).clone().install_default();
+        let builder = reqwest::Client::builder().timeout(REQUEST_TIME_MAX).redirect(reqwest::redirect::Policy::none());
+        Ok(Self(builder.tls_certs_merge(reqwest::Certificate::from_pem_bundle(roots_pem.as_bytes())?).build()?))
+    }
+
+    async fn send(self, request: http::Request<BodyWrapper<Bytes>>) -> anyhow::Result<BytesResponse> {
+        let answer = self.0.execute(request.map(reqwest::Body::wrap).try_into()?).await?;
+        let (mut parts, ()) = http::Response::new(()).into_parts();
+        (parts.status, parts.headers) = (answer.status(), answer.headers().clone());
+        Ok(BytesResponse { parts, body: Box::new(Bytes::from(body(answer).await?)) })
+    }
+}
+
+impl HttpClient for Http {
+    fn request(
+        &self,
+        request: http::Request<BodyWrapper<Bytes>>,
+    ) -> BoxFuture<'static, Result<BytesResponse, instant_acme::Error>> {
+        let sending = self.clone().send(request);
+        Box::pin(async { sending.await.map_err(|error| instant_acme::Error::Other(format!("{error:#}").into())) })
+    }
+}
+
+async fn body(mut answer: reqwest::Response) -> anyhow::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    while let Some(piece) = answer.chunk().await? {
+        bytes.extend_from_slice(&piece);
+        ensure!(bytes.len() <= BODY_BYTES_MAX, "the answer is too long");
+    }
+    Ok(bytes)
+}

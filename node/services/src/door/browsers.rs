@@ -1,0 +1,129 @@
+//! Decides which browsers come through the door. A known browser counts as inside the clinic only while its unit's computer is out
+//! of service, so a laptop at home gains nothing on an ordinary day.
+
+use super::Door;
+use super::offers::Offer;
+use plantao_domain::command::Tag;
+use plantao_domain::door::{Browser, BrowserStanding, NoteBrowser, NoteDoorUse, rows};
+use plantao_domain::{Command, NodeId};
+use plantao_node_data::requests::{Error, propose_as_node};
+use std::collections::BTreeMap;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// Browsers may stay this long after their unit is back, to finish a save and to see that it lasts.
+const GRACE: Duration = Duration::from_secs(5 * 60);
+/// Each note is an entry of the log.
+const SIGN_IN_NOTED_EVERY_MS: i64 = 3_600_000;
+pub(crate) const USE_NOTED_EVERY: Duration = Duration::from_secs(10 * 60);
+
+pub(crate) enum Admission {
+    Granted(Browser),
+    NotNeeded,
+    Suspended,
+    Unknown,
+}
+
+/// The outages in which browsers have asked this node, by the number of their own node.
+#[derive(Default)]
+pub(super) struct Outages(BTreeMap<NodeId, Outage>);
+
+struct Outage {
+    last_seen: Instant,
+    /// When the use of each browser was last written to the log.
+    noted: BTreeMap<Tag, Instant>,
+}
+
+impl Outages {
+    /// The outage that lasts now or ended less than [`GRACE`] ago.
+    fn current(&mut self, node: NodeId, is_out: bool) -> Option<&mut Outage> {
+        self.0.retain(|_, outage| outage.last_seen.elapsed() <= GRACE);
+        if is_out {
+            let now = Instant::now();
+            self.0.entry(node).or_insert(Outage { last_seen: now, noted: BTreeMap::new() }).last_seen = now;
+        }
+        self.0.get_mut(&node)
+    }
+}
+
+impl Door {
+    pub(crate) fn browser(&self, id: &Tag) -> Result<Option<(Browser, BrowserStanding)>, Error> {
+        let (view, now) = (&**self.requests().state(), self.requests().time_of_day()?);
+        let Some(browser) = rows::browser(view, id)? else { return Ok(None) };
+        let standing = browser.standing(view, now)?;
+        Ok((standing != BrowserStanding::Lapsed).then_some((browser, standing)))
+    }
+
+    /// All that have not lapsed.
+    pub(crate) fn browsers(&self) -> Result<Vec<(Browser, BrowserStanding)>, Error> {
+        let (view, now) = (&**self.requests().state(), self.requests().time_of_day()?);
+        let judged = rows::browsers(view)?.into_iter().map(|browser| Ok((browser.standing(view, now)?, browser)));
+        let judged: Vec<_> = judged.collect::<Result<_, Error>>()?;
+        Ok(judged
+            .into_iter()
+            .filter(|(standing, _)| *standing != BrowserStanding::Lapsed)
+            .map(|(standing, browser)| (browser, standing))
+            .collect())
+    }
+
+    /// Somebody has signed in with this browser at this node's page.
+    pub(crate) async fn note_browser(&self, id: Tag, kind: String) -> Result<(), Error> {
+        let (requests, now) = (self.requests(), self.requests().time_of_day()?);
+        let is_fresh = |known: &Browser| {
+            known.node == requests.node() && now.millis() - known.signed_in_at.millis() < SIGN_IN_NOTED_EVERY_MS
+        };
+        if !self.browser(&id)?.is_some_and(|(known, _)| is_fresh(&known)) {
+            self.propose_as_node(Command::NoteBrowser(NoteBrowser { id, kind })).await?;
+        }
+        Ok(())
+    }
+
+    /// Grants nothing before the log has the use, and with it the e-mail.
+    pub(crate) async fn admit(&self, id: Tag) -> Result<Admission, Error> {
+        let browser = match self.browser(&id)? {
+            None => return Ok(Admission::Unknown),
+            Some((_, BrowserStanding::Suspended)) => return Ok(Admission::Suspended),
+            Some((browser, _)) => browser,
+        };
+        let offers = self.offers_of(&self.requests().consensus().status(), browser.node.0);
+        let is_out = !offers.is_some_and(|offers| offers.has(Offer::OwnStaff));
+        // `None` if no outage lasts, and `Some(None)` if the log has this use.
+        let note = || {
+            let mut memory = self.memory();
+            let outage = memory.outages.current(browser.node, is_out)?;
+            let is_noted = outage.noted.get(&id).is_some_and(|at| at.elapsed() < USE_NOTED_EVERY);
+            Some((!is_noted).then_some(NoteDoorUse { browser: id, is_first: outage.noted.is_empty() }))
+        };
+        let Some(needed) = note() else { return Ok(Admission::NotNeeded) };
+        if needed.is_some() {
+            let _turn = self.0.admitting.lock().await;
+            if let Some(note) = note().flatten() {
+                self.propose_as_node(Command::NoteDoorUse(note)).await?;
+                if let Some(outage) = self.memory().outages.current(browser.node, is_out) {
+                    outage.noted.insert(id, Instant::now());
+                }
+            }
+        }
+        Ok(Admission::Granted(browser))
+    }
+
+    async fn propose_as_node(&self, command: Command) -> Result<(), Error> {
+        propose_as_node(self.requests(), &self.0.parts.identity, command).await?.confirmed().map(drop)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn an_outage_opens_the_door_for_one_unit_and_for_five_minutes_more() {
+        let (mut outages, [centro, jardins]) = (Outages::default(), [1, 2].map(NodeId));
+        assert!(outages.current(centro, false).is_none());
+        assert!(outages.current(centro, true).is_some() && outages.current(jardins, false).is_none());
+        tokio::time::advance(GRACE).await;
+        assert!(outages.current(centro, false).is_some());
+        tokio::time::advance(Duration::from_secs(1)).await;
+        assert!(outages.current(centro, false).is_none());
+    }
+}

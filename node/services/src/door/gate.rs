@@ -1,0 +1,173 @@
+//! The door's ports on the off-site node. It has no key for them, and copies each visitor's bytes to a *stand-in*.
+//!
+//! ```text
+//! accept ─► lobby: the first bytes of TLS, then its turn ─► seat: a tunnel to the stand-in, until that unit fails
+//! ```
+//! Anybody on the internet may come. Visitors cost Raft nothing that it needs: both rooms are small, a silent visitor never gets
+//! a tunnel, and tunnels open at a fixed pace.
+
+use super::offers::Offer;
+use super::{Door, challenge};
+use plantao_client_core::transport::{Listener, Network, Seat, Seats, Stream};
+use plantao_domain::door::Ports;
+use plantao_node_raft::transport::{TunnelPort, Tunnels, splice};
+use std::io;
+use std::net::{IpAddr, Ipv6Addr, SocketAddr};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::sync::{Mutex, mpsc, watch};
+use tokio::time::{Instant, sleep, timeout};
+use tracing::{info, warn};
+
+/// For each room of each port. A browser needs one connection, and only while its unit is out of service.
+const SEATS: usize = 128;
+/// Each tunnel costs a TLS handshake here and at the unit.
+const TUNNEL_EVERY: Duration = Duration::from_millis(20);
+/// For a visitor's first bytes, and again for a stand-in and the tunnel to it.
+const WAIT_MAX: Duration = Duration::from_secs(10);
+const LOOK_EVERY: Duration = Duration::from_millis(100);
+const BIND_EVERY: Duration = Duration::from_secs(1);
+/// The first byte of every ClientHello.
+const TLS_HANDSHAKE: u8 = 0x16;
+
+/// A visitor who has sent [`TLS_HANDSHAKE`].
+type Arrival = (Stream, IpAddr);
+
+impl Door {
+    /// Keeps the ports open that the row names.
+    pub(super) async fn keep_gate(&self) {
+        let mut door = self.0.open.subscribe();
+        loop {
+            let ports = door.borrow_and_update().as_ref().map(|open| open.row.ports);
+            self.memory().unbound.clear();
+            let serving = async {
+                if let Some(Ports { pages, challenge, programs }) = ports {
+                    tokio::join!(
+                        self.relay(pages, TunnelPort::Page, Offer::Visitors),
+                        self.relay(programs, TunnelPort::Public, Offer::Programs),
+                        self.answer_challenges(challenge)
+                    );
+                }
+                std::future::pending::<()>().await;
+            };
+            tokio::select! {
+                () = serving => {}
+                _ = door.wait_for(|open| open.as_ref().map(|open| open.row.ports) != ports) => {}
+            }
+        }
+    }
+
+    async fn relay(&self, port: u16, to: TunnelPort, offer: Offer) {
+        let Some(listener) = self.bind(port).await else { return };
+        let (stand_in, (arrive, mut arrivals)) = (watch::Sender::new(None), mpsc::channel(1));
+        let seating = async {
+            let mut seats = Seats::new(SEATS);
+            while let Some((visitor, source)) = arrivals.recv().await {
+                let (uses, used) = watch::channel(Instant::now());
+                let carrying = carry(visitor, self.0.parts.tunnels.clone(), to, stand_in.subscribe(), uses);
+                // How a visitor leaves is their own business.
+                seats.add(Seat { source, used, task: tokio::spawn(async { drop(carrying.await) }) }).await;
+            }
+        };
+        tokio::join!(keep_lobby(&listener, arrive), seating, self.choose_stand_in(offer, &stand_in));
+    }
+
+    /// Keeps one stand-in until it is silent, or until it cannot work and another unit can.
+    async fn choose_stand_in(&self, offer: Offer, stand_in: &watch::Sender<Option<u64>>) {
+        loop {
+            let status = self.requests().consensus().status();
+            let (fit, current) = (self.offering(&status, offer), *stand_in.borrow());
+            let stays = |node: &u64| fit.contains(node) || (fit.is_empty() && self.offers_of(&status, *node).is_some());
+            let chosen = current.filter(stays).or(fit.first().copied());
+            if chosen != current {
+                info!(node = chosen, ?offer, "the door has another stand-in");
+                stand_in.send_replace(chosen);
+            }
+            sleep(LOOK_EVERY).await;
+        }
+    }
+
+    async fn answer_challenges(&self, port: u16) {
+        let Some(listener) = self.bind(port).await else { return };
+        let mut seats = Seats::new(SEATS);
+        loop {
+            let (visitor, source) = accept(&listener).await;
+            let thumbprint = self.open().map(|open| open.row.thumbprint.clone()).unwrap_or_default();
+            let task = tokio::spawn(async { drop(timeout(WAIT_MAX, challenge::answer(visitor, thumbprint)).await) });
+            seats.add(Seat { source, used: watch::channel(Instant::now()).1, task }).await;
+        }
+    }
+
+    /// Waits until the port is free. `None` for the port 0.
+    async fn bind(&self, port: u16) -> Option<Listener> {
+        let address = Some(SocketAddr::new(self.0.parts.listen, port)).filter(|_| port != 0)?;
+        loop {
+            match Network::System.listen(address).await {
+                Ok(listener) => {
+                    self.memory().unbound.remove(&port);
+                    return Some(listener);
+                }
+                Err(error) if self.memory().unbound.insert(port, error.to_string()).is_none() => {
+                    warn!(port, %error, "a port of the door cannot be opened");
+                }
+                Err(_) => {}
+            }
+            sleep(BIND_EVERY).await;
+        }
+    }
+}
+
+async fn keep_lobby(listener: &Listener, arrive: mpsc::Sender<Arrival>) {
+    let (mut lobby, turns) = (Seats::new(SEATS), Arc::new(Mutex::new(())));
+    loop {
+        let ((mut visitor, source), arrive, turns) = (accept(listener).await, arrive.clone(), Arc::clone(&turns));
+        let task = tokio::spawn(async move {
+            if matches!(timeout(WAIT_MAX, visitor.read_u8()).await, Ok(Ok(TLS_HANDSHAKE))) {
+                let _turn = turns.lock().await;
+                sleep(TUNNEL_EVERY).await;
+                // This fails only when the door closes.
+                let _ = arrive.send((visitor, source)).await;
+            }
+        });
+        lobby.add(Seat { source, used: watch::channel(Instant::now()).1, task }).await;
+    }
+}
+
+/// The next connection, and what the limits count as its computer.
+async fn accept(listener: &Listener) -> Arrival {
+    loop {
+        match listener.accept().await {
+            Ok((visitor, from)) => {
+                return match from.ip().to_canonical() {
+                    // One subscriber has a whole /64.
+                    IpAddr::V6(ip) => (visitor, Ipv6Addr::from_bits(ip.to_bits() & u128::MAX << 64).into()),
+                    ip => (visitor, ip),
+                };
+            }
+            // Out of files, until a connection ends.
+            Err(_) => sleep(LOOK_EVERY).await,
+        }
+    }
+}
+
+/// Ends when the stand-in changes or the door closes, so that the visitor connects again at once.
+async fn carry(
+    visitor: Stream,
+    tunnels: Tunnels,
+    to: TunnelPort,
+    mut stand_in: watch::Receiver<Option<u64>>,
+    uses: watch::Sender<Instant>,
+) -> io::Result<()> {
+    let found = timeout(WAIT_MAX, stand_in.wait_for(Option::is_some)).await?.ok().and_then(|node| *node);
+    let node = found.ok_or(io::ErrorKind::NotConnected)?;
+    let copying = async {
+        let mut unit = timeout(WAIT_MAX, tunnels.reach(node, to)).await?.map_err(io::Error::other)?;
+        unit.write_u8(TLS_HANDSHAKE).await?;
+        splice(visitor, unit, || _ = uses.send_replace(Instant::now())).await
+    };
+    tokio::select! {
+        ended = copying => ended,
+        _ = stand_in.changed() => Ok(()),
+    }
+}

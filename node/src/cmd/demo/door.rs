@@ -1,0 +1,75 @@
+//! The door of the demonstration. It needs no privilege and no authority: its name is `localhost`, its ports are high ones, and
+//! its certificate is made here.
+
+use super::figures::{Figures, millis};
+use super::pages::free_port;
+use super::teller::{Teller, seconds};
+use crate::local_network::LocalNetwork;
+use anyhow::Context as _;
+use plantao_client::pki::{BrowserCertificates, SubjectName};
+use plantao_client::services::LINEARIZABLE;
+use plantao_client::{Cluster, ConnectOptions, Id};
+use plantao_proto::admin::v1::OpenDoorRequest;
+use plantao_proto::public::v1;
+use std::time::{Duration, Instant, SystemTime};
+
+const NAME: &str = "localhost";
+const PAUSE_MAX: Duration = Duration::from_secs(15);
+
+pub(super) struct Door {
+    /// See [`BrowserCertificates::key_pin`].
+    pub(super) key_pin: String,
+    /// `host:port`.
+    pub(super) programs: String,
+}
+
+pub(super) async fn open(network: &LocalNetwork) -> anyhow::Result<Door> {
+    let (folder, now) = (network.directory().join("porta"), SystemTime::now());
+    let certificate = BrowserCertificates::open(&folder, &[SubjectName::Dns(NAME.to_owned())], now)?;
+    let operator = operator(network)?;
+    let unit = operator.admin_nodes().first().context("the network has no admin endpoint")?;
+    // A kept network still listens on the ports of its last run.
+    unit.close_door().await?;
+    let (port, programs_port) = (free_port(8_443)?, free_port(7_404)?);
+    let request = OpenDoorRequest {
+        name: NAME.to_owned(),
+        port: port.into(),
+        programs_port: programs_port.into(),
+        certificate_pem: certificate.certificate_pem(now).to_owned(),
+        key_pem: certificate.key_pem.clone(),
+        ..Default::default()
+    };
+    unit.open_door(request).await?;
+    Ok(Door { key_pin: certificate.key_pin()?, programs: format!("{NAME}:{programs_port}") })
+}
+
+/// A program that knows only the door writes on while the unit behind it is killed.
+pub(super) async fn tell(network: &mut LocalNetwork, figures: &mut Figures, teller: &Teller) -> anyhow::Result<()> {
+    teller.step("Um programa que só conhece a porta continua gravando quando uma unidade cai");
+    let mut context = network.context("sistema");
+    (context.endpoints, context.follow_members) = (vec![open(network).await?.programs], false);
+    (context.admin_endpoints, context.nodes) = Default::default();
+    let program = Cluster::open(&context, &ConnectOptions::default())?;
+    let serving = async || anyhow::Ok(program.get_condition(v1::GetConditionRequest::default()).await?.node_id);
+    let units = program.list_units(v1::ListUnitsRequest { read: Some(LINEARIZABLE), page: None }).await?.units;
+    let unit = Id::from_wire(&units.first().context("the clinic has no unit")?.id)?;
+
+    let first = network.position(serving().await?)?;
+    network.kill(first).await?;
+    let began = Instant::now();
+    super::cut_off::register(&program, unit, "Olívia Porto").await.context("the door led to no other unit")?;
+    let (took, second) = (began.elapsed(), network.position(serving().await?)?);
+    let [lost, next] = [super::name(network, first)?, super::name(network, second)?];
+    let text = format!("{lost} caiu; o mesmo endereço gravou por {next} em {}", seconds(took));
+    teller.line(&format!("   {text}"));
+    figures.goal("door_ms", millis(took), millis(PAUSE_MAX), format!("porta: {text} (meta 15 s)"));
+
+    network.start(first).await?;
+    network.settle().await?;
+    operator(network)?.admin_nodes().get(second).context("a node has no admin endpoint")?.close_door().await?;
+    Ok(())
+}
+
+fn operator(network: &LocalNetwork) -> anyhow::Result<Cluster> {
+    Ok(Cluster::open(&network.context("operador"), &ConnectOptions::default())?)
+}

@@ -1,0 +1,258 @@
+// Centro's computer is unplugged again and again, and its desks go on through the door. Both units are behind NAT.
+
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { existsSync, readFileSync } from "node:fs";
+import https from "node:https";
+import { setTimeout as sleep } from "node:timers/promises";
+import { LAUNCH, audit, browser, click, fill, find, require, sees, submit } from "./chromium.js";
+import { Client, DAY, PASSWORD, managersLink, origin, run, seats, succeeds, until, within, world } from "./clinic.js";
+import { AT_THE_DOOR, drop, lead, mend, powerOn, pullCable, pullPlug, ready, returned } from "./computer.js";
+
+const [HOME, DOOR, NAME] = [origin("centro"), "porta.clinica.example", "Zuleica Brandão"];
+const renata = await new Client("centro").accept(managersLink, "renata", true);
+await renata.invite("julia", "Júlia Prado", "reception", "centro");
+await renata.invite("eduardo", "Eduardo Rocha", "clinician", "centro");
+const [seat] = seats("centro", []);
+const patient = await renata.register(NAME);
+const bookings = [await renata.book(patient, seat, "08:00"), await renata.book(patient, seat, "09:00")];
+const [chart, agenda] = [`/prontuario?paciente=${patient}`, `/agenda?dia=${DAY}`];
+
+const step = (name) => console.log(`-- ${name}`);
+const mails = () => (existsSync("../acme/mails") ? readFileSync("../acme/mails", "utf8") : "").split("pela porta").length - 1;
+const press = (page, name) => page.getByRole("button", { name, exact: true }).first().click({ noWaitAfter: true });
+const notes = (page, text) => page.locator("article", { hasText: text }).count();
+/** As a click would, with this site as the referrer. */
+const go = (page, path) => Promise.all([page.waitForEvent("load"), page.evaluate((to) => location.assign(to), path)]);
+async function tab(page, path) {
+  const next = await page.context().newPage();
+  await next.goto(HOME + path);
+  return next;
+}
+/** A profile that outlives its browser. */
+const launch = (profile) => require("playwright-core").chromium.launchPersistentContext(profile, { ...LAUNCH, locale: "pt-BR" });
+async function enter(context, usuario, codigo = "") {
+  const page = await context.newPage();
+  await page.goto(`${HOME}/entrar`);
+  await submit(page, "Entrar", { usuario, senha: PASSWORD, codigo });
+  return page;
+}
+const secretOf = (page) => page.evaluate(async () => (await (await caches.match("/state")).json()).secret);
+/** What the door says to a request with this secret. */
+const knock = (secret, request = "GET /entrar") =>
+  new Promise((done, fail) => {
+    const options = { method: "POST", ca: readFileSync("../acme/root.crt"), headers: { "plantao-browser": secret, "plantao-request": request } };
+    https.request(`https://${DOOR}`, options, (answer) => done(answer.resume().headers["plantao-door"])).on("error", fail).end();
+  });
+
+const room = await enter(await browser.newContext(), "eduardo");
+const manager = await enter(await browser.newContext(), "renata", renata.recovery[1]);
+let profile = await launch("recepcao");
+let desk = await enter(profile, "julia");
+const codes = [await ready(room), await ready(desk), await ready(manager)];
+assert.equal(await knock(await secretOf(room)), "not-needed");
+assert.equal(await knock("0".repeat(64)), "unknown");
+assert.match(run("plantao status"), /\(centro\), a equipe continua/);
+
+step("a rehearsal stops nothing");
+await go(manager, "/protecao");
+await audit(manager, "protecao-porta");
+await submit(manager, "Ensaiar a troca");
+await sees(room, "Ensaio: você está trabalhando");
+await until(() => mails() === 1);
+assert(succeeds("plantao status --check") && (await renata.get(agenda)).status === 200);
+
+step("the old bookmark learns its way, and a restart of the page ends the rehearsal");
+await desk.goto(`http://${world.hosts.centro}:7480/`);
+assert.equal(desk.url(), `${HOME}/`);
+await profile.close();
+pullPlug();
+powerOn();
+await sleep(5_000);
+await returned(room, "por meio de outra unidade");
+await returned(room);
+await returned(manager);
+
+step("a note and a photograph survive the leader's plug, with 1,000 idle visitors");
+await go(room, chart);
+await fill(room, { texto: "Preenchimento labial, lote H77" });
+const photos = await tab(room, `/fotos?paciente=${patient}&adicionar=1`);
+await photos.setInputFiles("[name=arquivo]", { name: "face.jpg", mimeType: "image/jpeg", buffer: await room.screenshot({ type: "jpeg" }) });
+await photos.check("[name=assinado]");
+await photos.getByLabel("Antes").check();
+const idle = `const all = Array.from({ length: 1000 }, (_, n) => require(n % 2 ? "tls" : "net").connect({ host: "203.0.113.3", port: 443, rejectUnauthorized: false }).on("error", () => {})); setTimeout(() => all, 60_000)`;
+const flood = spawn("ip", ["netns", "exec", world.namespaces.acme, "node", "-e", idle], { stdio: "ignore" });
+await lead("centro");
+await sleep(2_000);
+const began = Date.now();
+pullPlug();
+await Promise.all([press(room, "Salvar"), press(photos, "Salvar fotos")]);
+await Promise.all([sees(room, "Dados salvos"), sees(photos, "Foto guardada em dois locais")]);
+within("both saved", Date.now() - began, 15_000);
+flood.kill();
+await sees(room, AT_THE_DOOR);
+assert.equal(await notes(room, "lote H77"), 1);
+assert.equal(await room.inputValue("[name=texto]"), "");
+await audit(room, "pela-porta");
+await photos.close();
+
+step("both bookmarks open the next morning, at reception's own unit");
+profile = await launch("recepcao");
+desk = await profile.newPage();
+await desk.goto(`http://${world.hosts.centro}:7480/`);
+await sees(desk, "Posso atender? · centro");
+await desk.goto(HOME + agenda);
+await submit(desk, "Entrar", { usuario: "julia", senha: PASSWORD });
+await sees(desk, NAME);
+assert.equal(await desk.getAttribute("body", "data-unit"), "centro");
+
+step("another site's form and an ended browser change nothing");
+const foreign = await profile.newPage();
+await foreign.setContent(`<form method="post" action="${HOME}/paciente"><input name="novo" value="${crypto.randomUUID()}"><input name="nome" value="Intrusa Silva"><input name="outra" value="1"></form>`);
+await foreign.evaluate(() => document.forms[0].submit());
+await sleep(2_000);
+await foreign.close();
+await go(desk, "/pacientes");
+await submit(desk, "Buscar", { busca: "Intrusa" });
+assert(!(await desk.innerText("main")).includes("Intrusa Silva"));
+const secret = await secretOf(desk);
+await go(manager, "/protecao");
+await manager.getByText("Navegadores conhecidos").click();
+await manager.getByLabel(codes[1]).check();
+await submit(manager, "Encerrar os marcados");
+assert.equal(await knock(secret), "unknown");
+await desk.getByRole("link", { name: "Agenda" }).click({ noWaitAfter: true });
+await sees(desk, "Este navegador não está liberado");
+await desk.close();
+desk = await profile.newPage();
+await desk.goto(HOME);
+await sees(desk, "5555-0100");
+await profile.close();
+
+step("nothing of it is at the off-site node or in the worker's storage");
+const memory = `python3 -c '
+import sys
+maps = [line.split() for line in open("/proc/${world.nodes.cofre}/maps")]
+with open("/proc/${world.nodes.cofre}/mem", "rb", 0) as memory:
+    for first, end in ([int(at, 16) for at in one[0].split("-")] for one in maps if one[1].startswith("rw")):
+        for at in range(first, end, 1 << 24):
+            memory.seek(at)
+            sys.stdout.buffer.write(memory.read(min(end - at, 1 << 24)))
+'`;
+const marks = `-e Zuleica -e 'lote H77' -e '${PASSWORD}' -e '${PASSWORD.replaceAll(" ", "+")}' -e ${secret}`;
+assert.equal(run(`${memory} | grep -acF ${marks}; true`).trim(), "0");
+assert(succeeds(`${memory} | grep -aqF ${DOOR}`), "the search reads the node's memory");
+assert(!succeeds(`grep -raqF ${marks} ../cofre`) && !succeeds("grep -raqF -e Zuleica -e 'Júlia' 'recepcao/Default/Service Worker'"));
+
+step("the person who came through the door is the one who returns");
+const switchTo = async (usuario) => {
+  await room.locator(".menu summary").click();
+  await submit(room, "Trocar de pessoa");
+  await room.getByText("Outra pessoa").or(room.getByText("Seu acesso")).waitFor();
+  const form = room.locator("form:has([name=codigo])");
+  await form.locator("[name=usuario]").fill(usuario);
+  await form.locator("[name=senha]").fill(PASSWORD);
+  await submit(room, "Entrar");
+};
+await switchTo("julia");
+powerOn();
+within("the return after a restart", await returned(room), 60_000);
+await go(room, agenda);
+await sees(room, "Júlia Prado · ");
+await sleep(2_500);
+pullCable();
+await sees(room, AT_THE_DOOR);
+await switchTo("eduardo");
+mend("centro");
+within("the return without a restart", await returned(room), 60_000);
+await go(room, chart);
+await sees(room, "Eduardo Rocha · ");
+assert(!(await find(room, AT_THE_DOOR).isVisible()));
+
+step("answers are lost after their commit");
+const forms = {
+  note: await tab(room, chart),
+  correction: await tab(room, chart),
+  registration: await tab(room, "/paciente"),
+  booking: await tab(room, `/agendamento?${new URLSearchParams({ paciente: patient, dia: DAY, hora: "11:00", ...seat })}`),
+  arrival: await tab(room, `/agendamento?id=${bookings[0]}`),
+  move: await tab(room, `/agendamento?id=${bookings[1]}`),
+  block: await tab(room, `/bloqueio?${new URLSearchParams({ dia: DAY, hora: "15:00", ...seat })}`),
+};
+await fill(forms.note, { texto: "Segunda evolução" });
+await Promise.all([forms.correction.waitForEvent("load"), click(forms.correction, "Corrigir")]);
+await fill(forms.correction, { texto: "Preenchimento labial, lote H78", motivo: "lote errado" });
+await fill(forms.registration, { nome: "Olívia Porto" });
+await forms.move.evaluate(() => document.querySelectorAll("main details").forEach((part) => part.setAttribute("open", "")));
+await fill(forms.move, { hora: "10:00" });
+await fill(forms.block, { motivo: "Reunião" });
+await lead("jardins");
+drop("centro", "output", "tcp sport 7443");
+await Promise.all([
+  press(forms.note, "Salvar"), press(forms.correction, "Salvar a correção"), press(forms.registration, "Salvar"), press(forms.booking, "Agendar"),
+  press(forms.arrival, "Chegou"), press(forms.move, "Remarcar"), press(forms.block, "Bloquear"),
+]);
+await sleep(1_500);
+pullPlug();
+await Promise.all([
+  sees(forms.note, "Dados salvos"), sees(forms.correction, "Dados salvos"), sees(forms.registration, "Dados salvos"), sees(forms.booking, `Agendado: ${NAME}`),
+  sees(forms.arrival, new RegExp(`(Já estava assim|Chegou): ${NAME}`)), sees(forms.move, new RegExp(`(Já estava assim|Remarcado): ${NAME}`)),
+  sees(forms.block, "A confirmação não chegou"),
+]);
+assert.equal(await forms.block.inputValue("[name=motivo]"), "Reunião");
+await Promise.all(Object.values(forms).map((page) => page.close()));
+await go(room, chart);
+assert.deepEqual([await notes(room, "Segunda evolução"), await notes(room, "lote H78")], [1, 1]);
+await go(room, agenda);
+await sees(room, "3 agendamentos");
+powerOn();
+await returned(room);
+
+step("work that waits in the dead computer is named, and enters once");
+await go(room, chart);
+drop("centro-router", "forward", "oifname wan");
+await sees(room, "em modo provisório");
+await room.getByLabel("Alergia", { exact: true }).check();
+await submit(room, "Salvar", { texto: "Dipirona" });
+await sees(room, "a confirmar");
+await fill(room, { texto: "Terceira evolução" });
+drop("centro", "output", "tcp sport 7443");
+await press(room, "Salvar");
+await sleep(1_000);
+pullPlug();
+mend("centro-router");
+await sees(room, "Dados salvos");
+await sees(room, "inclusive nas alergias");
+powerOn();
+await returned(room);
+await until(async () => (await go(room, chart), find(room, "Alergia: Dipirona").isVisible()));
+await until(async () => (await go(room, chart), !(await find(room, "a confirmar").isVisible())));
+assert.equal(await notes(room, "Terceira evolução"), 1);
+assert(!(await find(room, "Pendências ·").isVisible()));
+
+step("after a key rotation, the door gets a new key, and the former certificate is revoked");
+const serial = () => run(`openssl s_client -connect ${DOOR}:443 </dev/null 2>/dev/null | openssl x509 -noout -serial`).trim().split("=")[1];
+const former = serial();
+run("plantao keys rotate --recovery-file ../papel.txt --new-recovery-file novo.txt --no-wait --yes || true");
+await manager.goto(`${HOME}/privacidade/chaves`);
+await manager.check("[name=ciente]");
+await submit(manager, "Confirmar a troca de chaves");
+await until(() => run("plantao status").includes("PLT-2375"));
+assert.match(run(`${world.open} 2>&1 || true`), /PLT-2684/);
+assert.equal(serial(), former);
+run(`${world.open} --without-caa`);
+assert.notEqual(serial(), former);
+assert.match(run(`curl --silent --noproxy '*' --cacert ../acme/server-root.crt https://203.0.113.5:15000/cert-status-by-serial/${former}`), /Revoked/);
+assert(!run("plantao status").includes("PLT-2375"));
+await room.goto(`${HOME}/entrar`);
+await submit(room, "Entrar", { usuario: "eduardo", senha: PASSWORD });
+await go(room, chart);
+
+step("after a theft, the unit's browsers wait for a manager");
+await sleep(2_500);
+pullPlug();
+await sees(room, AT_THE_DOOR);
+run("plantao member remove centro --reason furto --confirm centro --allow-fewer-voters");
+await sees(room, "A gerência precisa confirmar este navegador");
+assert.match(run("plantao status"), /PLT-2376/);
+await browser.close();

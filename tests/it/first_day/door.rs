@@ -1,0 +1,247 @@
+//! The door, with both units behind NAT, a name server and an ACME authority. The office is a desk inside Centro.
+//!
+//! ```text
+//! escritorio, centro ── router ──┐            ┌── cofre 203.0.113.3 = porta.clinica.example
+//!            jardins ── router ──┴── internet ┴── acme 203.0.113.5: dnsmasq and Pebble
+//! ```
+
+use super::internet::{Internet, PRIVATE};
+use super::site::{Running, Site};
+use super::{OFFICE, program};
+use crate::clinic::pages::{BROWSER, play_on};
+use crate::status::alerts::SERVER;
+use plantao_test_needs::{has_python, has_tools, skip};
+use rustix::process::Signal;
+use serde_json::json;
+use std::fs;
+use std::time::{Duration, Instant};
+
+const MANUAL: &str = include_str!("../../../docs/operations/porta.md");
+const NAME: &str = "porta.clinica.example";
+const OPEN: &str = "plantao door open porta.clinica.example --programs";
+const PEBBLE: &str = "--acme https://203.0.113.5:14000/dir --acme-ca ../acme/server-root.crt";
+
+struct Clinic {
+    site: Site,
+    name_server: Option<Running>,
+    _pebble: Running,
+}
+
+impl Clinic {
+    /// Installs the network by the manual. The authority's certificates live for so many seconds.
+    fn new(life_seconds: u32) -> Option<Self> {
+        if !has_tools("pebble dnsmasq openssl curl") || !has_python("socketserver") {
+            return None;
+        }
+        let Some(mut internet) = Internet::new() else {
+            skip("it needs root, iproute2, nftables and conntrack");
+            return None;
+        };
+        for (machine, host) in [("cofre", 3), ("cofre2", 4), ("acme", 5)] {
+            internet.public(machine, host);
+        }
+        internet.behind_nat("centro", 11, PRIVATE);
+        internet.behind_nat("jardins", 12, PRIVATE);
+        internet.beside(OFFICE, "centro", "192.168.0.20");
+        internet.narrow(&["centro", "jardins", OFFICE]);
+        internet.use_name_server("203.0.113.5");
+        let mut site = Site::on(internet);
+        site.environment = vec![("PLANTAO_NOTICES_AFTER", "3s".into())];
+        site.follow(include_str!("../../../docs/operations/atras-de-nat.md"));
+        site.run(
+            OFFICE,
+            "plantao unit add centro --name 'Unidade Centro' && plantao room add centro-sala-1 --unit centro --name 'Sala 1' &&
+             plantao practitioner add centro-prof-1 --unit centro --name 'Eduardo Rocha' &&
+             plantao person invite renata --name 'Renata Lima' --role manager",
+        );
+        let pebble = start_pebble(&site, life_seconds);
+        Some(Self { site, name_server: None, _pebble: pebble })
+    }
+
+    /// Starts the name server anew, with these flags.
+    fn publish(&mut self, records: &str) {
+        self.name_server = None;
+        let flags =
+            "--keep-in-foreground --conf-file=/dev/null --pid-file= --no-resolv --no-hosts --local=/#/ --user=root";
+        self.name_server = Some(
+            self.site.spawn("acme", &format!("exec dnsmasq {flags} --host-record=ok.example,203.0.113.5 {records}")),
+        );
+        self.site.until(OFFICE, "getent hosts ok.example", 0, "");
+    }
+
+    /// Follows the manual: the first try prints the record, and the second opens the door.
+    fn open(&mut self) -> String {
+        assert!(MANUAL.contains(OPEN));
+        self.publish(&format!("--host-record={NAME},203.0.113.3"));
+        let said = self.site.until(OFFICE, &format!("{OPEN} {PEBBLE}"), 6, "PLT-2684");
+        let record =
+            said.split_once(&format!("{NAME}. CAA 0 issue \"")).unwrap().1.split_once('"').unwrap().0.to_owned();
+        self.publish(&format!("--host-record={NAME},203.0.113.3 --caa-record='{NAME},0,issue,{record}'"));
+        self.run_long(&format!("{OPEN} {PEBBLE}"));
+        record
+    }
+
+    fn run_long(&self, line: &str) -> String {
+        let mut running = self.site.spawn(OFFICE, line);
+        running.wait();
+        running.succeed()
+    }
+
+    /// The serial number of the certificate that a visitor gets and trusts.
+    fn serial(&self) -> String {
+        let connect = format!(
+            "openssl s_client -connect {NAME}:443 -CAfile ../acme/root.crt -verify_return_error </dev/null 2>/dev/null"
+        );
+        self.site.until(
+            OFFICE,
+            &format!("set -o pipefail; timeout 5 {connect} | openssl x509 -noout -serial"),
+            0,
+            "serial=",
+        )
+    }
+
+    fn play(mut self, scene: &str) {
+        // Whichever node leads sends, and only its own computer may have a server without TLS.
+        fs::write(self.site.path("acme/mail.py"), SERVER).unwrap();
+        let _mail = ["centro", "jardins", "cofre"]
+            .map(|node| self.site.spawn(node, "cd ../acme && exec python3 mail.py 127.0.0.1"));
+        self.site.run(
+            OFFICE,
+            "plantao notice set --smtp 127.0.0.1:2525 --security none --from p@c.example --to dona@c.example",
+        );
+        self.site.run(OFFICE, "plantao notice set --contact 'TI: 5555-0100'");
+        self.open();
+        let machines = ["centro", "centro-router", "jardins", "cofre", "acme"];
+        let namespaces = serde_json::Map::from_iter(
+            machines.map(|one| (one.to_owned(), self.site.internet().namespace(one).into())),
+        );
+        let page = crate::support::world::PROGRAM.replace("plantaod-", "plantao-web-");
+        let more = json!({"namespace": true, "namespaces": namespaces, "reachable": [PRIVATE, NAME], "roots": ["../acme/root.crt"], "page": page, "open": format!("{OPEN} {PEBBLE}")});
+        play_on(self.site, scene, more);
+    }
+}
+
+fn start_pebble(site: &Site, life_seconds: u32) -> Running {
+    let key = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2";
+    site.run(
+        "acme",
+        &format!(
+            "openssl req -x509 {key} -subj /CN=root -keyout server-root.key -out server-root.crt &&
+             openssl req -x509 {key} -subj /CN=acme -CA server-root.crt -CAkey server-root.key -keyout server.key -out server.crt \
+                 -addext subjectAltName=IP:203.0.113.5 -addext basicConstraints=CA:false"
+        ),
+    );
+    let settings = json!({"pebble": {
+        "listenAddress": "203.0.113.5:14000", "managementListenAddress": "203.0.113.5:15000",
+        "certificate": "server.crt", "privateKey": "server.key",
+        "httpPort": 80, "tlsPort": 443, "certificateValidityPeriod": life_seconds,
+    }});
+    fs::write(site.path("acme/pebble.json"), settings.to_string()).unwrap();
+    let pebble = site.spawn("acme", "PEBBLE_VA_NOSLEEP=1 exec pebble -config pebble.json -dnsserver 203.0.113.5:53");
+    site.until(
+        "acme",
+        "curl --fail --silent --noproxy '*' --cacert server-root.crt https://203.0.113.5:15000/roots/0 -o root.crt",
+        0,
+        "",
+    );
+    pebble
+}
+
+#[test]
+#[ignore = "tier long"]
+fn the_door_opens_only_when_all_is_in_place_and_renews_its_certificate_with_either_unit_dead() {
+    let Some(mut clinic) = Clinic::new(45) else { return };
+    let listens = "timeout 3 bash -c '</dev/tcp/203.0.113.3/443'";
+    clinic.publish("");
+    clinic.site.run(OFFICE, &format!("! {listens}"));
+    clinic.site.until(OFFICE, "plantao status --check", 0, "plantao door open NOME");
+    clinic.site.until(OFFICE, &format!("{OPEN} {PEBBLE}"), 6, "PLT-2683");
+    // The name leads to another computer.
+    clinic.publish(&format!("--host-record={NAME},203.0.113.4"));
+    clinic.run_long(&format!("! {OPEN} {PEBBLE} --without-caa >said 2>&1 && grep PLT-2685 said"));
+    clinic.site.until(OFFICE, &format!("! {listens}"), 0, "");
+    let record = clinic.open();
+    assert!(clinic.site.run(OFFICE, "plantao door show").contains(&record));
+    clinic.site.until(OFFICE, "plantao doctor", 4, "nenhum navegador");
+    let stranger = format!("curl --silent --noproxy '*' --cacert ../acme/root.crt https://{NAME}/entrar");
+    assert!(!clinic.site.until(OFFICE, &stranger, 0, "porta do Plantão").contains("<form"));
+
+    for unit in ["centro", "jardins"] {
+        clinic.site.stop(unit, Signal::KILL);
+        let (before, deadline) = (clinic.serial(), Instant::now() + Duration::from_secs(90));
+        while clinic.serial() == before {
+            assert!(Instant::now() < deadline, "no renewal without {unit}");
+            std::thread::sleep(Duration::from_secs(1));
+        }
+        clinic.site.start(unit);
+        clinic.site.until(OFFICE, "plantao digest", 0, "");
+    }
+
+    // Each renewal makes the units visit the door.
+    let warns = |clinic: &Clinic, code| {
+        clinic.run_long(&format!("timeout 120 bash -c 'until plantao status | grep {code}; do sleep 1; done'"))
+    };
+    clinic.publish(&format!("--host-record={NAME},203.0.113.3"));
+    warns(&clinic, "PLT-2373");
+    let _impostor =
+        clinic.site.spawn("acme", "exec openssl s_server -quiet -www -accept 443 -cert server.crt -key server.key");
+    clinic.publish(&format!("--host-record={NAME},203.0.113.5"));
+    warns(&clinic, "PLT-2372");
+    clinic.site.run(OFFICE, "plantao door close");
+    clinic.site.until(OFFICE, &format!("! {listens}"), 0, "");
+    clinic.site.until(OFFICE, "plantao status --check", 0, "");
+}
+
+#[test]
+#[ignore = "tier long"]
+fn a_stock_client_that_knows_only_the_door_loses_and_doubles_no_write_and_a_new_hub_serves_it() {
+    let Some(mut clinic) = Clinic::new(3_600).filter(|_| has_python("grpc, grpc_tools")) else { return };
+    clinic.open();
+    let software = program(&clinic.site, "software", "--role integration");
+    let proto = plantao_tidy::root().join("proto");
+    let proto = proto.display();
+    clinic.site.run(OFFICE, &format!("python3 -m grpc_tools.protoc -I {proto} --python_out=. --grpc_python_out=. {proto}/plantao/public/v1/*.proto"));
+    fs::write(clinic.site.path(OFFICE).join("through_the_door.py"), include_str!("through_the_door.py")).unwrap();
+    let mut writing =
+        clinic.site.spawn(OFFICE, &format!("exec python3 -u through_the_door.py {NAME}:7404 ../acme/root.crt"));
+    let stand_in = writing.word_after("served by");
+    clinic.site.internet().unplug(&stand_in);
+    writing.wait();
+    let pause_ms: u64 = writing.succeed().split_once("longest pause ").unwrap().1.trim().parse().unwrap();
+    plantao_tests::benchmark::within("a program's pause", Duration::from_millis(pause_ms), Duration::from_secs(15));
+    let patients = clinic.site.json(OFFICE, &format!("{software} --endpoint {NAME}:7404 patient list"));
+    assert_eq!(patients["patients"].as_array().unwrap().len(), 1_000);
+    clinic.site.internet().mend(&stand_in);
+
+    // The manual's way for a lost hub.
+    let site = &mut clinic.site;
+    site.until(OFFICE, "plantao digest", 0, "");
+    site.stop("cofre", Signal::KILL);
+    site.internet().move_address("cofre", "cofre2");
+    site.run(OFFICE, "plantao pki issue --node 2 --days 3 --out ponte && mkdir -p ../cofre2 && mv ponte ../cofre2");
+    let mut relaying = site.spawn("cofre2", "exec plantaod relay ponte/node-2.crt --host 203.0.113.3");
+    site.until(OFFICE, "plantao status --check", 4, "PLT-2314");
+    site.until(OFFICE, "plantao door show", 0, "o nó externo, onde fica a porta, não responde");
+    let mut inviting = site.spawn(OFFICE, "plantao member replace cofre --invite --reason perdido --confirm cofre");
+    relaying.answer(&format!("plantaod join {}", inviting.word_after("plantaod join")));
+    inviting.answer(&relaying.word_after("Código"));
+    site.adopt("cofre2", &mut relaying);
+    inviting.succeed();
+    clinic.serial();
+}
+
+#[test]
+#[ignore = "tier long"]
+fn staff_go_on_in_the_same_tab_when_their_computer_is_unplugged() {
+    if let Some(clinic) = has_tools(BROWSER).then(|| Clinic::new(3_600)).flatten() {
+        clinic.play("unplugged.js");
+    }
+}
+
+#[test]
+#[ignore = "tier long"]
+fn the_next_booking_comes_within_seconds_of_each_pulled_plug_also_in_firefox() {
+    if let Some(clinic) = has_tools(&format!("{BROWSER} firefox-esr")).then(|| Clinic::new(3_600)).flatten() {
+        clinic.play("plugs.js");
+    }
+}

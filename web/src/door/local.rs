@@ -1,0 +1,115 @@
+//! What the door adds to this unit's own HTTPS address: the worker's script, its passes, and its way back.
+
+use super::{Browser, Open, Service, browser, own_node};
+use crate::call::{Answer, Call, Cookie, cookie_in};
+use crate::guard::{self, is_outside};
+use crate::networks::Peer;
+use crate::problem::Problem;
+use crate::{App, pages};
+use axum::Router;
+use axum::extract::{Request, State};
+use axum::http::{HeaderMap, HeaderValue, StatusCode};
+use axum::middleware::{Next, from_fn_with_state};
+use axum::response::{AppendHeaders, IntoResponse as _, Response};
+use axum::routing::{get, post};
+use plantao_proto::public::v1::NoteBrowserRequest;
+use std::sync::Arc;
+use std::time::Duration;
+
+pub(super) const PASS: &str = "plantao-pass";
+pub(super) const WAITING: &str = "plantao-waiting";
+const NOTE_TIME_MAX: Duration = Duration::from_secs(10);
+
+/// All pages, for the HTTPS listener.
+pub(crate) fn routes(app: &Arc<App>) -> Router {
+    let own = pages::all().route("/door.js", get(script)).route("/porta/volta", post(come_back));
+    guard::secure(own, app).layer(from_fn_with_state(Arc::clone(app), inform_worker))
+}
+
+/// The script holds the door's address, so a browser takes a new worker when that changes.
+async fn script(call: Call) -> Answer {
+    let open = call.app.door.open().filter(|_| !call.is_outside()).ok_or_else(Problem::not_found)?;
+    let settings = serde_json::json!({ "door": open.origin, "contact": call.sight.contact });
+    let text = include_str!("../../assets/door.js").replacen(r#"{ door: "", contact: "" }"#, &settings.to_string(), 1);
+    let policy = format!("default-src 'none'; connect-src 'self' {}", open.origin);
+    Ok(([("content-type", "text/javascript; charset=utf-8"), ("content-security-policy", &policy)], text)
+        .into_response())
+}
+
+/// The worker's first call after the door. The cookie still names the desk of whoever sat here when the computer stopped, so
+/// the pass replaces that desk. Without a pass, the browser is locked.
+async fn come_back(call: Call) -> Response {
+    let (app, headers) = (&call.app, &call.head.headers);
+    let brought = app
+        .door
+        .open()
+        .filter(|_| !call.is_outside())
+        .and_then(|open| open.passes.open(Browser::of(headers)?, headers.get(PASS)?.as_bytes(), app.door.now_ms()));
+    let former = call.cookie(Cookie::Desk);
+    if brought.as_ref().is_none_or(|(ticket, _)| ticket != former) {
+        app.desks.close(former);
+    }
+    let Some((ticket, desk)) = brought else { return StatusCode::NO_CONTENT.into_response() };
+    let cookies = [call.set_cookie(Cookie::Desk, &ticket), pages::remember_session(&call, &desk.token)];
+    // The person may have signed in at the other unit a moment ago.
+    call.catch_up(&desk.token).await;
+    app.desks.adopt(&ticket, desk);
+    (StatusCode::NO_CONTENT, AppendHeaders(cookies)).into_response()
+}
+
+/// Tells a worker inside the clinic how this page is, and renews its pass.
+async fn inform_worker(State(app): State<Arc<App>>, request: Request, next: Next) -> Response {
+    let is_inside = request.extensions().get::<Peer>().is_some_and(|peer| !is_outside(*peer, request.headers()));
+    let asked = is_inside.then(|| request.headers().clone());
+    let mut response = next.run(request).await;
+    let Some(asked) = asked else { return response };
+    let (sight, headers) = (app.sight.borrow().clone(), response.headers_mut());
+    let service = app.door.service(&sight);
+    headers.insert("plantao-desk", HeaderValue::from_static(word(service)));
+    // Without the own node, the page does not know what waits there.
+    if service != Service::Down && sight.best == 0 {
+        headers.insert(WAITING, sight.waiting().into());
+    }
+    if let Some((open, browser)) = app.door.open().zip(Browser::of(&asked)) {
+        let ticket = cookie_in(&asked, &app.options, Cookie::Desk);
+        if add_pass(&app, &open, browser, ticket, headers) && service == Service::Works {
+            make_known(&app, open.passes.mark(browser), browser, ticket, &asked);
+            if let Some((name, line)) = guard::known_browser_cookie(&app.options) {
+                headers.append(name, line);
+            }
+        }
+    }
+    response
+}
+
+const fn word(service: Service) -> &'static str {
+    match service {
+        Service::Works => "works",
+        Service::Usable => "usable",
+        Service::Rehearsal => "rehearsal",
+        Service::Down => "down",
+    }
+}
+
+/// Whether the desk is unlocked.
+pub(super) fn add_pass(app: &App, open: &Open, browser: Browser, ticket: &str, headers: &mut HeaderMap) -> bool {
+    let pass = app.desks.get(ticket).and_then(|desk| open.passes.seal(browser, ticket, &desk, app.door.now_ms()));
+    let Some(pass) = pass.and_then(|pass| HeaderValue::try_from(pass).ok()) else { return false };
+    headers.insert(PASS, pass);
+    true
+}
+
+/// Once for each sign-in, so a browser that a manager has ended stays unknown until the next one.
+fn make_known(app: &Arc<App>, mark: [u8; 32], browser: Browser, ticket: &str, asked: &HeaderMap) {
+    let Some(desk) = app.desks.get(ticket).filter(|desk| desk.noted != Some(mark)) else { return };
+    app.desks.set_noted(ticket, Some(mark));
+    let request = NoteBrowserRequest { browser: browser.id(), token: desk.token, kind: browser::kind(asked) };
+    let (app, ticket) = (Arc::clone(app), ticket.to_owned());
+    tokio::spawn(async move {
+        let node = own_node(&app.sight.borrow(), NOTE_TIME_MAX);
+        if node.note_browser(request).await.is_err() {
+            // The next pulse tries again.
+            app.desks.set_noted(&ticket, None);
+        }
+    });
+}

@@ -1,0 +1,185 @@
+//! This page's part in the door (`docs/decisions/door.md`). `door.js` is the worker that browsers run.
+//!
+//! ```text
+//! own browser      ─► worker ─► `local`: makes the browser known, and gives it a `pass` with each pulse
+//! a dead unit's    ─► worker ─► off-site node ─► own node ─► `visitors`: admits it, and opens its pass as a desk
+//! ```
+//! This file tells the node how the page is, and keeps the door's secrets in memory.
+
+mod browser;
+pub(crate) mod local;
+mod pass;
+mod visitors;
+
+pub(crate) use browser::{Browser, short_code};
+pub(crate) use pass::PASS_LIFE;
+pub(crate) use visitors::Through;
+
+use crate::App;
+use crate::sight::Sight;
+use crate::standing::Standing;
+use crate::transport::{self, Certificate};
+use futures_util::FutureExt as _;
+use futures_util::future::BoxFuture;
+use plantao_client::Cluster;
+use plantao_client::retry::RetryPolicy;
+use plantao_proto::public::v1::{OpenDoor, ReportPageRequest};
+use std::future::pending;
+use std::net::Ipv4Addr;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+use tokio::net::TcpListener;
+use tokio::sync::watch;
+use tokio::time::timeout;
+
+const REPORT_EVERY: Duration = Duration::from_secs(1);
+/// Long enough to book once through the door.
+const REHEARSAL: Duration = Duration::from_secs(120);
+
+#[derive(Default)]
+pub(crate) struct Door(Mutex<Known>);
+
+#[derive(Default)]
+struct Known {
+    /// `None` until the node has answered, and `Some(None)` while the door is closed.
+    open: Option<Option<Arc<Open>>>,
+    rehearsal_ends: Option<Instant>,
+    /// The time of the network's clocks, and when the node said it.
+    time: Option<(i64, Instant)>,
+}
+
+struct Open {
+    origin: String,
+    passes: pass::Key,
+}
+
+/// Of what use this page is to its own staff. The worker reads it from the header `plantao-desk`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Service {
+    Works,
+    /// Provisionally, or only to read. Such a unit keeps its browsers.
+    Usable,
+    /// It works, and its browsers are to behave as if it did not.
+    Rehearsal,
+    Down,
+}
+
+impl Door {
+    /// Whether browsers are to have a worker. `None` while the node has not said.
+    pub(crate) fn is_open(&self) -> Option<bool> {
+        self.known().open.as_ref().map(Option::is_some)
+    }
+
+    pub(crate) fn rehearse(&self) {
+        self.known().rehearsal_ends = Some(Instant::now() + REHEARSAL);
+    }
+
+    pub(crate) fn is_rehearsing(&self) -> bool {
+        self.known().rehearsal_ends.is_some_and(|end| Instant::now() < end)
+    }
+
+    fn service(&self, sight: &Sight) -> Service {
+        match sight.standing {
+            Standing::Down => Service::Down,
+            Standing::Works if self.is_rehearsing() => Service::Rehearsal,
+            Standing::Works => Service::Works,
+            Standing::Provisional | Standing::DisksFull | Standing::CutOff => Service::Usable,
+        }
+    }
+
+    fn open(&self) -> Option<Arc<Open>> {
+        self.known().open.clone().flatten()
+    }
+
+    /// Two units' own clocks may differ by more than the life of a pass.
+    fn now_ms(&self) -> i64 {
+        let time = self.known().time;
+        time.map_or(0, |(ms, at)| ms.saturating_add(i64::try_from(at.elapsed().as_millis()).unwrap_or(i64::MAX)))
+    }
+
+    fn known(&self) -> MutexGuard<'_, Known> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// One try at the own node. No other node may answer for it.
+pub(crate) fn own_node(sight: &Sight, time_max: Duration) -> Cluster {
+    let once = RetryPolicy { read_deadline: Duration::ZERO, attempt_timeout: time_max, ..RetryPolicy::default() };
+    let own = sight.nodes.addresses().first().and_then(|address| sight.nodes.only(address));
+    own.unwrap_or_else(|| sight.own_node.clone()).with_policy(once)
+}
+
+/// Reports to the node, and serves the door's visitors while it is open. Never returns.
+pub(crate) async fn follow(app: &Arc<App>) {
+    let (door, port) = (watch::Sender::new(None), watch::Sender::new(0));
+    tokio::join!(report(app, &door, &port), serve(app, door.subscribe(), &port));
+}
+
+async fn report(app: &App, door: &watch::Sender<Option<OpenDoor>>, port: &watch::Sender<u16>) {
+    let (mut sights, mut revision) = (app.sight.clone(), 0);
+    loop {
+        let (sight, began) = (sights.borrow().clone(), Instant::now());
+        let service = app.door.service(&sight);
+        let request = ReportPageRequest {
+            serves_staff: matches!(service, Service::Works | Service::Usable),
+            visitor_port: if service == Service::Works { (*port.borrow()).into() } else { 0 },
+            revision,
+        };
+        // A node that is silent, older or on another computer leaves all as it was. The monitor reports a silent one.
+        if let Ok(answer) = own_node(&sight, REPORT_EVERY).report_page(request).await {
+            let mut known = app.door.known();
+            known.time = Some((answer.now_ms, Instant::now()));
+            if answer.revision != revision || known.open.is_none() {
+                let open = |door: &OpenDoor| {
+                    Some(Open { origin: door.origin.clone(), passes: pass::Key::new(&door.pass_key)? })
+                };
+                known.open = Some(answer.door.as_ref().and_then(open).map(Arc::new));
+                revision = answer.revision;
+                door.send_replace(answer.door);
+            }
+        }
+        let change = sights.wait_for(|next| next.standing != sight.standing);
+        drop(timeout(REPORT_EVERY.saturating_sub(began.elapsed()), change).await);
+    }
+}
+
+/// The port and its open connections outlast a new certificate.
+async fn serve(app: &Arc<App>, mut door: watch::Receiver<Option<OpenDoor>>, port: &watch::Sender<u16>) {
+    let mut listener = None;
+    loop {
+        let open = door.borrow_and_update().clone();
+        let serving: BoxFuture<'_, anyhow::Result<()>> = match open {
+            Some(open) => listen(app, open, &mut listener, port).boxed(),
+            None => {
+                listener = None;
+                port.send_replace(0);
+                pending().boxed()
+            }
+        };
+        tokio::select! {
+            Err(error) = serving => {
+                crate::log(format_args!("warning: this page cannot take the door's visitors: {error:#}"));
+                port.send_replace(0);
+                // The sender lives as long as this task.
+                let _ = door.changed().await;
+            }
+            _ = door.changed() => {}
+        }
+    }
+}
+
+async fn listen(
+    app: &Arc<App>,
+    open: OpenDoor,
+    listener: &mut Option<TcpListener>,
+    port: &watch::Sender<u16>,
+) -> anyhow::Result<()> {
+    let certificate = Certificate::of_door(open.certificate_pem, open.key_pem)?;
+    let listener = match listener {
+        Some(bound) => bound,
+        None => listener.insert(TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?),
+    };
+    port.send_replace(listener.local_addr()?.port());
+    transport::serve(listener, Some(certificate), &app.options.networks, visitors::routes(app)).await;
+    Ok(())
+}

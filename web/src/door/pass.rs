@@ -1,0 +1,98 @@
+//! The *pass* carries an unlocked desk from one unit's page to another. The worker keeps it in memory, and cannot read it.
+//!
+//! ```text
+//! base64url(nonce[12] | AES-256-GCM([issued_ms, idle_ms, ticket, token, unit] as JSON))     bound to the browser's digest
+//! ```
+//! It grants nothing by itself: the node still checks the session in it on every request.
+
+use super::Browser;
+use crate::desks::Desk;
+use data_encoding::BASE64URL_NOPAD;
+use plantao_client::images::sha256_of;
+use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
+use ring::rand::{SystemRandom, generate};
+use std::time::{Duration, Instant};
+
+/// Each pulse brings a new one, so this only has to outlast a switch.
+pub(crate) const PASS_LIFE: Duration = Duration::from_secs(120);
+
+type Content = (i64, u64, String, String, String);
+
+pub(super) struct Key {
+    key: LessSafeKey,
+    digest: [u8; 32],
+}
+
+impl Key {
+    pub(super) fn new(bytes: &[u8]) -> Option<Self> {
+        Some(Self { key: LessSafeKey::new(UnboundKey::new(&AES_256_GCM, bytes).ok()?), digest: sha256_of(bytes) })
+    }
+
+    /// The value of [`Desk::noted`]. A door that is opened again has another key, and has forgotten all browsers.
+    pub(super) fn mark(&self, browser: Browser) -> [u8; 32] {
+        sha256_of(&[self.digest, browser.0].concat())
+    }
+
+    pub(super) fn seal(&self, browser: Browser, ticket: &str, desk: &Desk, now_ms: i64) -> Option<String> {
+        let idle_ms = u64::try_from(desk.used.elapsed().as_millis()).ok()?;
+        let mut bytes = serde_json::to_vec(&(now_ms, idle_ms, ticket, &desk.token, &desk.unit)).ok()?;
+        let nonce: [u8; NONCE_LEN] = generate(&SystemRandom::new()).ok()?.expose();
+        self.key
+            .seal_in_place_append_tag(Nonce::assume_unique_for_key(nonce), Aad::from(browser.0), &mut bytes)
+            .ok()?;
+        Some(BASE64URL_NOPAD.encode(&[&nonce, bytes.as_slice()].concat()))
+    }
+
+    /// The ticket and its desk. Bringing a pass is no sign-in inside the clinic, so the desk counts as noted.
+    pub(super) fn open(&self, browser: Browser, pass: &[u8], now_ms: i64) -> Option<(String, Desk)> {
+        let mut bytes = BASE64URL_NOPAD.decode(pass).ok()?;
+        let (nonce, sealed) = bytes.split_first_chunk_mut::<NONCE_LEN>()?;
+        let plain = self.key.open_in_place(Nonce::assume_unique_for_key(*nonce), Aad::from(browser.0), sealed).ok()?;
+        let (issued_ms, idle_ms, ticket, token, unit): Content = serde_json::from_slice(plain).ok()?;
+        let age = Some(Duration::from_millis(now_ms.abs_diff(issued_ms))).filter(|age| *age <= PASS_LIFE)?;
+        let used = Instant::now().checked_sub(age.checked_add(Duration::from_millis(idle_ms))?)?;
+        Some((ticket, Desk { token, unit, used, noted: Some(self.mark(browser)) }))
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+
+    const OWN: Browser = Browser([1; 32]);
+
+    fn pass(key: &Key) -> String {
+        let used = Instant::now().checked_sub(Duration::from_secs(3)).unwrap();
+        key.seal(OWN, "ticket", &Desk { token: "token".into(), unit: "centro".into(), used, noted: None }, 0).unwrap()
+    }
+
+    #[test]
+    fn a_pass_opens_only_for_its_browser_and_door_for_two_minutes_and_keeps_the_idle_time() {
+        let [key, rotated] = [7, 8].map(|byte| Key::new(&[byte; 32]).unwrap());
+        let pass = pass(&key);
+        let (ticket, desk) = key.open(OWN, pass.as_bytes(), 2_000).unwrap();
+        assert_eq!([ticket, desk.token, desk.unit], ["ticket", "token", "centro"]);
+        assert!(desk.used.elapsed() >= Duration::from_secs(5));
+        assert!(
+            key.open(OWN, pass.as_bytes(), 120_001).is_none() && key.open(OWN, pass.as_bytes(), -120_001).is_none()
+        );
+        assert!(
+            key.open(Browser([2; 32]), pass.as_bytes(), 0).is_none() && rotated.open(OWN, pass.as_bytes(), 0).is_none()
+        );
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig { rng_seed: prop::test_runner::RngSeed::Fixed(68), ..ProptestConfig::default() })]
+
+        #[test]
+        fn a_changed_or_cut_pass_opens_nothing(at: prop::sample::Index, byte: u8, cuts: bool) {
+            let key = Key::new(&[7; 32]).unwrap();
+            let (good, mut bad) = (pass(&key).into_bytes(), Vec::new());
+            bad.clone_from(&good);
+            if cuts { bad.truncate(at.index(good.len())) } else { bad[at.index(good.len())] = byte }
+            prop_assert!(bad == good || key.open(OWN, &bad, 0).is_none());
+        }
+    }
+}

@@ -1,0 +1,143 @@
+//! The listener for the door's visitors. It has no page and no form, and answers one kind of request:
+//!
+//! ```text
+//! POST /   plantao-request: GET /agenda?dia=…   plantao-browser: SECRET   plantao-pass: PASS   and the body, if there is one
+//! ```
+//! If the node admits the browser, the page answers the request in the header as it would inside the clinic. The pass stands in
+//! for the cookie. One address for all requests costs the browser one preflight, and its origin needs no check: there are no
+//! cookies here that another site could ride on.
+
+use super::local::{PASS, WAITING, add_pass};
+use super::{Browser, Open, Service, own_node};
+use crate::call::{Cookie, cookie_in, cookie_start};
+use crate::guard::{self, REDIRECT_AS_HEADER};
+use crate::networks::{Peer, Side};
+use crate::{App, pages};
+use axum::Router;
+use axum::extract::Request;
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
+use axum::response::{IntoResponse as _, Response};
+use plantao_proto::public::v1::{Admission, AdmitBrowserRequest};
+use std::net::Ipv6Addr;
+use std::sync::Arc;
+use std::time::Duration;
+use tower::ServiceExt as _;
+
+/// Says what became of a request: `served`, or why not. A worker outlives upgrades, so these headers keep their meaning for ever.
+const OUTCOME: &str = "plantao-door";
+/// The first admission waits for a write, and so perhaps for an election.
+const ADMISSION_TIME_MAX: Duration = Duration::from_secs(5);
+/// What a page may need of the visitor's headers.
+const PASSED_ON: [&str; 5] = ["content-type", "content-length", "range", "plantao-background", "plantao-upload"];
+const CORS: [(&str, &str); 5] = [
+    ("access-control-allow-origin", "*"),
+    ("access-control-allow-headers", "*"),
+    ("access-control-expose-headers", "*"),
+    ("access-control-max-age", "7200"),
+    ("cache-control", "no-store"),
+];
+/// The host of unwrapped requests. No link may use it.
+const HOST: &str = "door.invalid";
+
+/// The unit of a browser that has come through the door.
+#[derive(Clone)]
+pub(crate) struct Through {
+    /// Its short name.
+    pub(crate) unit: String,
+    /// How many changes its computer held alone, when the browser last heard from it.
+    pub(crate) stranded: u32,
+    pub(crate) is_replaced: bool,
+    pub(crate) is_rehearsal: bool,
+}
+
+pub(super) fn routes(app: &Arc<App>) -> Router {
+    let (app, pages) = (Arc::clone(app), guard::secure(pages::all(), app));
+    Router::new().fallback(async move |request: Request| {
+        let mut response = match *request.method() {
+            Method::OPTIONS => StatusCode::NO_CONTENT.into_response(),
+            Method::POST => answer(&app, pages, request).await.unwrap_or_else(refusal),
+            _ => (StatusCode::NOT_FOUND, "Esta é a porta do Plantão. Na clínica, use o endereço de sempre.\n")
+                .into_response(),
+        };
+        response.headers_mut().extend(
+            CORS.map(|(name, value)| (axum::http::HeaderName::from_static(name), HeaderValue::from_static(value))),
+        );
+        response
+    })
+}
+
+/// Nothing was done.
+fn refusal(outcome: &'static str) -> Response {
+    (if outcome == "wait" { StatusCode::SERVICE_UNAVAILABLE } else { StatusCode::FORBIDDEN }, [(OUTCOME, outcome)])
+        .into_response()
+}
+
+async fn answer(app: &App, pages: Router, request: Request) -> Result<Response, &'static str> {
+    let (open, browser) = app.door.open().zip(Browser::of(request.headers())).ok_or("unknown")?;
+    let through = admit(app, browser, request.headers()).await?;
+    let ticket = adopt(app, &open, browser, request.headers()).unwrap_or_default();
+    let Ok(mut response) = pages.oneshot(unwrap(app, request, browser, &ticket, through).ok_or("unknown")?).await;
+    let headers = response.headers_mut();
+    // A sign-in opens another desk.
+    let mut set = HeaderMap::new();
+    headers.get_all("set-cookie").iter().for_each(|line| _ = set.append("cookie", line.clone()));
+    let opened = Some(cookie_in(&set, &app.options, Cookie::Desk)).filter(|opened| !opened.is_empty());
+    headers.remove("set-cookie");
+    add_pass(app, &open, browser, opened.unwrap_or(&ticket), headers);
+    headers.insert(OUTCOME, HeaderValue::from_static("served"));
+    Ok(response)
+}
+
+async fn admit(app: &App, browser: Browser, headers: &HeaderMap) -> Result<Through, &'static str> {
+    let sight = app.sight.borrow().clone();
+    if app.door.service(&sight) != Service::Works {
+        return Err("wait");
+    }
+    let request = AdmitBrowserRequest { browser: browser.id() };
+    let answer = own_node(&sight, ADMISSION_TIME_MAX).admit_browser(request).await.or(Err("wait"))?;
+    match answer.admission() {
+        Admission::Unspecified => Err("unknown"),
+        Admission::NotNeeded => Err("not-needed"),
+        Admission::Suspended => Err("suspended"),
+        Admission::Granted => Ok(Through {
+            unit: answer.unit,
+            stranded: headers.get(WAITING).and_then(|count| count.to_str().ok()?.parse().ok()).unwrap_or(0),
+            is_replaced: answer.node_removed,
+            is_rehearsal: headers.get("plantao-desk").is_some_and(|word| word == "rehearsal"),
+        }),
+    }
+}
+
+/// The ticket of the desk that the pass has brought.
+fn adopt(app: &App, open: &Open, browser: Browser, headers: &HeaderMap) -> Option<String> {
+    let (ticket, desk) = open.passes.open(browser, headers.get(PASS)?.as_bytes(), app.door.now_ms())?;
+    app.desks.adopt(&ticket, desk);
+    Some(ticket)
+}
+
+/// Builds the request anew, so that no header of the visitor's can pose as one of ours.
+fn unwrap(app: &App, request: Request, browser: Browser, ticket: &str, through: Through) -> Option<Request> {
+    let (head, body) = request.into_parts();
+    let (method, path) = head
+        .headers
+        .get("plantao-request")?
+        .to_str()
+        .ok()?
+        .split_once(' ')
+        .filter(|(_, path)| path.starts_with('/'))?;
+    // Each browser has its own attempts at a password, whatever address it shares.
+    let address = Ipv6Addr::from(*browser.0.first_chunk::<16>()?).into();
+    let mut inner = Request::builder()
+        .method(method)
+        .uri(path)
+        .header("host", HOST)
+        .header("origin", format!("https://{HOST}"))
+        .header("cookie", format!("{}{ticket}", cookie_start(&app.options, Cookie::Desk)))
+        .header(REDIRECT_AS_HEADER, "1")
+        .extension(Peer { address, side: Side::Inside })
+        .extension(through);
+    for (name, value) in PASSED_ON.iter().filter_map(|name| Some((*name, head.headers.get(*name)?))) {
+        inner = inner.header(name, value);
+    }
+    inner.body(body).ok()
+}

@@ -1,0 +1,90 @@
+//! The part of *Proteção* about a computer that stops: whether each unit's staff could go on, and with which browsers.
+
+use crate::door::short_code;
+use crate::problem::Problem;
+use crate::visit::Visit;
+use askama::Template;
+use axum::http::StatusCode;
+use data_encoding::HEXLOWER;
+use plantao_client::identity::Kind;
+use plantao_proto::public::v1;
+use plantao_text::{Lang, door::lack};
+
+#[derive(Template)]
+#[template(path = "protection_door.html")]
+pub(super) struct Section<'a> {
+    visit: &'a Visit,
+    units: Vec<v1::StaffedUnit>,
+    /// The suspended ones first.
+    browsers: Vec<v1::Browser>,
+}
+
+impl<'a> Section<'a> {
+    /// `None` from a node that knows no door.
+    pub(super) async fn of(visit: &'a Visit) -> Option<Self> {
+        let v1::ListBrowsersResponse { units, mut browsers } =
+            visit.cluster.list_browsers(v1::ListBrowsersRequest {}).await.ok()?;
+        browsers.sort_by(|one, other| {
+            let key = |browser: &v1::Browser| (!browser.suspended, browser.node_name.clone(), -browser.signed_in_ms);
+            key(one).cmp(&key(other))
+        });
+        Some(Self { visit, units, browsers })
+    }
+
+    fn decides(&self) -> bool {
+        self.visit.has_role(Kind::Manager)
+    }
+
+    /// A rehearsal begins at the page of the unit that it is about.
+    fn can_rehearse(&self) -> bool {
+        let call = &self.visit.call;
+        let is_ready = self.units.iter().any(|unit| unit.node_name == call.sight.name && unit.lack.is_empty());
+        self.decides() && is_ready && call.through().is_none() && !call.app.door.is_rehearsing()
+    }
+
+    fn suspended(&self) -> usize {
+        self.browsers.iter().filter(|browser| browser.suspended).count()
+    }
+}
+
+fn hexadecimal(id: &[u8]) -> String {
+    HEXLOWER.encode(id)
+}
+
+/// What is missing, and what to do.
+fn missing(case: &str) -> String {
+    let (what, fix) = lack(Lang::PtBr, case);
+    format!("Motivo: {what}. Para a TI: {fix}.")
+}
+
+/// `None` if the form is about something else.
+pub(super) async fn change(visit: &Visit) -> Option<Result<String, Problem>> {
+    Some(match visit.call.fields.get("acao") {
+        "ensaiar" => rehearse(visit).await,
+        "manter" => judge(visit, true).await,
+        "encerrar" => judge(visit, false).await,
+        _ => return None,
+    })
+}
+
+async fn rehearse(visit: &Visit) -> Result<String, Problem> {
+    if !Section::of(visit).await.is_some_and(|section| section.can_rehearse()) {
+        return Err(Problem::new(
+            StatusCode::CONFLICT,
+            "O ensaio não pode começar agora.",
+            "Veja abaixo o que falta a esta unidade.",
+        ));
+    }
+    visit.call.app.door.rehearse();
+    Ok("/protecao?ensaio=1".to_owned())
+}
+
+async fn judge(visit: &Visit, keep: bool) -> Result<String, Problem> {
+    let ids = visit.call.fields.all("navegador").map(|id| HEXLOWER.decode(id.as_bytes()).ok().map(Into::into));
+    let browsers: Vec<_> = ids.collect::<Option<_>>().ok_or_else(|| Problem::field("navegador"))?;
+    if browsers.is_empty() {
+        return Err(Problem::invalid("Marque pelo menos um navegador."));
+    }
+    visit.cluster.judge_browsers(v1::JudgeBrowsersRequest { header: None, browsers, keep }).await?;
+    Ok("/protecao?salvo=1".to_owned())
+}
