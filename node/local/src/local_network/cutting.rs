@@ -38,6 +38,18 @@ impl LocalNetwork {
         links.relay(route).map_err(Error::Relay)
     }
 
+    /// Lets everybody reach a further port on 127.0.0.1 that a node opens beside its peer port.
+    pub fn expose(&self, at: usize, port: u16) -> Result<(), Error> {
+        let Some(links) = &self.links else { return Ok(()) };
+        let route = Route {
+            caller: Some("internet".to_owned()),
+            callee: self.nodes.get(at).ok_or(Error::NoSuchNode)?.spec.name.clone(),
+            listen: (Ipv4Addr::LOCALHOST, port).into(),
+            target: (BEHIND_RELAY, port).into(),
+        };
+        links.relay(route).map(drop).map_err(Error::Relay)
+    }
+
     /// Starts the relay of a node if it needs one, and gives the setting that moves the node behind it.
     pub(super) fn move_behind_relay(&mut self, at: usize) -> Result<Option<String>, Error> {
         let Some(links) = &self.links else { return Ok(None) };

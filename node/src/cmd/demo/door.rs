@@ -31,6 +31,9 @@ pub(super) async fn open(network: &LocalNetwork) -> anyhow::Result<Door> {
     // A kept network still listens on the ports of its last run.
     unit.close_door().await?;
     let (port, programs_port) = (free_port(8_443)?, free_port(7_404)?);
+    let gate = network.nodes().iter().position(|node| !node.spec().keyed).context("no node is off-site")?;
+    network.expose(gate, port)?;
+    network.expose(gate, programs_port)?;
     let request = OpenDoorRequest {
         name: NAME.to_owned(),
         port: port.into(),
