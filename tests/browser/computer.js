@@ -14,9 +14,11 @@ export const on = (machine, line) => run(`ip netns exec ${world.namespaces[machi
 
 /** Drops the packets of a machine that match, until `mend`. */
 export const drop = (machine, hook, match) => on(machine, `nft 'table inet cut { chain ${hook} { type filter hook ${hook} priority 0; ${match} drop; }; }'`);
-export const mend = (machine) => on(machine, "nft delete table inet cut");
+export const mend = (machine) => on(machine, "sh -c 'sysctl -q net.ipv4.conf.all.arp_ignore=0 && nft delete table inet cut'");
 
 export function pullCable() {
+  // A computer without a cable does not answer who has its address either.
+  on("centro", "sysctl -q net.ipv4.conf.all.arp_ignore=8");
   drop("centro", "output", "oifname != lo");
   drop("centro", "input", "iifname != lo");
 }

@@ -2,8 +2,10 @@
 // leader's. A note and a photograph then make the same switch in Firefox.
 
 import assert from "node:assert/strict";
-import { browser, click, fill, require, sees, signIn, trust } from "./chromium.js";
-import { Client, DAY, PASSWORD, clock, managersLink, origin, run, seats, within } from "./clinic.js";
+import { resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { browser, require, sees, submit, trust } from "./chromium.js";
+import { Client, DAY, PASSWORD, clock, managersLink, origin, run, seats, until, within } from "./clinic.js";
 import { AT_THE_DOOR, lead, powerOn, pullPlug, ready, returned } from "./computer.js";
 
 const PLUGS = process.env.PLANTAO_FULL_SIZE ? 20 : 2;
@@ -13,10 +15,12 @@ await renata.invite("julia", "Júlia Prado", "reception", "centro");
 const [seat] = seats("centro", []);
 const patient = await renata.register("Ana Prado");
 await renata.book(patient, seat, "06:00");
-const photograph = { name: "face.jpg", mimeType: "image/jpeg", buffer: await (await browser.newPage()).screenshot({ type: "jpeg" }) };
+await (await browser.newPage()).screenshot({ path: "face.jpg" });
 assert.equal((await eduardo.get(`/prontuario?paciente=${patient}`)).status, 200);
 
-const desk = await signIn("centro", "julia");
+const desk = await (await browser.newContext()).newPage();
+await desk.goto(`${origin("centro")}/entrar`);
+await submit(desk, "Entrar", { usuario: "julia", senha: PASSWORD });
 const times = [];
 for (let n = 0; n < PLUGS; n++) {
   await ready(desk);
@@ -42,31 +46,38 @@ within("the median", times[PLUGS / 2], 8_000);
 within("the worst", times[PLUGS - 1], 15_000);
 await browser.close();
 
+// Playwright cannot drive the Firefox that people use.
 trust("firefox");
-const firefox = await require("playwright-core").firefox.launchPersistentContext("firefox", {
-  channel: "moz-firefox",
+const firefox = await require("puppeteer-core").launch({
+  browser: "firefox",
   executablePath: run("command -v firefox-esr").trim(),
+  userDataDir: resolve("firefox"),
   env: { ...process.env, HOME: process.cwd() },
-  firefoxUserPrefs: { "network.proxy.type": 0, "network.trr.mode": 5 },
+  extraPrefsFirefox: { "network.proxy.type": 0, "network.trr.mode": 5 },
 });
-const [room, photos] = [await firefox.newPage(), await firefox.newPage()];
+const says = (page, text) => page.evaluate((part) => document.body.innerText.includes(part), text).catch(() => false);
+const shows = (page, text) => until(() => says(page, text)).catch(async () => assert.fail(`no "${text}" in: ${await page.content()}`));
+const press = (page, name) => page.$$eval("main button", (all, text) => all.find(({ innerText }) => innerText === text).click(), name);
+const room = await firefox.newPage();
 await room.goto(`${origin("centro")}/entrar`);
-await fill(room, { usuario: "eduardo", senha: PASSWORD });
-await room.getByRole("button", { name: "Entrar", exact: true }).click();
-await sees(room, "Eduardo Rocha · ");
-await ready(room);
-await room.goto(`${origin("centro")}/prontuario?paciente=${patient}`);
-await fill(room, { texto: "Escrita no Firefox" });
+await room.type("[name=usuario]", "eduardo");
+await room.type("[name=senha]", PASSWORD);
+await press(room, "Entrar");
+await shows(room, "Eduardo Rocha · ");
+const photos = await firefox.newPage();
+await until(async () => (await photos.goto(origin("centro")), await sleep(500), says(photos, "continua por meio de outra unidade")));
 await photos.goto(`${origin("centro")}/fotos?paciente=${patient}&adicionar=1`);
-await photos.setInputFiles("[name=arquivo]", photograph);
-await photos.check("[name=assinado]");
-await photos.getByLabel("Antes").check();
+await (await photos.$("[name=arquivo]")).uploadFile(resolve("face.jpg"));
+await photos.click("[name=assinado]");
+await photos.click("label::-p-text(Antes)");
+await room.bringToFront();
+await room.goto(`${origin("centro")}/prontuario?paciente=${patient}`);
+await room.type("[name=texto]", "Escrita no Firefox");
 await lead("centro");
 const began = Date.now();
 pullPlug();
-await click(photos, "Salvar fotos");
-await room.getByRole("button", { name: "Salvar", exact: true }).click({ noWaitAfter: true });
-await Promise.all([sees(room, "Dados salvos"), sees(photos, "Foto guardada em dois locais")]);
+await Promise.all([press(photos, "Salvar fotos"), press(room, "Salvar")]);
+await Promise.all([shows(room, "Dados salvos"), shows(photos, "Foto guardada em dois locais")]);
 within("both saved in Firefox", Date.now() - began, 15_000);
-assert.equal(await room.locator("article", { hasText: "Escrita no Firefox" }).count(), 1);
+assert.equal((await room.$$("article ::-p-text(Escrita no Firefox)")).length, 1);
 await firefox.close();

@@ -7,7 +7,7 @@ import https from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
 import { LAUNCH, audit, browser, click, fill, find, require, sees, submit } from "./chromium.js";
 import { Client, DAY, PASSWORD, managersLink, origin, run, seats, succeeds, until, within, world } from "./clinic.js";
-import { AT_THE_DOOR, drop, lead, mend, powerOn, pullCable, pullPlug, ready, returned } from "./computer.js";
+import { AT_THE_DOOR, drop, lead, mend, on, powerOn, pullCable, pullPlug, ready, returned } from "./computer.js";
 
 const [HOME, DOOR, NAME] = [origin("centro"), "porta.clinica.example", "Zuleica Brandão"];
 const renata = await new Client("centro").accept(managersLink, "renata", true);
@@ -106,6 +106,27 @@ await submit(desk, "Entrar", { usuario: "julia", senha: PASSWORD });
 await sees(desk, NAME);
 assert.equal(await desk.getAttribute("body", "data-unit"), "centro");
 
+step("a bookmark shows no lock over an open desk, and no link or root is the stand-in's");
+await desk.goto(HOME + agenda);
+await sees(desk, "Júlia Prado · ");
+assert.equal(await desk.evaluate(async () => (await fetch("/raiz.crt")).status), 404);
+await go(manager, "/pessoas");
+const unidades = await manager.locator("[name=unidades]").first().getAttribute("value");
+const invitation = { acao: "convidar", usuario: "nina", nome: "Nina Reis", perfil: "reception", unidades };
+const invited = await manager.evaluate(async (form) => (await fetch("/pessoas", { method: "POST", body: new URLSearchParams(form) })).text(), invitation);
+assert(invited.includes(`${HOME}/convite/`), invited);
+
+step("a steady flood from many addresses leaves room");
+const sources = Array.from({ length: 16 }, (_, n) => `203.0.113.${100 + n}`);
+const cable = on("acme", "ip -o route get 203.0.113.3").match(/dev (\S+)/)[1];
+for (const source of sources) on("acme", `ip address add ${source}/32 dev ${cable}`);
+const steady = `let n = 0; setInterval(() => require("net").connect({ host: "203.0.113.3", port: 443, localAddress: ${JSON.stringify(sources)}[n++ % 16] }).on("error", () => {}).resume().write("\\x16"), 10)`;
+const stream = spawn("ip", ["netns", "exec", world.namespaces.acme, "timeout", "90", "node", "-e", steady], { stdio: "ignore" });
+await sleep(6_000);
+await until(() => succeeds(`timeout 5 curl --silent --noproxy '*' --cacert ../acme/root.crt https://${DOOR}`));
+assert.equal(stream.exitCode, null);
+stream.kill();
+
 step("another site's form and an ended browser change nothing");
 const foreign = await profile.newPage();
 await foreign.setContent(`<form method="post" action="${HOME}/paciente"><input name="novo" value="${crypto.randomUUID()}"><input name="nome" value="Intrusa Silva"><input name="outra" value="1"></form>`);
@@ -183,9 +204,10 @@ await fill(forms.note, { texto: "Segunda evolução" });
 await Promise.all([forms.correction.waitForEvent("load"), click(forms.correction, "Corrigir")]);
 await fill(forms.correction, { texto: "Preenchimento labial, lote H78", motivo: "lote errado" });
 await fill(forms.registration, { nome: "Olívia Porto" });
-await forms.move.evaluate(() => document.querySelectorAll("main details").forEach((part) => part.setAttribute("open", "")));
+for (const page of [forms.arrival, forms.move]) await page.evaluate(() => document.querySelectorAll("main details").forEach((part) => part.setAttribute("open", "")));
 await fill(forms.move, { hora: "10:00" });
-await fill(forms.block, { motivo: "Reunião" });
+await forms.block.selectOption("[name=de]", { label: "Sala 1" });
+await fill(forms.block, { hora: "15:00", fim: "16:00", motivo: "Reunião" });
 await lead("jardins");
 drop("centro", "output", "tcp sport 7443");
 await Promise.all([

@@ -151,10 +151,12 @@ async function choose(state) {
   // A proxy in front of a dead page answers too.
   if (answer?.ok) await learn(answer, state);
   else desk = "silent";
+  // To a browser outside the clinic, the page says nothing of itself.
+  if (answer?.ok && !answer.headers.has("plantao-desk")) desk = "works";
   worksSince = desk === "works" ? worksSince || Date.now() : 0;
   const isWanted = desk === "works" || desk === "usable";
   let switches;
-  if (state.route === "local") switches = !isWanted && (await doorServes(state));
+  if (state.route === "local") switches = !isWanted && (await doorServes(state)) && (desk !== "rehearsal" || saves === 0);
   else {
     const isSteady = worksSince > 0 && Date.now() - worksSince > STEADY_MS && saves === 0;
     switches = (isWanted || desk === "rehearsal") && (isSteady || !(await doorServes(state))) && (await comeBack(state));
@@ -163,7 +165,7 @@ async function choose(state) {
   state.route = state.route === "local" ? "door" : "local";
   leg.abort();
   leg = new AbortController();
-  await Promise.all([save(state), tell({ route: state.route })]);
+  await Promise.all([save(state), tell({ route: state.route, desk })]);
 }
 
 /** One look at a time. @param {Stored} state @returns {Promise<void>} */
@@ -194,6 +196,14 @@ async function attempt(request, ask, state, deadline) {
   }
 }
 
+/** @param {string} path @param {Blob | undefined} body @returns {Promise<boolean>} */
+async function isRepeatable(path, body) {
+  if (path !== "/prontuario" && path !== "/entrar") return [...REPEATABLE, ...OF_DESK].includes(path);
+  // A code counts once, and the declaration of an emergency has no id.
+  const fields = new URLSearchParams(await body?.text());
+  return path === "/entrar" ? !fields.get("codigo") : fields.has("texto");
+}
+
 /** @param {FetchEvent} event @param {Ask} ask @returns {Promise<Response>} */
 async function deliver(event, ask) {
   const [{ request }, state, path] = [event, await loaded, ask.path.split("?")[0]];
@@ -211,7 +221,7 @@ async function deliver(event, ask) {
       if (answer) return answer;
     } catch {
       mayBeDone = isSave;
-      if (isSave && ![...REPEATABLE, ...OF_DESK].includes(path)) break;
+      if (isSave && !(await isRepeatable(path, ask.body))) break;
     }
     if (!isHeld) await look(state);
     if (tries > 0) await pause(RETRY_MS);

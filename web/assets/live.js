@@ -2,7 +2,7 @@
 
 import { follow, show, shown } from "./silence.js";
 
-/** @typedef {{version: string, tone: string, word: string, door: boolean | null, banner?: string, pending?: number, privacy?: number, protection?: number, copies?: number | null}} Beat */
+/** @typedef {{version: string, tone: string, word: string, door: boolean | null, unlocked: boolean, banner?: string, pending?: number, privacy?: number, protection?: number, copies?: number | null}} Beat */
 
 const SILENCE_MS = 10_000;
 const ANSWER_MS = 6_000;
@@ -146,6 +146,8 @@ async function pulse() {
     location.replace("/entrar");
     return new Promise(() => {});
   }
+  // A bookmark reaches the door without the pass, and its sign-in form must not pass for a lock.
+  if (beat.unlocked && location.pathname === "/entrar" && !document.referrer.startsWith(location.origin)) location.replace("/inicio");
   keepWorker(beat.door);
   const isOutdated = isOutdatedBy(beat);
   // Each refresh of an agenda is an audited read, so a hidden tab waits until somebody looks.

@@ -120,12 +120,13 @@ addEventListener("submit", (event) => {
   if (button?.matches("[formaction^='/trocar'], [formaction^='/sair']")) dispatchEvent(new CustomEvent("locking", { detail: button.getAttribute("formaction") }));
   if (button?.ariaBusy) return event.preventDefault();
   if (!mayLeave(event, form.getAttribute("method") === "post")) return;
-  if (shown() === "unknown") show("");
+  const isAgain = shown() === "unknown";
+  if (isAgain) show("");
   button?.setAttribute("aria-busy", "true");
   setTimeout(() => button?.removeAttribute("aria-busy"), 10_000);
   const time = /** @type {HTMLInputElement | null} */ (form.querySelector("input[data-now]"));
-  // By the server's clock, which the browser's need not match.
-  if (time) time.value = String(Number(time.dataset.now) + Date.now() - loadedAt);
+  // By the server's clock, which the browser's need not match. A note that may have arrived keeps its time.
+  if (time && !(isAgain && time.value)) time.value = String(Number(time.dataset.now) + Date.now() - loadedAt);
   if (form.dataset.draft && form !== released && !hasWorker()) {
     event.preventDefault();
     send(form, button);

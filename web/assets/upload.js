@@ -118,6 +118,6 @@ addEventListener("submit", (event) => {
   event.preventDefault();
   if (!isSending) submit(form, event.submitter);
 });
-navigator.serviceWorker?.addEventListener("message", ({ data }) => data.route === "door" && current?.abort());
+navigator.serviceWorker?.addEventListener("message", ({ data }) => data.route === "door" && data.desk !== "rehearsal" && current?.abort());
 const cameraButton = find(document, "[data-camera]");
 if (cameraButton) offerCamera(cameraButton, /** @type {HTMLInputElement} */ (find(document, "[name=arquivo]")));

@@ -105,7 +105,19 @@ impl Call {
     }
 
     pub(crate) fn origin_for_others(&self) -> String {
-        self.app.options.origin_for_others(authority(&self.head.uri, &self.head.headers))
+        let own = || self.app.options.origin_for_others(authority(&self.head.uri, &self.head.headers));
+        self.through().map_or_else(own, |through| through.origin.clone())
+    }
+
+    /// The root that this browser should trust. A stand-in has only its own.
+    pub(crate) fn root_pem(&self) -> Result<&str, Problem> {
+        if self.through().is_some() {
+            let what = "O certificado só vem do computador da própria unidade.";
+            let fix =
+                "Quando ele estiver ligado, abra o endereço dele com http:// e a porta 7480, em uma janela anônima.";
+            return Err(Problem::new(StatusCode::NOT_FOUND, what, fix));
+        }
+        self.app.root_pem.as_deref().ok_or_else(Problem::not_found)
     }
 
     /// Set if the browser belongs to another unit, and has come through the door.

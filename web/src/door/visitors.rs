@@ -44,6 +44,8 @@ const HOST: &str = "door.invalid";
 pub(crate) struct Through {
     /// Its short name.
     pub(crate) unit: String,
+    /// The address of its page, as the browser names it. It serves only for links that this browser is shown.
+    pub(crate) origin: String,
     /// How many changes its computer held alone, when the browser last heard from it.
     pub(crate) stranded: u32,
     pub(crate) is_replaced: bool,
@@ -101,6 +103,7 @@ async fn admit(app: &App, browser: Browser, headers: &HeaderMap) -> Result<Throu
         Admission::Suspended => Err("suspended"),
         Admission::Granted => Ok(Through {
             unit: answer.unit,
+            origin: headers.get("origin").and_then(|origin| origin.to_str().ok()).unwrap_or_default().to_owned(),
             stranded: headers.get(WAITING).and_then(|count| count.to_str().ok()?.parse().ok()).unwrap_or(0),
             is_replaced: answer.node_removed,
             is_rehearsal: headers.get("plantao-desk").is_some_and(|word| word == "rehearsal"),

@@ -40,8 +40,8 @@ const VISITS: Wanted = Wanted { coming: 4, past: 0, has_cancelled: false };
 const RECORD_EXISTS: u32 = 1202;
 /// The clocks of a browser's user and of this computer may differ by this much.
 const AHEAD_MS_MAX: i64 = 5 * 60_000;
-/// Longer than the worker keeps trying.
-const SENT_MS_MAX: u64 = 60_000;
+/// For how long a note that is sent again keeps the time of its first sending.
+const SENT_MS_MAX: i64 = 60 * 60_000;
 
 #[derive(Template)]
 #[template(path = "chart.html")]
@@ -232,7 +232,7 @@ fn authored_ms(visit: &Visit) -> Result<i64, Problem> {
         return Ok(fields
             .parsed::<i64>("enviado")
             .ok()
-            .filter(|sent| sent.abs_diff(now) <= SENT_MS_MAX)
+            .filter(|sent| (now - SENT_MS_MAX..=now + AHEAD_MS_MAX).contains(sent))
             .unwrap_or(now));
     }
     let day = if fields.has("data") { fields.parsed("data")? } else { visit.zone.today() };

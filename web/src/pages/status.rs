@@ -3,7 +3,6 @@
 use crate::banner::Banner;
 use crate::call::{Answer, Call, Cookie};
 use crate::door::{self, Browser};
-use crate::problem::Problem;
 use crate::sight::Sight;
 use crate::standing::Standing;
 use crate::visit::Visit;
@@ -82,7 +81,7 @@ async fn readiness(call: &Call) -> String {
 
 pub(super) async fn root(call: Call) -> Answer {
     let headers = [("content-type", "application/x-pem-file"), ("content-disposition", "attachment")];
-    Ok((headers, call.app.root_pem.clone().ok_or_else(Problem::not_found)?).into_response())
+    Ok((headers, call.root_pem()?.to_owned()).into_response())
 }
 
 pub(super) async fn pulse(call: Call) -> Answer {
@@ -121,7 +120,9 @@ async fn next_sight(call: &Call, unit: Option<&[u8]>) -> Sight {
 
 fn beat(call: &Call, version: &str, standing: Standing) -> serde_json::Value {
     let door = call.app.door.is_open().filter(|_| !call.is_outside());
-    serde_json::json!({"version": version, "tone": standing.tone(), "word": standing.word(), "door": door})
+    let unlocked = call.through().is_some() && call.app.desks.get(call.cookie(Cookie::Desk)).is_some();
+    let (tone, word) = (standing.tone(), standing.word());
+    serde_json::json!({"version": version, "tone": tone, "word": word, "door": door, "unlocked": unlocked})
 }
 
 fn json(beat: &serde_json::Value) -> Response {

@@ -20,7 +20,7 @@ struct Steps {
 }
 
 pub(super) async fn show(call: Call) -> Answer {
-    let pem = call.app.root_pem.as_deref().ok_or_else(Problem::not_found)?;
+    let pem = call.root_pem()?;
     let origin = call.origin_for_others();
     let host = origin.trim_start_matches("https://").rsplit_once(':').map_or("", |(host, _)| host);
     let address = format!("http://{host}:{}/certificado", call.app.options.http.port());
@@ -32,7 +32,7 @@ pub(super) async fn show(call: Call) -> Answer {
 
 /// An iPhone offers to install a certificate only if it comes with this type.
 pub(super) async fn root_for_iphone(call: Call) -> Answer {
-    let pem = call.app.root_pem.clone().ok_or_else(Problem::not_found)?;
+    let pem = call.root_pem()?.to_owned();
     Ok(([("content-type", "application/x-x509-ca-cert")], pem).into_response())
 }
 

@@ -17,7 +17,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::sync::{Mutex, mpsc, watch};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, MissedTickBehavior, interval, sleep, timeout};
 use tracing::{info, warn};
 
 /// For each room of each port. A browser needs one connection, and only while its unit is out of service.
@@ -119,13 +119,15 @@ impl Door {
 }
 
 async fn keep_lobby(listener: &Listener, arrive: mpsc::Sender<Arrival>) {
-    let (mut lobby, turns) = (Seats::new(SEATS), Arc::new(Mutex::new(())));
+    // The pace outlasts a visitor who must give way while it is next, or a steady flood would let nobody through.
+    let mut pace = interval(TUNNEL_EVERY);
+    pace.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let (mut lobby, turns) = (Seats::new(SEATS), Arc::new(Mutex::new(pace)));
     loop {
         let ((mut visitor, source), arrive, turns) = (accept(listener).await, arrive.clone(), Arc::clone(&turns));
         let task = tokio::spawn(async move {
             if matches!(timeout(WAIT_MAX, visitor.read_u8()).await, Ok(Ok(TLS_HANDSHAKE))) {
-                let _turn = turns.lock().await;
-                sleep(TUNNEL_EVERY).await;
+                turns.lock().await.tick().await;
                 // This fails only when the door closes.
                 let _ = arrive.send((visitor, source)).await;
             }
