@@ -20,7 +20,8 @@ const [chart, agenda] = [`/prontuario?paciente=${patient}`, `/agenda?dia=${DAY}`
 
 const step = (name) => console.log(`-- ${name}`);
 const mails = () => (existsSync("../acme/mails") ? readFileSync("../acme/mails", "utf8") : "").split("pela porta").length - 1;
-const press = (page, name) => page.getByRole("button", { name, exact: true }).first().click({ noWaitAfter: true });
+/** Faster than a pointer, so that all clicks come before the pages notice any silence. */
+const press = (page, name) => page.getByRole("button", { name, exact: true }).first().dispatchEvent("click");
 const notes = (page, text) => page.locator("article", { hasText: text }).count();
 /** As a click would, with this site as the referrer. */
 const go = (page, path) => Promise.all([page.waitForEvent("load"), page.evaluate((to) => location.assign(to), path)]);
@@ -233,17 +234,17 @@ await returned(room);
 step("work that waits in the dead computer is named, and enters once");
 await go(room, chart);
 drop("centro-router", "forward", "oifname wan");
-await sees(room, "em modo provisório");
+await find(room, "Pode trabalhar, provisório").waitFor({ timeout: 90_000 });
 await room.getByLabel("Alergia", { exact: true }).check();
 await submit(room, "Salvar", { texto: "Dipirona" });
-await sees(room, "a confirmar");
+await sees(room, "Dados salvos só nesta unidade");
 await fill(room, { texto: "Terceira evolução" });
 drop("centro", "output", "tcp sport 7443");
 await press(room, "Salvar");
 await sleep(1_000);
 pullPlug();
 mend("centro-router");
-await sees(room, "Dados salvos");
+await sees(room, "Dados salvos.");
 await sees(room, "inclusive nas alergias");
 powerOn();
 await returned(room);
@@ -251,6 +252,21 @@ await until(async () => (await go(room, chart), find(room, "Alergia: Dipirona").
 await until(async () => (await go(room, chart), !(await find(room, "a confirmar").isVisible())));
 assert.equal(await notes(room, "Terceira evolução"), 1);
 assert(!(await find(room, "Pendências ·").isVisible()));
+
+step("a person who is dismissed during the outage is out");
+const dismissed = await enter(await browser.newContext(), "julia");
+await ready(dismissed);
+await go(dismissed, agenda);
+await sleep(2_500);
+pullPlug();
+await sees(dismissed, AT_THE_DOOR);
+run("plantao person end julia --yes");
+await dismissed.waitForURL(/\/entrar/);
+await submit(dismissed, "Entrar", { usuario: "julia", senha: PASSWORD });
+assert.equal(await dismissed.getAttribute("body", "data-person") ?? "", "");
+await dismissed.close();
+powerOn();
+await returned(room);
 
 step("after a key rotation, the door gets a new key, and the former certificate is revoked");
 const serial = () => run(`openssl s_client -connect ${DOOR}:443 </dev/null 2>/dev/null | openssl x509 -noout -serial`).trim().split("=")[1];
@@ -266,7 +282,7 @@ run(`${world.open} --without-caa`);
 assert.notEqual(serial(), former);
 assert.match(run(`curl --silent --noproxy '*' --cacert ../acme/server-root.crt https://203.0.113.5:15000/cert-status-by-serial/${former}`), /Revoked/);
 assert(!run("plantao status").includes("PLT-2375"));
-await room.goto(`${HOME}/entrar`);
+await room.waitForURL(/\/entrar/);
 await submit(room, "Entrar", { usuario: "eduardo", senha: PASSWORD });
 await go(room, chart);
 

@@ -12,6 +12,7 @@ const KEEP_TAB = "Não feche nem recarregue esta aba.";
 const NOTES = {
   stopped: [KEEP_TAB, "O que está na tela continua aqui. Você pode copiar o que digitou e imprimir a agenda."],
   unsent: ["Isto não foi enviado, porque o computador da unidade não está atendendo.", `Nada foi alterado. ${KEEP_TAB}`],
+  again: ["Isto ainda não foi salvo.", "O computador voltou a atender. Envie de novo."],
   unknown: ["A confirmação não chegou.", "Pode ter sido gravado: confira antes de repetir. O que você digitou continua aqui."],
   idle: ["Esta página será bloqueada em menos de um minuto.", "Clique nela para continuar. O que você digitou volta quando o computador voltar."],
   locked: ["Página bloqueada.", `O que você digitou volta quando o computador voltar. ${KEEP_TAB}`],
@@ -25,6 +26,7 @@ const typed = () => [...document.querySelectorAll("textarea")].map(({ value }) =
 const loadedAt = Date.now();
 let isStopped = false;
 let refusal = "";
+let isSaveUnsent = false;
 /** The last click or form that left. @type {{at: number, isSave: boolean} | undefined} */
 let leaving;
 let sending = new AbortController();
@@ -47,7 +49,10 @@ export const shown = () => box.dataset.kind ?? "";
 
 /** @param {string} outcome @returns {void} */
 function report(outcome) {
-  if (leaving && Date.now() - leaving.at < LEAVING_MS) show(outcome);
+  if (leaving && Date.now() - leaving.at < LEAVING_MS) {
+    isSaveUnsent ||= leaving.isSave && outcome === "unsent";
+    show(outcome);
+  }
   leaving = undefined;
   document.querySelector("[aria-busy]")?.removeAttribute("aria-busy");
 }
@@ -60,8 +65,8 @@ function report(outcome) {
 export function follow(state) {
   isStopped = state === "stopped" || (state === "missed" && !hasWorker());
   if (state === "answers") refusal = "";
-  if (state === "answers" && shown() !== "unknown") show("");
-  if (state === "stopped" && ["", "stopped"].includes(shown()) && document.body.dataset.person) show("stopped");
+  if (state === "answers" && shown() !== "unknown") show(isSaveUnsent ? "again" : "");
+  if (state === "stopped" && ["", "stopped", "again"].includes(shown()) && document.body.dataset.person) show("stopped");
   if (state !== "answers" && leaving && !hasWorker() && !document.querySelector(".progress:not([hidden])")) {
     sending.abort();
     stop();
@@ -121,7 +126,8 @@ addEventListener("submit", (event) => {
   if (button?.ariaBusy) return event.preventDefault();
   if (!mayLeave(event, form.getAttribute("method") === "post")) return;
   const isAgain = shown() === "unknown";
-  if (isAgain) show("");
+  if (isAgain || isSaveUnsent) show("");
+  isSaveUnsent = false;
   button?.setAttribute("aria-busy", "true");
   setTimeout(() => button?.removeAttribute("aria-busy"), 10_000);
   const time = /** @type {HTMLInputElement | null} */ (form.querySelector("input[data-now]"));
