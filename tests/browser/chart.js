@@ -157,6 +157,7 @@ assert.doesNotMatch(await shared.evaluate("JSON.stringify(sessionStorage)"), /Qu
 server.kill("SIGKILL");
 await once(server, "exit");
 server = await serve();
+await shared.reload();
 await unlock("camila");
 await shared.goto(hasty + chart);
 await shared.waitForLoadState("networkidle", { timeout: 1_000 }).catch(() => {});

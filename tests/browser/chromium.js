@@ -52,7 +52,11 @@ export async function fill(page, fields) {
 /** @param {Page} page @param {string} button @param {Record<string, string>} fields */
 export async function submit(page, button, fields = {}) {
   await fill(page, fields);
-  await Promise.all([page.waitForEvent("load"), page.getByRole("button", { name: button, exact: true }).click()]);
+  const target = page.getByRole("button", { name: button, exact: true });
+  // The load of the page with the button is not the answer.
+  await target.waitFor();
+  await page.waitForLoadState();
+  await Promise.all([page.waitForEvent("load"), target.click()]);
 }
 
 /** Books while a node is dead, so that the form may warn at any moment. @param {Page} page @param {Record<string, string>} fields */

@@ -120,6 +120,8 @@ await manager.route("**/presenca*", (route) => route.abort());
 await until(async () => (await manager.innerText("#content")) === "");
 await manager.unrouteAll();
 await manager.waitForURL(/entrar$/);
+await click(manager, "Outra pessoa");
+await submit(manager, "Entrar", { usuario: "eduardo", senha: PASSWORD });
 await manager.goto(`${origin("centro")}/pacientes`);
 await submit(manager, "Buscar", { busca: "7706" });
 assert(manager.url().endsWith("/pacientes?unidade=centro") && (await manager.innerText("main")).includes("7706"), manager.url());

@@ -55,6 +55,13 @@ assert.equal(await knock(await secretOf(room)), "not-needed");
 assert.equal(await knock("0".repeat(64)), "unknown");
 assert.match(run("plantao status"), /\(centro\), a equipe continua/);
 
+step("a browser that does not reach the door does not call itself ready");
+const filtered = await require("playwright-core").chromium.launch({ ...LAUNCH, args: LAUNCH.args.map((flag) => flag.replace(`, EXCLUDE ${DOOR}`, "")) });
+const behindFilter = await enter(await filtered.newContext(), "julia");
+await until(async () => (await behindFilter.goto(HOME), await sleep(1_000), find(behindFilter, "não alcança a porta").isVisible()));
+assert.equal(JSON.parse(run("plantao door show -o json")).door.units.find(({ node }) => node === "centro").browsers, 3);
+await filtered.close();
+
 step("a rehearsal stops nothing");
 await go(manager, "/protecao");
 await audit(manager, "protecao-porta");
@@ -116,6 +123,18 @@ const unidades = await manager.locator("[name=unidades]").first().getAttribute("
 const invitation = { acao: "convidar", usuario: "nina", nome: "Nina Reis", perfil: "reception", unidades };
 const invited = await manager.evaluate(async (form) => (await fetch("/pessoas", { method: "POST", body: new URLSearchParams(form) })).text(), invitation);
 assert(invited.includes(`${HOME}/convite/`), invited);
+
+step("the door does not close unasked, and a note that met a stopped worker is not called saved");
+assert.match(run("plantao door close 2>&1 || true"), /trabalhando pela porta agora \(centro\)[^]*--yes/);
+await fill(room, { texto: "Ainda não salva" });
+const tools = await room.context().newCDPSession(room);
+await tools.send("ServiceWorker.enable");
+await tools.send("ServiceWorker.stopAllWorkers");
+await room.waitForURL(/\/entrar/);
+await submit(room, "Entrar", { usuario: "eduardo", senha: PASSWORD });
+await sees(room, "Você digitou isto e ainda não salvou");
+assert(!(await find(room, "Dados salvos").isVisible()));
+await submit(room, "Descartar");
 
 step("a steady flood from many addresses leaves room");
 const sources = Array.from({ length: 16 }, (_, n) => `203.0.113.${100 + n}`);

@@ -50,10 +50,13 @@ static LACKS: &[(&str, [(&str, &str); 2])] = &[
         "no-page",
         [
             (
-                "a página dessa unidade não está em serviço agora",
-                "no computador dela, veja o motivo: journalctl -u plantao-web",
+                "a página dessa unidade não está em serviço agora, e os navegadores conhecidos dela usam a porta",
+                "se não é um ensaio, veja no computador dela o motivo: journalctl -u plantao-web",
             ),
-            ("that unit's page is not in service now", "on its computer, see why: journalctl -u plantao-web"),
+            (
+                "that unit's page is not in service now, and its known browsers use the door",
+                "unless this is a rehearsal, see why on its computer: journalctl -u plantao-web",
+            ),
         ],
     ),
     (
@@ -68,11 +71,11 @@ static LACKS: &[(&str, [(&str, &str); 2])] = &[
         [
             (
                 "nenhum navegador dessa unidade é conhecido",
-                "em cada computador, instale o certificado da unidade e entre uma vez pelo endereço HTTPS",
+                "em cada computador, instale o certificado da unidade e entre uma vez pelo endereço HTTPS; Posso atender? diz o que falta",
             ),
             (
                 "no browser of that unit is known",
-                "on each computer, install the unit's certificate and sign in once at the HTTPS address",
+                "on each computer, install the unit's certificate and sign in once at the HTTPS address; Posso atender? says what is missing",
             ),
         ],
     ),
@@ -106,6 +109,10 @@ crate::sentences::sentences! {
         "A porta está aberta em {address}. O certificado vale até {until}.",
         "The door is open at {address}. Its certificate is valid until {until}.";
     closed() = "A porta está fechada.", "The door is closed.";
+    in_use(units) =
+        "A equipe pode estar trabalhando pela porta agora ({units}), e para se ela fechar.",
+        "Staff may be working through the door now ({units}), and stop if it closes.";
+    close_anyway() = "Fechar mesmo assim? [s/N]", "Close it anyway? [y/N]";
     programs(address) = "Endereço para programas: {address}", "The address for programs: {address}";
     caa_record(record) = "Registro CAA: {record}", "CAA record: {record}";
     opening(node) =

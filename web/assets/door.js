@@ -24,6 +24,9 @@ const RETRY_MS = 300;
 const PATIENCE_MS = 20_000;
 const LOOK_EVERY_MS = 2_000;
 const STEADY_MS = 30_000;
+const REACH_MS = 3_000;
+/** How long it counts that the door was reached, or was not. */
+const [REACHED_FOR_MS, UNREACHED_FOR_MS] = [3_600_000, 30_000];
 /** Their ids and versions make a second sending harmless. */
 const REPEATABLE = ["/pacientes", "/paciente", "/agendamento", "/prontuario", "/registro", "/termos", "/fotos", "/documentos"];
 /** These change who is at the desk. A second sending is harmless too. */
@@ -48,7 +51,8 @@ let leg = new AbortController();
 /** @type {Desk} */
 let desk = "works";
 let refusal = "";
-let [worksSince, lookedAt, saves] = [0, 0, 0];
+let [worksSince, lookedAt, saves, reachAgainAt] = [0, 0, 0, 0];
+let isReached = false;
 /** @type {Promise<void> | undefined} */
 let looking;
 
@@ -96,12 +100,25 @@ async function learn({ headers }, state) {
   if (waiting !== state.waiting) await save(Object.assign(state, { waiting }));
 }
 
+/** Only this browser can tell whether it trusts the door's certificate, and whether its own filters let it through.
+ * @returns {Promise<void>} */
+async function reach() {
+  reachAgainAt = Date.now() + UNREACHED_FOR_MS;
+  const asking = fetch(SETTINGS.door, { method: "POST", credentials: "omit", referrerPolicy: "no-referrer", signal: AbortSignal.timeout(REACH_MS) });
+  isReached = await asking.then(({ headers }) => headers.has("plantao-door"), () => false);
+  if (isReached) reachAgainAt = Date.now() + REACHED_FOR_MS;
+}
+
 /** @param {Request} request @param {Stored} state @param {AbortSignal} signal @returns {Promise<Response>} */
 async function askLocal(request, state, signal) {
   const [isPulse, seat] = [request.headers.has("plantao-background"), seating];
-  // Only a navigation that is passed on untouched keeps the rules for cookies and origins that another site's request must meet.
+  // *Posso atender?* says what holds now.
+  if (isPulse && desk === "works" && new URL(request.url).pathname === "/") await reach();
+  else if (isPulse && Date.now() > reachAgainAt) reach();
+  const headers = [...request.headers, ["plantao-browser", state.secret], ["plantao-reached", isReached ? "1" : "0"]];
+  signal.throwIfAborted();
   const aborted = new Promise((_, fail) => signal.addEventListener("abort", fail));
-  const headers = [...request.headers, ["plantao-browser", state.secret]];
+  // Only a navigation that is passed on untouched keeps the rules for cookies and origins that another site's request must meet.
   const sending = isPulse ? fetch(request.url, { headers: Object.fromEntries(headers), redirect: request.redirect, signal }) : fetch(request.clone());
   const answer = /** @type {Response} */ (await Promise.race([sending, aborted]));
   if (isPulse && seat === seating && answer.type !== "opaqueredirect") pass = answer.headers.get("plantao-pass") ?? "";

@@ -74,6 +74,8 @@ function restore(form, { values }) {
   const notice = Object.assign(document.createElement("p"), { className: "note warn recovered", role: "status" });
   notice.append(Object.assign(document.createElement("strong"), { textContent: "Você digitou isto e ainda não salvou." }), discard);
   form.prepend(notice);
+  // It speaks of an earlier save.
+  document.getElementById("saved")?.remove();
 }
 
 /** The server confirms a form by redirecting to a page of the person. Any other answer keeps the draft. @returns {void} */

@@ -147,7 +147,10 @@ async function pulse() {
     return new Promise(() => {});
   }
   // A bookmark reaches the door without the pass, and its sign-in form must not pass for a lock.
-  if (beat.unlocked && location.pathname === "/entrar" && !document.referrer.startsWith(location.origin)) location.replace("/inicio");
+  if (beat.unlocked && location.pathname === "/entrar" && !document.referrer.startsWith(location.origin)) {
+    const wanted = new URLSearchParams(location.search).get("volta");
+    location.replace(wanted?.startsWith("/agenda?") ? wanted : "/inicio");
+  }
   keepWorker(beat.door);
   const isOutdated = isOutdatedBy(beat);
   // Each refresh of an agenda is an audited read, so a hidden tab waits until somebody looks.

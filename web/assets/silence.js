@@ -51,6 +51,7 @@ export const shown = () => box.dataset.kind ?? "";
 function report(outcome) {
   if (leaving && Date.now() - leaving.at < LEAVING_MS) {
     isSaveUnsent ||= leaving.isSave && outcome === "unsent";
+    if (leaving.isSave) document.getElementById("saved")?.remove();
     show(outcome);
   }
   leaving = undefined;

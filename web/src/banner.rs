@@ -60,24 +60,9 @@ impl Banner {
                 "Você está usando outra unidade, pela internet. Avise a TI. A página volta sozinha quando ele voltar.",
             ),
         };
-        let missing = match through.stranded {
-            0 => None,
-            1 => Some("Falta 1 alteração que ficou".to_owned()),
-            count => Some(format!("Faltam {count} alterações que ficaram")),
-        };
-        let warning = missing.map(|missing| {
-            format!(
-                "{missing} só naquele computador. Agenda e prontuários podem estar incompletos, inclusive nas alergias."
-            )
-        });
-        let tone = if warning.is_some() { "warn" } else { "booked" };
-        Self {
-            tone,
-            title: title.to_owned(),
-            text: text.to_owned(),
-            warning: warning.unwrap_or_default(),
-            ..Self::default()
-        }
+        let warning = through.warning();
+        let tone = if warning.is_empty() { "booked door" } else { "warn" };
+        Self { tone, title: title.to_owned(), text: text.to_owned(), warning, ..Self::default() }
     }
 
     /// The same words for an outage in which the line worked.

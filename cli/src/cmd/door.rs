@@ -23,7 +23,11 @@ pub(crate) enum DoorCommand {
     /// Open the door at the off-site node, or check and change it; accepts the terms of the certificate authority
     Open(OpenArgs),
     /// Close its ports and forget all browsers
-    Close,
+    Close {
+        /// Do not ask
+        #[arg(long)]
+        yes: bool,
+    },
     /// Show whether each unit's staff could go on without its computer
     Show,
 }
@@ -67,7 +71,17 @@ pub(crate) async fn run(command: DoorCommand, session: &Session) -> Result<Exit,
     let (mut remarks, mut exit) = (Vec::new(), Exit::Done);
     let door = match command {
         DoorCommand::Show => choose(&network).await?.1.door,
-        DoorCommand::Close => choose(&network).await?.0.close_door().await.map_err(Failure::of_order)?.door,
+        DoorCommand::Close { yes } => {
+            let (node, status) = choose(&network).await?;
+            let units = status.door.iter().flat_map(|door| &door.units);
+            let relying: Vec<&str> =
+                units.filter(|unit| unit.lack == "no-page" && unit.browsers > 0).map(|unit| &*unit.node_name).collect();
+            if !relying.is_empty() {
+                session.out.remark(&say::in_use(lang, relying.join(", ")));
+                session.confirm_text(yes, &say::close_anyway(lang))?;
+            }
+            node.close_door().await.map_err(Failure::of_order)?.door
+        }
         DoorCommand::Open(args) => {
             let (request, (node, status)) = (request(args)?, choose(&network).await?);
             session.out.remark(&say::opening(lang, status.node_name));

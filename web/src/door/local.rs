@@ -72,7 +72,7 @@ async fn inform_worker(State(app): State<Arc<App>>, request: Request, next: Next
     }
     if let Some((open, browser)) = app.door.open().zip(Browser::of(&asked)) {
         let ticket = cookie_in(&asked, &app.options, Cookie::Desk);
-        if add_pass(&app, &open, browser, ticket, headers) && service == Service::Works {
+        if add_pass(&app, &open, browser, ticket, headers) && service == Service::Works && reaches_the_door(&asked) {
             make_known(&app, open.passes.mark(browser), browser, ticket, &asked);
             if let Some((name, line)) = guard::known_browser_cookie(&app.options) {
                 headers.append(name, line);
@@ -80,6 +80,11 @@ async fn inform_worker(State(app): State<Arc<App>>, request: Request, next: Next
         }
     }
     response
+}
+
+/// What the browser's worker has found.
+pub(crate) fn reaches_the_door(asked: &HeaderMap) -> bool {
+    asked.get("plantao-reached").is_some_and(|word| word == "1")
 }
 
 const fn word(service: Service) -> &'static str {

@@ -8,7 +8,7 @@
 //! cookies here that another site could ride on.
 
 use super::local::{PASS, WAITING, add_pass};
-use super::{Browser, Open, Service, own_node};
+use super::{Browser, Open, Service, own_node, short_code};
 use crate::call::{Cookie, cookie_in, cookie_start};
 use crate::guard::{self, REDIRECT_AS_HEADER};
 use crate::networks::{Peer, Side};
@@ -44,12 +44,28 @@ const HOST: &str = "door.invalid";
 pub(crate) struct Through {
     /// Its short name.
     pub(crate) unit: String,
+    /// By which a manager tells this browser from others.
+    pub(crate) code: String,
     /// The address of its page, as the browser names it. It serves only for links that this browser is shown.
     pub(crate) origin: String,
     /// How many changes its computer held alone, when the browser last heard from it.
     pub(crate) stranded: u32,
     pub(crate) is_replaced: bool,
     pub(crate) is_rehearsal: bool,
+}
+
+impl Through {
+    /// Empty unless work is stranded.
+    pub(crate) fn warning(&self) -> String {
+        let missing = match self.stranded {
+            0 => return String::new(),
+            1 => "Falta 1 alteração que ficou".to_owned(),
+            count => format!("Faltam {count} alterações que ficaram"),
+        };
+        format!(
+            "{missing} só naquele computador. Agenda e prontuários podem estar incompletos, inclusive nas alergias."
+        )
+    }
 }
 
 pub(super) fn routes(app: &Arc<App>) -> Router {
@@ -103,6 +119,7 @@ async fn admit(app: &App, browser: Browser, headers: &HeaderMap) -> Result<Throu
         Admission::Suspended => Err("suspended"),
         Admission::Granted => Ok(Through {
             unit: answer.unit,
+            code: short_code(&browser.id()),
             origin: headers.get("origin").and_then(|origin| origin.to_str().ok()).unwrap_or_default().to_owned(),
             stranded: headers.get(WAITING).and_then(|count| count.to_str().ok()?.parse().ok()).unwrap_or(0),
             is_replaced: answer.node_removed,

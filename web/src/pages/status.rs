@@ -54,8 +54,8 @@ pub(super) async fn show(call: Call) -> Answer {
 /// A navigation cannot carry the worker's secret, so `live.js` asks for the page again once a worker runs.
 async fn readiness(call: &Call) -> String {
     const NOT_READY: &str = "Se este computador parar, este navegador não continua";
-    if call.through().is_some() {
-        return "Este navegador está usando outra unidade, pela internet.".to_owned();
+    if let Some(through) = call.through() {
+        return format!("Este navegador ({}) está usando outra unidade, pela internet.", through.code);
     }
     let unknown = format!("{NOT_READY}. Instale o certificado e entre uma vez em {}.", call.origin());
     let browser = match (call.app.door.is_open(), Browser::of(&call.head.headers)) {
@@ -63,6 +63,9 @@ async fn readiness(call: &Call) -> String {
         (None, _) => return String::new(),
         (Some(false), _) => return format!("{NOT_READY}: a TI não abriu a porta para outra unidade."),
         (Some(true), None) => return unknown,
+        (Some(true), Some(_)) if !door::local::reaches_the_door(&call.head.headers) => {
+            return format!("{NOT_READY}: ele não alcança a porta, ou não confia no certificado dela. Avise a TI.");
+        }
         (Some(true), Some(browser)) => browser,
     };
     let request = CheckBrowserRequest { browser: browser.id() };
