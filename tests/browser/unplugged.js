@@ -57,7 +57,7 @@ assert.match(run("plantao status"), /\(centro\), a equipe continua/);
 
 step("a browser that does not reach the door does not call itself ready");
 const filtered = await require("playwright-core").chromium.launch({ ...LAUNCH, args: LAUNCH.args.map((flag) => flag.replace(`, EXCLUDE ${DOOR}`, "")) });
-const behindFilter = await enter(await filtered.newContext(), "julia");
+const behindFilter = await (await enter(await filtered.newContext(), "julia")).context().newPage();
 await until(async () => (await behindFilter.goto(HOME), await sleep(1_000), find(behindFilter, "não alcança a porta").isVisible()));
 assert.equal(JSON.parse(run("plantao door show -o json")).door.units.find(({ node }) => node === "centro").browsers, 3);
 await filtered.close();
@@ -158,7 +158,7 @@ await submit(desk, "Buscar", { busca: "Intrusa" });
 assert(!(await desk.innerText("main")).includes("Intrusa Silva"));
 const secret = await secretOf(desk);
 await go(manager, "/protecao");
-await manager.getByText("Navegadores conhecidos").click();
+await manager.locator("summary", { hasText: "Navegadores conhecidos" }).click();
 await manager.getByLabel(codes[1]).check();
 await submit(manager, "Encerrar os marcados");
 assert.equal(await knock(secret), "unknown");
@@ -291,7 +291,9 @@ step("after a key rotation, the door gets a new key, and the former certificate 
 const serial = () => run(`openssl s_client -connect ${DOOR}:443 </dev/null 2>/dev/null | openssl x509 -noout -serial`).trim().split("=")[1];
 const former = serial();
 run("plantao keys rotate --recovery-file ../papel.txt --new-recovery-file novo.txt --no-wait --yes || true");
-await manager.goto(`${HOME}/privacidade/chaves`);
+await returned(manager);
+await go(manager, "/privacidade/chaves");
+await sees(manager, "Confirmar a troca de chaves");
 await manager.check("[name=ciente]");
 await submit(manager, "Confirmar a troca de chaves");
 await until(() => run("plantao status").includes("PLT-2375"));
