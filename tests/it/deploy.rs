@@ -197,7 +197,7 @@ fn systemd_takes_the_unit() {
         "MemoryDenyWriteExecute=yes",
         "LockPersonality=yes",
         "LimitCORE=0",
-        "CapabilityBoundingSet=",
+        "CapabilityBoundingSet=CAP_NET_BIND_SERVICE",
         // A package starts no node that was never made.
         "ConditionPathExists=/var/lib/plantao/identity",
     ] {
