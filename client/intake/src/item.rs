@@ -149,8 +149,8 @@ pub struct Who {
     pub birth_date: String,
     /// For a patient whom only an agenda names.
     pub phone: String,
-    /// Of a row without a name: the cells of unknown columns that could be one.
-    pub possible_names: Vec<String>,
+    /// Of a row without a name: the cells of unknown columns that could be one, each with the index of its column.
+    pub possible_names: Vec<(usize, String)>,
 }
 
 /// An `Organization`.

@@ -1,17 +1,22 @@
-//! A row that has only a number may have its patient's name under a title that nobody has explained. If such a cell is the
-//! name of another patient, whole or shortened, in the files or in the network, the row waits.
+//! A row that has only a number may have its patient's name under a title that nobody has explained. The row waits if such a
+//! cell is the name of another patient, whole or shortened, in the files or in the network. It also waits with any other name
+//! in a column that names the right patient in most rows, or whose title abbreviates "paciente".
 
 use super::identity::Persona;
-use super::intake::{Fault, Place, Who};
+use super::intake::values::key;
+use super::intake::{Fault, Phase, Place, Who};
 use super::ledger::{Trouble, Unsure};
 use super::roster::Chart;
-use super::run::Run;
+use super::run::{Batches, Halt, Run};
+use super::stored::references;
 use super::strangers::{REMEMBERED_MAX, chart_of_stored};
 use plantao_proto::public::v1;
 use std::collections::HashMap;
 
 /// After this many searches without a row that names a patient, a table's unknown columns are free text.
 const FRUITLESS_MAX: u32 = 1_000;
+/// The cells of a column that show whether it holds the patients' names. Each may cost a call.
+const SAMPLE_CELLS: u32 = 20;
 
 /// What the network has said about the texts in unknown columns.
 #[derive(Default)]
@@ -19,6 +24,38 @@ pub(super) struct PossibleNames {
     bearers: HashMap<String, Vec<Chart>>,
     /// For each table, the searches since its last row that named a patient.
     fruitless: HashMap<u32, u32>,
+    /// By table and column.
+    samples: HashMap<(u32, usize), Sample>,
+}
+
+#[derive(Clone, Copy, Default)]
+struct Sample {
+    cells: u32,
+    /// Those that name the patient of their row.
+    fitting: u32,
+    is_titled: bool,
+}
+
+impl PossibleNames {
+    fn sample(&self, part: u32, column: usize) -> Sample {
+        self.samples.get(&(part, column)).copied().unwrap_or_default()
+    }
+
+    fn is_column_of_names(&self, part: u32, column: usize) -> bool {
+        let Sample { cells, fitting, is_titled } = self.sample(part, column);
+        is_titled || (fitting > 0 && 2 * fitting >= cells)
+    }
+}
+
+/// Whether a title is a word for the patient with letters left out, as "Pcte" or "Nm. Cli" is.
+fn abbreviates_patient(title: &str) -> bool {
+    let is_short_for = |short: &str, word: &str| {
+        let mut letters = word.chars();
+        short.len() > 1
+            && short.chars().next() == word.chars().next()
+            && short.chars().all(|it| letters.any(|own| own == it))
+    };
+    key(title).split(' ').all(|short| ["paciente", "cliente", "nome"].iter().any(|word| is_short_for(short, word)))
 }
 
 fn is_name_of(text: &str, patient: &v1::Patient) -> bool {
@@ -27,29 +64,85 @@ fn is_name_of(text: &str, patient: &v1::Patient) -> bool {
 }
 
 impl Run<'_> {
+    /// Reads ahead, because the row with the wrong name may be the first one.
+    pub(super) async fn survey_possible_names(&mut self) -> Result<(), Halt> {
+        for phase in [Phase::Records, Phase::Appointments, Phase::Images] {
+            let tables = (0..).zip(self.export.outlines()).filter(|(_, outline)| outline.entries[phase as usize] > 0);
+            let columns: Vec<(u32, usize)> = tables
+                .filter_map(|(part, outline)| Some((part, &outline.table.as_ref()?.questions.possible_names)))
+                .flat_map(|(part, columns)| columns.iter().map(move |column| (part, *column)))
+                .collect();
+            let is_open = |names: &PossibleNames| {
+                columns.iter().any(|(part, column)| names.sample(*part, *column).cells < SAMPLE_CELLS)
+            };
+            if !is_open(&self.possible_names) {
+                continue;
+            }
+            let mut batches = Batches::read(&self.export, phase);
+            while is_open(&self.possible_names)
+                && let Some(entries) = batches.next().await?
+            {
+                for entry in &entries {
+                    for who in entry.item.iter().flat_map(references) {
+                        self.sample_names(entry.place, who).await?;
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn sample_names(&mut self, place: Place, who: &Who) -> Result<(), Halt> {
+        for cell in who.possible_names.chunk_by(|(one, _), (other, _)| one == other) {
+            let column = cell[0].0;
+            if self.possible_names.sample(place.part, column).cells >= SAMPLE_CELLS {
+                continue;
+            }
+            let numbered = Who { possible_names: Vec::new(), ..who.clone() };
+            self.learn_labels(vec![&numbered]).await?;
+            let [own] = self.suspects(place, &numbered).await[..] else { continue };
+            let fits = self.names_patient(&Vec::from_iter(cell.iter().map(|(_, text)| text.as_str())), own).await;
+            let table = self.export.outlines().get(place.part as usize).and_then(|outline| outline.table.as_ref());
+            let sample = self.possible_names.samples.entry((place.part, column)).or_default();
+            sample.is_titled =
+                table.and_then(|it| it.columns.get(column)).is_some_and(|it| abbreviates_patient(&it.title));
+            sample.cells += 1;
+            sample.fitting += u32::from(fits);
+        }
+        Ok(())
+    }
+
+    async fn names_patient(&self, texts: &[&str], own: Chart) -> bool {
+        let mut listed = texts.iter().flat_map(|text| self.roster.named_by(text));
+        let is_listed = listed.any(|member| member.possible_chart().is_some_and(|chart| chart.patient == own.patient));
+        let is_holders = |holder| texts.iter().any(|text| is_name_of(text, &holder));
+        is_listed || self.network.patient(own.patient, 0).await.is_ok_and(is_holders)
+    }
+
     /// `own` is the chart that the row's number leads to.
     pub(super) async fn check_possible_names(
         &mut self,
         place: Place,
-        texts: &[String],
+        cells: &[(usize, String)],
         own: Chart,
     ) -> Result<(), Trouble> {
+        let texts = Vec::from_iter(cells.iter().map(|(_, text)| text.as_str()));
         let listed: Vec<_> = texts.iter().flat_map(|text| self.roster.named_by(text)).collect();
         let (is_listed, mut named) =
             (!listed.is_empty(), Vec::from_iter(listed.iter().filter_map(|member| member.possible_chart())));
         let has_own = |named: &[Chart]| named.iter().any(|chart| chart.patient == own.patient);
-        for text in texts {
+        for text in &texts {
             if !has_own(&named) {
                 named.extend(self.bearers(place.part, text).await?);
             }
         }
-        if !is_listed && named.is_empty() {
+        let has_name = cells.iter().any(|(column, _)| self.possible_names.is_column_of_names(place.part, *column));
+        if !is_listed && !has_name && named.is_empty() {
             return Ok(());
         }
         self.possible_names.fruitless.remove(&place.part);
         // A search lists only one page of namesakes, and one registration of a merged patient.
-        let is_holders = |holder| texts.iter().any(|text| is_name_of(text, &holder));
-        if has_own(&named) || self.network.patient(own.patient, 0).await.is_ok_and(is_holders) {
+        if has_own(&named) || self.names_patient(&texts, own).await {
             return Ok(());
         }
         Err(Unsure::new(Fault::RivalColumns, named.into_iter().chain([own])).into())

@@ -193,7 +193,8 @@ impl<'a> Run<'a> {
         Box::pin(self.practitioners()).await?;
         Box::pin(self.rooms()).await?;
         Box::pin(self.carry(Stage::BeforePatients)).await?;
-        Box::pin(self.patients()).await
+        Box::pin(self.patients()).await?;
+        Box::pin(self.survey_possible_names()).await
     }
 
     /// Puts the reason of a halt into the report.

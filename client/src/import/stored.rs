@@ -1,7 +1,7 @@
 //! For a dry run: which of the items that it holds an earlier import has stored all the same. Earlier versions guessed where this
 //! one asks, so a clinic repeats its old exports as dry runs, and checks these items.
 
-use super::intake::{Attachment, Item, Phase, Place};
+use super::intake::{Attachment, Item, Phase, Place, Who};
 use super::labels::derived;
 use super::ledger::Trouble;
 use super::roster::Chart;
@@ -11,6 +11,17 @@ use crate::error::Error;
 use crate::id::{Id, LabelKind};
 use futures_util::TryStreamExt;
 use plantao_proto::public::v1::{self, ItemKind, list_appointments_request::Of};
+
+/// The patients that an item of a chart or an agenda names.
+pub(super) fn references(item: &Item) -> &[Who] {
+    match item {
+        Item::Record(record) => std::slice::from_ref(&record.patient),
+        Item::Consent(consent) => std::slice::from_ref(&consent.patient),
+        Item::Booking(booking) => booking.patient.as_slice(),
+        Item::Attachment(file) => attachments::references(&file.owner),
+        _ => &[],
+    }
+}
 
 impl Run<'_> {
     /// Lists what the network has of an item that stays out with this trouble. A question that fails only shortens the list.
@@ -24,13 +35,10 @@ impl Run<'_> {
             }
             _ => return,
         };
-        let references = match item {
-            Item::Record(record) => std::slice::from_ref(&record.patient),
-            Item::Consent(consent) => std::slice::from_ref(&consent.patient),
-            Item::Booking(booking) => booking.patient.as_slice(),
-            Item::Attachment(file) => attachments::references(&file.owner),
-            _ => return,
-        };
+        let references = references(item);
+        if references.is_empty() && !matches!(item, Item::Booking(_) | Item::Attachment(_)) {
+            return;
+        }
         for who in references {
             if self.learn_labels(vec![who]).await.is_ok() {
                 suspects.extend(self.suspects(place, who).await);

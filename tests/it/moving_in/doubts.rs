@@ -114,6 +114,16 @@ pub(super) async fn a_name_under_an_unknown_title_counts_without_a_table_of_pati
         let other_form = Folder::with(&[("evolucoes.csv", &notes.replace("Hermengarda Valadão", name))]);
         assert_eq!(codes(&other_form.import(&software, &options).await), [9323], "{name}");
     }
+    // Nobody has this name, but the other row, or else the title, shows what the column holds.
+    let of_stranger = notes.replace("Hermengarda Valadão", "Zuleica Brandão");
+    let alone = of_stranger.split_inclusive('\n').take(2).collect();
+    for notes in [of_stranger.replace("Pcte", "Campo 3"), alone] {
+        assert_eq!(
+            codes(&Folder::with(&[("evolucoes.csv", &notes)]).import(&software, &options).await),
+            [9323],
+            "{notes}"
+        );
+    }
     let export = Export::open(&[folder.0.path().to_owned()], Default::default(), &|_| {}).unwrap();
     let unedited = Corrections::default().to_toml(export.outlines());
     assert_eq!(codes(&folder.import_corrected(&software, &options, &unedited).await), [9323], "{unedited}");

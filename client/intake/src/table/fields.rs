@@ -252,7 +252,7 @@ impl<'a> Fields<'a> {
         who.birth_date = self.take_birth_date();
         split_name(&mut who);
         if who.name.is_empty() {
-            who.possible_names = self.table.possible_names(self.row).into_iter().map(|(_, name)| name).collect();
+            who.possible_names = self.table.possible_names(self.row);
         }
         match who.id.is_empty() && who.name.is_empty() && who.cpf.is_empty() {
             true => bad_cpf.map_or(Ok(None), Err),
