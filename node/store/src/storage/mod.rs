@@ -19,6 +19,7 @@ pub mod snapshot;
 pub mod starts;
 pub mod state;
 mod state_fjall;
+mod state_layered;
 mod state_sled;
 pub mod threads;
 pub mod throttled_scan;
@@ -26,3 +27,4 @@ pub mod wal;
 pub mod watermark;
 
 pub use settings::{StorageSettings, UpgradeSettings};
+pub use state_layered::bytes_below;

@@ -4,7 +4,7 @@
 //! ```text
 //! StateStore (this file)         what the rest of the node uses, as Arc<dyn StateStore>
 //!   └ SealedState (state/sealed)   every rail: seal, split, count, digest, meta row, poison, freeze, install
-//!       └ Engine (state/engine)      raw bytes; state_fjall and state_sled implement it
+//!       └ Engine (state/engine)      raw bytes; state_fjall and state_layered implement it
 //! ```
 
 use super::fs::FsError;
@@ -214,6 +214,9 @@ pub trait StateStore: View + Send + Sync {
     /// # Errors
     /// [`Error::FreezeOverflow`] if too much changes meanwhile, or once `is_wanted` says no. The rows are as before then.
     fn rewrite(&self, is_wanted: &dyn Fn() -> bool) -> Result<std::path::PathBuf, Error>;
+
+    /// Whether so much has changed that the engine asks for [`StateStore::rewrite`]. It looks at the files.
+    fn wants_rewrite(&self) -> bool;
 
     /// `Ok` while the store works; `Poisoned` after a fault, including one in an engine's own threads.
     fn health(&self) -> Result<(), Error>;

@@ -1,4 +1,4 @@
-//! The only file that names fjall: the engine of units. Sealing, counting and trust never live here.
+//! The only file that names fjall: the engine of units, and the off-site node's layer. Sealing, counting and trust never live here.
 //!
 //! The keys are split into ranges with one tree each (docs/decisions/state.md). Within each kind, most rows arrive in
 //! key order. A table of one kind therefore follows the earlier tables, and compaction moves it down unchanged. A table
@@ -54,26 +54,11 @@ impl Trees {
         &self.0[after.saturating_sub(1)].1
     }
 
-    /// Visits a range tree by tree; `range` reads it in one.
-    fn visit(
-        &self,
-        (from, to): (&[u8], &[u8]),
-        order: Order,
-        visit: Visit<'_>,
-        range: impl Fn(&Keyspace) -> fjall::Iter,
-    ) -> Result<(), EngineError> {
+    /// The trees that a range touches.
+    fn within(&self, from: &[u8], to: &[u8]) -> &[(u8, Keyspace)] {
         let first = self.0.partition_point(|(start, _)| [*start].as_slice() <= from).saturating_sub(1);
         let end = self.0.partition_point(|(start, _)| [*start].as_slice() < to).max(first);
-        let mut trees = self.0[first..end].iter();
-        while let Some((_, tree)) = match order {
-            Order::Ascending => trees.next(),
-            Order::Descending => trees.next_back(),
-        } {
-            if !visit_all(range(tree), order, visit)? {
-                break;
-            }
-        }
-        Ok(())
+        &self.0[first..end]
     }
 }
 
@@ -107,6 +92,21 @@ impl FjallEngine {
         Ok(Self { trees: Trees(trees), database })
     }
 
+    /// The rows with `from <= key < to`.
+    pub(crate) fn rows<'a>(
+        &'a self,
+        from: &'a [u8],
+        to: &'a [u8],
+        order: Order,
+    ) -> impl Iterator<Item = Result<fjall::KvPair, EngineError>> + 'a {
+        let mut rows = self.trees.within(from, to).iter().flat_map(move |(_, tree)| tree.range(from..to));
+        let ordered = std::iter::from_fn(move || match order {
+            Order::Ascending => rows.next(),
+            Order::Descending => rows.next_back(),
+        });
+        ordered.map(|guard| guard.into_inner().map_err(EngineError::fault))
+    }
+
     /// Makes one durable table in each tree that the rows belong to.
     fn write_tables(&self, mut rows: RawBatch) -> fjall::Result<()> {
         rows.sort_by(|(left, _), (right, _)| left.cmp(right));
@@ -134,27 +134,19 @@ fn sync_trees(dir: &Path) -> Result<(), EngineError> {
     sync_dir(dir).map_err(EngineError::fault)
 }
 
-/// Whether the visitor wants more.
-fn visit_all(mut iter: fjall::Iter, order: Order, visit: Visit<'_>) -> Result<bool, EngineError> {
-    while let Some(guard) = match order {
-        Order::Ascending => iter.next(),
-        Order::Descending => iter.next_back(),
-    } {
-        let (key, value) = guard.into_inner().map_err(EngineError::fault)?;
-        if !visit(&key, &value) {
-            return Ok(false);
-        }
-    }
-    Ok(true)
-}
-
 impl RawView for FjallEngine {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, EngineError> {
         Ok(self.trees.of(key).get(key).map_err(EngineError::fault)?.map(|value| value.to_vec()))
     }
 
     fn range(&self, from: &[u8], to: &[u8], order: Order, visit: Visit<'_>) -> Result<(), EngineError> {
-        self.trees.visit((from, to), order, visit, |tree| tree.range(from..to))
+        for row in self.rows(from, to, order) {
+            let (key, value) = row?;
+            if !visit(&key, &value) {
+                break;
+            }
+        }
+        Ok(())
     }
 }
 

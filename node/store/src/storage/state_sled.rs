@@ -1,25 +1,29 @@
-//! The only file that names sled: the engine of the off-site node. Three things that it lacks are added here: a sync that
-//! reaches the disk (its flush never calls fsync), room for small rows, which lie in bundles, and a way backwards that works
-//! for every key (docs/decisions/state.md). Sealing, counting and trust never live here.
+//! The only file that names sled: the base of the off-site node's engine, which is filled once and then only read. Three things
+//! that sled lacks are added here: a sync that reaches the disk (its flush never calls fsync), room for small rows, which lie
+//! in bundles, and a way backwards that works for every key (docs/decisions/state.md).
 //!
 //! ```text
-//! SledEngine     rows, as the rails above know them
+//! SledBase       rows, and a filter that knows most keys which it lacks
 //!   └ Bundles       a row is in the last bundle whose key is not above its own
 //!       └ sled::Tree   each bundle under the key that its first row had when it was made
 //! ```
 
-use super::state::engine::{Engine, EngineError, RawBatch, RawView, Visit};
-use bundle::Keyed;
+use super::state::engine::{EngineError, RawBatch, RawView, Visit};
+use bundle::{Bundler, Keyed};
 use bundles::Bundles;
+use filter::KeyFilter;
 use plantao_domain::view::Order;
 use signposts::Signposts;
 use std::fs::File;
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 
 mod bundle;
 mod bundles;
+mod filter;
 mod signposts;
 
+const FILTER: &str = "filter";
 /// Name of the tree. Before there were bundles, rows lay in sled's own tree, which has no name.
 const TREE: &str = "bundles";
 /// Page cache, beside one page for each of its 256 lists. Twenty took as much processor time and more memory.
@@ -29,14 +33,16 @@ const SHORT_WALK: usize = 4;
 /// Bundles whose replaced pages one collection frees with room to spare (docs/decisions/state.md).
 const BUNDLES_PER_COLLECTION: usize = 32;
 
-pub(crate) struct SledEngine {
+pub(crate) struct SledBase {
     database: sled::Db,
     tree: sled::Tree,
     signposts: Signposts,
+    /// The directory of an earlier version has none.
+    filter: OnceLock<KeyFilter>,
     dir: PathBuf,
 }
 
-impl SledEngine {
+impl SledBase {
     /// Opens or creates the engine in `dir`.
     pub(crate) fn open(dir: &Path) -> Result<Self, EngineError> {
         let database = sled::Config::new()
@@ -54,7 +60,54 @@ impl SledEngine {
             return Err(EngineError::EarlierLayout);
         }
         let tree = database.open_tree(TREE).map_err(EngineError::fault)?;
-        Ok(Self { database, tree, signposts: Signposts::default(), dir: dir.to_owned() })
+        let filter = KeyFilter::read(&dir.join(FILTER)).map_or_else(OnceLock::new, OnceLock::from);
+        Ok(Self { database, tree, signposts: Signposts::default(), filter, dir: dir.to_owned() })
+    }
+
+    /// Fills a new base, as [`Engine::load`](super::state::engine::Engine::load) describes.
+    pub(crate) fn load(&self, batches: &mut dyn Iterator<Item = RawBatch>) -> Result<(), EngineError> {
+        let (mut bundler, mut filter) = (Bundler::default(), KeyFilter::largest());
+        for batch in batches {
+            for (key, value) in batch.iter().filter_map(|(key, value)| Some((key, value.as_ref()?))) {
+                filter.insert(key);
+                bundler.add(key, value)?;
+            }
+            self.insert(bundler.take_closed())?;
+        }
+        self.insert(bundler.finish())?;
+        let filter = filter.shrunk();
+        filter.write(&self.dir.join(FILTER)).map_err(EngineError::fault)?;
+        self.filter.set(filter).map_err(|_| EngineError::fault(std::io::Error::other("the base was filled before")))
+    }
+
+    fn insert(&self, bundles: Vec<Keyed>) -> Result<(), EngineError> {
+        for some in bundles.chunks(BUNDLES_PER_COLLECTION) {
+            for (key, bundle) in some {
+                self.tree.insert(key.as_slice(), bundle.as_slice()).map_err(EngineError::fault)?;
+            }
+            // Replaced pages wait for crossbeam's collector, which by itself works only a little every 128 pins.
+            crossbeam_epoch::pin().flush();
+        }
+        Ok(())
+    }
+
+    /// `false` if the base certainly lacks this key.
+    pub(crate) fn may_have(&self, key: &[u8]) -> bool {
+        self.filter.get().is_none_or(|filter| filter.may_have(key))
+    }
+
+    pub(crate) fn sync(&self) -> Result<(), EngineError> {
+        self.database.flush().map_err(EngineError::fault)?;
+        // Its flush ends in sync_file_range, which writes neither metadata nor the disk's own cache.
+        for name in ["db", "conf"] {
+            File::open(self.dir.join(name)).and_then(|file| file.sync_all()).map_err(EngineError::fault)?;
+        }
+        File::open(&self.dir).and_then(|dir| dir.sync_all()).map_err(EngineError::fault)
+    }
+
+    /// A fault in one of its threads comes back from the next flush; this shows that it still reads.
+    pub(crate) fn health(&self) -> Result<(), EngineError> {
+        self.tree.get([]).map(drop).map_err(EngineError::fault)
     }
 
     /// The bundles with `from <= key < to`. The type hides sled's backward walk, which panics on some keys.
@@ -67,11 +120,7 @@ impl SledEngine {
     }
 }
 
-fn io_fault(source: std::io::Error) -> EngineError {
-    EngineError::fault(source)
-}
-
-impl Bundles for SledEngine {
+impl Bundles for SledBase {
     fn last_below(&self, bound: &[u8]) -> Result<Option<Keyed>, EngineError> {
         let found = self.signposts.last_below(bound, |from, to| self.walk(from, to))?;
         Ok(found.map(|(key, bundle)| (key.to_vec(), bundle.to_vec())))
@@ -93,48 +142,19 @@ impl Bundles for SledEngine {
     }
 }
 
-impl RawView for SledEngine {
+impl RawView for SledBase {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, EngineError> {
-        self.row(key)
+        if self.may_have(key) { self.row(key) } else { Ok(None) }
     }
 
+    /// A damaged filter would hide rows from `get`. A start reads all rows through here, and so checks it.
     fn range(&self, from: &[u8], to: &[u8], order: Order, visit: Visit<'_>) -> Result<(), EngineError> {
-        self.rows(from, to, order, visit)
-    }
-}
-
-impl Engine for SledEngine {
-    fn write(&self, mut batch: RawBatch) -> Result<(), EngineError> {
-        batch.sort_unstable_by(|(left, _), (right, _)| left.cmp(right));
-        let changes = self.changed(&batch)?;
-        let bundles = changes.len();
-        let mut write = sled::Batch::default();
-        for (key, value) in changes {
-            match value {
-                Some(value) => write.insert(key, value),
-                None => write.remove(key),
-            }
-        }
-        self.tree.apply_batch(write).map_err(EngineError::fault)?;
-        // Its replaced pages wait for crossbeam's collector, which works a little every 128 pins; a batch pins once.
-        for _ in 0..=bundles / BUNDLES_PER_COLLECTION {
-            crossbeam_epoch::pin().flush();
-        }
-        Ok(())
-    }
-
-    fn sync(&self) -> Result<(), EngineError> {
-        self.database.flush().map_err(EngineError::fault)?;
-        // Its flush ends in sync_file_range, which writes neither metadata nor the disk's own cache.
-        for name in ["db", "conf"] {
-            File::open(self.dir.join(name)).and_then(|file| file.sync_all()).map_err(io_fault)?;
-        }
-        File::open(&self.dir).and_then(|dir| dir.sync_all()).map_err(io_fault)
-    }
-
-    fn health(&self) -> Result<(), EngineError> {
-        // A fault in one of its threads comes back from the next write or flush; this shows that it still reads.
-        self.tree.get([]).map(drop).map_err(EngineError::fault)
+        let mut is_known = true;
+        self.rows(from, to, order, &mut |key, value| {
+            is_known = self.may_have(key);
+            is_known && visit(key, value)
+        })?;
+        if is_known { Ok(()) } else { Err(EngineError::fault(std::io::Error::other("the filter of keys is damaged"))) }
     }
 }
 
@@ -142,101 +162,6 @@ impl Engine for SledEngine {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use proptest::collection::vec as vec_of;
-    use proptest::prelude::*;
-    use std::collections::BTreeMap;
-
-    /// A bundle may begin with a later row than its key says. What comes between must not take its place.
-    #[test]
-    fn a_row_before_the_first_of_its_bundle_pushes_nothing_out() {
-        let dir = tempfile::tempdir().unwrap();
-        let engine = SledEngine::open(dir.path()).unwrap();
-        let row = |key: &[u8], length: usize| (key.to_vec(), Some(vec![7; length]));
-        engine.write(vec![row(&[1], 10), row(&[2], 600), row(&[3], 600)]).unwrap();
-        engine.write(vec![(vec![1], None)]).unwrap();
-        engine.write(vec![row(&[1, 5], 1900)]).unwrap();
-        let lengths: Vec<_> =
-            [&[1][..], &[1, 5], &[2], &[3]].map(|key| engine.get(key).unwrap().map(|value| value.len())).into();
-        assert_eq!(lengths, [None, Some(1900), Some(600), Some(600)]);
-    }
-
-    /// sled's threads let a directory go a moment after its engine was dropped.
-    fn reopened(dir: &Path) -> SledEngine {
-        for _ in 0..2_000 {
-            match SledEngine::open(dir) {
-                Err(EngineError::Busy) => std::thread::sleep(std::time::Duration::from_millis(5)),
-                opened => return opened.unwrap(),
-            }
-        }
-        panic!("the directory stays in use");
-    }
-
-    type Rows = BTreeMap<Vec<u8>, Vec<u8>>;
-
-    fn visited(view: &dyn RawView, from: &[u8], to: &[u8], order: Order, limit: usize) -> Vec<(Vec<u8>, Vec<u8>)> {
-        let mut seen = Vec::new();
-        let mut visit = |key: &[u8], value: &[u8]| {
-            seen.push((key.to_vec(), value.to_vec()));
-            seen.len() < limit
-        };
-        view.range(from, to, order, &mut visit).unwrap();
-        seen
-    }
-
-    fn expected(rows: &Rows, from: &[u8], to: &[u8], order: Order, limit: usize) -> Vec<(Vec<u8>, Vec<u8>)> {
-        let inside = rows.range(from.to_vec()..to.to_vec()).map(|(key, value)| (key.clone(), value.clone()));
-        match order {
-            Order::Ascending => inside.take(limit).collect(),
-            Order::Descending => inside.rev().take(limit).collect(),
-        }
-    }
-
-    proptest! {
-        #![proptest_config(ProptestConfig { cases: 48, failure_persistence: None, ..ProptestConfig::default() })]
-
-        /// Whatever comes, goes and changes, in whatever batches: rows are found one by one and in ranges of both orders, after a
-        /// close too.
-        #[test]
-        fn bundled_rows_are_the_rows(
-            batches in vec_of(vec_of((vec_of(0_u8..4, 1..5), proptest::option::of((any::<u8>(), 0_usize..900))), 1..80), 1..12),
-            ranges in vec_of((vec_of(0_u8..5, 0..5), vec_of(0_u8..5, 1..5), 1_usize..40), 1..12),
-        ) {
-            let dir = tempfile::tempdir().unwrap();
-            let mut engine = SledEngine::open(dir.path()).unwrap();
-            let mut rows = Rows::new();
-            let check = |view: &dyn RawView, rows: &Rows| {
-                for (from, to, limit) in &ranges {
-                    for order in [Order::Ascending, Order::Descending] {
-                        if from < to {
-                            assert_eq!(visited(view, from, to, order, *limit), expected(rows, from, to, order, *limit));
-                        }
-                        assert_eq!(view.get(to).unwrap().as_ref(), rows.get(to));
-                    }
-                }
-            };
-            for batch in &batches {
-                let batch: BTreeMap<_, _> =
-                    batch.iter().map(|(key, value)| (key.clone(), value.map(|(fill, length)| vec![fill; length]))).collect();
-                for (key, value) in &batch {
-                    match value {
-                        Some(value) => drop(rows.insert(key.clone(), value.clone())),
-                        None => drop(rows.remove(key)),
-                    }
-                }
-                // Batches come in no order.
-                engine.write(batch.into_iter().rev().collect()).unwrap();
-                check(&engine, &rows);
-            }
-            for (key, value) in &rows {
-                assert_eq!(engine.get(key).unwrap().as_ref(), Some(value));
-            }
-            engine.sync().unwrap();
-            check(&engine, &rows);
-            drop(engine);
-            engine = reopened(dir.path());
-            check(&engine, &rows);
-        }
-    }
 
     /// Rows as they lay before there were bundles: the caller rebuilds them from its snapshot and log.
     #[test]
@@ -245,6 +170,6 @@ mod tests {
         let database = sled::Config::new().path(dir.path()).open().unwrap();
         database.insert([1], &[2]).unwrap();
         drop(database);
-        assert!(matches!(SledEngine::open(dir.path()), Err(EngineError::EarlierLayout)));
+        assert!(matches!(SledBase::open(dir.path()), Err(EngineError::EarlierLayout)));
     }
 }

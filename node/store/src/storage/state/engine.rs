@@ -54,7 +54,7 @@ pub trait Engine: RawView {
     /// Writes all or nothing, also across a crash. Never called twice at once, nor beside `get` or `range`.
     fn write(&self, batch: RawBatch) -> Result<(), EngineError>;
 
-    /// Fills a new directory that nobody reads yet. No key comes twice, and nearly all come in order. A crash may leave any
+    /// Fills a new directory that nobody reads yet. No key comes twice, and all but parts come in order. A crash may leave any
     /// part of the rows.
     fn load(&self, batches: &mut dyn Iterator<Item = RawBatch>) -> Result<(), EngineError> {
         for batch in batches {
@@ -67,6 +67,11 @@ pub trait Engine: RawView {
     /// Called between writes: waits, for a second at most, until the engine has written out enough of what it holds in memory.
     /// Reads go on meanwhile.
     fn wait_for_room(&self) {}
+
+    /// Whether a fresh directory with the same rows would pay for its making.
+    fn wants_rewrite(&self) -> bool {
+        false
+    }
 
     /// Returns once everything written before the call survives a power cut. Writes go on meanwhile.
     fn sync(&self) -> Result<(), EngineError>;

@@ -29,7 +29,7 @@ pub fn engines() -> OpenEngine {
     Arc::new(|kind, dir| {
         Ok(match kind {
             EngineKind::Fjall => Box::new(crate::storage::state_fjall::FjallEngine::open(dir)?) as Box<dyn Engine>,
-            EngineKind::Sled => Box::new(crate::storage::state_sled::SledEngine::open(dir)?),
+            EngineKind::Sled => Box::new(crate::storage::state_layered::LayeredEngine::open(dir)?),
         })
     })
 }

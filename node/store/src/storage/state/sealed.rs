@@ -401,6 +401,10 @@ impl StateStore for SealedState {
         self.rewrite_rows(is_wanted)
     }
 
+    fn wants_rewrite(&self) -> bool {
+        self.poison.check().is_ok() && self.live().0.engine().wants_rewrite()
+    }
+
     fn health(&self) -> Result<(), Error> {
         self.poison.check()?;
         let (cell, _) = self.live();

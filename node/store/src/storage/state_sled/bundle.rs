@@ -1,31 +1,24 @@
-//! A bundle stores adjacent rows as one sled value. This module defines its format and merges changes into it. Each
-//! sled value, however small, costs a copy of up to sixteen others and about sixty bytes of memory
-//! (docs/decisions/state.md). The engine decides which bundles exist and in which order it writes them.
+//! A bundle stores adjacent rows as one sled value. This module defines its format and makes bundles. Each sled value,
+//! however small, costs a copy of up to sixteen others and about sixty bytes of memory (docs/decisions/state.md).
 //!
 //! ```text
 //! bundle: (key length u16 BE | value length u32 BE | key | value)+        in key order, each key once
 //! ```
 
-use super::super::keyspaces::KEY_BYTES_MAX;
+use super::super::keyspaces::{KEY_BYTES_MAX, PART};
 use super::super::state::engine::EngineError;
 use std::cmp::Ordering;
 
 /// What a bundle may hold, heads included; a longer row has one for itself. Sixteen bundles make a page of sled, which
 /// keeps a page beyond 128 KiB in a file of its own.
-pub(super) const BUNDLE_BYTES: usize = 2 * 1024;
-/// How many rows: short ones come between others, and a bundle is written whole for each.
-const BUNDLE_ROWS: usize = 16;
-/// A bundle of so many bytes stays as it is when rows are added behind it.
-const SETTLED_BYTES: usize = 1024;
+const BUNDLE_BYTES: usize = 2 * 1024;
 const HEAD_BYTES: usize = 6;
 
-/// A key that is put (`Some`) or deleted (`None`).
-pub(super) type Change = (Vec<u8>, Option<Vec<u8>>);
 /// A bundle and the key that it lies under.
 pub(super) type Keyed = (Vec<u8>, Vec<u8>);
 type RowRef<'a> = (&'a [u8], &'a [u8]);
 
-/// The bytes are not what [`merge`] makes: the engine gave back something else than was written.
+/// The bytes are not what a [`Bundler`] makes: the engine gave back something else than was written.
 #[derive(Debug, thiserror::Error)]
 #[error("rows that are kept together do not parse")]
 struct Malformed;
@@ -64,48 +57,41 @@ pub(super) fn find<'a>(bundle: &'a [u8], key: &[u8]) -> Result<Option<&'a [u8]>,
     Ok(None)
 }
 
-/// The bundles that take the place of one (or of none, for no bytes) after changes, which are in key order: their first
-/// keys and their bytes, in key order. None is empty. Most keys come in order: rows that are added at the end fill bundles, and
-/// leave one alone that has enough of them. Others leave halves, so that the next one between them finds room.
-pub(super) fn merge(bundle: &[u8], changes: &[Change]) -> Result<Vec<Keyed>, EngineError> {
-    let held = rows(bundle).collect::<Result<Vec<_>, _>>()?;
-    let is_appended = match (held.last(), changes.first()) {
-        (Some((last, _)), Some((first, _))) => *last < first.as_slice(),
-        _ => true,
-    };
-    let merged = merged(&held, changes);
-    // The rows that lie in the bundle already stay where they are, and the new ones have the next one.
-    let settled = if is_appended && bundle.len() >= SETTLED_BYTES { held.len() } else { 0 };
-    let size = |(key, value): &RowRef<'_>| HEAD_BYTES + key.len() + value.len();
-    let total = merged.iter().map(size).sum::<usize>();
-    let bundles_min = total.div_ceil(BUNDLE_BYTES).max(merged.len().div_ceil(BUNDLE_ROWS)).max(1);
-    let (bytes_share, rows_share) = match is_appended {
-        true => (BUNDLE_BYTES, BUNDLE_ROWS),
-        false => (total.div_ceil(bundles_min), merged.len().div_ceil(bundles_min)),
-    };
-    let mut bundles: Vec<Keyed> = Vec::new();
-    let mut rows_inside = 0;
-    for (number, row) in merged.iter().enumerate() {
-        let has_room = |bytes: &Vec<u8>| {
-            number != settled
-                && rows_inside < rows_share
-                && bytes.len() < bytes_share
-                && bytes.len() + size(row) <= BUNDLE_BYTES
-        };
-        match bundles.last_mut().filter(|(_, bytes)| has_room(bytes)) {
-            Some((_, bytes)) => {
-                put(bytes, row);
-                rows_inside += 1;
-            }
-            None => {
-                let mut bytes = Vec::with_capacity(bytes_share.min(total).max(size(row)));
-                put(&mut bytes, row);
-                bundles.push((row.0.to_vec(), bytes));
-                rows_inside = 1;
-            }
+/// Packs rows into bundles.
+#[derive(Default)]
+pub(super) struct Bundler {
+    closed: Vec<Keyed>,
+    open: Option<Keyed>,
+    last_key: Vec<u8>,
+}
+
+impl Bundler {
+    /// Rows come in key order. Only the parts of long rows do not, and so each of them has a bundle for itself.
+    pub(super) fn add(&mut self, key: &[u8], value: &[u8]) -> Result<(), EngineError> {
+        let mut alone = (key.to_vec(), Vec::new());
+        if key.first() == Some(&PART) {
+            put(&mut alone.1, &(key, value));
+            self.closed.push(alone);
+            return Ok(());
         }
+        if key <= self.last_key.as_slice() {
+            return Err(EngineError::fault(std::io::Error::other("the rows of a base are not in order")));
+        }
+        key.clone_into(&mut self.last_key);
+        let bytes = HEAD_BYTES + key.len() + value.len();
+        self.closed.extend(self.open.take_if(|(_, bundle)| bundle.len() + bytes > BUNDLE_BYTES));
+        put(&mut self.open.get_or_insert(alone).1, &(key, value));
+        Ok(())
     }
-    Ok(bundles)
+
+    pub(super) fn take_closed(&mut self) -> Vec<Keyed> {
+        std::mem::take(&mut self.closed)
+    }
+
+    pub(super) fn finish(mut self) -> Vec<Keyed> {
+        self.closed.extend(self.open);
+        self.closed
+    }
 }
 
 fn put(bytes: &mut Vec<u8>, (key, value): &RowRef<'_>) {
@@ -118,76 +104,31 @@ fn put(bytes: &mut Vec<u8>, (key, value): &RowRef<'_>) {
     bytes.extend_from_slice(value);
 }
 
-/// Both in key order; a change stands for the row of its key.
-fn merged<'a>(held: &[RowRef<'a>], changes: &'a [Change]) -> Vec<RowRef<'a>> {
-    let mut out = Vec::with_capacity(held.len() + changes.len());
-    let mut held = held.iter().copied().peekable();
-    for (key, value) in changes {
-        while let Some(row) = held.next_if(|(at, _)| *at < key.as_slice()) {
-            out.push(row);
-        }
-        held.next_if(|(at, _)| *at == key.as_slice());
-        out.extend(value.as_deref().map(|value| (key.as_slice(), value)));
-    }
-    out.extend(held);
-    out
-}
-
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
 
-    fn change(key: u32, value: Option<usize>) -> Change {
-        (key.to_be_bytes().to_vec(), value.map(|length| vec![key as u8; length]))
-    }
-
-    fn keys(bundles: &[Keyed]) -> Vec<Vec<u32>> {
-        let number = |key: &[u8]| u32::from_be_bytes(key.try_into().unwrap());
-        bundles.iter().map(|(_, bytes)| rows(bytes).map(|row| number(row.unwrap().0)).collect()).collect()
+    fn bundled(lengths: &[(u8, usize)]) -> Result<Vec<Keyed>, EngineError> {
+        let mut bundler = Bundler::default();
+        lengths.iter().try_for_each(|(key, length)| bundler.add(&[*key], &vec![7; *length]))?;
+        Ok(bundler.finish())
     }
 
     #[test]
-    fn rows_at_the_end_fill_bundles_and_rows_between_leave_room() {
-        let eight: Vec<_> = (0..8).map(|key| change(key * 2, Some(190))).collect();
-        let full = merge(&[], &eight).unwrap();
-        assert_eq!(keys(&full), [vec![0, 2, 4, 6, 8, 10, 12, 14]]);
-        let appended = merge(&full[0].1, &[change(100, Some(190)), change(101, Some(1))]).unwrap();
-        assert_eq!(keys(&appended), [vec![0, 2, 4, 6, 8, 10, 12, 14], vec![100, 101]]);
-        let between = merge(&full[0].1, &[change(7, Some(500))]).unwrap();
-        assert_eq!(keys(&between), [vec![0, 2, 4, 6, 7], vec![8, 10, 12, 14]]);
-        assert_eq!(between[1].0, 8_u32.to_be_bytes());
-        let long = merge(&full[0].1, &[change(7, Some(1800))]).unwrap();
-        assert!(long.iter().all(|(_, bytes)| bytes.len() <= BUNDLE_BYTES), "{:?}", keys(&long));
-        // One that has enough is left alone, one that has not is filled.
-        let (much, little) =
-            (merge(&[], &[change(1, Some(1_100))]).unwrap(), merge(&[], &[change(1, Some(100))]).unwrap());
-        let after = |held: &[Keyed]| keys(&merge(&held[0].1, &[change(2, Some(1))]).unwrap());
-        assert_eq!((after(&much), after(&little)), (vec![vec![1], vec![2]], vec![vec![1, 2]]));
-    }
-
-    #[test]
-    fn a_change_takes_the_place_of_its_row_and_nothing_is_left_of_deleted_ones() {
-        let held = merge(&[], &[change(1, Some(3)), change(2, Some(3)), change(3, Some(0))]).unwrap();
-        let changed = merge(&held[0].1, &[change(0, None), change(2, Some(5)), change(3, None)]).unwrap();
-        let found = |key: u32| find(&changed[0].1, &key.to_be_bytes()).unwrap().map(<[u8]>::len);
-        assert_eq!([0, 1, 2, 3].map(found), [None, Some(3), Some(5), None]);
-        assert!(merge(&changed[0].1, &[change(1, None), change(2, None)]).unwrap().is_empty());
-        assert!(merge(&[], &[change(1, None)]).unwrap().is_empty());
-    }
-
-    #[test]
-    fn a_row_that_is_longer_than_a_bundle_has_one_for_itself() {
-        let rows = [change(1, Some(10)), change(2, Some(2 * BUNDLE_BYTES)), change(3, Some(10))];
-        assert_eq!(keys(&merge(&[], &rows).unwrap()), [vec![1], vec![2], vec![3]]);
+    fn rows_fill_bundles_and_a_part_or_a_long_row_stays_alone() {
+        let bundles = bundled(&[(16, 900), (PART, 9), (17, 900), (18, 900), (19, 4_000), (20, 0)]).unwrap();
+        let keys = |bundle: &[u8]| Vec::from_iter(rows(bundle).map(|row| row.unwrap().0[0]));
+        let found = Vec::from_iter(bundles.iter().map(|(_, bundle)| keys(bundle)));
+        assert_eq!(found, [vec![PART], vec![16, 17], vec![18], vec![19], vec![20]]);
+        assert!(bundled(&[(17, 1), (16, 1)]).is_err());
     }
 
     #[test]
     fn bytes_that_end_early_are_an_error_and_no_fewer_rows() {
-        let held = merge(&[], &[change(1, Some(3)), change(2, Some(3))]).unwrap().remove(0).1;
+        let held = bundled(&[(16, 3), (17, 3)]).unwrap().remove(0).1;
         for cut in (1..held.len()).filter(|cut| *cut != held.len() / 2) {
             assert!(rows(&held[..cut]).any(|row| row.is_err()), "cut at {cut}");
-            assert!(merge(&held[..cut], &[]).is_err());
         }
     }
 }

@@ -1,8 +1,7 @@
-//! Maps rows to bundles: it finds a row, reads a range, and works out which bundles a batch changes. `bundle` defines
-//! the content of one bundle, and the engine stores and reads them.
+//! Maps rows to bundles: it finds a row, and reads a range. `bundle` defines the content of one bundle.
 
 use super::super::state::engine::{EngineError, Visit};
-use super::bundle::{self, Change, Keyed};
+use super::bundle::{self, Keyed};
 use plantao_domain::view::Order;
 
 /// Ordered bundles under their keys.
@@ -54,34 +53,6 @@ pub(super) trait Bundles {
                 Ok(())
             }
         }
-    }
-
-    /// What changes of rows, in key order, make of the bundles: those that are put or deleted.
-    fn changed(&self, mut changes: &[Change]) -> Result<Vec<Change>, EngineError> {
-        let mut written = Vec::new();
-        while let (Some((first, _)), Some((last, _))) = (changes.first(), changes.last()) {
-            let held = self.at(first)?;
-            let mut until = changes.len();
-            self.visit(&successor(first), &successor(last), &mut |next, _| {
-                until = changes.partition_point(|(key, _)| key.as_slice() < next);
-                false
-            })?;
-            let (inside, after) = changes.split_at(until);
-            changes = after;
-            let bundles = bundle::merge(held.as_ref().map_or(&[], |(_, bundle)| bundle), inside)?;
-            let Some((at, before)) = held else {
-                written.extend(bundles.into_iter().map(|(first, bundle)| (first, Some(bundle))));
-                continue;
-            };
-            // The first one keeps the key, whatever row it begins with now: keys of bundles only part rows.
-            let mut bundles = bundles.into_iter();
-            let first = bundles.next().map(|(_, bundle)| bundle);
-            if first.as_ref() != Some(&before) {
-                written.push((at, first));
-            }
-            written.extend(bundles.map(|(first, bundle)| (first, Some(bundle))));
-        }
-        Ok(written)
     }
 }
 

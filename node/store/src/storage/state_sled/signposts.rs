@@ -4,7 +4,7 @@
 //! with a run of `0xff` bytes (docs/decisions/state.md). So a search starts at a *signpost*, a key that an earlier search
 //! found, and walks up to the bound. If that is far, it halves the distance first.
 //!
-//! Signposts only save time. Any bytes below the bound are a right place to start, so writes need not update them.
+//! Signposts only save time. Any bytes below the bound are a right place to start.
 
 use super::super::state::engine::EngineError;
 use std::collections::BTreeSet;

@@ -4,7 +4,7 @@
 use super::*;
 use crate::storage::state::engine::Engine;
 use crate::storage::state_fjall::FjallEngine;
-use crate::storage::state_sled::SledEngine;
+use crate::storage::state_layered::LayeredEngine;
 use std::collections::BTreeMap;
 use std::fs::OpenOptions;
 use std::os::unix::fs::FileExt;
@@ -12,22 +12,25 @@ use std::os::unix::process::ExitStatusExt;
 use std::process::{Command, Stdio};
 
 const CHILD: &str = "PLANTAO_TEST_DAMAGED_CHILD";
+const CHILD_ENGINE: &str = "PLANTAO_TEST_DAMAGED_ENGINE";
 
 /// Not a test by itself: a start that may end the process.
 #[test]
 fn child() {
     let Some(root) = std::env::var_os(CHILD) else { return };
-    let place = Place::new(Path::new(&root), EngineKind::Fjall);
+    let is_sled = std::env::var(CHILD_ENGINE).is_ok_and(|kind| kind == "Sled");
+    let place = Place::new(Path::new(&root), if is_sled { EngineKind::Sled } else { EngineKind::Fjall });
     rebuild::open_with(&place.options, &place.snapshots(), small_engines()).unwrap();
 }
 
 /// fjall panics over some bytes of a tree's version, and once more while it is taken down, which ends the process. That many
 /// starts end so until one gets through.
-fn starts_that_die(root: &Path) -> usize {
+fn starts_that_die(root: &Path, kind: EngineKind) -> usize {
     let dies = |_: &usize| {
         let process = Command::new(std::env::current_exe().unwrap())
             .args(["--exact", "storage::state::tests::damage::child"])
             .env(CHILD, root)
+            .env(CHILD_ENGINE, format!("{kind:?}"))
             .stdout(Stdio::null())
             .stderr(Stdio::null())
             .status()
@@ -43,7 +46,7 @@ fn small_engines() -> OpenEngine {
     Arc::new(|kind, dir| {
         Ok(match kind {
             EngineKind::Fjall => Box::new(FjallEngine::open_with(dir, 40_000)?) as Box<dyn Engine>,
-            EngineKind::Sled => Box::new(SledEngine::open(dir)?),
+            EngineKind::Sled => Box::new(LayeredEngine::open(dir)?),
         })
     })
 }
@@ -71,6 +74,9 @@ fn subject(root: &Path, kind: EngineKind) -> (Place, MemView, MemView) {
         if third == 1 {
             place.snapshots().build(&mut *store.freeze().unwrap()).unwrap();
             at_snapshot = model.clone();
+            if kind == EngineKind::Sled {
+                store.rewrite(&|| true).unwrap();
+            }
         }
     }
     (place, model, at_snapshot)
@@ -113,10 +119,10 @@ fn damage_to_any_file_gives_the_exact_rows_or_a_rebuild_and_never_fewer() {
                 }
                 drop(damaged);
                 let place = Place::new(copy.path(), kind);
-                if kind == EngineKind::Fjall {
+                if kind == EngineKind::Fjall || name.iter().any(|part| part == "layer") {
                     let tried = tempfile::tempdir().unwrap();
                     copy_tree(copy.path(), tried.path());
-                    let deaths = starts_that_die(tried.path());
+                    let deaths = starts_that_die(tried.path(), kind);
                     if deaths > 0 {
                         assert_eq!(deaths, 3, "{class} round {round}: the directory is given up at the fourth start");
                         let (store, start) = Place::new(tried.path(), kind).open();

@@ -3,7 +3,7 @@
 use super::Random;
 use crate::storage::state::engine::Engine;
 use crate::storage::state_fjall::FjallEngine;
-use crate::storage::state_sled::SledEngine;
+use crate::storage::state_layered::LayeredEngine;
 use plantao_domain::view::Order;
 use std::collections::BTreeMap;
 
@@ -12,10 +12,14 @@ const LONG_ROW_BYTES: usize = 1_500;
 
 type Rows = BTreeMap<Vec<u8>, Vec<u8>>;
 
-fn on_each_engine(test: impl Fn(&dyn Engine)) {
+/// Loads `rows` first, because only that puts rows into sled.
+fn on_each_engine(rows: &Rows, test: impl Fn(&dyn Engine)) {
     let dir = tempfile::tempdir().unwrap();
-    test(&SledEngine::open(&dir.path().join("sled")).unwrap());
-    test(&FjallEngine::open(&dir.path().join("fjall")).unwrap());
+    let layered = LayeredEngine::open(&dir.path().join("sled")).unwrap();
+    for engine in [&layered as &dyn Engine, &FjallEngine::open(&dir.path().join("fjall")).unwrap()] {
+        engine.load(&mut rows.iter().map(|(key, value)| vec![(key.clone(), Some(value.clone()))])).unwrap();
+        test(engine);
+    }
 }
 
 fn check_range(engine: &dyn Engine, rows: &Rows, from: &[u8], to: &[u8]) {
@@ -46,8 +50,10 @@ fn key_with_a_run(random: &mut Random) -> Vec<u8> {
 fn keys_with_long_runs_on_many_pages_equal_the_model() {
     for seed in 1..=4 {
         println!("seed {seed}");
-        on_each_engine(|engine| {
-            let (mut random, mut rows) = (Random(seed), Rows::new());
+        let mut random = Random(seed + 100);
+        let loaded = Rows::from_iter((0..1_500).map(|_| (key_with_a_run(&mut random), vec![1; LONG_ROW_BYTES])));
+        on_each_engine(&loaded, |engine| {
+            let (mut random, mut rows) = (Random(seed), loaded.clone());
             for _ in 0..12 {
                 // Deleting neighbours empties whole pages, and leaves borders that no key has.
                 let deleted = rows.range(key_with_a_run(&mut random)..).take(random.below(120));
@@ -79,15 +85,7 @@ fn keys_with_long_runs_on_many_pages_equal_the_model() {
 /// With 45 items in each stage, one of sled's pages ends exactly between the stages.
 #[test]
 fn the_inverted_counters_of_an_import_are_read_backwards() {
-    on_each_engine(|engine| {
-        let mut rows = Rows::new();
-        for stage in [1, 2] {
-            for item in (0..45_u64).rev() {
-                let (key, value) = ([&[0xC3, stage][..], &(!item).to_be_bytes()].concat(), vec![stage; LONG_ROW_BYTES]);
-                engine.write(vec![(key.clone(), Some(value.clone()))]).unwrap();
-                rows.insert(key, value);
-            }
-        }
-        check_range(engine, &rows, &[0xC3], &[0xC4]);
-    });
+    let row = |stage, item: u64| ([&[0xC3, stage][..], &(!item).to_be_bytes()].concat(), vec![stage; LONG_ROW_BYTES]);
+    let rows = Rows::from_iter([1, 2].into_iter().flat_map(|stage| (0..45).map(move |item| row(stage, item))));
+    on_each_engine(&rows, |engine| check_range(engine, &rows, &[0xC3], &[0xC4]));
 }
