@@ -90,7 +90,7 @@ pub fn apply(view: &dyn View, log_id: LogId, envelope: &Envelope) -> Result<Appl
         changes = rows.into_changes();
     }
     trail.head().last_time = Some(at);
-    let audit = trail.finish(&mut changes);
+    let audit = trail.finish(view, &mut changes)?;
     Ok(Applied { outcome: answer, changes, audit })
 }
 

@@ -9,7 +9,8 @@
 //!           copies and drills (41 to 43)
 //! level 4   commands 44 to 59; any unit amends a patient; a no-show can be taken back
 //! level 5   commands from 60 to 181; a restored history has an identity and a parent
-//! level 6   commands from 182 on; the first step of an approval ends with that person's access; the rows of former levels stay
+//! level 6   commands from 182 on; the first step of an approval ends with that person's access; the rows of former levels stay;
+//!           entries of the trail share rows
 //! ```
 
 use crate::id::ActorId;
@@ -38,6 +39,8 @@ pub const LEVEL_DOUBTS: u32 = 6;
 /// The level of complete snapshots, of names for disks and papers, of lost images and stolen copies, and of items that keep their
 /// origin in another network.
 pub const LEVEL_RESTORES: u32 = 6;
+/// The level at which entries of the trail share rows, and nodes seal their rows lightly.
+pub const LEVEL_SMALL_ROWS: u32 = 6;
 
 /// What the log carries, by the level that it needs.
 pub trait Leveled {

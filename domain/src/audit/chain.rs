@@ -1,10 +1,12 @@
 //! The chain: how an entry is added, and how a reader proves that none is missing or changed.
 
 use super::rows::{self, AuditPlace, TrailHead};
+use super::run::{AuditRun, RUN_ENTRIES_MAX};
+use crate::level::{LEVEL_SMALL_ROWS, level};
 use crate::planted::{Bug, planted};
 use crate::row::{mark, put};
 use crate::trail::AuditEntry;
-use crate::view::Changes;
+use crate::view::{Changes, View, ViewFault};
 use crate::{cbor, digest};
 
 /// The digest by which the next entry names this one.
@@ -82,14 +84,12 @@ impl Trail {
         if planted(Bug::AuditChainBroken) && is_64th {
             entry.previous = [0; 32];
         }
-        let row = cbor::encode_row(&entry);
         self.head.sequence = entry.sequence;
-        self.head.digest = digest::of_bytes(&row);
+        self.head.digest = entry_digest(&entry);
         self.head.index = self.index;
         if planted(Bug::AuditRowMissing) && is_64th {
             return;
         }
-        changes.insert(rows::audit_key(place), Some(row));
         if let Some(patient) = entry.patient {
             mark(changes, rows::audit_by_patient_key(patient, place));
         }
@@ -99,9 +99,14 @@ impl Trail {
         self.entries.push(entry);
     }
 
-    /// Writes the head, and gives the entries.
-    pub(crate) fn finish(self, changes: &mut Changes) -> Vec<AuditEntry> {
+    /// Writes the entries and the head, and gives the entries. `view` has the rows before this log entry.
+    pub(crate) fn finish(self, view: &dyn View, changes: &mut Changes) -> Result<Vec<AuditEntry>, ViewFault> {
+        let is_shared = self.entries.len() > 1 && level(view)? >= LEVEL_SMALL_ROWS;
+        let run_length = if is_shared { usize::from(RUN_ENTRIES_MAX) } else { 1 };
+        for (ordinal, run) in (0..=u16::MAX).step_by(run_length).zip(self.entries.chunks(run_length)) {
+            put(changes, rows::audit_key(AuditPlace { index: self.index, ordinal }), &AuditRun(run.to_vec()));
+        }
         put(changes, rows::trail_head_key(), &self.head);
-        self.entries
+        Ok(self.entries)
     }
 }

@@ -1,7 +1,7 @@
 //! The audit trail: one entry per applied command and per reported read, hash-chained.
 //!
 //! ```text
-//! row of entry n = encode_row(entry n)      entry n+1 . previous = BLAKE3(row of entry n)
+//! entry n+1 . previous = BLAKE3(encode_row(entry n))
 //! ```
 //! Entries stand under (log index, ordinal), so a watcher goes on exactly where it was; `sequence` proves that none is
 //! missing. A repeated request, answered from its stored outcome, leaves no entry.
@@ -11,6 +11,7 @@ mod commands;
 mod opened;
 mod rights;
 pub(crate) mod rows;
+mod run;
 
 pub(crate) use chain::Trail;
 pub(crate) use commands::NoteReads;
@@ -20,3 +21,4 @@ pub use crate::trail::{Action, AuditEntry, Module, Object};
 pub use chain::{ChainFault, entry_digest, verify_chain};
 pub use commands::{READS_MAX, ReadNote};
 pub use opened::{OPENED_MS_MAX, agendas_showing};
+pub use run::AuditRun;

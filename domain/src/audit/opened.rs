@@ -1,9 +1,9 @@
 //! Opening an agenda is one entry of the trail. The versions of bookings say whose names it showed.
 
-use super::rows::{AuditPlace, audit_by_day_key};
+use super::rows::{AuditPlace, audit_by_day_key, marked_entry};
 use crate::agenda::rows::{self as agenda, AgendaCursor, AgendaOf, AgendaShow};
 use crate::id::PatientId;
-use crate::row::{PAGE_ROWS_MAX, key, prefix, read, successor};
+use crate::row::{PAGE_ROWS_MAX, successor};
 use crate::time::{ClusterTime, Interval};
 use crate::trail::{AuditEntry, Object};
 use crate::view::{Order, View, ViewFault};
@@ -52,9 +52,8 @@ fn showing(
         let marks = view.range(&from, &to, Order::Ascending, PAGE_ROWS_MAX)?;
         let Some((last, _)) = marks.last() else { return Ok(()) };
         from = successor(last);
-        for place in marks.iter().filter_map(|(mark, _)| mark.last_chunk::<10>()) {
-            if let Some(entry @ AuditEntry { object: Object::Agenda { days, as_of, .. }, .. }) =
-                read(view, &key(prefix::AUDIT, &[place]))?
+        for (mark, _) in &marks {
+            if let (_, entry @ AuditEntry { object: Object::Agenda { days, as_of, .. }, .. }) = marked_entry(view, mark)?
                 && days.end > slot.interval.start
                 && (current.start..current.end).contains(&as_of)
             {

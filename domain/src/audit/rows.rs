@@ -1,15 +1,16 @@
 //! Rows of the audit trail and of the nodes' journals.
 //!
 //! ```text
-//! 70 log index u64 | ordinal u16                 AuditEntry
+//! 70 log index u64 | ordinal u16                 AuditRun: the entries from this ordinal on
 //! 71 patient[16] | index u64 | ordinal u16       mark
 //! 72                                             TrailHead
 //! 73 node u64 | journal[16]                      u64: last sequence
 //! 74 unit[16] | start[8] | index | ordinal       mark: an opened agenda
 //! ```
 
+use super::run::{AuditRun, RUN_ENTRIES_MAX};
 use crate::id::{JournalId, NodeId, PatientId, RequestId, UnitId};
-use crate::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix, prefix_of, read, successor};
+use crate::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix, prefix_of, read};
 use crate::time::ClusterTime;
 use crate::trail::{AuditEntry, Module};
 use crate::view::{Order, View, ViewFault};
@@ -21,7 +22,7 @@ pub struct TrailHead {
     /// Sequence of the last entry; 0 if there is none.
     #[n(0)]
     pub sequence: u64,
-    /// BLAKE3 of the last entry's row; zeros if there is none.
+    /// The digest of the last entry; zeros if there is none.
     #[n(1)]
     #[cbor(with = "minicbor::bytes")]
     pub digest: [u8; 32],
@@ -58,7 +59,7 @@ pub struct AuditPlace {
     pub ordinal: u16,
 }
 
-/// Key of an entry of the trail.
+/// Key of the row whose first entry has this place.
 pub fn audit_key(place: AuditPlace) -> Vec<u8> {
     key(prefix::AUDIT, &[&place.index.to_be_bytes(), &place.ordinal.to_be_bytes()])
 }
@@ -91,13 +92,72 @@ pub enum AuditFrom {
     After(AuditPlace),
 }
 
-impl AuditFrom {
-    fn key(self) -> Vec<u8> {
-        match self {
-            Self::Index(index) => audit_key(AuditPlace { index, ordinal: 0 }),
-            Self::After(place) => successor(&audit_key(place)),
+/// Rows that one read takes. Each may hold many entries.
+const RUNS_READ_MAX: usize = 128;
+
+type Placed = (AuditPlace, AuditEntry);
+
+impl AuditPlace {
+    /// No row before this place holds the entry.
+    const fn run_start(self) -> Self {
+        Self { ordinal: self.ordinal - self.ordinal % RUN_ENTRIES_MAX, ..self }
+    }
+}
+
+fn entries_of(key: &[u8], value: &[u8]) -> Result<Vec<Placed>, ViewFault> {
+    let (first, AuditRun(entries)) = (place_of(key)?, decode(key, value)?);
+    Ok((first.ordinal..=u16::MAX).map(|ordinal| AuditPlace { ordinal, ..first }).zip(entries).collect())
+}
+
+/// The entries in a range of rows whose places are wanted, at most `limit` (and [`PAGE_ROWS_MAX`]).
+fn entries_in(
+    view: &dyn View,
+    mut range: KeyRange,
+    order: Order,
+    limit: usize,
+    is_wanted: &dyn Fn(AuditPlace) -> bool,
+) -> Result<Vec<Placed>, ViewFault> {
+    let (limit, mut found) = (limit.min(PAGE_ROWS_MAX), Vec::new());
+    while found.len() < limit {
+        let rows_max = (limit - found.len()).min(RUNS_READ_MAX);
+        let rows = view.range(&range.from, &range.to, order, rows_max)?;
+        let is_last_page = rows.len() < rows_max;
+        for (key, value) in rows {
+            if found.len() >= limit {
+                break;
+            }
+            let mut entries = entries_of(&key, &value)?;
+            if order == Order::Descending {
+                entries.reverse();
+            }
+            found.extend(entries.into_iter().filter(|(place, _)| is_wanted(*place)));
+            range = range.beyond(key, order);
+        }
+        if is_last_page {
+            break;
         }
     }
+    found.truncate(limit);
+    Ok(found)
+}
+
+/// The entries from `first` on, of log indexes below `index_end`.
+fn entries_from(view: &dyn View, first: AuditPlace, index_end: u64, limit: usize) -> Result<Vec<Placed>, ViewFault> {
+    let range = KeyRange { from: audit_key(first.run_start()), to: audit_key(AuditPlace { index: index_end, ordinal: 0 }) };
+    entries_in(view, range, Order::Ascending, limit, &|place| place >= first)
+}
+
+/// The entry whose place ends the key of a mark.
+pub(super) fn marked_entry(view: &dyn View, mark: &[u8]) -> Result<Placed, ViewFault> {
+    let wanted = place_of(mark)?;
+    for key in [wanted, wanted.run_start()].map(audit_key) {
+        if let Some(value) = view.get(&key)?
+            && let Some(found) = entries_of(&key, &value)?.into_iter().find(|(place, _)| *place == wanted)
+        {
+            return Ok(found);
+        }
+    }
+    Err(ViewFault::Row { prefix: prefix_of(mark) })
 }
 
 /// The trail in order, at most `limit` entries (and [`PAGE_ROWS_MAX`]) of log indexes below `index_end`.
@@ -107,9 +167,14 @@ pub fn audit(
     index_end: u64,
     limit: usize,
 ) -> Result<Vec<(AuditPlace, AuditEntry)>, ViewFault> {
-    let to = audit_key(AuditPlace { index: index_end, ordinal: 0 });
-    let found = view.range(&from.key(), &to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    found.iter().map(|(key, value)| Ok((place_of(key)?, decode(key, value)?))).collect()
+    let first = match from {
+        AuditFrom::Index(index) => AuditPlace { index, ordinal: 0 },
+        AuditFrom::After(AuditPlace { index, ordinal }) => match ordinal.checked_add(1) {
+            Some(ordinal) => AuditPlace { index, ordinal },
+            None => AuditPlace { index: index.saturating_add(1), ordinal: 0 },
+        },
+    };
+    entries_from(view, first, index_end, limit)
 }
 
 /// The last entries of the trail, newest first, before `before` if given, at most `limit` (and [`PAGE_ROWS_MAX`]).
@@ -122,8 +187,7 @@ pub fn audit_newest(
     if let Some(before) = before {
         range = range.before(audit_key(before));
     }
-    let found = view.range(&range.from, &range.to, Order::Descending, limit.min(PAGE_ROWS_MAX))?;
-    found.iter().map(|(key, value)| Ok((place_of(key)?, decode(key, value)?))).collect()
+    entries_in(view, range, Order::Descending, limit, &|place| before.is_none_or(|before| place < before))
 }
 
 /// Where the first entry with at least this sequence stands; `None` beyond the end. Both grow together, so this bisects
@@ -137,14 +201,9 @@ pub fn audit_place_of(view: &dyn View, sequence: u64) -> Result<Option<AuditPlac
     let (mut low, mut high) = (0, head.index);
     while low < high {
         let middle = low + (high - low) / 2;
-        let to = audit_key(AuditPlace { index: middle, ordinal: u16::MAX });
-        let from = audit_key(AuditPlace::default());
         // The last entry up to `middle`: if that one is early, so is all before it.
-        let last = view.range(&from, &successor(&to), Order::Descending, 1)?;
-        let early = match last.first() {
-            None => true,
-            Some((key, value)) => decode::<AuditEntry>(key, value)?.sequence < sequence,
-        };
+        let last = audit_newest(view, Some(AuditPlace { index: middle + 1, ordinal: 0 }), 1)?;
+        let early = last.first().is_none_or(|(_, entry)| entry.sequence < sequence);
         if early { low = middle + 1 } else { high = middle }
     }
     // All entries of one index follow each other in sequence.
@@ -162,9 +221,7 @@ pub fn audit_from_sequence(
     limit: usize,
 ) -> Result<Vec<(AuditPlace, AuditEntry)>, ViewFault> {
     let Some(place) = audit_place_of(view, sequence)? else { return Ok(Vec::new()) };
-    let to = audit_key(AuditPlace { index: u64::MAX, ordinal: u16::MAX });
-    let found = view.range(&audit_key(place), &to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    found.iter().map(|(key, value)| Ok((place_of(key)?, decode(key, value)?))).collect()
+    entries_from(view, place, u64::MAX, limit)
 }
 
 /// Entries about one patient in order, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
@@ -179,14 +236,7 @@ pub fn audit_of_patient(
         range = range.after(&audit_by_patient_key(patient, after));
     }
     let found = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    found
-        .iter()
-        .map(|(mark, _)| {
-            let place = place_of(mark)?;
-            let entry = read(view, &audit_key(place))?.ok_or(ViewFault::Row { prefix: prefix_of(mark) })?;
-            Ok((place, entry))
-        })
-        .collect()
+    found.iter().map(|(mark, _)| marked_entry(view, mark)).collect()
 }
 
 /// Which entries a scan keeps; `None` keeps all.

@@ -65,7 +65,7 @@ macro_rules! with_table {
             // Kept answers and the audit trail
             OUTCOME = 0x60: (rows::StoredOutcome, 1, DeletedLater);
             OUTCOME_EXPIRY = 0x61: (Mark, 1, Updated);
-            AUDIT = 0x70: (audit::AuditEntry, 1, Kept);
+            AUDIT = 0x70: (audit::AuditRun, 1, Kept);
             AUDIT_BY_PATIENT = 0x71: (Mark, 1, Kept);
             TRAIL_HEAD = 0x72: (rows::TrailHead, 1, Updated);
             JOURNAL = 0x73: (u64, 1, Untouched);

@@ -320,10 +320,10 @@ pub(super) mod apply {
         let entries: BTreeMap<_, _> =
             view.rows().iter().filter(|(key, _)| key.first() == Some(&prefix::AUDIT)).collect();
         let mut previous = [0; 32];
-        for (sequence, value) in (1..).zip(entries.values()) {
-            let entry: audit::AuditEntry = codec::decode_row(value).unwrap();
+        let runs = entries.values().map(|value| codec::decode_row::<audit::AuditRun>(value).unwrap().0);
+        for (sequence, entry) in (1..).zip(runs.flatten()) {
             assert_eq!((entry.sequence, entry.previous), (sequence, previous), "the trail has a gap");
-            previous = digest::of_bytes(value);
+            previous = digest::of_bytes(&codec::encode_row(&entry));
         }
     }
 }

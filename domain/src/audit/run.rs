@@ -1,0 +1,90 @@
+//! A *run*: entries of the trail that one log entry caused, stored in one row. They mostly repeat actor, time and request, and
+//! their sequence and `previous` follow from the entry before. So a row stores only what differs from that.
+//!
+//! ```text
+//! count | first entry | (mask | the fields whose bits are set)*        each a CBOR item; bit n stands for the field n
+//! ```
+//! A run of one has no count. Below format level 6, each entry is such a run.
+
+use super::chain::entry_digest;
+use crate::trail::AuditEntry;
+use minicbor::data::Type;
+use minicbor::{Decode, Decoder, Encode, Encoder, decode, encode};
+
+/// A reader of one entry opens its whole row.
+pub(super) const RUN_ENTRIES_MAX: u16 = 32;
+
+/// The value of a row of the trail. It has at least one entry.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct AuditRun(pub Vec<AuditEntry>);
+
+/// Calls `$each!(field, bit)` for every field. The pattern makes the compiler refuse a field that is missing here.
+macro_rules! for_fields {
+    ($each:ident) => {
+        for_fields!($each: sequence 0, index 1, at 2, actor 3, via 4, module 5, action 6, object 7, version 8, patient 9, unit 10,
+            request_id 11, refusal 12, previous 13, made_at 14)
+    };
+    ($each:ident: $($field:ident $bit:literal),*) => {{
+        let _ = |AuditEntry { $($field: _),* }| ();
+        $($each!($field, 1_u16 << $bit);)*
+    }};
+}
+
+fn expected_after(entry: &AuditEntry) -> AuditEntry {
+    AuditEntry { sequence: entry.sequence.saturating_add(1), previous: entry_digest(entry), ..entry.clone() }
+}
+
+impl Encode<()> for AuditRun {
+    fn encode<W: encode::Write>(&self, encoder: &mut Encoder<W>, (): &mut ()) -> Result<(), encode::Error<W::Error>> {
+        if self.0.len() > 1 {
+            encoder.encode(self.0.len())?;
+        }
+        encoder.encode(self.0.first())?;
+        for (before, entry) in self.0.iter().zip(self.0.iter().skip(1)) {
+            let (expected, mut mask) = (expected_after(before), 0);
+            macro_rules! compare {
+                ($field:ident, $bit:expr) => {
+                    if entry.$field != expected.$field {
+                        mask |= $bit;
+                    }
+                };
+            }
+            for_fields!(compare);
+            encoder.u16(mask)?;
+            macro_rules! write_field {
+                ($field:ident, $bit:expr) => {
+                    if mask & $bit != 0 {
+                        encoder.encode(entry.$field)?;
+                    }
+                };
+            }
+            for_fields!(write_field);
+        }
+        Ok(())
+    }
+}
+
+impl<'b> Decode<'b, ()> for AuditRun {
+    fn decode(decoder: &mut Decoder<'b>, (): &mut ()) -> Result<Self, decode::Error> {
+        let count = match decoder.datatype()? {
+            Type::U8 => Some(decoder.u16()?).filter(|count| (2..=RUN_ENTRIES_MAX).contains(count)),
+            _ => Some(1),
+        };
+        let count = count.ok_or_else(|| decode::Error::message("no run has this length"))?;
+        let (mut entries, mut entry) = (Vec::new(), decoder.decode::<AuditEntry>()?);
+        for _ in 1..count {
+            let (mask, mut next) = (decoder.u16()?, expected_after(&entry));
+            macro_rules! read_field {
+                ($field:ident, $bit:expr) => {
+                    if mask & $bit != 0 {
+                        next.$field = decoder.decode()?;
+                    }
+                };
+            }
+            for_fields!(read_field);
+            entries.push(std::mem::replace(&mut entry, next));
+        }
+        entries.push(entry);
+        Ok(Self(entries))
+    }
+}
