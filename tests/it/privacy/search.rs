@@ -7,6 +7,7 @@ use plantao_domain::rows::{self, KeyOwner, WrappedKey};
 use plantao_domain::{ClusterId, KeyId, PatientId, codec};
 use plantao_node::archive::{Loss, Secret, Sources, replay, scratch_state};
 use plantao_node::crypto::archive_seal::ArchiveKeys;
+use plantao_node::crypto::light_seal;
 use plantao_node::crypto::seal::{ALGORITHM, MAGIC, OVERHEAD_BYTES};
 use plantao_node::crypto::{
     DataKey, EpochKey, Kind, RecoveryPhrase, RootKey, SlotFile, SlotSecret, StorageSeal, frame_key_id,
@@ -78,7 +79,7 @@ pub(super) struct Find {
 
 pub(super) struct Search {
     wanted: Vec<(Id, KeyId)>,
-    /// The length of the row of a patient's key, as an engine stores it.
+    /// The length of the row of a patient's key, without its seal.
     row_bytes: usize,
     archive_keys: Vec<ArchiveKeys>,
 }
@@ -88,7 +89,7 @@ impl Search {
     pub(super) fn new(opened: &Opened, patients: &[Id]) -> Self {
         Self {
             wanted: patients.iter().map(|patient| (*patient, opened.key_of(*patient).id())).collect(),
-            row_bytes: codec::encode_row(&opened.wrapped(owner(patients[0]))).len() + 1 + OVERHEAD_BYTES,
+            row_bytes: codec::encode_row(&opened.wrapped(owner(patients[0]))).len() + 1,
             archive_keys: vec![ArchiveKeys::of(&opened.root, opened.cluster)],
         }
     }
@@ -157,7 +158,9 @@ impl Search {
             plaintexts.push(PayloadSeal::open(storage, first, frame).expect("a record of the log opens"));
         }
         let row_keys: Vec<_> = self.wanted.iter().map(|(patient, _)| rows::data_key_key(owner(*patient))).collect();
-        for frame in frames(bytes, Kind::StateRow).into_iter().filter_map(|at| bytes.get(at..at + self.row_bytes)) {
+        let full = frames(bytes, Kind::StateRow).into_iter().map(|at| (at, OVERHEAD_BYTES));
+        let light = (0..bytes.len()).filter(|at| bytes[*at] == light_seal::VERSION).map(|at| (at, light_seal::OVERHEAD_BYTES));
+        for frame in full.chain(light).filter_map(|(at, overhead)| bytes.get(at..at + self.row_bytes + overhead)) {
             plaintexts.extend(row_keys.iter().find_map(|key| RowSeal::open(storage, key, frame).ok()));
         }
         plaintexts

@@ -15,6 +15,7 @@ pub mod factors;
 mod generations;
 pub mod keyring;
 pub mod keys;
+pub mod light_seal;
 pub mod process;
 pub mod recovery_phrase;
 pub mod seal;

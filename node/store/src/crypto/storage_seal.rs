@@ -7,12 +7,17 @@
 //!
 //! A frame is bound to its place. A row copied over another, a log entry moved to another index, and data from another
 //! node's disk do not open. An earlier version of the same row does open; the state's content digest detects that.
+//! Rows get the light seal once the directory is marked with its format level, and both forms open.
 
 use super::keys::StorageKey;
+use super::light_seal::{self, LightSeal};
 use super::seal::{Context, Kind, OpenError, Owner, open, seal as seal_frame};
 use super::uniq::UniqSource;
+use crate::storage::keyspaces::SNAPSHOT_PART;
+use crate::storage::level::Levels;
 use crate::storage::row_seal::{self, RowSeal};
 use crate::storage::seal::{self, PayloadSeal};
+use plantao_domain::upgrade::LEVEL_SMALL_ROWS;
 use plantao_domain::{ClusterId, JournalId, NodeId};
 use plantao_node_base::entropy::Entropy;
 use std::sync::Arc;
@@ -26,12 +31,21 @@ pub struct StorageSeal {
     cluster: ClusterId,
     node: NodeId,
     uniq: UniqSource,
+    light: LightSeal,
+    levels: Option<Arc<Levels>>,
 }
 
 impl StorageSeal {
     /// For the data directory of `node` in `cluster`.
     pub fn new(key: StorageKey, cluster: ClusterId, node: NodeId, entropy: &dyn Entropy) -> Self {
-        Self { key, cluster, node, uniq: UniqSource::new(entropy) }
+        let light = LightSeal::new(key.data_key(), cluster, node);
+        Self { key, cluster, node, uniq: UniqSource::new(entropy), light, levels: None }
+    }
+
+    /// Seals rows lightly as soon as `levels` keeps older programs out of the directory.
+    #[must_use]
+    pub fn following(self, levels: Arc<Levels>) -> Self {
+        Self { levels: Some(levels), ..self }
     }
 
     /// The key with which this node signs its archive.
@@ -68,10 +82,18 @@ impl PayloadSeal for StorageSeal {
 
 impl RowSeal for StorageSeal {
     fn seal(&self, row_key: &[u8], plaintext: &[u8]) -> Vec<u8> {
+        let is_allowed = self.levels.as_ref().is_some_and(|levels| levels.reached() >= LEVEL_SMALL_ROWS);
+        // The parts of a snapshot are too long to gain anything.
+        if is_allowed && row_key.first() != Some(&SNAPSHOT_PART) {
+            return self.light.seal(row_key, plaintext, &self.uniq.next_at(row_key, plaintext));
+        }
         self.seal_at(Kind::StateRow, row_key, 0, plaintext)
     }
 
     fn open(&self, row_key: &[u8], sealed: &[u8]) -> Result<Vec<u8>, row_seal::OpenError> {
+        if sealed.first() == Some(&light_seal::VERSION) {
+            return self.light.open(row_key, sealed);
+        }
         self.open_at(Kind::StateRow, row_key, 0, sealed).map_err(|_| row_seal::OpenError)
     }
 
@@ -128,6 +150,31 @@ mod tests {
         for other in [sealing(2, 1, 1), sealing(1, 2, 1), sealing(1, 1, 2)] {
             assert_eq!(RowSeal::open(&other, b"patient/1", &row), Err(row_seal::OpenError));
             assert_eq!(PayloadSeal::open(&other, 7, &payload), Err(seal::OpenError::Rejected));
+        }
+    }
+
+    #[test]
+    fn rows_become_light_with_their_level_and_stay_bound_to_their_place() {
+        let levels = Arc::new(Levels::unmarked(LEVEL_SMALL_ROWS));
+        let storage = sealing(1, 1, 1).following(Arc::clone(&levels));
+        let seal = || RowSeal::seal(&storage, b"patient/1", b"value");
+        levels.reach(LEVEL_SMALL_ROWS - 1).unwrap();
+        let full = seal();
+        levels.reach(LEVEL_SMALL_ROWS).unwrap();
+        let light = seal();
+        assert_eq!([full.len(), light.len()], [5 + 106, 5 + 33]);
+        assert_ne!(light, seal());
+        for sealed in [&full, &light] {
+            assert_eq!(RowSeal::open(&sealing(1, 1, 1), b"patient/1", sealed).unwrap(), b"value");
+        }
+        assert!(RowSeal::open(&storage, b"patient/2", &light).is_err());
+        for other in [sealing(2, 1, 1), sealing(1, 2, 1), sealing(1, 1, 2)] {
+            assert!(RowSeal::open(&other, b"patient/1", &light).is_err());
+        }
+        for at in 0..light.len() {
+            let mut changed = light.clone();
+            changed[at] ^= 1;
+            assert!([&changed[..], &light[..at]].iter().all(|bad| RowSeal::open(&storage, b"patient/1", bad).is_err()));
         }
     }
 

@@ -1,7 +1,8 @@
 //! Generates `uniq`, the 32 bytes that give each message its own key.
 //!
 //! ```text
-//! uniq = BLAKE3-keyed(seed, counter u64 LE | plaintext)        seed: 32 random bytes per source, made at its start
+//! uniq = BLAKE3-keyed(seed, counter u64 LE | length of place u64 LE | place | plaintext)
+//! seed = 32 random bytes per source, made at its start
 //! ```
 //!
 //! A source is seeded once and then counts. It costs about as much as asking the operating system for random bytes
@@ -27,10 +28,15 @@ impl UniqSource {
 
     /// Thirty-two bytes that no other frame has, for the frame around `plaintext`.
     pub fn next(&self, plaintext: &[u8]) -> [u8; 32] {
+        self.next_at(&[], plaintext)
+    }
+
+    /// The same for a seal whose key does not depend on its place.
+    pub(super) fn next_at(&self, place: &[u8], plaintext: &[u8]) -> [u8; 32] {
         let count = self.counter.fetch_add(1, Ordering::Relaxed);
         let mut hasher = blake3::Hasher::new_keyed(&self.seed);
         hasher.update(&count.to_le_bytes());
-        hasher.update(plaintext);
+        hasher.update(&(place.len() as u64).to_le_bytes()).update(place).update(plaintext);
         hasher.finalize().into()
     }
 }

@@ -8,6 +8,7 @@ pub use plantao_domain::upgrade::{LEVEL_FIRST, LEVEL_NEWEST};
 
 use super::identity::{IdentityError, NodeIdentity, Raised};
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 /// The program's version, as marks and peers are told it.
@@ -59,23 +60,29 @@ impl LevelError {
 /// services share it.
 pub struct Levels {
     newest: u32,
+    reached: AtomicU32,
     place: Option<(PathBuf, Mutex<NodeIdentity>)>,
 }
 
 impl Levels {
     /// Of the directory with this identity at this path; `level_max` caps the program's newest level.
     pub fn of(level_max: u32, path: PathBuf, identity: NodeIdentity) -> Self {
-        Self { newest: level_max.min(LEVEL_NEWEST), place: Some((path, Mutex::new(identity))) }
+        Self { newest: level_max.min(LEVEL_NEWEST), reached: identity.level().into(), place: Some((path, Mutex::new(identity))) }
     }
 
     /// Marks nothing: for a state machine without a directory of a node.
     pub fn unmarked(newest: u32) -> Self {
-        Self { newest, place: None }
+        Self { newest, reached: LEVEL_FIRST.into(), place: None }
     }
 
     /// The newest level that this node reads and writes.
     pub fn newest(&self) -> u32 {
         self.newest
+    }
+
+    /// The level that the directory is marked with.
+    pub fn reached(&self) -> u32 {
+        self.reached.load(Ordering::Acquire)
     }
 
     /// Whether this node reads a level.
@@ -104,6 +111,12 @@ impl Levels {
     /// See [`LevelError`]; nothing may be applied then.
     pub fn reach(&self, level: u32) -> Result<(), LevelError> {
         self.check(level)?;
+        self.mark(level)?;
+        self.reached.fetch_max(level, Ordering::Release);
+        Ok(())
+    }
+
+    fn mark(&self, level: u32) -> Result<(), LevelError> {
         let Some((path, identity)) = &self.place else { return Ok(()) };
         let mut identity = identity.lock().unwrap_or_else(PoisonError::into_inner);
         if level > identity.level() {

@@ -1,0 +1,54 @@
+//! The light seal of rows, from format level 6 on. A row under the node's own key needs no key id and no commitment.
+//!
+//! ```text
+//! secret = HKDF-SHA-256-Expand(storage key, "plt1 light rows" | cluster id | node id u64 BE, 32)
+//! k      = BLAKE3-keyed(secret, uniq)
+//! sealed = 0x02 | uniq[16] | AES-256-GCM(k, nonce = 0^96, aad = row key, plaintext)
+//! ```
+//! Each `k` seals one message; docs/decisions/sealing.md argues why.
+
+use super::aead::{self, TAG_BYTES};
+use super::seal::DataKey;
+use crate::storage::row_seal::OpenError;
+use plantao_domain::{ClusterId, NodeId};
+use zeroize::Zeroizing;
+
+/// The first byte. A full frame begins with `P`.
+pub const VERSION: u8 = 2;
+/// What the seal adds to a row.
+pub const OVERHEAD_BYTES: usize = 1 + UNIQ_BYTES + TAG_BYTES;
+const UNIQ_BYTES: usize = 16;
+
+pub(super) struct LightSeal(Zeroizing<[u8; 32]>);
+
+impl LightSeal {
+    pub(super) fn new(storage: &DataKey, cluster: ClusterId, node: NodeId) -> Self {
+        Self(storage.derive(&[b"plt1 light rows".as_slice(), cluster.as_bytes(), &node.0.to_be_bytes()].concat()))
+    }
+
+    fn key(&self, uniq: &[u8]) -> Zeroizing<[u8; 32]> {
+        Zeroizing::new(blake3::keyed_hash(&self.0, uniq).into())
+    }
+
+    /// `uniq` must depend on the row key and on the plaintext.
+    pub(super) fn seal(&self, row_key: &[u8], plaintext: &[u8], uniq: &[u8; 32]) -> Vec<u8> {
+        let uniq = &uniq[..UNIQ_BYTES];
+        // The off-site node's layer adds one byte.
+        let mut sealed = Vec::with_capacity(plaintext.len() + OVERHEAD_BYTES + 1);
+        sealed.push(VERSION);
+        sealed.extend_from_slice(uniq);
+        sealed.extend_from_slice(plaintext);
+        let tag = aead::encrypt(&self.key(uniq), row_key, &mut sealed[1 + UNIQ_BYTES..]);
+        sealed.extend_from_slice(&tag);
+        sealed
+    }
+
+    pub(super) fn open(&self, row_key: &[u8], sealed: &[u8]) -> Result<Vec<u8>, OpenError> {
+        let rest = sealed.strip_prefix(&[VERSION]).ok_or(OpenError)?;
+        let (uniq, rest) = rest.split_at_checked(UNIQ_BYTES).ok_or(OpenError)?;
+        let (body, tag) = rest.split_last_chunk().ok_or(OpenError)?;
+        let mut plaintext = body.to_vec();
+        aead::decrypt(&self.key(uniq), row_key, &mut plaintext, tag).map_err(|_| OpenError)?;
+        Ok(plaintext)
+    }
+}
