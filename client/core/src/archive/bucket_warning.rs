@@ -10,6 +10,11 @@ pub enum BucketWarning {
     )]
     WeakLock { mode: String },
     #[error(
+        "the bucket locks files for {days} days, but a restore to an earlier day may need files that are 60 days old; \
+         raise the default retention to 60 days"
+    )]
+    ShortLock { days: u32 },
+    #[error(
         "the oldest images in the bucket are locked in {mode} mode, so a key with full rights can destroy them; \
          make a new copy in an empty folder of the bucket"
     )]

@@ -12,6 +12,11 @@ use std::collections::{BTreeMap, BTreeSet};
 /// A restore replays fewer entries than these within seconds.
 const QUICK_REPLAY_BYTES: u64 = 64 << 20;
 
+/// A bucket locks a file for 30 days at least, so the newest snapshot is always locked.
+pub(super) const SNAPSHOT_EVERY_DAYS: u32 = 28;
+/// Erasures cause one snapshot in this time on average, and none waits longer for its snapshot.
+const ERASURE_WAIT_MS_MAX: i64 = 7 * DAY_MS;
+
 /// Files with their lengths.
 pub(super) type Sizes = BTreeMap<FileName, u64>;
 
@@ -28,6 +33,16 @@ pub(super) fn cutoff_ms(files: &Sizes, days: u32, now_ms: i64) -> i64 {
     let active: BTreeSet<i64> = files.keys().map(|name| name.time_ms.div_euclid(DAY_MS)).collect();
     let by_activity = active.iter().rev().nth(days as usize).map_or(i64::MIN, |day| day * DAY_MS);
     by_activity.min(now_ms - i64::from(days) * DAY_MS)
+}
+
+/// Whether the newest snapshot is too old, or is from before this node's last purge. An erased patient's rows leave the archive
+/// only when a later snapshot has become its base.
+pub(super) fn is_snapshot_due(files: &Sizes, now_ms: i64, purged_ms: Option<i64>) -> bool {
+    let mut snapshots = files.keys().rev().filter(|name| name.kind == FileKind::Snapshot);
+    let Some(newest) = snapshots.next() else { return true };
+    let is_rested = now_ms - newest.time_ms >= ERASURE_WAIT_MS_MAX
+        || snapshots.find(|name| name.last < newest.last).is_none_or(|before| now_ms - before.time_ms >= 2 * ERASURE_WAIT_MS_MAX);
+    now_ms - newest.time_ms >= i64::from(SNAPSHOT_EVERY_DAYS) * DAY_MS || (purged_ms > Some(newest.time_ms) && is_rested)
 }
 
 /// Whether a new snapshot would shorten a restore a lot, as after a large import. While the import runs, each snapshot would
@@ -96,6 +111,23 @@ mod tests {
     }
 
     #[test]
+    fn a_snapshot_comes_every_four_weeks_and_within_a_week_of_an_erasure() {
+        let days_with = |erasures: &[u64]| {
+            let mut files = Sizes::new();
+            for day in 1..=60 {
+                let purged_ms = erasures.iter().rfind(|erased| **erased <= day).map(|day| *day as i64 * DAY_MS);
+                if is_snapshot_due(&files, day as i64 * DAY_MS, purged_ms) {
+                    add(&mut files, FileKind::Snapshot, day);
+                }
+            }
+            Vec::from_iter(files.keys().map(|name| name.last))
+        };
+        assert_eq!(days_with(&[]), [1, 29, 57]);
+        assert_eq!(days_with(&[31]), [1, 29, 31, 59]);
+        assert_eq!(days_with(&Vec::from_iter(2..=30)), [1, 2, 9, 16, 23, 30, 58]);
+    }
+
+    #[test]
     fn a_snapshot_pays_once_a_large_import_has_ended() {
         let is_worthwhile = |snapshot_mib: u64, log_mib: u64, fresh_mib: u64| {
             let name = |kind, first, last| FileName { kind, first, last, time_ms: 0, part: 0 };
@@ -118,6 +150,7 @@ mod tests {
         fn thirty_days_stay_under_any_limit_and_the_rest_is_bounded(
             bytes_max in 0..900_u64,
             days in 30..45_u32,
+            period in prop::sample::select(&[7, u64::from(SNAPSHOT_EVERY_DAYS)][..]),
             gaps in prop::collection::btree_set(2..150_u64, 0..4),
         ) {
             let mut files = Sizes::new();
@@ -126,12 +159,12 @@ mod tests {
                 if !is_new_period {
                     add(&mut files, FileKind::Log, today);
                 }
-                if is_new_period || today % 7 == 0 {
+                if is_new_period || today % period == 0 {
                     add(&mut files, FileKind::Snapshot, today);
                 }
                 files = retained(&files, Policy { days, bytes_max }, today as i64 * DAY_MS);
                 prop_assert!((today.saturating_sub(30).max(1)..=today).all(|day| rebuilds(&files, day)), "day {today}");
-                prop_assert!(files.keys().all(|name| name.last + 2 * u64::from(days) + 7 >= today), "day {today}");
+                prop_assert!(files.keys().all(|name| name.last + 2 * u64::from(days) + period >= today), "day {today}");
                 prop_assert!(files.values().sum::<u64>() <= bytes_max || intermediate_snapshots(&files).is_empty());
             }
         }

@@ -249,8 +249,8 @@ impl Series {
 
     /// Removes unlisted files after 30 days: mostly replaced keys.
     pub(super) async fn sweep(&self, now_ms: i64) -> Result<(), WriteError> {
-        // A set of keys is in use for a day.
-        let cutoff_ms = retention::cutoff_ms(&self.sizes, KEPT_DAYS_MIN + 1, now_ms);
+        // A set of keys is in use until the next snapshot.
+        let cutoff_ms = retention::cutoff_ms(&self.sizes, KEPT_DAYS_MIN + retention::SNAPSHOT_EVERY_DAYS, now_ms);
         let folder = self.head.series();
         for path in self.place.list(&folder).await?.into_keys() {
             let Some(name) = path.get(folder.len() + 1..).and_then(FileName::parse) else { continue };

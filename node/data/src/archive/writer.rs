@@ -1,20 +1,20 @@
 //! One run of the archive. It writes the entries that the node has applied since the last run into files.
 //!
 //! ```text
-//! entries, with their new keys ─► a snapshot, if there is a gap or one is due ─► all keys, daily or once some are destroyed ─► revoked certificates ─► head
+//! entries, with their new keys ─► a snapshot, if there is a gap or one is due ─► all keys, with a snapshot or once some are destroyed ─► revoked certificates ─► head
 //! ```
 
 use super::content::{CONTENT_BYTES, Entry, LogFile, RowsFile, SnapshotEnd, Totals};
 use super::error::WriteError;
 use super::patient_keys;
-use super::retention::{Policy, is_snapshot_worthwhile};
+use super::retention::{Policy, is_snapshot_due, is_snapshot_worthwhile};
 use super::series::{Series, Written};
 use crate::requests::privacy::erased_keys;
 use minicbor::bytes::ByteVec;
-use plantao_client_core::archive::{DAY_MS, FileKind, FileName, Period, periods};
+use plantao_client_core::archive::{FileKind, FileName, Period, periods};
 use plantao_client_core::transport::REVOCATION_BYTES_MAX;
 use plantao_domain::view::Row;
-use plantao_domain::{codec, purge, rows};
+use plantao_domain::{NodeId, codec, purge, rows};
 use plantao_node_base::work::blocking;
 use plantao_node_raft::consensus::log_store::proposal_of;
 use plantao_node_store::storage::fs::read_bounded;
@@ -26,8 +26,6 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use tokio::time::Instant;
 
-/// A restore replays a week of entries at most: a minute or two for 50 busy units.
-const SNAPSHOT_EVERY_MS: i64 = 7 * DAY_MS;
 /// So many keys fill a file.
 const FILE_KEYS_MAX: usize = CONTENT_BYTES / 256;
 /// After a failed snapshot, the next one waits this many times as long as the failed one took.
@@ -103,18 +101,16 @@ impl Writer {
         self.write_entries(&meta).await?;
         let fresh_bytes = self.series.files().values().sum::<u64>().saturating_sub(bytes_before);
         let is_worthwhile = !is_awaited && is_snapshot_worthwhile(self.series.files(), fresh_bytes);
-        let is_older =
-            |file: Option<&FileName>, age_ms| file.is_none_or(|file| meta.last_time - file.time_ms >= age_ms);
+        let purged = purge::purged(&*self.input.state, NodeId(self.series.head().grant.node)).map_err(WriteError::input)?;
+        let purged_ms = (purged.number > 0 && !is_awaited).then(|| purged.at.millis());
         let has_gap = self.end().is_none_or(|end| end.last < index_of(&meta));
-        let snapshot = self.series.files().keys().rfind(|name| name.kind == FileKind::Snapshot);
-        if has_gap || is_worthwhile || is_older(snapshot, SNAPSHOT_EVERY_MS) {
+        if has_gap || is_worthwhile || is_snapshot_due(self.series.files(), meta.last_time, purged_ms) {
             if self.all_keys().is_some() {
                 self.publish(None).await?;
             }
             self.write_snapshot().await?;
             self.series.sweep(now_ms).await?;
-        } else if is_older(self.all_keys(), DAY_MS) || self.all_keys().is_some_and(|set| Some(set.time_ms) <= stale_ms)
-        {
+        } else if self.all_keys().is_none_or(|set| Some(set.time_ms) <= stale_ms) {
             self.replace_keys().await?;
             self.series.sweep(now_ms).await?;
         }

@@ -26,6 +26,7 @@ use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
+use tokio::sync::watch;
 
 mod parts;
 
@@ -39,8 +40,8 @@ const FRAMES_AT: u64 = 24;
 const FRAME_BYTES_MAX: usize = PART_BYTES_MAX + 1024;
 /// Synced after so many bytes: a gigabyte that reaches the disk at once keeps the log of the same disk waiting for a second.
 const SYNC_BYTES: u64 = 2 * 1024 * 1024;
-/// Verified snapshots that are kept; the newest counts.
-const KEPT: usize = 2;
+/// An older snapshot would be of no use, because the log behind it is mostly gone.
+const KEPT: usize = 1;
 const SUFFIX: &str = ".snapshot";
 const BAD_SUFFIX: &str = ".bad";
 
@@ -386,7 +387,7 @@ pub struct Snapshots {
     seal: Arc<dyn RowSeal>,
     current: Mutex<Option<Arc<VerifiedSnapshot>>>,
     building: Mutex<()>,
-    is_given_up: AtomicBool,
+    is_given_up: watch::Sender<bool>,
     /// Of the current one nothing but its header was read.
     is_unread: AtomicBool,
     set_aside: AtomicUsize,
@@ -411,7 +412,7 @@ impl Snapshots {
             seal,
             current: Mutex::default(),
             building: Mutex::default(),
-            is_given_up: AtomicBool::new(false),
+            is_given_up: watch::Sender::new(false),
             is_unread: AtomicBool::new(true),
             set_aside: AtomicUsize::new(0),
             hold: LogHold::default(),
@@ -531,8 +532,13 @@ impl Snapshots {
 
     /// From now on none is made, and one that is being written ends with its next part: a node that stops does not wait for it.
     pub fn give_up(&self) {
-        self.is_given_up.store(true, Ordering::Relaxed);
+        self.is_given_up.send_replace(true);
         self.hold.release();
+    }
+
+    /// Ends with [`Snapshots::give_up`].
+    pub async fn given_up(&self) {
+        let _ = self.is_given_up.subscribe().wait_for(|is_given_up| *is_given_up).await;
     }
 
     /// What a new snapshot waits for before the log is purged up to it.
@@ -570,7 +576,7 @@ impl Snapshots {
         }
         writer.take(0, &header_part(&id, frozen.meta()))?;
         let parts = std::iter::from_fn(|| {
-            if self.is_given_up.load(Ordering::Relaxed) {
+            if *self.is_given_up.borrow() {
                 return Some(Err(Error::GivenUp));
             }
             Some(frozen.part(PART_BYTES).map_err(Error::State)).filter(|rows| !rows.as_ref().is_ok_and(Vec::is_empty))

@@ -17,6 +17,8 @@ use futures_util::future::try_join_all;
 const COMPLIANCE: &str = "COMPLIANCE";
 /// The goal moves on by this much. Each move costs one request for each chunk, and no lock can be shortened again.
 const RENEW_EVERY_MS: i64 = 60 * DAY_MS;
+/// The oldest of the last 30 days is restored from a snapshot that may be four weeks older.
+const NEEDED_DAYS: u32 = 60;
 /// Chunks that are renewed at once. A run that fails leaves gaps only within one such batch.
 const BATCH: usize = 16;
 
@@ -56,7 +58,8 @@ impl Bucket {
             }
             Err(error) => Some(not_renewed(error)),
         };
-        weak.into_iter().chain(images).collect()
+        let short = (lock.days < NEEDED_DAYS).then_some(BucketWarning::ShortLock { days: lock.days });
+        weak.into_iter().chain(short).chain(images).collect()
     }
 
     /// Gives the mode in which the oldest chunk is locked afterwards.

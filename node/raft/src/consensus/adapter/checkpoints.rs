@@ -47,7 +47,7 @@ pub async fn checkpoints(store: Arc<dyn StateStore>, mut progress: watch::Receiv
 }
 
 /// Asks for a snapshot whenever enough entries came since the last one; `entries` is `raft.snapshot_entries`. Goes on until
-/// consensus ends. A snapshot that cannot be made ends the node; that is not noticed here.
+/// consensus ends.
 pub async fn snapshots(consensus: Consensus, store: Arc<dyn StateStore>, kept: Arc<Snapshots>, entries: u64) {
     let mut progress = consensus.watch_progress();
     let distance = || snapshot_distance(entries, store.count(), consensus.node());
@@ -63,7 +63,7 @@ pub async fn snapshots(consensus: Consensus, store: Arc<dyn StateStore>, kept: A
         if work(index.saturating_sub(last), rows, store.count()) < distance() {
             continue;
         }
-        // It takes about as much as the rows do, and without room for it the node would end.
+        // It takes about as much as the rows do, and must not fill the disk.
         if consensus.disk_space().own() > DiskSpace::Enough {
             sleep(ROOM_EVERY).await;
             continue;

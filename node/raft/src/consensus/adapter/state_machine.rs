@@ -11,7 +11,9 @@
 //! stops the node, because skipping it would make replicas differ.
 
 use std::io;
+use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt};
@@ -24,7 +26,9 @@ use tokio::sync::{mpsc, oneshot, watch};
 use super::types::{
     Applied, Entry, EntryPayload, LeaderId, LogId, Snapshot, SnapshotMeta, StoredMembership, TypeConfig,
 };
+use crate::disk_space::free_bytes;
 use plantao_node_base::work::Worker as Work;
+use plantao_node_store::storage::fs::FsError;
 use plantao_node_store::storage::level::{LevelError, Levels};
 use plantao_node_store::storage::snapshot::{self, Snapshots, VerifiedSnapshot};
 use plantao_node_store::storage::state::{self, Batch, EntryId, Frozen, RowSource as _, StateMeta, StateStore};
@@ -38,6 +42,9 @@ const GROUP_BYTES_MAX: usize = 4 * 1024 * 1024;
 const JOBS_MAX: usize = 4;
 /// Frozen views that may end early (too much changed meanwhile) before applies wait for the snapshot instead.
 const FREEZES_MAX: usize = 3;
+/// After a snapshot that the disk did not take. The pause doubles.
+const RETRY_AFTER: Duration = Duration::from_secs(5);
+const RETRY_AFTER_MAX: Duration = Duration::from_secs(3_600);
 
 /// How far this node has applied the log.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
@@ -428,7 +435,43 @@ pub struct SnapshotBuilder {
     snapshots: Arc<Snapshots>,
 }
 
+/// Where a snapshot found no room.
+fn full_directory(error: &snapshot::Error) -> Option<&Path> {
+    match error {
+        snapshot::Error::File(FsError::Io { path, source, .. }) if source.kind() == io::ErrorKind::StorageFull => {
+            path.parent()
+        }
+        _ => None,
+    }
+}
+
 impl SnapshotBuilder {
+    /// openraft ends the node if a snapshot fails. Rows and log are whole then, so the node goes on and tries again.
+    async fn build_at_last(&mut self) -> Result<Arc<VerifiedSnapshot>, ApplyError> {
+        let mut pause = RETRY_AFTER;
+        loop {
+            let error = match self.build().await {
+                Err(ApplyError::Snapshot(error @ (snapshot::Error::File(_) | snapshot::Error::Damaged { .. }))) => error,
+                built => return built,
+            };
+            self.store.health().map_err(ApplyError::State)?;
+            tracing::warn!(error = crate::transport::error_chain(&error), "no snapshot was made, so the log grows");
+            // Another try with the same room would only fill the disk again.
+            let too_little = full_directory(&error).and_then(|directory| Some((directory, free_bytes(directory)?)));
+            loop {
+                if tokio::time::timeout(pause, self.snapshots.given_up()).await.is_ok() {
+                    return Err(ApplyError::Snapshot(snapshot::Error::GivenUp));
+                }
+                if too_little
+                    .is_none_or(|(directory, then)| free_bytes(directory).is_none_or(|now| now > then + then / 4))
+                {
+                    break;
+                }
+            }
+            pause = (pause * 2).min(RETRY_AFTER_MAX);
+        }
+    }
+
     async fn build(&mut self) -> Result<Arc<VerifiedSnapshot>, ApplyError> {
         for _ in 0..FREEZES_MAX {
             let frozen = match self.frozen.take() {
@@ -453,7 +496,7 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
     /// The checkpoint comes with it, because openraft purges the log up to a snapshot that it was told of, and the log
     /// may go only where the snapshot, the state and the archive are durable.
     async fn build_snapshot(&mut self) -> io::Result<Snapshot<Arc<VerifiedSnapshot>>> {
-        let snapshot = self.build().await?;
+        let snapshot = self.build_at_last().await?;
         let store = Arc::clone(&self.store);
         let checkpoint = plantao_node_base::work::blocking(move || store.checkpoint()).await;
         checkpoint.map_err(|_| ApplyError::Stopped)?.map_err(ApplyError::State)?;

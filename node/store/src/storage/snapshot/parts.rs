@@ -21,8 +21,8 @@ pub(super) const END: u8 = 2;
 pub(super) const PART_BYTES: usize = 512 * 1024;
 /// Longest part, in clear. The longest row on top of `PART_BYTES`, with room to spare.
 pub const PART_BYTES_MAX: usize = 1024 * 1024;
-/// Most parts of one snapshot: 32 GiB of rows, far above what a clinic network's structure needs.
-pub const PARTS_MAX: u32 = 65_536;
+/// Most parts of one snapshot, as their numbers allow: two pebibytes of rows.
+pub const PARTS_MAX: u32 = u32::MAX - 3;
 
 /// Names a snapshot: the first half of BLAKE3 of its meta, the same on every node.
 pub type SnapshotId = [u8; 16];

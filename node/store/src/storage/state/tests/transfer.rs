@@ -121,7 +121,7 @@ fn a_part_that_was_changed_on_its_way_never_becomes_a_snapshot() {
 }
 
 #[test]
-fn a_damaged_snapshot_file_is_set_aside_and_the_one_before_it_taken() {
+fn only_the_newest_snapshot_file_is_kept_and_a_damaged_one_is_set_aside() {
     let dir = tempfile::tempdir().unwrap();
     let (place, store, first) = source(dir.path());
     store.apply(batch(50, Random(50).changes(500, 60))).unwrap();
@@ -131,8 +131,8 @@ fn a_damaged_snapshot_file_is_set_aside_and_the_one_before_it_taken() {
         files.retain(|path| path.extension().is_some_and(|end| end == "snapshot"));
         files
     };
-    assert_eq!(files().len(), 2);
-    let newest = files()[1].clone();
+    assert_eq!(files().len(), 1);
+    let newest = files()[0].clone();
     let good = std::fs::read(&newest).unwrap();
     let mut random = Random(5);
     let mut damages: Vec<Vec<u8>> = (0..40)
@@ -150,17 +150,17 @@ fn a_damaged_snapshot_file_is_set_aside_and_the_one_before_it_taken() {
     for bad in damages {
         std::fs::write(&newest, &bad).unwrap();
         let opened = place.snapshots();
-        assert_eq!((opened.current().unwrap().id(), opened.set_aside()), (first.id(), 1));
-        assert_eq!((files().len(), place.snapshots().set_aside()), (1, 0));
+        assert_eq!((opened.current().is_none(), opened.set_aside()), (true, 1));
+        assert_eq!((files().len(), place.snapshots().set_aside()), (0, 0));
         let kept = files_under(&dir.path().join("snapshots")).len();
-        assert!(kept <= 3, "{kept}");
+        assert!(kept <= 1, "{kept}");
         std::fs::write(&newest, &good).unwrap();
     }
     assert_eq!(place.snapshots().current().unwrap().id(), second.id());
     for n in 51..55 {
         store.apply(batch(n, Random(n).changes(500, 60))).unwrap();
         place.snapshots().build(&mut *store.freeze().unwrap()).unwrap();
-        assert_eq!(files().len(), 2);
+        assert_eq!(files().len(), 1);
     }
     // The file of an old handle is gone, its content is not.
     assert_eq!(parts(&first, 0).len(), first.parts() as usize);
