@@ -1,5 +1,5 @@
 //! Measures when this node cannot work with the network, and reports each such time to the log afterwards.
-//! It can work if a read is confirmed, the leader gets writes done, and its own disk answers.
+//! It can work if a read is or would be confirmed, the leader gets writes done, and its own disk answers.
 //!
 //! The file `confirmed` carries the measurement over a restart. It is not synced, so after a power cut an outage may look up to
 //! half a minute longer than it was. The file `confirmed.waited` has that time plus the running time since, which no clock
@@ -97,10 +97,12 @@ impl Outages {
 
     async fn works(&self) -> bool {
         let consensus = self.requests.consensus();
-        let read = timeout(TRY_TIME_MAX - OUTAGE_MIN + self.pause_max(), self.requests.up_to_date()).await;
+        // Only a read ends an outage.
+        let is_confirmed = (self.condition().is_confirmed && consensus.is_assured())
+            || matches!(timeout(TRY_TIME_MAX - OUTAGE_MIN + self.pause_max(), self.requests.up_to_date()).await, Ok(Ok(_)));
         // A full disk still serves reads, and the page names it as the reason.
         let disk_works = consensus.disk_fault(consensus.node()).is_none_or(|fault| fault == DiskFault::Full);
-        matches!(read, Ok(Ok(_))) && !consensus.writes_stall() && disk_works
+        is_confirmed && !consensus.writes_stall() && disk_works
     }
 
     async fn measure(&self, measured: mpsc::Sender<Outage>) {

@@ -25,6 +25,7 @@ pub(super) mod peer_call {
             committed: id(4),
             now_ms: 5,
             network_ms: 6,
+            ..Default::default()
         };
         let ask = wire::VoteRequest {
             header: Some(wire::PeerHeader::default()),

@@ -11,8 +11,9 @@ const CONSENSUS_SERVICES: [&str; 3] =
     ["/plantao.peer.v1.RaftService/", "/plantao.peer.v1.ForwardService/", "/plantao.peer.v1.SuccessionService/"];
 
 /// Streams between nodes that stay open for as long as their connection.
-const LASTING_STREAMS: [&str; 3] = [
+const LASTING_STREAMS: [&str; 4] = [
     "/plantao.peer.v1.RaftService/Appends",
+    "/plantao.peer.v1.ForwardService/Hellos",
     "/plantao.peer.v1.ForwardService/Proposals",
     "/plantao.peer.v1.ForwardService/ReadIndexes",
 ];

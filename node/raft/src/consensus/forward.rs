@@ -116,6 +116,7 @@ struct Proposals(Client);
 impl Method for Proposals {
     type Request = wire::ProposeManyRequest;
     type Answer = wire::ProposeManyResponse;
+    type Memory = ();
 
     async fn in_turn(
         mut self,
@@ -136,6 +137,7 @@ struct ReadIndexes(Client);
 impl Method for ReadIndexes {
     type Request = wire::ReadIndexRequest;
     type Answer = wire::ReadIndexResponse;
+    type Memory = ();
 
     async fn in_turn(
         mut self,

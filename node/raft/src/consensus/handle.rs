@@ -23,6 +23,7 @@ use plantao_domain::{Envelope, codec};
 use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore, oneshot, watch};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
+use super::assurance::Assurance;
 use super::clocks::PeerClocks;
 use super::disk_space::DiskSpaceTable;
 use super::incarnations::Incarnations;
@@ -151,6 +152,7 @@ pub(super) struct Inner {
     reachability: Reachability,
     disk_space: DiskSpaceTable,
     pub(super) fitness: Fitness,
+    pub(super) assurance: Assurance,
     pub(super) starts: RowVerification,
     pub(super) pace: Pace,
     pub(super) recognition: Recognition,
@@ -200,6 +202,7 @@ impl Consensus {
             .await
             .map_err(|fatal| StartError::Raft(Box::new(fatal)))?;
         parts.recognition.follow(&raft);
+        parts.pace.follow(&raft, parts.timers);
         let consensus = Self(Arc::new(Inner {
             reads: ReadRounds::of_leader(raft.clone(), parts.timers.election_max(), parts.pace.round_trips.clone()),
             raft,
@@ -208,6 +211,7 @@ impl Consensus {
             reachability: Reachability::new(parts.node),
             disk_space: parts.disk_space,
             fitness: Fitness::default(),
+            assurance: Assurance::default(),
             starts,
             pace: parts.pace,
             recognition: parts.recognition,

@@ -9,6 +9,7 @@
 //! `leadership`, `links`, `time` and `identity` keep that path working on real machines.
 
 mod adapter;
+mod assurance;
 pub mod forward;
 pub mod handle;
 mod identity;
@@ -47,6 +48,7 @@ pub use leadership::membership::{ChangeError, LeaderPreference, TransferError};
 pub use leadership::stalled_lead::watch_lead;
 pub use leadership::succession::Succession;
 pub use leadership::tenure::{Tenure, Tenures};
+pub(crate) use links::abridge;
 pub use links::link_probe::{PeerAddresses, watch_links};
 pub use links::programs::{Program, ask_programs};
 pub use links::reachability::{Link, Reachability};

@@ -11,11 +11,11 @@ use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::gate::{Caller, Gate};
-use super::in_turn::{Answers, in_turn};
+use super::in_turn::{Answers, in_turn, in_turn_abridged};
 use crate::consensus::convert::{links, wire_links, wire_proposed, wire_read};
 use crate::consensus::forward::HOPS_MAX;
 use crate::consensus::proposal_batch::GROUP_MAX;
-use crate::consensus::{DiskFault, DiskSpace, Forwarder, ProposeError};
+use crate::consensus::{Connection, DiskFault, DiskSpace, Forwarder, ProposeError};
 use plantao_node_store::storage::level::{LEVEL_FIRST, PROGRAM};
 
 /// How long a forwarded proposal is worked on, whatever its sender's patience: that ends the call from the other side.
@@ -70,6 +70,53 @@ impl PeerForwardService {
         check_hops(hops)?;
         let index = self.forwarder.serve_read(from, hops, Instant::now() + READ_MAX).await;
         Ok(wire_read(index))
+    }
+
+    async fn answer_hello(
+        &self,
+        caller: Caller,
+        connection: &Connection,
+        mut request: wire::HelloRequest,
+    ) -> Result<wire::HelloResponse, Status> {
+        let from = self.gate.admit(caller, request.header.as_ref())?;
+        let consensus = self.forwarder.consensus();
+        consensus.round_trips().note_told(from, request.round_trip_ms);
+        let standing = request.header.as_mut().and_then(|header| header.standing.take());
+        let takes_part = !standing.as_ref().is_some_and(|standing| standing.suspended);
+        let status = consensus.status();
+        let is_led = status.leader.is_some();
+        let recognition = consensus.recognition();
+        let in_place = recognition.in_place(standing.as_ref()).await;
+        let start_id = standing.as_ref().and_then(|standing| standing.start_ids.first().copied());
+        let objection = recognition.on_hello(from, standing, request.objection, connection, is_led).await;
+        let start_unsaved = !recognition.confirm_start(from, start_id).await;
+        let now = std::time::Instant::now();
+        if takes_part && objection.is_none() {
+            consensus.reachability().learn(links(request.links), consensus.round_trips().sent_at(from, now));
+        }
+        Ok(wire::HelloResponse {
+            node_id: consensus.node(),
+            format_min: LEVEL_FIRST,
+            format_max: consensus.levels().newest(),
+            now_ms: consensus.clocks().now_ms(),
+            leader_id: consensus.leader().unwrap_or(0),
+            applied_index: consensus.progress().index,
+            version: PROGRAM.to_owned(),
+            links: wire_links(consensus.reachability().tell_peer(from, now)),
+            low_on_room: consensus.disk_space().own() > DiskSpace::Enough,
+            standing: recognition.introduction(is_led),
+            objection,
+            in_place,
+            verified_percent: consensus.verified_percent(consensus.node()),
+            works_with: if status.leads() { recognition.works_with() } else { Vec::new() },
+            start_unsaved,
+            disk_fault: DiskFault::to_wire(consensus.disk_fault(consensus.node())).into(),
+            writes_stall: status.leads() && consensus.writes_stall(),
+            gave_up_lead: consensus.gave_up_lead(),
+            round_trip_ms: consensus.round_trips().longest_own_ms(),
+            only_relays: false,
+            steps: Vec::new(),
+        })
     }
 }
 
@@ -144,46 +191,18 @@ impl ForwardService for PeerForwardService {
     }
 
     async fn hello(&self, request: Request<wire::HelloRequest>) -> Result<Response<wire::HelloResponse>, Status> {
+        let (caller, connection) = (Caller::of(&request)?, Caller::connection(&request)?);
+        self.answer_hello(caller, &connection, request.into_inner()).await.map(Response::new)
+    }
+
+    type HellosStream = Answers<wire::HelloResponse>;
+
+    async fn hellos(&self, request: Request<Streaming<wire::HelloRequest>>) -> Result<Response<Self::HellosStream>, Status> {
         let caller = Caller::of(&request)?;
-        let connection = Caller::connection(&request)?;
-        let mut request = request.into_inner();
-        let from = self.gate.admit(caller, request.header.as_ref())?;
-        let consensus = self.forwarder.consensus();
-        consensus.round_trips().note_told(from, request.round_trip_ms);
-        let standing = request.header.as_mut().and_then(|header| header.standing.take());
-        let takes_part = !standing.as_ref().is_some_and(|standing| standing.suspended);
-        let status = consensus.status();
-        let is_led = status.leader.is_some();
-        let recognition = consensus.recognition();
-        let in_place = recognition.in_place(standing.as_ref()).await;
-        let start_id = standing.as_ref().and_then(|standing| standing.start_ids.first().copied());
-        let objection = recognition.on_hello(from, standing, request.objection, &connection, is_led).await;
-        let start_unsaved = !recognition.confirm_start(from, start_id).await;
-        let now = std::time::Instant::now();
-        if takes_part && objection.is_none() {
-            consensus.reachability().learn(links(request.links), consensus.round_trips().sent_at(from, now));
-        }
-        Ok(Response::new(wire::HelloResponse {
-            node_id: consensus.node(),
-            format_min: LEVEL_FIRST,
-            format_max: consensus.levels().newest(),
-            now_ms: consensus.clocks().now_ms(),
-            leader_id: consensus.leader().unwrap_or(0),
-            applied_index: consensus.progress().index,
-            version: PROGRAM.to_owned(),
-            links: wire_links(consensus.reachability().tell_peer(from, now)),
-            low_on_room: consensus.disk_space().own() > DiskSpace::Enough,
-            standing: recognition.introduction(is_led),
-            objection,
-            in_place,
-            verified_percent: consensus.verified_percent(consensus.node()),
-            works_with: if status.leads() { recognition.works_with() } else { Vec::new() },
-            start_unsaved,
-            disk_fault: DiskFault::to_wire(consensus.disk_fault(consensus.node())).into(),
-            writes_stall: status.leads() && consensus.writes_stall(),
-            gave_up_lead: consensus.gave_up_lead(),
-            round_trip_ms: consensus.round_trips().longest_own_ms(),
-            only_relays: false,
+        let open = Arc::new((self.clone(), Caller::connection(&request)?));
+        Ok(in_turn_abridged(request.into_inner(), &self.stopping, move |request| {
+            let open = Arc::clone(&open);
+            async move { open.0.answer_hello(caller, &open.1, request).await }
         }))
     }
 }

@@ -1,7 +1,9 @@
 //! Serves streaming calls that carry many requests. The server answers each request before it reads the next.
 
+use crate::consensus::abridge::{Memory, Repeating};
 use futures_util::stream::BoxStream;
 use futures_util::{StreamExt, TryStreamExt};
+use std::sync::{Arc, Mutex, PoisonError};
 use tokio_util::sync::CancellationToken;
 use tonic::{Response, Status, Streaming};
 
@@ -20,4 +22,24 @@ where
     F: Future<Output = Result<A, Status>> + Send + 'static,
 {
     Response::new(requests.take_until(stopping.clone().cancelled_owned()).and_then(answer).boxed())
+}
+
+/// As [`in_turn`], for messages that repeat themselves. A caller that abridges a request understands an abridged answer.
+pub(super) fn in_turn_abridged<Q: Repeating, A: Repeating, F>(
+    requests: Streaming<Q>,
+    stopping: &CancellationToken,
+    answer: impl Fn(Q) -> F + Send + 'static,
+) -> Response<Answers<A>>
+where
+    F: Future<Output = Result<A, Status>> + Send + 'static,
+{
+    let (received, sent) = (Mutex::new(Memory::default()), Arc::new(Mutex::new(Memory::default())));
+    in_turn(requests, stopping, move |mut request: Q| {
+        let (is_abridged, sent) = (!request.steps().is_empty(), Arc::clone(&sent));
+        let answering = received.lock().unwrap_or_else(PoisonError::into_inner).restore(request).map(&answer);
+        async move {
+            let answer = answering?.await?;
+            Ok(sent.lock().unwrap_or_else(PoisonError::into_inner).abridge(answer, is_abridged))
+        }
+    })
 }

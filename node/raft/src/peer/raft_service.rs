@@ -11,7 +11,7 @@ use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::gate::{Caller, Gate};
-use super::in_turn::{Answers, in_turn};
+use super::in_turn::{Answers, in_turn_abridged};
 use crate::consensus::{Consensus, InboundError, Succession};
 use plantao_node_store::storage::snapshot::{self, SnapshotId, SnapshotReceiver, Snapshots, VerifiedSnapshot};
 
@@ -107,7 +107,7 @@ impl RaftService for PeerRaftService {
     ) -> Result<Response<Self::AppendsStream>, Status> {
         let caller = Caller::of(&request)?;
         let open = Arc::new((self.clone(), OnceLock::new()));
-        Ok(in_turn(request.into_inner(), &self.stopping, move |request| {
+        Ok(in_turn_abridged(request.into_inner(), &self.stopping, move |request| {
             let open = Arc::clone(&open);
             async move {
                 let (service, call) = &*open;

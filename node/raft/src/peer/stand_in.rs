@@ -164,6 +164,7 @@ fn only_relays<T>() -> Result<T, Status> {
 impl ForwardService for Greeter {
     type ProposalsStream = Answers<wire::ProposeManyResponse>;
     type ReadIndexesStream = Answers<wire::ReadIndexResponse>;
+    type HellosStream = Answers<wire::HelloResponse>;
 
     async fn hello(&self, request: Request<wire::HelloRequest>) -> Result<Response<wire::HelloResponse>, Status> {
         let hello = request.get_ref();
@@ -178,6 +179,11 @@ impl ForwardService for Greeter {
             only_relays: true,
             ..wire::HelloResponse::default()
         }))
+    }
+
+    /// Callers then ask one by one.
+    async fn hellos(&self, _: Request<Streaming<wire::HelloRequest>>) -> Result<Response<Self::HellosStream>, Status> {
+        Err(Status::unimplemented("this computer only relays"))
     }
 
     async fn propose(&self, _: Request<wire::ProposeRequest>) -> Result<Response<wire::ProposeResponse>, Status> {

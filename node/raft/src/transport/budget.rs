@@ -22,7 +22,7 @@ use tonic::{Code, Status};
 const BASE_BYTES: usize = 32 << 10;
 /// Large messages leave one part in this many of each limit to small ones.
 const KEPT_FOR_SMALL: usize = 8;
-/// Lasting streams of one caller. It needs three, and a line that breaks again and again leaves some more behind for a while.
+/// Lasting streams of one caller. It needs four, and a line that breaks again and again leaves some more behind for a while.
 const STREAMS_MAX: usize = 20;
 /// One byte for compression, and the length.
 const PREFIX_BYTES: usize = 5;

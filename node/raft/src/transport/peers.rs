@@ -85,7 +85,7 @@ struct Cached {
     /// The way of its latest connection.
     way: Arc<Mutex<Way>>,
     /// What its callers keep open on it.
-    kept: Option<Arc<dyn Any + Send + Sync>>,
+    kept: Vec<Arc<dyn Any + Send + Sync>>,
 }
 
 impl Cached {
@@ -172,7 +172,7 @@ impl PeerChannels {
     }
 
     /// The same, and what is kept open on that channel: it has to go when the channel does, or the connection would stay, and the
-    /// old certificate with it. One type for each lane.
+    /// old certificate with it. One value for each type.
     pub fn channel_keeping<K: Default + Send + Sync + 'static>(
         &self,
         node: u64,
@@ -180,8 +180,11 @@ impl PeerChannels {
         lane: Lane,
     ) -> Result<(Channel, Arc<K>), ChannelError> {
         self.cached(node, address, lane, |cached| {
-            let kept = cached.kept.take().and_then(|kept| kept.downcast::<K>().ok()).unwrap_or_default();
-            cached.kept = Some(kept.clone());
+            let kept = cached.kept.iter().find_map(|kept| Arc::clone(kept).downcast::<K>().ok()).unwrap_or_else(|| {
+                let kept = Arc::<K>::default();
+                cached.kept.push(kept.clone());
+                kept
+            });
             (cached.channel.clone(), kept)
         })
     }
@@ -246,7 +249,7 @@ impl PeerChannels {
         cached.retain(|_, cached| cached.generation == generation);
         let way = Arc::new(Mutex::new(self.tunnels.way(node)));
         let channel = self.open_channel(node, address, lane.options_on(is_patient), Arc::clone(&way))?;
-        let mut entry = Cached { address: address.to_owned(), generation, is_patient, channel, way, kept: None };
+        let mut entry = Cached { address: address.to_owned(), generation, is_patient, channel, way, kept: Vec::new() };
         let given = give(&mut entry);
         cached.insert((node, lane), entry);
         Ok(given)

@@ -170,6 +170,7 @@ pub(in crate::consensus) fn wire_append(
         committed: request.leader_commit.as_ref().map(wire_log_id),
         now_ms,
         network_ms,
+        ..wire::AppendRequest::default()
     }
 }
 
@@ -209,7 +210,7 @@ pub(in crate::consensus) fn wire_appended(
         AppendEntriesResponse::Conflict => Result::Conflict(true),
         AppendEntriesResponse::HigherVote(vote) => Result::HigherVote(wire_vote(&vote)),
     };
-    wire::AppendResponse { result: Some(result), now_ms, network_ms, standing: None }
+    wire::AppendResponse { result: Some(result), now_ms, network_ms, reads_steps: true, ..Default::default() }
 }
 
 pub(in crate::consensus) fn appended(

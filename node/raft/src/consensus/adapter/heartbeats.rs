@@ -1,7 +1,7 @@
 //! Spares learners the heartbeats that only confirm a read.
 //!
 //! For each round of reads, openraft sends a heartbeat to every member, although only the answers of voters count. Every
-//! node reads at least once a second, so the leader's uplink would grow with the square of the members.
+//! unit reads, so the leader's uplink would grow with the square of the members.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

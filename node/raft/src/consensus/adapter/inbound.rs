@@ -13,6 +13,7 @@ use super::convert::{self, ConvertError};
 use super::log_store::entry_id;
 use super::state_machine::{ApplyError, snapshot_meta};
 use super::types::{LogId, Snapshot, TypeConfig, Vote};
+use crate::consensus::assurance::Assurance;
 use crate::consensus::handle::Consensus;
 use crate::consensus::identity::peer_memory::Objection;
 use crate::consensus::identity::recognition::Suspended;
@@ -148,6 +149,7 @@ impl Consensus {
         self.0.clocks.note_message(from, request.now_ms);
         let (steady, told_ms, heard) = (self.0.clocks.steady(), request.network_ms, tokio::time::Instant::now());
         let standing = caller_progress(request.header.as_ref());
+        let vouched = Assurance::vouched_index(&request);
         let mut request = convert::append(request)?;
         if planted(Bug::CommitOnArrival) {
             request.leader_commit = request.entries.last().map(|entry| entry.log_id).or(request.leader_commit);
@@ -174,6 +176,7 @@ impl Consensus {
         if !matches!(response, AppendEntriesResponse::HigherVote(_)) {
             self.note_leader();
             steady.follow(heard, told_ms);
+            vouched.inspect(|committed| self.0.assurance.note_heartbeat(*committed));
         }
         let times = (self.0.clocks.now_ms(), steady.to_wire(tokio::time::Instant::now()));
         let answer = convert::wire_appended(response, times);

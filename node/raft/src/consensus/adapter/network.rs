@@ -37,6 +37,7 @@ use super::log_store::{READ_BYTES_MAX, ballot, entry_id};
 use super::pace::Pace;
 use super::types::{LogId, Member, Snapshot, TypeConfig, Vote};
 use crate::consensus::identity::recognition::{Recognition, RequestBaseline};
+use crate::consensus::links::abridge::Memory;
 use crate::consensus::links::open_call::{Method, OpenCalls};
 use crate::consensus::time::clocks::PeerClocks;
 use crate::transport::{Lane, PeerChannels};
@@ -132,6 +133,16 @@ fn client(channel: Channel) -> RaftClient {
 impl Method for RaftClient {
     type Request = wire::AppendRequest;
     type Answer = wire::AppendResponse;
+    /// Both directions, and whether the peer understands abridged requests.
+    type Memory = (Memory<wire::AppendRequest>, Memory<wire::AppendResponse>, bool);
+
+    fn abridge((sent, _, reads_steps): &mut Self::Memory, request: Self::Request) -> Self::Request {
+        sent.abridge(request, *reads_steps)
+    }
+
+    fn restore((_, received, reads_steps): &mut Self::Memory, answer: Self::Answer) -> Result<Self::Answer, Status> {
+        received.restore(answer).inspect(|answer| *reads_steps = answer.reads_steps)
+    }
 
     async fn in_turn(
         mut self,
@@ -292,7 +303,8 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         let count = entries.len();
         let steady = self.network.clocks.steady().clone();
         let times = (self.network.clocks.now_ms(), steady.to_wire(tokio::time::Instant::now()));
-        let message = convert::wire_append(&request, self.header(), entries, times);
+        let has_majority = self.lane == Lane::Heartbeat && self.network.pace.has_majority();
+        let message = wire::AppendRequest { has_majority, ..convert::wire_append(&request, self.header(), entries, times) };
         // Asked for each time, because another certificate or address makes another channel.
         let channel =
             self.network.channels.channel_keeping::<OpenCalls<RaftClient>>(self.target, &self.address, self.lane);

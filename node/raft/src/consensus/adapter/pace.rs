@@ -8,16 +8,20 @@
 //! followers' work on them, mostly applying rows, takes CPU time from the leader's answer. Raft itself is unchanged:
 //! the node only polls for its next request a little later.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use futures_util::{Stream, StreamExt, stream};
+use openraft::Instant as _;
+use openraft::async_runtime::WatchReceiver as _;
 use openraft::raft::AppendEntriesRequest;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 
 use super::heartbeats::LearnerHeartbeats;
-use super::types::TypeConfig;
+use super::profile::Timers;
+use super::state_machine::StateMachine;
+use super::types::{Raft, TypeConfig};
 use crate::consensus::leadership::disk_timer::DiskTimer;
 use crate::transport::RoundTrips;
 
@@ -41,12 +45,33 @@ pub struct Pace {
     pub(in crate::consensus) round_trips: RoundTrips,
     /// The term in which this leader sends nothing, and until when.
     silence: Arc<Mutex<Option<(u64, Instant)>>>,
+    majority: Arc<OnceLock<Majority>>,
+}
+
+/// Asks Raft whether a majority answers.
+struct Majority(Box<dyn Fn() -> bool + Send + Sync>);
+
+impl std::fmt::Debug for Majority {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Majority")
+    }
 }
 
 impl Pace {
     /// Shares the round trips with the transport.
     pub fn over(round_trips: RoundTrips) -> Self {
         Self { round_trips, ..Self::default() }
+    }
+
+    pub(in crate::consensus) fn follow(&self, raft: &Raft<StateMachine>, timers: Timers) {
+        let (metrics, age_max) = (raft.metrics(), timers.heartbeat() * 12 / 5);
+        let answers = move || metrics.borrow_watched().last_quorum_acked.is_some_and(|at| at.elapsed() <= age_max);
+        let _ = self.majority.set(Majority(Box::new(answers)));
+    }
+
+    /// Whether this node leads, and a majority has answered one of its last two heartbeats.
+    pub(in crate::consensus) fn has_majority(&self) -> bool {
+        self.majority.get().is_some_and(|Majority(answers)| answers())
     }
 
     pub(in crate::consensus) fn fall_silent(&self, term: u64, until: Instant) {

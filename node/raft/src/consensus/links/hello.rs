@@ -8,8 +8,12 @@ use plantao_proto::peer::v1::forward_service_client::ForwardServiceClient;
 use plantao_proto::peer::v1::{HelloRequest, HelloResponse, LinkReport, Objection, PeerHeader, Standing};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout_at};
-use tonic::Status;
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::transport::Channel;
+use tonic::{Response, Status, Streaming};
 
+use super::abridge::Memory;
+use super::open_call::{Method, OpenCalls};
 use crate::consensus::adapter::convert::Affiliation;
 use crate::consensus::identity::recognition::Greeting;
 use crate::transport::{Lane, PeerChannels};
@@ -33,6 +37,45 @@ impl HelloPayload {
     }
 }
 
+/// Hello over a call that stays open.
+#[derive(Clone)]
+pub(in crate::consensus) struct Hellos(ForwardServiceClient<Channel>);
+
+impl Method for Hellos {
+    type Request = HelloRequest;
+    type Answer = HelloResponse;
+    type Memory = (Memory<HelloRequest>, Memory<HelloResponse>);
+
+    fn abridge((sent, _): &mut Self::Memory, request: HelloRequest) -> HelloRequest {
+        sent.abridge(request, true)
+    }
+
+    fn restore((_, received): &mut Self::Memory, answer: HelloResponse) -> Result<HelloResponse, Status> {
+        received.restore(answer)
+    }
+
+    async fn in_turn(mut self, requests: ReceiverStream<HelloRequest>) -> Result<Response<Streaming<HelloResponse>>, Status> {
+        self.0.hellos(requests).await
+    }
+
+    async fn once(mut self, request: HelloRequest) -> Result<Response<HelloResponse>, Status> {
+        self.0.hello(request).await
+    }
+}
+
+fn question(id: u64, us: Affiliation, newest_level: u32, told: HelloPayload, channels: &PeerChannels) -> HelloRequest {
+    let HelloPayload { links, standing, objection } = told;
+    HelloRequest {
+        header: Some(PeerHeader { standing, ..us.header(id) }),
+        format_min: LEVEL_FIRST,
+        format_max: newest_level,
+        links,
+        objection,
+        round_trip_ms: channels.tunnels().round_trips().longest_own_ms(),
+        steps: Vec::new(),
+    }
+}
+
 /// Asks one node at its address, whose certificate must have its number. `None`: it could not be reached, or said nothing until
 /// the deadline.
 pub(in crate::consensus) async fn ask(
@@ -43,18 +86,23 @@ pub(in crate::consensus) async fn ask(
     channels: &PeerChannels,
     deadline: Instant,
 ) -> Option<Result<HelloResponse, Status>> {
-    let channel = channels.channel(id, address, Lane::Forward).ok()?;
-    let HelloPayload { links, standing, objection } = told;
-    let question = HelloRequest {
-        header: Some(PeerHeader { standing, ..us.header(id) }),
-        format_min: LEVEL_FIRST,
-        format_max: newest_level,
-        links,
-        objection,
-        round_trip_ms: channels.tunnels().round_trips().longest_own_ms(),
-    };
-    let answer = timeout_at(deadline, ForwardServiceClient::new(channel).hello(question)).await.ok()?;
-    Some(answer.map(tonic::Response::into_inner))
+    let hellos = Hellos(ForwardServiceClient::new(channels.channel(id, address, Lane::Forward).ok()?));
+    let answer = timeout_at(deadline, hellos.once(question(id, us, newest_level, told, channels))).await.ok()?;
+    Some(answer.map(Response::into_inner))
+}
+
+/// As [`ask`], for a node that is asked every second.
+pub(in crate::consensus) async fn ask_again(
+    (id, address): (u64, &str),
+    us: Affiliation,
+    newest_level: u32,
+    told: HelloPayload,
+    channels: &PeerChannels,
+    deadline: Instant,
+) -> Option<Result<HelloResponse, Status>> {
+    let (channel, calls) = channels.channel_keeping::<OpenCalls<Hellos>>(id, address, Lane::Forward).ok()?;
+    let question = question(id, us, newest_level, told, channels);
+    timeout_at(deadline, calls.ask(Hellos(ForwardServiceClient::new(channel)), question)).await.ok()
 }
 
 /// Asks these nodes at the same time, ourselves left out, and returns what those answered that did so in time.

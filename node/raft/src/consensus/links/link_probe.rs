@@ -131,7 +131,7 @@ async fn greet(
         Some((other, answer))
     };
     let here = async {
-        let answer = hello::ask((peer, &at), us, newest, told(), &channels, deadline).await;
+        let answer = hello::ask_again((peer, &at), us, newest, told(), &channels, deadline).await;
         if let Some(Ok(answer)) = &answer {
             consensus.round_trips().note(peer, sent.elapsed());
             consensus.round_trips().note_told(peer, answer.round_trip_ms);
@@ -159,6 +159,7 @@ async fn greet(
     let way = if found.is_some() { Way::Direct } else { channels.way(peer, Lane::Forward) };
     links.note_way(peer, answered.then_some(way), now);
     if let Some(answer) = answer {
+        consensus.0.assurance.note_greeted(peer, &answer);
         consensus.note_fitness(peer, &answer);
         if learns {
             links.learn(convert::links(answer.links), consensus.round_trips().sent_at(peer, now));

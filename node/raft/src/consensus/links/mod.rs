@@ -1,5 +1,6 @@
 //! Which peers this node reaches, at which address and by which way.
 
+pub(crate) mod abridge;
 pub(super) mod addresses;
 pub(super) mod detours;
 pub(super) mod hello;

@@ -19,6 +19,19 @@ use tonic::{Code, Response, Status, Streaming};
 pub(in crate::consensus) trait Method: Clone + Send {
     type Request: Clone + Send + 'static;
     type Answer: Send + 'static;
+    /// What one call remembers of its messages.
+    type Memory: Default + Send;
+
+    /// The form in which a request goes into an open call.
+    fn abridge(_: &mut Self::Memory, request: Self::Request) -> Self::Request {
+        request
+    }
+
+    /// The answer for what came out of an open call.
+    #[allow(clippy::result_large_err)]
+    fn restore(_: &mut Self::Memory, answer: Self::Answer) -> Result<Self::Answer, Status> {
+        Ok(answer)
+    }
 
     /// One answer for each request, in their order.
     fn in_turn(
@@ -45,6 +58,7 @@ enum OpenCall<M: Method> {
 struct Call<M: Method> {
     requests: mpsc::Sender<M::Request>,
     answers: Streaming<M::Answer>,
+    memory: M::Memory,
 }
 
 impl<M: Method> fmt::Debug for OpenCall<M> {
@@ -68,7 +82,8 @@ impl<M: Method> OpenCall<M> {
             Self::OneByOne => return self.ask_alone(method, request).await,
         };
         let mut call = match open {
-            Some(call) => {
+            Some(mut call) => {
+                let request = M::abridge(&mut call.memory, request);
                 call.requests.send(request).await.map_err(|_| ended())?;
                 call
             }
@@ -78,6 +93,7 @@ impl<M: Method> OpenCall<M> {
             },
         };
         let answer = call.answers.message().await?.ok_or_else(ended)?;
+        let answer = M::restore(&mut call.memory, answer)?;
         *self = Self::Open(call);
         Ok(answer)
     }
@@ -91,11 +107,11 @@ impl<M: Method> OpenCall<M> {
 
 impl<M: Method> Call<M> {
     async fn begin(method: M, first: M::Request) -> Result<Box<Self>, Status> {
-        let (requests, queue) = mpsc::channel(1);
+        let ((requests, queue), mut memory) = (mpsc::channel(1), M::Memory::default());
         // Before the call, so that it goes out with its head.
-        requests.send(first).await.map_err(|_| ended())?;
+        requests.send(M::abridge(&mut memory, first)).await.map_err(|_| ended())?;
         let answers = method.in_turn(ReceiverStream::new(queue)).await?.into_inner();
-        Ok(Box::new(Self { requests, answers }))
+        Ok(Box::new(Self { requests, answers, memory }))
     }
 
     /// Nothing is to come now, so whatever comes is the end: the peer stopped, or the connection broke.

@@ -25,7 +25,7 @@ pub const CUT_AFTER: Duration = Duration::from_secs(5);
 /// Reports older than this say nothing any more: the node may be down meanwhile.
 pub const REPORT_AGE_MAX: Duration = Duration::from_secs(15);
 /// Reports, and peers in each, that are kept or taken from a message, so that forged ones cannot fill the memory.
-const NODES_MAX: usize = plantao_domain::bounds::MEMBERS_MAX;
+pub(super) const NODES_MAX: usize = plantao_domain::bounds::MEMBERS_MAX;
 /// How long one call may take. Also by how much an age may be too young, because the way here is not counted in it.
 pub(in crate::consensus) const CALL_TIME_MAX: Duration = Duration::from_secs(2);
 

@@ -1,0 +1,245 @@
+//! Shortens a message that repeats the one before it in the same call. Idle nodes send each other the same heartbeat and the
+//! same Hello all day, and only their clocks move. The receiver restores the whole message, so nothing above this module can
+//! tell, and every check keeps its pace.
+//!
+//! ```text
+//! steps = by how much each clock has moved | for each link report that is no news: node, age, by how much its links have aged
+//! ```
+//! An abridged message has only `steps`, and the link reports that are news.
+
+use super::reachability::NODES_MAX;
+use plantao_proto::peer::v1::{AppendRequest, AppendResponse, HelloRequest, HelloResponse, LinkReport};
+use std::collections::BTreeMap;
+use std::mem::{replace, take};
+use tonic::Status;
+
+/// Durations travel in whole milliseconds, so those of an unchanged report do not grow by exactly the same number.
+const ROUNDING_MS: u64 = 2;
+
+/// The numbers of a message that change although nothing has happened.
+type Clocks = [i64; 2];
+
+/// A message that can be abridged.
+pub(crate) trait Repeating: Clone + Default + PartialEq + Send + 'static {
+    /// Sets the clocks, and gives those that it had.
+    fn swap_clocks(&mut self, clocks: Clocks) -> Clocks;
+
+    fn steps(&mut self) -> &mut Vec<i64>;
+
+    /// Sets the link reports, and gives those that it had.
+    fn swap_links(&mut self, _links: Vec<LinkReport>) -> Vec<LinkReport> {
+        Vec::new()
+    }
+
+    /// It is too large to be remembered.
+    fn is_unique(&self) -> bool {
+        false
+    }
+}
+
+/// What one end of a call remembers of one direction. Both ends change it alike.
+#[derive(Default)]
+pub(crate) struct Memory<M> {
+    /// Without its clocks and link reports.
+    last: Option<M>,
+    clocks: Clocks,
+    links: BTreeMap<u64, LinkReport>,
+}
+
+impl<M: Repeating> Memory<M> {
+    /// What to send for `message`. It stays whole unless the receiver `reads_steps`.
+    pub(crate) fn abridge(&mut self, message: M, reads_steps: bool) -> M {
+        if message.is_unique() {
+            return message;
+        }
+        let mut rest = message.clone();
+        let (clocks, links) = (rest.swap_clocks([0; 2]), rest.swap_links(Vec::new()));
+        if !reads_steps || self.last.as_ref() != Some(&rest) {
+            self.remember(Some(rest), clocks, &links);
+            return message;
+        }
+        let mut steps = Vec::from_iter(clocks.iter().zip(self.clocks).map(|(now, before)| now.wrapping_sub(before)));
+        let mut news = Vec::new();
+        for report in links {
+            let known = self.links.get_mut(&report.node_id);
+            match known.and_then(|known| Some((aged_by(known, &report)?, known))) {
+                Some((by_ms, known)) => {
+                    age(known, report.age_ms, by_ms);
+                    steps.extend([report.node_id.cast_signed(), report.age_ms.cast_signed(), by_ms]);
+                }
+                None => news.push(report),
+            }
+        }
+        self.remember(None, clocks, &news);
+        let mut abridged = M::default();
+        abridged.swap_links(news);
+        *abridged.steps() = steps;
+        abridged
+    }
+
+    /// The whole message for one that arrived.
+    ///
+    /// # Errors
+    /// It refers to something that this call has not carried. The call must end.
+    #[allow(clippy::result_large_err)]
+    pub(crate) fn restore(&mut self, mut message: M) -> Result<M, Status> {
+        let steps = take(message.steps());
+        if steps.is_empty() {
+            return Ok(self.abridge(message, false));
+        }
+        let unknown = || Status::invalid_argument("an abridged message refers to none before it");
+        let (moved, reports) = steps.split_first_chunk::<2>().ok_or_else(unknown)?;
+        let (reports, []) = reports.as_chunks::<3>() else { return Err(unknown()) };
+        let mut whole = self.last.clone().filter(|_| reports.len() <= NODES_MAX + 1).ok_or_else(unknown)?;
+        let mut links = Vec::with_capacity(reports.len());
+        for [node, age_ms, by_ms] in reports {
+            let known = self.links.get_mut(&node.cast_unsigned()).ok_or_else(unknown)?;
+            age(known, age_ms.cast_unsigned(), *by_ms);
+            links.push(known.clone());
+        }
+        let (clocks, news) = ([0, 1].map(|at| self.clocks[at].wrapping_add(moved[at])), message.swap_links(Vec::new()));
+        self.remember(None, clocks, &news);
+        links.extend(news);
+        whole.swap_clocks(clocks);
+        whole.swap_links(links);
+        Ok(whole)
+    }
+
+    fn remember(&mut self, rest: Option<M>, clocks: Clocks, links: &[LinkReport]) {
+        (self.last, self.clocks) = (rest.or(self.last.take()), clocks);
+        for report in links {
+            // A call lasts for months, and members come and go.
+            let is_large = report.peers.len().max(report.elsewhere.len()) > NODES_MAX;
+            if is_large || self.links.len() > 2 * NODES_MAX {
+                self.links.clear();
+            } else {
+                self.links.insert(report.node_id, report.clone());
+            }
+        }
+    }
+}
+
+fn age(report: &mut LinkReport, age_ms: u64, by_ms: i64) {
+    report.age_ms = age_ms;
+    report.peers.iter_mut().for_each(|peer| peer.lasting_ms = peer.lasting_ms.wrapping_add_signed(by_ms));
+}
+
+/// By how much the links of `known` have aged in `report`; `None` if anything else has changed.
+fn aged_by(known: &LinkReport, report: &LinkReport) -> Option<i64> {
+    let first = known.peers.first().zip(report.peers.first());
+    let by_ms = first.map_or(0, |(known, now)| now.lasting_ms.wrapping_sub(known.lasting_ms).cast_signed());
+    let mut aged = known.clone();
+    age(&mut aged, report.age_ms, by_ms);
+    for (aged, now) in aged.peers.iter_mut().zip(&report.peers) {
+        if aged.lasting_ms.abs_diff(now.lasting_ms) <= ROUNDING_MS {
+            aged.lasting_ms = now.lasting_ms;
+        }
+    }
+    (aged == *report).then_some(by_ms)
+}
+
+impl Repeating for AppendRequest {
+    fn swap_clocks(&mut self, [now_ms, network_ms]: Clocks) -> Clocks {
+        [replace(&mut self.now_ms, now_ms), replace(&mut self.network_ms, network_ms)]
+    }
+
+    fn steps(&mut self) -> &mut Vec<i64> {
+        &mut self.steps
+    }
+
+    fn is_unique(&self) -> bool {
+        !self.entries.is_empty()
+    }
+}
+
+impl Repeating for AppendResponse {
+    fn swap_clocks(&mut self, [now_ms, network_ms]: Clocks) -> Clocks {
+        [replace(&mut self.now_ms, now_ms), replace(&mut self.network_ms, network_ms)]
+    }
+
+    fn steps(&mut self) -> &mut Vec<i64> {
+        &mut self.steps
+    }
+}
+
+impl Repeating for HelloRequest {
+    fn swap_clocks(&mut self, [_, round_trip_ms]: Clocks) -> Clocks {
+        [0, replace(&mut self.round_trip_ms, round_trip_ms as u32).into()]
+    }
+
+    fn steps(&mut self) -> &mut Vec<i64> {
+        &mut self.steps
+    }
+
+    fn swap_links(&mut self, links: Vec<LinkReport>) -> Vec<LinkReport> {
+        replace(&mut self.links, links)
+    }
+}
+
+impl Repeating for HelloResponse {
+    fn swap_clocks(&mut self, [now_ms, round_trip_ms]: Clocks) -> Clocks {
+        [replace(&mut self.now_ms, now_ms), replace(&mut self.round_trip_ms, round_trip_ms as u32).into()]
+    }
+
+    fn steps(&mut self) -> &mut Vec<i64> {
+        &mut self.steps
+    }
+
+    fn swap_links(&mut self, links: Vec<LinkReport>) -> Vec<LinkReport> {
+        replace(&mut self.links, links)
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use plantao_proto::peer::v1::link_report::Peer;
+    use proptest::collection::vec as vec_of;
+    use proptest::prelude::*;
+    use proptest::test_runner::RngSeed;
+    use prost::Message as _;
+
+    /// At `second`, with the reports of these nodes. The link of each to node 9 came up at `since`.
+    fn hello(second: u64, leader_id: u64, reports: &[(u64, u64)]) -> HelloResponse {
+        let report = |(node_id, since): &(u64, u64)| {
+            let peer = |node_id, since| Peer { node_id, reachable: true, lasting_ms: (second - since) * 1_000, ..Peer::default() };
+            let (peers, address) = (vec![peer(8, 0), peer(9, *since)], "centro.clinica.example:7402".to_owned());
+            LinkReport { node_id: *node_id, age_ms: second % 7, peers, address, ..LinkReport::default() }
+        };
+        let links = reports.iter().map(report).collect();
+        HelloResponse { now_ms: second.cast_signed() * 1_000, leader_id, links, ..HelloResponse::default() }
+    }
+
+    #[test]
+    fn a_hello_without_news_takes_a_few_bytes() {
+        let (mut memory, reports) = (Memory::default(), [(1, 0), (2, 0), (3, 0)]);
+        let mut bytes = |second, reads_steps| memory.abridge(hello(second, 1, &reports), reads_steps).encoded_len();
+        assert!(bytes(100, true) > 150 && bytes(101, true) <= 18 && bytes(102, false) > 150);
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
+
+        #[test]
+        fn the_receiver_gets_every_message_as_it_was(
+            messages in vec_of((0_u64..8, prop::collection::btree_map(1_u64..5, 0_u64..2, 0..5), 0..9), 1..40),
+        ) {
+            let (mut sender, mut receiver) = (Memory::default(), Memory::default());
+            for (second, (leader, reports, reads_steps)) in (10..).zip(messages) {
+                let sent = hello(second, leader / 7, &Vec::from_iter(reports));
+                let mut received = receiver.restore(sender.abridge(sent.clone(), reads_steps > 0)).unwrap();
+                received.links.sort_by_key(|report| report.node_id);
+                prop_assert_eq!(received, sent);
+            }
+        }
+
+        #[test]
+        fn any_steps_are_restored_or_refused(steps in vec_of(prop_oneof![0_i64..4, any::<i64>()], 1..12)) {
+            let (mut receiver, message) = (Memory::default(), HelloResponse { steps, ..HelloResponse::default() });
+            prop_assert!(receiver.restore(message.clone()).is_err());
+            receiver.restore(hello(10, 1, &[(1, 0), (2, 0)])).unwrap();
+            prop_assert!(receiver.restore(message).into_iter().all(|whole| whole.leader_id == 1));
+        }
+    }
+}
