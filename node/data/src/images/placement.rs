@@ -1,10 +1,11 @@
 //! Chooses the nodes for an image. The candidates are the nodes with a registered store, and `chunks::placement` picks
 //! among them.
 
-use plantao_domain::images::{Holders, PLACEMENT_NODES_MAX};
+use plantao_domain::images::{Holder, Holders, PLACEMENT_NODES_MAX};
 use plantao_domain::outcome::What;
 use plantao_domain::{ImageId, NodeId, Outcome, Rejection, View, ViewFault};
 use plantao_node_store::chunks::placement::{CANDIDATES_MAX, Candidate, Rules, place};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The nodes for an image, in ascending order. Units that are `away` are passed over if there are as many copies without
 /// them; an off-site node never is, because its copy may come later. Where the rules cannot be kept, all nodes: whether
@@ -36,20 +37,60 @@ pub(super) fn choose_nodes(
     Ok(if reachable.len() >= wanted.len() { reachable } else { wanted })
 }
 
-/// The nodes for a file that `holder` has already. It takes the place of a unit, of its own site if there is one.
+/// As [`choose_nodes`], for a file that `holder` takes or has already. A unit then has its own images when it is cut off.
 ///
 /// # Errors
 /// The state cannot be read.
-pub(super) fn choose_nodes_with(view: &dyn View, file: ImageId, holder: NodeId) -> Result<Vec<NodeId>, ViewFault> {
-    let (mut nodes, holders) = (choose_nodes(view, file, |_| false)?, Holders::read(view)?.0);
-    if !nodes.contains(&holder) {
-        let site = |node: &NodeId| holders.get(node).map(|found| &found.site);
-        let units = nodes.iter().copied().filter(|node| holders.get(node).is_some_and(|found| !found.off_site));
-        let replaced = units.min_by_key(|node| site(node) != site(&holder));
-        nodes.retain(|node| Some(*node) != replaced);
-        nodes.push(holder);
+pub(super) fn choose_nodes_with(
+    view: &dyn View,
+    (file, holder): (ImageId, NodeId),
+    away: impl Fn(&NodeId) -> bool,
+) -> Result<Vec<NodeId>, ViewFault> {
+    let (mut nodes, holders) = (choose_nodes(view, file, away)?, Holders::read(view)?.0);
+    if nodes.contains(&holder) || !holders.contains_key(&holder) {
+        return Ok(nodes);
     }
+    let (sites, media) = variety(&holders, nodes.iter());
+    nodes.push(holder);
+    // It replaces a unit, unless that costs a site or the second medium.
+    let is_spare = |unit: &NodeId| {
+        let left = variety(&holders, nodes.iter().filter(|node| *node != unit));
+        *unit != holder && holders.get(unit).is_some_and(|it| !it.off_site) && left.0 >= sites && left.1 >= media
+    };
+    let replaced = nodes.iter().copied().find(is_spare).filter(|_| nodes.len() > Rules::default().copies);
+    nodes.retain(|node| Some(*node) != replaced);
+    nodes.sort_unstable();
     Ok(nodes)
+}
+
+/// The nodes of `placement` that still count, and further ones until the image has its copies. No node loses a copy, because the
+/// new ones have none yet, and because a unit may have taken the image.
+///
+/// # Errors
+/// The state cannot be read.
+pub(super) fn complete(view: &dyn View, image: ImageId, placement: &[NodeId]) -> Result<Vec<NodeId>, ViewFault> {
+    let (mut further, holders) = (choose_nodes(view, image, |_| false)?, Holders::read(view)?.0);
+    let mut nodes = Vec::from_iter(placement.iter().copied().filter(|node| holders.contains_key(node)));
+    let (copies, is_off_site) = (further.len(), |node: &NodeId| holders.get(node).is_some_and(|it| it.off_site));
+    if !nodes.iter().any(is_off_site) {
+        nodes.extend(further.iter().copied().find(is_off_site));
+    }
+    while nodes.len() < copies {
+        further.retain(|node| !nodes.contains(node));
+        let Some(best) = further.iter().max_by_key(|node| variety(&holders, nodes.iter().chain([*node]))) else {
+            break;
+        };
+        nodes.push(*best);
+    }
+    nodes.sort_unstable();
+    Ok(nodes)
+}
+
+/// How many sites these nodes have, and how many media as far as the rules ask.
+fn variety<'a>(holders: &BTreeMap<NodeId, Holder>, nodes: impl Iterator<Item = &'a NodeId>) -> (usize, usize) {
+    let (sites, media): (BTreeSet<_>, BTreeSet<_>) =
+        nodes.filter_map(|node| holders.get(node)).map(|it| (&it.site, &it.medium)).unzip();
+    (sites.len(), media.len().min(Rules::default().media))
 }
 
 /// Whether the log refused an upload because of the nodes that were chosen for it. The rows of a node that lags still have the
@@ -128,14 +169,26 @@ mod tests {
     }
 
     #[test]
-    fn a_backup_stays_on_the_node_that_took_it_and_keeps_its_off_site_copy() {
+    fn a_file_stays_on_the_node_that_took_it_and_keeps_its_off_site_copy() {
         let mut rows = Rows::default();
         for node in 1..=6 {
             rows.holder(node.into(), &format!("site-{node}"), node != 6, incarnation(node));
         }
         for holder in (1..=5).map(NodeId) {
-            let chosen = choose_nodes_with(&rows.0, ImageId::from_bytes([7; 16]), holder).unwrap();
+            let chosen = choose_nodes_with(&rows.0, (ImageId::from_bytes([7; 16]), holder), |_| false).unwrap();
             assert!(chosen.len() == 3 && chosen.contains(&holder) && chosen.contains(&NodeId(6)), "{chosen:?}");
+        }
+    }
+
+    #[test]
+    fn the_successor_of_the_off_site_node_takes_no_units_place() {
+        let mut rows = Rows::default();
+        for node in 1..=6 {
+            rows.holder(node.into(), &format!("site-{node}"), node != 6, incarnation(node));
+        }
+        for (one, other) in (1..=5).flat_map(|one| (one + 1..=5).map(move |other| (one, other))) {
+            let completed = complete(&rows.0, ImageId::from_bytes([7; 16]), &[one, other, 9].map(NodeId)).unwrap();
+            assert_eq!(completed, [one, other, 6].map(NodeId));
         }
     }
 

@@ -61,9 +61,12 @@ impl Images {
             return;
         }
         let view = &**self.requests().state();
-        let Ok(mut nodes) = placement::choose_nodes(view, session.row.image, |node| failing.contains(node)) else {
-            return;
+        let (image, away) = (session.row.image, |node: &NodeId| failing.contains(node));
+        let chosen = match away(&self.node()) {
+            true => placement::choose_nodes(view, image, away),
+            false => placement::choose_nodes_with(view, (image, self.node()), away),
         };
+        let Ok(mut nodes) = chosen else { return };
         let before: BTreeSet<NodeId> = session.with_copies(Copies::nodes).into_iter().collect();
         if nodes.iter().all(|node| before.contains(node)) {
             return;

@@ -523,6 +523,11 @@ impl ChunkDirectory {
         }
     }
 
+    /// A number that grows whenever a copy leaves, for any reason.
+    pub fn departures(&self) -> u64 {
+        self.held.departures()
+    }
+
     /// Bad copies that were found since the start.
     pub fn bad_count(&self) -> u64 {
         self.counters.bad.iter().map(|counter| counter.load(Ordering::Relaxed)).sum()

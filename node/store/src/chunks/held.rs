@@ -10,6 +10,7 @@
 use super::set_digest::{PARTITIONS, SetDigest, partition_of};
 use plantao_domain::{ChunkId, ClusterTime};
 use std::ops::Bound;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -90,11 +91,13 @@ impl Partition {
 
 pub(super) struct Held {
     partitions: Box<[Mutex<Partition>]>,
+    /// Grows whenever a copy leaves.
+    departures: AtomicU64,
 }
 
 impl Held {
     pub(super) fn new() -> Self {
-        Self { partitions: (0..PARTITIONS).map(|_| Mutex::default()).collect() }
+        Self { partitions: (0..PARTITIONS).map(|_| Mutex::default()).collect(), departures: AtomicU64::new(0) }
     }
 
     fn partition(&self, number: u8) -> MutexGuard<'_, Partition> {
@@ -154,10 +157,16 @@ impl Held {
             partition.bytes -= u64::from(entry.bytes);
             partition.digest.remove(id);
             partition.unsaved = true;
+            self.departures.fetch_add(1, Ordering::Relaxed);
         }
     }
 
+    pub(super) fn departures(&self) -> u64 {
+        self.departures.load(Ordering::Relaxed)
+    }
+
     pub(super) fn forget_all(&self) {
+        self.departures.fetch_add(1, Ordering::Relaxed);
         for number in 0..=u8::MAX {
             *self.partition(number) = Partition::default();
         }

@@ -5,7 +5,7 @@
 //! later with its old placement, so the leader repeats the scan after pauses that double.
 
 use super::Keeper;
-use crate::images::placement::choose_nodes;
+use crate::images::placement::complete;
 use crate::requests::Error;
 use plantao_domain::images::{COPIES_WANTED, Holders};
 use plantao_domain::rows::{self, PAGE_ROWS_MAX};
@@ -83,7 +83,7 @@ fn under_replicated(view: &dyn View, limit: usize) -> Result<Vec<(UploadId, Vec<
             if !is_poor {
                 continue;
             }
-            let placement = choose_nodes(view, upload.image, |_| false)?;
+            let placement = complete(view, upload.image, &upload.placement)?;
             if placement != upload.placement {
                 found.push((*id, placement));
                 if found.len() >= limit {

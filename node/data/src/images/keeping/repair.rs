@@ -58,6 +58,8 @@ const RETRY_MAX: Duration = Duration::from_secs(300);
 const LATER_MAX: usize = 8_192;
 /// After a failed comparison, or when lost chunks found no source.
 const COMPARE_AGAIN: Duration = Duration::from_secs(30);
+/// A comparison looks up rows in random order, which takes a hard disk hours. While no copy leaves, one holds for this long.
+const COMPARISON_HOLDS: Duration = Duration::from_secs(24 * 3_600);
 
 /// A part that is being completed.
 struct PartWork {
@@ -71,7 +73,8 @@ enum Done {
     Brought(Waiting, Result<ChunkReceipt, FetchError>, bool),
     Proposed(Vec<Receipt>, Result<Outcome, Error>),
     Listed(Result<Vec<WantedPart>, ViewFault>),
-    Compared(Result<Vec<(ChunkId, u32)>, CompareError>),
+    /// With the departures at its beginning, unless the last result holds.
+    Compared(Option<u64>, Result<Vec<(ChunkId, u32)>, CompareError>),
 }
 
 struct Repair {
@@ -92,6 +95,8 @@ struct Repair {
     listed: Option<(Amount, Instant)>,
     comparing: bool,
     compare_at: Instant,
+    /// The departures of the directory when the last comparison began, and until when its result holds.
+    compared: Option<(u64, Instant)>,
     bad_seen: u64,
     /// Chunks that nobody had at the last try.
     without_source: BTreeSet<ChunkId>,
@@ -131,6 +136,7 @@ impl Repair {
             listed: None,
             comparing: false,
             compare_at: Instant::now(),
+            compared: None,
             bad_seen,
             without_source: BTreeSet::new(),
             jobs: JoinSet::new(),
@@ -231,18 +237,25 @@ impl Repair {
         let Some(store) = self.keeper.chunks.store().cloned() else { return };
         let (state, node) = (Arc::clone(self.keeper.chunks.state()), self.keeper.chunks.node());
         let registered = self.registered;
+        let known = self.compared.filter(|(_, until)| now < *until).map(|(departures, _)| departures);
         blocking_in(&mut self.jobs, move || {
-            let mut lost = Vec::new();
+            if let Err(error) = (0..=u8::MAX).try_for_each(|partition| store.directory().forget_vanished(partition).map(drop)) {
+                return Done::Compared(None, Err(CompareError::Names(error)));
+            }
+            let (departures, mut lost) = (store.directory().departures(), Vec::new());
+            if known == Some(departures) {
+                return Done::Compared(None, Ok(lost));
+            }
             for partition in 0..=u8::MAX {
                 match wanted::lost(&*state, store.directory(), node, registered, partition) {
                     Ok(found) => lost.extend(found),
-                    Err(error) => return Done::Compared(Err(error)),
+                    Err(error) => return Done::Compared(None, Err(error)),
                 }
                 if lost.len() >= WAITING_MAX {
                     break;
                 }
             }
-            Done::Compared(Ok(lost))
+            Done::Compared(Some(departures), Ok(lost))
         });
     }
 
@@ -345,8 +358,12 @@ impl Repair {
                     self.add(part);
                 }
             }
-            Done::Compared(compared) => {
+            Done::Compared(departures, compared) => {
                 self.comparing = false;
+                if let Some(departures) = departures {
+                    let is_whole = compared.as_ref().is_ok_and(Vec::is_empty);
+                    self.compared = is_whole.then(|| (departures, Instant::now() + COMPARISON_HOLDS));
+                }
                 match compared {
                     Ok(lost) => {
                         if !lost.is_empty() {

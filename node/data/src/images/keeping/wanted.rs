@@ -129,8 +129,7 @@ pub(super) enum CompareError {
 }
 
 /// Chunks that this directory gave a receipt for and that are not there, by ids that begin with `partition`, with the
-/// bytes of their files. What has no receipt is not here: the rows show it by themselves. Names that vanished from the
-/// directory are noticed; nothing is read.
+/// bytes of their files. What has no receipt is not here: the rows show it by themselves.
 pub(super) fn lost(
     view: &dyn View,
     directory: &ChunkDirectory,
@@ -138,7 +137,6 @@ pub(super) fn lost(
     registered: StoreIncarnation,
     partition: u8,
 ) -> Result<Vec<(ChunkId, u32)>, CompareError> {
-    directory.forget_vanished(partition).map_err(CompareError::Names)?;
     let mut lost = Vec::new();
     let mut expected = ExpectedChunks::of_partition(node, partition);
     while let Some(page) = expected.next_page(view, PAGE_ROWS_MAX)? {

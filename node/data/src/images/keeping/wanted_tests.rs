@@ -54,6 +54,9 @@ fn a_copy_that_vanished_is_lost_only_where_a_receipt_promises_it() {
     assert_eq!(all(), [chunk(3).0], "the fourth has no receipt: its row says what it lacks");
     let name = chunk(1).0.to_string();
     fs::remove_file(home.path().join("chunks").join(&name[..2]).join(&name)).unwrap();
+    let departures = store.directory().departures();
+    store.directory().forget_vanished(chunk(1).0.as_bytes()[0]).unwrap();
+    assert!(store.directory().departures() > departures, "the next comparison must not be left out");
     let mut expected = vec![chunk(1).0, chunk(3).0];
     expected.sort_by(|a, b| a.as_bytes().cmp(b.as_bytes()));
     assert_eq!(all(), expected);
