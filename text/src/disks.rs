@@ -24,6 +24,18 @@ crate::sentences::sentences! {
         "A rede não registrou esta falha, e só vai avisar quando a cópia estiver atrasada.",
         "The network did not record this failure, and will warn only when the copy is overdue.";
 
+    chunks_in_use(chunks, size) = "Blocos em uso: {chunks} ({size}).", "Chunks in use: {chunks} ({size}).";
+    chunks_waiting(chunks, size, days) =
+        "Blocos sem uso que ficam por enquanto: {chunks} ({size}). Eles ficam por {days} dias, e enquanto uma restauração deste disco puder precisar deles.",
+        "Unused chunks that stay for now: {chunks} ({size}). They stay for {days} days, and while a restore from this disk may need them.";
+    chunks_dead(chunks, size) = "Blocos que podem ser removidos: {chunks} ({size}).", "Chunks that can be removed: {chunks} ({size}).";
+    most_chunks_dead() =
+        "Isso é mais do que fica em uso. Se você não limpou tanto assim, pare: o nó que alimenta este disco pode estar sob ataque.",
+        "That is more than stays in use. If you have not pruned so much, stop: the node that feeds this disk may be under attack.";
+    remove_chunks() = "Remover esses blocos para sempre?", "Remove these chunks for good?";
+    chunks_removed(chunks, size) = "Blocos removidos: {chunks} ({size}).", "Chunks removed: {chunks} ({size}).";
+    no_chunk_removed() = "Nada foi removido.", "Nothing was removed.";
+
     waiting() = "Aguardando um disco de backup.", "Waiting for a backup disk.";
     copying(device) = "{device}: copiando. Não desconecte o disco.", "{device}: copying. Do not unplug the disk.";
     done(device) = "{device}: backup concluído. Pode desconectar o disco.", "{device}: the backup is done. You can unplug the disk.";

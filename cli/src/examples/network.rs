@@ -168,6 +168,7 @@ pub(super) static EXAMPLES: &[Examples] = &[
         "plantao archive restore-images /media/backup s3://clinica/plantao --node jardins",
         &[Done, Failed, Usage, NoLeader, Refused, NotFound, Denied, Integrity, Connect, Interrupted],
     ),
+    of("archive prune", "plantao archive prune /media/backup --dry-run", "plantao archive prune /media/backup", COPY),
     of("archive forget", "plantao archive forget 3f9a01c2", "plantao archive forget 3f9a01c2 -o json", READ),
     of("drill", "plantao drill run deletion", "plantao drill list --overdue", DRILL),
     of(

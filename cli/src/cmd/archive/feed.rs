@@ -16,6 +16,7 @@ use plantao_proto::admin::v1::{self, ArchiveState, GetArchiveResponse};
 use plantao_text::Lang;
 use plantao_text::archive::ArchiveSay;
 use plantao_text::histories::HistorySay;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// A node replaces a file that it finds damaged, and removes those that expire during a long copy.
@@ -157,8 +158,10 @@ impl Run<'_> {
         self.copy.add_files(&catalog, node, &on_progress).await?;
         // Listed after the head was made, so they include every image of its rows.
         let (mut request, mut of_backups) = (v1::ListImageChunksRequest::default(), Vec::new());
+        let mut named = BTreeSet::new();
         loop {
             let page = node.list_image_chunks(request).await?;
+            named.extend([&page.chunk_ids, &page.lost_chunk_ids, &page.backup_chunk_ids].into_iter().flat_map(|ids| chunk_ids(ids)));
             self.copy.add_chunks(&chunk_ids(&page.chunk_ids), node, &on_progress).await?;
             self.copy.add_lost_chunks(&chunk_ids(&page.lost_chunk_ids), node).await?;
             of_backups.extend(chunk_ids(&page.backup_chunk_ids));
@@ -170,6 +173,7 @@ impl Run<'_> {
         bar.inc_length(of_backups.len() as u64 * CHUNK_BYTES);
         self.copy.add_chunks_after_head(&catalog, &of_backups, node, &on_progress).await?;
         let progress = self.copy.commit(&catalog).await?;
+        self.copy.note_unnamed(&named, crate::when::now_ms()).await?;
         if self.others == OtherHistories::SetAside {
             self.copy.set_others_aside(&catalog).await?;
         }

@@ -8,6 +8,7 @@ mod holding;
 mod identity;
 mod mount;
 mod naming;
+pub(crate) mod prune;
 mod record;
 pub(crate) mod restore_images;
 mod target;
@@ -40,6 +41,8 @@ pub(crate) enum ArchiveCommand {
     Verify(verify::VerifyArgs),
     /// Bring images from a copy to a node that lacks them, those of booked patients first
     RestoreImages(restore_images::RestoreImagesArgs),
+    /// Remove from a disk the chunks of pruned backups and erased images; needs no network
+    Prune(prune::PruneArgs),
     /// Stop tracking a copy that is out of use; removes no file
     Forget {
         /// The beginning of its id, from `plantao archive status`
@@ -73,6 +76,7 @@ pub(crate) async fn run(command: ArchiveCommand, session: &Session) -> Result<Ex
         }
         ArchiveCommand::Verify(args) => verify::run(args, session).await,
         ArchiveCommand::RestoreImages(args) => Box::pin(restore_images::run(args, session)).await,
+        ArchiveCommand::Prune(args) => prune::run(args, session).await,
         ArchiveCommand::Forget { id } => forget(id, session).await,
     }
 }

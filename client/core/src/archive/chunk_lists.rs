@@ -66,7 +66,7 @@ pub(super) fn list_path(list: &[u8]) -> String {
 /// The chunks of a copy when it got a head.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub(super) struct ChunkCount {
-    /// Nothing removes chunks from a copy, so fewer listed chunks mean a lost list.
+    /// Forgetting chunks lowers it first, so fewer listed chunks mean a lost list.
     pub(super) listed: u64,
     pub(super) missing: u64,
 }

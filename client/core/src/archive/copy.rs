@@ -334,6 +334,17 @@ impl ArchiveCopy {
         Ok(self.progress)
     }
 
+    /// After [`Self::commit`]: notes on a disk since when the network has not named each of its other chunks.
+    ///
+    /// # Errors
+    /// The place fails.
+    pub async fn note_unnamed(&self, named: &BTreeSet<[u8; 32]>, now_ms: i64) -> Result<(), Error> {
+        if self.place.is_bucket() {
+            return Ok(());
+        }
+        super::forgetting::note_unnamed(&self.place, &self.survey.catalogs, named, now_ms).await
+    }
+
     /// The time of the oldest file with patients' keys that lies here now, whether a head names it or not.
     ///
     /// # Errors

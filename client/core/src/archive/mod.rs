@@ -19,6 +19,7 @@ mod copy;
 mod copy_id;
 mod disk;
 mod erasures;
+mod forgetting;
 mod head;
 mod history;
 #[cfg(test)]
@@ -41,6 +42,7 @@ pub use catalog::{Catalog, Period, periods};
 pub use copy::{ArchiveCopy, OtherHistories, Progress, Recheck};
 pub use copy_id::COPY_ID_FILE;
 pub use erasures::{ErasedKey, ErasureList};
+pub use forgetting::{ChunkAmount, ChunkFates, Forgetting, UNNAMED_DAYS_MIN};
 pub use head::{Grant, Head, SignedGrant};
 pub use history::{Gap, Histories, History, Undecided};
 pub use label::Label;
@@ -147,4 +149,8 @@ pub enum Unfit {
     NoCredentials,
     #[error("the bucket needs object lock with a default retention of 30 days or more")]
     NoObjectLock,
+    #[error("a bucket keeps its chunks for good; to be rid of them, make a new copy in an empty folder of the bucket")]
+    NeverForgets,
+    #[error("its last backup did not note which chunks are unused; run plantao archive attach on it first")]
+    NotesOutdated,
 }

@@ -68,6 +68,7 @@ async fn attach(
     copy.add_chunks(&node.0.keys().filter_map(|path| parse_chunk_path(path)).collect::<Vec<_>>(), node, &|_| ())
         .await?;
     let progress = copy.commit(catalog).await?;
+    copy.note_unnamed(&node.0.keys().filter_map(|path| parse_chunk_path(path)).collect(), 0).await?;
     copy.prune(catalog, crate::time::unix_ms(SystemTime::now()) + days * DAY_MS).await?;
     Ok(progress)
 }
@@ -264,6 +265,49 @@ async fn a_node_that_drops_its_history_takes_nothing_young_from_a_copy() {
     assert!(matches!(same_name, Err(Error::Damaged { .. })), "{same_name:?}");
     attach(&place, &archive(1, 8, 8), Recheck::Names, 31).await.unwrap();
     assert_eq!((left().await, check(&place).await.damaged), (0, Vec::new()));
+}
+
+/// A disk that got the days 1 to 4 and then `later`. With `days`, pruning takes all heads but the last two.
+async fn disk_after(later: &[(u64, u64)], days: i64) -> (tempfile::TempDir, Place) {
+    let (directory, place) = disk_with(&archive(1, 1, 4)).await;
+    for (from, to) in later {
+        attach(&place, &archive(1, *from, *to), Recheck::Names, days).await.unwrap();
+    }
+    (directory, place)
+}
+
+#[tokio::test]
+async fn a_chunk_is_dead_after_sixty_days_unless_a_head_may_need_it() {
+    let dead = async |later: &[(u64, u64)], days, today: i64| {
+        let (_directory, place) = disk_after(later, days).await;
+        Forgetting::plan(place, today * DAY_MS).await.unwrap().fates().dead.chunks
+    };
+    assert_eq!(dead(&[(10, 11), (68, 69), (68, 71)], 40, 99).await, 4, "unnamed since day 11");
+    assert_eq!(dead(&[(10, 11), (68, 69), (68, 70)], 40, 99).await, 0, "by the network's time, 59 days");
+    assert_eq!(dead(&[(10, 11), (68, 69), (68, 71)], 40, 70).await, 0, "by this computer's clock, 59 days");
+    assert_eq!(dead(&[(10, 11), (68, 69), (68, 71)], 0, 99).await, 0, "the first head is still there");
+    assert_eq!(dead(&[(10, 11), (68, 71)], 40, 99).await, 0, "a head restores the day 10");
+    assert_eq!(dead(&[(10, 11), (1, 12), (68, 69), (68, 71)], 40, 99).await, 0, "they were named again");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_disk_that_is_pulled_while_it_forgets_stays_whole_and_forgets_the_rest_later() {
+    for writes in 0.. {
+        let (_directory, place) = disk_after(&[(3, 5), (3, 6), (68, 69), (68, 71)], 40).await;
+        let mut dying = place.clone();
+        dying.backend = Arc::new(Dying(place.clone(), writes.into()));
+        let is_done = Forgetting::plan(dying, i64::MAX).await.unwrap().carry_out(&|| ()).await.is_ok();
+        assert_eq!(check(&place).await.damaged, [""; 0], "after {writes} writes");
+        let rest = Forgetting::plan(place.clone(), i64::MAX).await.unwrap();
+        assert_eq!(rest.fates().dead.chunks == 0, is_done);
+        rest.carry_out(&|| ()).await.unwrap();
+        assert_eq!(check(&place).await.damaged, [""; 0]);
+        let ChunkFates { named, dead, .. } = Forgetting::plan(place, i64::MAX).await.unwrap().fates();
+        assert_eq!((named.chunks, dead.chunks), (4, 0));
+        if is_done {
+            return assert!(writes > 1, "{writes}");
+        }
+    }
 }
 
 #[tokio::test]

@@ -1,0 +1,77 @@
+//! `plantao archive prune`: shows which chunks a disk may forget, and removes them.
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::{Items, Report, Table};
+use crate::session::Session;
+use crate::when;
+use clap::Args;
+use plantao_client::archive::{self, ChunkAmount, ChunkFates, Error, Forgetting, Place, Recheck, UNNAMED_DAYS_MIN};
+use plantao_text::archive::ArchiveWord;
+use plantao_text::{Lang, disks as say, size};
+use serde_json::{Map, json};
+
+/// Which disk.
+#[derive(Debug, Args)]
+pub(crate) struct PruneArgs {
+    /// The directory of the copy
+    #[arg(value_name = "DIR")]
+    place: String,
+    /// Show what would be removed, and remove nothing
+    #[arg(long)]
+    dry_run: bool,
+    /// Do not ask
+    #[arg(long, conflicts_with = "dry_run")]
+    yes: bool,
+}
+
+pub(super) async fn run(args: PruneArgs, session: &Session) -> Result<Exit, Failure> {
+    let (place, lang) = (Place::open(&args.place)?, session.out.lang);
+    let forgetting = Forgetting::plan(place.clone(), when::now_ms()).await?;
+    let fates = forgetting.fates();
+    let is_removed = !args.dry_run && fates.dead.chunks > 0;
+    if is_removed {
+        let question = [preview(lang, fates), vec![say::remove_chunks(lang)]].concat().join("\n");
+        session.confirm_text(args.yes, &question)?;
+        let bar = session.out.progress(fates.dead.chunks, "{wide_bar} {pos}/{len} {eta}");
+        let removed = forgetting.carry_out(&|| bar.inc(1)).await;
+        bar.finish_and_clear();
+        removed?;
+        if let Some(path) = archive::verify(&place, Recheck::Names, &|_, _| ()).await?.damaged.pop() {
+            return Err(Error::Damaged { path }.into());
+        }
+    }
+    session.out.report(&report(lang, &args.place, fates, is_removed))?;
+    Ok(Exit::Done)
+}
+
+fn staying(lang: Lang, ChunkFates { named, waiting, .. }: ChunkFates) -> Vec<String> {
+    vec![
+        say::chunks_in_use(lang, named.chunks, size(lang, named.bytes)),
+        say::chunks_waiting(lang, waiting.chunks, size(lang, waiting.bytes), UNNAMED_DAYS_MIN),
+    ]
+}
+
+fn preview(lang: Lang, fates: ChunkFates) -> Vec<String> {
+    let mut lines = staying(lang, fates);
+    lines.push(say::chunks_dead(lang, fates.dead.chunks, size(lang, fates.dead.bytes)));
+    lines.extend((fates.dead.bytes > fates.named.bytes).then(|| say::most_chunks_dead(lang)));
+    lines
+}
+
+pub(crate) fn report(lang: Lang, place: &str, fates: ChunkFates, is_removed: bool) -> Report {
+    let footer = match is_removed {
+        true => [staying(lang, fates), vec![say::chunks_removed(lang, fates.dead.chunks, size(lang, fates.dead.bytes))]].concat(),
+        false => [preview(lang, fates), vec![say::no_chunk_removed(lang)]].concat(),
+    };
+    let mut value = json!({ "place": place, "removed": is_removed });
+    for (name, ChunkAmount { chunks, bytes }) in [("used", fates.named), ("waiting", fates.waiting), ("dead", fates.dead)] {
+        (value[format!("{name}_chunks")], value[format!("{name}_bytes")]) = (chunks.into(), bytes.into());
+    }
+    Report {
+        kind: "archive_prune",
+        head: Map::new(),
+        items: Items::One("prune", value),
+        table: Table { footer, ..Table::pairs(lang, vec![(ArchiveWord::Place.into(), place.into())]) },
+    }
+}

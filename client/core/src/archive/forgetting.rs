@@ -1,0 +1,200 @@
+//! Lets a disk forget the chunks that the network no longer names, such as those of pruned backups of computers.
+//!
+//! ```text
+//! each run notes since when a chunk is unnamed ─► 60 days pass, and every head that may need it has gone ─► an operator removes it
+//! ```
+//! A captured node can call every chunk dead, so no run removes one by itself (docs/decisions/backup-disks.md).
+
+use super::catalog::Catalog;
+use super::chunk_lists::{self, ChunkCount, ChunkListing};
+use super::name::{chunk_path, parse_chunk_path};
+use super::place::{Entry, Files as _, Place};
+use super::sums::{self, from_hex, sha256};
+use super::survey::{Survey, split_head};
+use super::{DAY_MS, Error, KEPT_DAYS_MIN, Unfit};
+use data_encoding::HEXLOWER;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A chunk stays for this long after the network last named it.
+pub const UNNAMED_DAYS_MIN: u32 = 2 * KEPT_DAYS_MIN;
+const FILE: &str = "chunks/unnamed.json";
+/// Lies among the lists while chunks are removed. Writing it syncs their folder, so no removed list comes back.
+const AT_WORK: &str = "chunks/lists/forgetting";
+/// As many as fit into one file. The others are noted once these have gone.
+const UNNAMED_MAX: usize = 90_000;
+
+type ChunkId = [u8; 32];
+
+/// The content of [`FILE`], which has its SHA-256 beside it.
+#[derive(Default, PartialEq, Eq, Serialize, Deserialize)]
+struct Unnamed {
+    /// Of the newest head when this was written. An older tool writes heads, and notes nothing.
+    until_ms: i64,
+    /// By the chunks' ids in hexadecimal.
+    since_ms: BTreeMap<String, i64>,
+}
+
+impl Unnamed {
+    fn digest(&self) -> String {
+        HEXLOWER.encode(&sha256(serde_json::json!(self).to_string().as_bytes()))
+    }
+
+    /// Empty if the file is missing or damaged, so that the days begin anew.
+    async fn read(place: &Place) -> Result<Self, Error> {
+        let file = place.read(FILE).await?.and_then(|bytes| serde_json::from_slice::<(Self, String)>(&bytes).ok());
+        Ok(file.filter(|(unnamed, digest)| unnamed.digest() == *digest).map(|(unnamed, _)| unnamed).unwrap_or_default())
+    }
+}
+
+async fn chunk_files(place: &Place) -> Result<BTreeMap<ChunkId, Entry>, Error> {
+    let files = place.list("chunks").await?.into_iter();
+    Ok(files.filter_map(|(path, entry)| Some((parse_chunk_path(&path)?, entry))).collect())
+}
+
+fn newest_ms(catalogs: &[Catalog]) -> i64 {
+    catalogs.iter().map(|catalog| catalog.head.until_ms).max().unwrap_or_default()
+}
+
+/// `named` has every chunk of the network, as listed after the newest of `catalogs` was made and before `now_ms`.
+pub(super) async fn note_unnamed(
+    place: &Place,
+    catalogs: &[Catalog],
+    named: &BTreeSet<ChunkId>,
+    now_ms: i64,
+) -> Result<(), Error> {
+    let (before, until_ms) = (Unnamed::read(place).await?, newest_ms(catalogs));
+    let ids = chunk_files(place).await?.into_keys().filter(|id| !named.contains(id)).map(|id| HEXLOWER.encode(&id));
+    let mut unnamed = Vec::from_iter(ids.map(|id| (before.since_ms.get(&id).copied().unwrap_or(now_ms.max(until_ms)), id)));
+    unnamed.sort_unstable();
+    let since_ms = unnamed.into_iter().take(UNNAMED_MAX).map(|(since_ms, id)| (id, since_ms)).collect();
+    let unnamed = Unnamed { until_ms, since_ms };
+    if unnamed == before || (unnamed.since_ms.is_empty() && before.since_ms.is_empty()) {
+        return Ok(());
+    }
+    place.write(FILE, format!("{}\n", serde_json::json!((&unnamed, unnamed.digest()))).into()).await
+}
+
+/// A number of chunks, and their size.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
+pub struct ChunkAmount {
+    /// How many.
+    pub chunks: u64,
+    /// Of their files.
+    pub bytes: u64,
+}
+
+/// What becomes of the chunks of a disk.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
+pub struct ChunkFates {
+    /// The network named them at the last run.
+    pub named: ChunkAmount,
+    /// They are unnamed, but not for long enough, or a restore from this disk may need them.
+    pub waiting: ChunkAmount,
+    /// They can go.
+    pub dead: ChunkAmount,
+}
+
+/// The chunks that a disk may forget. No other program writes to the disk while this lives.
+pub struct Forgetting {
+    place: Place,
+    /// The files that count the chunks of each head.
+    counts: Vec<String>,
+    dead: BTreeSet<ChunkId>,
+    fates: ChunkFates,
+    _lock: Option<std::fs::File>,
+}
+
+impl Forgetting {
+    /// Needs no network, and writes nothing.
+    ///
+    /// # Errors
+    /// The place is a bucket, is in use, has no archive or a damaged one, or was last written by an older tool.
+    pub async fn plan(place: Place, now_ms: i64) -> Result<Self, Error> {
+        let unfit = |why| Error::Unfit { place: place.to_string(), why };
+        if place.is_bucket() {
+            return Err(unfit(Unfit::NeverForgets));
+        }
+        let lock = place.backend.claim().await?;
+        let (survey, unnamed) = (Survey::of(&place).await?, Unnamed::read(&place).await?);
+        let earliest_ms = earliest_ms(&place, &survey).await?;
+        // Lower counts would hide a lost list.
+        if let Some(path) = super::verify(&place, super::Recheck::Names, &|_, _| ()).await?.damaged.pop() {
+            return Err(Error::Damaged { path });
+        }
+        let until_ms = newest_ms(&survey.catalogs);
+        if unnamed.until_ms != until_ms && !unnamed.since_ms.is_empty() {
+            return Err(unfit(Unfit::NotesOutdated));
+        }
+        // The earlier of two clocks, so that neither can make a chunk look old.
+        let old_ms = now_ms.min(until_ms) - i64::from(UNNAMED_DAYS_MIN) * DAY_MS;
+        let since: BTreeMap<ChunkId, i64> =
+            unnamed.since_ms.iter().filter_map(|(id, since_ms)| Some((from_hex(id)?, *since_ms))).collect();
+        let (mut dead, mut fates) = (BTreeSet::new(), ChunkFates::default());
+        for (id, file) in chunk_files(&place).await? {
+            let fate = match since.get(&id) {
+                None => &mut fates.named,
+                Some(since_ms) if *since_ms > old_ms || *since_ms >= earliest_ms => &mut fates.waiting,
+                Some(_) => {
+                    dead.insert(id);
+                    &mut fates.dead
+                }
+            };
+            *fate = ChunkAmount { chunks: fate.chunks + 1, bytes: fate.bytes + file.bytes };
+        }
+        let counts = survey.entries.into_keys().filter(|path| path.ends_with(".images")).collect();
+        Ok(Self { place, counts, dead, fates, _lock: lock })
+    }
+
+    /// What [`Self::carry_out`] removes, and what stays.
+    pub const fn fates(&self) -> ChunkFates {
+        self.fates
+    }
+
+    /// Lowers the counts, then takes the chunks off their lists, and then removes them. So the copy verifies after a power cut at
+    /// any step, and the next plan finds the rest.
+    ///
+    /// # Errors
+    /// The place fails.
+    pub async fn carry_out(self, on_chunk: &(dyn Fn() + Sync)) -> Result<(), Error> {
+        let Self { place, counts, dead, .. } = &self;
+        let listing = ChunkListing::of(place).await?;
+        let listed = listing.chunks.keys().filter(|id| !dead.contains(*id)).count() as u64;
+        for path in counts {
+            let count = place.read(path).await?.as_deref().and_then(ChunkCount::decode);
+            if let Some(count) = count.filter(|count| count.listed > listed) {
+                place.write(path, ChunkCount { listed, ..count }.encode()).await?;
+            }
+        }
+        for path in place.list(chunk_lists::FOLDER).await?.into_keys() {
+            let list = place.read(&path).await?.filter(|list| chunk_lists::list_path(list) == path);
+            let Some(lines) = list.as_deref().and_then(sums::parse) else { continue };
+            let is_dead = |line: &&sums::Listed<'_>| parse_chunk_path(line.path).is_some_and(|id| dead.contains(&id));
+            if lines.iter().any(|line| is_dead(&line)) {
+                let kept = lines.iter().filter(|line| !is_dead(line));
+                let kept: String = kept.map(|line| sums::lines(&line.digest, line.path, line.bytes)).collect();
+                if !kept.is_empty() {
+                    place.write(&chunk_lists::list_path(kept.as_bytes()), kept.into()).await?;
+                }
+                place.remove(&path).await?;
+            }
+        }
+        place.write(AT_WORK, bytes::Bytes::new()).await?;
+        for id in dead {
+            place.remove(&chunk_path(id)).await?;
+            on_chunk();
+        }
+        place.remove(AT_WORK).await
+    }
+}
+
+/// The earliest time that any head on the disk restores, also an older head or one of a history that was set aside.
+async fn earliest_ms(place: &Place, survey: &Survey) -> Result<i64, Error> {
+    let mut earliest_ms = i64::MAX;
+    for (series, path) in BTreeSet::from_iter(survey.entries.keys().filter_map(|path| split_head(path))) {
+        let catalog = Catalog::load(place, series, path).await?;
+        let from_ms = catalog.periods().first().filter(|_| catalog.lost_lists.is_empty()).map(|period| period.from_ms);
+        earliest_ms = earliest_ms.min(from_ms.unwrap_or(i64::MIN));
+    }
+    Ok(earliest_ms)
+}
