@@ -24,6 +24,8 @@ use tracing::warn;
 
 /// Patients, or entries of the trail, in one step: a few milliseconds.
 const STEP: usize = 256;
+/// Patients in one step of the first listing, which all processors share.
+const LISTING_STEP: usize = rows::PAGE_ROWS_MAX;
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 /// Searches wait for the first listing until it has lasted this long, which is enough for about 100,000 patients.
 const LISTING_AWAITED_FOR: Duration = Duration::from_secs(4);
@@ -83,13 +85,13 @@ impl State {
                 if self.is_listed {
                     return Ok(true);
                 }
-                let page = rows::every_patient(view, self.listed, STEP)?;
-                (self.listed, self.is_listed) = (page.last().copied(), page.len() < STEP);
+                let page = rows::every_patient(view, self.listed, LISTING_STEP)?;
+                (self.listed, self.is_listed) = (page.last().copied(), page.len() < LISTING_STEP);
                 self.changed.extend(page);
             }
         }
-        for id in Vec::from_iter(self.changed.iter().copied().take(STEP)) {
-            let traits = requests.traits_of(id)?;
+        let ids = Vec::from_iter(self.changed.iter().copied().take(LISTING_STEP));
+        for (id, traits) in ids.iter().copied().zip(requests.traits_of_all(&ids)?) {
             if traits.is_none() && rows::is_hidden(view, id)? {
                 self.hidden.insert(id);
             }
@@ -110,6 +112,23 @@ impl Requests {
             Err(Error::Erased) => Ok(None),
             opened => Ok(Some(Traits::of(&opened?.content))),
         }
+    }
+
+    /// Each thread gets a step's worth at least.
+    fn traits_of_all(&self, ids: &[PatientId]) -> Result<Vec<Option<Traits>>, Error> {
+        let of = |ids: &[PatientId]| ids.iter().map(|id| self.traits_of(*id)).collect::<Result<Vec<_>, _>>();
+        if ids.len() <= STEP || plantao_client_core::work::is_inline() {
+            return of(ids);
+        }
+        let threads = std::thread::available_parallelism().map_or(1, usize::from);
+        std::thread::scope(|scope| {
+            let shares = ids.chunks(ids.len().div_ceil(threads).max(STEP));
+            let mut all = Vec::with_capacity(ids.len());
+            for share in Vec::from_iter(shares.map(|share| scope.spawn(|| of(share)))) {
+                all.extend(share.join().map_err(|_| Error::Damaged)??);
+            }
+            Ok(all)
+        })
     }
 
     /// Brings the table up to what this node has applied, and then reads it. Other searches get their turns between the steps.
