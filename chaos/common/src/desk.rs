@@ -1,4 +1,4 @@
-//! One reception desk: a unit with a professional, a room and a patient that nobody else uses, for single timed writes.
+//! One reception desk: a unit with a professional, a room and a patient that nobody else uses, for timed writes and visits.
 
 use plantao_client_core::{Cluster, Id, Written};
 use plantao_proto::public::v1;
@@ -19,7 +19,7 @@ pub struct Desk {
 impl Desk {
     /// Registers what it needs.
     pub async fn open(cluster: Cluster) -> anyhow::Result<Self> {
-        let [unit, practitioner, room, patient] = [Id::random()?, Id::random()?, Id::random()?, Id::random()?];
+        let [unit, practitioner, room] = [Id::random()?, Id::random()?, Id::random()?];
         let (unit_id, name) = (unit.to_wire(), format!("desk-{}", &unit.to_string()[..8]));
         let unit = v1::Unit { id: unit_id.clone(), slug: name.clone(), name: name.clone(), ..Default::default() };
         cluster.register_unit(v1::RegisterUnitRequest { header: None, unit: Some(unit) }).await?;
@@ -34,12 +34,43 @@ impl Desk {
         cluster.register_practitioner(v1::RegisterPractitionerRequest { header: None, practitioner }).await?;
         let room = Some(v1::Room { id: room.to_wire(), unit_id: unit_id(), name: name(), ..Default::default() });
         cluster.register_room(v1::RegisterRoomRequest { header: None, room }).await?;
-        let (patient_id, demographics) =
-            (patient.to_wire(), Some(v1::Demographics { name: name(), ..Default::default() }));
-        cluster
-            .register_patient(v1::RegisterPatientRequest { header: None, patient_id, unit_id: unit_id(), demographics })
+        let mut desk = Self { cluster, slot, patient: Id::random()?, booked: Cell::new(0) };
+        desk.take_patient(v1::Demographics { name: name(), ..Default::default() }).await?;
+        Ok(desk)
+    }
+
+    /// Registers a new patient, who gets everything that follows.
+    pub async fn take_patient(&mut self, demographics: v1::Demographics) -> anyhow::Result<()> {
+        self.patient = Id::random()?;
+        let (patient_id, unit_id, demographics) =
+            (self.patient.to_wire(), self.slot.unit_id.clone(), Some(demographics));
+        self.cluster
+            .register_patient(v1::RegisterPatientRequest { header: None, patient_id, unit_id, demographics })
             .await?;
-        Ok(Self { cluster, slot, patient, booked: Cell::new(0) })
+        Ok(())
+    }
+
+    /// A visit as staff make it: the booking, the arrival, the chart opened so many times, a note, and the end.
+    pub async fn visit(&self, openings: usize, note_bytes: usize) -> anyhow::Result<()> {
+        let id = Id::random()?;
+        let change = |seen_version, state: v1::AppointmentState| {
+            let request = v1::ChangeAppointmentStateRequest {
+                appointment_id: id.to_wire(),
+                seen_version,
+                state: state.into(),
+                ..Default::default()
+            };
+            self.cluster.change_appointment_state(request)
+        };
+        self.book_as(id, &self.cluster).await?;
+        change(1, v1::AppointmentState::Arrived).await?;
+        for _ in 0..openings {
+            self.cluster
+                .open_chart(v1::OpenChartRequest { patient_id: self.patient.to_wire(), ..Default::default() })
+                .await?;
+        }
+        self.add_record(note_bytes).await?;
+        Ok(change(2, v1::AppointmentState::Closed).await.map(drop)?)
     }
 
     /// Books the next free slot.
@@ -49,9 +80,13 @@ impl Desk {
 
     /// The same through other connections.
     pub async fn book_through(&self, cluster: &Cluster) -> anyhow::Result<Written> {
+        self.book_as(Id::random()?, cluster).await
+    }
+
+    async fn book_as(&self, id: Id, cluster: &Cluster) -> anyhow::Result<Written> {
         let start_ms = FIRST_SLOT_MS + self.booked.replace(self.booked.get() + 1) * SLOT_MS;
         let request = v1::BookRequest {
-            appointment_id: Id::random()?.to_wire(),
+            appointment_id: id.to_wire(),
             patient_id: self.patient.to_wire(),
             slot: Some(v1::Slot { start_ms, end_ms: start_ms + SLOT_MS, ..self.slot.clone() }),
             ..Default::default()

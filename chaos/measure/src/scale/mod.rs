@@ -3,9 +3,11 @@
 //! ```text
 //! import   beside PostgreSQL: time, disk, bookings meanwhile      search   a tenth of the patients, and all of them
 //! recover  all nodes restart; from a disk to the first booking    etcd     `chaos compare`      units   the leader's uplink
+//! aged     disk and memory after visits as staff make them
 //! ```
 //! It judges no figure, because they depend on the machine. `docs/performance.md` has them with their goals.
 
+mod aged;
 mod clinic;
 mod import;
 mod postgres;
@@ -27,6 +29,7 @@ const CATCHING_UP_MAX: Duration = Duration::from_secs(3_600);
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum)]
 enum Part {
+    Aged,
     Import,
     Search,
     Recover,
@@ -43,12 +46,15 @@ pub struct Scale {
         value_enum,
         value_name = "PART,…",
         value_delimiter = ',',
-        default_value = "import,search,recover,etcd,units"
+        default_value = "aged,import,search,recover,etcd,units"
     )]
     only: Vec<Part>,
     /// Runs of each measurement; the median counts.
     #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u8).range(1..=100))]
     runs: u8,
+    /// Aged: visits of the large network.
+    #[arg(long, default_value_t = 100_000, value_parser = clap::value_parser!(u32).range(1_000..=10_000_000))]
+    visits: u32,
     /// Import: patients, each with three bookings and three records.
     #[arg(long, default_value_t = 10_000, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     import_patients: u32,
@@ -85,6 +91,7 @@ async fn measure(arguments: &Scale, standing: &Standing) -> anyhow::Result<ExitC
     let (runs, mut figures) = (usize::from(arguments.runs), Map::from_iter([("schema_version".to_owned(), json!(1))]));
     for part in &arguments.only {
         let (name, found) = match part {
+            Part::Aged => ("aged", Box::pin(aged::measure(standing, arguments.visits)).await?),
             Part::Import => ("import", Box::pin(import::measure(standing, arguments.import_patients, runs)).await?),
             Part::Search => ("search", Box::pin(search::measure(standing, arguments.search_patients)).await?),
             Part::Recover => {

@@ -1,0 +1,91 @@
+//! A network that staff have filled visit by visit, with a tenth of the visits and with all of them. Unlike an import, this has
+//! random ids, changes and audited reads.
+
+use super::{clinic, discard, mebibytes, network, settle};
+use anyhow::ensure;
+use futures_util::future::try_join_all;
+use plantao_chaos_common::desk::Desk;
+use plantao_chaos_common::ground::{Standing, say};
+use plantao_chaos_common::operator::resident_peak;
+use plantao_client::ConnectOptions;
+use plantao_node::storage::fs::DataDir;
+use plantao_node_local::local_network::{LocalNetwork, Node};
+use plantao_proto::public::v1::Demographics;
+use serde_json::{Map, Value, json};
+use std::time::{Duration, Instant};
+use tokio::time::sleep;
+
+const DESKS: u32 = 20;
+const VISITS_OF_PATIENT: u32 = 10;
+/// A chart has 4.5 notes on average, so a visit has about 20 audited reads.
+const OPENINGS: usize = 4;
+const NOTE_BYTES: usize = 700;
+/// The archive runs every 30 s, and the off-site node then moves its rows into sled.
+const REST: Duration = Duration::from_secs(45);
+const SNAPSHOT_TIME_MAX: Duration = Duration::from_secs(600);
+
+pub(super) async fn measure(standing: &Standing, visits: u32) -> anyhow::Result<Value> {
+    let mut rows = Vec::new();
+    for visits in [visits / 10, visits] {
+        rows.push(Box::pin(after(standing, visits)).await?);
+    }
+    Ok(rows.into())
+}
+
+async fn after(standing: &Standing, visits: u32) -> anyhow::Result<Value> {
+    let ((mut network, _), began) = (network(standing, "aged").await?, Instant::now());
+    let patients = visits / VISITS_OF_PATIENT;
+    try_join_all((0..DESKS).map(|desk| work(&network, (desk..patients).step_by(DESKS as usize)))).await?;
+    settle(&network).await?;
+    say(&format!("aged: {visits} visits of {patients} patients, made in {:.0} s", began.elapsed().as_secs_f64()));
+    sleep(REST).await;
+    let memory = network.nodes().iter().map(resident_peak).collect::<Result<Vec<_>, _>>()?;
+
+    network.kill_all().await?;
+    network.set(vec!["raft.snapshot_entries=100".to_owned()]);
+    let restarted = Instant::now();
+    network.start_all().await?;
+    let restart = restarted.elapsed().as_secs_f64();
+    let mut nodes = Map::new();
+    for (node, memory) in network.nodes().iter().zip(memory) {
+        while !has_snapshot(node) {
+            ensure!(restarted.elapsed() < SNAPSHOT_TIME_MAX, "{} makes no snapshot", node.name());
+            sleep(Duration::from_millis(100)).await;
+        }
+        let data = DataDir::new(node.data_dir());
+        let parts = [data.state(), data.snapshots(), node.data_dir().join("archive")];
+        let [rows, snapshot, archive] =
+            parts.map(|part| (mebibytes(&part) * f64::from(1 << 20) / f64::from(visits)).round());
+        say(&format!(
+            "  {}: a visit takes {rows} bytes of rows, {snapshot} of a snapshot and {archive} of the archive; memory {} MiB",
+            node.name(),
+            memory >> 20
+        ));
+        let of_visit = json!({ "rows": rows, "snapshot": snapshot, "archive": archive });
+        nodes.insert(node.name().to_owned(), json!({ "bytes_of_visit": of_visit, "memory_mebibytes": memory >> 20 }));
+    }
+    say(&format!("  all nodes restart: {restart:.1} s"));
+    discard(network).await?;
+    Ok(json!({ "visits": visits, "nodes": nodes, "restart_seconds": restart }))
+}
+
+async fn work(network: &LocalNetwork, patients: impl Iterator<Item = u32>) -> anyhow::Result<()> {
+    let mut desk = Desk::open(network.connect(&ConnectOptions::default())?).await?;
+    for number in patients {
+        desk.take_patient(Demographics {
+            name: clinic::name(number),
+            phones: vec![clinic::phone(number)],
+            ..Default::default()
+        })
+        .await?;
+        for _ in 0..VISITS_OF_PATIENT {
+            desk.visit(OPENINGS, NOTE_BYTES).await?;
+        }
+    }
+    Ok(())
+}
+
+fn has_snapshot(node: &Node) -> bool {
+    let files = std::fs::read_dir(DataDir::new(node.data_dir()).snapshots()).into_iter().flatten().flatten();
+    files.map(|file| file.path()).any(|path| path.extension().is_some_and(|end| end == "snapshot"))
+}
