@@ -112,7 +112,8 @@ fn reports_are_as_in_their_files() {
     let images = |lang| cmd::archive::restore_images::report(lang, "centro", "/media/backup", returned);
     check("archive-restore-images.txt", &every_format(images));
     let amount = |chunks| plantao_client::archive::ChunkAmount { chunks, bytes: chunks << 20 };
-    let fates = plantao_client::archive::ChunkFates { named: amount(20_480), waiting: amount(12_000), dead: amount(6_100) };
+    let fates =
+        plantao_client::archive::ChunkFates { named: amount(20_480), waiting: amount(12_000), dead: amount(6_100) };
     check("archive-prune.txt", &every_format(|lang| cmd::archive::prune::report(lang, "/media/backup", fates, false)));
     check("archive-verify.txt", &every_format(cmd::archive::view::samples::damaged));
     check("protect-list.txt", &every_format(cmd::protect::samples::list));

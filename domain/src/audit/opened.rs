@@ -53,7 +53,8 @@ fn showing(
         let Some((last, _)) = marks.last() else { return Ok(()) };
         from = successor(last);
         for (mark, _) in &marks {
-            if let (_, entry @ AuditEntry { object: Object::Agenda { days, as_of, .. }, .. }) = marked_entry(view, mark)?
+            if let (_, entry @ AuditEntry { object: Object::Agenda { days, as_of, .. }, .. }) =
+                marked_entry(view, mark)?
                 && days.end > slot.interval.start
                 && (current.start..current.end).contains(&as_of)
             {

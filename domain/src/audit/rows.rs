@@ -143,7 +143,8 @@ fn entries_in(
 
 /// The entries from `first` on, of log indexes below `index_end`.
 fn entries_from(view: &dyn View, first: AuditPlace, index_end: u64, limit: usize) -> Result<Vec<Placed>, ViewFault> {
-    let range = KeyRange { from: audit_key(first.run_start()), to: audit_key(AuditPlace { index: index_end, ordinal: 0 }) };
+    let range =
+        KeyRange { from: audit_key(first.run_start()), to: audit_key(AuditPlace { index: index_end, ordinal: 0 }) };
     entries_in(view, range, Order::Ascending, limit, &|place| place >= first)
 }
 

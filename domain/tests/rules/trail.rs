@@ -60,6 +60,47 @@ proptest! {
 }
 
 #[test]
+fn entries_that_share_rows_read_like_those_that_do_not() {
+    let read = |level, rows_expected| {
+        let mut world = World::begun_at(level);
+        let (first, before) = (world.index + 1, rows::trail_head(&world.rows).unwrap().sequence);
+        let read = |n: u64| command::ReadNote {
+            patient: (!n.is_multiple_of(3)).then(|| patient(n as u8 % 3)),
+            allowed: !n.is_multiple_of(5),
+            ..note(n)
+        };
+        let mut told = Vec::new();
+        for sequences in [1..71, 71..72, 72..104] {
+            let command =
+                Command::NoteReads { node: NodeId(1), journal: journal(1), reads: sequences.map(read).collect() };
+            let envelope = world.envelope(command);
+            told.extend(world.apply(&envelope).audit);
+        }
+        let stored =
+            world.rows.rows().range(rows::audit_key(rows::AuditPlace { index: first, ordinal: 0 })..vec![0x71]);
+        assert_eq!(stored.count(), rows_expected);
+        let (entries, head) = (all(&world), rows::trail_head(&world.rows).unwrap());
+        assert_eq!(
+            (&entries[before as usize..], verify_chain(&entries, 0, [0; 32])),
+            (&told[..], Ok((head.sequence, head.digest)))
+        );
+        let placed = rows::audit(&world.rows, AuditFrom::Index(0), u64::MAX, 1_000).unwrap();
+        for (at, (place, entry)) in placed.iter().enumerate() {
+            assert_eq!(
+                rows::audit_from_sequence(&world.rows, entry.sequence, 40).unwrap(),
+                placed[at..placed.len().min(at + 40)]
+            );
+            let newest = rows::audit_newest(&world.rows, Some(*place), 40).unwrap();
+            assert!(newest.iter().eq(placed[..at].iter().rev().take(40)));
+        }
+        let of_patient = rows::audit_of_patient(&world.rows, patient(2), None, 1_000).unwrap();
+        assert!(of_patient.iter().eq(placed.iter().filter(|(_, entry)| entry.patient == Some(patient(2)))));
+        Vec::from_iter(placed.into_iter().map(|(place, _)| place))
+    };
+    assert_eq!(read(upgrade::LEVEL_SMALL_ROWS, 5), read(upgrade::LEVEL_SMALL_ROWS - 1, 103));
+}
+
+#[test]
 fn a_changed_missing_or_swapped_entry_is_noticed() {
     let world = World::new();
     let entries = all(&world);

@@ -78,7 +78,8 @@ mod tests {
         let place = Place::new(root.path(), EngineKind::Sled);
         let (state, _) = place.open();
         let (disk_space, stopping) = (DiskSpaceTable::default(), CancellationToken::new());
-        let compactor = Compactor { state: Arc::clone(&state), directory: place.options.dir.clone(), disk_space, stopping };
+        let compactor =
+            Compactor { state: Arc::clone(&state), directory: place.options.dir.clone(), disk_space, stopping };
         let is_rewritten = || {
             let before = place.generation();
             compactor.compact().unwrap();

@@ -99,7 +99,10 @@ impl Outages {
         let consensus = self.requests.consensus();
         // Only a read ends an outage.
         let is_confirmed = (self.condition().is_confirmed && consensus.is_assured())
-            || matches!(timeout(TRY_TIME_MAX - OUTAGE_MIN + self.pause_max(), self.requests.up_to_date()).await, Ok(Ok(_)));
+            || matches!(
+                timeout(TRY_TIME_MAX - OUTAGE_MIN + self.pause_max(), self.requests.up_to_date()).await,
+                Ok(Ok(_))
+            );
         // A full disk still serves reads, and the page names it as the reason.
         let disk_works = consensus.disk_fault(consensus.node()).is_none_or(|fault| fault == DiskFault::Full);
         is_confirmed && !consensus.writes_stall() && disk_works

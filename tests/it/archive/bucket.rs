@@ -94,7 +94,8 @@ pub(crate) async fn a_bucket_with_object_lock_holds_a_copy(clinic: &Clinic) {
     clinic.status_says("o último backup em s3://cofre/rede falhou").await;
     clinic.add_records(20).await;
     let attached = says(0, "segredo", attach, "A cópia está em dia");
-    assert!(!attached.contains("aviso"), "{attached}");
+    assert!(attached.matches("aviso").count() == 1 && attached.contains("retenção padrão para 60 dias"), "{attached}");
+    says(1, "segredo", "plantao archive prune s3://cofre/rede", "guarda os blocos para sempre");
     assert!(!text(&clinic.output(0, "plantao archive status")).contains("falhou"));
     let images = keys("chunks");
     assert!(!images.is_empty());

@@ -159,7 +159,8 @@ impl Search {
         }
         let row_keys: Vec<_> = self.wanted.iter().map(|(patient, _)| rows::data_key_key(owner(*patient))).collect();
         let full = frames(bytes, Kind::StateRow).into_iter().map(|at| (at, OVERHEAD_BYTES));
-        let light = (0..bytes.len()).filter(|at| bytes[*at] == light_seal::VERSION).map(|at| (at, light_seal::OVERHEAD_BYTES));
+        let light =
+            (0..bytes.len()).filter(|at| bytes[*at] == light_seal::VERSION).map(|at| (at, light_seal::OVERHEAD_BYTES));
         for frame in full.chain(light).filter_map(|(at, overhead)| bytes.get(at..at + self.row_bytes + overhead)) {
             plaintexts.extend(row_keys.iter().find_map(|key| RowSeal::open(storage, key, frame).ok()));
         }

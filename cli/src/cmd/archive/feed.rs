@@ -161,7 +161,11 @@ impl Run<'_> {
         let mut named = BTreeSet::new();
         loop {
             let page = node.list_image_chunks(request).await?;
-            named.extend([&page.chunk_ids, &page.lost_chunk_ids, &page.backup_chunk_ids].into_iter().flat_map(|ids| chunk_ids(ids)));
+            named.extend(
+                [&page.chunk_ids, &page.lost_chunk_ids, &page.backup_chunk_ids]
+                    .into_iter()
+                    .flat_map(|ids| chunk_ids(ids)),
+            );
             self.copy.add_chunks(&chunk_ids(&page.chunk_ids), node, &on_progress).await?;
             self.copy.add_lost_chunks(&chunk_ids(&page.lost_chunk_ids), node).await?;
             of_backups.extend(chunk_ids(&page.backup_chunk_ids));

@@ -61,11 +61,16 @@ fn preview(lang: Lang, fates: ChunkFates) -> Vec<String> {
 
 pub(crate) fn report(lang: Lang, place: &str, fates: ChunkFates, is_removed: bool) -> Report {
     let footer = match is_removed {
-        true => [staying(lang, fates), vec![say::chunks_removed(lang, fates.dead.chunks, size(lang, fates.dead.bytes))]].concat(),
+        true => {
+            [staying(lang, fates), vec![say::chunks_removed(lang, fates.dead.chunks, size(lang, fates.dead.bytes))]]
+                .concat()
+        }
         false => [preview(lang, fates), vec![say::no_chunk_removed(lang)]].concat(),
     };
     let mut value = json!({ "place": place, "removed": is_removed });
-    for (name, ChunkAmount { chunks, bytes }) in [("used", fates.named), ("waiting", fates.waiting), ("dead", fates.dead)] {
+    for (name, ChunkAmount { chunks, bytes }) in
+        [("used", fates.named), ("waiting", fates.waiting), ("dead", fates.dead)]
+    {
         (value[format!("{name}_chunks")], value[format!("{name}_bytes")]) = (chunks.into(), bytes.into());
     }
     Report {

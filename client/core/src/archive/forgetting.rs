@@ -65,7 +65,8 @@ pub(super) async fn note_unnamed(
 ) -> Result<(), Error> {
     let (before, until_ms) = (Unnamed::read(place).await?, newest_ms(catalogs));
     let ids = chunk_files(place).await?.into_keys().filter(|id| !named.contains(id)).map(|id| HEXLOWER.encode(&id));
-    let mut unnamed = Vec::from_iter(ids.map(|id| (before.since_ms.get(&id).copied().unwrap_or(now_ms.max(until_ms)), id)));
+    let mut unnamed =
+        Vec::from_iter(ids.map(|id| (before.since_ms.get(&id).copied().unwrap_or(now_ms.max(until_ms)), id)));
     unnamed.sort_unstable();
     let since_ms = unnamed.into_iter().take(UNNAMED_MAX).map(|(since_ms, id)| (id, since_ms)).collect();
     let unnamed = Unnamed { until_ms, since_ms };

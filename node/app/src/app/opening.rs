@@ -200,7 +200,9 @@ impl Core {
         let levels = Arc::new(Levels::of(config.upgrade.level_max, data.identity(), identity.clone()));
         levels.check_mark().map_err(too_old)?;
         let storage = storage_key(config, &data, &identity)?;
-        let seal = Arc::new(StorageSeal::new(storage, identity.cluster, identity.node, &*entropy).following(Arc::clone(&levels)));
+        let seal = Arc::new(
+            StorageSeal::new(storage, identity.cluster, identity.node, &*entropy).following(Arc::clone(&levels)),
+        );
         let place = Place { parts, data: data.clone(), identity: identity.clone(), seal: Arc::clone(&seal) };
         let Opened { snapshots, state, log, level, verification } =
             storage::open(place, config.storage.engine, rows).await?;

@@ -41,8 +41,11 @@ pub(super) fn is_snapshot_due(files: &Sizes, now_ms: i64, purged_ms: Option<i64>
     let mut snapshots = files.keys().rev().filter(|name| name.kind == FileKind::Snapshot);
     let Some(newest) = snapshots.next() else { return true };
     let is_rested = now_ms - newest.time_ms >= ERASURE_WAIT_MS_MAX
-        || snapshots.find(|name| name.last < newest.last).is_none_or(|before| now_ms - before.time_ms >= 2 * ERASURE_WAIT_MS_MAX);
-    now_ms - newest.time_ms >= i64::from(SNAPSHOT_EVERY_DAYS) * DAY_MS || (purged_ms > Some(newest.time_ms) && is_rested)
+        || snapshots
+            .find(|name| name.last < newest.last)
+            .is_none_or(|before| now_ms - before.time_ms >= 2 * ERASURE_WAIT_MS_MAX);
+    now_ms - newest.time_ms >= i64::from(SNAPSHOT_EVERY_DAYS) * DAY_MS
+        || (purged_ms > Some(newest.time_ms) && is_rested)
 }
 
 /// Whether a new snapshot would shorten a restore a lot, as after a large import. While the import runs, each snapshot would
@@ -150,7 +153,7 @@ mod tests {
         fn thirty_days_stay_under_any_limit_and_the_rest_is_bounded(
             bytes_max in 0..900_u64,
             days in 30..45_u32,
-            period in prop::sample::select(&[7, u64::from(SNAPSHOT_EVERY_DAYS)][..]),
+            period in prop::sample::select(vec![7, u64::from(SNAPSHOT_EVERY_DAYS)]),
             gaps in prop::collection::btree_set(2..150_u64, 0..4),
         ) {
             let mut files = Sizes::new();

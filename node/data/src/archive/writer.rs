@@ -101,7 +101,8 @@ impl Writer {
         self.write_entries(&meta).await?;
         let fresh_bytes = self.series.files().values().sum::<u64>().saturating_sub(bytes_before);
         let is_worthwhile = !is_awaited && is_snapshot_worthwhile(self.series.files(), fresh_bytes);
-        let purged = purge::purged(&*self.input.state, NodeId(self.series.head().grant.node)).map_err(WriteError::input)?;
+        let purged =
+            purge::purged(&*self.input.state, NodeId(self.series.head().grant.node)).map_err(WriteError::input)?;
         let purged_ms = (purged.number > 0 && !is_awaited).then(|| purged.at.millis());
         let has_gap = self.end().is_none_or(|end| end.last < index_of(&meta));
         if has_gap || is_worthwhile || is_snapshot_due(self.series.files(), meta.last_time, purged_ms) {

@@ -263,7 +263,8 @@ impl Images {
     /// The nodes for an image, by the rows of this node.
     fn choose_nodes(&self, image: ImageId) -> Result<Vec<NodeId>, Error> {
         let unreachable = |node: &NodeId| *node != self.node() && !self.peers().is_reachable(*node);
-        let mut placement = placement::choose_nodes_with(&**self.requests().state(), (image, self.node()), unreachable)?;
+        let mut placement =
+            placement::choose_nodes_with(&**self.requests().state(), (image, self.node()), unreachable)?;
         if placement.is_empty() {
             // No store counts yet: the network says so, and this is in the trail.
             placement.push(self.node());

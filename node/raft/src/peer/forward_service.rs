@@ -197,7 +197,10 @@ impl ForwardService for PeerForwardService {
 
     type HellosStream = Answers<wire::HelloResponse>;
 
-    async fn hellos(&self, request: Request<Streaming<wire::HelloRequest>>) -> Result<Response<Self::HellosStream>, Status> {
+    async fn hellos(
+        &self,
+        request: Request<Streaming<wire::HelloRequest>>,
+    ) -> Result<Response<Self::HellosStream>, Status> {
         let caller = Caller::of(&request)?;
         let open = Arc::new((self.clone(), Caller::connection(&request)?));
         Ok(in_turn_abridged(request.into_inner(), &self.stopping, move |request| {

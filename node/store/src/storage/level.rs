@@ -67,7 +67,11 @@ pub struct Levels {
 impl Levels {
     /// Of the directory with this identity at this path; `level_max` caps the program's newest level.
     pub fn of(level_max: u32, path: PathBuf, identity: NodeIdentity) -> Self {
-        Self { newest: level_max.min(LEVEL_NEWEST), reached: identity.level().into(), place: Some((path, Mutex::new(identity))) }
+        Self {
+            newest: level_max.min(LEVEL_NEWEST),
+            reached: identity.level().into(),
+            place: Some((path, Mutex::new(identity))),
+        }
     }
 
     /// Marks nothing: for a state machine without a directory of a node.

@@ -146,7 +146,8 @@ mod tests {
         if from >= to {
             return;
         }
-        let mut expected = Vec::from_iter(rows.range(from.clone()..to.clone()).map(|(key, value)| (key.clone(), value.clone())));
+        let mut expected =
+            Vec::from_iter(rows.range(from.clone()..to.clone()).map(|(key, value)| (key.clone(), value.clone())));
         for order in [Order::Ascending, Order::Descending] {
             let mut seen = Vec::new();
             let mut visit = |key: &[u8], value: &[u8]| {

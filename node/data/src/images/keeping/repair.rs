@@ -239,7 +239,9 @@ impl Repair {
         let registered = self.registered;
         let known = self.compared.filter(|(_, until)| now < *until).map(|(departures, _)| departures);
         blocking_in(&mut self.jobs, move || {
-            if let Err(error) = (0..=u8::MAX).try_for_each(|partition| store.directory().forget_vanished(partition).map(drop)) {
+            if let Err(error) =
+                (0..=u8::MAX).try_for_each(|partition| store.directory().forget_vanished(partition).map(drop))
+            {
                 return Done::Compared(None, Err(CompareError::Names(error)));
             }
             let (departures, mut lost) = (store.directory().departures(), Vec::new());

@@ -155,8 +155,11 @@ impl Repositories {
 
         let (upload, node) = (UploadId::from_bytes(random(&*self.images.0.parts.entropy)), self.images.node());
         let receipt = Receipt { upload, part: 0, node, incarnation, digest: part_digest(upload, 0, &chunks), gc_epoch };
-        let placement =
-            placement::choose_nodes_with(self.requests().view(), (ImageId::from_bytes(*upload.as_bytes()), node), |_| false)?;
+        let placement = placement::choose_nodes_with(
+            self.requests().view(),
+            (ImageId::from_bytes(*upload.as_bytes()), node),
+            |_| false,
+        )?;
         Ok(BackupUpload { upload, chunks, placement, receipt })
     }
 

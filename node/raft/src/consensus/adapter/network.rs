@@ -304,7 +304,8 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         let steady = self.network.clocks.steady().clone();
         let times = (self.network.clocks.now_ms(), steady.to_wire(tokio::time::Instant::now()));
         let has_majority = self.lane == Lane::Heartbeat && self.network.pace.has_majority();
-        let message = wire::AppendRequest { has_majority, ..convert::wire_append(&request, self.header(), entries, times) };
+        let message =
+            wire::AppendRequest { has_majority, ..convert::wire_append(&request, self.header(), entries, times) };
         // Asked for each time, because another certificate or address makes another channel.
         let channel =
             self.network.channels.channel_keeping::<OpenCalls<RaftClient>>(self.target, &self.address, self.lane);

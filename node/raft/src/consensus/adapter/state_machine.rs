@@ -451,7 +451,9 @@ impl SnapshotBuilder {
         let mut pause = RETRY_AFTER;
         loop {
             let error = match self.build().await {
-                Err(ApplyError::Snapshot(error @ (snapshot::Error::File(_) | snapshot::Error::Damaged { .. }))) => error,
+                Err(ApplyError::Snapshot(error @ (snapshot::Error::File(_) | snapshot::Error::Damaged { .. }))) => {
+                    error
+                }
                 built => return built,
             };
             self.store.health().map_err(ApplyError::State)?;

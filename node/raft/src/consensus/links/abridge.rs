@@ -203,7 +203,12 @@ mod tests {
     /// At `second`, with the reports of these nodes. The link of each to node 9 came up at `since`.
     fn hello(second: u64, leader_id: u64, reports: &[(u64, u64)]) -> HelloResponse {
         let report = |(node_id, since): &(u64, u64)| {
-            let peer = |node_id, since| Peer { node_id, reachable: true, lasting_ms: (second - since) * 1_000, ..Peer::default() };
+            let peer = |node_id, since| Peer {
+                node_id,
+                reachable: true,
+                lasting_ms: (second - since) * 1_000,
+                ..Peer::default()
+            };
             let (peers, address) = (vec![peer(8, 0), peer(9, *since)], "centro.clinica.example:7402".to_owned());
             LinkReport { node_id: *node_id, age_ms: second % 7, peers, address, ..LinkReport::default() }
         };

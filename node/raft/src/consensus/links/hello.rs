@@ -54,7 +54,10 @@ impl Method for Hellos {
         received.restore(answer)
     }
 
-    async fn in_turn(mut self, requests: ReceiverStream<HelloRequest>) -> Result<Response<Streaming<HelloResponse>>, Status> {
+    async fn in_turn(
+        mut self,
+        requests: ReceiverStream<HelloRequest>,
+    ) -> Result<Response<Streaming<HelloResponse>>, Status> {
         self.0.hellos(requests).await
     }
 
