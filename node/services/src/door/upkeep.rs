@@ -11,7 +11,7 @@ use plantao_domain::{ClusterTime, Command, digest};
 use plantao_node_data::requests::people::door::DoorSecrets;
 use plantao_node_data::requests::propose_as_node;
 use std::time::Duration;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 use tracing::{info, warn};
 
 const VISIT_EVERY: Duration = Duration::from_secs(3_600);
@@ -21,6 +21,8 @@ const REVISIT_AFTER: Duration = Duration::from_secs(1);
 const REVISIT_AFTER_MAX: Duration = Duration::from_secs(30);
 /// So many visits in a row must fail before anybody is warned, because the stand-in may just be changing.
 const FAILURES_MIN: u32 = 5;
+/// The stand-in may show the former certificate for this long after a change.
+const SWITCH_TIME_MAX: Duration = Duration::from_secs(15);
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 /// After a failed renewal. The pause doubles, and stays within the five failures in an hour that Let's Encrypt allows.
 const RETRY_AFTER: Duration = Duration::from_secs(120);
@@ -52,19 +54,21 @@ pub(super) fn is_renewal_due((from, until): (ClusterTime, ClusterTime), now: Clu
 
 impl Door {
     pub(super) async fn visit(&self) {
-        let (mut door, mut failures) = (self.0.open.subscribe(), 0);
+        let (mut door, mut failures, mut changed_at) = (self.0.open.subscribe(), 0, Instant::now());
         loop {
             let open = door.borrow_and_update().clone();
             let status = self.requests().consensus().status();
             // A silent off-site node and stopped pages have warnings of their own.
             let can_answer = self.hears_gate(&status) && !self.offering(&status, Offer::Visitors).is_empty();
             let pause = match open.as_ref().and_then(|open| Some((open, &open.secrets.as_ref()?.1))) {
-                Some((open, key)) if can_answer => {
-                    let fault = inspect(open, key).await.err();
-                    failures = if fault.is_some() { failures + 1 } else { 0 };
-                    self.memory().visit.note(fault, failures);
-                    fault.map_or(VISIT_EVERY, |_| (REVISIT_AFTER * (1 << failures.min(8))).min(REVISIT_AFTER_MAX))
-                }
+                Some((open, key)) if can_answer => match inspect(open, key).await.err() {
+                    Some(Fault::ForeignCertificate) if changed_at.elapsed() < SWITCH_TIME_MAX => LOOK_EVERY,
+                    fault => {
+                        failures = if fault.is_some() { failures + 1 } else { 0 };
+                        self.memory().visit.note(fault, failures);
+                        fault.map_or(VISIT_EVERY, |_| (REVISIT_AFTER * (1 << failures.min(8))).min(REVISIT_AFTER_MAX))
+                    }
+                },
                 Some(_) => LOOK_EVERY,
                 None => {
                     (self.memory().visit, failures) = (Findings::default(), 0);
@@ -72,7 +76,8 @@ impl Door {
                 }
             };
             tokio::select! {
-                _ = timeout(pause, door.changed()) => {}
+                () = sleep(pause) => {}
+                _ = door.changed() => changed_at = Instant::now(),
                 // A new off-site node may stand behind another firewall.
                 () = self.until_gate_is_silent(), if can_answer && open.is_some() => {}
             }
