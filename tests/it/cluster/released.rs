@@ -62,8 +62,10 @@ async fn upgrade_from(old: &Path) {
 
     // Before the upgrade is final, the old program opens what the new one wrote.
     installed.restart(network, "jardins", old).await;
+    installed.restart(network, "cofre", old).await;
     write_under("jardins", network, &load).await;
 
+    installed.restart(network, "cofre", new).await;
     installed.restart(network, "jardins", new).await;
     installed.restart(network, "centro", new).await;
     tool(network, &THREE, 0, "", &["upgrade", "finalize", "--reason", "todos na versão nova", "--confirm", CLUSTER])

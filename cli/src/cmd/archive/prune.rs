@@ -6,7 +6,7 @@ use crate::output::{Items, Report, Table};
 use crate::session::Session;
 use crate::when;
 use clap::Args;
-use plantao_client::archive::{self, ChunkAmount, ChunkFates, Error, Forgetting, Place, Recheck, UNNAMED_DAYS_MIN};
+use plantao_client::archive::{self, ChunkFates, Error, Forgetting, Place, Recheck, UNNAMED_DAYS_MIN};
 use plantao_text::archive::ArchiveWord;
 use plantao_text::{Lang, disks as say, size};
 use serde_json::{Map, json};
@@ -67,12 +67,11 @@ pub(crate) fn report(lang: Lang, place: &str, fates: ChunkFates, is_removed: boo
         }
         false => [preview(lang, fates), vec![say::no_chunk_removed(lang)]].concat(),
     };
-    let mut value = json!({ "place": place, "removed": is_removed });
-    for (name, ChunkAmount { chunks, bytes }) in
-        [("used", fates.named), ("waiting", fates.waiting), ("dead", fates.dead)]
-    {
-        (value[format!("{name}_chunks")], value[format!("{name}_bytes")]) = (chunks.into(), bytes.into());
-    }
+    let ChunkFates { named, waiting, dead } = fates;
+    let value = json!({
+        "place": place, "removed": is_removed, "used_chunks": named.chunks, "used_bytes": named.bytes,
+        "waiting_chunks": waiting.chunks, "waiting_bytes": waiting.bytes, "dead_chunks": dead.chunks, "dead_bytes": dead.bytes,
+    });
     Report {
         kind: "archive_prune",
         head: Map::new(),

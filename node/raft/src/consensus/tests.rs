@@ -156,6 +156,36 @@ async fn a_node_that_was_away_too_long_gets_a_snapshot() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_node_whose_disk_refuses_a_snapshot_goes_on_and_makes_it_later() {
+    let cluster = Cluster::start(&MIXED).await;
+    let leader = cluster.leader().await;
+    let (node, folder) = (&cluster.nodes[&leader], cluster.data(leader).snapshots());
+    std::fs::remove_dir(&folder).unwrap();
+    node.consensus.make_snapshot().await.unwrap();
+    for number in 0..40 {
+        cluster.write(leader, number).await;
+    }
+    assert!(node.consensus.status().running && node.snapshots.current().is_none());
+    std::fs::create_dir(&folder).unwrap();
+    eventually("a snapshot", || node.consensus.status().snapshot_index > 0).await;
+    cluster.stop_all().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_leader_is_assured_only_while_a_majority_answers() {
+    let mut cluster = Cluster::start(&MIXED).await;
+    let leader = cluster.leader().await;
+    let consensus = cluster.nodes[&leader].consensus.clone();
+    eventually("assurance", || consensus.is_assured()).await;
+    for node in (1..=3).filter(|node| *node != leader) {
+        cluster.stop(node).await;
+    }
+    eventually("its end", || !consensus.is_assured()).await;
+    drop(consensus);
+    cluster.stop_all().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn leadership_goes_to_a_voter_that_can_take_it_and_to_no_other() {
     let mut cluster = Cluster::start(&MIXED).await;
     let [leader, first, second] = [1, 2, 3];

@@ -237,6 +237,10 @@ impl Cluster {
         &self.sites[&node].tls
     }
 
+    pub(super) fn data(&self, node: u64) -> &DataDir {
+        &self.sites[&node].data
+    }
+
     pub(super) fn address(&self, node: u64) -> String {
         self.sites[&node].address.to_string()
     }
