@@ -16,9 +16,9 @@ const EXPIRY_WARNING_MS: i64 = 14 * DAY_MS;
 /// What is missing, in the order in which an operator should mend it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Lack {
+    Gate,
     SecondUnit,
     Door,
-    Gate,
     Majority,
     StandIn,
     Certificate,
@@ -65,9 +65,10 @@ impl Door {
             let offers = |offer| self.offers_of(&status, node).is_some_and(|offers| offers.has(offer));
             let browsers = browsers.iter().filter(|(browser, _)| browser.node.0 == node).count();
             let needs = [
+                // Programs need an open door to answer, also with one unit.
+                (Lack::Gate, open.is_none() || has_gate),
                 (Lack::SecondUnit, units.len() > 1),
                 (Lack::Door, open.is_some()),
-                (Lack::Gate, has_gate),
                 (Lack::Majority, topology.as_ref().is_some_and(|topology| topology.survives(node))),
                 (Lack::StandIn, stand_ins.iter().any(|other| *other != node)),
                 (Lack::Certificate, is_certified),
