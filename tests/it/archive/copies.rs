@@ -46,12 +46,12 @@ pub(crate) fn an_unchanged_run_writes_almost_nothing_and_nothing_in_clear(clinic
     let (found, bytes) = scanner.find_in_files(&clinic.path("disco"));
     assert!(found.is_empty() && bytes > 2 << 20, "{found:?} in {bytes} bytes");
     // A chunk that the network does not name is noted, and stays for now.
-    clinic.output(
-        0,
-        &format!("mkdir -p disco/chunks/00 && echo x >disco/chunks/00/{:064} && plantao archive attach disco", 0),
-    );
+    let stray = format!("disco/chunks/00/{:064}", 0);
+    clinic.output(0, &format!("mkdir -p disco/chunks/00 && echo x >{stray}"));
+    clinic.output(0, "plantao archive attach disco");
     let pruned = &clinic.json(0, "plantao archive prune disco --yes")["prune"];
     assert!(pruned["used_chunks"] != 0 && pruned["waiting_chunks"] == 1 && pruned["removed"] == false, "{pruned}");
+    clinic.output(0, &format!("rm {stray} disco/chunks/unnamed.json"));
     clinic.output(0, &format!("plantao archive forget {}", &second["copy"]["id"].as_str().unwrap()[..8]));
     clinic.says(0, "plantao archive status", "Nenhuma cópia fora da rede");
 }

@@ -26,7 +26,6 @@ use tokio::sync::{mpsc, oneshot, watch};
 use super::types::{
     Applied, Entry, EntryPayload, LeaderId, LogId, Snapshot, SnapshotMeta, StoredMembership, TypeConfig,
 };
-use crate::disk_space::free_bytes;
 use plantao_node_base::work::Worker as Work;
 use plantao_node_store::storage::fs::FsError;
 use plantao_node_store::storage::level::{LevelError, Levels};
@@ -435,6 +434,10 @@ pub struct SnapshotBuilder {
     snapshots: Arc<Snapshots>,
 }
 
+fn free_blocks(directory: &Path) -> Option<u64> {
+    rustix::fs::statvfs(directory).ok().map(|disk| disk.f_bavail)
+}
+
 /// Where a snapshot found no room.
 fn full_directory(error: &snapshot::Error) -> Option<&Path> {
     match error {
@@ -459,13 +462,13 @@ impl SnapshotBuilder {
             self.store.health().map_err(ApplyError::State)?;
             tracing::warn!(error = crate::transport::error_chain(&error), "no snapshot was made, so the log grows");
             // Another try with the same room would only fill the disk again.
-            let too_little = full_directory(&error).and_then(|directory| Some((directory, free_bytes(directory)?)));
+            let too_little = full_directory(&error).and_then(|directory| Some((directory, free_blocks(directory)?)));
             loop {
                 if tokio::time::timeout(pause, self.snapshots.given_up()).await.is_ok() {
                     return Err(ApplyError::Snapshot(snapshot::Error::GivenUp));
                 }
                 if too_little
-                    .is_none_or(|(directory, then)| free_bytes(directory).is_none_or(|now| now > then + then / 4))
+                    .is_none_or(|(directory, then)| free_blocks(directory).is_none_or(|now| now > then + then / 4))
                 {
                     break;
                 }
