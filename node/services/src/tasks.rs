@@ -92,6 +92,7 @@ tasks! {
     Peers = "peers", Restart, "writes down how far the other nodes are";
     Checkpoints = "checkpoints", Restart, "makes rows durable";
     Snapshots = "snapshots", Restart, "makes snapshots, so that the log can be shortened";
+    HistoryCheck = "history_check", StopNode, "checks the history and the snapshot after a start";
     Compact = "compact", Restart, "rewrites the rows when their files have grown";
     Search = "search", Restart, "keeps the index of patients up to date";
     Archive = "archive", Restart, "writes the archive";

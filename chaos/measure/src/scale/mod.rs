@@ -5,7 +5,7 @@
 //! recover  all nodes restart; from a disk to the first booking    etcd     `chaos compare`      units   the leader's uplink
 //! aged     disk and memory after visits as staff make them
 //! ```
-//! It judges no figure, because they depend on the machine. `docs/performance.md` has them with their goals.
+//! It judges no figure, because they depend on the machine. `docs/performance.md` has them.
 
 mod aged;
 mod clinic;
@@ -140,7 +140,7 @@ async fn network(standing: &Standing, name: &str) -> anyhow::Result<(LocalNetwor
     Ok((network, operator))
 }
 
-/// After a large import, the off-site node applies entries for many minutes more.
+/// Waits until every node has applied all entries.
 async fn settle(network: &LocalNetwork) -> anyhow::Result<()> {
     let began = Instant::now();
     while let Err(error) = network.settle().await {

@@ -22,6 +22,10 @@ pub(super) async fn measure(standing: &Standing, records: u32, image_bytes: u64,
     Clinic { patients: records / 10, bookings: records / 10, records }.write(&files)?;
     let (mut network, operator) = network(standing, "recover").await?;
     let import = operator.done(&[Path::new("import"), &files]).await?.took;
+    let imported = Instant::now();
+    settle(&network).await?;
+    let lag = imported.elapsed().as_secs_f64();
+    say(&format!("recover: all nodes have applied the import {lag:.1} s after its end"));
     std::fs::remove_dir_all(&files)?;
     put_images(&network, image_bytes).await?;
     settle(&network).await?;
@@ -71,7 +75,7 @@ pub(super) async fn measure(standing: &Standing, records: u32, image_bytes: u64,
     discard(network).await?;
     std::fs::remove_dir_all(disk)?;
     Ok(json!({
-        "records": records, "image_bytes": image_bytes, "entry_mebibytes_after_snapshot": age.entry_mebibytes,
+        "records": records, "lag_seconds": lag, "image_bytes": image_bytes, "entry_mebibytes_after_snapshot": age.entry_mebibytes,
         "restart_seconds": median(restarts), "restore_seconds": median(restores), "images_seconds": images,
     }))
 }

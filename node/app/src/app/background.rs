@@ -1,5 +1,6 @@
 //! Starts what a node does by itself, each part as a task of `tasks`' list.
 
+use super::storage::check_the_rest;
 use super::{App, Core, passphrase_cost, slot_secret};
 use crate::config::Config;
 use plantao_client_core::identity::Identity;
@@ -161,6 +162,8 @@ impl App {
             let (consensus, state, kept) = parts.clone();
             snapshots(consensus, state, kept, entries)
         });
+        let Core { log, snapshots, state, .. } = &self.core;
+        self.tasks.once(Task::HistoryCheck, check_the_rest(log.clone(), Arc::clone(snapshots), Arc::clone(state)));
         let compactor = Compactor {
             state: Arc::clone(&self.core.state),
             directory: self.core.data.state(),

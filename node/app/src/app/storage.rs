@@ -26,10 +26,14 @@ use plantao_node_store::storage::state::{EngineKind, StateStore};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::timeout;
-use tracing::{info, warn};
+use tracing::{error, info, warn};
 
 /// How long a start waits for its rows before it takes part without them. A few hundred thousand rows are read in that time.
 const PATIENCE: Duration = Duration::from_millis(700);
+
+/// With more rows, the history and the snapshot are checked while the node works. Fewer are read in about the time above, and
+/// damage that the start finds needs no restart.
+const ROWS_AT_ONCE_MAX: u64 = 200_000;
 
 /// What is done about the rows.
 pub(super) enum Rows {
@@ -86,7 +90,12 @@ pub(super) async fn open(place: Place, engine: EngineKind, rows: Rows) -> anyhow
             anyhow::Ok((log, Arc::new(snapshots), found.context(UNUSABLE)?))
         }
     };
-    let (log, snapshots, found) = plantao_node_base::work::blocking(opening).await.context(CUT_OFF)??;
+    let (log, snapshots, mut found) = plantao_node_base::work::blocking(opening).await.context(CUT_OFF)??;
+    if let Found::Unverified(found) = &mut found
+        && found.store.count() > ROWS_AT_ONCE_MAX
+    {
+        found.defer_history();
+    }
     let opened = match found {
         Found::Opened(opened) => opened,
         Found::Unverified(found) if can_wait && has_all(&found, &log, &snapshots) => {
@@ -170,6 +179,24 @@ async fn settle(
                 plantao_node_base::work::blocking(move || rebuild::rebuild(&options, &snapshots, engines, reason));
             rebuilding.await.context(CUT_OFF)?.context(UNUSABLE)
         }
+    }
+}
+
+/// Checks what the start has left for later. It ends only if that is damaged: the node then stops, and its next start rebuilds
+/// the rows.
+pub(super) async fn check_the_rest(log: Log, snapshots: Arc<Snapshots>, state: Arc<dyn StateStore>) {
+    let checking = plantao_node_base::work::blocking(move || {
+        state.check_history()?;
+        let set_aside = snapshots.set_aside();
+        snapshots.check()?;
+        if snapshots.set_aside() > set_aside {
+            reach_log(&log, &snapshots, &*state);
+        }
+        anyhow::Ok(())
+    });
+    match checking.await.context(CUT_OFF).flatten() {
+        Ok(()) => std::future::pending().await,
+        Err(error) => error!(error = format!("{error:#}"), "the history or the snapshot failed its check"),
     }
 }
 

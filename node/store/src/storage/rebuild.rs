@@ -17,7 +17,7 @@ use super::snapshot::{self, PART_BYTES_MAX, Snapshots};
 use super::state::fill::{self, Cell, NoRows, OpenEngine, generation_dir, read_meta};
 use super::state::rows;
 use super::state::sealed::{DISTRUST, FrozenRows, SealedState};
-use super::state::verify::{Scan, scan};
+use super::state::verify::{Scan, scan, scan_without_history};
 use super::state::{EngineKind, EntryId, Error, RowSource, StateMeta, StateStore, Trust};
 use super::threads::Threads;
 use plantao_domain::{Changes, ClusterId, MemView, NodeId, upgrade};
@@ -260,6 +260,8 @@ pub struct Unverified {
     record: Record,
     others: Vec<u64>,
     cell: Arc<Cell>,
+    sealed: Arc<SealedState>,
+    defers_history: bool,
 }
 
 /// Why a state was not verified.
@@ -292,6 +294,12 @@ impl Unverified {
         upgrade::level(&view).map_err(|_| Error::Damaged { prefix: key[0] })
     }
 
+    /// Lets [`Self::verify`] leave out the history and the snapshot. The caller then runs [`StateStore::check_history`] and
+    /// [`Snapshots::check`] while the node works.
+    pub fn defer_history(&mut self) {
+        self.defers_history = !self.is_elsewhere();
+    }
+
     /// Reads all rows, on several threads, and the newest snapshot; blocks for as long as that takes. Then the store may be used, or
     /// has to be given up.
     ///
@@ -299,7 +307,8 @@ impl Unverified {
     /// The rows are others than were written, or a file fails.
     pub fn verify(self, snapshots: &Snapshots) -> Result<(), VerifyError> {
         let (trust, meta) = (self.store.trust(), self.store.meta());
-        let verified = self.read_all(&trust, &meta).and_then(|()| Ok(check(snapshots)?));
+        let verified =
+            self.read_rows(&trust, &meta).map_err(VerifyError::Distrust).and_then(|()| Ok(self.tidy(snapshots)?));
         match verified {
             Ok(()) => trust.give(),
             Err(_) => trust.refuse(),
@@ -307,17 +316,27 @@ impl Unverified {
         verified
     }
 
-    fn read_all(&self, trust: &Trust, meta: &StateMeta) -> Result<(), VerifyError> {
-        let Options { dir, seal, .. } = &self.options;
-        let found =
-            scan(self.cell.engine(), &**seal, meta, trust).map_err(|error| VerifyError::Distrust(distrust(&error)))?;
-        judge_rows(&found, meta).map_err(VerifyError::Distrust)?;
+    fn read_rows(&self, trust: &Trust, meta: &StateMeta) -> Result<(), Distrust> {
+        let (engine, seal, failed) = (self.cell.engine(), &*self.options.seal, |error| distrust(&error));
+        if self.defers_history
+            && let Some(written) = scan_without_history(engine, seal, meta, trust).map_err(failed)?
+        {
+            *self.cell.checksum() = written;
+            return self.sealed.history().begin(&self.cell, seal).map_err(failed);
+        }
+        let found = scan(engine, seal, meta, trust).map_err(failed)?;
         *self.cell.checksum() = found.checksum;
+        judge_rows(&found, meta)
+    }
+
+    fn tidy(&self, snapshots: &Snapshots) -> Result<(), FsError> {
+        let dir = &self.options.dir;
         for generation in &self.others {
             // Left behind by an installation that a crash cut off, or by one that had just been replaced.
             remove_tree(&generation_dir(dir, *generation))?;
         }
-        Ok(forget_opening(dir)?)
+        forget_opening(dir)?;
+        if self.defers_history { Ok(()) } else { check(snapshots) }
     }
 }
 
@@ -450,8 +469,17 @@ impl Opening<'_> {
         let mut others = self.found.generations.clone();
         others.retain(|generation| *generation != record.generation);
         let (cell, trust) = (Arc::new(cell), Trust::pending(meta.rows));
-        let store = Arc::new(self.store(file, Arc::clone(&cell), meta, trust));
-        Ok(Found::Unverified(Box::new(Unverified { store, options: options.clone(), record, others, cell })))
+        let sealed = Arc::new(self.store(file, Arc::clone(&cell), meta, trust));
+        let (store, options) = (sealed.clone(), options.clone());
+        Ok(Found::Unverified(Box::new(Unverified {
+            store,
+            options,
+            record,
+            others,
+            cell,
+            sealed,
+            defers_history: false,
+        })))
     }
 
     fn rebuild(&mut self, reason: Distrust) -> Result<Opened, OpenError> {

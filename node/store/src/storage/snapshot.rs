@@ -426,12 +426,16 @@ impl Snapshots {
         Ok(snapshots)
     }
 
-    /// Reads all of the newest file, once after a start and before another one is made or received. One that does not verify is set
-    /// aside, and the next older one is tried.
+    /// Reads all of the newest file, once after a start. One that does not verify is set aside, and the next older one is tried.
+    /// A snapshot that is made or received meanwhile replaces it, whatever the result.
     pub fn check(&self) -> Result<(), Error> {
         if self.is_unread.load(Ordering::Acquire) {
-            let newest = self.newest(VerifiedSnapshot::verify)?;
-            *self.lock() = newest;
+            let before = self.current();
+            let newest = self.newest(VerifiedSnapshot::verify);
+            let mut current = self.lock();
+            if current.as_ref().map(Arc::as_ptr) == before.as_ref().map(Arc::as_ptr) {
+                *current = newest?;
+            }
             self.is_unread.store(false, Ordering::Release);
         }
         Ok(())

@@ -16,6 +16,7 @@ mod cache;
 mod checksum;
 pub mod engine;
 pub(crate) mod fill;
+pub(crate) mod history;
 pub mod meta;
 mod past;
 pub(crate) mod rows;
@@ -183,6 +184,11 @@ pub trait StateStore: View + Send + Sync {
     /// refused.
     fn trust(&self) -> Trust {
         Trust::given()
+    }
+
+    /// Reads the history that the start left for later. Any call that depends on complete history does the same.
+    fn check_history(&self) -> Result<(), Error> {
+        Ok(())
     }
 
     /// How many rows there are.

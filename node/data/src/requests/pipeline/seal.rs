@@ -83,9 +83,19 @@ impl Requests {
         frame: &Sealed,
     ) -> Result<DemographicsContent, Error> {
         let key = self.key(KeyOwner::Patient(patient))?.ok_or(Error::NotFound(What::Patient))?;
+        self.open_demographics_with(&key, patient, version, frame)
+    }
+
+    pub(in crate::requests) fn open_demographics_with(
+        &self,
+        key: &DataKey,
+        patient: PatientId,
+        version: u32,
+        frame: &Sealed,
+    ) -> Result<DemographicsContent, Error> {
         let binding =
             Binding { owner: Owner::Patient(patient), object: patient.as_bytes(), version, kind: Kind::Demographics };
-        content::decode(&self.open(&key, binding, frame)?).ok_or(Error::Damaged)
+        content::decode(&self.open(key, binding, frame)?).ok_or(Error::Damaged)
     }
 
     pub(in crate::requests) fn open_of_patient(

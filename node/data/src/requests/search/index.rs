@@ -23,7 +23,7 @@ use tokio::time::{Instant, timeout_at};
 use tracing::warn;
 
 /// Patients, or entries of the trail, in one step: a few milliseconds.
-const STEP: usize = 256;
+pub(super) const STEP: usize = 256;
 /// Patients in one step of the first listing, which all processors share.
 const LISTING_STEP: usize = rows::PAGE_ROWS_MAX;
 const LOOK_EVERY: Duration = Duration::from_secs(1);
@@ -112,23 +112,6 @@ impl Requests {
             Err(Error::Erased) => Ok(None),
             opened => Ok(Some(Traits::of(&opened?.content))),
         }
-    }
-
-    /// Each thread gets a step's worth at least.
-    fn traits_of_all(&self, ids: &[PatientId]) -> Result<Vec<Option<Traits>>, Error> {
-        let of = |ids: &[PatientId]| ids.iter().map(|id| self.traits_of(*id)).collect::<Result<Vec<_>, _>>();
-        if ids.len() <= STEP || plantao_client_core::work::is_inline() {
-            return of(ids);
-        }
-        let threads = std::thread::available_parallelism().map_or(1, usize::from);
-        std::thread::scope(|scope| {
-            let shares = ids.chunks(ids.len().div_ceil(threads).max(STEP));
-            let mut all = Vec::with_capacity(ids.len());
-            for share in Vec::from_iter(shares.map(|share| scope.spawn(|| of(share)))) {
-                all.extend(share.join().map_err(|_| Error::Damaged)??);
-            }
-            Ok(all)
-        })
     }
 
     /// Brings the table up to what this node has applied, and then reads it. Other searches get their turns between the steps.

@@ -2,6 +2,7 @@
 
 mod criterion;
 mod index;
+mod listing;
 mod names;
 mod table;
 

@@ -3,11 +3,13 @@
 //!
 //! ```text
 //! checksum = the sum, over rows and their parts, of SipHash-1-3-128(secret, key length u32 LE | key | stored bytes)
-//! its row  = seal(content digest[32] | checksum u128 BE), in every write of the meta row
+//! its row  = seal(content digest[32] | checksum of the other rows u128 BE | of the history u128 BE), in every write of the meta row
 //! ```
 //! It only ever confirms rows. If it is missing or differs, the start opens every row and judges by the content digest.
 
 use super::engine::{RawBatch, RawView, guarded};
+use super::history::is_history;
+use super::meta::Reader;
 use super::{Error, StateMeta, rows};
 use crate::storage::keyspaces::CHECKSUM;
 use crate::storage::row_seal::RowSeal;
@@ -18,13 +20,15 @@ use std::hash::Hasher as _;
 #[derive(Clone, Copy)]
 pub(crate) struct Checksum {
     keyed: SipHasher13,
+    /// Of the rows that decide, and of all parts.
     sum: u128,
+    history: u128,
 }
 
 impl Checksum {
     /// Of no rows.
     pub(crate) fn new(seal: &dyn RowSeal) -> Self {
-        Self { keyed: SipHasher13::new_with_key(&seal.checksum_key()), sum: 0 }
+        Self { keyed: SipHasher13::new_with_key(&seal.checksum_key()), sum: 0, history: 0 }
     }
 
     fn of_row(&self, key: &[u8], stored: &[u8]) -> u128 {
@@ -36,7 +40,24 @@ impl Checksum {
     }
 
     pub(crate) fn add(&mut self, key: &[u8], stored: &[u8]) {
-        self.sum = self.sum.wrapping_add(self.of_row(key, stored));
+        self.shift(key, self.of_row(key, stored));
+    }
+
+    pub(super) fn remove(&mut self, key: &[u8], stored: &[u8]) {
+        self.shift(key, self.of_row(key, stored).wrapping_neg());
+    }
+
+    fn shift(&mut self, key: &[u8], by: u128) {
+        let sum = if is_history(key) { &mut self.history } else { &mut self.sum };
+        *sum = sum.wrapping_add(by);
+    }
+
+    pub(super) const fn has_history(&self) -> bool {
+        self.history != 0
+    }
+
+    pub(super) const fn without_history(self) -> Self {
+        Self { history: 0, ..self }
     }
 
     /// Adds what a batch puts. The caller removes what it replaces.
@@ -52,7 +73,7 @@ impl Checksum {
     pub(crate) fn remove_row(&mut self, raw: &dyn RawView, key: &[u8], length: usize) -> Result<(), Error> {
         for key in rows::stored_keys(key, length) {
             if let Some(stored) = guarded("read", || raw.get(&key))? {
-                self.sum = self.sum.wrapping_sub(self.of_row(&key, &stored));
+                self.remove(&key, &stored);
             }
         }
         Ok(())
@@ -61,24 +82,28 @@ impl Checksum {
     /// Adds all rows of another sum.
     pub(crate) fn merge(&mut self, other: &Self) {
         self.sum = self.sum.wrapping_add(other.sum);
+        self.history = self.history.wrapping_add(other.history);
     }
 
     /// Adds its row. The content digest in it shows when a program without checksums has written since.
     pub(crate) fn put(&self, batch: &mut RawBatch, seal: &dyn RowSeal, meta: &StateMeta) {
-        let value = [meta.content.as_slice(), &self.sum.to_be_bytes()].concat();
+        let value = [meta.content.as_slice(), &self.sum.to_be_bytes(), &self.history.to_be_bytes()].concat();
         batch.push((CHECKSUM.to_vec(), Some(seal.seal(CHECKSUM, &value))));
     }
 
     /// The checksum that was written with `meta`, if the engine has it.
     pub(crate) fn read(raw: &dyn RawView, seal: &dyn RowSeal, meta: &StateMeta) -> Result<Option<Self>, Error> {
         let value = guarded("read", || raw.get(CHECKSUM))?.and_then(|sealed| seal.open(CHECKSUM, &sealed).ok());
-        let sum = value.and_then(|value| value.strip_prefix(&meta.content)?.try_into().ok());
-        Ok(sum.map(|sum| Self { sum: u128::from_be_bytes(sum), ..Self::new(seal) }))
+        Ok(value.and_then(|value| {
+            let mut sums = Reader(value.strip_prefix(&meta.content)?);
+            let [sum, history] = [sums.take()?, sums.take()?].map(u128::from_be_bytes);
+            Some(Self { sum, history, ..Self::new(seal) })
+        }))
     }
 }
 
 impl PartialEq for Checksum {
     fn eq(&self, other: &Self) -> bool {
-        self.sum == other.sum
+        (self.sum, self.history) == (other.sum, other.history)
     }
 }

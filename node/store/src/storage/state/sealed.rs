@@ -4,7 +4,7 @@
 //!
 //! ```text
 //! locks, in this order:  checkpoints (one at a time) ─► applies (one writer) ─► checkpoint (CHECKPOINT file)
-//!                        ─► live (rows + meta of one index)
+//!                        ─► live (rows + meta of one index) ─► the check of the history
 //! ```
 //! `generations` comes before all of them. Readers hold `live` shared for one call. An apply holds it exclusively while it buffers its rows or flushes the
 //! buffer. So no reader sees half a batch, or the head of a long row with the parts of another version.
@@ -13,12 +13,15 @@
 //! `live` only inside `may_block`, and `meta` is published outside of `live`.
 
 mod rewrite;
+mod views;
 
+use self::views::CheckedView;
 use super::cache::RowCache;
 use super::engine::guarded;
 use super::fill::{self, Cell, OpenEngine};
+use super::history::{HistoryCheck, is_history};
 use super::past::{KEPT_BYTES_MAX, UndoBuffer};
-use super::rows::{self, view_fault};
+use super::rows;
 use super::waiting::WriteBuffer;
 use super::windows::WindowCache;
 use super::{
@@ -29,13 +32,12 @@ use crate::storage::checkpoint::{Checkpoint, Record};
 use crate::storage::fs::write_durably;
 use crate::storage::row_seal::RowSeal;
 use crate::storage::threads::Threads;
+use plantao_domain::View;
 use plantao_domain::planted::{Bug, planted};
 use plantao_domain::rows::{is_put_once, owner_key};
-use plantao_domain::view::{Order, Row, range_over};
-use plantao_domain::{View, ViewFault};
+use plantao_domain::view::Row;
 use plantao_node_base::work::may_block;
 use std::collections::{BTreeSet, VecDeque};
-use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, RwLock, RwLockReadGuard, Weak};
@@ -48,6 +50,7 @@ pub(crate) struct Poison {
     set: AtomicBool,
     distrust: PathBuf,
     trust: Trust,
+    history: HistoryCheck,
 }
 
 impl Poison {
@@ -56,6 +59,10 @@ impl Poison {
             return Err(Error::Poisoned);
         }
         if self.trust.is_given() { Ok(()) } else { Err(Untrusted.into()) }
+    }
+
+    fn check_history(&self) -> Result<(), Error> {
+        if self.history.is_pending() { self.note(may_block(|| self.history.finish())) } else { Ok(()) }
     }
 
     /// Passes a result on; a fatal one stops the store.
@@ -139,7 +146,12 @@ impl SealedState {
             kind,
             seal,
             open,
-            poison: Arc::new(Poison { set: AtomicBool::new(false), distrust: dir.join(DISTRUST), trust }),
+            poison: Arc::new(Poison {
+                set: AtomicBool::new(false),
+                distrust: dir.join(DISTRUST),
+                trust,
+                history: HistoryCheck::default(),
+            }),
             generations: Mutex::default(),
             checkpoints: Mutex::default(),
             applies: Mutex::default(),
@@ -149,6 +161,10 @@ impl SealedState {
             cache: RowCache::new(),
             windows: WindowCache::new(),
         }
+    }
+
+    pub(crate) fn history(&self) -> &HistoryCheck {
+        &self.poison.history
     }
 
     fn read_live(&self) -> RwLockReadGuard<'_, Live> {
@@ -247,7 +263,7 @@ impl SealedState {
         if !planted(Bug::RowCacheStale) {
             self.cache.write(waiting.rows());
         }
-        self.poison.note(guarded("write", || cell.engine().write(writes)))?;
+        self.poison.note(self.history().write(cell, writes))?;
         waiting.give();
         let cell = Arc::clone(cell);
         drop(live);
@@ -299,21 +315,12 @@ impl SealedState {
     }
 }
 
-impl View for SealedState {
-    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault> {
-        self.poison.check().map_err(view_fault)?;
-        GuardedView::new(self, &self.read_live()).get(key)
-    }
-
-    fn range(&self, from: &[u8], to: &[u8], order: Order, limit: usize) -> Result<Vec<Row>, ViewFault> {
-        self.poison.check().map_err(view_fault)?;
-        GuardedView::new(self, &self.read_live()).range(from, to, order, limit)
-    }
-}
-
 impl StateStore for SealedState {
     fn apply(&self, batch: Batch) -> Result<(), Error> {
         self.poison.check()?;
+        if batch.changes.iter().any(|(key, value)| value.is_none() && is_history(key)) {
+            self.check_history()?;
+        }
         let _one = self.applies.lock().unwrap_or_else(PoisonError::into_inner);
         let is_torn = planted(Bug::BatchTorn) && batch.applied.index.is_multiple_of(64);
         let prepared = self.prepare(&self.live.read().unwrap_or_else(PoisonError::into_inner), batch);
@@ -355,7 +362,12 @@ impl StateStore for SealedState {
 
     fn read(&self, reader: &mut dyn FnMut(&dyn View, &StateMeta)) {
         let live = self.read_live();
-        reader(&GuardedView::new(self, &live), &live.meta);
+        reader(&CheckedView { store: self, held: Some(&live) }, &live.meta);
+    }
+
+    fn check_history(&self) -> Result<(), Error> {
+        self.poison.check()?;
+        self.poison.check_history()
     }
 
     fn checkpoint(&self) -> Result<Arc<StateMeta>, Error> {
@@ -392,7 +404,7 @@ impl StateStore for SealedState {
     }
 
     fn install(&self, meta: &StateMeta, rows: &mut dyn RowSource) -> Result<(), Error> {
-        self.poison.check()?;
+        self.check_history()?;
         self.replace(meta, rows)
     }
 
@@ -421,50 +433,6 @@ impl Drop for SealedState {
     }
 }
 
-/// The rows at one index, for as long as `live` is held. It serves recently read rows from memory, and a fault poisons
-/// the store.
-struct GuardedView<'a> {
-    live: &'a Live,
-    store: &'a SealedState,
-}
-
-impl<'a> GuardedView<'a> {
-    fn new(store: &'a SealedState, live: &'a Live) -> Self {
-        Self { live, store }
-    }
-}
-
-impl View for GuardedView<'_> {
-    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault> {
-        let Self { live, store } = *self;
-        store.poison.check().map_err(view_fault)?;
-        if let Some(known) = store.known(live, key) {
-            return Ok(known);
-        }
-        let value = may_block(|| rows::get(live.cell.engine(), &*store.seal, key));
-        let value = store.poison.note(value).map_err(view_fault)?;
-        store.cache.note(key, value.as_deref());
-        Ok(value)
-    }
-
-    fn range(&self, from: &[u8], to: &[u8], order: Order, limit: usize) -> Result<Vec<Row>, ViewFault> {
-        let Self { live, store } = *self;
-        store.poison.check().map_err(view_fault)?;
-        let read = |range: Range<&[u8]>, order, limit| {
-            let bounds = (range.start, range.end);
-            range_over(live.waiting.rows(), range, order, limit, |limit| {
-                may_block(|| rows::range(live.cell.engine(), &*store.seal, bounds, order, limit, usize::MAX))
-            })
-        };
-        let load = |window: Range<&[u8]>, limit| read(window, Order::Ascending, limit);
-        let rows = match store.windows.range(from..to, order, limit, load) {
-            Some(rows) => rows,
-            None => read(from..to, order, limit),
-        };
-        store.poison.note(rows).map_err(view_fault)
-    }
-}
-
 struct FrozenState {
     past: Arc<Mutex<UndoBuffer>>,
     /// Held shared for a step: no apply writes meanwhile.
@@ -480,6 +448,7 @@ struct FrozenState {
 impl FrozenState {
     fn next(&mut self) -> Result<Option<Row>, Error> {
         if self.ahead.is_empty() {
+            self.poison.check_history()?;
             let _live = self.live.read().unwrap_or_else(PoisonError::into_inner);
             let mut past = self.past.lock().unwrap_or_else(PoisonError::into_inner);
             self.ahead = self.poison.note(past.step(self.cell.engine(), &*self.seal))?.into();

@@ -7,6 +7,7 @@
 
 use super::checksum::Checksum;
 use super::engine::{Engine, guarded};
+use super::history::is_history;
 use super::{Error, StateMeta, Trust, digest, rows};
 use crate::storage::keyspaces::{DOMAIN_FROM, DOMAIN_TO, PART};
 use crate::storage::row_seal::RowSeal;
@@ -41,8 +42,26 @@ pub(crate) fn scan(engine: &dyn Engine, seal: &dyn RowSeal, meta: &StateMeta, tr
     scanner(Depth::Values).scan()
 }
 
+/// Reads all rows but the history. Gives the checksum that was written, if they have their share of it.
+pub(crate) fn scan_without_history(
+    engine: &dyn Engine,
+    seal: &dyn RowSeal,
+    meta: &StateMeta,
+    trust: &Trust,
+) -> Result<Option<Checksum>, Error> {
+    let Some(written) = Checksum::read(engine, seal, meta)? else { return Ok(None) };
+    let found = Scanner { engine, seal, trust, depth: Depth::WithoutHistory }.scan()?;
+    if found.checksum == written.without_history() {
+        return Ok(Some(written));
+    }
+    trust.note_second_reading();
+    Ok(None)
+}
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Depth {
+    /// For the checksum of the rows that decide.
+    WithoutHistory,
     /// For count and checksum.
     StoredBytes,
     /// For the content digest too.
@@ -60,7 +79,8 @@ impl Scanner<'_> {
     /// Rows of one kind after the other, and as many kinds at once as there are processors.
     fn scan(&self) -> Result<Scan, Error> {
         let next = AtomicUsize::new(0);
-        let kinds: Vec<u8> = (DOMAIN_FROM[0]..DOMAIN_TO[0]).chain([PART]).collect();
+        let is_wanted = |kind: &u8| self.depth != Depth::WithoutHistory || !is_history(&[*kind]);
+        let kinds: Vec<u8> = (DOMAIN_FROM[0]..DOMAIN_TO[0]).chain([PART]).filter(is_wanted).collect();
         let work = || {
             let mut found = Scan { rows: 0, content: digest::EMPTY, checksum: Checksum::new(self.seal) };
             while let Some(kind) = kinds.get(next.fetch_add(1, Ordering::Relaxed)) {

@@ -5,6 +5,7 @@ mod conformance;
 mod crash;
 mod damage;
 mod faults;
+mod history;
 mod keys;
 mod rewriting;
 mod transfer;

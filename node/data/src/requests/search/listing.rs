@@ -1,0 +1,58 @@
+//! Opens many patients at once, for the first listing after a start. Each processor takes a run of neighbouring ids, and reads
+//! their heads, versions and keys with three ordered scans.
+
+use super::criterion::Traits;
+use super::index::STEP;
+use crate::requests::{Error, Requests};
+use plantao_domain::command::KeyOwner;
+use plantao_domain::view::Order;
+use plantao_domain::{MemView, PatientId, rows};
+
+/// A scan takes this many rows for each patient at most. Patients beyond its end are looked up one by one.
+const ROWS_OF_PATIENT: usize = 3;
+
+impl Requests {
+    /// `ids` are in order.
+    pub(super) fn traits_of_all(&self, ids: &[PatientId]) -> Result<Vec<Option<Traits>>, Error> {
+        if ids.len() <= STEP || plantao_client_core::work::is_inline() {
+            return ids.iter().map(|id| self.traits_of(*id)).collect();
+        }
+        let threads = std::thread::available_parallelism().map_or(1, usize::from);
+        std::thread::scope(|scope| {
+            let runs = ids.chunks(ids.len().div_ceil(threads).max(STEP));
+            let mut all = Vec::with_capacity(ids.len());
+            for run in Vec::from_iter(runs.map(|run| scope.spawn(|| self.traits_of_run(run)))) {
+                all.extend(run.join().map_err(|_| Error::Damaged)??);
+            }
+            Ok(all)
+        })
+    }
+
+    fn traits_of_run(&self, ids: &[PatientId]) -> Result<Vec<Option<Traits>>, Error> {
+        let (Some(&first), Some(&last)) = (ids.first(), ids.last()) else { return Ok(Vec::new()) };
+        let mut scanned = MemView::default();
+        for [from, to] in [
+            [first, last].map(rows::patient_key),
+            [first, last].map(KeyOwner::Patient).map(rows::data_key_key),
+            [rows::patient_version_key(first, 0), rows::patient_version_key(last, u32::MAX)],
+        ] {
+            let found =
+                self.view().range(&from, &rows::successor(&to), Order::Ascending, ids.len() * ROWS_OF_PATIENT)?;
+            scanned.write(&found.into_iter().map(|(key, value)| (key, Some(value))).collect());
+        }
+        let of = |id: &PatientId| match self.scanned_traits(&scanned, *id) {
+            Some(traits) if !rows::is_hidden(self.view(), *id)? => Ok(Some(traits)),
+            _ => self.traits_of(*id),
+        };
+        ids.iter().map(of).collect()
+    }
+
+    /// `None` for anything but an ordinary patient whose rows were all scanned.
+    fn scanned_traits(&self, scanned: &MemView, id: PatientId) -> Option<Traits> {
+        let head = rows::patient(scanned, id).ok()?.filter(|head| head.withdrawn_at.is_none())?;
+        let version = rows::patient_version(scanned, id, head.version).ok()??;
+        let wrapped = rows::data_key(scanned, KeyOwner::Patient(id)).ok()?.filter(|key| !key.is_erased())?;
+        let key = self.keyring().data_key(KeyOwner::Patient(id), &wrapped).ok()?;
+        Some(Traits::of(&self.open_demographics_with(&key, id, head.version, &version.content).ok()?))
+    }
+}

@@ -1,0 +1,156 @@
+//! Checks the *history* while the node works: the audit trail, and the versions of records and bookings. After some years these
+//! are nine tenths of the rows, and a start does not wait for them (docs/decisions/starting.md).
+//!
+//! ```text
+//! a row that is found      its seal vouches for it, because history is never overwritten   ─► answer
+//! the end of the trail     its numbers have no gap                                         ─► answer
+//! a missing row, any other list, a deletion                                                ─► finish the check first
+//! ```
+//! A caller that needs the check takes its steps itself. So it depends on no task, and on no lock but those here.
+
+use super::checksum::Checksum;
+use super::engine::{RawBatch, guarded};
+use super::fill::Cell;
+use super::{Error, rows};
+use crate::storage::row_seal::RowSeal;
+use plantao_domain::rows::{AuditPlace, PAGE_ROWS_MAX, audit_key, audit_newest, prefix, successor, trail_head};
+use plantao_domain::view::{Order, Row};
+use plantao_domain::{View, ViewFault};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+
+const TRAIL: u8 = prefix::AUDIT;
+/// In the order of their keys.
+const KINDS: [u8; 4] = [prefix::APPOINTMENT_VERSION, prefix::RECORD_VERSION, TRAIL, prefix::AUDIT_BY_PATIENT];
+/// A write waits for one step, which takes about a millisecond on an SSD.
+const STEP_BYTES: usize = 256 * 1024;
+/// Pages at the end of the trail that a start checks. Open agendas and watching programs continue from there.
+const RECENT_PAGES: usize = 10;
+
+pub(super) fn is_history(key: &[u8]) -> bool {
+    key.first().is_some_and(|kind| KINDS.contains(kind))
+}
+
+/// The rows that the check has not reached.
+struct Unchecked {
+    cell: Arc<Cell>,
+    from: Vec<u8>,
+    /// Of the history from `from` on, if the engine has lost nothing.
+    checksum: Checksum,
+}
+
+/// The check of one directory. The default has nothing left to do.
+#[derive(Default)]
+pub(crate) struct HistoryCheck {
+    is_pending: AtomicBool,
+    /// The trail is complete from this key on.
+    recent_from: OnceLock<Vec<u8>>,
+    /// Held while waiting for `unchecked`. A mutex is not fair, and a loop of steps would keep a write out.
+    queue: Mutex<()>,
+    unchecked: Mutex<Option<Unchecked>>,
+}
+
+impl HistoryCheck {
+    /// Call this before anything reads or writes the rows. All other rows of `cell` must be verified.
+    pub(crate) fn begin(&self, cell: &Arc<Cell>, seal: &dyn RowSeal) -> Result<(), Error> {
+        let recent = recent_trail(&EngineView { cell, seal }).map_err(|_| Error::Damaged { prefix: TRAIL })?;
+        self.recent_from.get_or_init(|| audit_key(recent));
+        *self.lock() = Some(Unchecked { cell: Arc::clone(cell), from: vec![KINDS[0]], checksum: *cell.checksum() });
+        self.is_pending.store(true, Ordering::Release);
+        Ok(())
+    }
+
+    pub(super) fn is_pending(&self) -> bool {
+        self.is_pending.load(Ordering::Acquire)
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Option<Unchecked>> {
+        let _next = self.queue.lock().unwrap_or_else(PoisonError::into_inner);
+        self.unchecked.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Blocks until all history is checked. After an error the check stays pending.
+    pub(super) fn finish(&self) -> Result<(), Error> {
+        while self.is_pending() {
+            self.step()?;
+        }
+        Ok(())
+    }
+
+    fn step(&self) -> Result<(), Error> {
+        let mut unchecked = self.lock();
+        let Some(Unchecked { cell, from, checksum }) = &mut *unchecked else { return Ok(()) };
+        let (kind, start, mut bytes, mut is_ordered) = (from[0], from.clone(), 0, true);
+        guarded("read", || {
+            cell.engine().range(&start, &[kind + 1], Order::Ascending, &mut |key, stored| {
+                is_ordered = key >= from.as_slice() && key[0] == kind;
+                if is_ordered {
+                    checksum.remove(key, stored);
+                    (*from, bytes) = (successor(key), bytes + key.len() + stored.len());
+                }
+                is_ordered && bytes < STEP_BYTES
+            })
+        })?;
+        match KINDS.into_iter().find(|next| *next > kind) {
+            _ if !is_ordered => return Err(Error::Damaged { prefix: kind }),
+            _ if bytes >= STEP_BYTES => {}
+            Some(next) => *from = vec![next],
+            None if checksum.has_history() => return Err(Error::Damaged { prefix: TRAIL }),
+            None => {
+                *unchecked = None;
+                self.is_pending.store(false, Ordering::Release);
+            }
+        }
+        Ok(())
+    }
+
+    /// Gives a batch to the engine between two steps. While the check is pending, the batch must delete no history.
+    pub(super) fn write(&self, cell: &Cell, batch: RawBatch) -> Result<(), Error> {
+        let mut unchecked = self.lock();
+        if let Some(Unchecked { from, checksum, .. }) = &mut *unchecked {
+            for (key, stored) in batch.iter().filter(|(key, _)| is_history(key) && key >= from) {
+                stored.iter().for_each(|stored| checksum.add(key, stored));
+            }
+        }
+        guarded("write", || cell.engine().write(batch))
+    }
+
+    /// Whether the engine may have lost a row with `from <= key < to` unnoticed.
+    pub(super) fn may_lack(&self, from: &[u8], to: &[u8]) -> bool {
+        let overlaps = |kind: u8| {
+            let recent = self.recent_from.get().filter(|_| kind == TRAIL);
+            [kind].as_slice() < to && recent.map_or(from < [kind + 1].as_slice(), |recent| from < recent.as_slice())
+        };
+        self.is_pending() && KINDS.into_iter().any(overlaps)
+    }
+}
+
+/// The place from which the numbers of the trail's entries lead up to its head without a gap.
+fn recent_trail(view: &dyn View) -> Result<AuditPlace, ViewFault> {
+    let head = trail_head(view)?;
+    let (mut oldest, mut wanted) = (AuditPlace { index: head.index + 1, ordinal: 0 }, head.sequence);
+    for _ in 0..RECENT_PAGES {
+        for (place, entry) in audit_newest(view, Some(oldest), PAGE_ROWS_MAX)? {
+            if entry.sequence != wanted {
+                return Ok(oldest);
+            }
+            (oldest, wanted) = (place, wanted.saturating_sub(1));
+        }
+    }
+    Ok(oldest)
+}
+
+struct EngineView<'a> {
+    cell: &'a Cell,
+    seal: &'a dyn RowSeal,
+}
+
+impl View for EngineView<'_> {
+    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault> {
+        rows::get(self.cell.engine(), self.seal, key).map_err(rows::view_fault)
+    }
+
+    fn range(&self, from: &[u8], to: &[u8], order: Order, limit: usize) -> Result<Vec<Row>, ViewFault> {
+        rows::range(self.cell.engine(), self.seal, (from, to), order, limit, usize::MAX).map_err(rows::view_fault)
+    }
+}

@@ -1,0 +1,86 @@
+//! A start that leaves the history for later works at once, and never passes a lost row off as absent.
+
+use super::*;
+use crate::storage::rebuild::{Distrust, Found};
+use crate::storage::state::fill::{Cell, engines};
+use plantao_domain::view::Order;
+
+const HEAD: u8 = 0x50;
+const VERSION: u8 = 0x51;
+
+fn key(kind: u8, number: u64) -> Vec<u8> {
+    [&[kind][..], &number.wrapping_mul(0x9e37_79b9_7f4a_7c15).to_be_bytes()].concat()
+}
+
+fn add_records(store: &dyn StateStore, batches: u64) {
+    for _ in 0..batches {
+        let next = index(&store.meta()) + 1;
+        let keys = (next * 100..(next + 1) * 100).flat_map(|number| [HEAD, VERSION].map(|kind| key(kind, number)));
+        store.apply(batch(next, keys.map(|key| (key, Some(vec![7; 900]))).collect())).unwrap();
+    }
+}
+
+fn lose(place: &Place, key: Vec<u8>) {
+    let raw = Cell::open(&engines(), place.options.engine, place.generation(), &*place.seal).unwrap();
+    raw.engine().write(vec![(key, None)]).unwrap();
+    raw.engine().sync().unwrap();
+}
+
+fn start_quickly(place: &Place) -> rebuild::Opened {
+    let Ok(Found::Unverified(mut found)) = rebuild::find(&place.options, &place.snapshots(), engines()) else {
+        panic!("there are no rows to verify");
+    };
+    found.defer_history();
+    rebuild::finish(*found, &place.snapshots(), engines()).unwrap()
+}
+
+#[test]
+fn whole_history_passes_its_check_while_more_is_written() {
+    for engine in ENGINES {
+        let root = tempfile::tempdir().unwrap();
+        let place = Place::new(root.path(), engine);
+        add_records(&*place.open().0, 100);
+        for _ in 0..2 {
+            let rebuild::Opened { store, start } = start_quickly(&place);
+            assert_eq!(start, Start::Verified);
+            add_records(&*store, 5);
+            std::thread::scope(|scope| {
+                scope.spawn(|| add_records(&*store, 30));
+                store.check_history().unwrap();
+            });
+        }
+    }
+}
+
+#[test]
+fn nothing_that_depends_on_a_lost_version_gets_an_answer() {
+    let uses: [fn(&dyn StateStore) -> bool; 5] = [
+        |store| store.check_history().is_ok(),
+        |store| store.get(&key(VERSION, 150)).is_ok(),
+        |store| store.range(&[VERSION], &[VERSION + 1], Order::Descending, 3).is_ok(),
+        |store| store.apply(batch(99, Changes::from([(key(VERSION, 150), None)]))).is_ok(),
+        |store| store.freeze().unwrap().part(1).is_ok(),
+    ];
+    for (nth, (succeeds, engine)) in uses.into_iter().zip(ENGINES.into_iter().cycle()).enumerate() {
+        let root = tempfile::tempdir().unwrap();
+        let place = Place::new(root.path(), engine);
+        add_records(&*place.open().0, 3);
+        lose(&place, key(VERSION, 150));
+        let store = start_quickly(&place).store;
+        add_records(&*store, 3);
+        assert!(store.get(&key(VERSION, 151)).unwrap().is_some());
+        assert_eq!(store.range(&[HEAD], &[VERSION], Order::Ascending, 1_000).unwrap().len(), 600);
+        assert!(!succeeds(&*store), "use {nth}");
+        drop(store);
+        assert_eq!(place.open().1, Start::Rebuilt { reason: Distrust::Marked, from: None });
+    }
+}
+
+#[test]
+fn the_start_itself_finds_a_lost_row_that_decides() {
+    let root = tempfile::tempdir().unwrap();
+    let place = Place::new(root.path(), EngineKind::Fjall);
+    add_records(&*place.open().0, 3);
+    lose(&place, key(HEAD, 150));
+    assert!(matches!(start_quickly(&place).start, Start::Rebuilt { reason: Distrust::Count { .. }, .. }));
+}
