@@ -21,8 +21,8 @@ use crate::provisional::{NoteDelivery, Origin, Resolve, ServeUnit};
 use crate::time::ClusterTime;
 use crate::upgrade::Capability;
 use crate::{
-    agenda, archive, certificates, clock_ahead, computers, consents, directory, door, imports, notices, oversight,
-    patients, people, privacy, purge, retirement, rotation,
+    agenda, archive, certificates, clock_ahead, computers, consents, directory, door, imports, lock, notices,
+    oversight, patients, people, privacy, purge, retirement, rotation,
 };
 use minicbor::{Decode, Encode};
 
@@ -936,4 +936,10 @@ pub enum Command {
     /// Ends browsers, or lifts their suspension.
     #[n(195)]
     JudgeBrowsers(#[n(0)] door::JudgeBrowsers),
+    /// A unit reports whether it is locked.
+    #[n(196)]
+    NoteLock(#[n(0)] lock::NoteLock),
+    /// Blocks a locked computer, or ends its block.
+    #[n(197)]
+    OrderLock(#[n(0)] lock::OrderLock),
 }

@@ -34,6 +34,8 @@ pub const LEVEL_APPROVALS: u32 = 6;
 pub const LEVEL_TIME_OF_DAY: u32 = 6;
 /// The level of the door and its browsers.
 pub const LEVEL_DOOR: u32 = 6;
+/// Locked computers.
+pub const LEVEL_LOCK: u32 = 6;
 /// The level of held import items, of the memory of sources, of consents to publication and of revocations in any unit.
 pub const LEVEL_DOUBTS: u32 = 6;
 /// The level of complete snapshots, of names for disks and papers, of lost images and stolen copies, and of items that keep their

@@ -13,7 +13,7 @@
 //! apply, access, codec, rows      what joins the areas
 //! command                         the list of commands: number, fields, area
 //! oversight, computers, privacy, rotation, purge, waits, clock_ahead, door,
-//! imports, provisional, people, retirement, notices, certificates,
+//! imports, provisional, people, retirement, notices, certificates, lock,
 //! erasures, archive, images, audit, upgrade, lead, agenda, records, consents, patients, directory, members, keys
 //! rule, level, row, bounds, trail, outcome, terms, id, time, time_of_day, view, …   what every area stands on
 //! ```
@@ -44,6 +44,7 @@ pub mod imports;
 mod keys;
 pub mod lead;
 mod level;
+pub mod lock;
 mod members;
 pub mod notices;
 pub mod outcome;

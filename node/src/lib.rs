@@ -19,7 +19,7 @@ pub use plantao_node_data::{archive, drill, images, proof, requests};
 pub use plantao_node_local::local_network;
 pub use plantao_node_raft::{consensus, disk_space, transport};
 pub use plantao_node_services::{
-    admin, api, health, join, lead, members, notices, survivor, tasks, telemetry, upgrade,
+    admin, api, health, join, lead, lock, members, notices, survivor, tasks, telemetry, upgrade,
 };
 pub use plantao_node_store::{chunks, crypto, journal, storage};
 

@@ -9,6 +9,7 @@ Then QEMU boots one machine twice under systemd, and plugs a backup disk into it
 Needs root, iproute2 and qemu-system-x86.
 """
 
+import codecs
 import os
 import pty
 import re
@@ -76,17 +77,20 @@ class Terminal:
 
     def __init__(self, root: Path, command: str) -> None:
         print(f"\n{root.name}# {command}", flush=True)
-        self.unread = ""
+        enter = ["ip", "netns", "exec", root.name, "unshare", "--uts", "chroot", str(root)]
+        self.start([*enter, "sh", "-c", f"hostname {root.name}; cd; {command}"], PATIENCE_SECONDS)
+
+    def start(self, command: list[str], patience_seconds: int) -> None:
+        self.unread, self.patience_seconds = "", patience_seconds
+        self.decoder = codecs.getincrementaldecoder("utf-8")("replace")
         self.pid, self.file = pty.fork()
         if self.pid == 0:
-            enter = ["ip", "netns", "exec", root.name, "unshare", "--uts", "chroot", str(root)]
-            shell = ["sh", "-c", f"hostname {root.name}; cd; {command}"]
-            os.execvpe("ip", enter + shell, {"HOME": "/root", "PATH": "/usr/sbin:/usr/bin"})
+            os.execvpe(command[0], command, {"HOME": "/root", "PATH": "/usr/sbin:/usr/bin"})
 
     def read(self) -> bool:
-        assert select.select([self.file], [], [], PATIENCE_SECONDS)[0], "the command is silent"
+        assert select.select([self.file], [], [], self.patience_seconds)[0], "the command is silent"
         try:
-            text = os.read(self.file, 65536).decode()
+            text = self.decoder.decode(os.read(self.file, 65536))
         except OSError:
             return False
         print(text, end="", flush=True)
@@ -140,6 +144,7 @@ def follow(work: Path) -> None:
         if command == "plantaod setup":
             for question, typed in re.findall(r"(.*\]:) ?(.*)", shown):
                 terminal.answer(question, typed)
+            terminal.answer("(s/n)", "n")
             paper = terminal.expect(PAPER)
         if "member add" in command:
             terminal.answer("[BR]:", "")
@@ -151,6 +156,8 @@ def follow(work: Path) -> None:
             continue
         if is_join:
             terminal.answer("]:", "")
+            if machine != "cofre":
+                terminal.answer("(s/n)", "n")
             inviting[-1].expect(terminal.expect(r"Código (\d{4}-\d{4})"))
             inviting[-1].answer("[s/N]", "s")
             inviting.pop().succeed()
@@ -210,14 +217,19 @@ def check_backup(root: Path, disk: Path, paper: str) -> None:
     Terminal(root, f"{extract} && grep -rl 'Unidade Nova' documentos").succeed()
 
 
-def main() -> None:
+def enter_namespaces(script: str) -> tuple[Path, Path, list[str]]:
+    """Runs `script` again in namespaces. There, it returns a folder, ROOT and the packages."""
     if os.getpid() != 1:
         # All mounts, links and processes end with these namespaces.
         alone = "unshare --mount --net --pid --fork --mount-proc --kill-child".split()
         with tempfile.TemporaryDirectory() as directory:
-            sys.exit(subprocess.call([*alone, sys.executable, __file__, directory, *sys.argv[1:]]))
-    work, debian, packages = Path(sys.argv[1]), Path(sys.argv[2]).resolve(), sys.argv[3:]
+            sys.exit(subprocess.call([*alone, sys.executable, script, directory, *sys.argv[1:]]))
     sh("mount -t tmpfs run /run; ip link add switch up type bridge")
+    return Path(sys.argv[1]), Path(sys.argv[2]).resolve(), sys.argv[3:]
+
+
+def main() -> None:
+    work, debian, packages = enter_namespaces(__file__)
     for number, machine in enumerate(MACHINES, 1):
         install(work / machine, debian, packages)
         connect(work / machine, number)

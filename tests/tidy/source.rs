@@ -352,6 +352,7 @@ const CODE_FILES: &[(&str, &str)] = &[
     ("node/services/src/admin/certificates/mod.rs", "warn("),
     ("node/services/src/admin/half_dead.rs", "warn("),
     ("node/services/src/admin/door/mod.rs", "("),
+    ("node/services/src/lock/warnings.rs", "warn("),
     ("node/services/src/door/readiness.rs", "warn("),
     ("node/services/src/admin/keys/warnings.rs", "warn("),
     ("node/raft/src/transport/install.rs", "=>"),

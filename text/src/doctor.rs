@@ -42,6 +42,7 @@ static SUBJECTS: &[(&str, &str, &str)] = &[
     ("D36", "número de votantes", "number of voters"),
     ("D37", "locais e mídias", "places and media"),
     ("D38", "equipe sem o computador", "staff without their computer"),
+    ("D39", "chaves fora da tranca", "keys outside the lock"),
 ];
 
 /// What a check is about.
@@ -244,6 +245,13 @@ static OF_NODES: &[(&str, &str, &str, &str)] = &[
          systemctl start plantaod",
     ),
     ("D15", "ok", "os {0} arquivos de chaves estão no lugar certo", ""),
+    ("D15", "locked", "o computador está trancado: as chaves ficam só na memória", ""),
+    (
+        "D15",
+        "closed",
+        "a chave slots.{0} sumiu da memória: o nó só reinicia depois de o computador ser aberto de novo",
+        "nesse computador: systemctl restart plantao-unlock && plantaod lock card",
+    ),
     (
         "D15",
         "missing",
@@ -260,7 +268,7 @@ static OF_NODES: &[(&str, &str, &str, &str)] = &[
         "D15",
         "with-data",
         "o arquivo da chave slots.{0} está no mesmo disco dos dados: quem roubar o disco leva os dois",
-        "guarde a chave em outra mídia ou use uma credencial do systemd",
+        "em uma unidade, tranque o computador: plantaod lock; ou guarde a chave em outra mídia ou em uma credencial do systemd",
     ),
     ("D16", "ok", "nenhum outro nó guarda imagens neste disco", ""),
     (
@@ -357,6 +365,12 @@ static OF_NODES: &[(&str, &str, &str, &str)] = &[
         "plain",
         "{0} está em {1}, que não é criptografado: quem roubar o disco vê quando e por quem cada id de paciente foi atendido",
         "passe os dados para um volume criptografado (LUKS); ignore se o próprio disco já criptografa",
+    ),
+    (
+        "D25",
+        "locked",
+        "{0} está em {1}, que não é criptografado: a tranca protege nomes e prontuários, mas não ids e horários",
+        "só o LUKS protege esses também, e pede uma senha a cada falta de energia; ignore se a tranca basta",
     ),
     ("D25", "unknown", "daqui não dá para ver se {0} está em um disco criptografado ({1})", ""),
     ("D26", "ok", "páginas web que usam este nó: {0}", ""),
@@ -571,6 +585,21 @@ static OF_TOOL: &[OwnCase] = &[
         "ok",
         ("a equipe continua por meio de outra unidade", "its staff would go on through another unit"),
         ("", ""),
+    ),
+    own(
+        "D39",
+        "ok",
+        ("as chaves dos seus contextos ficam só na memória", "the keys of your contexts are in memory only"),
+        ("", ""),
+    ),
+    own(
+        "D39",
+        "readable",
+        ("quem furtar este computador trancado pode usar {0}", "a thief of this locked computer can use {0}"),
+        (
+            "rode plantaod lock add ARQUIVO e depois troque a chave: plantao pki renew --help",
+            "run plantaod lock add FILE, and then replace the key: plantao pki renew --help",
+        ),
     ),
 ];
 

@@ -10,6 +10,7 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::Desk(word) => word.say(super::Lang::En),
         Word::Erasure(word) => word.say(super::Lang::En),
         Word::Protect(word) => word.say(super::Lang::En),
+        Word::Lock(word) => word.say(Lang::En),
         Word::Outbox(word) => word.say(super::Lang::En),
         Word::See(word) => super::see::word(super::Lang::En, word),
         Word::Lead(word) => word.text(Lang::En),

@@ -33,6 +33,7 @@ pub mod install;
 pub mod keys;
 mod lead;
 pub mod links;
+pub mod lock;
 pub mod machines;
 pub mod members;
 pub mod notices;

@@ -11,6 +11,7 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::Desk(word) => word.say(Lang::PtBr),
         Word::Erasure(word) => word.say(Lang::PtBr),
         Word::Protect(word) => word.say(Lang::PtBr),
+        Word::Lock(word) => word.say(Lang::PtBr),
         Word::Outbox(word) => word.say(Lang::PtBr),
         Word::See(word) => super::see::word(Lang::PtBr, word),
         Word::Lead(word) => word.text(Lang::PtBr),

@@ -286,8 +286,9 @@ fn lost(network: &Network, place: &Place) -> Page {
     let (browsers, theft) = if place.keyed {
         (
             " A página nova tem outro `raiz.crt`: instale-o nos navegadores da unidade.",
-            "A chave raiz que estava nele continua válida: se o disco não era criptografado, o ladrão lê todos os dados dos \
-             pacientes. Avise hoje o encarregado de dados. Troque as chaves com `plantao keys rotate`.",
+            "A chave raiz que estava nele continua válida: sem tranca nem disco criptografado, o ladrão lê todos os dados dos \
+             pacientes. Se ele era trancado, bloqueie-o já na página *Proteção*; `plantao lock status` diz se ele foi aberto de \
+             novo. Avise hoje o encarregado de dados. Troque as chaves com `plantao keys rotate`.",
         )
     } else {
         (
@@ -295,6 +296,8 @@ fn lost(network: &Network, place: &Place) -> Page {
             "Ele não tinha a chave raiz, mas mostra códigos de pacientes e horários. Avise hoje o encarregado de dados.",
         )
     };
+    let card =
+        if place.keyed { " Se a página diz *Computador trancado*, digite nela o cartão da unidade." } else { "" };
     let bears = if enough { bears(left, network.majority()) } else { "nada é gravado até ele voltar".to_owned() };
     let body = format!(
         "{} em **{}** ({}), mídia {}, endereço {}.\n\n\
@@ -304,7 +307,7 @@ fn lost(network: &Network, place: &Place) -> Page {
          tem acesso: `{access}`.\n\n\
          ## O que acontece sozinho\n{happens} Sobram {left} de {}: {bears}. {copies}\n\n\
          ## O que fazer\n\
-         1. O computador está desligado: ligue. O serviço inicia junto, confere os arquivos e se atualiza sozinho.\n\
+         1. O computador está desligado: ligue. O serviço inicia junto, confere os arquivos e se atualiza sozinho.{card}\n\
          2. Está ligado: nele, `systemctl status plantaod` e `journalctl -u plantaod -n 50`. Se o log mostra um código, por \
          exemplo: `plantao explain PLT-2101`.\n\
          3. A internet caiu: use o comando de teste que `plantao status` mostra; depois ligue para a operadora.\n\

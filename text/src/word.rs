@@ -5,6 +5,7 @@ use crate::archive::ArchiveWord;
 use crate::desk::DeskWord;
 use crate::erasure::ErasureWord;
 use crate::import::ImportWord;
+use crate::lock::tool::LockWord;
 use crate::outbox::OutboxWord;
 use crate::protect::ProtectWord;
 use crate::see::SeeWord;
@@ -205,6 +206,7 @@ pub enum Word {
     Archive(ArchiveWord),
     Lead(LeadWord),
     Outbox(OutboxWord),
+    Lock(LockWord),
     Import(ImportWord),
     Erasure(ErasureWord),
     Protect(ProtectWord),

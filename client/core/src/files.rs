@@ -1,5 +1,6 @@
 //! Files of the authority and of archives: written whole or not at all, and synced before the call returns.
 
+use crate::lock;
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{self, Read, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
@@ -31,6 +32,9 @@ pub(crate) fn create_directory(path: &Path) -> io::Result<()> {
 /// Temporary file beside the target, write, sync, rename, sync of the directory. After a crash there is the old file or
 /// the new one, and perhaps a temporary file that the next write removes.
 pub(crate) fn write(path: &Path, bytes: &[u8], readers: Readers) -> io::Result<()> {
+    let path = &lock::place_of(path);
+    // A boxed key must stay as it is if its box cannot be written.
+    lock::save(path)?;
     let temporary = temporary(path);
     match fs::remove_file(&temporary) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
@@ -45,7 +49,8 @@ pub(crate) fn write(path: &Path, bytes: &[u8], readers: Readers) -> io::Result<(
     drop(file);
     fs::rename(&temporary, path)?;
     let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    File::open(directory)?.sync_all()
+    File::open(directory)?.sync_all()?;
+    lock::save(path)
 }
 
 /// At most `bytes_max` bytes; a longer file is an error and not cut.

@@ -18,6 +18,7 @@ mod files;
 pub mod id;
 pub mod identity;
 pub mod images;
+pub mod lock;
 mod network_clock;
 pub mod pki;
 pub mod retry;

@@ -3,6 +3,7 @@
 
 pub mod copy;
 pub mod sheets;
+pub mod theft;
 
 use crate::services::LINEARIZABLE;
 use crate::{Cluster, Error};

@@ -179,6 +179,8 @@ impl Command {
             Self::RenewDoor(command) => ask(command),
             Self::NoteBrowser(command) => ask(command),
             Self::NoteDoorUse(command) => ask(command),
+            Self::NoteLock(command) => ask(command),
+            Self::OrderLock(command) => ask(command),
             Self::JudgeBrowsers(command) => ask(command),
             Self::CountMinutes(command) => ask(command),
             Self::SetRetention(command) => ask(command),

@@ -266,6 +266,8 @@ impl Command {
             | Self::NoteBrowser(_)
             | Self::NoteDoorUse(_)
             | Self::JudgeBrowsers(_)
+            | Self::NoteLock(_)
+            | Self::OrderLock(_)
             | Self::CountMinutes(_)
             | Self::SetRetention(_)
             | Self::SetHold(_)

@@ -1,13 +1,13 @@
 //! Opening and closing the door, renewing its certificate, and keeping the list of known browsers.
 
-use super::rows::{self, BROWSERS_MAX, Browser, BrowserStanding, Door};
+use super::rows::{self, BROWSERS_MAX, Browser, BrowserStanding, Door, VISITS_MAX, Visit};
 use crate::bounds::{contents, hold, reason};
 use crate::digest;
-use crate::id::NodeId;
+use crate::id::{ActorId, NodeId};
 use crate::level::LEVEL_DOOR;
 use crate::notices::{Sensitive, announce};
 use crate::outcome::{Field, Rejection};
-use crate::row::{delete, put};
+use crate::row::{delete, put, read};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::terms::{Role, Sealed, Tag};
 use crate::time::ClusterTime;
@@ -146,6 +146,9 @@ pub struct NoteDoorUse {
     /// The node has admitted no other browser of that unit in this outage.
     #[n(1)]
     pub is_first: bool,
+    /// Whose session the browser has brought.
+    #[n(2)]
+    pub person: Option<ActorId>,
 }
 
 impl Rule for NoteDoorUse {
@@ -171,6 +174,13 @@ impl Rule for NoteDoorUse {
         if self.is_first {
             announce(case, &mut changes, Sensitive::DoorUsed)?;
         }
+        let mut visit = Visit { browser: browser.clone(), person: self.person, first_at: now, last_at: now };
+        if let Some(begun) = read::<Visit>(case.view, &visit.key())? {
+            visit = Visit { last_at: now.max(begun.last_at), ..begun };
+        } else if let Some(oldest) = rows::visits(case.view)?.iter().nth_back(VISITS_MAX - 1) {
+            delete(&mut changes, oldest.key());
+        }
+        put(&mut changes, visit.key(), &visit);
         put(&mut changes, rows::browser_key(&self.browser), &Browser { used_door_at: Some(now), ..browser });
         Ok(Done::unlisted(changes))
     }

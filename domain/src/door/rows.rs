@@ -1,11 +1,13 @@
-//! Rows of the door. None names a person.
+//! Rows of the door. None names a patient.
 //!
 //! ```text
-//! d8              Door
-//! d9 digest[32]   Browser
+//! d8                                   Door
+//! d9 digest[32]                        Browser
+//! db day i64, digest[32], actor[16]?   Visit
 //! ```
 
-use crate::id::NodeId;
+use crate::id::{ActorId, NodeId};
+use crate::lock::rows::is_blocked;
 use crate::members::layout::is_removed;
 use crate::row::{KeyRange, all, key, prefix, read};
 use crate::terms::{Sealed, Tag};
@@ -15,8 +17,11 @@ use minicbor::{Decode, Encode};
 
 /// Twenty for each of fifty units.
 pub const BROWSERS_MAX: usize = 1_000;
+/// About a year of outages of a unit with a dozen people. The oldest day loses its visits first.
+pub const VISITS_MAX: usize = 5_000;
+const DAY_MS: i64 = 86_400_000;
 /// A browser lapses this long after the last sign-in inside the clinic.
-const KNOWN_MS: i64 = 30 * 86_400_000;
+const KNOWN_MS: i64 = 30 * DAY_MS;
 
 /// The door's settings, and its secrets. A closed door keeps them.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
@@ -85,9 +90,34 @@ pub struct Browser {
     /// The last use of the door that was noted.
     #[n(4)]
     pub used_door_at: Option<ClusterTime>,
-    /// A manager has vouched for it after its node was removed.
+    /// A manager has vouched for it after its node was removed or blocked.
     #[n(5)]
     pub is_confirmed: bool,
+}
+
+/// One person's use of the door with one browser on one day. It outlasts the browser and the door, because after a theft a
+/// manager ends the browsers before the officer asks who came.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Visit {
+    /// As it was before the day's first use.
+    #[n(0)]
+    pub browser: Browser,
+    /// `None` for requests without a session.
+    #[n(1)]
+    pub person: Option<ActorId>,
+    /// The day's first note.
+    #[n(2)]
+    pub first_at: ClusterTime,
+    /// The day's last note.
+    #[n(3)]
+    pub last_at: ClusterTime,
+}
+
+impl Visit {
+    pub(super) fn key(&self) -> Vec<u8> {
+        let person = self.person.as_ref().map_or(&[][..], |id| id.as_bytes());
+        key(prefix::DOOR_VISIT, &[&(self.first_at.millis() / DAY_MS).to_be_bytes(), &self.browser.id.0, person])
+    }
 }
 
 /// Whether a known browser may use the door when its unit is out of service.
@@ -95,7 +125,7 @@ pub struct Browser {
 pub enum BrowserStanding {
     /// It may.
     Good,
-    /// Its node was removed, and a burglar may have taken both.
+    /// Its node was removed or blocked, and a burglar may have taken both.
     Suspended,
     /// Nobody has signed in with it inside for too long.
     Lapsed,
@@ -106,7 +136,7 @@ impl Browser {
     pub fn standing(&self, view: &dyn View, now: ClusterTime) -> Result<BrowserStanding, ViewFault> {
         Ok(if self.has_lapsed(now) {
             BrowserStanding::Lapsed
-        } else if !self.is_confirmed && is_removed(view, self.node)? {
+        } else if !self.is_confirmed && (is_removed(view, self.node)? || is_blocked(view, self.node)?) {
             BrowserStanding::Suspended
         } else {
             BrowserStanding::Good
@@ -139,4 +169,9 @@ pub fn browser(view: &dyn View, id: &Tag) -> Result<Option<Browser>, ViewFault> 
 /// All browsers, of which some may have lapsed.
 pub fn browsers(view: &dyn View) -> Result<Vec<Browser>, ViewFault> {
     all(view, KeyRange::with_start(key(prefix::BROWSER, &[])), Order::Ascending, BROWSERS_MAX)
+}
+
+/// All visits that are kept, the oldest day first.
+pub fn visits(view: &dyn View) -> Result<Vec<Visit>, ViewFault> {
+    all(view, KeyRange::with_start(key(prefix::DOOR_VISIT, &[])), Order::Ascending, VISITS_MAX)
 }

@@ -156,6 +156,9 @@ macro_rules! with_table {
             DOOR = 0xd8: (door::Door, 6, Untouched);
             BROWSER = 0xd9: (door::Browser, 6, Untouched);
 
+            LOCK = 0xda: (lock::LockRow, 6, Untouched);
+            DOOR_VISIT = 0xdb: (door::rows::Visit, 6, Untouched);
+
             // Network time that is ahead
             TIME_OF_DAY = 0xdf: (time_of_day::TimeOfDayRow, 6, Untouched);
 

@@ -7,7 +7,7 @@ mod commands;
 pub(crate) use commands::RaiseLevel;
 
 pub use crate::level::{
-    LEVEL_APPROVALS, LEVEL_DOOR, LEVEL_DOUBTS, LEVEL_FIRST, LEVEL_HISTORIES, LEVEL_NEWEST, LEVEL_PEOPLE,
+    LEVEL_APPROVALS, LEVEL_DOOR, LEVEL_DOUBTS, LEVEL_FIRST, LEVEL_HISTORIES, LEVEL_LOCK, LEVEL_NEWEST, LEVEL_PEOPLE,
     LEVEL_RESTORES, LEVEL_SMALL_ROWS, LEVEL_TIME_OF_DAY, LevelRow, Leveled, admits, level, level_needed,
     level_of_new_network, reached_at,
 };

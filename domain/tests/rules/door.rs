@@ -3,7 +3,7 @@
 use crate::erasure::{clinic_at, officer, remove_node};
 use crate::world::*;
 use plantao_domain::command::Tag;
-use plantao_domain::door::rows::{BROWSERS_MAX, browser, browsers};
+use plantao_domain::door::rows::{BROWSERS_MAX, browser, browsers, visits};
 use plantao_domain::door::{BrowserStanding, Door, JudgeBrowsers, NoteBrowser, NoteDoorUse, Ports, RenewDoor};
 use plantao_domain::notices::Sensitive;
 use plantao_domain::*;
@@ -30,12 +30,12 @@ fn renew(seen: &str, next: &str) -> Command {
     Command::RenewDoor(RenewDoor { seen, validity, secrets: sealed(next) })
 }
 
-fn know(id: Tag) -> Command {
+pub(crate) fn know(id: Tag) -> Command {
     Command::NoteBrowser(NoteBrowser { id, kind: "Chrome, Windows".into() })
 }
 
 fn enter(n: u8, is_first: bool) -> Command {
-    Command::NoteDoorUse(NoteDoorUse { browser: tag(n), is_first })
+    Command::NoteDoorUse(NoteDoorUse { browser: tag(n), is_first, person: None })
 }
 
 fn judge(n: u8, keeps: bool) -> Command {
@@ -51,13 +51,13 @@ fn know_at(world: &mut World, node: u64, id: Tag) {
     world.apply(&envelope);
 }
 
-fn opened() -> World {
+pub(crate) fn opened() -> World {
     let mut world = clinic_at(6);
     world.send(set(true));
     world
 }
 
-fn enters(world: &mut World, n: u8) -> bool {
+pub(crate) fn enters(world: &mut World, n: u8) -> bool {
     world.send(enter(n, false)) != rejected(Rejection::Denied)
 }
 
@@ -106,6 +106,21 @@ fn one_unit_cannot_crowd_another_out_and_closing_forgets_all() {
     world.send(set(false));
     know_at(&mut world, 1, tag(2));
     assert_eq!(browsers(&world.rows).unwrap(), []);
+}
+
+#[test]
+fn visits_are_kept_by_day_and_person_and_outlast_the_browser_and_the_door() {
+    let (mut world, ana) = (opened(), Some(officer().id));
+    know_at(&mut world, 2, tag(1));
+    for (person, pause_ms) in [(None, 1), (ana, 1), (ana, DAY_MS), (ana, 1)] {
+        world.send(Command::NoteDoorUse(NoteDoorUse { browser: tag(1), is_first: false, person }));
+        world.now += pause_ms;
+    }
+    world.send(judge(1, false));
+    assert!(!enters(&mut world, 1));
+    world.send(set(false));
+    let kept = visits(&world.rows).unwrap().into_iter().map(|visit| (visit.person, visit.first_at < visit.last_at));
+    assert_eq!(Vec::from_iter(kept), [(None, false), (ana, true), (ana, false)]);
 }
 
 #[test]

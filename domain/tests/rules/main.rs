@@ -25,6 +25,7 @@ mod images;
 mod imports;
 mod layout;
 mod lead;
+mod lock;
 mod notices;
 mod old_photographs;
 mod origins;

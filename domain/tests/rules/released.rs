@@ -119,6 +119,7 @@ pub(crate) fn stories() -> Vec<(World, Vec<Command>)> {
     stories.push((World::begun_at(6), crate::origins::samples()));
     stories.push((World::begun_at(6), crate::computers::complete::samples()));
     stories.push((World::begun_at(6), crate::door::samples()));
+    stories.push((World::begun_at(6), crate::lock::samples()));
     stories
 }
 

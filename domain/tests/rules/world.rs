@@ -222,7 +222,8 @@ pub(crate) fn entitled(command: &Command) -> Actor {
         SetDeskSettings(_) | SetStatement(_) | OpenCopy(_) | EndCopy(_) | ReviewAlert(_) | SignReview(_) => Role::Dpo,
         OpenIncident(_) | AddIncidentEntry(_) | SetTransferBasis(_) | DeclareCountry(_) => Role::Dpo,
         NoteUse(_) | NoteTimeOfDay(_) | RenewDoor(_) | NoteBrowser(_) | NoteDoorUse(_) => Role::Node,
-        SetDoor(_) => Role::Operator,
+        NoteLock(_) => Role::Node,
+        SetDoor(_) | OrderLock(_) => Role::Operator,
         JudgeBrowsers(_) => return signed_in(1, Role::Manager),
         _ => Role::Clinician,
     };

@@ -1,6 +1,7 @@
 //! What the running node is: its identity, its start, and the parts whose state several services report.
 
 use crate::door::Door;
+use crate::lock::Locks;
 use crate::pages::Pages;
 use crate::tasks::TaskReport;
 use plantao_node_data::archive::Archiver;
@@ -23,4 +24,5 @@ pub struct About {
     pub archiver: Archiver,
     pub pages: Pages,
     pub door: Door,
+    pub locks: Locks,
 }

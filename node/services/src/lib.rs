@@ -20,6 +20,7 @@ pub mod keys;
 pub mod lead;
 pub mod leases;
 mod links;
+pub mod lock;
 pub mod members;
 pub mod names;
 pub mod notices;

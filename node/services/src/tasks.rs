@@ -123,6 +123,8 @@ tasks! {
     StalledLead = "stalled_lead", Restart, "gives the lead up if no write gets done";
     StandIn = "stand_in", Restart, "finds a node for the callers while the disk is bad";
     Door = "door", Restart, "serves, checks and renews the door";
+    Keeper = "keeper", Restart, "counts the silence of locked units, and passes blocks on";
+    OwnLock = "own_lock", Restart, "supplies the keepers of this locked computer";
     Names = "names", Restart, "saves the last good address of each name";
     TimeFloor = "time_floor", Restart, "saves the last time that a majority agreed on";
     TimeOfDay = "time_of_day", Restart, "notes the time of day while network time is ahead";

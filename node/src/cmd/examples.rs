@@ -37,6 +37,30 @@ pub const RELAY: &str = "Examples:
   plantaod relay ponte/node-3.crt --host cofre.example --port 7500 --country BR
 Exit codes: 0 done, 1 refused or failed, 2 usage or configuration";
 
+/// Of `plantaod lock`.
+pub const LOCK: &str = "Examples:
+  plantaod lock --authority /media/autoridade
+  plantaod lock --new-card
+Exit codes: 0 done, 1 refused or failed, 2 usage or configuration";
+
+/// Of `plantaod lock card`.
+pub const LOCK_CARD: &str = "Examples:
+  plantaod lock card
+  plantaod lock card --card-file /media/pendrive/cartao.txt
+Exit codes: 0 done, 1 refused or failed, 2 usage or configuration";
+
+/// Of `plantaod lock add`.
+pub const LOCK_ADD: &str = "Examples:
+  plantaod lock add /etc/plantao/noturna/noturna.key
+  plantaod lock add /etc/plantao/bucket.env
+Exit codes: 0 done, 1 refused or failed, 2 usage or configuration";
+
+/// Of `plantaod unlock`.
+pub const UNLOCK: &str = "Examples:
+  plantaod unlock
+  plantaod unlock --config ensaio/plantaod.toml
+Exit codes: 0 done, 1 refused or failed, 2 usage or configuration";
+
 /// Of `plantaod check-config`.
 pub const CHECK_CONFIG: &str = "Examples:
   plantaod check-config --config /etc/plantao/plantaod.toml

@@ -40,7 +40,7 @@ pub struct Join {
     #[command(flatten)]
     config: ConfigArguments,
     /// Peer listener of any member, host:port.
-    #[arg(long, value_name = "HOST:PORT", requires = "token_file")]
+    #[arg(long, value_name = "HOST:PORT", requires = "token_file", conflicts_with = "lock")]
     peer: Option<String>,
     /// File with the token; never an argument, where others could read it.
     #[arg(long, value_name = "FILE", requires = "peer")]

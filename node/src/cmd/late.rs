@@ -13,6 +13,7 @@ use crate::config::Config;
 use crate::crypto::SlotSource;
 use crate::storage::fs::DataDir;
 use crate::storage::identity::NodeIdentity;
+use plantao_client::lock::KeyFolder;
 use std::collections::BTreeSet;
 use std::fmt;
 use std::io::{self, Write};
@@ -43,6 +44,12 @@ impl fmt::Display for Late {
                  or the VPN, correct {key} (`ip address` lists them)",
                 address.ip()
             ),
+            Self::File(key, path) if KeyFolder::of(path).is_some() => {
+                write!(
+                    f,
+                    "{key}: this computer is locked; `journalctl -u plantao-unlock` and its page say what opens it"
+                )
+            }
             Self::File(key, path) => {
                 write!(f, "{key}: {} is not there yet; mount the medium that has it, or correct {key}", path.display())
             }
@@ -69,11 +76,7 @@ fn find(config: &Config) -> BTreeSet<Late> {
     // An off-site node needs no root key, whatever its configuration says.
     let keyed =
         NodeIdentity::load(&DataDir::new(&config.node.data_dir).identity()).is_ok_and(|identity| identity.keyed);
-    let secret = |source: &SlotSource| match source {
-        SlotSource::KeyFile(path) | SlotSource::PassphraseFile(path) => Some(path.clone()),
-        // Systemd has them before it starts the service.
-        SlotSource::Credential(_) | SlotSource::Process => None,
-    };
+    let secret = |source: &SlotSource| source.file().cloned();
     let files = [
         ("tls.certificate", Some(config.tls.certificate.clone())),
         ("tls.key", Some(config.tls.key.clone())),

@@ -14,8 +14,10 @@ pub mod init;
 pub mod inspect;
 mod install;
 pub mod join;
+mod key_box;
 mod lacks;
 mod late;
+mod lock;
 pub mod log_copies;
 pub mod manual;
 mod node_directory;
@@ -28,6 +30,7 @@ mod repositories;
 pub mod restore;
 pub mod run;
 mod sandbox;
+mod unlock;
 pub mod unseal;
 
 pub use program::main;

@@ -4,8 +4,8 @@
 use super::console::Console;
 use super::install;
 use super::{
-    check_config, demo, examples, exit, extract, init, inspect, join, log_copies, manual, probe, quorum, restore, run,
-    sandbox, unseal,
+    check_config, demo, examples, exit, extract, init, inspect, join, lock, log_copies, manual, probe, quorum, restore,
+    run, sandbox, unlock, unseal,
 };
 use crate::archive::ReadError;
 use clap::{CommandFactory as _, Parser, Subcommand};
@@ -42,6 +42,12 @@ enum Command {
     /// The hub of units behind NAT is lost: relay in its place, then join as its successor.
     #[command(after_help = examples::RELAY)]
     Relay(install::Relay),
+    /// Lock this unit's computer, so that a thief of it reads nothing.
+    #[command(after_help = examples::LOCK)]
+    Lock(lock::Lock),
+    /// Run the service that opens a locked computer after a power cut.
+    #[command(after_help = examples::UNLOCK)]
+    Unlock(unlock::Unlock),
     /// Check a configuration, or print the reference.
     #[command(after_help = examples::CHECK_CONFIG)]
     CheckConfig(check_config::CheckConfig),
@@ -93,7 +99,7 @@ impl Arguments {
     /// Scripts read the English of the older commands, so a pipe keeps it.
     fn console(&self) -> Console {
         let is_for_people = match &self.command {
-            Command::Setup(_) | Command::Relay(_) => true,
+            Command::Setup(_) | Command::Relay(_) | Command::Lock(_) => true,
             Command::Join(join) => join.is_invited(),
             Command::Quorum(_) | Command::Verify(_) | Command::Extract(_) | Command::Restore(_) => {
                 std::io::stdout().is_terminal()
@@ -135,6 +141,8 @@ pub fn main() -> ExitCode {
         Command::Join(arguments) => runtime.block_on(join::run(arguments, console)),
         Command::Relay(arguments) => runtime.block_on(install::relay(arguments, console)),
         Command::Setup(arguments) => install::setup(arguments, console, runtime.handle()),
+        Command::Lock(arguments) => runtime.block_on(lock::run(arguments, console)),
+        Command::Unlock(arguments) => runtime.block_on(unlock::run(arguments)),
         Command::Probe(arguments) => probe::run(arguments),
         Command::Inspect(arguments) => inspect::inspect(arguments),
         Command::Verify(arguments) => return inspect::verify(arguments).unwrap_or_else(|error| report(&error)),

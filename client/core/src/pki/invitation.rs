@@ -8,13 +8,15 @@
 
 use super::Error;
 use crate::identity::Slug;
-use crate::transport::{ClientTls, Credentials, ExpectedServer, Fingerprint, Target, TlsVersions};
+use crate::transport::{ClientTls, Credentials, ExpectedServer, Fingerprint, Target, TimeFloor, TlsVersions};
 use data_encoding::BASE32_NOPAD;
 use rcgen::{CertificateParams, KeyPair, PKCS_ED25519, SanType};
 use rustls_pki_types::PrivatePkcs8KeyDer;
-use std::fmt;
+use std::path::Path;
 use std::str::FromStr;
 use std::sync::Arc;
+use std::time::SystemTime;
+use std::{fmt, io};
 
 /// PKCS #8 of an Ed25519 key, up to its 32 bytes (RFC 8410, section 7).
 const PKCS8_HEAD: [u8; 16] = [0x30, 0x2e, 2, 1, 0, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 4, 0x22, 4, 0x20];
@@ -52,13 +54,7 @@ impl Invitation {
     /// What the machine calls with.
     pub fn tls(&self) -> Result<ClientTls, Error> {
         let seed = blake3::derive_key("plantao 2026-12 invitation", &self.secret);
-        let der = PrivatePkcs8KeyDer::from([PKCS8_HEAD.as_slice(), &seed].concat());
-        let key = KeyPair::from_pkcs8_der_and_sign_algo(&der, &PKCS_ED25519).map_err(Error::Sign)?;
-        let mut params = CertificateParams::default();
-        let uri = format!("spiffe://invited/node/new/{}", self.name);
-        params.subject_alt_names.push(SanType::URI(uri.try_into().map_err(Error::Sign)?));
-        let certificate = params.self_signed(&key).map_err(Error::Sign)?;
-        let credentials = Credentials::invited(certificate.der().clone(), der.into()).ok_or(Error::Invitation)?;
+        let credentials = self_signed(&seed, "invited", self.name.as_str())?;
         Ok(ClientTls::new(Arc::new(credentials), TlsVersions::Only13))
     }
 
@@ -105,6 +101,24 @@ impl FromStr for Invitation {
         };
         parse().ok_or(Error::Invitation)
     }
+}
+
+/// A node without a number, whose key follows from `seed`. Only a node that has pinned this key admits it.
+fn self_signed(seed: &[u8; 32], cluster: &str, name: &str) -> Result<Credentials, Error> {
+    let der = PrivatePkcs8KeyDer::from([PKCS8_HEAD.as_slice(), seed].concat());
+    let key = KeyPair::from_pkcs8_der_and_sign_algo(&der, &PKCS_ED25519).map_err(Error::Sign)?;
+    let mut params = CertificateParams::default();
+    let uri = format!("spiffe://{cluster}/node/new/{name}");
+    params.subject_alt_names.push(SanType::URI(uri.try_into().map_err(Error::Sign)?));
+    let certificate = params.self_signed(&key).map_err(Error::Sign)?;
+    Credentials::invited(certificate.der().clone(), der.into()).ok_or(Error::Invitation)
+}
+
+/// What a locked computer calls its keepers with. It checks them by the `roots` of its network.
+pub fn locked_tls(seed: &[u8; 32], cluster: &str, roots: &Path, floor: TimeFloor) -> io::Result<ClientTls> {
+    let credentials = self_signed(seed, cluster, "locked").map_err(io::Error::other)?;
+    let credentials = credentials.trusting(roots, floor.raise(SystemTime::now())).map_err(io::Error::other)?;
+    Ok(ClientTls::new(Arc::new(credentials), TlsVersions::Only13).with_floor(floor))
 }
 
 /// Eight digits that the machine and the operator's tool each compute. Equal codes mean that the operator signs this machine's key.

@@ -34,7 +34,7 @@ pub use browser::BrowserCertificates;
 pub use error::Error;
 pub use follow::{FollowError, RootFollower};
 pub use index::IssuedRecord;
-pub use invitation::{Invitation, confirmation_code};
+pub use invitation::{Invitation, confirmation_code, locked_tls};
 pub use operator::{AccessError, OperatorAccess};
 pub use request::{Answered, KeyRequest};
 pub use revocation::{

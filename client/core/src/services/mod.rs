@@ -20,6 +20,7 @@ mod history;
 mod keys;
 mod labels;
 mod lead;
+mod lock;
 mod members;
 mod notices;
 mod once;

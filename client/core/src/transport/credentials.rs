@@ -238,6 +238,12 @@ impl Credentials {
         Some(Self { leaf, certified, roots, root_certificates: Vec::new(), roots_digest: [0; 32] })
     }
 
+    /// The same certificate and key, trusting the roots in this file as of `now`.
+    pub(crate) fn trusting(self, roots: &Path, now: SystemTime) -> Result<Self, CredentialsError> {
+        let (roots, root_certificates) = root_store(&read(CredentialsFile::Roots, roots)?, unix_seconds(now))?;
+        Ok(Self { roots, root_certificates, ..self })
+    }
+
     /// What the leaf says.
     pub fn leaf(&self) -> &Leaf {
         &self.leaf
@@ -288,8 +294,22 @@ fn check_chain(certified: &CertifiedKey, roots: &Arc<RootCertStore>, now: System
         .map_err(CredentialsError::NotSignedByRoots)
 }
 
+impl Leaf {
+    /// The first certificate in a file, unchecked.
+    pub fn read(path: &Path) -> Result<Self, CredentialsError> {
+        let file = CredentialsFile::Certificate;
+        let chain = certificates(file, &read(file, path)?, CHAIN_CERTIFICATES_MAX)?;
+        Self::from_der(chain.first().ok_or(CredentialsError::Empty(file))?).map_err(CredentialsError::Leaf)
+    }
+}
+
 fn read(file: CredentialsFile, path: &Path) -> Result<Zeroizing<Vec<u8>>, CredentialsError> {
     let failed = |source| CredentialsError::Read { file, path: path.to_owned(), source };
+    if !path.exists() && crate::lock::KeyFolder::of(path).is_some() {
+        return Err(failed(io::Error::other(
+            "this computer is locked: type its card on its page, or run plantaod lock card",
+        )));
+    }
     let opened = File::open(path).map_err(failed)?;
     // Of the open file and not of the path, so that the mode is that of the bytes which are read.
     let metadata = opened.metadata().map_err(failed)?;

@@ -268,12 +268,18 @@ impl Scratch {
         }
         let file = match &self.file {
             Some(file) => file.clone(),
-            None => self.file.insert(Arc::new(tempfile::tempfile()?)).clone(),
+            None => self.file.insert(Arc::new(nameless_file()?)).clone(),
         };
         let start = (&*file).seek(SeekFrom::End(0))?;
         let bytes = source.write_to(&mut &*file)?;
         Ok(Window::new(Backing::File(file, None), start, bytes))
     }
+}
+
+/// On a locked computer it is in memory, because the disk would keep its blocks for a thief.
+fn nameless_file() -> io::Result<File> {
+    let is_locked = std::fs::exists("/run/plantao-keys/socket").unwrap_or(false);
+    if is_locked { tempfile::tempfile_in("/dev/shm") } else { tempfile::tempfile() }
 }
 
 /// A member that must have the size and the checksum of its entry. It never expands beyond that size.

@@ -26,6 +26,7 @@ use plantao_node_services::health::{EventRing, HealthServices, Parts as HealthPa
 use plantao_node_services::join::Invitations;
 use plantao_node_services::join::JoinServer;
 use plantao_node_services::leases::Leases;
+use plantao_node_services::lock::{Locks, Parts as LockParts};
 use plantao_node_services::notices::Notices;
 use plantao_node_services::outages::Outages;
 use plantao_node_services::pages::Pages;
@@ -54,6 +55,7 @@ use plantao_proto::peer::v1::chunk_service_server::ChunkServiceServer;
 use plantao_proto::peer::v1::evidence_service_server::EvidenceServiceServer;
 use plantao_proto::peer::v1::forward_service_server::ForwardServiceServer;
 use plantao_proto::peer::v1::join_service_server::JoinServiceServer;
+use plantao_proto::peer::v1::keeper_service_server::KeeperServiceServer;
 use plantao_proto::peer::v1::raft_service_server::RaftServiceServer;
 use plantao_proto::peer::v1::succession_service_server::SuccessionServiceServer;
 use plantao_proto::public::v1::agenda_service_server::AgendaServiceServer;
@@ -70,6 +72,7 @@ use plantao_proto::public::v1::file_service_server::FileServiceServer;
 use plantao_proto::public::v1::history_service_server::HistoryServiceServer;
 use plantao_proto::public::v1::image_service_server::ImageServiceServer;
 use plantao_proto::public::v1::import_service_server::ImportServiceServer;
+use plantao_proto::public::v1::lock_service_server::LockServiceServer;
 use plantao_proto::public::v1::outbox_service_server::OutboxServiceServer as PublicOutboxServer;
 use plantao_proto::public::v1::oversight_service_server::OversightServiceServer;
 use plantao_proto::public::v1::page_service_server::PageServiceServer;
@@ -114,7 +117,8 @@ impl App {
         let outages = Outages::new(self.requests.clone(), self.core.tls.identity(), self.core.data.confirmed());
         let certificates = CertificateServices::new(self.requests.clone(), Arc::clone(&self.core.tls));
         let door = self.keep_door(doorway, outages.clone());
-        let about = self.about(config, started, door.clone());
+        let locks = self.keep_locks(config, outages.clone());
+        let about = self.about(config, started, door.clone(), locks.clone());
         let notices =
             self.serve_admin(survivors, join.clone(), certificates.clone(), outages.clone(), config, about)?;
         let public = self.serve_public(config, health, &notices, certificates, door)?;
@@ -128,7 +132,7 @@ impl App {
         self.tasks.supervise(Task::TimeOfDay, move || time_of_day::keep(requests.clone(), identity.clone()));
         self.tasks.supervise(Task::Outages, move || outages.clone().run());
         self.tasks.supervise(Task::Notices, move || notices.clone().run());
-        self.serve_peer(public, join);
+        self.serve_peer(public, join, locks);
         Ok(())
     }
 
@@ -152,7 +156,30 @@ impl App {
         door
     }
 
-    fn about(&self, config: &Config, started: std::time::Instant, door: Door) -> About {
+    fn keep_locks(&mut self, config: &Config, outages: Outages) -> Locks {
+        let parts = LockParts {
+            requests: self.requests.clone(),
+            outages,
+            us: self.core.affiliation(),
+            gate: self.gate(),
+            channels: self.core.channels.clone(),
+            tls: Arc::clone(&self.core.tls),
+            roots: config.tls.roots.clone(),
+            settings: config.lock.clone(),
+            zone: config.links.zone.clone(),
+            key_files: config.slots.storage.file().into_iter().chain([&config.tls.key]).cloned().collect(),
+        };
+        let locks = Locks::open(parts, self.core.data.kept_locks(), Arc::clone(&self.core.storage_seal));
+        // A simulated node has no box.
+        if !plantao_client_core::work::is_inline() {
+            let (others, own) = (locks.clone(), locks.clone());
+            self.tasks.supervise(Task::Keeper, move || others.clone().keep_others());
+            self.tasks.supervise(Task::OwnLock, move || own.clone().keep_own());
+        }
+        locks
+    }
+
+    fn about(&self, config: &Config, started: std::time::Instant, door: Door, locks: Locks) -> About {
         About {
             node: Arc::clone(&self.core.identity),
             engine: self.core.engine,
@@ -162,6 +189,7 @@ impl App {
             archiver: self.giver.archiver().clone(),
             pages: Pages::load(self.core.data.pages(), config.notices.page_silence),
             door,
+            locks,
         }
     }
 
@@ -196,6 +224,7 @@ impl App {
             .add_service(HealthServer::new(HealthService::from_health_reporter(health)))
             .add_service(PageServiceServer::new(certificates))
             .add_service(BrowserServiceServer::new(door.clone()))
+            .add_service(LockServiceServer::new(notices.locks.clone()))
             .add_service(PeopleServiceServer::new(services.clone()))
             .add_service(SessionServiceServer::new(services.clone()))
             .add_service(DirectoryServiceServer::new(services.clone()))
@@ -270,6 +299,7 @@ impl App {
             identity: self.core.tls.identity(),
             outages,
             pages: about.pages.clone(),
+            locks: about.locks.clone(),
             protection: Protection::new(self.requests.clone(), about.clone(), self.prover()),
             warnings: Arc::new(move || status.current_warnings()),
             zone: config.links.zone.clone(),
@@ -303,6 +333,7 @@ impl App {
             .add_service(MembersServiceServer::new(members))
             .add_service(InvitationServiceServer::new(join))
             .add_service(DoorServiceServer::new(door))
+            .add_service(LockServiceServer::new(notices.locks.clone()))
             .add_service(NoticeServiceServer::new(notices.clone()))
             .add_service(AdminOutboxServer::new(outbox))
             .add_service(ProofServiceServer::new(proofs))
@@ -344,7 +375,7 @@ impl App {
         })
     }
 
-    fn serve_peer(&mut self, public: Routes, join: JoinServer) {
+    fn serve_peer(&mut self, public: Routes, join: JoinServer, locks: Locks) {
         let gate = self.gate();
         let succession = self.core.succession.clone();
         let raft = PeerRaftService::new(
@@ -368,6 +399,7 @@ impl App {
             .add_service(ChunkServiceServer::new(chunks).max_decoding_message_size(limit))
             .add_service(EvidenceServiceServer::new(evidence))
             .add_service(PeerArchiveServer::new(archive))
+            .add_service(KeeperServiceServer::new(locks).max_decoding_message_size(Locks::REQUEST_BYTES_MAX))
             .add_service(JoinServiceServer::new(join));
         let meter = RequestMeter::for_plane(Plane::Public).counting(Arc::clone(&self.request_counts.0));
         let relayed = Relayed::new(gate, self.core.consensus.clone(), (self.layer(Plane::Public), meter), public);

@@ -22,6 +22,7 @@ use plantao_node_data::requests::PeopleSettings;
 use plantao_node_data::requests::outbox::OutboxSettings;
 use plantao_node_raft::consensus::RaftSettings;
 use plantao_node_raft::transport::TlsSettings;
+use plantao_node_services::lock::LockSettings;
 use plantao_node_services::members::MemberSettings;
 use plantao_node_services::notices::NoticeSettings;
 use plantao_node_services::privacy::PrivacySettings;
@@ -61,6 +62,7 @@ components! {
     listen: ListenSettings,
     tls: TlsSettings,
     slots: SlotSettings,
+    lock: LockSettings,
     storage: StorageSettings,
     chunks: ChunkSettings,
     links: LinkSettings,

@@ -23,6 +23,8 @@ struct Known {
     way_to_leader: Vec<u64>,
     used: BTreeMap<String, Arc<Leaf>>,
     invited: Vec<(Fingerprint, Instant)>,
+    /// The keys of the locked computers that this node keeps.
+    locked: BTreeSet<[u8; 32]>,
     floor: TimeFloor,
     /// Set while the door admits programs.
     door: Option<DoorKey>,
@@ -81,6 +83,15 @@ impl Admissions {
     pub(super) fn is_invited(&self, leaf: &Leaf) -> bool {
         matches!(leaf.identity, Identity::NewNode { .. })
             && self.known().invited.iter().any(|(key, until)| *key == leaf.key && *until > Instant::now())
+    }
+
+    /// Lets the holder of this key through the handshake, to ask for the opening of its box and nothing else.
+    pub fn pin_locked(&self, key: [u8; 32]) {
+        self.known().locked.insert(key);
+    }
+
+    pub(super) fn is_locked(&self, leaf: &Leaf) -> bool {
+        matches!(leaf.identity, Identity::NewNode { .. }) && self.known().locked.contains(leaf.key.as_bytes())
     }
 
     fn known(&self) -> MutexGuard<'_, Known> {

@@ -10,12 +10,13 @@
 
 use super::reload::{Part, ReloadError, TlsReloader};
 use super::tls::prepare;
+use plantao_client_core::lock;
 use plantao_client_core::pki::KeyRequest;
 use plantao_client_core::transport::{Credentials, CredentialsError, CredentialsPaths, Leaf, RevocationError};
 use plantao_client_core::transport::{RevocationList, Revocations, unix_seconds};
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
-use std::os::unix::fs::OpenOptionsExt;
+use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt, fchown};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -136,11 +137,7 @@ impl TlsReloader {
             }
             prepare(&credentials, self.versions, &Revocations::default(), &super::Admissions::default(), now)
                 .map_err(|error| InstallError::Certificate(ReloadError::Server(error)))?;
-            let (key_next, certificate_next) = (next(&self.paths.key), next(&self.paths.certificate));
-            write(&key_next, key, 0o600)?;
-            write(&certificate_next, certificate, 0o644)?;
-            rename(&key_next, &self.paths.key)?;
-            rename(&certificate_next, &self.paths.certificate)?;
+            replace_credentials(&self.paths, key, certificate)?;
             Ok(new)
         })
     }
@@ -185,6 +182,20 @@ impl TlsReloader {
     }
 }
 
+/// Writes a key and its certificate, so that a node which starts after a crash finds the old pair or the new one.
+///
+/// # Errors
+/// A file cannot be written, or the box of a locked computer.
+pub fn replace_credentials(paths: &CredentialsPaths, key: &[u8], certificate: &[u8]) -> Result<(), InstallError> {
+    // An earlier try may have failed between its two renames.
+    finish(paths).map_err(|source| InstallError::Write { path: paths.key.clone(), source })?;
+    let (key_next, certificate_next) = (next(&paths.key), next(&paths.certificate));
+    write(&key_next, key, 0o600)?;
+    write(&certificate_next, certificate, 0o644)?;
+    rename(&key_next, &lock::place_of(&paths.key))?;
+    rename(&certificate_next, &paths.certificate)
+}
+
 /// Ends or drops what a crash cut in two.
 pub(super) fn finish(paths: &CredentialsPaths) -> io::Result<()> {
     let (key_next, certificate_next) = (next(&paths.key), next(&paths.certificate));
@@ -192,6 +203,8 @@ pub(super) fn finish(paths: &CredentialsPaths) -> io::Result<()> {
     match (key, certificate) {
         (false, false) => Ok(()),
         (false, true) => {
+            // A box must have the new key before its certificate counts.
+            sync_directory(&key_next)?;
             fs::rename(&certificate_next, &paths.certificate)?;
             sync_directory(&paths.certificate)
         }
@@ -208,7 +221,7 @@ pub(super) fn finish(paths: &CredentialsPaths) -> io::Result<()> {
 }
 
 fn next(path: &Path) -> PathBuf {
-    let mut name = path.as_os_str().to_owned();
+    let mut name = lock::place_of(path).into_os_string();
     name.push(".next");
     PathBuf::from(name)
 }
@@ -224,6 +237,12 @@ fn write(path: &Path, bytes: &[u8], mode: u32) -> Result<(), InstallError> {
             Ok(()) | Err(_) => {}
         }
         let mut file = OpenOptions::new().write(true).create_new(true).mode(mode).open(path)?;
+        // Root writes for the node while it locks a computer.
+        if let Ok(replaced) = path.with_extension("").metadata()
+            && file.metadata()?.uid() == 0
+        {
+            fchown(&file, Some(replaced.uid()), Some(replaced.gid()))?;
+        }
         file.write_all(bytes)?;
         file.sync_all()?;
         sync_directory(path)
@@ -241,5 +260,6 @@ fn rename(from: &Path, to: &Path) -> Result<(), InstallError> {
 
 fn sync_directory(path: &Path) -> io::Result<()> {
     let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    File::open(directory)?.sync_all()
+    File::open(directory)?.sync_all()?;
+    lock::save(path)
 }

@@ -33,7 +33,7 @@ pub use acceptor::{
 };
 pub use admissions::Admissions;
 pub use budget::{Budget, BudgetLimits};
-pub use install::InstallError;
+pub use install::{InstallError, replace_credentials};
 pub use limits::{ServerLimits, server};
 pub use peers::{Lane, PeerChannels};
 pub use plane::{Plane, PlaneLayer, PlaneService, peer_identity};

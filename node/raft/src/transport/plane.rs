@@ -18,6 +18,8 @@ use tower::{Layer, Service};
 
 /// The one service of the peer plane for a node that has no number yet.
 const JOIN_SERVICE: &str = "/plantao.peer.v1.JoinService/";
+/// The one method for a locked computer, which may be in a thief's hands.
+const UNLOCK_METHOD: &str = "/plantao.peer.v1.KeeperService/Unlock";
 
 /// A listener, by whom it serves.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -149,6 +151,10 @@ impl PlaneLayer {
                 "use an identity whose role has this right, or ask a manager",
                 true,
             ));
+        }
+        if self.tls.admissions().is_locked(&peer.leaf) {
+            let refusal = || Status::permission_denied("a locked computer may only ask to be opened");
+            return (path == UNLOCK_METHOD).then_some(()).ok_or_else(refusal);
         }
         if matches!(peer.identity, Identity::NewNode { .. }) && !path.starts_with(JOIN_SERVICE) {
             return Err(Status::permission_denied(

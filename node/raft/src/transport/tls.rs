@@ -240,7 +240,9 @@ impl ClientCertVerifier for CallerVerifier {
         intermediates: &[CertificateDer<'_>],
         now: UnixTime,
     ) -> Result<ClientCertVerified, Error> {
-        if Leaf::from_der(end_entity).is_ok_and(|leaf| self.admissions.is_invited(&leaf)) {
+        if Leaf::from_der(end_entity)
+            .is_ok_and(|leaf| self.admissions.is_invited(&leaf) || self.admissions.is_locked(&leaf))
+        {
             return Ok(ClientCertVerified::assertion());
         }
         let now = self.admissions.floor().raise_unix(now);

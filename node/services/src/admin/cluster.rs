@@ -121,6 +121,7 @@ impl AdminServices {
         super::outbox::warnings(&self.requests, &mut warn);
         super::keys::warnings(&self.requests, &mut warn);
         self.about.door.warnings(status, &mut warn);
+        self.about.locks.warnings(status, &mut warn);
         crate::computers::warnings(&self.requests, &mut warn);
         // Rows that cannot be read stop the node.
         for name in crate::sources::late(&self.requests).into_iter().flatten().filter(|_| status.leads()) {
@@ -220,7 +221,14 @@ impl v1::cluster_service_server::ClusterService for AdminServices {
             let described = described.iter().find(|(id, _)| id.0 == member.id).map(|(_, row)| &row.description);
             let behind = member.matched.map(|matched| self.timeline.behind(matched, Instant::now()));
             let disk_fails = self.requests.consensus().disk_fault(member.id).is_some();
-            v1::Member { disk_fails, ..convert::member(member, described, status.leader, behind) }
+            let lock = self.about.locks.may_hold_old_keys(member.id).ok().flatten();
+            let (is_locked, may_hold_old_keys) = (lock.is_some(), lock == Some(true));
+            v1::Member {
+                disk_fails,
+                is_locked,
+                may_hold_old_keys,
+                ..convert::member(member, described, status.leader, behind)
+            }
         });
         let links = self.links(&status);
         let voter = status.members.iter().any(|member| member.id == me && member.voter);

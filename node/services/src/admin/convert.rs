@@ -107,6 +107,8 @@ pub(crate) fn member(
             .clock
             .map(|clock| u64::try_from(clock.uncertainty.as_millis()).unwrap_or(u64::MAX)),
         disk_fails: false,
+        is_locked: false,
+        may_hold_old_keys: false,
     }
 }
 

@@ -10,6 +10,7 @@ mod computers;
 mod condition;
 mod consents;
 pub mod convert;
+mod convert_lock;
 mod directory;
 mod door;
 mod files;

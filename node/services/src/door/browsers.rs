@@ -5,7 +5,7 @@ use super::Door;
 use super::offers::Offer;
 use plantao_domain::command::Tag;
 use plantao_domain::door::{Browser, BrowserStanding, NoteBrowser, NoteDoorUse, rows};
-use plantao_domain::{Command, NodeId};
+use plantao_domain::{ActorId, Command, NodeId};
 use plantao_node_data::requests::{Error, propose_as_node};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -30,8 +30,8 @@ pub(super) struct Outages(BTreeMap<NodeId, Outage>);
 
 struct Outage {
     last_seen: Instant,
-    /// When the use of each browser was last written to the log.
-    noted: BTreeMap<Tag, Instant>,
+    /// When the use of each browser by each person was last written to the log.
+    noted: BTreeMap<(Tag, Option<ActorId>), Instant>,
 }
 
 impl Outages {
@@ -79,7 +79,7 @@ impl Door {
     }
 
     /// Grants nothing before the log has the use, and with it the e-mail.
-    pub(crate) async fn admit(&self, id: Tag) -> Result<Admission, Error> {
+    pub(crate) async fn admit(&self, id: Tag, person: Option<ActorId>) -> Result<Admission, Error> {
         let browser = match self.browser(&id)? {
             None => return Ok(Admission::Unknown),
             Some((_, BrowserStanding::Suspended)) => return Ok(Admission::Suspended),
@@ -91,8 +91,8 @@ impl Door {
         let note = || {
             let mut memory = self.memory();
             let outage = memory.outages.current(browser.node, is_out)?;
-            let is_noted = outage.noted.get(&id).is_some_and(|at| at.elapsed() < USE_NOTED_EVERY);
-            Some((!is_noted).then_some(NoteDoorUse { browser: id, is_first: outage.noted.is_empty() }))
+            let is_noted = outage.noted.get(&(id, person)).is_some_and(|at| at.elapsed() < USE_NOTED_EVERY);
+            Some((!is_noted).then_some(NoteDoorUse { browser: id, is_first: outage.noted.is_empty(), person }))
         };
         let Some(needed) = note() else { return Ok(Admission::NotNeeded) };
         if needed.is_some() {
@@ -100,7 +100,7 @@ impl Door {
             if let Some(note) = note().flatten() {
                 self.propose_as_node(Command::NoteDoorUse(note)).await?;
                 if let Some(outage) = self.memory().outages.current(browser.node, is_out) {
-                    outage.noted.insert(id, Instant::now());
+                    outage.noted.insert((id, person), Instant::now());
                 }
             }
         }

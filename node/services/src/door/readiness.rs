@@ -63,7 +63,10 @@ impl Door {
         let units = Vec::from_iter(status.members.iter().filter(|one| one.member.keyed));
         let of = |node: u64, name: &str| {
             let offers = |offer| self.offers_of(&status, node).is_some_and(|offers| offers.has(offer));
-            let browsers = browsers.iter().filter(|(browser, _)| browser.node.0 == node).count();
+            let browsers = browsers
+                .iter()
+                .filter(|(one, standing)| one.node.0 == node && *standing == BrowserStanding::Good)
+                .count();
             let needs = [
                 // Programs need an open door to answer, also with one unit.
                 (Lack::Gate, open.is_none() || has_gate),
@@ -138,7 +141,7 @@ impl Door {
         let count = browsers.iter().filter(|(_, standing)| *standing == BrowserStanding::Suspended).count();
         if count > 0 {
             let help = "a manager confirms or ends each of them on the page Proteção";
-            warn(2376, format!("browsers of a removed node that cannot use the door: {count}"), help);
+            warn(2376, format!("browsers of a removed or blocked node that cannot use the door: {count}"), help);
         }
     }
 }

@@ -132,12 +132,15 @@ cases! {
     SEAL_MISSED = "D14", "missed-rotation", Bad, "the node missed a key rotation, and serves no content",
         "if no other unit has the new key, type the new paper: systemctl stop plantaod && plantaod unseal && systemctl start plantaod";
     KEYS_OK = "D15", "ok", Ok, "{0} key sources are where they should be", "";
+    KEYS_LOCKED = "D15", "locked", Ok, "the computer is locked: its keys are in memory only", "";
+    KEYS_CLOSED = "D15", "closed", Attention, "the key of slots.{0} is gone from memory: the node restarts only once the computer is opened again",
+        "on that computer: systemctl restart plantao-unlock && plantaod lock card";
     KEYS_MISSING = "D15", "missing", Attention, "the key source of slots.{0} is not there: the next start fails",
         "mount its medium, and leave it there";
     KEYS_EXPOSED = "D15", "exposed", Bad, "the key source of slots.{0} can be read by others (mode {1})",
         "chmod 600, owned by the daemon's user";
     KEYS_WITH_DATA = "D15", "with-data", Attention, "the key source of slots.{0} lies on the disk of the data: stolen together, it protects nothing",
-        "put the key on another medium, or use a systemd credential";
+        "on a unit, lock the computer: plantaod lock; or put the key on another medium, or use a systemd credential";
     MEDIA_OK = "D16", "ok", Ok, "no other node keeps its images on this disk", "";
     MEDIA_SHARED = "D16", "shared", Attention, "{0} keeps its images on the same disk: the two are one copy",
         "move one of the two to another disk: plantao compliance 321";
@@ -176,6 +179,8 @@ cases! {
     VOLUME_OK = "D25", "ok", Ok, "the data lies on an encrypted volume ({0})", "";
     VOLUME_PLAIN = "D25", "plain", Attention, "{0} lies on {1}, which is not encrypted: a thief of the disk reads which patient id met whom and when",
         "move it to an encrypted volume (LUKS); ignore this if the disk encrypts by itself";
+    VOLUME_LOCKED = "D25", "locked", Attention, "{0} lies on {1}, which is not encrypted: the lock hides names and charts, but not ids and times",
+        "only LUKS hides those too, and it needs a passphrase after each power cut; ignore this if the lock is enough";
     VOLUME_UNKNOWN = "D25", "unknown", Unknown, "whether {0} lies on an encrypted volume does not show from here ({1})", "";
     PAGES_OK = "D26", "ok", Ok, "web pages that use this node: {0}", "";
     PAGES_SILENT = "D26", "silent", Bad, "the page at {0} has stopped, or cannot use its node",

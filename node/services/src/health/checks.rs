@@ -306,14 +306,24 @@ fn keys(facts: &Facts) -> Vec<Finding> {
     let wrong = facts.keys.iter().filter_map(|source| {
         let slot = source.slot.to_owned();
         match source.file {
+            None if source.is_boxed => Some(found(&cases::KEYS_CLOSED, [slot])),
             None => Some(found(&cases::KEYS_MISSING, [slot])),
             Some(file) if file.mode & 0o077 != 0 => {
                 Some(found(&cases::KEYS_EXPOSED, [slot, format!("{:03o}", file.mode & 0o777)]))
             }
-            Some(file) => file.with_data.then(|| found(&cases::KEYS_WITH_DATA, [slot])),
+            Some(file) => (file.with_data && !source.is_boxed).then(|| found(&cases::KEYS_WITH_DATA, [slot])),
         }
     });
-    or(wrong.collect(), found(&cases::KEYS_OK, [facts.keys.len().to_string()]))
+    let fine = if is_locked(facts) {
+        found(&cases::KEYS_LOCKED, [])
+    } else {
+        found(&cases::KEYS_OK, [facts.keys.len().to_string()])
+    };
+    or(wrong.collect(), fine)
+}
+
+fn is_locked(facts: &Facts) -> bool {
+    !facts.keys.is_empty() && facts.keys.iter().all(|source| source.is_boxed)
 }
 
 fn media(facts: &Facts) -> Vec<Finding> {
@@ -409,9 +419,10 @@ fn identity(facts: &Facts) -> Finding {
 }
 
 fn encryption(facts: &Facts) -> Vec<Finding> {
+    let plain = if is_locked(facts) { &cases::VOLUME_LOCKED } else { &cases::VOLUME_PLAIN };
     let wrong = facts.encryption.iter().filter_map(|(directory, volume)| match volume {
         Encryption::Encrypted(_) => None,
-        Encryption::Plain(device) => Some(found(&cases::VOLUME_PLAIN, [directory.clone(), device.clone()])),
+        Encryption::Plain(device) => Some(found(plain, [directory.clone(), device.clone()])),
         Encryption::Unknown(why) => Some(found(&cases::VOLUME_UNKNOWN, [directory.clone(), why.clone()])),
     });
     let by = facts.encryption.iter().find_map(|(_, volume)| match volume {

@@ -37,7 +37,7 @@ fn link(from: &str, to: &str) -> LinkSeen {
 }
 
 fn key(slot: &'static str, mode: u32, with_data: bool) -> KeySource {
-    KeySource { slot, file: Some(KeyFile { mode, with_data }) }
+    KeySource { slot, file: Some(KeyFile { mode, with_data }), is_boxed: false }
 }
 
 fn hub(strands: Option<Vec<String>>) -> plantao_text::links::Hub {
@@ -214,6 +214,11 @@ fn every_fault_is_found_and_nothing_else_is() {
     assert_eq!(keyless, Vec::<String>::new(), "an off-site node is never unsealed");
     let spare = told(|facts| facts.outbox = State::NoUnit, &mut seen);
     assert_eq!(spare, Vec::<String>::new(), "every unit has a node");
+    let boxed = || KeySource { is_boxed: true, ..key("root", 0o600, true) };
+    let plain = Encryption::Plain("/dev/sda2".to_owned());
+    let locked = told(|facts| (facts.keys, facts.encryption[0].1) = (vec![boxed()], plain), &mut seen);
+    assert_eq!(locked, ["D25 locked"]);
+    assert_eq!(told(|facts| facts.keys = vec![KeySource { file: None, ..boxed() }], &mut seen), ["D15 closed"]);
     let all: BTreeSet<_> = CASES.iter().map(|case| (case.id, case.name)).collect();
     let untold: Vec<_> = all.difference(&seen).collect();
     assert_eq!(untold, Vec::<&(&str, &str)>::new(), "cases that nothing leads to");

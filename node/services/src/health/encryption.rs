@@ -36,6 +36,37 @@ pub(super) fn of_directories(data: &Path, chunks: &Path) -> Vec<(String, Encrypt
     found
 }
 
+/// The swap files and partitions that are not known to be encrypted. Keys in memory could end up on them.
+pub fn plain_swap() -> Vec<String> {
+    super::machine::swap().into_iter().flatten().filter(|name| is_plain_swap(name)).collect()
+}
+
+/// The same of those that `/etc/fstab` turns on.
+pub fn plain_swap_at_boot() -> Vec<String> {
+    let path = |line: &str| {
+        let [source, _, "swap", options, ..] = line.split_whitespace().collect::<Vec<_>>()[..] else { return None };
+        let by_tag = source
+            .split_once('=')
+            .map(|(tag, value)| format!("/dev/disk/by-{}/{}", tag.to_lowercase(), value.trim_matches('"')));
+        let is_used = !source.starts_with('#') && !source.starts_with("/dev/zram") && !options.contains("noauto");
+        is_used.then(|| by_tag.unwrap_or_else(|| source.to_owned()))
+    };
+    fs::read_to_string("/etc/fstab")
+        .unwrap_or_default()
+        .lines()
+        .filter_map(path)
+        .filter(|name| is_plain_swap(name))
+        .collect()
+}
+
+fn is_plain_swap(name: &str) -> bool {
+    match fs::metadata(name).map(|found| found.rdev()) {
+        Ok(device @ 1..) => !fs::canonicalize(format!("/sys/dev/block/{}:{}", major(device), minor(device)))
+            .is_ok_and(|device| is_encrypted(&device, 0) == Some(true)),
+        _ => !matches!(encryption(Path::new(name)), Encryption::Encrypted(_)),
+    }
+}
+
 fn encryption(directory: &Path) -> Encryption {
     let flags = statx(CWD, directory, AtFlags::empty(), StatxFlags::BASIC_STATS);
     if flags.is_ok_and(|found| found.stx_attributes.contains(StatxAttributes::ENCRYPTED)) {

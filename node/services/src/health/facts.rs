@@ -71,6 +71,8 @@ pub(super) struct KeySource {
     pub(super) slot: &'static str,
     /// `None`: it is not there.
     pub(super) file: Option<KeyFile>,
+    /// The file is a link into the memory of a locked computer.
+    pub(super) is_boxed: bool,
 }
 
 /// A key's file; never what it holds.
@@ -176,7 +178,7 @@ pub(super) struct Facts {
     pub(super) memory_available: Option<u64>,
     /// `None`: no limit.
     pub(super) files_max: Option<u64>,
-    /// Swap devices that are not compressed memory; `None`: the system does not say.
+    /// Swap devices that are neither encrypted nor compressed memory; `None`: the system does not say.
     pub(super) swap: Option<Vec<String>>,
     pub(super) dumps_possible: bool,
     /// Why the node takes no part.

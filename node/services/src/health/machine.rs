@@ -2,6 +2,7 @@
 //! functions block. They judge nothing and read no key.
 
 use super::facts::{KeyFile, KeySource, Roots, Volume, VolumeKind};
+use plantao_client_core::lock::KeyFolder;
 use plantao_node_base::machine::read_proc;
 use plantao_node_store::crypto::SlotSource;
 use rustix::fs::StatVfsMountFlags;
@@ -132,7 +133,11 @@ pub(super) fn key_sources(slots: &[(&'static str, SlotSource)], data_dir: &Path)
         let found = fs::metadata(path).ok()?;
         Some(KeyFile { mode: found.mode() & 0o7777, with_data: Some(found.dev()) == device })
     };
-    slots.iter().map(|(slot, source)| KeySource { slot, file: look(source) }).collect()
+    let is_boxed = |source: &SlotSource| match source {
+        SlotSource::PassphraseFile(path) | SlotSource::KeyFile(path) => KeyFolder::of(path).is_some(),
+        SlotSource::Process | SlotSource::Credential(_) => false,
+    };
+    slots.iter().map(|(slot, source)| KeySource { slot, file: look(source), is_boxed: is_boxed(source) }).collect()
 }
 
 /// The roots of trust in a PEM file.

@@ -21,6 +21,7 @@ mod timeline;
 
 pub use cases::{CASES, Case, Verdict};
 pub(crate) use convert::node_role;
+pub use encryption::{plain_swap, plain_swap_at_boot};
 pub use events::{EventRing, Warnings, watch_events};
 pub use facts::Setup;
 pub use machine::disk_fault;

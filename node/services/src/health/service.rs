@@ -181,7 +181,7 @@ impl HealthServices {
             snapshot_distance: snapshot_distance(setup.snapshot_entries, requests.state().count(), status.node),
             memory_available: plantao_node_base::machine::memory_available(),
             files_max: machine::files_max(),
-            swap: machine::swap(),
+            swap: machine::swap().map(|_| encryption::plain_swap()),
             dumps_possible: machine::dumps_possible(),
             suspension: requests.consensus().recognition().suspension(),
             encryption: encryption::of_directories(&setup.data_dir, &setup.chunk_dir),

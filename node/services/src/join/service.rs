@@ -142,7 +142,8 @@ impl v1::join_service_server::JoinService for JoinServer {
         }
         let answer = self.invitations.apply(key.as_bytes(), request.into_inner())?;
         let (needs_paper, now_ms) = (answer.keyed && self.lacks_root_key(), self.requests.clock().now().millis());
-        Ok(Response::new(v1::ApplyResponse { needs_paper, now_ms, has_tunnels: true, ..answer }))
+        let format_level = self.requests.level().unwrap_or_default();
+        Ok(Response::new(v1::ApplyResponse { needs_paper, now_ms, format_level, has_tunnels: true, ..answer }))
     }
 
     async fn fetch_root_key(

@@ -8,6 +8,7 @@
 
 mod attempts;
 mod courier;
+mod of_keeper;
 mod outbox;
 mod settings;
 pub(crate) mod smtp;
@@ -20,6 +21,7 @@ pub(crate) use outbox::overdue;
 pub use settings::NoticeSettings;
 pub(crate) use troubles::Warnings;
 
+use crate::lock::Locks;
 use crate::outages::{Outages, earlier};
 use crate::pages::Pages;
 use crate::protection::Protection;
@@ -52,6 +54,7 @@ pub struct Notices {
     pub identity: Identity,
     pub outages: Outages,
     pub pages: Pages,
+    pub locks: Locks,
     pub protection: Protection,
     pub warnings: Warnings,
     pub zone: Zone,
@@ -75,7 +78,7 @@ impl Notices {
                 }
             }
         };
-        tokio::join!(watch, self.deliver(), self.pages.run());
+        tokio::join!(watch, self.deliver(), self.deliver_for_keeper(), self.pages.run());
     }
 
     /// Sends a test message, or this month's report so far, past the outbox. Every recipient is tried.

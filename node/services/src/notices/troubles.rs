@@ -13,13 +13,14 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// Warnings about the network: full and hanging disks, lapsed leases, a forgotten or failing backup, a failed drill, the paper, the erasure list,
-/// the backups of computers, and the door.
-const OF_NETWORK: [u32; 20] = [
+/// the backups of computers, the door, and blocked computers.
+const OF_NETWORK: [u32; 21] = [
     2105, 2306, 2308, 2313, 2334, 2335, 2336, 2337, 2338, 2339, 2351, 2352, 2360, 2361, 2362, 2363, 2364, 2374, 2375,
-    2376,
+    2376, 2381,
 ];
-/// Warnings of a node about itself: its key, its certificate, its clock, its outbox, its archive, the door, its images.
-const OF_NODE: [u32; 15] = [2001, 2002, 2122, 2124, 2301, 2312, 2332, 2354, 2371, 2372, 2373, 2377, 3101, 3102, 3103];
+/// Warnings of a node about itself: its key, its certificate, its clock, its outbox, its archive, the door, its lock, its images.
+const OF_NODE: [u32; 17] =
+    [2001, 2002, 2122, 2124, 2301, 2312, 2332, 2354, 2371, 2372, 2373, 2377, 2383, 2384, 3101, 3102, 3103];
 
 /// This node's warnings, as `plantao status` shows them.
 pub(crate) type Warnings = Arc<dyn Fn() -> Vec<Warning> + Send + Sync>;

@@ -24,14 +24,7 @@ pub(super) fn address_at_router() -> Option<Ipv4Addr> {
 }
 
 fn nearest_to_router(own: &[Ipv4Addr], routes: &str) -> Option<Ipv4Addr> {
-    // The default route with the lowest metric comes first. A tunnel's has no gateway.
-    let gateway = |route: &str| match route.split_whitespace().collect::<Vec<_>>()[..] {
-        [_, "00000000", gateway, _, _, _, _, "00000000", ..] => {
-            u32::from_str_radix(gateway, 16).ok().filter(|ip| *ip != 0)
-        }
-        _ => None,
-    };
-    let router = Ipv4Addr::from(routes.lines().find_map(gateway)?.to_ne_bytes());
+    let router = crate::cmd::key_box::routers::gateways(routes).next()?;
     own.iter().copied().min_by_key(|address| address.to_bits() ^ router.to_bits())
 }
 
@@ -68,7 +61,7 @@ pub(super) fn is_dual_stack() -> bool {
 }
 
 /// The mounted medium that is not the one for keys, if there is exactly one.
-pub(super) fn removable_medium() -> Option<String> {
+pub(in crate::cmd) fn removable_medium() -> Option<String> {
     let mounts = fs::read_to_string("/proc/self/mounts").ok()?;
     let points = mounts.lines().filter_map(|line| line.split(' ').nth(1)).map(|point| point.replace("\\040", " "));
     let mut media = points.filter(|point| point.starts_with("/media/") && point != KEY_MEDIUM);

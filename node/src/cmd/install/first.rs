@@ -2,7 +2,8 @@
 
 use super::machine::{Machine, MachineArguments, NOT_FINISHED, Purpose, Unfinished};
 use super::residence::Residence;
-use super::{defaults, service};
+use super::service::Service;
+use super::{defaults, locking, service};
 use crate::app::Platform;
 use crate::cmd::archived::{ArchiveArguments, past_time, zone};
 use crate::cmd::console::Console;
@@ -18,6 +19,7 @@ use plantao_client::identity::{Identity, Slug};
 use plantao_client::pki::{Authority, KeyRequest, OperatorAccess, Passphrase, Request, Terms};
 use plantao_client::transport::unix_seconds;
 use plantao_client::{Cluster, ConnectOptions};
+use plantao_domain::upgrade::LEVEL_NEWEST;
 use plantao_text::{Lang, install as say, keys};
 use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
@@ -114,6 +116,8 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
     let now = unix_seconds(SystemTime::now());
     date::question(now, now)?;
 
+    machine.ask_lock(Purpose::Unit, LEVEL_NEWEST, arguments.recovery_file.as_deref())?;
+
     let archive = arguments.archive();
     let phrase = match &archive {
         Some(archive) => archive.paper()?,
@@ -143,6 +147,9 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
             console.say(keys::write_on_paper(lang, keys::paper_name(lang, 1, date)));
         }
     }
+    if machine.key_box.is_some() {
+        locking::check_level_of(&config)?;
+    }
     machine.commit(Purpose::Unit, &Unfinished::Setup { authority: medium })?;
     runtime.block_on(start(&machine, &config, &authority, &contexts, residence, console)).context(NOT_FINISHED)
 }
@@ -159,6 +166,11 @@ async fn start(
     machine.start(config).await?;
     let node = Ports { host: service::local(config.listen.admin).ip().to_string(), first: config.listen.public.port() };
     let access = OperatorAccess { name: config.node.name.parse()?, node, contexts, options: ConnectOptions::default() };
+    if let Some(key_box) = &machine.key_box {
+        // The link leads the key that comes next into the box.
+        let key = contexts.with_file_name(authority.cluster().as_str()).join(format!("{}.key", access.name));
+        Service::Trial.write_key(Some(key_box), &std::path::absolute(key)?, &[])?;
+    }
     let cluster = access.grant(authority).await.context("the node runs, but your access is missing")?;
     let page = Request::of_page(authority.cluster(), 1).identity.to_string();
     for record in authority.list()?.iter().filter(|record| record.identity == page) {
@@ -169,6 +181,9 @@ async fn start(
         residence.record(&cluster, console).await?;
     }
     machine.finish(Purpose::Unit).await?;
+    if machine.key_box.is_some() {
+        console.say(plantao_text::lock::machine::no_keeper(console.lang));
+    }
     console.say(say::network_ready(console.lang, authority.cluster(), authority.directory().display()));
     Ok(())
 }

@@ -1,8 +1,8 @@
 //! `plantaod join INVITATION`: a further machine. `join::invitations` shows the messages.
 
-use super::called;
 use super::machine::{Machine, NOT_FINISHED, Purpose, Unfinished};
 use super::service::check_free;
+use super::{called, locking};
 use crate::app::Platform;
 use crate::cmd::console::Console;
 use crate::cmd::join::make_directory;
@@ -84,6 +84,7 @@ pub(super) async fn join_through(
     let ports = machine.ask_address()?;
     let why = "no unit is left to hand over the root key: add --recovery-file FILE";
     let phrase = offer.needs_paper.then(|| paper(recovery_file, why, console)).transpose()?;
+    machine.ask_lock(purpose, offer.format_level, recovery_file)?;
     let config = machine.prepare(&invitation.name, &ports, purpose)?;
     let found = match invitation.is_called || stand_in.is_some() {
         true => Found::Us,
@@ -132,6 +133,9 @@ pub(super) async fn join_through(
     }
     start(&machine, &config).await?;
     console.say(say::joined(lang, &invitation.name, joined.identity.cluster_name));
+    if let Some(key_box) = &machine.key_box {
+        locking::report_keepers(key_box, &config, console).await?;
+    }
     joined.rooted.context("the paper passphrase did not open the root key: stop the node and run `plantaod unseal`")
 }
 

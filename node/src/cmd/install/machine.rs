@@ -1,11 +1,14 @@
 //! The files of a machine that is being installed.
 
 use super::defaults::{self, KEY_MEDIUM};
+use super::locking::{self, LockArguments};
 use super::page::{self, Page};
 use super::service::Service;
 use crate::cmd::ConfigArguments;
 use crate::cmd::console::Console;
+use crate::cmd::key_box::{Contents, KeyBox, Stage, card};
 use crate::config::{Config, LoadError};
+use crate::crypto::SlotSource;
 use crate::entropy::{SystemEntropy, random};
 use crate::storage::fs::{create_dir_durably, rename_durably, write_durably};
 use crate::transport::REVOKED_FILE;
@@ -13,6 +16,7 @@ use anyhow::{Context as _, ensure};
 use plantao_client::config::Ports;
 use plantao_client::country::Country;
 use plantao_client::identity::Slug;
+use plantao_client::lock::KeyFolder;
 use plantao_client::pki::{KeyRequest, NAMES_MAX, SubjectName};
 use plantao_client::volume::{Volume, VolumeKind};
 use plantao_text::install as say;
@@ -51,6 +55,8 @@ pub(in crate::cmd) struct MachineArguments {
     /// Try it without root or media: all files go into this directory, and the node listens only at --host.
     #[arg(long, value_name = "DIR", env = "PLANTAO_TRIAL")]
     trial: Option<PathBuf>,
+    #[command(flatten)]
+    locking: LockArguments,
 }
 
 /// A unit opens patients' content; an off-site node only keeps it.
@@ -104,6 +110,9 @@ pub(in crate::cmd) struct Machine<'a> {
     pub(super) unfinished: Option<Unfinished>,
     /// This process listens on the peer port itself, until the node starts.
     pub(super) holds_peer_port: bool,
+    /// Whether its keys go into a box.
+    is_to_lock: bool,
+    pub(super) key_box: Option<KeyBox>,
     /// Only paths that held nothing before.
     written: Vec<PathBuf>,
     /// Without it, a forgotten `join` would remove the keys and data of a later one.
@@ -126,11 +135,17 @@ impl MachineArguments {
             Some(trial) => (trial.join("plantaod.toml"), trial.join("data"), Service::Trial),
             None => (path::absolute(&config.config)?, DATA_DIR.into(), Service::of_package("plantao")?),
         };
-        let unfinished = Unfinished::read(&file);
+        let (unfinished, key_box) = (Unfinished::read(&file), KeyBox::find(&file)?);
         if unfinished.is_none() {
             ensure!(!file.exists(), "this machine has a node already: {} exists", file.display());
             let is_empty = contents(&data).next().is_none();
             ensure!(is_empty, "{} is not empty: it may hold patients' data, so move it away yourself", data.display());
+            let lock = KeyBox::directory(&file);
+            ensure!(
+                key_box.is_none(),
+                "{} holds the keys of an earlier installation, so move it away yourself",
+                lock.display()
+            );
         }
         let has_medium =
             self.trial.is_none() && defaults::device(KEY_MEDIUM.as_ref()) != defaults::device("/media".as_ref());
@@ -153,6 +168,8 @@ impl MachineArguments {
             country: self.country.clone(),
             unfinished,
             holds_peer_port: false,
+            is_to_lock: false,
+            key_box,
             written,
             lock: None,
         })
@@ -202,6 +219,34 @@ impl Machine<'_> {
             && (volume.kind == VolumeKind::Own || [&self.file, &self.data, &self.keys].into_iter().any(is_beside))
     }
 
+    /// Decides whether this machine is locked. `paper` is the file of the paper passphrase, which opens the machine's archive.
+    pub(super) fn ask_lock(&mut self, purpose: Purpose, level: u32, paper: Option<&Path>) -> anyhow::Result<()> {
+        let possible = match purpose {
+            Purpose::Unit => locking::check_level(level),
+            Purpose::OffSite => Err(anyhow::anyhow!(locking::OFF_SITE)),
+        };
+        self.is_to_lock = self.arguments.keys.is_none() && self.arguments.locking.decide(possible, self.console)?;
+        if !self.is_to_lock {
+            return Ok(());
+        }
+        self.keys = self.file.with_file_name("keys");
+        let is_free = self.key_files(purpose).iter().all(|key| !is_on_disk(key));
+        ensure!(is_free, "{} holds the keys of an earlier installation, so move it away yourself", self.keys.display());
+        let mut secrets =
+            self.arguments.locking.card_file.as_deref().into_iter().chain(paper).filter(|_| !self.is_trial());
+        secrets.try_for_each(|file| card::check_is_elsewhere(file, &[&self.file, &self.data]))
+    }
+
+    fn make_box(&mut self, name: &Slug) -> anyhow::Result<()> {
+        let file = self.arguments.locking.card_file.as_deref();
+        let card = card::hand_over(name.as_str(), file, self.console)?;
+        let folder = if self.is_trial() { KeyBox::trial_folder() } else { KeyBox::machine_folder() };
+        self.written
+            .extend(file.map(Path::to_owned).into_iter().chain([KeyBox::directory(&self.file), folder.0.clone()]));
+        self.key_box = Some(KeyBox::create(&self.file, folder, &card, &Contents::new(Stage::Done))?);
+        Ok(())
+    }
+
     /// Removes `path` if the installation fails.
     pub(super) fn undo_on_failure(&mut self, path: PathBuf) {
         self.written.push(path);
@@ -213,8 +258,11 @@ impl Machine<'_> {
         // Another one may have finished while this one asked its questions.
         ensure!(!self.file.exists(), "this machine has a node already: {} exists", self.file.display());
         create_dir_durably(&self.keys)?;
-        for key in self.key_files(purpose).into_iter().filter(|key| !key.exists()) {
-            write_durably(&key, &*Zeroizing::new(random::<32>(&SystemEntropy)))?;
+        if self.is_to_lock {
+            self.make_box(name)?;
+        }
+        for key in self.key_files(purpose).into_iter().filter(|key| !is_on_disk(key)) {
+            self.service.write_key(self.key_box.as_ref(), &key, &*Zeroizing::new(random::<32>(&SystemEntropy)))?;
             self.written.push(key);
         }
         self.written.push(self.draft());
@@ -225,6 +273,9 @@ impl Machine<'_> {
         }
         ensure!(config.node.data_dir == self.data, "node.data_dir cannot be set here: mount the disk at {DATA_DIR}");
         self.check_country(&config)?;
+        let is_boxed = |source: &SlotSource| source.file().is_some_and(|file| KeyFolder::of(file).is_some());
+        let are_boxed = config.slots.root.iter().chain([&config.slots.storage]).all(is_boxed);
+        ensure!(!self.is_to_lock || are_boxed, "a locked computer makes its own keys: leave out the settings of slots");
         let peer = Some(config.listen.peer).filter(|_| !self.holds_peer_port);
         for address in [config.listen.public, config.listen.admin].into_iter().chain(peer) {
             TcpListener::bind(address).with_context(|| format!("{address} cannot be opened: choose another --port"))?;
@@ -255,7 +306,9 @@ impl Machine<'_> {
         if list.exists() {
             fs::remove_file(&list).with_context(|| format!("cannot write {}", list.display()))?;
         }
-        for (path, text) in [(&tls.key, key.key_pem().as_str()), (&tls.certificate, certificate), (&tls.roots, roots)] {
+        self.written.push(tls.key.clone());
+        self.service.write_key(self.key_box.as_ref(), &tls.key, key.key_pem().as_bytes())?;
+        for (path, text) in [(&tls.certificate, certificate), (&tls.roots, roots)] {
             self.written.push(path.clone());
             write_durably(path, text.as_bytes())?;
         }
@@ -285,6 +338,9 @@ impl Machine<'_> {
         write_durably(&Unfinished::file(&self.file), by.text().as_bytes())?;
         rename_durably(&self.draft(), &self.file)?;
         self.written.clear();
+        if self.is_to_lock {
+            return Ok(());
+        }
         let (keys, lang) = (Volume::of(&self.keys), self.console.lang);
         if defaults::device(&self.keys) == defaults::device(&self.data)
             || keys.shares_a_disk_with(&Volume::of(&self.data))
@@ -300,11 +356,21 @@ impl Machine<'_> {
     pub(super) fn resume(&mut self) -> anyhow::Result<Config> {
         self.reserve()?;
         let config = ConfigArguments { config: self.file.clone(), set: Vec::new() }.load()?;
+        let is_as_begun = self.key_box.is_some() || !self.arguments.locking.lock;
+        ensure!(
+            is_as_begun,
+            "this installation began without the lock: finish it without --lock, and then run plantaod lock"
+        );
         self.console.say(say::resuming(self.console.lang, &config.node.name));
         Ok(config)
     }
 
     pub(super) async fn start(&self, config: &Config) -> anyhow::Result<()> {
+        if let Some(key_box) = &self.key_box {
+            locking::start_service(key_box, &self.file, self.console).await?;
+            // The power may have failed since an unfinished installation.
+            drop(key_box.opened()?);
+        }
         self.service.start(&self.file, config, self.console).await
     }
 
@@ -409,6 +475,11 @@ impl Drop for Machine<'_> {
             }
         }
     }
+}
+
+/// The link into a former box does not count, although its key may still be in memory.
+fn is_on_disk(key: &Path) -> bool {
+    key.exists() && KeyFolder::of(key).is_none()
 }
 
 /// What a directory holds, without the `lost+found` of a fresh file system.

@@ -10,14 +10,17 @@ mod called;
 mod defaults;
 mod first;
 mod invited;
+pub(super) mod locking;
 mod machine;
 mod page;
 mod relay;
 mod residence;
 mod service;
 
+pub(super) use defaults::removable_medium;
 pub(super) use first::{Setup, setup};
 pub(super) use invited::join;
 pub(super) use machine::MachineArguments;
-pub(super) use page::page_program;
+pub(super) use page::{Page, page_program};
 pub(super) use relay::{Relay, relay};
+pub(super) use service::{Service, local};

@@ -3,21 +3,23 @@
 use super::defaults;
 use super::service::{self, Service, Started};
 use crate::cmd::console::Console;
+use crate::cmd::key_box::KeyBox;
 use crate::storage::fs::{create_dir_durably, write_durably};
 use anyhow::Context as _;
 use plantao_client::config::Ports;
 use plantao_client::pki::{KeyRequest, SubjectName};
+use plantao_client::transport::CredentialsPaths;
 use plantao_text::install as say;
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs as _};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-pub(super) struct Page<'a> {
+pub(in crate::cmd) struct Page<'a> {
     /// The node's; `web.env` goes beside it.
-    pub(super) config_file: &'a Path,
-    pub(super) is_trial: bool,
-    pub(super) console: Console,
+    pub(in crate::cmd) config_file: &'a Path,
+    pub(in crate::cmd) is_trial: bool,
+    pub(in crate::cmd) console: Console,
 }
 
 impl Page<'_> {
@@ -32,7 +34,12 @@ impl Page<'_> {
     ) -> anyhow::Result<()> {
         let (service, directory, _) = self.places()?;
         create_dir_durably(&directory)?;
-        for (file, text) in [("web.key", key.key_pem().as_str()), ("web.crt", certificate), ("ca.crt", roots)] {
+        service.write_key(
+            KeyBox::find(self.config_file)?.as_ref(),
+            &directory.join("web.key"),
+            key.key_pem().as_bytes(),
+        )?;
+        for (file, text) in [("web.crt", certificate), ("ca.crt", roots)] {
             write_durably(&directory.join(file), text.as_bytes())?;
         }
         service.give(&directory)?;
@@ -84,6 +91,31 @@ impl Page<'_> {
             self.console.say(say::page_not_local(lang, self.settings_file().display()));
         }
         Ok(())
+    }
+
+    /// Those with which it calls the network, if this machine has a page.
+    pub(in crate::cmd) fn credentials(&self) -> Option<CredentialsPaths> {
+        let certificate =
+            self.path("PLANTAO_WEB_IDENTITY").or(self.directory().map(|directory| directory.join("web.crt")))?;
+        let (key, roots) = (certificate.with_extension("key"), certificate.with_file_name("ca.crt"));
+        certificate.exists().then_some(CredentialsPaths { certificate, key, roots })
+    }
+
+    /// The files and folders without which it could not show the card's form.
+    pub(in crate::cmd) fn needed_while_locked(&self) -> Vec<PathBuf> {
+        let own = [self.directory(), self.path("PLANTAO_WEB_CERTIFICATE"), self.path("PLANTAO_WEB_KEY")];
+        own.into_iter().flatten().chain([self.settings_file()]).collect()
+    }
+
+    fn directory(&self) -> Option<PathBuf> {
+        self.path("PLANTAO_WEB_DIR").or_else(|| self.places().ok().map(|(_, directory, _)| directory))
+    }
+
+    fn path(&self, setting: &str) -> Option<PathBuf> {
+        let text = std::fs::read_to_string(self.settings_file()).ok()?;
+        text.lines()
+            .rev()
+            .find_map(|line| Some(line.strip_prefix(setting)?.strip_prefix('=')?.trim().trim_matches('"').into()))
     }
 
     pub(super) fn settings_file(&self) -> PathBuf {

@@ -1,14 +1,17 @@
 //! The user that runs a node or its page, and its first start.
 
 use crate::cmd::console::Console;
+use crate::cmd::key_box::{KeyBox, Owner};
 use crate::config::Config;
-use crate::storage::fs::DataDir;
+use crate::storage::fs::{DataDir, write_durably};
+use crate::storage::lock::{DirectoryLock, LockError};
 use anyhow::{Context as _, bail, ensure};
 use plantao_text::install as say;
+use rustix::process::{Pid, Signal, kill_process};
 use std::fs::{self, File, Permissions};
 use std::io::{Read as _, Seek as _, SeekFrom};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
-use std::os::unix::fs::{PermissionsExt as _, lchown};
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, lchown};
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
@@ -23,7 +26,7 @@ const LAST_BYTES: u64 = 4_096;
 /// The file that the package's unit reads.
 const UNIT_CONFIG: &str = "/etc/plantao/plantaod.toml";
 
-pub(super) enum Service {
+pub(in crate::cmd) enum Service {
     /// A user that the package made.
     Package { user: u32, group: u32 },
     /// The caller.
@@ -31,7 +34,7 @@ pub(super) enum Service {
 }
 
 impl Service {
-    pub(super) fn of_package(name: &str) -> anyhow::Result<Self> {
+    pub(in crate::cmd) fn of_package(name: &str) -> anyhow::Result<Self> {
         ensure!(rustix::process::geteuid().is_root(), "installing needs root: use sudo, or try it with --trial DIR");
         let users = fs::read_to_string("/etc/passwd")?;
         let found = users.lines().find_map(|line| {
@@ -54,7 +57,7 @@ impl Service {
     }
 
     /// Lets the service read a file, or enter a directory, that stays root's.
-    pub(super) fn let_read(&self, path: &Path) -> anyhow::Result<()> {
+    pub(in crate::cmd) fn let_read(&self, path: &Path) -> anyhow::Result<()> {
         let Self::Package { group, .. } = *self else { return Ok(()) };
         let found = path.metadata()?;
         lchown(path, None, Some(group))?;
@@ -63,7 +66,7 @@ impl Service {
     }
 
     /// Starts the node, through systemd if that runs here, and waits for its port.
-    pub(super) async fn start(&self, file: &Path, config: &Config, console: Console) -> anyhow::Result<()> {
+    pub(in crate::cmd) async fn start(&self, file: &Path, config: &Config, console: Console) -> anyhow::Result<()> {
         let mut started = if is_under_systemd(file) {
             Started::unit("plantaod")?
         } else if runs(config) {
@@ -83,6 +86,41 @@ impl Service {
             console.say(say::service_enabled(console.lang));
         }
         Ok(())
+    }
+
+    /// Stops the node in order. It cannot start while the caller holds its directory.
+    pub(in crate::cmd) async fn stop(file: &Path, config: &Config) -> anyhow::Result<DirectoryLock> {
+        let (data, until) = (DataDir::new(&config.node.data_dir), Instant::now() + START_TIME_MAX);
+        if is_under_systemd(file) {
+            Command::new("systemctl").args(["stop", "plantaod"]).status()?;
+        }
+        loop {
+            match data.lock() {
+                Err(LockError::Held { path }) if Instant::now() < until => {
+                    holder_of(&path).map(|node| kill_process(node, Signal::TERM));
+                    sleep(Duration::from_millis(200)).await;
+                }
+                taken => return taken.context("the node does not stop: stop it yourself"),
+            }
+        }
+    }
+
+    /// For a file that only this user may read.
+    fn owner(&self) -> Owner {
+        let (user, group) = match *self {
+            Self::Package { user, group } => (user, group),
+            Self::Trial => (rustix::process::geteuid().as_raw(), rustix::process::getegid().as_raw()),
+        };
+        Owner { user, group, mode: 0o600 }
+    }
+
+    /// Writes a private key for this user: into the box of a locked machine, or else to the disk.
+    pub(super) fn write_key(&self, key_box: Option<&KeyBox>, path: &Path, key: &[u8]) -> anyhow::Result<()> {
+        let Some(key_box) = key_box else { return Ok(write_durably(path, key)?) };
+        let mut open = key_box.opened()?;
+        // An earlier installation has used this disk.
+        open.contents.may_hold_old_keys |= path.symlink_metadata().is_ok_and(|found| found.is_file());
+        open.insert(path, self.owner(), key)
     }
 
     pub(super) fn spawn(&self, command: &mut Command, log: &Path) -> anyhow::Result<Child> {
@@ -110,9 +148,13 @@ impl Started {
 
     /// Fails with the program's own last words.
     pub(super) async fn wait_for(&mut self, listener: SocketAddr) -> anyhow::Result<()> {
+        self.wait_until(async || TcpStream::connect(local(listener)).await.is_ok()).await
+    }
+
+    pub(super) async fn wait_until(&mut self, answers: impl AsyncFn() -> bool) -> anyhow::Result<()> {
         let until = Instant::now() + START_TIME_MAX;
         while !self.has_ended() && Instant::now() < until {
-            if TcpStream::connect(local(listener)).await.is_ok() {
+            if answers().await {
                 return Ok(());
             }
             sleep(Duration::from_millis(100)).await;
@@ -155,6 +197,19 @@ impl Started {
     }
 }
 
+/// The `plantaod run` that has locked this file.
+fn holder_of(file: &Path) -> Option<Pid> {
+    let found = file.metadata().ok()?;
+    let id = format!("{:02x}:{:02x}:{}", rustix::fs::major(found.dev()), rustix::fs::minor(found.dev()), found.ino());
+    fs::read_to_string("/proc/locks").ok()?.lines().find_map(|line| {
+        let [_, "FLOCK", _, _, process, locked, ..] = line.split_whitespace().collect::<Vec<_>>()[..] else {
+            return None;
+        };
+        let is_node = locked == id && fs::read_to_string(format!("/proc/{process}/cmdline")).ok()?.contains("\0run\0");
+        Pid::from_raw(process.parse().ok().filter(|_| is_node)?)
+    })
+}
+
 /// Whether a node holds the data directory. Its lock file must not be made here, because root would own it.
 fn runs(config: &Config) -> bool {
     config.node.data_dir.join("lock").exists() && DataDir::new(&config.node.data_dir).lock().is_err()
@@ -170,7 +225,7 @@ pub(super) fn check_free(listeners: &[SocketAddr]) -> anyhow::Result<()> {
 }
 
 /// Where this machine reaches its own listener.
-pub(super) fn local(listener: SocketAddr) -> SocketAddr {
+pub(in crate::cmd) fn local(listener: SocketAddr) -> SocketAddr {
     if listener.ip().is_unspecified() { (Ipv4Addr::LOCALHOST, listener.port()).into() } else { listener }
 }
 

@@ -119,6 +119,14 @@ impl SourceError {
 }
 
 impl SlotSource {
+    /// `None` for a secret that systemd or this process provides.
+    pub const fn file(&self) -> Option<&PathBuf> {
+        match self {
+            Self::KeyFile(path) | Self::PassphraseFile(path) => Some(path),
+            Self::Credential(_) | Self::Process => None,
+        }
+    }
+
     /// Reads the secret. Blocking.
     pub fn read(&self, rules: SourceRules<'_>) -> Result<SlotSecret, SourceError> {
         match self {

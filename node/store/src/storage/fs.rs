@@ -237,6 +237,11 @@ impl DataDir {
         self.root.join("pages")
     }
 
+    /// What this node keeps for locked units.
+    pub fn kept_locks(&self) -> PathBuf {
+        self.root.join("kept-locks")
+    }
+
     /// An incident that the log does not have yet.
     pub fn incident(&self) -> PathBuf {
         self.root.join("incident")

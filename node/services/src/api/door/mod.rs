@@ -57,7 +57,10 @@ impl v1::door_page_service_server::DoorPageService for Door {
         request: Request<v1::AdmitBrowserRequest>,
     ) -> Result<Response<v1::AdmitBrowserResponse>, Status> {
         check_is_own_page(&request)?;
-        let admission = self.admit(convert::id(&request.get_ref().browser).map_err(refuse)?).await.map_err(refuse)?;
+        let message = request.get_ref();
+        // The page has taken the token from a sealed pass. A session that has ended since still tells whose desk came.
+        let person = token(&message.token).ok().map(|token| token.person);
+        let admission = self.admit(convert::id(&message.browser).map_err(refuse)?, person).await.map_err(refuse)?;
         convert::admission(self, admission).map(Response::new).map_err(refuse)
     }
 }

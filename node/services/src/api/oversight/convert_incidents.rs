@@ -1,7 +1,7 @@
 //! Converts the file of an incident, and counts its patients.
 
 use super::convert_desk::{name, page_of, text, time_or_now};
-use super::{OversightServices as Desk, convert_letters};
+use super::{OversightServices as Desk, convert_letters, convert_theft};
 use crate::api::check::line;
 use crate::api::convert::{self, Checked, actor_id, invalid, matter_id, optional, patient_id, wire};
 use crate::oversight::calendar::age;
@@ -147,9 +147,13 @@ pub(super) async fn file(
     let entries = entries.iter().map(|row| entry(desk, row)).collect::<Checked<Vec<_>>>()?;
     let incident = incident(desk, &row)?;
     let facts = convert_letters::facts(desk, &incident, &entries)?;
+    let theft = convert_theft::theft(desk, &incident)?;
+    let mut report = convert_letters::report(desk, &row, &incident, &entries)?;
+    report["door"] = theft.as_ref().map(convert_theft::door_json).into();
     Ok(v1::GetIncidentResponse {
         as_of: None,
-        report: desk.sign("signed_incident", convert_letters::report(desk, &row, &incident, &entries)?)?,
+        report: desk.sign("signed_incident", report)?,
+        theft,
         authority_draft: facts.authority_draft(),
         patients_draft: facts.patients_draft(),
         incident: Some(incident),

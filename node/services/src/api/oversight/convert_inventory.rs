@@ -2,6 +2,7 @@
 
 use super::convert_access::{actors_json, with_access};
 use super::convert_desk::residences;
+use super::convert_theft::computers as unit_computers;
 use super::{OversightServices as Desk, moment, word};
 use crate::api::check::{REASON_CHARS_MAX, line};
 use crate::api::convert::{Checked, appointment_state, invalid, role};
@@ -91,14 +92,27 @@ pub(super) async fn inventory(
             "confirmed_at": moment(one.confirmed_ms), "basis": given(&one.basis),
         })
     };
+    let computers = unit_computers(desk.requests().view())?;
+    let computer =
+        |one: &v1::ComputerLock| json!({ "name": one.name, "lock": word(one.state().as_str_name(), "LOCK_STATE_") });
     let report = json!({
         "controller": given(&statement.controller), "officer": given(&statement.officer),
         "processors": given(&statement.processors), "missing": missing,
         "classes": classes.iter().zip(&statement.classes).map(class).collect::<Value>(),
         "actors": actors_json(&actors), "places": places.iter().map(place).collect::<Value>(),
+        "computers": computers.iter().map(computer).collect::<Value>(),
     });
     let report = desk.sign("signed_inventory", report)?;
-    Ok(v1::GetInventoryResponse { as_of: None, statement: Some(statement), classes, actors, places, missing, report })
+    Ok(v1::GetInventoryResponse {
+        as_of: None,
+        statement: Some(statement),
+        classes,
+        actors,
+        places,
+        missing,
+        report,
+        computers,
+    })
 }
 
 fn classes(desk: &Desk, actors: &[v1::KnownActor], counts: Counts) -> Checked<Vec<v1::ClassFacts>> {

@@ -6,6 +6,7 @@ mod convert_desk;
 mod convert_incidents;
 mod convert_inventory;
 mod convert_letters;
+mod convert_theft;
 
 use super::convert::{self, Checked};
 use super::{PublicServices, caller, refuse};

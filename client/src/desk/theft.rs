@@ -1,0 +1,187 @@
+//! What an incident says after a theft: whether the computer was opened again, and who came through the door.
+
+use crate::Cluster;
+use crate::retry::RetryPolicy;
+use plantao_proto::public::v1::{self, LockEventKind, LockState, LockVerdict};
+use plantao_text::Lang;
+use plantao_text::lock::theft as say;
+use std::time::Duration;
+
+/// The node waits for silent keepers, and after an order for a majority.
+const ANSWER_TIME_MAX: Duration = Duration::from_secs(15);
+
+/// One answer with its reasons.
+#[derive(Debug)]
+pub struct Finding {
+    /// Nothing in it points to a leak.
+    pub is_reassuring: bool,
+    /// One sentence.
+    pub answer: String,
+    /// What was recorded.
+    pub events: Vec<String>,
+    /// What the answer does not cover, and what to do.
+    pub remarks: Vec<String>,
+}
+
+/// For the calls of `LockService`.
+#[must_use]
+pub fn waiting_for_keepers(cluster: &Cluster) -> Cluster {
+    cluster.with_policy(RetryPolicy {
+        attempt_timeout: ANSWER_TIME_MAX,
+        read_deadline: ANSWER_TIME_MAX,
+        ..RetryPolicy::default()
+    })
+}
+
+/// What the keepers say of the lost computers. `None` if that is unknown, which must not hide the rest of the file.
+pub async fn lost_computers(cluster: &Cluster, theft: &v1::Theft) -> Option<Vec<v1::ComputerLock>> {
+    if theft.node_ids.is_empty() {
+        return Some(Vec::new());
+    }
+    let all = waiting_for_keepers(cluster).list_locks(v1::ListLocksRequest { since_ms: theft.since_ms }).await.ok()?;
+    theft.node_ids.iter().map(|id| all.computers.iter().find(|one| one.node_id == *id).cloned()).collect()
+}
+
+/// The name of a state, and what it means. A state of a later version promises nothing.
+#[must_use]
+pub fn state_words(lang: Lang, state: LockState) -> (String, String) {
+    match state {
+        LockState::Locked => (say::locked(lang), say::locked_means(lang)),
+        LockState::OldKeysMayRemain => (say::old_keys(lang), say::old_keys_means(lang)),
+        LockState::NotLocked | LockState::Unspecified => (say::not_locked(lang), say::not_locked_means(lang)),
+    }
+}
+
+/// The names of the keepers that do not answer, with commas between them.
+#[must_use]
+pub fn silent_keepers(computer: &v1::ComputerLock) -> String {
+    Vec::from_iter(computer.keepers.iter().filter(|keeper| !keeper.answers).map(|keeper| keeper.name.as_str()))
+        .join(", ")
+}
+
+/// One for each of [`lost_computers`], and one for the door. `time` writes a moment.
+#[must_use]
+pub fn findings(
+    lang: Lang,
+    theft: &v1::Theft,
+    lost: Option<&[v1::ComputerLock]>,
+    time: &dyn Fn(i64) -> String,
+) -> Vec<Finding> {
+    let mut all = match lost {
+        None => vec![doubt(say::unasked(lang))],
+        Some([]) => vec![doubt(say::no_computer(lang))],
+        Some(lost) => {
+            let name = |one: &v1::ComputerLock| {
+                if lost.len() > 1 { format!("{} ({})", one.name, one.node_id) } else { one.name.clone() }
+            };
+            lost.iter().map(|one| of_computer(lang, theft, one, &name(one), time)).collect()
+        }
+    };
+    all.push(of_door(lang, theft, time));
+    all
+}
+
+const fn doubt(answer: String) -> Finding {
+    Finding { is_reassuring: false, answer, events: Vec::new(), remarks: Vec::new() }
+}
+
+fn of_computer(
+    lang: Lang,
+    theft: &v1::Theft,
+    computer: &v1::ComputerLock,
+    name: &str,
+    time: &dyn Fn(i64) -> String,
+) -> Finding {
+    if matches!(computer.state(), LockState::NotLocked | LockState::Unspecified) {
+        return Finding { remarks: vec![say::not_locked_means(lang)], ..doubt(say::had_no_lock(lang, name)) };
+    }
+    let (answer, is_closed) = match computer.verdict() {
+        LockVerdict::Opened => (say::opened(lang, name), false),
+        _ if computer.is_running => (say::running(lang, name), false),
+        LockVerdict::NotOpened => (say::not_opened(lang, name, time(theft.since_ms)), true),
+        LockVerdict::Unknown | LockVerdict::Unspecified => (say::unknown(lang, name), false),
+    };
+    // The stated time may be that of the discovery, so an opening shortly before it may have been the thief's too.
+    let recent = Vec::from_iter(computer.events.iter().rev().filter(|event| event.at_ms >= theft.visits_since_ms));
+    let event = |event: &&v1::LockEvent| match event.kind() {
+        LockEventKind::OpenedByKeeper => Some(say::by_keeper(lang, time(event.at_ms), &event.address)),
+        LockEventKind::OpenedByCard => Some(say::by_card(lang, time(event.at_ms), &event.address)),
+        LockEventKind::Refused => Some(say::refused(lang, time(event.at_ms), &event.address)),
+        LockEventKind::Unspecified => None,
+    };
+    let (silent, is_barred) = (silent_keepers(computer), computer.is_blocked || computer.is_removed);
+    let remarks = [
+        (!is_barred).then(|| say::unblocked(lang)),
+        (!silent.is_empty()).then(|| say::silent_keepers(lang, &silent)),
+        Some(match computer.last_open_ms {
+            0 => say::never_heard(lang),
+            ms => say::last_open(lang, time(ms)),
+        }),
+        (computer.state() == LockState::OldKeysMayRemain).then(|| say::old_keys_means(lang)),
+        Some(say::card_unseen(lang)),
+    ];
+    let stayed_off = (1..=theft.since_ms).contains(&computer.last_open_ms)
+        && recent.iter().all(|event| event.kind() == LockEventKind::Refused);
+    Finding {
+        is_reassuring: is_closed && is_barred && stayed_off && computer.state() == LockState::Locked,
+        answer,
+        events: recent.iter().filter_map(event).collect(),
+        remarks: remarks.into_iter().flatten().collect(),
+    }
+}
+
+fn of_door(lang: Lang, theft: &v1::Theft, time: &dyn Fn(i64) -> String) -> Finding {
+    let (is_unused, since) = (theft.visits.is_empty() && !theft.visits_incomplete, time(theft.visits_since_ms));
+    let visit = |one: &v1::DoorVisit| {
+        let person = if one.actor_id.is_empty() { say::nobody(lang) } else { one.person.clone() };
+        say::visit(
+            lang,
+            person,
+            &one.browser_code,
+            &one.browser_kind,
+            &one.node_name,
+            time(one.first_ms),
+            time(one.last_ms),
+        )
+    };
+    let remarks = [
+        theft.visits_incomplete.then(|| say::visits_incomplete(lang)),
+        (!is_unused).then(|| say::visits_advice(lang)),
+        Some(say::only_browsers(lang)),
+    ];
+    Finding {
+        is_reassuring: is_unused,
+        answer: if is_unused { say::no_visits(lang, since) } else { say::visits(lang, since) },
+        events: theft.visits.iter().map(visit).collect(),
+        remarks: remarks.into_iter().flatten().collect(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_blocked_computer_that_was_off_and_stayed_closed_reassures() {
+        let theft = v1::Theft { since_ms: 100, visits_since_ms: 10, ..Default::default() };
+        let reassures = |change: fn(&mut v1::ComputerLock)| {
+            let mut computer = v1::ComputerLock { is_blocked: true, last_open_ms: 90, ..Default::default() };
+            computer.set_state(LockState::Locked);
+            computer.set_verdict(LockVerdict::NotOpened);
+            change(&mut computer);
+            findings(Lang::En, &theft, Some(&[computer]), &|ms| ms.to_string())[0].is_reassuring
+        };
+        assert!(reassures(|_| ()));
+        assert!(!reassures(|one| one.is_blocked = false) && !reassures(|one| one.is_running = true));
+        assert!(!reassures(|one| one.last_open_ms = 101) && !reassures(|one| one.last_open_ms = 0));
+        assert!(!reassures(|one| one.set_verdict(LockVerdict::Unknown)));
+        assert!(!reassures(|one| one.set_state(LockState::OldKeysMayRemain)));
+        assert!(!reassures(|one| {
+            one.events.push(v1::LockEvent {
+                at_ms: 80,
+                kind: LockEventKind::OpenedByKeeper.into(),
+                address: String::new(),
+            });
+        }));
+    }
+}

@@ -1,0 +1,92 @@
+//! A unit reports its lock, and a person blocks or allows a computer.
+
+use super::rows::{self, Lock, LockRow, Order};
+use crate::bounds::hold;
+use crate::id::NodeId;
+use crate::level::LEVEL_LOCK;
+use crate::outcome::{Field, Rejection};
+use crate::row::delete;
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::terms::Role;
+use crate::trail::{Action, Module, Object};
+use crate::view::{Changes, View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// A box holds no more files than this, and has fewer keepers.
+const LIST_MAX: usize = 64;
+const IDENTITY_BYTES_MAX: usize = 256;
+
+/// The node that proposes this reports its own lock, or that it has none any more.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteLock(#[n(0)] pub Option<Lock>);
+
+impl Rule for NoteLock {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_LOCK
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        let Some(Lock { keepers, operators, .. }) = &self.0 else { return Ok(()) };
+        let are_short = operators.iter().all(|identity| identity.len() <= IDENTITY_BYTES_MAX);
+        hold(are_short && keepers.len().max(operators.len()) <= LIST_MAX, Field::Content)
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let Some(lock) = self.0.clone() else {
+            let mut changes = Changes::new();
+            delete(&mut changes, rows::lock_key(case.via));
+            return Ok(Done::changed(0, changes));
+        };
+        // After a restore, a new computer may have the number of a stolen one.
+        let same = rows::lock(case.view, case.via)?.filter(|row| row.lock.key == lock.key);
+        Ok(Done::row(rows::lock_key(case.via), &LockRow { lock, order: same.map(|row| row.order).unwrap_or_default() }))
+    }
+}
+
+/// Records a person's order. An older one changes nothing.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct OrderLock {
+    /// The locked computer.
+    #[n(0)]
+    pub node: NodeId,
+    /// Whether it is blocked.
+    #[n(1)]
+    pub order: Order,
+    /// A manager, an operator, or a node that took the order while there was no majority.
+    #[n(2)]
+    pub by: Role,
+}
+
+impl Rule for OrderLock {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        let (module, action) = match self.by {
+            Role::Manager => (Module::People, if self.order.blocks { Action::Revoke } else { Action::Confirm }),
+            Role::Node => (Module::Cluster, Action::ChangeState),
+            _ => (Module::Cluster, Action::Amend),
+        };
+        Ok(Right::new(module, action, Object::Node(self.node)))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_LOCK
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        if case.actor.role != self.by {
+            return Err(Rejection::Denied.into());
+        }
+        let row = rows::lock(case.view, self.node)?.ok_or(Rejection::Invalid { field: Field::Node })?;
+        if row.order >= self.order {
+            return Ok(Done::unchanged(0));
+        }
+        Ok(Done::row(rows::lock_key(self.node), &LockRow { order: self.order, ..row }))
+    }
+}

@@ -1,0 +1,56 @@
+//! How a closed box calls a keeper. An open unit tries its keepers with the same code, key and address.
+
+use super::Secret;
+use plantao_client_core::transport::{ChannelError, ChannelOptions, ClientTls, ExpectedServer, Target, channel};
+use plantao_proto::peer::v1::UnlockRequest;
+use plantao_proto::peer::v1::keeper_service_client::KeeperServiceClient;
+use plantao_text::lock::Closure;
+use std::time::Duration;
+use tokio::time::timeout;
+use tonic::transport::Channel;
+
+/// The keeper waits for other nodes before it answers.
+const ANSWER_TIME_MAX: Duration = Duration::from_secs(12);
+
+/// A closed box knows no relay, so it calls this address itself.
+#[derive(Clone, PartialEq, Eq, Debug, serde::Serialize, serde::Deserialize, minicbor::Encode, minicbor::Decode)]
+pub struct KeeperAddress {
+    #[n(0)]
+    pub node: u64,
+    #[n(1)]
+    pub name: String,
+    #[n(2)]
+    pub address: String,
+}
+
+impl KeeperAddress {
+    pub(super) fn channel(&self, tls: &ClientTls) -> Result<Channel, ChannelError> {
+        let target = Target { address: self.address.clone(), expected: ExpectedServer::Node(self.node) };
+        channel(tls, &target, &ChannelOptions::default())
+    }
+}
+
+/// Holds the one key that a locked computer can use.
+pub struct Asker(pub ClientTls);
+
+impl Asker {
+    /// `attempt` stays the same until the box is open.
+    pub async fn ask(&self, keeper: &KeeperAddress, routers: Vec<String>, attempt: u64) -> Result<Secret, Closure> {
+        let secret = self.call(keeper, UnlockRequest { routers, attempt, is_probe: false }).await?;
+        secret[..].try_into().map_err(|_| Closure::NoAnswer)
+    }
+
+    /// Succeeds if the keeper can be called and holds a secret for this box.
+    pub async fn probe(&self, keeper: &KeeperAddress) -> Result<(), Closure> {
+        self.call(keeper, UnlockRequest { is_probe: true, ..UnlockRequest::default() }).await.map(drop)
+    }
+
+    async fn call(&self, keeper: &KeeperAddress, request: UnlockRequest) -> Result<bytes::Bytes, Closure> {
+        let mut client = KeeperServiceClient::new(keeper.channel(&self.0).map_err(|_| Closure::NoAnswer)?);
+        let Ok(Ok(answer)) = timeout(ANSWER_TIME_MAX, client.unlock(request)).await else {
+            return Err(Closure::NoAnswer);
+        };
+        let answer = answer.into_inner();
+        if answer.refusal.is_empty() { Ok(answer.secret) } else { Err(Closure::named(&answer.refusal)) }
+    }
+}

@@ -1,0 +1,94 @@
+//! Both ends of the calls between units and keepers.
+
+use super::Locks;
+use super::ledger::{Call, Deposit, Orders};
+use super::orders::Ledgers;
+use anyhow::Context as _;
+use plantao_domain::{NodeId, codec};
+use plantao_node_raft::peer::Caller;
+use plantao_node_raft::transport::{Lane, peer_identity};
+use plantao_proto::peer::v1::{self, keeper_service_client::KeeperServiceClient};
+use plantao_text::lock::Closure;
+use std::collections::BTreeMap;
+use tonic::transport::Channel;
+use tonic::{Request, Response, Status};
+
+impl Locks {
+    /// Enough for the orders about a thousand computers.
+    pub const REQUEST_BYTES_MAX: usize = 64 << 10;
+
+    pub(super) fn channel(&self, node: NodeId) -> anyhow::Result<Channel> {
+        let member = self.requests().consensus().member(node.0).context("that node is not a member")?;
+        Ok(self.0.parts.channels.channel(node.0, &member.peer_address, Lane::Forward)?)
+    }
+
+    pub(super) async fn send_orders(
+        &self,
+        channel: Channel,
+        to: NodeId,
+        orders: &BTreeMap<NodeId, Orders>,
+    ) -> anyhow::Result<Ledgers> {
+        let request = v1::ShareLedgersRequest {
+            header: Some(self.0.parts.us.header(to.0)),
+            orders: codec::encode_row(orders).into(),
+        };
+        Ok(codec::decode_row(&KeeperServiceClient::new(channel).share_ledgers(request).await?.get_ref().ledgers)?)
+    }
+
+    pub(super) async fn send_deposit(&self, to: NodeId, deposit: &Deposit) -> anyhow::Result<()> {
+        let request = v1::DepositRequest {
+            header: Some(self.0.parts.us.header(to.0)),
+            report: codec::encode_row(deposit).into(),
+        };
+        KeeperServiceClient::new(self.channel(to)?).deposit(request).await?;
+        Ok(())
+    }
+}
+
+fn failed(error: anyhow::Error) -> Status {
+    Status::unavailable(error.to_string())
+}
+
+fn malformed<E>(_: E) -> Status {
+    Status::invalid_argument("the message does not decode")
+}
+
+#[tonic::async_trait]
+impl v1::keeper_service_server::KeeperService for Locks {
+    async fn unlock(&self, request: Request<v1::UnlockRequest>) -> Result<Response<v1::UnlockResponse>, Status> {
+        let peer = peer_identity(&request)?;
+        let (kept, address) =
+            (self.deposit_of(peer.leaf.key.as_bytes()), peer.remote_addr.ip().to_canonical().to_string());
+        let (unit, deposit) = kept.ok_or_else(|| Status::permission_denied("this node keeps nothing for that key"))?;
+        let v1::UnlockRequest { routers, attempt, is_probe } = request.into_inner();
+        let answer = if is_probe {
+            deposit.secret.map(|_| Vec::new()).ok_or(Closure::CardOnly)
+        } else {
+            // A thief must not be able to make this node call the others and sync its disk without pause.
+            if !self.take_turn(unit) {
+                return Err(Status::resource_exhausted("that computer has just asked"));
+            }
+            self.answer(unit, &deposit, &Call { routers, attempt, address }).await.map_err(failed)?.map(Vec::from)
+        };
+        let refusal = answer.as_ref().err().map(|closure| closure.word().to_owned()).unwrap_or_default();
+        Ok(Response::new(v1::UnlockResponse { secret: answer.unwrap_or_default().into(), refusal }))
+    }
+
+    async fn deposit(&self, request: Request<v1::DepositRequest>) -> Result<Response<v1::DepositResponse>, Status> {
+        let unit = self.0.parts.gate.admit(Caller::of(&request)?, request.get_ref().header.as_ref())?;
+        let address = peer_identity(&request)?.remote_addr.ip().to_canonical().to_string();
+        let deposit = codec::decode_row(&request.get_ref().report).map_err(malformed)?;
+        self.take_deposit(NodeId(unit), deposit, &address).await.map_err(failed)?;
+        Ok(Response::new(v1::DepositResponse {}))
+    }
+
+    async fn share_ledgers(
+        &self,
+        request: Request<v1::ShareLedgersRequest>,
+    ) -> Result<Response<v1::ShareLedgersResponse>, Status> {
+        self.0.parts.gate.admit(Caller::of(&request)?, request.get_ref().header.as_ref())?;
+        let orders = codec::decode_row(&request.get_ref().orders).map_err(malformed)?;
+        let ledgers = self.take_orders(&orders).await.map_err(failed)?;
+        Ok(Response::new(v1::ShareLedgersResponse { ledgers: codec::encode_row(&ledgers).into() }))
+    }
+}

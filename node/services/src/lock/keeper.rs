@@ -1,0 +1,162 @@
+//! A keeper: it takes the deposits of open units, answers closed ones, and counts their silence.
+
+use super::book::Book;
+use super::ledger::{Call, Circumstances, Deposit, ROUTERS_MAX};
+use super::{Locks, Secret};
+use anyhow::ensure;
+use plantao_domain::lock::rows::lock;
+use plantao_domain::notices::Notice;
+use plantao_domain::{ClusterTime, NodeId};
+use plantao_node_raft::consensus::is_removed;
+use plantao_text::lock::{Closure, mail};
+use std::sync::PoisonError;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+use tracing::{debug, info};
+
+const LOOK_EVERY: Duration = Duration::from_secs(2);
+const ASK_PAUSE_MIN: Duration = Duration::from_secs(1);
+/// An opening after a shorter silence is a restart, which no thief could manage.
+const SILENCE_TOLD_MS: i64 = 10 * 60_000;
+/// Three deposits.
+const STALE_MS: i64 = 3 * 60_000;
+/// One for each unit after a common power cut. Beyond it the oldest goes; the ledgers keep the events.
+const UNSENT_MAX: usize = 64;
+/// A restart forgets at most this much running time.
+const SAVE_EVERY: Duration = Duration::from_secs(60);
+
+impl Locks {
+    /// Runs on every node, because any node may hold a person's order that the log lacks.
+    pub async fn keep_others(self) {
+        let (mut counted, mut saved) = (Instant::now(), None::<Instant>);
+        loop {
+            let ran = std::mem::replace(&mut counted, Instant::now()).elapsed();
+            let (ran_ms, now_ms) = (i64::try_from(ran.as_millis()).unwrap_or(i64::MAX), self.now_ms());
+            self.0.book.peek(|book| book.ledgers.values_mut().for_each(|ledger| ledger.pass_time(ran_ms, now_ms)));
+            if self.destroy_unwanted() || saved.is_none_or(|at| at.elapsed() >= SAVE_EVERY) {
+                saved = self.0.book.save().await.ok().map(|()| Instant::now());
+            }
+            if let Err(error) = self.pass_orders_on().await {
+                debug!(%error, "the orders about locked computers are logged later");
+            }
+            sleep(LOOK_EVERY).await;
+        }
+    }
+
+    /// Forgets the secrets of units that were removed or have no such lock any more. Gives whether there were any.
+    fn destroy_unwanted(&self) -> bool {
+        let mut unwanted = self.0.book.peek(|book| book.deposits.clone());
+        unwanted.retain(|unit, deposit| {
+            let is_over = || self.is_current() && self.is_keeper_of(*unit, deposit).is_ok_and(|keeps| !keeps);
+            deposit.secret.is_some() && (is_removed(self.view(), unit.0) || is_over())
+        });
+        self.0.book.peek(|book| {
+            let same = book.deposits.iter_mut().filter(|(unit, deposit)| unwanted.get(unit) == Some(deposit));
+            same.for_each(|(_, deposit)| deposit.secret = None);
+        });
+        !unwanted.is_empty()
+    }
+
+    fn is_keeper_of(&self, unit: NodeId, deposit: &Deposit) -> anyhow::Result<bool> {
+        let row = lock(self.view(), unit)?;
+        Ok(row.is_some_and(|row| row.lock.key.0 == deposit.key && row.lock.keepers.contains(&self.requests().node())))
+    }
+
+    pub(super) async fn take_deposit(&self, unit: NodeId, mut deposit: Deposit, address: &str) -> anyhow::Result<()> {
+        ensure!(self.is_keeper_of(unit, &deposit)?, "the rows do not name this node as a keeper yet");
+        deposit.routers.truncate(ROUTERS_MAX);
+        deposit.secret.take_if(|_| self.0.parts.settings.open_within_ms() == Some(0));
+        let (key, name, now_ms) = (deposit.key, self.name_of(unit), self.now_ms());
+        let taking = self.0.book.change(|book| {
+            let former = book.deposits.remove(&unit).filter(|former| former.key == key);
+            // A router that is restarting has not gone away.
+            if let Some(former) =
+                former.as_ref().filter(|former| deposit.routers.iter().all(|one| former.routers.contains(one)))
+            {
+                deposit.routers.clone_from(&former.routers);
+            }
+            if book.ledgers.entry(unit).or_default().hear(former.as_ref(), &deposit, address, now_ms) {
+                self.announce(book, unit, mail::opened_by_card(&name, &self.moment(now_ms), address));
+            }
+            book.deposits.insert(unit, deposit);
+        });
+        taking.await?;
+        self.0.parts.tls.server().admissions().pin_locked(key);
+        Ok(())
+    }
+
+    /// A computer that has joined again has its key under two numbers, and the later one counts.
+    pub(super) fn deposit_of(&self, key: &[u8; 32]) -> Option<(NodeId, Deposit)> {
+        self.0
+            .book
+            .peek(|book| book.deposits.iter().rfind(|(_, one)| one.key == *key).map(|(unit, one)| (*unit, one.clone())))
+    }
+
+    /// Whether this unit may ask again already.
+    pub(super) fn take_turn(&self, unit: NodeId) -> bool {
+        let mut asked = self.0.asked.lock().unwrap_or_else(PoisonError::into_inner);
+        asked.retain(|_, at| at.elapsed() < ASK_PAUSE_MIN);
+        !asked.contains_key(&unit) && asked.insert(unit, Instant::now()).is_none()
+    }
+
+    /// No answer leaves before its note is synced.
+    pub(super) async fn answer(
+        &self,
+        unit: NodeId,
+        deposit: &Deposit,
+        call: &Call,
+    ) -> anyhow::Result<Result<Secret, Closure>> {
+        // This node may have been away when a person blocked the unit. And if the unit itself answers, the caller is a copy.
+        let (keepers, leader) = (self.keepers_of(unit)?, self.requests().consensus().leader().map(NodeId));
+        let answers = self.share(&[unit], keepers.iter().copied().chain([unit]).chain(leader).collect()).await?;
+        // A keeper that has missed deposits may know a former router, so it leaves the answer to one that has not.
+        let silence = |keeper: &NodeId| {
+            answers.get(keeper)?.get(&unit).filter(|one| one.heard_ms.is_some()).map(|one| one.silence_ms)
+        };
+        let (own, least) = (silence(&self.requests().node()), keepers.iter().filter_map(silence).min());
+        if own.zip(least).is_some_and(|(own, least)| own - least > STALE_MS) {
+            return Ok(Err(Closure::NoAnswer));
+        }
+        let now = Circumstances {
+            now_ms: self.now_ms(),
+            is_member: !is_removed(self.view(), unit.0) && self.requests().consensus().member(unit.0).is_some(),
+            is_running: answers.contains_key(&unit),
+            open_within_ms: self.0.parts.settings.open_within_ms(),
+        };
+        let (name, at) = (self.name_of(unit), self.moment(now.now_ms));
+        let deciding = self.0.book.change(|book| {
+            let ledger = book.ledgers.entry(unit).or_default();
+            let (answer, is_news) = ledger.answer(deposit, call, now);
+            let since = ledger.heard_ms.filter(|_| ledger.silence_ms > SILENCE_TOLD_MS).map(|heard| self.moment(heard));
+            match (answer, since) {
+                (Err(closure), _) if is_news => {
+                    self.announce(book, unit, mail::refused(&name, &at, &call.address, closure))
+                }
+                (Ok(_), Some(since)) if is_news => {
+                    self.announce(book, unit, mail::opened(&name, &at, &call.address, &since))
+                }
+                _ => {}
+            }
+            (answer, is_news)
+        });
+        let (answer, is_news) = deciding.await?;
+        if is_news {
+            info!(unit = unit.0, refusal = answer.err().map(Closure::word), "a locked computer asked to be opened");
+            self.share(&[unit], keepers.into_iter().filter(|keeper| answers.contains_key(keeper)).collect()).await?;
+        }
+        Ok(answer)
+    }
+
+    fn announce(&self, book: &mut Book, unit: NodeId, (subject, body): (String, String)) {
+        let at = ClusterTime::saturating_from_millis(self.now_ms());
+        if book.unsent.len() >= UNSENT_MAX {
+            book.unsent.remove(0);
+        }
+        let id = format!("lock-{unit}-{}.{}", self.requests().node(), at.millis());
+        book.unsent.push(Notice { id, at, subject, body, ..Notice::default() });
+    }
+
+    fn moment(&self, at_ms: i64) -> String {
+        self.0.parts.zone.local(ClusterTime::saturating_from_millis(at_ms)).strftime("%d/%m/%Y às %H:%M").to_string()
+    }
+}

@@ -1,0 +1,279 @@
+//! What a node knows of one locked unit, and the rules by which a keeper answers. Nothing here reads a clock or a disk.
+
+use super::Secret;
+use minicbor::{Decode, Encode};
+use plantao_domain::lock::Order;
+use plantao_text::lock::Closure;
+
+const HOUR_MS: i64 = 3_600_000;
+const DAY_MS: i64 = 24 * HOUR_MS;
+/// A long weekend.
+const OPEN_WITHIN_MS: i64 = 5 * DAY_MS;
+/// A lost answer can be fetched again for this long.
+const REPEAT_MS: i64 = 10 * 60_000;
+/// Of each kind, so that refusals cannot push an opening out.
+const EVENTS_MAX: usize = 16;
+/// A unit has two lines at most, and each further address would be a further guess.
+pub(super) const ROUTERS_MAX: usize = 2;
+
+/// What the nodes must agree on without a majority. Each field only grows, so two nodes merge by taking the greater.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
+pub(crate) struct Orders {
+    #[n(0)]
+    pub(crate) order: Order,
+    /// A person has allowed one opening, unless `spent` is as great.
+    #[n(1)]
+    allowed: i64,
+    #[n(2)]
+    spent: i64,
+    /// It has called from behind another router, unless `returned` is as great.
+    #[n(3)]
+    moved: i64,
+    #[n(4)]
+    returned: i64,
+}
+
+impl Orders {
+    /// A person's order, which replaces these.
+    pub(super) fn next(self, blocks: bool, now_ms: i64) -> Self {
+        let order = Order { serial: now_ms.max(self.order.serial.saturating_add(1)), blocks };
+        if blocks {
+            Self { order, spent: self.allowed, ..self }
+        } else {
+            Self { order, allowed: order.serial, returned: self.moved, ..self }
+        }
+    }
+
+    pub(super) fn logged(order: Order) -> Self {
+        Self { order, ..Self::default() }
+    }
+
+    pub(crate) const fn has_moved(&self) -> bool {
+        self.moved > self.returned
+    }
+}
+
+/// What an open unit leaves with a keeper. It never goes further.
+#[derive(Clone, PartialEq, Eq, Encode, Decode)]
+pub(super) struct Deposit {
+    /// The fingerprint of the key with which the closed box calls.
+    #[cbor(n(0), with = "minicbor::bytes")]
+    pub(super) key: [u8; 32],
+    /// `None` once it is destroyed, and if only the card may open the box.
+    #[cbor(n(1), with = "minicbor::bytes")]
+    pub(super) secret: Option<Secret>,
+    #[n(2)]
+    pub(super) routers: Vec<String>,
+    #[n(3)]
+    pub(super) open_within_ms: Option<i64>,
+    /// Random for each opening of the box.
+    #[n(4)]
+    pub(super) opening: u64,
+    /// How often the card has opened it.
+    #[n(5)]
+    pub(super) card_openings: u64,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+#[cbor(index_only)]
+pub(crate) enum EventKind {
+    #[n(0)]
+    OpenedByKeeper,
+    #[n(1)]
+    OpenedByCard,
+    #[n(2)]
+    Refused,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub(crate) struct Event {
+    #[n(0)]
+    pub(crate) at_ms: i64,
+    #[n(1)]
+    pub(crate) kind: EventKind,
+    #[n(2)]
+    pub(crate) address: String,
+}
+
+/// A node's notes on one unit. Other nodes may read them.
+#[derive(Clone, Default, PartialEq, Eq, Debug, Encode, Decode)]
+pub(super) struct Ledger {
+    #[n(0)]
+    pub(super) orders: Orders,
+    /// When this node learned of `orders.allowed`.
+    #[n(1)]
+    allowed_ms: i64,
+    /// The last deposit. `None` on a node that is no keeper of this unit.
+    #[n(2)]
+    pub(super) heard_ms: Option<i64>,
+    /// Since the last deposit. Asking does not end it, and no clock shortens it.
+    #[n(3)]
+    pub(super) silence_ms: i64,
+    #[n(4)]
+    pub(super) has_router: bool,
+    /// The oldest first.
+    #[n(5)]
+    pub(super) events: Vec<Event>,
+    /// The word of the last refusal, until the unit opens.
+    #[n(6)]
+    pub(super) refusal: Option<String>,
+    /// The attempt that got the last answer, and `silence_ms` then.
+    #[n(7)]
+    answered: Option<(u64, i64)>,
+}
+
+/// A closed box asks for its secret.
+pub(super) struct Call {
+    pub(super) routers: Vec<String>,
+    pub(super) attempt: u64,
+    pub(super) address: String,
+}
+
+/// What the keeper knows beside its notes.
+#[derive(Clone, Copy)]
+pub(super) struct Circumstances {
+    pub(super) now_ms: i64,
+    pub(super) is_member: bool,
+    /// The unit's node has just answered.
+    pub(super) is_running: bool,
+    /// The keeper's own setting.
+    pub(super) open_within_ms: Option<i64>,
+}
+
+impl Ledger {
+    pub(super) fn merge(&mut self, other: Orders, now_ms: i64) {
+        let own = self.orders;
+        if other.allowed > own.allowed {
+            self.allowed_ms = now_ms;
+        }
+        self.orders = Orders {
+            order: own.order.max(other.order),
+            allowed: own.allowed.max(other.allowed),
+            spent: own.spent.max(other.spent),
+            moved: own.moved.max(other.moved),
+            returned: own.returned.max(other.returned),
+        };
+    }
+
+    /// The keeper has run for `ran_ms` more. The larger of running time and calendar counts.
+    pub(super) fn pass_time(&mut self, ran_ms: i64, now_ms: i64) {
+        if let Some(heard_ms) = self.heard_ms {
+            self.silence_ms = self.silence_ms.saturating_add(ran_ms).max(now_ms.saturating_sub(heard_ms));
+        }
+        if now_ms.saturating_sub(self.allowed_ms.min(self.orders.allowed)) > HOUR_MS {
+            self.orders.spent = self.orders.spent.max(self.orders.allowed);
+        }
+    }
+
+    /// The open unit has made a deposit. Gives whether its card has opened it since the `former` one.
+    pub(super) fn hear(&mut self, former: Option<&Deposit>, new: &Deposit, address: &str, now_ms: i64) -> bool {
+        (self.heard_ms, self.silence_ms, self.answered) = (Some(now_ms), 0, None);
+        self.has_router = !new.routers.is_empty();
+        if former.is_some_and(|former| former.opening != new.opening) {
+            self.orders = Orders { returned: self.orders.moved, spent: self.orders.allowed, ..self.orders };
+            self.refusal = None;
+        }
+        let is_by_card = former.is_some_and(|former| former.card_openings < new.card_openings);
+        if is_by_card {
+            self.note(EventKind::OpenedByCard, address, now_ms);
+        }
+        is_by_card
+    }
+
+    /// Gives the answer, and whether it is news. A computer that waits asks again and again.
+    pub(super) fn answer(
+        &mut self,
+        deposit: &Deposit,
+        call: &Call,
+        now: Circumstances,
+    ) -> (Result<Secret, Closure>, bool) {
+        self.pass_time(0, now.now_ms);
+        let is_repeated =
+            self.answered.is_some_and(|(attempt, then)| attempt == call.attempt && self.silence_ms - then < REPEAT_MS);
+        let answer = self.decide(deposit, call, now, is_repeated);
+        let is_news = match answer {
+            Ok(_) => !is_repeated,
+            Err(Closure::NoRouter) => false,
+            Err(closure) => {
+                let is_recent = |last: &Event| {
+                    now.now_ms - last.at_ms < if last.address == call.address { DAY_MS } else { HOUR_MS }
+                };
+                self.refusal.as_deref() != Some(closure.word()) || !self.events.last().is_some_and(is_recent)
+            }
+        };
+        if is_news {
+            self.refusal = answer.err().map(|closure| closure.word().to_owned());
+            self.note(
+                if answer.is_ok() { EventKind::OpenedByKeeper } else { EventKind::Refused },
+                &call.address,
+                now.now_ms,
+            );
+            if answer.is_ok() {
+                (self.answered, self.orders.spent) = (Some((call.attempt, self.silence_ms)), self.orders.allowed);
+            }
+        }
+        (answer, is_news)
+    }
+
+    fn decide(
+        &mut self,
+        deposit: &Deposit,
+        call: &Call,
+        now: Circumstances,
+        is_repeated: bool,
+    ) -> Result<Secret, Closure> {
+        let within_ms = deposit.open_within_ms.into_iter().chain(now.open_within_ms).min().unwrap_or(OPEN_WITHIN_MS);
+        let secret = match deposit.secret {
+            _ if !now.is_member => return Err(Closure::Removed),
+            _ if self.orders.order.blocks => return Err(Closure::Blocked),
+            _ if now.is_running => return Err(Closure::Copy),
+            Some(secret) if within_ms > 0 => secret,
+            _ => return Err(Closure::CardOnly),
+        };
+        if is_repeated || self.orders.allowed > self.orders.spent {
+            return Ok(secret);
+        }
+        if !deposit.routers.is_empty() && !self.orders.has_moved() {
+            if call.routers.is_empty() {
+                return Err(Closure::NoRouter);
+            }
+            if !call.routers.iter().take(ROUTERS_MAX).any(|router| deposit.routers.contains(router)) {
+                self.orders.moved = now.now_ms.max(self.orders.returned.saturating_add(1));
+            }
+        }
+        match self.silence_ms {
+            _ if self.orders.has_moved() => Err(Closure::OtherRouter),
+            silence_ms if silence_ms >= within_ms => Err(Closure::SilentTooLong),
+            _ => Ok(secret),
+        }
+    }
+
+    fn note(&mut self, kind: EventKind, address: &str, at_ms: i64) {
+        if self.events.iter().filter(|event| event.kind == kind).count() >= EVENTS_MAX
+            && let Some(oldest) = self.events.iter().position(|event| event.kind == kind)
+        {
+            self.events.remove(oldest);
+        }
+        self.events.push(Event { at_ms, kind, address: address.to_owned() });
+    }
+}
+
+/// Whether a thief may have got a computer opened.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Verdict {
+    NotOpened,
+    Opened,
+    /// A keeper does not answer.
+    Unknown,
+}
+
+/// Whether one of the `events` may be a thief's opening. Without the time of the theft, the computer's last days of work count too,
+/// because a thief who got it opened may have left it running.
+pub(super) fn may_be_opened(events: &[Event], last_open_ms: i64, stolen_ms: Option<i64>) -> bool {
+    let since_ms = stolen_ms.unwrap_or(last_open_ms - OPEN_WITHIN_MS);
+    events.iter().any(|event| event.kind != EventKind::Refused && event.at_ms >= since_ms)
+}
+
+#[cfg(test)]
+#[path = "ledger_tests.rs"]
+mod tests;

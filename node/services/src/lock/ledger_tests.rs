@@ -1,0 +1,130 @@
+//! The rules by which a keeper answers.
+
+use super::*;
+
+const START_MS: i64 = 20_000 * DAY_MS;
+const HOME: &[&str] = &["home"];
+
+struct Keeper {
+    ledger: Ledger,
+    deposit: Deposit,
+    now: Circumstances,
+    attempt: u64,
+}
+
+impl Keeper {
+    fn new() -> Self {
+        let routers = vec!["home".to_owned()];
+        let deposit = Deposit {
+            key: [1; 32],
+            secret: Some([2; 32]),
+            routers,
+            open_within_ms: None,
+            opening: 1,
+            card_openings: 0,
+        };
+        let now = Circumstances { now_ms: START_MS, is_member: true, is_running: false, open_within_ms: None };
+        let mut ledger = Ledger::default();
+        ledger.hear(None, &deposit, "", START_MS);
+        Self { ledger, deposit, now, attempt: 0 }
+    }
+
+    /// `None` if it opens.
+    fn refusal(&mut self, routers: &[&str]) -> Option<Closure> {
+        self.attempt += 1;
+        let call = Call {
+            routers: routers.iter().map(ToString::to_string).collect(),
+            attempt: self.attempt,
+            address: String::new(),
+        };
+        self.ledger.answer(&self.deposit, &call, self.now).0.err()
+    }
+
+    fn order(&mut self, blocks: bool) {
+        self.ledger.merge(self.ledger.orders.next(blocks, self.now.now_ms), self.now.now_ms);
+    }
+
+    fn hear_of_card(&mut self) {
+        let former = self.deposit.clone();
+        self.deposit =
+            Deposit { opening: former.opening + 1, card_openings: former.card_openings + 1, ..former.clone() };
+        assert!(self.ledger.hear(Some(&former), &self.deposit, "", self.now.now_ms));
+    }
+}
+
+#[test]
+fn a_slow_router_means_retry_and_nobody_guesses_twice() {
+    let mut keeper = Keeper::new();
+    assert_eq!([keeper.refusal(&[]), keeper.refusal(&["second line", "home"])], [Some(Closure::NoRouter), None]);
+    assert_eq!([keeper.refusal(&["a", "b", "home"]), keeper.refusal(HOME)], [Some(Closure::OtherRouter); 2]);
+    assert_eq!(keeper.ledger.events.len(), 2, "a repeated refusal is no news");
+    let mut other = Keeper::new();
+    other.ledger.merge(keeper.ledger.orders, START_MS);
+    assert_eq!(other.refusal(HOME), Some(Closure::OtherRouter));
+}
+
+#[test]
+fn the_card_ends_a_block_for_a_router_but_not_a_persons() {
+    let mut keeper = Keeper::new();
+    keeper.refusal(&["new"]);
+    keeper.hear_of_card();
+    assert_eq!(keeper.refusal(HOME), None);
+    keeper.order(true);
+    keeper.hear_of_card();
+    assert_eq!(keeper.refusal(HOME), Some(Closure::Blocked));
+}
+
+#[test]
+fn neither_asking_nor_a_clock_shortens_the_silence() {
+    let mut by_calendar = Keeper::new();
+    for (day, refusal) in [(4, None), (5, Some(Closure::SilentTooLong)), (0, Some(Closure::SilentTooLong))] {
+        by_calendar.now.now_ms = START_MS + day * DAY_MS;
+        assert_eq!(by_calendar.refusal(HOME), refusal, "day {day}");
+    }
+    let mut by_running = Keeper::new();
+    (0..5).for_each(|_| by_running.ledger.pass_time(DAY_MS, START_MS));
+    assert_eq!(by_running.refusal(HOME), Some(Closure::SilentTooLong));
+}
+
+#[test]
+fn an_allowance_opens_once_within_an_hour_and_its_answer_can_be_repeated() {
+    let mut keeper = Keeper::new();
+    keeper.now.now_ms += 9 * DAY_MS;
+    keeper.order(false);
+    keeper.now.now_ms += HOUR_MS + 1;
+    assert_eq!(keeper.refusal(&["new"]), Some(Closure::OtherRouter));
+    keeper.order(false);
+    assert_eq!(keeper.refusal(&["new"]), None);
+    keeper.attempt -= 1;
+    assert_eq!([keeper.refusal(&["new"]), keeper.refusal(HOME)], [None, Some(Closure::SilentTooLong)]);
+}
+
+#[test]
+fn no_allowance_opens_a_copy_a_removed_computer_or_one_for_the_card_only() {
+    let now = Keeper::new().now;
+    for (now, refusal) in [
+        (Circumstances { is_running: true, ..now }, Closure::Copy),
+        (Circumstances { is_member: false, ..now }, Closure::Removed),
+        (Circumstances { open_within_ms: Some(0), ..now }, Closure::CardOnly),
+    ] {
+        let mut keeper = Keeper { now, ..Keeper::new() };
+        keeper.order(false);
+        assert_eq!(keeper.refusal(HOME), Some(refusal));
+    }
+}
+
+#[test]
+fn no_number_of_refusals_hides_an_opening() {
+    let mut keeper = Keeper::new();
+    keeper.now.now_ms += HOUR_MS;
+    keeper.refusal(HOME);
+    for _ in 0..100 {
+        keeper.now.now_ms += DAY_MS;
+        keeper.refusal(&["new"]);
+    }
+    let events = Vec::from_iter(keeper.ledger.events.into_iter().rev());
+    assert_eq!(events.len(), EVENTS_MAX + 1);
+    let verdicts =
+        [None, Some(START_MS), Some(START_MS + DAY_MS)].map(|stolen| may_be_opened(&events, START_MS, stolen));
+    assert_eq!(verdicts, [true, true, false]);
+}

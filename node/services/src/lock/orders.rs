@@ -1,0 +1,162 @@
+//! Carries a person's order to the keepers, and collects their notes. Neither needs a majority.
+
+use super::Locks;
+use super::ledger::{Event, Ledger, Orders, Verdict, may_be_opened};
+use futures_util::future::join_all;
+use plantao_domain::lock::OrderLock;
+use plantao_domain::lock::rows::lock;
+use plantao_domain::{Actor, Command, NodeId, ViewFault};
+use plantao_node_data::requests::{Error, node_actor};
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// For each step that may meet a silent node, a hanging disk or a lost majority. A person waits for two of them.
+const STEP_TIME_MAX: Duration = Duration::from_millis(2_500);
+
+/// By the number of the locked unit.
+pub(super) type Ledgers = BTreeMap<NodeId, Ledger>;
+/// By the number of the node that has answered.
+type Answers = BTreeMap<NodeId, Ledgers>;
+
+/// What the keepers say of one locked unit.
+pub(crate) struct Survey {
+    pub(crate) orders: Orders,
+    pub(crate) is_running: bool,
+    pub(crate) has_router: bool,
+    /// With whether each has answered.
+    pub(crate) keepers: Vec<(NodeId, bool)>,
+    pub(crate) verdict: Verdict,
+    pub(crate) last_open_ms: i64,
+    /// The newest first.
+    pub(crate) events: Vec<Event>,
+}
+
+impl Locks {
+    pub(crate) async fn survey(
+        &self,
+        units: &[NodeId],
+        stolen_ms: Option<i64>,
+    ) -> Result<BTreeMap<NodeId, Survey>, ViewFault> {
+        // All members, because a thief who has opened a unit can strike its keepers from the row.
+        let members = self.requests().consensus().status().members;
+        let nodes = members.iter().map(|member| NodeId(member.id)).filter(|_| !units.is_empty()).collect();
+        let answers = self.share(units, nodes).await?;
+        units.iter().map(|unit| Ok((*unit, self.sum_up(*unit, &answers, stolen_ms)?))).collect()
+    }
+
+    fn sum_up(&self, unit: NodeId, answers: &Answers, stolen_ms: Option<i64>) -> Result<Survey, ViewFault> {
+        let notes = |keeper: &NodeId| answers.get(keeper)?.get(&unit).filter(|ledger| ledger.heard_ms.is_some());
+        let keepers = self.keepers_of(unit)?;
+        let ledgers = Vec::from_iter(answers.keys().filter(|node| **node != unit).filter_map(notes));
+        let mut events = Vec::from_iter(ledgers.iter().flat_map(|ledger| ledger.events.iter().cloned()));
+        events.sort_by_key(|event| Reverse(event.at_ms));
+        let last_open_ms = ledgers.iter().filter_map(|ledger| ledger.heard_ms).max().unwrap_or(0);
+        let verdict = match keepers.iter().filter_map(notes).count() {
+            _ if may_be_opened(&events, last_open_ms, stolen_ms) => Verdict::Opened,
+            answered if answered < keepers.len() => Verdict::Unknown,
+            _ => Verdict::NotOpened,
+        };
+        Ok(Survey {
+            orders: self.orders_of(unit)?,
+            is_running: answers.contains_key(&unit),
+            has_router: ledgers.iter().any(|ledger| ledger.has_router),
+            keepers: keepers.iter().map(|keeper| (*keeper, notes(keeper).is_some())).collect(),
+            verdict,
+            last_open_ms,
+            events,
+        })
+    }
+
+    /// Gives what the keepers say afterwards, and whether the log has the order.
+    pub(crate) async fn order(
+        &self,
+        actor: Actor,
+        unit: NodeId,
+        blocks: bool,
+    ) -> Result<(Option<Survey>, bool), ViewFault> {
+        // The order must replace those that only a keeper has.
+        let answers = self.share(&[unit], self.keepers_of(unit)?.into_iter().collect()).await?;
+        // If this node's clock is behind, a keeper would take the order's hour for over.
+        let clocks = answers
+            .values()
+            .filter_map(|all| all.get(&unit))
+            .filter_map(|one| one.heard_ms?.checked_add(one.silence_ms));
+        let orders = self.orders_of(unit)?.next(blocks, clocks.fold(self.now_ms(), i64::max));
+        self.merge([(unit, orders)]);
+        let units = [unit];
+        let (is_logged, surveys) = tokio::join!(self.log(actor, unit, orders), self.survey(&units, None));
+        Ok((surveys?.remove(&unit), is_logged))
+    }
+
+    /// Tries again with the orders that the log lacks.
+    pub(super) async fn pass_orders_on(&self) -> Result<(), Error> {
+        let known = self.0.book.peek(|book| Vec::from_iter(book.ledgers.iter().map(|(unit, one)| (*unit, one.orders))));
+        for (unit, orders) in known {
+            if lock(self.view(), unit)?.is_some_and(|row| row.order < orders.order) {
+                self.share(&[unit], self.keepers_of(unit)?.into_iter().collect()).await?;
+                self.log(node_actor(&self.0.parts.tls.identity()), unit, orders).await;
+            }
+        }
+        Ok(())
+    }
+
+    async fn log(&self, actor: Actor, node: NodeId, Orders { order, .. }: Orders) -> bool {
+        let proposing =
+            self.requests().propose_once(actor, Command::OrderLock(OrderLock { node, order, by: actor.role }));
+        timeout(STEP_TIME_MAX, proposing)
+            .await
+            .is_ok_and(|written| written.and_then(|written| written.confirmed()).is_ok())
+    }
+
+    /// Gives `nodes` this node's orders about `units`, and takes theirs. A node that answers, also this one, has synced them.
+    pub(super) async fn share(&self, units: &[NodeId], mut nodes: BTreeSet<NodeId>) -> Result<Answers, ViewFault> {
+        let own = self.requests().node();
+        nodes.extend(units.first().map(|_| own));
+        let orders = &units.iter().map(|unit| Ok((*unit, self.orders_of(*unit)?))).collect::<Result<_, ViewFault>>()?;
+        let ask = |node| async move {
+            let asking = async {
+                if node == own {
+                    self.take_orders(orders).await
+                } else {
+                    self.send_orders(self.channel(node)?, node, orders).await
+                }
+            };
+            Some((node, timeout(STEP_TIME_MAX, asking).await.ok()?.ok()?))
+        };
+        let answers = Answers::from_iter(join_all(nodes.into_iter().map(ask)).await.into_iter().flatten());
+        let told = answers.values().flatten().filter(|(unit, _)| units.contains(unit));
+        self.merge(told.map(|(unit, ledger)| (*unit, ledger.orders)));
+        Ok(answers)
+    }
+
+    pub(super) async fn take_orders(&self, orders: &BTreeMap<NodeId, Orders>) -> anyhow::Result<Ledgers> {
+        self.merge(orders.clone());
+        // A keeper asks whether this unit runs, which it also does with a hanging disk.
+        if orders.keys().all(|unit| *unit == self.requests().node()) {
+            return Ok(Ledgers::new());
+        }
+        orders.keys().try_for_each(|unit| self.orders_of(*unit).map(drop))?;
+        let mut ledgers = self.0.book.change(|book| book.ledgers.clone()).await?;
+        ledgers.retain(|unit, _| orders.contains_key(unit));
+        Ok(ledgers)
+    }
+
+    /// Of this node's book and its rows together.
+    pub(super) fn orders_of(&self, unit: NodeId) -> Result<Orders, ViewFault> {
+        self.merge(lock(self.view(), unit)?.map(|row| (unit, Orders::logged(row.order))));
+        Ok(self.0.book.peek(|book| book.ledgers.get(&unit).map(|ledger| ledger.orders).unwrap_or_default()))
+    }
+
+    fn merge(&self, all: impl IntoIterator<Item = (NodeId, Orders)>) {
+        let now_ms = self.now_ms();
+        self.0.book.peek(|book| {
+            all.into_iter().for_each(|(unit, orders)| book.ledgers.entry(unit).or_default().merge(orders, now_ms))
+        });
+    }
+
+    pub(super) fn keepers_of(&self, unit: NodeId) -> Result<Vec<NodeId>, ViewFault> {
+        Ok(lock(self.view(), unit)?.map(|row| row.lock.keepers).unwrap_or_default())
+    }
+}

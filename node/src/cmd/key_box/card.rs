@@ -1,0 +1,88 @@
+//! Hands a new card to the operator, and takes one that somebody has typed.
+
+use super::{KeyBox, Opener};
+use crate::cmd::console::Console;
+use crate::cmd::unseal::parse_phrase;
+use crate::crypto::RecoveryPhrase;
+use crate::entropy::SystemEntropy;
+use crate::storage::fs::{read_bounded, write_durably};
+use anyhow::{Context as _, bail, ensure};
+use plantao_client::lock::CardVerdict;
+use plantao_client::volume::Volume;
+use plantao_text::lock::machine as say;
+use std::io::IsTerminal as _;
+use std::path::Path;
+use zeroize::Zeroizing;
+
+const TRIES: usize = 3;
+const FILE_BYTES_MAX: u64 = 4_096;
+const NEEDS_FILE: &str = "without a terminal, add --card-file FILE";
+
+/// Refuses a file that a thief of the disks with the `own` paths would get.
+pub(in crate::cmd) fn check_is_elsewhere(file: &Path, own: &[&Path]) -> anyhow::Result<()> {
+    let volume = Volume::of(&std::path::absolute(file)?);
+    let is_beside = file != "-" && own.iter().any(|own| Volume::of(own).shares_a_disk_with(&volume));
+    ensure!(
+        !is_beside,
+        "{} is on this computer's disk, where it would open the data to a thief: use a USB stick or /dev/shm",
+        file.display()
+    );
+    Ok(())
+}
+
+/// Fails if [`hand_over`] would.
+pub(in crate::cmd) fn check_place(file: Option<&Path>) -> anyhow::Result<()> {
+    match file {
+        Some(file) => {
+            ensure!(!file.exists(), "{} exists already, and may be another card: name a new file", file.display())
+        }
+        None => ensure!(std::io::stdin().is_terminal(), NEEDS_FILE),
+    }
+    Ok(())
+}
+
+/// Makes the card of the computer `name`. It is in `file`, or the operator has typed it back.
+pub(in crate::cmd) fn hand_over(name: &str, file: Option<&Path>, console: Console) -> anyhow::Result<RecoveryPhrase> {
+    check_place(file)?;
+    let (card, lang) = (RecoveryPhrase::generate(&SystemEntropy), console.lang);
+    let text = card.to_text();
+    if let Some(file) = file.filter(|file| *file != "-") {
+        write_durably(&std::path::absolute(file)?, Zeroizing::new(format!("{}\n", *text)).as_bytes())?;
+        console.say(say::card_in_file(lang, file.display()));
+        return Ok(card);
+    }
+    console.say(say::card(lang, name, text.as_str()));
+    for _ in 0..TRIES {
+        if file.is_some() || parse_phrase(&read(None, console)?).is_ok_and(|typed| typed.to_text() == text) {
+            return Ok(card);
+        }
+        console.say(say::other_card(lang));
+    }
+    bail!("the card was not typed back, so it is void and nothing has changed")
+}
+
+/// The text of a card, from `file` or from the terminal.
+pub(in crate::cmd) fn read(file: Option<&Path>, console: Console) -> anyhow::Result<Zeroizing<String>> {
+    if let Some(file) = file {
+        let bytes = Zeroizing::new(read_bounded(file, FILE_BYTES_MAX)?);
+        return plantao_client::text_file::decode(&bytes).context("the card's file holds no text");
+    }
+    ensure!(std::io::stdin().is_terminal(), NEEDS_FILE);
+    Ok(Zeroizing::new(rpassword::prompt_password(say::ask_card(console.lang))?))
+}
+
+impl KeyBox {
+    /// Opens the box, or checks the card of an open one.
+    pub(in crate::cmd) fn try_card(&self, typed: &str, now_ms: i64) -> anyhow::Result<CardVerdict> {
+        let (was_open, Ok(card)) = (self.is_open(), parse_phrase(typed)) else { return Ok(CardVerdict::Mistyped) };
+        let Some(mut open) = self.open_with(Opener::Card(&card))? else { return Ok(CardVerdict::Foreign) };
+        open.contents.card_checked_ms = now_ms;
+        if was_open {
+            return open.save().map(|()| CardVerdict::Right);
+        }
+        open.contents.card_openings += 1;
+        // The unit must open on a full disk too.
+        let _ = open.save();
+        Ok(CardVerdict::Opened)
+    }
+}

@@ -1,0 +1,168 @@
+//! The files of a box: how each gets into memory, back into the box, and off the disk.
+//!
+//! Root works here in folders that other users own, so nothing follows a link or reuses a file.
+
+use super::OpenBox;
+use crate::storage::fs::{create_dir_durably, rename_durably};
+use anyhow::{Context as _, ensure};
+use minicbor::{Decode, Encode};
+use plantao_client::lock::KeyFolder;
+use rustix::fs::{Mode, OFlags};
+use std::fs::{self, File, Metadata, Permissions};
+use std::io::{self, Read as _, Write as _};
+use std::os::unix::fs::{
+    FileExt as _, MetadataExt as _, OpenOptionsExt as _, PermissionsExt as _, fchown, lchown, symlink,
+};
+use std::path::{Path, PathBuf};
+
+const FILES_MAX: usize = 64;
+const FILE_BYTES_MAX: u64 = 64 << 10;
+
+/// Who may read a file.
+#[derive(Clone, Copy, Encode, Decode)]
+pub(in crate::cmd) struct Owner {
+    #[n(0)]
+    pub(in crate::cmd) user: u32,
+    #[n(1)]
+    pub(in crate::cmd) group: u32,
+    #[n(2)]
+    pub(in crate::cmd) mode: u32,
+}
+
+#[derive(Encode, Decode)]
+pub(in crate::cmd) struct BoxedFile {
+    #[n(0)]
+    name: String,
+    #[n(1)]
+    owner: Owner,
+    #[cbor(n(2), with = "minicbor::bytes")]
+    bytes: Vec<u8>,
+    /// `NAME.next`, which is about to replace it.
+    #[cbor(n(3), with = "minicbor::bytes")]
+    next: Option<Vec<u8>>,
+}
+
+impl Owner {
+    pub(in crate::cmd) fn of(file: &Metadata) -> Self {
+        Self { user: file.uid(), group: file.gid(), mode: file.mode() & 0o777 }
+    }
+
+    /// Replaces the file at once and durably.
+    pub(in crate::cmd) fn write(self, path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
+        let temporary = path.with_added_extension("new");
+        let _ = fs::remove_file(&temporary);
+        let mut file = File::options().write(true).create_new(true).mode(0o600).open(&temporary)?;
+        fchown(&file, Some(self.user), Some(self.group))?;
+        file.set_permissions(Permissions::from_mode(self.mode))?;
+        file.write_all(bytes)?;
+        file.sync_all()?;
+        Ok(rename_durably(&temporary, path)?)
+    }
+}
+
+impl BoxedFile {
+    fn place(&self, folder: &KeyFolder) -> PathBuf {
+        folder.0.join(self.owner.user.to_string()).join(&self.name)
+    }
+
+    /// The file itself comes last, because programs wait for it.
+    pub(super) fn put(&self, folder: &KeyFolder) -> anyhow::Result<()> {
+        let (place, of_user) = (self.place(folder), folder.0.join(self.owner.user.to_string()));
+        fs::create_dir_all(&of_user)?;
+        fs::set_permissions(&of_user, Permissions::from_mode(0o711))?;
+        lchown(&of_user, Some(self.owner.user), None)?;
+        self.next.iter().try_for_each(|next| self.owner.write(&place.with_added_extension("next"), next))?;
+        self.owner.write(&place, &self.bytes)
+    }
+
+    /// Takes over what is in memory. A file that was deleted or spoiled there is put back, because the box is its only copy.
+    pub(super) fn refresh(&mut self, folder: &KeyFolder) -> anyhow::Result<()> {
+        let place = self.place(folder);
+        // In this order, a rename between the two reads loses nothing.
+        self.next = read(&place.with_added_extension("next")).ok();
+        match read(&place) {
+            Ok(bytes) => self.bytes = bytes,
+            Err(_) => self.put(folder)?,
+        }
+        Ok(())
+    }
+}
+
+impl OpenBox<'_> {
+    /// Puts `bytes` into the box, and then a link at `path`. It overwrites a file that was there.
+    pub(in crate::cmd) fn insert(&mut self, path: &Path, owner: Owner, bytes: &[u8]) -> anyhow::Result<()> {
+        ensure!(self.contents.files.len() < FILES_MAX, "the box takes at most 64 files");
+        let name = blake3::hash(path.as_os_str().as_encoded_bytes()).to_hex()[..16].to_owned();
+        let file = BoxedFile { name, owner, bytes: bytes.to_vec(), next: None };
+        let place = file.place(&self.place.folder);
+        file.put(&self.place.folder)?;
+        self.contents.files.insert(path.to_owned(), file);
+        self.save()?;
+        path.parent().filter(|parent| !parent.exists()).map(create_dir_durably).transpose()?;
+        let former = open(path, OFlags::WRONLY);
+        link(path, &place)?;
+        if let Ok(former) = former {
+            former.write_all_at(&vec![0; former.metadata()?.len().min(FILE_BYTES_MAX) as usize], 0)?;
+            former.sync_all()?;
+        }
+        Ok(())
+    }
+
+    /// Moves a file from the disk into the box, unless it is there.
+    pub(in crate::cmd) fn take(&mut self, path: &Path) -> anyhow::Result<()> {
+        if KeyFolder::of(path).is_some() {
+            return Ok(());
+        }
+        let bytes = read(path).with_context(|| format!("{} cannot be moved into memory", path.display()))?;
+        self.insert(path, Owner::of(&path.metadata()?), &bytes)
+    }
+
+    /// Writes every file back to the disk.
+    pub(in crate::cmd) fn release_all(&mut self) -> anyhow::Result<()> {
+        self.save()?;
+        let mut linked = self.contents.files.iter().filter(|(path, _)| KeyFolder::of(path).is_some());
+        linked.try_for_each(|(path, file)| {
+            file.next.iter().try_for_each(|next| file.owner.write(&path.with_added_extension("next"), next))?;
+            file.owner.write(path, &file.bytes)
+        })
+    }
+
+    /// Whether a file in memory differs from the box, as after an editor has written through its link.
+    pub(in crate::cmd) fn is_edited(&self) -> bool {
+        self.contents
+            .files
+            .values()
+            .any(|file| !read(&file.place(&self.place.folder)).is_ok_and(|bytes| bytes == file.bytes))
+    }
+
+    /// Boxed files whose links some program has replaced with a file on the disk.
+    pub(in crate::cmd) fn escaped(&self) -> Vec<PathBuf> {
+        self.contents
+            .files
+            .keys()
+            .filter(|path| path.symlink_metadata().is_ok_and(|found| found.is_file()))
+            .cloned()
+            .collect()
+    }
+}
+
+/// Replaces whatever is at `path`, at once and durably.
+pub(super) fn link(path: &Path, target: &Path) -> anyhow::Result<()> {
+    let temporary = path.with_added_extension("new");
+    let _ = fs::remove_file(&temporary);
+    symlink(target, &temporary)?;
+    Ok(rename_durably(&temporary, path)?)
+}
+
+fn open(path: &Path, access: OFlags) -> io::Result<File> {
+    Ok(rustix::fs::open(path, access | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC, Mode::empty())?.into())
+}
+
+fn read(path: &Path) -> anyhow::Result<Vec<u8>> {
+    let found = path.symlink_metadata()?;
+    let is_plain = found.is_file() && found.nlink() == 1 && found.len() <= FILE_BYTES_MAX;
+    ensure!(is_plain, "it must be a plain file of at most 64 KiB, with no other link");
+    let mut bytes = Vec::new();
+    open(path, OFlags::RDONLY)?.take(FILE_BYTES_MAX).read_to_end(&mut bytes)?;
+    Ok(bytes)
+}

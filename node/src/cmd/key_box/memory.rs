@@ -1,0 +1,44 @@
+//! The folder in memory. It is a `ramfs`, because a `tmpfs` can be swapped out. A trial has no root, and uses `/dev/shm`.
+
+use super::KeyBox;
+use crate::entropy::{SystemEntropy, random};
+use anyhow::{Context as _, ensure};
+use plantao_client::lock::{FOLDER, KeyFolder};
+use rustix::mount::{MountFlags, mount};
+use std::fs::{self, Permissions};
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
+use std::path::Path;
+
+const TRIALS: &str = "/dev/shm";
+/// From `linux/magic.h`.
+const RAMFS_MAGIC: u32 = 0x8584_58f6;
+
+impl KeyBox {
+    /// The one that the package's units may write.
+    pub(in crate::cmd) fn machine_folder() -> KeyFolder {
+        KeyFolder(Path::new("/run").join(FOLDER))
+    }
+
+    pub(in crate::cmd) fn trial_folder() -> KeyFolder {
+        KeyFolder(Path::new(TRIALS).join(format!("{FOLDER}-{:016x}", u64::from_be_bytes(random(&SystemEntropy)))))
+    }
+
+    pub(in crate::cmd) fn is_trial(&self) -> bool {
+        self.folder.0.starts_with(TRIALS)
+    }
+
+    /// Makes the folder, unless it is there.
+    pub(in crate::cmd) fn prepare_memory(&self) -> anyhow::Result<()> {
+        let folder = &self.folder.0;
+        let prepare = || {
+            fs::create_dir_all(folder)?;
+            if !self.is_trial() && rustix::fs::statfs(folder)?.f_type as u32 != RAMFS_MAGIC {
+                mount(FOLDER, folder, "ramfs", MountFlags::NODEV | MountFlags::NOEXEC | MountFlags::NOSUID, None)?;
+            }
+            let is_ours = folder.symlink_metadata()?.uid() == self.directory.metadata()?.uid();
+            ensure!(is_ours, "it belongs to another user");
+            Ok(fs::set_permissions(folder, Permissions::from_mode(0o755))?)
+        };
+        prepare().with_context(|| format!("the folder {} cannot be made in memory", folder.display()))
+    }
+}

@@ -1,0 +1,181 @@
+//! The box of a locked computer: its key files, sealed on the disk and open only in memory (docs/decisions/lock.md).
+//!
+//! ```text
+//! /etc/plantao/lock/box, box2     two copies of the sealed box
+//! /etc/plantao/lock/memory ─────► /run/plantao-keys/open         present while it is open; opens the box again
+//! /etc/plantao/keys/root.key ───► /run/plantao-keys/USER/NAME    one for each boxed file
+//! ```
+//! No process holds any state, so the service and the commands may stop at any time. They take turns by a file lock. All calls
+//! block.
+
+pub(super) mod card;
+mod files;
+mod memory;
+pub(super) mod routers;
+mod sealed;
+
+pub(super) use files::Owner;
+pub(super) use sealed::{Contents, Opener, SealedBox, Stage};
+
+use crate::crypto::RecoveryPhrase;
+use crate::entropy::{SystemEntropy, random};
+use crate::storage::fs::{create_dir_durably, read_bounded, write_durably};
+use anyhow::{Context as _, ensure};
+use minicbor::{Decode, Encode};
+use plantao_client::lock::KeyFolder;
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+
+const COPIES: [&str; 2] = ["box", "box2"];
+const BOX_BYTES_MAX: u64 = 16 << 20;
+const CLOSED: &str = "this computer is locked: type its card on its page, or run plantaod lock card";
+
+/// Where a computer's box is.
+#[derive(Clone)]
+pub(super) struct KeyBox {
+    directory: PathBuf,
+    pub(super) folder: KeyFolder,
+}
+
+/// The file `open` in memory.
+#[derive(Encode, Decode)]
+struct Opening {
+    #[n(0)]
+    id: u64,
+    #[cbor(n(1), with = "minicbor::bytes")]
+    secret: [u8; 32],
+}
+
+/// An open box. No other process uses it while this lives.
+pub(super) struct OpenBox<'a> {
+    place: &'a KeyBox,
+    pub(super) sealed: SealedBox,
+    pub(super) contents: Contents,
+    /// Random for each opening after a power cut.
+    pub(super) opening: u64,
+    _turn: File,
+}
+
+/// Keys in memory reach the disk through swap, also through swap that only the next boot turns on.
+pub(super) fn check_swap() -> anyhow::Result<()> {
+    check_active_swap()?;
+    refuse_swap(&crate::health::plain_swap_at_boot())
+}
+
+pub(super) fn check_active_swap() -> anyhow::Result<()> {
+    refuse_swap(&crate::health::plain_swap())
+}
+
+fn refuse_swap(plain: &[String]) -> anyhow::Result<()> {
+    let swap = plain.join(", ");
+    ensure!(
+        swap.is_empty(),
+        "the swap {swap} is not encrypted, so keys could reach the disk: run swapoff -a, and remove its line from /etc/fstab"
+    );
+    Ok(())
+}
+
+impl KeyBox {
+    pub(super) fn directory(config_file: &Path) -> PathBuf {
+        config_file.with_file_name("lock")
+    }
+
+    /// `None` on a computer that is not locked.
+    pub(super) fn find(config_file: &Path) -> anyhow::Result<Option<Self>> {
+        let directory = Self::directory(config_file);
+        match directory.join("memory").read_link() {
+            Ok(folder) => Ok(Some(Self { directory, folder: KeyFolder(folder) }).filter(Self::exists)),
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
+            Err(error) => Err(error).context("the lock needs root: use sudo"),
+        }
+    }
+
+    /// Makes an empty box, and opens it from the disk with its card.
+    pub(super) fn create(
+        config_file: &Path,
+        folder: KeyFolder,
+        card: &RecoveryPhrase,
+        contents: &Contents,
+    ) -> anyhow::Result<Self> {
+        let place = Self { directory: Self::directory(config_file), folder };
+        create_dir_durably(&place.directory)?;
+        place.prepare_memory()?;
+        // Of an earlier box on this computer.
+        let _ = fs::remove_file(place.opening_file());
+        files::link(&place.directory.join("memory"), &place.folder.0)?;
+        place.write(&SealedBox::new(card, contents)?)?;
+        place.open_with(Opener::Card(card))?.context(sealed::DAMAGED)?;
+        Ok(place)
+    }
+
+    pub(super) fn exists(&self) -> bool {
+        COPIES.iter().any(|copy| self.directory.join(copy).exists())
+    }
+
+    pub(super) fn is_open(&self) -> bool {
+        self.opening_file().exists()
+    }
+
+    /// What a thief can read.
+    pub(super) fn read(&self) -> anyhow::Result<SealedBox> {
+        let sound = |copy: &&str| SealedBox::decode(&read_bounded(&self.directory.join(copy), BOX_BYTES_MAX).ok()?);
+        COPIES.iter().find_map(sound).context(sealed::DAMAGED)
+    }
+
+    /// Puts the files into memory, unless they are there. `None` if `opener` does not fit. It writes nothing to the disk, which
+    /// may be full.
+    pub(super) fn open_with(&self, opener: Opener<'_>) -> anyhow::Result<Option<OpenBox<'_>>> {
+        let turn = self.take_turn()?;
+        let Some(contents) = self.read()?.open(opener)? else { return Ok(None) };
+        if !self.is_open() {
+            self.prepare_memory()?;
+            contents.files.values().try_for_each(|file| file.put(&self.folder))?;
+            let opening = Opening { id: u64::from_be_bytes(random(&SystemEntropy)), secret: contents.own_secret };
+            write_durably(&self.opening_file(), &minicbor::to_vec(opening)?)?;
+        }
+        self.opened_in(turn).map(Some)
+    }
+
+    /// Fails while the box is closed.
+    pub(super) fn opened(&self) -> anyhow::Result<OpenBox<'_>> {
+        self.opened_in(self.take_turn()?)
+    }
+
+    fn opened_in(&self, turn: File) -> anyhow::Result<OpenBox<'_>> {
+        let Opening { id, secret } = minicbor::decode(&fs::read(self.opening_file()).ok().context(CLOSED)?)?;
+        let sealed = self.read()?;
+        let contents = sealed.open(Opener::Memory(&secret))?.context(sealed::DAMAGED)?;
+        Ok(OpenBox { place: self, sealed, contents, opening: id, _turn: turn })
+    }
+
+    /// Deletes the box and its files in memory. The service then ends.
+    pub(super) fn remove(&self) -> std::io::Result<()> {
+        fs::remove_dir_all(&self.directory)?;
+        // A mount point stays, empty.
+        let _ = fs::remove_dir_all(&self.folder.0);
+        Ok(())
+    }
+
+    fn write(&self, sealed: &SealedBox) -> anyhow::Result<()> {
+        let bytes = sealed.encode();
+        Ok(COPIES.iter().try_for_each(|copy| write_durably(&self.directory.join(copy), &bytes))?)
+    }
+
+    fn take_turn(&self) -> std::io::Result<File> {
+        let directory = File::open(&self.directory)?;
+        directory.lock().map(|()| directory)
+    }
+
+    fn opening_file(&self) -> PathBuf {
+        self.folder.0.join("open")
+    }
+}
+
+impl OpenBox<'_> {
+    /// Writes the box, with the files as they are in memory now.
+    pub(super) fn save(&mut self) -> anyhow::Result<()> {
+        self.contents.files.values_mut().try_for_each(|file| file.refresh(&self.place.folder))?;
+        self.sealed.fill(&self.contents)?;
+        self.place.write(&self.sealed)
+    }
+}

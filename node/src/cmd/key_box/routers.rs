@@ -1,0 +1,63 @@
+//! The hardware addresses of this computer's routers. Keepers compare them, and this computer never stores them.
+
+use super::KeyBox;
+use std::fs;
+use std::net::{Ipv4Addr, UdpSocket};
+
+/// Nothing answers there.
+const DISCARD_PORT: u16 = 9;
+
+impl KeyBox {
+    /// Empty until a router has answered. A trial takes the words of the file `lock/router` instead.
+    pub(in crate::cmd) fn routers(&self) -> Vec<String> {
+        if self.is_trial() {
+            let named = fs::read_to_string(self.directory.join("router")).unwrap_or_else(|_| "trial".to_owned());
+            return named.split_whitespace().map(str::to_owned).collect();
+        }
+        let [routes, neighbours] =
+            ["/proc/net/route", "/proc/net/arp"].map(|table| fs::read_to_string(table).unwrap_or_default());
+        let mut found = Vec::new();
+        for gateway in gateways(&routes) {
+            match hardware_address(&neighbours, gateway) {
+                Some(address) if found.contains(&address) => {}
+                Some(address) => found.push(address),
+                // The kernel asks for the address only when it has something to send, which a spare line seldom has.
+                None => {
+                    drop(UdpSocket::bind("0.0.0.0:0").and_then(|socket| socket.send_to(&[], (gateway, DISCARD_PORT))))
+                }
+            }
+        }
+        found
+    }
+}
+
+/// Of the default routes in `/proc/net/route`, where the lowest metric comes first. A tunnel's route has no gateway.
+pub(in crate::cmd) fn gateways(routes: &str) -> impl Iterator<Item = Ipv4Addr> {
+    routes.lines().filter_map(|route| {
+        let [_, "00000000", gateway, _, _, _, _, "00000000", ..] = route.split_whitespace().collect::<Vec<_>>()[..]
+        else {
+            return None;
+        };
+        u32::from_str_radix(gateway, 16).ok().filter(|ip| *ip != 0).map(|ip| Ipv4Addr::from(ip.to_ne_bytes()))
+    })
+}
+
+fn hardware_address(neighbours: &str, gateway: Ipv4Addr) -> Option<String> {
+    neighbours.lines().find_map(|line| {
+        let [ip, _, flags, address, ..] = line.split_whitespace().collect::<Vec<_>>()[..] else { return None };
+        (ip.parse() == Ok(gateway) && flags != "0x0").then(|| address.to_owned())
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_router_that_has_not_answered_has_no_address() {
+        let table = "IP address HW type Flags HW address Mask Device\n\
+                     192.168.0.1 0x1 0x0 00:00:00:00:00:00 * eth0\n192.168.0.10 0x1 0x2 02:00:00:00:00:0a * eth0";
+        let found = [1, 10].map(|host| hardware_address(table, Ipv4Addr::new(192, 168, 0, host)));
+        assert_eq!(found, [None, Some("02:00:00:00:00:0a".to_owned())]);
+    }
+}

@@ -1,0 +1,169 @@
+//! Replaces the certificates whose keys have been on this computer's disk, and revokes the former ones.
+
+use super::Unit;
+use crate::cmd::install::{Service, local, removable_medium};
+use crate::cmd::key_box::card::check_is_elsewhere;
+use crate::cmd::unseal::paper;
+use crate::transport::replace_credentials;
+use anyhow::{Context as _, ensure};
+use futures_util::future::BoxFuture;
+use plantao_client::config::{Context, Contexts};
+use plantao_client::lock::KeyFolder;
+use plantao_client::pki::{Authority, IssuedRecord, KeyRequest, Passphrase, Request, Terms};
+use plantao_client::transport::{CredentialsPaths, Distrust, Leaf};
+use plantao_client::{Cluster, ConnectOptions, Error};
+use plantao_proto::admin::v1::Certificate;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::time::{Duration, Instant, SystemTime};
+
+const START_TIME_MAX: Duration = Duration::from_secs(120);
+const NO_NETWORK: &str = "locking needs this computer's node to run, and a majority: see plantao status";
+
+pub(super) struct Issuer(Authority);
+
+impl Unit<'_> {
+    pub(super) fn issuer(&self) -> anyhow::Result<Issuer> {
+        let (given, question) =
+            (self.arguments.authority.clone(), plantao_text::install::ask_medium(self.console.lang));
+        let medium: PathBuf = self.console.ask(("--authority", given), &question, removable_medium())?;
+        let check = |path| if self.is_trial() { Ok(()) } else { check_is_elsewhere(path, &self.own_paths()) };
+        let authority = Authority::open(&medium)?;
+        if !authority.is_protected() {
+            return check(&medium).map(|()| Issuer(authority));
+        }
+        let file = self.arguments.recovery_file.as_deref();
+        file.map(check).transpose()?;
+        let phrase = paper(
+            file,
+            "the authority is encrypted and needs the paper passphrase: add --recovery-file FILE",
+            self.console,
+        )?;
+        Ok(Issuer(Authority::open_with(&medium, Some(Passphrase::new(&phrase.to_text())))?))
+    }
+
+    /// What an installation puts on a machine: those of its node, of its page, and of the operator who has the node's name.
+    pub(super) fn own_credentials(&self) -> anyhow::Result<Vec<CredentialsPaths>> {
+        let tls = &self.config.tls;
+        let node =
+            CredentialsPaths { certificate: tls.certificate.clone(), key: tls.key.clone(), roots: tls.roots.clone() };
+        let operator =
+            Request::of_operator(Leaf::read(&tls.certificate)?.identity.cluster(), &self.config.node.name.parse()?)
+                .identity;
+        let own = contexts()?
+            .into_iter()
+            .find(|context| Leaf::read(&context.cert).is_ok_and(|leaf| leaf.identity == operator));
+        let own =
+            own.map(|context| CredentialsPaths { certificate: context.cert, key: context.key, roots: context.ca });
+        Ok([node].into_iter().chain(self.page().credentials()).chain(own).collect())
+    }
+
+    /// Of this user's contexts.
+    pub(super) fn readable_keys(&self) -> anyhow::Result<BTreeSet<PathBuf>> {
+        let keys = contexts()?.into_iter().flat_map(|context| context.admin_key.into_iter().chain([context.key]));
+        Ok(keys.filter(|key| key.exists() && KeyFolder::of(key).is_none()).collect())
+    }
+}
+
+fn contexts() -> anyhow::Result<Vec<Context>> {
+    let path = std::path::absolute(Contexts::default_path()?)?;
+    let all = Contexts::load_or_empty(&path)?;
+    all.contexts.keys().map(|name| Ok(all.get(Some(name), &path)?.1)).collect()
+}
+
+impl Issuer {
+    /// Fails if [`Self::replace_all`] could not begin.
+    pub(super) async fn check(&self, unit: &Unit<'_>) -> anyhow::Result<()> {
+        unit.own_credentials()?.iter().try_for_each(|paths| self.request_like(paths).map(drop))?;
+        let (network, own) = self.connect(unit)?;
+        leave(&network, &own).await.context(NO_NETWORK)
+    }
+
+    pub(super) async fn replace_all(&self, unit: &Unit<'_>, service: &Service) -> anyhow::Result<()> {
+        let ((network, own), mut new) = (self.connect(unit)?, Vec::new());
+        for paths in unit.own_credentials()? {
+            let key = KeyRequest::new(None)?;
+            let signed = self.0.answer(key.request_pem(), &self.request_like(&paths)?, SystemTime::now())?;
+            patiently(|| network.admit((&signed.record).into())).await.context(NO_NETWORK)?;
+            new.push((paths, key, signed));
+        }
+        // Its open connections would end with the revocation.
+        let stopped = Service::stop(&unit.config_file, &unit.config).await?;
+        let replaced = new.iter().try_for_each(|(paths, key, signed)| {
+            replace_credentials(paths, key.key_pem().as_bytes(), signed.certificate_pem.as_bytes())
+        });
+        drop(stopped);
+        service.start(&unit.config_file, &unit.config, unit.console).await?;
+        replaced?;
+
+        let known = patiently(|| network.certificates()).await?.into_iter().filter_map(|known| known.certificate);
+        let issued = self.0.list()?;
+        let mut former =
+            BTreeMap::from_iter(issued.iter().map(Certificate::from).chain(known).map(|one| (one.serial.clone(), one)));
+        let current = Vec::from_iter(new.iter().map(|(.., signed)| &signed.record).chain([&own]));
+        // The installation's operator may have its key in another user's home, where this command has not found it.
+        let operator = Request::of_operator(self.0.cluster(), &unit.config.node.name.parse()?).identity.to_string();
+        let is_replaced = |identity: &String| current.iter().any(|record| record.identity == *identity);
+        former.retain(|serial, one| {
+            (one.identity == operator || is_replaced(&one.identity))
+                && current.iter().all(|record| record.serial != *serial)
+        });
+        if former.values().any(|one| !is_replaced(&one.identity)) {
+            unit.console.say(plantao_text::lock::machine::operator_revoked(unit.console.lang, &unit.config.node.name));
+        }
+        patiently(|| network.revoke(former.values().cloned().collect())).await.context(NO_NETWORK)?;
+        leave(&network, &own).await
+    }
+
+    fn request_like(&self, paths: &CredentialsPaths) -> anyhow::Result<Request> {
+        let (serial, file) = (Leaf::read(&paths.certificate)?.serial, paths.certificate.display());
+        let record = self.0.list()?.into_iter().find(|record| record.serial == serial);
+        Ok(Request::like(
+            &record.with_context(|| format!("this authority has not issued {file}: use the network's newest stick"))?,
+        )?)
+    }
+
+    /// Most units have no operator's access, so the command makes one of its own, whose key stays in this process.
+    fn connect(&self, unit: &Unit<'_>) -> anyhow::Result<(Cluster, IssuedRecord)> {
+        let node = Leaf::read(&unit.config.tls.certificate)?.identity;
+        ensure!(node.cluster() == self.0.cluster(), "this is the authority of another network");
+        let (name, memory) =
+            (format!("lock-{}", node.node_id().unwrap_or_default()).parse()?, tempfile::tempdir_in("/dev/shm")?);
+        let request = Request { terms: Terms::default(), ..Request::of_operator(self.0.cluster(), &name) };
+        let issued = self.0.issue(&request, memory.path(), &name, SystemTime::now())?;
+        let context = Context {
+            cluster: self.0.cluster().to_string(),
+            endpoints: vec![local(unit.config.listen.public).to_string()],
+            admin_endpoints: vec![local(unit.config.listen.admin).to_string()],
+            ca: issued.roots,
+            cert: issued.certificate,
+            key: issued.key,
+            ..Context::default()
+        };
+        Ok((Cluster::open(&context, &ConnectOptions::default())?, issued.record))
+    }
+}
+
+/// Revokes the command's own certificate. The node may end the connection before it answers, and refuses the next one.
+async fn leave(network: &Cluster, own: &IssuedRecord) -> anyhow::Result<()> {
+    let Err(error) = network.revoke(vec![own.into()]).await else { return Ok(()) };
+    for node in network.admin_nodes() {
+        if let Some(Distrust::Revoked) = network.distrust_at(node.address()).await {
+            return Ok(());
+        }
+    }
+    Err(error.into())
+}
+
+/// A node that has just started verifies its rows first.
+async fn patiently<'a, T>(call: impl Fn() -> BoxFuture<'a, Result<T, Error>>) -> Result<T, Error> {
+    let began = Instant::now();
+    loop {
+        match call().await {
+            Err(Error::Unavailable(_)) if began.elapsed() < START_TIME_MAX => {
+                tokio::time::sleep(Duration::from_secs(1)).await
+            }
+            answer => return answer,
+        }
+    }
+}

@@ -1,0 +1,84 @@
+//! Locks a unit whose keys are on its disk.
+//!
+//! ```text
+//! checks ─► card ─► box ─► Keys: the files move into the box, and new ones wrap the slots ─► Certificates ─► Done ─► a keeper
+//! ```
+//! The box records the stage. After a power cut at any point, the card opens it and the same command goes on. On a locked
+//! computer the command starts the service, and replaces all keys if one has reached the disk.
+
+use super::certificates::Issuer;
+use super::{UNFINISHED, Unit};
+use crate::cmd::install::{Service, locking};
+use crate::cmd::key_box::{Contents, KeyBox, Stage, card, check_swap};
+use crate::storage::fs::DataDir;
+use crate::storage::identity::NodeIdentity;
+use anyhow::{Context as _, ensure};
+use plantao_text::lock::machine as say;
+use std::fs::File;
+
+impl Unit<'_> {
+    pub(super) async fn convert(&mut self, found: Option<KeyBox>) -> anyhow::Result<()> {
+        let identity = NodeIdentity::load(&DataDir::new(&self.config.node.data_dir).identity())
+            .context("this is not a node's directory")?;
+        ensure!(identity.keyed, locking::OFF_SITE);
+        locking::check_level_of(&self.config)?;
+        check_swap()?;
+        let only = File::open(self.config_file.with_file_name("."))?;
+        ensure!(only.try_lock().is_ok(), "another plantaod lock is running on this machine: end it first");
+        let (key_box, issuer) = match found {
+            Some(key_box) => (key_box, None),
+            None => self.begin().await.map(|(key_box, issuer)| (key_box, Some(issuer)))?,
+        };
+        if !key_box.is_open() {
+            self.type_card(&key_box)?;
+        }
+        locking::start_service(&key_box, &self.config_file, self.console).await?;
+        self.go_on(&key_box, &identity, issuer).await.context(UNFINISHED)?;
+        locking::report_keepers(&key_box, &self.config, self.console).await?;
+        self.readable_keys()?.iter().for_each(|key| self.console.say(say::key_left(self.console.lang, key.display())));
+        Ok(())
+    }
+
+    /// Everything that can refuse comes before the card.
+    async fn begin(&self) -> anyhow::Result<(KeyBox, Issuer)> {
+        ensure!(self.is_trial() || rustix::process::geteuid().is_root(), "the lock needs root: use sudo");
+        self.check_card_file()?;
+        let mut contents = Contents::new(Stage::Keys);
+        contents.had_stick = self.slot_files()?.iter().all(|file| self.is_on_stick(file));
+        let issuer = self.issuer()?;
+        issuer.check(self).await?;
+        let card = card::hand_over(&self.config.node.name, self.arguments.card_file.as_deref(), self.console)?;
+        let folder = if self.is_trial() { KeyBox::trial_folder() } else { KeyBox::machine_folder() };
+        Ok((KeyBox::create(&self.config_file, folder, &card, &contents)?, issuer))
+    }
+
+    async fn go_on(&mut self, key_box: &KeyBox, identity: &NodeIdentity, issuer: Option<Issuer>) -> anyhow::Result<()> {
+        let (lang, escaped) = (self.console.lang, key_box.opened()?.escaped());
+        let stage = if escaped.is_empty() { key_box.opened()?.contents.stage } else { Stage::Keys };
+        if stage == Stage::Done {
+            return Ok(());
+        }
+        let enter = |stage| {
+            let mut open = key_box.opened()?;
+            (open.contents.stage, open.contents.may_hold_old_keys) = (stage, true);
+            open.save()
+        };
+        let service = if self.is_trial() { Service::Trial } else { Service::of_package("plantao")? };
+        if stage == Stage::Keys {
+            self.console.say(say::moving_keys(lang));
+            enter(Stage::Keys)?;
+            for key in self.own_credentials()?.into_iter().map(|paths| paths.key).chain(escaped) {
+                key_box.opened()?.take(&key)?;
+            }
+            self.take_slot_files(key_box, &service)?;
+            let stopped = Service::stop(&self.config_file, &self.config).await?;
+            self.rewrap_slots(key_box, identity)?;
+            enter(Stage::Certificates)?;
+            drop(stopped);
+        }
+        service.start(&self.config_file, &self.config, self.console).await?;
+        self.console.say(say::replacing_certificates(lang));
+        issuer.map_or_else(|| self.issuer(), Ok)?.replace_all(self, &service).await?;
+        enter(Stage::Done)
+    }
+}

@@ -1,0 +1,174 @@
+//! `plantaod lock`: locks an installed unit, and looks after its card and its box.
+
+mod certificates;
+mod conversion;
+mod slots;
+
+use super::console::Console;
+use super::key_box::{KeyBox, Stage, card};
+use super::unlock::{NOT_LOCKED, now_ms};
+use super::{ConfigArguments, examples};
+use crate::config::Config;
+use anyhow::{Context as _, bail, ensure};
+use plantao_client::lock::CardVerdict;
+use plantao_text::lock::machine as say;
+use std::path::{Path, PathBuf};
+
+const UNFINISHED: &str = "the locking of this computer is not finished: repeat plantaod lock";
+
+#[derive(Debug, clap::Args)]
+pub(super) struct Lock {
+    #[command(subcommand)]
+    command: Option<Command>,
+    /// Configuration file.
+    #[arg(
+        long,
+        global = true,
+        env = "PLANTAO_CONFIG_FILE",
+        default_value = "/etc/plantao/plantaod.toml",
+        value_name = "FILE"
+    )]
+    config: PathBuf,
+    /// The file for a new card, or the one with the card to read. Default: the terminal.
+    #[arg(long, global = true, value_name = "FILE")]
+    card_file: Option<PathBuf>,
+    /// The stick with the certificate authority. Default: ask.
+    #[arg(long, value_name = "DIR")]
+    authority: Option<PathBuf>,
+    /// File with the paper passphrase; default: ask for it.
+    #[arg(long, value_name = "FILE")]
+    recovery_file: Option<PathBuf>,
+    /// Replace the card of an open computer. The former card is not needed.
+    #[arg(long, group = "change")]
+    new_card: bool,
+    /// Put the keys back on the disk, where a thief can read them.
+    #[arg(long, group = "change")]
+    off: bool,
+    /// Declare that the former keys were always on a stick, that it is destroyed, and that there never was swap.
+    #[arg(long, group = "change")]
+    stick_destroyed: bool,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Command {
+    /// Open this computer with its card, or check the card of an open one.
+    #[command(after_help = examples::LOCK_CARD)]
+    Card,
+    /// Keep a further key file in memory only, such as a program's or a bucket's.
+    #[command(after_help = examples::LOCK_ADD)]
+    Add {
+        /// The key file. A link takes its place.
+        file: PathBuf,
+    },
+}
+
+/// The computer on which the command runs.
+struct Unit<'a> {
+    arguments: &'a Lock,
+    config_file: PathBuf,
+    config: Config,
+    console: Console,
+}
+
+pub(super) async fn run(arguments: &Lock, console: Console) -> anyhow::Result<()> {
+    crate::crypto::process::close_to_others().context("core dumps cannot be turned off")?;
+    let config_file = std::path::absolute(&arguments.config)?;
+    let found = KeyBox::find(&config_file)?;
+    let mut unit = Unit { arguments, config: load(&config_file)?, config_file, console };
+    let key_box = || found.as_ref().context(NOT_LOCKED);
+    match &arguments.command {
+        Some(Command::Card) => unit.type_card(key_box()?),
+        Some(Command::Add { file }) => unit.add(key_box()?, file),
+        None if arguments.new_card => unit.replace_card(key_box()?),
+        None if arguments.off => unit.turn_off(key_box()?),
+        None if arguments.stick_destroyed => unit.forget_stick(key_box()?),
+        None => unit.convert(found).await,
+    }
+}
+
+fn load(config_file: &Path) -> anyhow::Result<Config> {
+    Ok(ConfigArguments { config: config_file.to_owned(), set: Vec::new() }.load()?)
+}
+
+impl Unit<'_> {
+    fn type_card(&self, key_box: &KeyBox) -> anyhow::Result<()> {
+        let (typed, lang) = (card::read(self.arguments.card_file.as_deref(), self.console)?, self.console.lang);
+        self.console.say(match key_box.try_card(&typed, now_ms(&self.config))? {
+            CardVerdict::Opened => say::card_opened(lang),
+            CardVerdict::Right => say::card_right(lang),
+            CardVerdict::Mistyped => bail!("this card has a typing mistake: check each letter and try again"),
+            CardVerdict::Foreign => bail!(
+                "this is not this computer's card: it may be another unit's, a replaced one, or the paper passphrase"
+            ),
+        });
+        Ok(())
+    }
+
+    fn add(&self, key_box: &KeyBox, file: &Path) -> anyhow::Result<()> {
+        let (file, Config { tls, node, .. }) = (std::path::absolute(file)?, &self.config);
+        let real = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_owned());
+        let own = [&self.config_file, &tls.roots, &tls.certificate, &node.data_dir].map(PathBuf::clone);
+        let own =
+            own.into_iter().chain([KeyBox::directory(&self.config_file)]).chain(self.page().needed_while_locked());
+        let is_needed = own.into_iter().any(|own| real(&file).starts_with(real(&own)));
+        ensure!(!is_needed, "{} must stay on the disk, because this computer needs it to be opened", file.display());
+        key_box.opened()?.take(&file)?;
+        self.console.say(say::added(self.console.lang, file.display()));
+        Ok(())
+    }
+
+    fn replace_card(&self, key_box: &KeyBox) -> anyhow::Result<()> {
+        // The node must not wait for the box while somebody types.
+        drop(key_box.opened()?);
+        self.check_card_file()?;
+        let card = card::hand_over(&self.config.node.name, self.arguments.card_file.as_deref(), self.console)?;
+        let mut open = key_box.opened()?;
+        open.sealed.set_card(&open.contents, &card)?;
+        open.contents.card_checked_ms = now_ms(&self.config);
+        open.save()?;
+        self.console.say(say::card_replaced(self.console.lang));
+        Ok(())
+    }
+
+    fn turn_off(&self, key_box: &KeyBox) -> anyhow::Result<()> {
+        let mut open = key_box.opened()?;
+        // Some slots may open only with a key that has no file on the disk yet.
+        ensure!(open.contents.stage != Stage::Keys, UNFINISHED);
+        open.release_all()?;
+        key_box.remove()?;
+        self.console.say(say::turned_off(self.console.lang));
+        Ok(())
+    }
+
+    fn forget_stick(&self, key_box: &KeyBox) -> anyhow::Result<()> {
+        let mut open = key_box.opened()?;
+        ensure!(open.contents.stage == Stage::Done, UNFINISHED);
+        ensure!(
+            open.contents.had_stick,
+            "this computer's keys were not only on a stick: only a new or securely erased disk ends their remnants"
+        );
+        open.contents.may_hold_old_keys = false;
+        open.save()?;
+        self.console.say(say::stick_forgotten(self.console.lang));
+        Ok(())
+    }
+
+    fn check_card_file(&self) -> anyhow::Result<()> {
+        let file = self.arguments.card_file.as_deref();
+        card::check_place(file)?;
+        file.filter(|_| !self.is_trial()).map_or(Ok(()), |file| card::check_is_elsewhere(file, &self.own_paths()))
+    }
+
+    fn own_paths(&self) -> [&Path; 2] {
+        [&self.config_file, &self.config.node.data_dir]
+    }
+
+    /// Whether it is one of several nodes on one computer.
+    fn is_trial(&self) -> bool {
+        self.config.chunks.simulated_media || self.config.listen.peer.ip().is_loopback()
+    }
+
+    fn page(&self) -> super::install::Page<'_> {
+        super::install::Page { config_file: &self.config_file, is_trial: self.is_trial(), console: self.console }
+    }
+}

@@ -1,0 +1,112 @@
+//! Gives a unit's slots new key files, which have never been on a disk.
+//!
+//! ```text
+//! KEY.next is in the box ─► each slot is wrapped under it ─► KEY.next replaces KEY
+//! ```
+//! A slot always opens with one of the two, so every step can be repeated.
+
+use super::{Unit, load};
+use crate::app::{passphrase_cost, slot_secret};
+use crate::cmd::install::Service;
+use crate::cmd::key_box::{KeyBox, Owner};
+use crate::cmd::ownership::KeepOwner;
+use crate::crypto::slots::SlotPlace;
+use crate::crypto::{Slot, SlotFile, SlotPurpose, SlotSecret, SlotSource};
+use crate::entropy::{SystemEntropy, random};
+use crate::storage::fs::DataDir;
+use crate::storage::identity::NodeIdentity;
+use anyhow::{Context as _, ensure};
+use plantao_client::lock::{KeyFolder, place_of};
+use plantao_client::volume::{Volume, VolumeKind};
+use plantao_text::lock::machine as say;
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::{Path, PathBuf};
+use zeroize::Zeroizing;
+
+impl Unit<'_> {
+    /// Fails unless each can be read.
+    pub(super) fn slot_files(&self) -> anyhow::Result<BTreeSet<PathBuf>> {
+        let file = |source: &SlotSource| {
+            let file = source.file().context(
+                "a credential of systemd cannot be locked: give slots.storage and slots.root a key_file first",
+            )?;
+            slot_secret(&self.config, source).map(|_| file.clone())
+        };
+        [&self.config.slots.storage].into_iter().chain(&self.config.slots.root).map(file).collect()
+    }
+
+    pub(super) fn is_on_stick(&self, file: &Path) -> bool {
+        let volume = Volume::of(file);
+        let is_own = volume.kind == VolumeKind::Own
+            || self.own_paths().iter().any(|own| Volume::of(own).shares_a_disk_with(&volume));
+        !is_own && KeyFolder::of(file).is_none() && !file.starts_with(self.config_file.with_file_name(""))
+    }
+
+    /// A file on a stick gets a new place beside the configuration, so that the stick can go.
+    pub(super) fn take_slot_files(&mut self, key_box: &KeyBox, service: &Service) -> anyhow::Result<()> {
+        let keys = self.config_file.with_file_name("keys");
+        for file in self.slot_files()? {
+            if !self.is_on_stick(&file) {
+                key_box.opened()?.take(&file)?;
+                continue;
+            }
+            let place =
+                keys.join(if self.config.slots.storage.file() == Some(&file) { "storage.key" } else { "root.key" });
+            key_box.opened()?.insert(&place, Owner::of(&file.metadata()?), &Zeroizing::new(fs::read(&file)?))?;
+            service.let_read(&keys)?;
+            let [old, new] = [&file, &place].map(|path| format!("\"{}\"", path.display()));
+            let text = fs::read_to_string(&self.config_file)?.replace(&old, &new);
+            Owner::of(&self.config_file.metadata()?).write(&self.config_file, text.as_bytes())?;
+            self.config = load(&self.config_file)?;
+            ensure!(!self.slot_files()?.contains(&file), "in the configuration, replace {old} with {new}");
+            self.console.say(say::destroy_stick(self.console.lang, file.display()));
+        }
+        Ok(())
+    }
+
+    /// The node must be stopped.
+    pub(super) fn rewrap_slots(&self, key_box: &KeyBox, identity: &NodeIdentity) -> anyhow::Result<()> {
+        let (mut open, files, data) = (key_box.opened()?, self.slot_files()?, DataDir::new(&self.config.node.data_dir));
+        for file in files.iter().filter(|file| !next(file).exists()) {
+            // In hexadecimal, it serves as a key and as a passphrase.
+            let key = Zeroizing::new(data_encoding::HEXLOWER.encode(&random::<32>(&SystemEntropy)));
+            Owner::of(&file.metadata()?).write(&next(file), key.as_bytes())?;
+        }
+        open.save()?;
+        let (slots, _owner) = (&self.config.slots, KeepOwner::of(&data));
+        for (name, source) in
+            [("storage", Some(&slots.storage)), ("root", slots.root.as_ref()), ("root-next", slots.root.as_ref())]
+        {
+            let slot = SlotFile::new(&data.slots(), name);
+            if let Some(source) = source.filter(|_| slot.exists()) {
+                self.rewrap(&slot, source, identity)?;
+            }
+        }
+        files.iter().try_for_each(|file| fs::rename(next(file), place_of(file)))?;
+        open.save()
+    }
+
+    fn rewrap(&self, file: &SlotFile, source: &SlotSource, identity: &NodeIdentity) -> anyhow::Result<()> {
+        let following = match source {
+            SlotSource::PassphraseFile(path) => SlotSource::PassphraseFile(next(path)),
+            SlotSource::KeyFile(path) => SlotSource::KeyFile(next(path)),
+            SlotSource::Credential(_) | SlotSource::Process => return Ok(()),
+        };
+        let (old, new) = (slot_secret(&self.config, source)?, slot_secret(&self.config, &following)?);
+        let (slot, cost, &NodeIdentity { cluster, node, .. }) =
+            (file.load()?.slot, passphrase_cost(&self.config)?, identity);
+        let place = SlotPlace { cluster, node, serial: slot.place().serial + 1 };
+        let from = |secret: &SlotSecret| match slot.purpose() {
+            SlotPurpose::Storage => {
+                Slot::seal_storage(&slot.open_storage(cluster, node, secret)?, place, &new, cost, &SystemEntropy)
+            }
+            _ => Slot::seal_root(&slot.open_root(cluster, node, secret)?, place, &new, cost, &SystemEntropy),
+        };
+        Ok(file.store(&from(&old).or_else(|_| from(&new))?)?)
+    }
+}
+
+fn next(file: &Path) -> PathBuf {
+    place_of(file).with_added_extension("next")
+}

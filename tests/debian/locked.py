@@ -1,0 +1,188 @@
+#!/usr/bin/env python3
+"""Installs a locked first machine from the packages in QEMU, and pulls its plug.
+
+    tests/debian/locked.py ROOT target/debian/plantao_*.deb target/debian/plantaod_*.deb
+
+first_day.py says what ROOT is and what this needs. The machine runs systemd. Its router is
+the bridge, and its keeper is an off-site node in namespaces.
+"""
+
+import base64
+import mmap
+import os
+import re
+import signal
+import socket
+import time
+from pathlib import Path
+
+from first_day import BOOT_SECONDS_MAX, PAPER, Terminal, connect, enter_namespaces, install, sh
+
+ROUTER = "02:00:5e:10:20:30"
+SHELL = """[Service]
+Environment=HOME=/root TERM=dumb SYSTEMD_PAGER= PS1=ready:
+ExecStartPre=/bin/sh -ec 'until ip link set eth0 up; do sleep 1; done; \\
+    ip address add 10.0.0.1/24 dev eth0; ip route add default via 10.0.0.254'
+ExecStartPre=/bin/sh -ec 'mkdir -p /media/autoridade; mount /dev/vdb /media/autoridade'
+ExecStart=/bin/sh -i
+StandardInput=tty
+TTYPath=/dev/ttyS0
+"""
+SETUP = "plantaod setup --network clinica --name centro --host 10.0.0.1 --country BR"
+STICK = "--authority /media/autoridade"
+KEYS = """/etc/plantao/keys/storage.key /etc/plantao/keys/root.key /etc/plantao/tls/node.key
+/var/lib/plantao-web/web.key ~/.config/plantao/clinica/centro.key""".split()
+
+
+class Machine(Terminal):
+    """A shell on the serial port of a machine that has just been switched on."""
+
+    def __init__(self, root: Path) -> None:
+        self.image = Path(f"{root}.img")
+        disks = (f"-drive file={root}.{disk},format=raw,if=virtio" for disk in ["img", "stick"])
+        line = "-nic tap,ifname=line,script=no,downscript=no,model=virtio-net-pci"
+        kernel = f"-kernel {root}/vmlinuz -initrd {root}/initrd.img"
+        qemu = f"qemu-system-x86_64 -m 1024 -nographic {' '.join(disks)} {line} {kernel} -append"
+        options = "root=/dev/vda rw quiet net.ifnames=0 systemd.wants=shell.service"
+        self.start([*qemu.split(), options], BOOT_SECONDS_MAX)
+        self.expect("ready:")
+
+    def begin(self, command: str) -> None:
+        os.write(self.file, f"{command}; echo ended $?.\n".encode())
+
+    def end(self, code: int = 0) -> str:
+        said = self.expect(r"(?s).*?ended \d+\.")
+        assert said.endswith(f"ended {code}."), "the command ended with another code"
+        return said
+
+    def run(self, command: str, code: int = 0) -> str:
+        self.begin(command)
+        return self.end(code)
+
+    def type_card_back(self) -> str:
+        card = self.expect(f"de novo:\\s+({PAPER})")
+        self.answer("Digite o cartão: ", card)
+        return card
+
+    def keys(self) -> list[bytes]:
+        """The 32 secret bytes of each key file, and the file's own spelling of them."""
+        found = []
+        for key in KEYS:
+            file = base64.b64decode(
+                re.findall(r"<(\S+)>", self.run(f'echo "<$(base64 -w0 {key})>"'))[0]
+            )
+            if file.startswith(b"-----"):
+                lines = file.splitlines()[1:-1]
+                der = base64.b64decode(b"".join(lines))
+                found += [der.split(b"\x04\x20", 1)[1][:32], lines[0]]
+            else:
+                found.append(file)
+        return found
+
+    def pull_plug(self) -> None:
+        os.kill(self.pid, signal.SIGKILL)
+        os.waitpid(self.pid, 0)
+
+    def count_on_disk(self, secrets: list[bytes]) -> int:
+        with (
+            self.image.open("rb") as file,
+            mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ) as disk,
+        ):
+            forms = ([one, one.hex().encode(), base64.b64encode(one)[:-4]] for one in secrets)
+            return sum(any(disk.find(form) >= 0 for form in of_one) for of_one in forms)
+
+
+def wait_for_page(words: str) -> None:
+    until = time.monotonic() + BOOT_SECONDS_MAX
+    while True:
+        try:
+            with socket.create_connection(("10.0.0.1", 7480), timeout=10) as page:
+                page.sendall(b"GET / HTTP/1.0\r\n\r\n")
+                if words.encode() in page.makefile("rb").read():
+                    return
+        except OSError:
+            pass
+        assert time.monotonic() < until, f"the page does not say {words}"
+        time.sleep(1)
+
+
+def set_up(machine: Machine, off_site: Path) -> tuple[str, str]:
+    """Returns the card and the paper passphrase."""
+    machine.run("fallocate -l 16M /swap && mkswap -q /swap && swapon /swap")
+    assert "swapoff" in machine.run(f"{SETUP} {STICK} --lock", 1)
+    machine.run("swapoff /swap && ! test -e /etc/plantao/lock")
+    assert "pendrive" in machine.run(f"{SETUP} {STICK} --lock --card-file ~/cartao", 1)
+    machine.begin(f"{SETUP} {STICK}")
+    machine.answer("(s/n): ", "s")
+    card = machine.type_card_back()
+    paper = machine.expect(f"de novo:\\s+({PAPER})")
+    machine.end()
+    assert "PLT-2382" in machine.run("until plantao status | grep PLT-238[2]; do sleep 1; done")
+
+    machine.begin("plantao member add cofre --off-site --country BR --timeout 120")
+    machine.answer("Senha de papel: ", paper)
+    joining = Terminal(off_site, machine.expect(r"(plantaod join \S+)\s"))
+    joining.answer("]:", "")
+    machine.answer("[s/N]", "s")
+    joining.succeed()
+    machine.end()
+    machine.run("plantao unit add centro --name Centro --timeout 120")
+    machine.run("until plantaod lock | grep cofre; do sleep 1; done")
+    # The node writes its next key from inside its sandbox.
+    machine.begin("plantao pki rotate-ca start && plantao pki rotate-ca switch --timeout 120")
+    for _ in range(2):
+        machine.answer("Senha de papel: ", paper)
+    machine.end()
+    return card, paper
+
+
+def main() -> None:
+    work, debian, packages = enter_namespaces(__file__)
+    root = work / "centro"
+    sh(f"ip link set switch address {ROUTER}; ip address add 10.0.0.254/24 dev switch")
+    sh("ip tuntap add line mode tap; ip link set line master switch up")
+    for name in ["centro", "cofre"]:
+        install(work / name, debian, packages)
+    connect(work / "cofre", 3)
+    (root / "etc/systemd/system/shell.service").write_text(SHELL)
+    sh(f"umount {root}/proc; mkfs.ext4 -q -d {root} {root}.img 4G; mkfs.ext4 -q {root}.stick 16M")
+
+    machine = Machine(root)
+    card, paper = set_up(machine, work / "cofre")
+    keys = machine.keys()
+    machine.run("systemctl restart plantao-unlock && cat /etc/plantao/keys/* >/dev/null && sync")
+    machine.pull_plug()
+    assert machine.count_on_disk([*keys, *(one.encode() for one in [card, paper, ROUTER])]) == 0
+
+    machine = Machine(root)
+    wait_for_page("PODE TRABALHAR")
+    assert "Centro" in machine.run("plantao unit list --timeout 120")
+    machine.pull_plug()
+    print("\nthe machine has lost its power, and serves again with nobody at it")
+
+    sh("ip link set switch address 02:00:5e:66:66:66")
+    machine = Machine(root)
+    wait_for_page("outro roteador")
+    assert "trancado" in machine.run("! plantao unit list")
+    machine.begin("plantaod lock card")
+    machine.answer("Digite o cartão: ", card)
+    machine.end()
+    wait_for_page("PODE TRABALHAR")
+
+    # The control: without the lock, the same search finds every key.
+    machine.run("plantaod lock --off && sync")
+    assert machine.count_on_disk(keys) == len(keys)
+    machine.begin(f"plantaod lock {STICK}")
+    machine.answer("Senha de papel: ", paper)
+    machine.type_card_back()
+    assert "Chaves antigas" in machine.end()
+    assert not set(keys) & set(machine.keys())
+    machine.run("until plantaod lock | grep cofre; do sleep 1; done")
+    machine.pull_plug()
+    machine = Machine(root)
+    wait_for_page("PODE TRABALHAR")
+    print("\nthe lock works under systemd")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,81 @@
+//! Why a box stays closed. The locked page, the e-mail and the terminal say the same.
+
+#![expect(unreachable_pub, reason = "`sentences!` makes public functions")]
+
+use crate::Lang;
+
+macro_rules! closures {
+    ($($name:ident = $word:literal, $why_pt:literal, $why_en:literal, $remedy:ident;)*) => {
+        /// Why a box stays closed. Of the answers of several keepers, the greatest matters most.
+        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+        pub enum Closure {
+            $(#[doc = $why_en] $name,)*
+        }
+
+        impl Closure {
+            /// As programs tell it to each other.
+            #[must_use]
+            pub const fn word(self) -> &'static str {
+                match self { $(Self::$name => $word,)* }
+            }
+
+            /// A word of a later version counts as no answer.
+            #[must_use]
+            pub fn named(word: &str) -> Self {
+                match word {
+                    $($word => Self::$name,)*
+                    _ => Self::NoAnswer,
+                }
+            }
+
+            /// One sentence.
+            #[must_use]
+            pub const fn why(self, lang: Lang) -> &'static str {
+                match (self, lang) {
+                    $((Self::$name, Lang::PtBr) => $why_pt, (Self::$name, Lang::En) => $why_en,)*
+                }
+            }
+
+            /// What staff and operators can do about it.
+            #[must_use]
+            pub fn remedy(self, lang: Lang) -> String {
+                match self { $(Self::$name => $remedy(lang),)* }
+            }
+        }
+    };
+}
+
+closures! {
+    NoKeeper = "no-keeper", "Nenhum outro computador da rede pode abri-lo.", "No other computer of the network can open it.", card;
+    NoAnswer = "no-answer",
+        "Os computadores que podem abri-lo não respondem: a internet caiu, ou o nó externo parou ou foi trocado.",
+        "The computers that can open it do not answer: the internet is down, or the off-site node has stopped or was replaced.", wait;
+    NoRouter = "no-router", "O roteador da unidade ainda não respondeu.", "The unit's router has not answered yet.", wait;
+    CardOnly = "card-only", "A clínica decidiu que só o cartão o abre.", "The clinic has decided that only the card opens it.", card;
+    SilentTooLong = "silent-too-long", "Ele ficou desligado ou sem internet por tempo demais.", "It was off or without internet for too long.", allow;
+    OtherRouter = "other-router", "Ele foi ligado a outro roteador.", "It was connected to another router.", allow;
+    Copy = "copy", "O computador da unidade está funcionando, portanto este é uma cópia do disco dele.",
+        "The unit's computer is running, so this is a copy of its disk.", call;
+    Blocked = "blocked", "A gerência ou a TI o bloqueou.", "A manager or an operator has blocked it.", unblock;
+    Removed = "removed", "Ele foi retirado da rede.", "It was removed from the network.", call;
+    Damaged = "damaged", "O arquivo com as chaves dele está danificado.", "The file with its keys is damaged.", replace;
+}
+
+crate::sentences::sentences! {
+    card() = "Digite o cartão da unidade na página dela.", "Type the unit's card on its page.";
+    wait() =
+        "Ele abre sozinho quando a conexão voltar. Para não esperar, digite o cartão da unidade na página dela.",
+        "It opens by itself when the connection is back. To open it at once, type the unit's card on its page.";
+    allow() =
+        "Digite o cartão da unidade na página dela. Sem o cartão, a gerência libera o computador na página Proteção de outra \
+         unidade, ou a TI com plantao lock allow.",
+        "Type the unit's card on its page. Without the card, a manager allows the computer on another unit's page Proteção, or an \
+         operator with plantao lock allow.";
+    unblock() =
+        "Se foi engano, a gerência o libera na página Proteção de outra unidade, ou a TI com plantao lock allow.",
+        "If that was a mistake, a manager allows it on another unit's page Proteção, or an operator with plantao lock allow.";
+    call() = "Avise a TI.", "Tell the operator.";
+    replace() =
+        "A TI precisa substituir este nó, com plantao member replace. Os dados confirmados estão nas outras unidades.",
+        "The operator must replace this node, with plantao member replace. The other units have the confirmed data.";
+}

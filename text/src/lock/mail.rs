@@ -1,0 +1,58 @@
+//! The e-mails of a keeper, as subject and body.
+
+use super::Closure;
+use crate::Lang;
+
+/// A computer asked to be opened, and the keeper refused.
+#[must_use]
+pub fn refused(unit: &str, at: &str, address: &str, closure: Closure) -> (String, String) {
+    let (why, remedy) = (closure.why(Lang::PtBr), closure.remedy(Lang::PtBr));
+    let advice = match closure {
+        Closure::Removed => {
+            "Se ele foi furtado, guarde esta mensagem para o encarregado de dados e para a polícia.".to_owned()
+        }
+        _ => format!(
+            "Se o computador está na unidade: {remedy}\nSe o cartão se perdeu, há uma cópia junto da senha de papel, e a TI faz \
+             outro com plantaod lock --new-card.\n\n{}",
+            if_stolen(unit)
+        ),
+    };
+    (
+        format!("O computador de {unit} continua trancado"),
+        format!(
+            "Em {at}, o computador de {unit} pediu para ser aberto, do endereço {address}. A rede recusou. {why}\n\n{advice}"
+        ),
+    )
+}
+
+/// The keeper opened a computer that had been silent since `since`.
+#[must_use]
+pub fn opened(unit: &str, at: &str, address: &str, since: &str) -> (String, String) {
+    (
+        format!("O computador de {unit} foi aberto"),
+        format!(
+            "Em {at}, a rede abriu o computador de {unit}, que chamou do endereço {address}. Ele estava parado desde {since}.\n\n\
+             Depois de uma falta de energia, isso é normal.\n\n{}",
+            if_stolen(unit)
+        ),
+    )
+}
+
+/// A unit reports that its card has opened it.
+#[must_use]
+pub fn opened_by_card(unit: &str, at: &str, address: &str) -> (String, String) {
+    (
+        format!("O computador de {unit} foi aberto com o cartão"),
+        format!(
+            "Em {at}, o computador de {unit} avisou, do endereço {address}, que alguém digitou o cartão dele.\n\n{}",
+            if_stolen(unit)
+        ),
+    )
+}
+
+fn if_stolen(unit: &str) -> String {
+    format!(
+        "Se ele não está na unidade, bloqueie-o agora na página Proteção, ou com plantao lock block {unit}. Depois, a TI o retira \
+         da rede, como diz a página \"Computador furtado\" do manual."
+    )
+}
