@@ -1,13 +1,15 @@
 // Centro's computer in the scenes of tests/it/first_day/door.rs: its cable, its power, and the browsers that depend on it.
 
 import { spawn } from "node:child_process";
+import { readlinkSync, rmSync } from "node:fs";
 import { resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { find } from "./chromium.js";
 import { origin, run, succeeds, until, world } from "./clinic.js";
 
 export const AT_THE_DOOR = "O computador desta unidade parou";
-let processes = [world.nodes.centro, world.pages.centro];
+const hasLock = "centro" in world.unlockers;
+let processes = [world.nodes.centro, world.pages.centro, ...(hasLock ? [world.unlockers.centro] : [])];
 process.on("exit", kill).on("SIGTERM", () => process.exit(1));
 
 export const on = (machine, line) => run(`ip netns exec ${world.namespaces[machine]} ${line}`);
@@ -31,12 +33,22 @@ function kill() {
 export function pullPlug() {
   pullCable();
   kill();
+  if (hasLock) rmSync(readlinkSync("../centro/lock/memory"), { recursive: true, force: true });
 }
 
-export function powerOn() {
+/** All programs die, and the keys stay in memory. */
+export function crash() {
+  pullCable();
+  kill();
+  powerOn();
+}
+
+/** `ofPage` sets variables for the page. */
+export function powerOn(ofPage = "") {
   const start = (line) => spawn("ip", ["netns", "exec", world.namespaces.centro, "bash", "-c", line], { cwd: "../centro", stdio: "ignore" });
-  const page = `set -a; . ./web.env; exec ${world.page} >>web.log 2>&1`;
+  const page = `set -a; . ./web.env; ${ofPage} exec ${world.page} >>web.log 2>&1`;
   const children = [start(`exec plantaod run --config ${resolve("../centro/plantaod.toml")} >>plantaod.log 2>&1`), start(page)];
+  if (hasLock) children.push(start(`exec plantaod unlock --config ${resolve("../centro/plantaod.toml")} >>unlock.log 2>&1`));
   children.forEach((child) => child.unref());
   processes = children.map(({ pid }) => pid);
   mend("centro");

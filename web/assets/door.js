@@ -4,6 +4,7 @@
 //   local ── the page is silent or down, and the door admits this browser ─────► door
 //   door  ── the page has worked for 30 s, or only the page is of use ─────────► local, after /porta/volta
 //
+// A locked computer counts as down. The form for its card, /cartao, is always the computer's own.
 // It stores its secret, its route and one count. It stores no page, no form and no pass.
 
 /** @typedef {"local" | "door"} Route */
@@ -35,7 +36,7 @@ const PASSED_ON = ["content-type", "range", "plantao-background", "plantao-uploa
 /** @type {Record<string, string>} */
 const REASONS = {
   unknown: "Este navegador não está liberado para continuar por outra unidade.",
-  suspended: "O computador desta unidade foi retirado da rede. A gerência precisa confirmar este navegador na página Proteção.",
+  suspended: "O computador desta unidade foi bloqueado ou retirado da rede. A gerência precisa confirmar este navegador na página Proteção.",
   "not-needed": "O computador da unidade parece funcionar, mas este aparelho não o alcança. Confira o Wi-Fi ou o cabo.",
 };
 
@@ -53,6 +54,9 @@ let desk = "works";
 let refusal = "";
 let [worksSince, lookedAt, saves, reachAgainAt] = [0, 0, 0, 0];
 let isReached = false;
+let isLocked = false;
+/** The last look found the computer locked and the door of no use, so only the card helps. */
+let needsCard = false;
 /** @type {Promise<void> | undefined} */
 let looking;
 
@@ -81,7 +85,8 @@ async function tell(message) {
 }
 
 /** Runs a request that a timeout or a switch may end, but only until its answer has begun.
- * @param {(signal: AbortSignal) => Promise<Response>} request @param {AbortSignal} signal @returns {Promise<Response>} */
+ * @template T
+ * @param {(signal: AbortSignal) => Promise<T>} request @param {AbortSignal} signal @returns {Promise<T>} */
 async function untilAnswered(request, signal) {
   const own = new AbortController();
   const abort = () => own.abort();
@@ -96,6 +101,7 @@ async function untilAnswered(request, signal) {
 /** @param {Response} answer @param {Stored} state @returns {Promise<void>} */
 async function learn({ headers }, state) {
   desk = /** @type {Desk | null} */ (headers.get("plantao-desk")) ?? desk;
+  isLocked = headers.has("plantao-locked");
   const waiting = headers.get("plantao-waiting") ?? state.waiting;
   if (waiting !== state.waiting) await save(Object.assign(state, { waiting }));
 }
@@ -109,7 +115,8 @@ async function reach() {
   if (isReached) reachAgainAt = Date.now() + REACHED_FOR_MS;
 }
 
-/** @param {Request} request @param {Stored} state @param {AbortSignal} signal @returns {Promise<Response>} */
+/** Nothing comes back from a locked computer.
+ * @param {Request} request @param {Stored} state @param {AbortSignal} signal @returns {Promise<Response | undefined>} */
 async function askLocal(request, state, signal) {
   const [isPulse, seat] = [request.headers.has("plantao-background"), seating];
   // *Posso atender?* says what holds now.
@@ -121,16 +128,17 @@ async function askLocal(request, state, signal) {
   // Only a navigation that is passed on untouched keeps the rules for cookies and origins that another site's request must meet.
   const sending = isPulse ? fetch(request.url, { headers: Object.fromEntries(headers), redirect: request.redirect, signal }) : fetch(request.clone());
   const answer = /** @type {Response} */ (await Promise.race([sending, aborted]));
-  if (isPulse && seat === seating && answer.type !== "opaqueredirect") pass = answer.headers.get("plantao-pass") ?? "";
+  const isRefused = answer.headers.has("plantao-locked");
+  if (isPulse && !isRefused && seat === seating && answer.type !== "opaqueredirect") pass = answer.headers.get("plantao-pass") ?? "";
   await learn(answer, state);
-  return answer;
+  return isRefused ? undefined : answer;
 }
 
 /** Fails unless the door has answered. The header `plantao-door` says whether the request was served.
  * @param {Ask} ask @param {Stored} state @param {AbortSignal} signal @returns {Promise<Response>} */
 async function askDoor({ method, path, headers, body, isOurs }, state, signal) {
   const own = new Headers([...headers].filter(([name]) => PASSED_ON.includes(name)));
-  const fields = { request: `${method} ${path}`, browser: state.secret, pass: isOurs ? pass : "", waiting: state.waiting, desk };
+  const fields = { request: `${method} ${path}`, browser: state.secret, pass: isOurs ? pass : "", waiting: state.waiting, desk, locked: isLocked ? "1" : "0" };
   for (const [name, value] of Object.entries(fields)) own.set(`plantao-${name}`, value);
   const answer = await fetch(SETTINGS.door, { method: "POST", headers: own, body, credentials: "omit", referrerPolicy: "no-referrer", redirect: "error", signal });
   refusal = REASONS[answer.headers.get("plantao-door") ?? ""] ?? "";
@@ -166,14 +174,17 @@ async function comeBack(state) {
 async function choose(state) {
   const answer = await fetch("/pulso", { signal: AbortSignal.timeout(PROBE_MS) }).catch(() => undefined);
   // A proxy in front of a dead page answers too.
-  if (answer?.ok) await learn(answer, state);
-  else desk = "silent";
+  if (answer?.ok || answer?.headers.has("plantao-locked")) await learn(answer, state);
+  else [desk, isLocked] = ["silent", false];
   // To a browser outside the clinic, the page says nothing of itself.
   if (answer?.ok && !answer.headers.has("plantao-desk")) desk = "works";
   worksSince = desk === "works" ? worksSince || Date.now() : 0;
   const isWanted = desk === "works" || desk === "usable";
+  const wasLocked = isLocked;
+  needsCard = wasLocked && !(await doorServes(state));
   let switches;
-  if (state.route === "local") switches = !isWanted && (await doorServes(state)) && (desk !== "rehearsal" || saves === 0);
+  if (wasLocked) switches = state.route === "local" && !needsCard;
+  else if (state.route === "local") switches = !isWanted && (await doorServes(state)) && (desk !== "rehearsal" || saves === 0);
   else {
     const isSteady = worksSince > 0 && Date.now() - worksSince > STEADY_MS && saves === 0;
     switches = (isWanted || desk === "rehearsal") && (isSteady || !(await doorServes(state))) && (await comeBack(state));
@@ -191,12 +202,16 @@ function look(state) {
   return looking;
 }
 
+/** A bookmark or a typed address has no page to keep. @param {Request} request @param {Ask} ask @returns {boolean} */
+const goesToCard = (request, { isOurs }) => needsCard && request.mode === "navigate" && !isOurs;
+
 /** One try on the current route. Nothing comes back if the request was certainly not served, and an error if it may have been.
  * @param {Request} request @param {Ask} ask @param {Stored} state @param {number} deadline @returns {Promise<Response | undefined>} */
 async function attempt(request, ask, state, deadline) {
   const [ending, isSwitched] = [new AbortController(), leg.signal];
   const watching = setInterval(async () => {
     await look(state);
+    if (goesToCard(request, ask) || (needsCard && Date.now() > deadline)) ending.abort();
     // A save or a download may take long while its route answers.
     if (desk === "silent" && Date.now() > deadline && (state.route === "local" || !(await doorServes(state)))) ending.abort();
   }, SUSPECT_MS);
@@ -232,7 +247,7 @@ async function deliver(event, ask) {
     const isDoubtful = state.route === "local" && (desk === "down" || desk === "silent");
     if (isDoubtful) await look(state);
     else if ((state.route === "door" || desk === "rehearsal") && Date.now() - lookedAt > LOOK_EVERY_MS) event.waitUntil(look(state));
-    const isHeld = state.route === "local" && (desk === "silent" || (desk === "down" && request.mode === "navigate" && ask.isOurs && path !== "/"));
+    const isHeld = state.route === "local" && (desk === "silent" || isLocked || (desk === "down" && request.mode === "navigate" && ask.isOurs && path !== "/"));
     try {
       const answer = isHeld ? undefined : await attempt(request, ask, state, deadline);
       if (answer) return answer;
@@ -240,7 +255,9 @@ async function deliver(event, ask) {
       mayBeDone = isSave;
       if (isSave && !(await isRepeatable(path, ask.body))) break;
     }
-    if (!isHeld) await look(state);
+    // A look may have ended this try a moment ago, and without internet the next one takes seconds.
+    if (!isHeld && !(needsCard && Date.now() - lookedAt < RETRY_MS)) await look(state);
+    if (goesToCard(request, ask) || (refusal === REASONS.suspended && request.destination === "image")) break;
     if (tries > 0) await pause(RETRY_MS);
   }
   return giveUp(request, ask, mayBeDone);
@@ -253,13 +270,15 @@ async function giveUp(request, { isOurs }, mayBeDone) {
   if (!isNavigation) return Response.error();
   // After 204, a tab keeps the page that it has.
   if (isOurs && (await worker.clients.matchAll()).length > 0) return new Response(null, { status: 204 });
+  if (isLocked && request.method === "GET") return Response.redirect(new URL("/cartao", location.origin), 303);
   const lines = ["O computador desta unidade não responde. Anote os atendimentos em papel.", refusal, SETTINGS.contact];
   const text = lines.map((line) => `<p>${line.replaceAll("&", "&amp;").replaceAll("<", "&lt;")}</p>`).join("");
   const page = `<!doctype html><html lang="pt-BR"><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
     <meta http-equiv="refresh" content="10"><title>Ligue para a TI · Plantão</title>
     <body style="font: 1.3rem system-ui; text-align: center; padding: 15vh 1rem"><main><h1>LIGUE PARA A TI</h1>${text}</main>`;
   const policy = "default-src 'none'; style-src-attr 'unsafe-inline'; frame-ancestors 'none'";
-  return new Response(page, { status: 503, headers: { "content-type": "text/html", "content-security-policy": policy } });
+  // With a referrer, its own refresh would count as a click, get 204, and never come again.
+  return new Response(page, { status: 503, headers: { "content-type": "text/html", "content-security-policy": policy, "referrer-policy": "no-referrer" } });
 }
 
 /** @param {FetchEvent} event @param {URL} url @param {boolean} isOurs @returns {Promise<Response>} */
@@ -290,5 +309,6 @@ worker.addEventListener("fetch", (event) => {
   const mayPass = isOurs || (request.method === "GET" && request.mode === "navigate");
   // An upload that passes through a worker reports no progress. If it fails, upload.js sends it again.
   const isLocalUpload = request.headers.has("plantao-upload") && stored?.route === "local";
-  if (url.origin === location.origin && mayPass && !isLocalUpload) event.respondWith(serve(event, url, isOurs));
+  const isOfCard = url.pathname.split("/")[1] === "cartao";
+  if (url.origin === location.origin && mayPass && !isLocalUpload && !isOfCard) event.respondWith(serve(event, url, isOurs));
 });

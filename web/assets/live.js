@@ -128,7 +128,17 @@ async function confirmSilence() {
   if (await ask("/pulso", CONFIRM_MS).then(({ ok }) => ok, () => false)) return RETRY_MS;
   follow(document.body.classList.contains("silent") ? "stopped" : "missed");
   lock ||= locking;
+  offerCard();
   return RETRY_MS;
+}
+
+/** A locked computer serves as little as a silent one, but staff can open it. @returns {Promise<void>} */
+async function offerCard() {
+  const isLocked = await ask("/cartao/icon.svg", CONFIRM_MS).then(({ headers }) => headers.has("plantao-locked"), () => false);
+  // Until the page admits silence, a worker may still find the door.
+  const needsCard = isLocked && (!navigator.serviceWorker?.controller || document.body.classList.contains("silent"));
+  part("locked").hidden = !needsCard;
+  if (needsCard && ["/", "/entrar"].includes(location.pathname)) location.replace("/cartao?aberto");
 }
 
 /** @returns {Promise<void>} */
@@ -141,6 +151,7 @@ async function pulse() {
   }
   /** @type {Beat} */
   const beat = await answer.json();
+  part("locked").hidden = true;
   if (lock) {
     await fetch(lock, { method: "POST", redirect: "manual" });
     location.replace("/entrar");
@@ -218,6 +229,8 @@ if (unit && address.searchParams.get("unidade") !== unit) {
 }
 // A search is posted to keep names out of the history. Going back to it shows the empty form.
 if (["/pacientes", "/paciente", "/juntar", "/privacidade/paciente"].includes(location.pathname)) history.replaceState(null, "", location.href);
+// A reload must not allow a computer again that somebody has blocked since.
+if (location.pathname === "/protecao") history.replaceState(null, "", location.href);
 // The back button must not bring the last person's page out of the browser's memory.
 addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
 

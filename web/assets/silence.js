@@ -96,7 +96,7 @@ async function send(form, button) {
   sending = new AbortController();
   const answer = await fetch(address, { method: "POST", body, headers: { "plantao-redirect": "1" }, signal: sending.signal }).catch(() => undefined);
   const next = answer?.headers.get("plantao-location");
-  if (!answer || next === "/") return report(answer ? "unsent" : "unknown");
+  if (!answer || next === "/" || answer.headers.has("plantao-locked")) return report(answer ? "unsent" : "unknown");
   if (next) {
     form.dispatchEvent(new Event("redirected"));
     return location.assign(next);

@@ -27,7 +27,7 @@ function post(address, body, onProgress) {
     request.responseType = "json";
     request.setRequestHeader("plantao-upload", "1");
     request.upload.addEventListener("progress", ({ loaded, total }) => onProgress(loaded, total));
-    request.addEventListener("load", () => done(request.response ?? LOCKED));
+    request.addEventListener("load", () => done(request.getResponseHeader("plantao-locked") ? CUT_OFF : (request.response ?? LOCKED)));
     for (const type of ["error", "abort"]) request.addEventListener(type, () => done(CUT_OFF));
     current = request;
     request.send(body);

@@ -24,6 +24,7 @@ pub(crate) struct Banner {
     date: &'static str,
     /// The caption of a link to *Pendências*.
     pending: String,
+    offers_card: bool,
 }
 
 impl Banner {
@@ -51,6 +52,10 @@ impl Banner {
                 "O computador desta unidade foi trocado. Pode continuar trabalhando.",
                 "Você está usando outra unidade, pela internet. Para voltar, peça à TI que instale aqui o certificado do computador novo.",
             ),
+            Through { is_locked: true, .. } => (
+                "O computador desta unidade está trancado. Pode continuar trabalhando.",
+                "Você está usando outra unidade, pela internet. A página volta sozinha quando ele abrir.",
+            ),
             Through { is_rehearsal: true, .. } => (
                 "Ensaio: você está trabalhando por meio de outra unidade.",
                 "Tudo o que você fizer vale de verdade. Em poucos minutos a página volta sozinha.",
@@ -62,7 +67,8 @@ impl Banner {
         };
         let warning = through.warning();
         let tone = if warning.is_empty() { "booked door" } else { "warn" };
-        Self { tone, title: title.to_owned(), text: text.to_owned(), warning, ..Self::default() }
+        let offers_card = through.is_locked && !through.is_replaced;
+        Self { tone, title: title.to_owned(), text: text.to_owned(), warning, offers_card, ..Self::default() }
     }
 
     /// The same words for an outage in which the line worked.

@@ -24,7 +24,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// The size of a form, and the time in which it must arrive.
-const FORM_MAX: (usize, Duration) = (32 << 10, Duration::from_secs(10));
+pub(crate) const FORM_MAX: (usize, Duration) = (32 << 10, Duration::from_secs(10));
 /// A form spends up to three bytes on each of a note's 48 KiB. A longer note must arrive too, to come back with its refusal.
 const NOTE_MAX: (usize, Duration) = (512 << 10, Duration::from_secs(30));
 /// The entry of an incident and the officer's statement can exceed an ordinary form in the same way.

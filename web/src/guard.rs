@@ -41,11 +41,6 @@ pub(crate) fn is_outside(peer: Peer, headers: &HeaderMap) -> bool {
 }
 
 pub(crate) fn plain(pages: Router<Arc<App>>, app: &Arc<App>) -> Router {
-    let only_inside = async |request: Request, next: Next| match request.extensions().get::<Peer>().copied() {
-        Some(peer) if !is_outside(peer, request.headers()) => next.run(request).await,
-        Some(peer) => refuse_outside(peer).into_response(),
-        None => Problem::denied().into_response(),
-    };
     let to_https = async |call: Call| {
         // Another unit's page links to its own agenda here.
         let agenda = call.head.uri.path_and_query().filter(|asked| asked.path() == "/agenda");
@@ -57,6 +52,14 @@ pub(crate) fn plain(pages: Router<Arc<App>>, app: &Arc<App>) -> Router {
         .layer(from_fn(only_inside))
         .layer(from_fn(protect))
         .with_state(Arc::clone(app))
+}
+
+pub(crate) async fn only_inside(request: Request, next: Next) -> Response {
+    match request.extensions().get::<Peer>().copied() {
+        Some(peer) if !is_outside(peer, request.headers()) => next.run(request).await,
+        Some(peer) => refuse_outside(peer).into_response(),
+        None => Problem::denied().into_response(),
+    }
 }
 
 /// No worker runs at a plain address. So a browser that has one learns for 30 days that its old bookmark leads to HTTPS.
@@ -86,7 +89,7 @@ pub(crate) fn secure(pages: Router<Arc<App>>, app: &Arc<App>) -> Router {
     pages.fallback(async || Problem::not_found()).layer(from_fn(protect)).with_state(Arc::clone(app))
 }
 
-async fn protect(request: Request, next: Next) -> Response {
+pub(crate) async fn protect(request: Request, next: Next) -> Response {
     let own = format!("https://{}", authority(request.uri(), request.headers()));
     let is_scripted = request.headers().contains_key(REDIRECT_AS_HEADER);
     let mut response =

@@ -7,6 +7,7 @@
 //! restic  ─► transport ─► restic ─► client ─► the own node, which checks the computer's account
 //! another unit's browser ─► the door ─► the own node ─► transport ─► door, which unwraps the request ─► guard
 //! ```
+//! While this computer is locked, `lock` answers all requests instead.
 
 mod banner;
 mod call;
@@ -18,6 +19,7 @@ mod guard;
 mod handover_tasks;
 mod import_tasks;
 mod imports;
+mod lock;
 mod monitor;
 mod networks;
 mod options;
@@ -38,6 +40,7 @@ mod visit;
 mod when;
 
 use clap::Parser as _;
+use lock::Scheme;
 use std::process::ExitCode;
 use std::sync::Arc;
 use tokio::signal::unix::{SignalKind, signal};
@@ -50,7 +53,7 @@ const EXPORTS_AT_ONCE: usize = 1;
 
 /// What all requests share.
 struct App {
-    options: options::Options,
+    options: Arc<options::Options>,
     sight: watch::Receiver<sight::Sight>,
     desks: desks::Desks,
     door: door::Door,
@@ -71,6 +74,34 @@ struct App {
     root_pem: Option<String>,
 }
 
+impl App {
+    fn new(
+        options: Arc<options::Options>,
+        sight: watch::Receiver<sight::Sight>,
+        root_pem: Option<String>,
+    ) -> Arc<Self> {
+        Arc::new(Self {
+            desks: desks::Desks::new(options.idle()),
+            door: door::Door::default(),
+            attempts: guard::Attempts::default(),
+            agendas: Semaphore::new(AGENDAS_AT_ONCE),
+            exports: Arc::new(Semaphore::new(EXPORTS_AT_ONCE)),
+            uploads: upload::Limits::default(),
+            imports: imports::Imports::default(),
+            receipts: receipts::Receipts::default(),
+            privacy: privacy_tasks::Cache::default(),
+            handovers: per_person::PerPerson::default(),
+            copy_requests: per_person::PerPerson::default(),
+            held_records: per_person::PerPerson::default(),
+            restic: restic::Memory::default(),
+            restic_attempts: guard::Attempts::default(),
+            root_pem,
+            sight,
+            options,
+        })
+    }
+}
+
 /// Runs `plantao-web` until a signal ends it.
 #[must_use]
 pub fn main() -> ExitCode {
@@ -86,43 +117,61 @@ pub fn main() -> ExitCode {
 }
 
 async fn serve(options: options::Options) -> anyhow::Result<()> {
-    let (monitor, sight) = monitor::Monitor::start(&options).await?;
+    let options = Arc::new(options);
+    let lock = lock::Lock::new(Arc::clone(&options));
+    // The monitor learns the time, which the certificate needs. Without its key, the saved time has to do.
+    let started = if lock.is_closed() { None } else { Some(monitor::Monitor::start(&options).await?) };
+    if started.is_none() {
+        saved_time::recall_without_key(&options);
+    }
     let certificate = transport::Certificate::open(&options)?;
     let (plain, secure) = (transport::bind(options.http).await?, transport::bind(options.https).await?);
     log(format_args!("ready http={} https={}", options.http, options.https));
-    let app = Arc::new(App {
-        desks: desks::Desks::new(options.idle()),
-        door: door::Door::default(),
-        attempts: guard::Attempts::default(),
-        agendas: Semaphore::new(AGENDAS_AT_ONCE),
-        exports: Arc::new(Semaphore::new(EXPORTS_AT_ONCE)),
-        uploads: upload::Limits::default(),
-        imports: imports::Imports::default(),
-        receipts: receipts::Receipts::default(),
-        privacy: privacy_tasks::Cache::default(),
-        handovers: per_person::PerPerson::default(),
-        copy_requests: per_person::PerPerson::default(),
-        held_records: per_person::PerPerson::default(),
-        restic: restic::Memory::default(),
-        restic_attempts: guard::Attempts::default(),
-        root_pem: certificate.root_pem(),
-        sight,
-        options,
-    });
-    let secure_routes = door::local::routes(&app).merge(restic::routes(&app));
-    let mut terminate = signal(SignalKind::terminate())?;
+    let (root_pem, mut terminate) = (certificate.root_pem(), signal(SignalKind::terminate())?);
+    let [plain_routes, secure_routes] =
+        [Scheme::Http, Scheme::Https].map(|scheme| lock.front(scheme, root_pem.clone()));
+    let working = async {
+        let (monitor, sight) = match started {
+            Some(started) => started,
+            None => {
+                lock.wait_for_key().await;
+                monitor::Monitor::start(&options).await?
+            }
+        };
+        let app = App::new(Arc::clone(&options), sight, root_pem);
+        work(&app, monitor, &lock).await;
+        Ok(())
+    };
     tokio::select! {
-        () = other_page::follow(monitor.sight(), &app.options) => {}
-        () = monitor.run() => {}
-        () = app.imports.sweep() => {}
-        () = restic::offer(&app) => {}
-        () = door::follow(&app) => {}
-        () = transport::serve(&plain, None, &app.options.networks, guard::plain(pages::public(), &app)) => {}
-        () = transport::serve(&secure, Some(certificate), &app.options.networks, secure_routes) => {}
-        _ = terminate.recv() => {}
+        // A computer that is open has its pages before the first connection.
+        biased;
+        _ = terminate.recv() => Ok(()),
+        ended = working => ended,
+        () = transport::serve(&plain, None, &options.networks, plain_routes) => Ok(()),
+        () = transport::serve(&secure, Some(certificate), &options.networks, secure_routes) => Ok(()),
     }
-    app.imports.discard_all();
-    Ok(())
+}
+
+/// All that needs the page's key. Never returns.
+async fn work(app: &Arc<App>, monitor: monitor::Monitor, lock: &Arc<lock::Lock>) {
+    /// The end of the process leaves no upload of an import behind.
+    struct Imports<'a>(&'a imports::Imports);
+    impl Drop for Imports<'_> {
+        fn drop(&mut self) {
+            self.0.discard_all();
+        }
+    }
+    let imports = Imports(&app.imports);
+    let plain = guard::plain(pages::public().merge(lock.card_routes(Scheme::Http)), app);
+    let secure = door::local::routes(app, lock.card_routes(Scheme::Https)).merge(restic::routes(app));
+    tokio::join!(
+        lock.hand_over(app.sight.clone(), plain, secure),
+        other_page::follow(monitor.sight(), &app.options),
+        monitor.run(),
+        imports.0.sweep(),
+        restic::offer(app),
+        door::follow(app),
+    );
 }
 
 /// Requests are never logged: their addresses hold names and invitations.

@@ -29,6 +29,7 @@ const RELOAD_EVERY: Duration = Duration::from_secs(60);
 /// While its node does not answer, a new certificate may be the cure.
 const RELOAD_UNHEARD_EVERY: Duration = Duration::from_secs(5);
 const FOLLOW_ROOT_EVERY: Duration = Duration::from_secs(2);
+const REMEMBERED_FILE: &str = "network.json";
 const OTHERS_MAX: usize = 4;
 /// When the link returns, the page reaches other units before its node does. They do not know yet who signed in meanwhile.
 const RETURN_TIME_MAX: Duration = Duration::from_secs(20);
@@ -63,7 +64,7 @@ struct Fault {
 
 impl Monitor {
     pub(crate) async fn start(options: &Options) -> anyhow::Result<(Self, watch::Receiver<Sight>)> {
-        let time = SavedTime::recall(options.dir.join("time"));
+        let time = SavedTime::recall(options);
         let tls = ClientTls::new(load(&options.credentials())?, TlsVersions::Only13).with_floor(FLOOR.clone());
         let (sight, receiver) = watch::channel(Sight {
             standing: Standing::Down,
@@ -85,15 +86,13 @@ impl Monitor {
             best: 0,
             changes: BTreeMap::new(),
         });
-        let file = options.dir.join("network.json");
-        let remembered = serde_json::from_slice(&std::fs::read(&file).unwrap_or_default()).unwrap_or_default();
         let mut monitor = Self {
             sight,
             tls,
             credentials: options.credentials(),
             given_nodes: options.node.clone(),
-            file,
-            remembered,
+            file: options.dir.join(REMEMBERED_FILE),
+            remembered: remembered(options),
             index: 0,
             heard: Instant::now(),
             outdone: None,
@@ -332,6 +331,10 @@ const fn reason(distrust: Distrust) -> &'static str {
             "the page's certificate and the node's have different roots; give the page a new one with its ca.crt: plantao pki issue --role web"
         }
     }
+}
+
+pub(crate) fn remembered(options: &Options) -> Remembered {
+    serde_json::from_slice(&std::fs::read(options.dir.join(REMEMBERED_FILE)).unwrap_or_default()).unwrap_or_default()
 }
 
 fn load(paths: &CredentialsPaths) -> anyhow::Result<Arc<Credentials>> {

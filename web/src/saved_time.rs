@@ -1,5 +1,6 @@
 //! Keeps the last time that the network agreed on over a restart, so that the page starts with an empty clock battery.
 
+use crate::options::Options;
 use crate::when::FLOOR;
 use futures_util::FutureExt as _;
 use std::fs::File;
@@ -19,8 +20,9 @@ pub(crate) struct SavedTime {
 }
 
 impl SavedTime {
-    /// Sets the floor from `file`. Without the file, a restart trusts the clock until the node answers.
-    pub(crate) fn recall(file: PathBuf) -> Self {
+    /// Sets the floor from the file. Without the file, a restart trusts the clock until the node answers.
+    pub(crate) fn recall(options: &Options) -> Self {
+        let file = options.dir.join("time");
         FLOOR.set(std::fs::read_to_string(&file).ok().and_then(|text| time(text.trim().parse().ok()?)));
         Self { file, saved: None, saving: None }
     }
@@ -43,6 +45,12 @@ impl SavedTime {
             self.saving = Some(tokio::task::spawn_blocking(move || save(&file, floor_ms)));
         }
     }
+}
+
+/// Sets the floor of a locked computer. If no time was saved, the last renewal of the page's certificate is the best guess.
+pub(crate) fn recall_without_key(options: &Options) {
+    drop(SavedTime::recall(options));
+    FLOOR.set(FLOOR.get().or_else(|| options.credentials().certificate.metadata().ok()?.modified().ok()));
 }
 
 fn save(path: &Path, floor_ms: i64) -> io::Result<()> {

@@ -20,9 +20,9 @@ pub(super) const PASS: &str = "plantao-pass";
 pub(super) const WAITING: &str = "plantao-waiting";
 const NOTE_TIME_MAX: Duration = Duration::from_secs(10);
 
-/// All pages, for the HTTPS listener.
-pub(crate) fn routes(app: &Arc<App>) -> Router {
-    let own = pages::all().route("/door.js", get(script)).route("/porta/volta", post(come_back));
+/// All pages, for the HTTPS listener. `card` has those that the door's visitors never get.
+pub(crate) fn routes(app: &Arc<App>, card: Router<Arc<App>>) -> Router {
+    let own = pages::all().merge(card).route("/door.js", get(script)).route("/porta/volta", post(come_back));
     guard::secure(own, app).layer(from_fn_with_state(Arc::clone(app), inform_worker))
 }
 

@@ -8,15 +8,17 @@
 //! cookies here that another site could ride on.
 
 use super::local::{PASS, WAITING, add_pass};
-use super::{Browser, Open, Service, own_node, short_code};
+use super::{Browser, Service, own_node, short_code};
 use crate::call::{Cookie, cookie_in, cookie_start};
 use crate::guard::{self, REDIRECT_AS_HEADER};
 use crate::networks::{Peer, Side};
-use crate::{App, pages};
+use crate::problem::Problem;
+use crate::{App, lock, pages};
 use axum::Router;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
+use axum::routing::any;
 use plantao_proto::public::v1::{Admission, AdmitBrowserRequest};
 use std::net::Ipv6Addr;
 use std::sync::Arc;
@@ -36,11 +38,14 @@ const CORS: [(&str, &str); 5] = [
     ("access-control-max-age", "7200"),
     ("cache-control", "no-store"),
 ];
+/// A manager who blocks their own unit's computer suspends their own browser, which needs these files to show the outcome.
+const OF_FRAME: [&str; 6] =
+    ["GET /style.css", "GET /agenda.css", "GET /patient.css", "GET /live.js", "GET /silence.js", "GET /drafts.js"];
 /// The host of unwrapped requests. No link may use it.
 const HOST: &str = "door.invalid";
 
 /// The unit of a browser that has come through the door.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(crate) struct Through {
     /// Its short name.
     pub(crate) unit: String,
@@ -52,6 +57,8 @@ pub(crate) struct Through {
     pub(crate) stranded: u32,
     pub(crate) is_replaced: bool,
     pub(crate) is_rehearsal: bool,
+    /// Its computer runs, and waits for the card.
+    pub(crate) is_locked: bool,
 }
 
 impl Through {
@@ -69,7 +76,14 @@ impl Through {
 }
 
 pub(super) fn routes(app: &Arc<App>) -> Router {
-    let (app, pages) = (Arc::clone(app), guard::secure(pages::all(), app));
+    let no_card = async || {
+        Problem::new(
+            StatusCode::FORBIDDEN,
+            "O cartão só vale no computador da própria unidade.",
+            "Abra este endereço em uma janela anônima, dentro da clínica.",
+        )
+    };
+    let (app, pages) = (Arc::clone(app), guard::secure(pages::all().route(lock::CARD_PATH, any(no_card)), app));
     Router::new().fallback(async move |request: Request| {
         let mut response = match *request.method() {
             Method::OPTIONS => StatusCode::NO_CONTENT.into_response(),
@@ -92,8 +106,19 @@ fn refusal(outcome: &'static str) -> Response {
 
 async fn answer(app: &App, pages: Router, request: Request) -> Result<Response, &'static str> {
     let (open, browser) = app.door.open().zip(Browser::of(request.headers())).ok_or("unknown")?;
-    let through = admit(app, browser, request.headers()).await?;
-    let ticket = adopt(app, &open, browser, request.headers()).unwrap_or_default();
+    let brought =
+        request.headers().get(PASS).and_then(|pass| open.passes.open(browser, pass.as_bytes(), app.door.now_ms()));
+    let token = brought.as_ref().map(|(_, desk)| desk.token.clone()).unwrap_or_default();
+    let is_of_frame =
+        request.headers().get("plantao-request").is_some_and(|asked| OF_FRAME.iter().any(|one| asked == one));
+    let (through, brought) = match admit(app, browser, token, request.headers()).await {
+        Err("suspended") if is_of_frame => (Through::default(), None),
+        admitted => (admitted?, brought),
+    };
+    let ticket = brought.map_or_else(String::new, |(ticket, desk)| {
+        app.desks.adopt(&ticket, desk);
+        ticket
+    });
     let Ok(mut response) = pages.oneshot(unwrap(app, request, browser, &ticket, through).ok_or("unknown")?).await;
     let headers = response.headers_mut();
     // A sign-in opens another desk.
@@ -106,12 +131,12 @@ async fn answer(app: &App, pages: Router, request: Request) -> Result<Response, 
     Ok(response)
 }
 
-async fn admit(app: &App, browser: Browser, headers: &HeaderMap) -> Result<Through, &'static str> {
+async fn admit(app: &App, browser: Browser, token: String, headers: &HeaderMap) -> Result<Through, &'static str> {
     let sight = app.sight.borrow().clone();
     if app.door.service(&sight) != Service::Works {
         return Err("wait");
     }
-    let request = AdmitBrowserRequest { browser: browser.id() };
+    let request = AdmitBrowserRequest { browser: browser.id(), token };
     let answer = own_node(&sight, ADMISSION_TIME_MAX).admit_browser(request).await.or(Err("wait"))?;
     match answer.admission() {
         Admission::Unspecified => Err("unknown"),
@@ -124,15 +149,9 @@ async fn admit(app: &App, browser: Browser, headers: &HeaderMap) -> Result<Throu
             stranded: headers.get(WAITING).and_then(|count| count.to_str().ok()?.parse().ok()).unwrap_or(0),
             is_replaced: answer.node_removed,
             is_rehearsal: headers.get("plantao-desk").is_some_and(|word| word == "rehearsal"),
+            is_locked: headers.get(lock::LOCKED).is_some_and(|word| word == "1"),
         }),
     }
-}
-
-/// The ticket of the desk that the pass has brought.
-fn adopt(app: &App, open: &Open, browser: Browser, headers: &HeaderMap) -> Option<String> {
-    let (ticket, desk) = open.passes.open(browser, headers.get(PASS)?.as_bytes(), app.door.now_ms())?;
-    app.desks.adopt(&ticket, desk);
-    Some(ticket)
 }
 
 /// Builds the request anew, so that no header of the visitor's can pose as one of ours.

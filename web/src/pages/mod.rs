@@ -121,6 +121,6 @@ pub(crate) fn all() -> Router<Arc<App>> {
         .merge(privacy::routes())
 }
 
-fn asset(media_type: &'static str, text: &'static str) -> MethodRouter<Arc<App>> {
+pub(crate) fn asset<S: Clone + Send + Sync + 'static>(media_type: &'static str, text: &'static str) -> MethodRouter<S> {
     get(move || async move { ([("content-type", media_type)], text) })
 }

@@ -8,7 +8,9 @@ use crate::pages::words::roles;
 use crate::visit::Visit;
 use crate::when;
 use askama::Template;
-use plantao_proto::public::v1::{self, DataClass};
+use plantao_client::desk::theft::state_words;
+use plantao_proto::public::v1::{self, DataClass, LockState};
+use plantao_text::Lang;
 
 pub(super) const PATH: &str = "/privacidade/inventario";
 
@@ -21,6 +23,7 @@ struct Inventory {
     clinic: [(&'static str, String); 3],
     classes: Vec<Class>,
     places: Vec<countries::Line>,
+    computers: Vec<v1::ComputerLock>,
     actors: Actors,
     proof: Option<Proof>,
     is_officer: bool,
@@ -47,11 +50,18 @@ pub(super) async fn show(visit: Visit) -> Answer {
             ("Operadores", stated.processors),
         ],
         places: answer.places.iter().map(|place| countries::line(&visit.zone, place)).collect(),
+        computers: answer.computers,
         actors: Actors::new(&answer.actors),
         proof: Proof::of(&visit, format!("inventario-{}", visit.zone.today()), answer.report.as_ref()),
         is_officer: acts_as_officer(&visit),
     };
     page(&visit, PATH, &inventory)
+}
+
+/// Tone, name and meaning.
+fn lock_of(computer: &v1::ComputerLock) -> (&'static str, String, String) {
+    let (word, meaning) = state_words(Lang::PtBr, computer.state());
+    (if computer.state() == LockState::Locked { "good" } else { "warn" }, word, meaning)
 }
 
 fn class(statements: &[v1::ClassStatement], known: &v1::ClassFacts) -> Class {

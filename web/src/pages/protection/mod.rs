@@ -1,8 +1,9 @@
-//! *Proteção*: the lines of the monthly report with the problems first, the door, the clinic's other computers, and the handovers of
-//! their passwords.
+//! *Proteção*: the lines of the monthly report with the problems first, the locks, the door, the clinic's other computers, and the
+//! handovers of their passwords.
 
 mod computers;
 mod door;
+mod locks;
 
 use super::privacy::{check_tick, problem};
 use crate::call::Answer;
@@ -29,27 +30,41 @@ struct Protection<'a> {
     /// The problems first.
     computers: Vec<Card>,
     decides: bool,
+    locks: locks::Section,
     door: Option<door::Section<'a>>,
 }
 
 pub(super) async fn show(mut visit: Visit) -> Answer {
     let policy =
         RetryPolicy { attempt_timeout: PROOF_TIME_MAX, read_deadline: PROOF_TIME_MAX, ..RetryPolicy::default() };
-    let mut lines = visit.cluster.with_policy(policy).get_protection(v1::GetProtectionRequest {}).await?.lines;
+    let patient = visit.cluster.with_policy(policy);
+    let report = async {
+        let lines = patient.get_protection(v1::GetProtectionRequest {}).await?.lines;
+        Ok::<_, Problem>((lines, handover_tasks::computers(&visit).await?))
+    };
+    let (report, locks) = tokio::join!(report, locks::Section::of(&visit));
+    let (mut lines, all) = match report {
+        Ok(report) => report,
+        // The theft may have cost the majority, and a block needs none.
+        Err(problem) if locks.has_buttons() => return locks.alone(&visit.with(problem), None),
+        Err(problem) => return Err(problem),
+    };
     lines.sort_by_key(|line| line.advice.is_empty());
     let problems = lines.partition_point(|line| !line.advice.is_empty());
-    let all = handover_tasks::computers(&visit).await?;
     visit.handover_tasks = handover_tasks::count_among(&visit, &all);
     let mut computers: Vec<Card> = all.iter().map(|one| Card::of(one, unit_name(&visit, one), &visit.zone)).collect();
     computers.sort_by_key(|card| card.advice.is_empty());
     let decides = handover_tasks::decides(&visit);
     let door = door::Section::of(&visit).await;
-    visit.page("Proteção", &Protection { visit: &visit, lines: &lines, problems, computers, decides, door })
+    visit.page("Proteção", &Protection { visit: &visit, lines: &lines, problems, computers, decides, locks, door })
 }
 
 pub(super) async fn save(visit: Visit) -> Answer {
     if !visit.has_role(Kind::Manager) {
         return Err(Problem::denied());
+    }
+    if let Some(order) = locks::Order::of(&visit.call.fields) {
+        return order.give(visit).await;
     }
     let answer = visit.change_in_network(decide(&visit)).await;
     visit.call.app.handovers.clear();

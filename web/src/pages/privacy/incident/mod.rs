@@ -14,10 +14,11 @@ use crate::visit::Visit;
 use crate::when;
 use askama::Template;
 use data_encoding::BASE64;
-use plantao_client::desk;
+use plantao_client::desk::{self, theft};
 use plantao_client::identity::Kind;
 use plantao_client::services::LOCAL;
 use plantao_proto::public::v1::{self, IncidentDecision};
+use plantao_text::Lang;
 
 pub(super) const PATH: &str = "/privacidade/incidente";
 /// The suggested period begins this long before the alert, or before the clinic knew.
@@ -33,6 +34,8 @@ struct File<'a> {
     actors: Vec<v1::KnownActor>,
     /// The names of today's computers and backups.
     places: Vec<String>,
+    /// Empty unless the scope is a lost place.
+    findings: Vec<theft::Finding>,
     is_officer: bool,
 }
 
@@ -61,7 +64,13 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
         places.extend(known.places.into_iter().map(|place| place.name));
     }
     let actors = actors::all(&visit).await?;
-    let file = File { visit: &visit, fields: &visit.call.fields, incident, answer, actors, places, is_officer };
+    let mut findings = Vec::new();
+    if let Some(theft) = &answer.theft {
+        let lost = theft::lost_computers(&visit.cluster, theft).await;
+        findings = theft::findings(Lang::PtBr, theft, lost.as_deref(), &|ms| visit.zone.moment(ms));
+    }
+    let file =
+        File { visit: &visit, fields: &visit.call.fields, incident, answer, actors, places, findings, is_officer };
     page(&visit, incidents::PATH, &file)
 }
 

@@ -1,0 +1,109 @@
+// Centro is locked and Jardins is not. Centro's staff use the door and the card, and then its computer is stolen.
+
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { browser, click, download, sees, submit } from "./chromium.js";
+import { Client, managersLink, run, succeeds, until, world } from "./clinic.js";
+import { AT_THE_DOOR, drop, mend, powerOn, pullPlug, ready } from "./computer.js";
+import { HOME, cardOf, enter, go, look, step } from "./locked.js";
+
+// This computer is inside Centro. Two relays give it a desk inside Jardins too.
+const JARDINS = "https://127.0.0.1:7443";
+const relay = (from, to) => ["node", "-e", `net.createServer((one) => stream.pipeline(one, net.connect(${to}), one, () => {})).listen(${from})`];
+const [port, socket] = ['7443, "127.0.0.1"', '"jardins.socket"'];
+for (const [program, ...words] of [relay(port, socket), ["ip", "netns", "exec", world.namespaces.jardins, ...relay(socket, port)]]) {
+  const child = spawn(program, words, { stdio: "ignore" });
+  child.unref();
+  process.on("exit", () => child.kill());
+}
+
+const renata = await new Client("centro").accept(managersLink, "renata", true);
+const julia = await renata.invite("julia", "Júlia Prado", "reception", "centro");
+const invited = await renata.post("/pessoas", { acao: "convidar", usuario: "denise", nome: "Denise Alves", perfil: "dpo" }, 200);
+run("plantao person confirm denise");
+const denise = await new Client("centro").accept(invited.text.match(/<code>(.*?)</)[1], "denise", true);
+await julia.post("/protecao", { acao: "bloquear", no: 1 }, 403);
+const [desk, manager] = [await enter("julia"), await enter("renata", renata.recovery[1])];
+const code = await ready(desk);
+await ready(manager);
+const afar = await enter("renata", renata.recovery[2], { serviceWorkers: "block" }, JARDINS);
+const officer = await enter("denise", denise.recovery[1], { serviceWorkers: "block" }, JARDINS);
+
+step("the inventory names both states");
+await go(officer, "/cartao");
+await sees(officer, "Este computador não tem tranca");
+await go(officer, "/privacidade/inventario");
+assert.match(await officer.innerText("#locks"), /centro.*Trancado.*jardins.*Sem tranca/s);
+await look(officer, "inventario");
+const signed = async () => JSON.parse(readFileSync(await download(officer, "Baixar o relatório"), "utf8"));
+assert.deepEqual((await signed()).computers, [{ name: "centro", lock: "locked" }, { name: "jardins", lock: "not_locked" }]);
+
+step("staff of a computer that reaches no keeper work through the door, and type its card");
+pullPlug();
+drop("centro-router", "forward", `oifname wan ip saddr ${world.hosts.centro}`);
+powerOn();
+await sees(desk, "está trancado. Pode continuar trabalhando");
+await go(desk, "/paciente");
+await submit(desk, "Salvar", { nome: "Olívia Porto" });
+await sees(desk, "Dados salvos.");
+await look(desk, "trancado-pela-porta");
+const secret = await desk.evaluate(async () => (await (await caches.match("/state")).json()).secret);
+const knock = `curl --silent --noproxy '*' --cacert ../acme/root.crt -H 'plantao-browser: ${secret}' -H 'plantao-request: POST /cartao'`;
+assert.match(run(`${knock} -d cartao=x https://porta.clinica.example`), /só vale no computador da própria unidade/);
+const [form] = await Promise.all([desk.context().waitForEvent("page"), click(desk, "Abrir com o cartão")]);
+await submit(form, "Abrir o computador", { cartao: cardOf("centro") });
+await sees(form, "Posso atender?");
+mend("centro-router");
+await until(() => succeeds("plantao digest"));
+await until(() => run("plantao lock status -o json").includes("card"));
+
+step("after the theft, one button blocks it and suspends its browsers, the manager's own too");
+pullPlug();
+await sees(manager, AT_THE_DOOR);
+await go(manager, "/protecao");
+await look(manager, "protecao-trancas");
+await submit(manager, "Bloquear centro");
+await sees(manager, "O computador centro foi bloqueado");
+await look(manager, "bloqueado");
+await sees(desk, "A gerência precisa confirmar este navegador");
+await Promise.all([desk.context().close(), manager.context().close()]);
+await go(afar, "/protecao");
+await sees(afar, "suspensos: 2");
+await afar.getByLabel(code).check();
+await submit(afar, "Encerrar os marcados");
+powerOn();
+await until(() => julia.get("/").then(({ text }) => text.includes("A gerência ou a TI o bloqueou"), () => false));
+
+step("the incident says that it stayed closed, and who came with the ended browser");
+run("plantao pki issue --name encarregada --role dpo --out .");
+const incident = (line) => run(`plantao --cert encarregada.crt --key encarregada.key --endpoint porta.clinica.example:7404 privacy incident ${line}`);
+incident("open Furto");
+incident("scope 1 --lost 'Computador do Centro' --keys-safe");
+await go(officer, "/privacidade/incidente?id=1");
+for (const text of [await officer.innerText("#theft"), incident("show 1")]) {
+  assert.match(text, /A rede não abriu o computador centro.*a rede recusou.*visto aberto pela última vez/s);
+  assert.match(text, new RegExp(`Júlia Prado, de .* no navegador ${code}`));
+}
+await look(officer, "incidente-furto");
+assert((await signed()).door.visits.some((visit) => visit.person === "Júlia Prado" && visit.browser === code));
+
+step("the other button lets it open, and the incident says so");
+const locked = await browser.newPage();
+await locked.goto(HOME);
+await afar.check("[name=ciente]");
+await submit(afar, "Liberar centro");
+await sees(afar, "O computador centro foi liberado");
+await locked.getByText("Posso atender?").waitFor({ timeout: 90_000 });
+assert.equal(JSON.parse(incident("show 1 -o json")).file.theft.computers[0].verdict, "opened");
+await officer.reload();
+await sees(officer, "O computador centro foi aberto de novo");
+
+step("a block that reaches neither the keeper nor the log is no success");
+drop("cofre", "input", "iifname != lo");
+await afar.locator("#standing:not(.good)").waitFor();
+await go(afar, "/protecao");
+await submit(afar, "Bloquear centro");
+assert.match(await afar.innerText("#reason"), /está incompleto.*não chegou a: .*cofre.*ainda não gravou/s);
+await look(afar, "bloqueio-incompleto");
+await browser.close();

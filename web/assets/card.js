@@ -1,0 +1,28 @@
+// Keeps *Computador trancado* true, and leaves it when the computer has opened. It never touches a card that is half typed.
+
+const ASK_EVERY_MS = 1_000;
+const ANSWER_MS = 6_000;
+
+/** @param {Document} page @returns {Element | null} */
+const reasonIn = (page) => page.querySelector("#reason > div");
+
+/** Whether the computer has opened. @returns {Promise<boolean>} */
+async function look() {
+  const answer = await fetch("/cartao", { signal: AbortSignal.timeout(ANSWER_MS) });
+  if (answer.ok) return true;
+  const fresh = reasonIn(new DOMParser().parseFromString(await answer.text(), "text/html"));
+  if (fresh && !fresh.isEqualNode(reasonIn(document))) reasonIn(document)?.replaceWith(fresh);
+  return false;
+}
+
+document.getElementById("elsewhere")?.toggleAttribute("hidden", !navigator.serviceWorker?.controller);
+// The browser's history must keep neither a typed card nor a posted one.
+addEventListener("pagehide", () => document.forms[0]?.reset());
+history.replaceState(null, "", location.href);
+
+if ("waits" in document.body.dataset) {
+  while (!(await look().catch(() => false))) await new Promise((done) => setTimeout(done, ASK_EVERY_MS));
+  location.replace("/");
+}
+
+export {};

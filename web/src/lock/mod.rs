@@ -1,0 +1,167 @@
+//! The page of a locked computer (`docs/decisions/lock.md`). Its own key is in the box, so it can call no node until that opens.
+//!
+//! ```text
+//! Closed ── the key appears ─► Opening ── a node answers ─► Open
+//! └───── `screen` answers every request with 503 ─────┘     the usual pages, and `screen` checks a card
+//! ```
+
+mod screen;
+
+use crate::guard::{self, Attempts};
+use crate::options::Options;
+use crate::pages::asset;
+use crate::sight::Sight;
+use crate::standing::Standing;
+use axum::Router;
+use axum::extract::Request;
+use axum::http::StatusCode;
+use axum::middleware::{from_fn, map_response};
+use axum::response::Response;
+use axum::routing::{any, get};
+use plantao_client::lock::{CardVerdict, KeyFolder};
+use plantao_text::lock::Closure;
+use std::io;
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+use tokio::sync::{Semaphore, watch};
+use tokio::task::spawn_blocking;
+use tokio::time::{sleep, timeout};
+use tower::ServiceExt as _;
+
+/// `door.js` sends nothing at or below this path through the door.
+pub(crate) const CARD_PATH: &str = "/cartao";
+/// On each answer of a locked computer: nothing was done. A worker passes it on to the stand-in, for the banner.
+pub(crate) const LOCKED: &str = "plantao-locked";
+const ASK_EVERY: Duration = Duration::from_millis(500);
+/// The node starts after the box has opened. For this long, that is no reason to call IT.
+const NODE_START_MAX: Duration = Duration::from_secs(30);
+/// The service tries one card at a time.
+const TURN_TIME_MAX: Duration = Duration::from_secs(15);
+const CSS: &str = "text/css; charset=utf-8";
+const STYLE: &str = include_str!("../../assets/style.css");
+
+pub(crate) struct Lock {
+    options: Arc<Options>,
+    phase: watch::Sender<Phase>,
+    /// The usual pages, by [`Scheme`].
+    pages: OnceLock<[Router; 2]>,
+    attempts: Attempts,
+    turn: Arc<Semaphore>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Phase {
+    /// `None` if `plantaod unlock` does not answer.
+    Closed(Option<Closure>),
+    Opening,
+    /// Also of a computer without a lock.
+    Open,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Scheme {
+    Http,
+    Https,
+}
+
+impl Lock {
+    pub(crate) fn new(options: Arc<Options>) -> Arc<Self> {
+        let (phase, turn) = (watch::Sender::new(Phase::Open), Arc::new(Semaphore::new(1)));
+        let lock = Self { options, phase, pages: OnceLock::new(), attempts: Attempts::default(), turn };
+        if lock.folder_without_key().is_some() {
+            lock.phase.send_replace(Phase::Closed(None));
+        }
+        Arc::new(lock)
+    }
+
+    pub(crate) fn is_closed(&self) -> bool {
+        matches!(self.phase(), Phase::Closed(_))
+    }
+
+    /// Follows the reason until the page's key is there.
+    pub(crate) async fn wait_for_key(&self) {
+        crate::log(format_args!(
+            "this computer is locked; the card's form is at {}{CARD_PATH}",
+            self.options.origin("")
+        ));
+        while let Some(folder) = self.folder_without_key() {
+            self.phase.send_replace(match spawn_blocking(move || folder.closure()).await {
+                Ok(Ok(None)) => Phase::Opening,
+                Ok(Ok(Some(word))) => Phase::Closed(Some(Closure::named(&word))),
+                _ => Phase::Closed(None),
+            });
+            sleep(ASK_EVERY).await;
+        }
+        self.phase.send_replace(Phase::Opening);
+        crate::log(format_args!("this computer is open"));
+    }
+
+    /// From its return on, these routers answer.
+    pub(crate) async fn hand_over(&self, mut sight: watch::Receiver<Sight>, plain: Router, secure: Router) {
+        if self.phase() != Phase::Open {
+            drop(timeout(NODE_START_MAX, sight.wait_for(|sight| sight.standing != Standing::Down)).await);
+        }
+        self.pages.get_or_init(|| [plain, secure]);
+        self.phase.send_replace(Phase::Open);
+    }
+
+    /// What a listener serves. It chooses for each request, because a browser keeps its connection when the box opens.
+    pub(crate) fn front(self: &Arc<Self>, scheme: Scheme, root_pem: Option<String>) -> Router {
+        let (lock, closed) = (Arc::clone(self), self.closed_routes(scheme, root_pem));
+        Router::new().fallback(async move |request: Request| {
+            let Ok(response) =
+                lock.pages.get().map_or(closed, |pages| pages[scheme as usize].clone()).oneshot(request).await;
+            response
+        })
+    }
+
+    /// The form with all that it loads.
+    pub(crate) fn card_routes<S: Clone + Send + Sync + 'static>(self: &Arc<Self>, scheme: Scheme) -> Router<S> {
+        Router::new()
+            .route(CARD_PATH, get(screen::show).post(screen::take_card))
+            .route("/cartao/style.css", asset(CSS, STYLE))
+            .route("/cartao/icon.svg", asset("image/svg+xml", include_str!("../../assets/icon.svg")))
+            .route("/cartao/card.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/card.js")))
+            .with_state((Arc::clone(self), scheme))
+    }
+
+    fn closed_routes(self: &Arc<Self>, scheme: Scheme, root_pem: Option<String>) -> Router {
+        // A browser keeps its worker when `/door.js` fails, as it does here.
+        let mut pages = self.card_routes(scheme).route("/style.css", asset(CSS, STYLE)).fallback(screen::show);
+        if let Some(pem) = root_pem {
+            // The card may have to be typed on a device that is new here.
+            let headers = [("content-type", "application/x-pem-file"), ("content-disposition", "attachment")];
+            pages = pages.route("/raiz.crt", get((headers, pem)));
+        }
+        if scheme == Scheme::Http {
+            pages = pages.layer(from_fn(guard::only_inside));
+        }
+        // restic sends no origin, and would take the 403 of that check as final.
+        let no_backups =
+            (StatusCode::SERVICE_UNAVAILABLE, "this unit's computer is locked; its page says how to open it\n");
+        pages
+            .layer(from_fn(guard::protect))
+            .route("/restic/{*path}", any(no_backups))
+            .layer(map_response(async |response: Response| ([("plantao-desk", "down"), (LOCKED, "1")], response)))
+            .with_state((Arc::clone(self), scheme))
+    }
+
+    /// The turn goes with the work, which continues if the browser hangs up.
+    async fn try_card(&self, folder: KeyFolder, typed: String) -> io::Result<CardVerdict> {
+        let turn = timeout(TURN_TIME_MAX, Arc::clone(&self.turn).acquire_owned()).await?;
+        spawn_blocking(move || (folder.try_card(&typed), turn).0).await?
+    }
+
+    fn phase(&self) -> Phase {
+        *self.phase.borrow()
+    }
+
+    /// Read each time, because `plantaod lock` may change it under a running page.
+    fn folder(&self) -> Option<KeyFolder> {
+        KeyFolder::of(&self.options.credentials().key)
+    }
+
+    fn folder_without_key(&self) -> Option<KeyFolder> {
+        self.folder().filter(|_| !self.options.credentials().key.exists())
+    }
+}

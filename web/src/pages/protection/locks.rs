@@ -1,0 +1,238 @@
+//! The part of *Proteção* about a computer that is stolen: each unit's lock, and the manager's two buttons.
+
+use crate::call::Answer;
+use crate::fields::Fields;
+use crate::pages::privacy::check_tick;
+use crate::problem::Problem;
+use crate::visit::Visit;
+use askama::Template;
+use axum::http::StatusCode;
+use plantao_client::Error;
+use plantao_client::desk::theft::{silent_keepers, state_words, waiting_for_keepers};
+use plantao_client::identity::Kind;
+use plantao_proto::public::v1::{self, LockState};
+use plantao_text::Lang;
+
+#[derive(Template)]
+#[template(path = "protection_locks.html")]
+pub(super) struct Section {
+    /// `None` if the node did not say.
+    tiles: Option<Vec<Tile>>,
+    is_through_door: bool,
+}
+
+struct Tile {
+    node_id: u64,
+    name: String,
+    tone: &'static str,
+    word: String,
+    facts: Vec<String>,
+    can_block: bool,
+    can_allow: bool,
+    /// This page runs on it, and can check its card.
+    takes_card: bool,
+}
+
+/// The section without the report, which may take long while a computer is missing.
+#[derive(Template)]
+#[template(path = "protection_order.html")]
+struct Alone {
+    outcome: Option<Outcome>,
+    section: Section,
+}
+
+pub(super) struct Outcome {
+    is_complete: bool,
+    title: String,
+    lines: Vec<String>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Order {
+    Block,
+    Allow,
+}
+
+impl Section {
+    pub(super) async fn of(visit: &Visit) -> Self {
+        let answer = waiting_for_keepers(&visit.cluster).list_locks(v1::ListLocksRequest { since_ms: 0 }).await;
+        let tiles = |all: v1::ListLocksResponse| {
+            all.computers.iter().filter(|one| !one.is_removed).map(|one| Tile::of(visit, one)).collect()
+        };
+        Self { tiles: answer.ok().map(tiles), is_through_door: visit.call.through().is_some() }
+    }
+
+    pub(super) fn has_buttons(&self) -> bool {
+        self.tiles.iter().flatten().any(|tile| tile.can_block || tile.can_allow)
+    }
+
+    pub(super) fn alone(self, visit: &Visit, outcome: Option<Outcome>) -> Answer {
+        visit.page("Proteção", &Alone { outcome, section: self })
+    }
+}
+
+impl Tile {
+    fn of(visit: &Visit, computer: &v1::ComputerLock) -> Self {
+        let (state, (word, meaning)) = (computer.state(), state_words(Lang::PtBr, computer.state()));
+        let has_lock = matches!(state, LockState::Locked | LockState::OldKeysMayRemain);
+        let mut facts = vec![meaning];
+        match state {
+            LockState::Locked => {}
+            LockState::OldKeysMayRemain => facts.push("Para resolver, a TI o reinstala em um disco novo.".to_owned()),
+            _ => facts.push("A TI o tranca com plantaod lock. Se ele foi furtado, ligue para ela agora.".to_owned()),
+        }
+        if has_lock {
+            facts.extend(condition(visit, computer));
+        }
+        let (decides, call) = (has_lock && visit.has_role(Kind::Manager), &visit.call);
+        let is_agreed = computer.keepers.iter().all(|keeper| keeper.answers);
+        Self {
+            node_id: computer.node_id,
+            name: computer.name.clone(),
+            tone: if state == LockState::Locked && !computer.is_blocked && !computer.has_moved {
+                "good"
+            } else {
+                "warn"
+            },
+            word: if computer.is_blocked { format!("Bloqueado · {word}") } else { word },
+            facts,
+            can_block: decides && !(computer.is_blocked && is_agreed),
+            can_allow: decides && (computer.is_blocked || computer.has_moved || !computer.is_running),
+            takes_card: has_lock && computer.name == call.sight.name && call.through().is_none() && !call.is_outside(),
+        }
+    }
+}
+
+/// How a computer with a lock is now.
+fn condition(visit: &Visit, computer: &v1::ComputerLock) -> Vec<String> {
+    let mut facts = vec![match computer.last_open_ms {
+        _ if computer.is_running => "Está ligado e funcionando.".to_owned(),
+        0 => "Não responde.".to_owned(),
+        ms => format!("Não responde desde {}.", visit.zone.short_moment(ms)),
+    }];
+    if computer.has_moved {
+        facts.push(
+            "Ele pediu para abrir de outro roteador. Se a unidade não trocou o dela, pode ser um furto.".to_owned(),
+        );
+    }
+    match silent_keepers(computer).as_str() {
+        _ if computer.keepers.is_empty() => {
+            facts.push("Depois de uma falta de energia, só o cartão o abre.".to_owned())
+        }
+        "" if computer.has_router => {}
+        "" => facts.push("A rede não conhece o roteador dele, e não percebe se ele mudar de lugar.".to_owned()),
+        names if computer.is_blocked => facts.push(format!("O bloqueio pode não ter chegado a: {names}.")),
+        names => facts.push(format!("Dos computadores que podem abri-lo, falta a resposta de: {names}.")),
+    }
+    facts
+}
+
+impl Order {
+    /// `None` if the form is about something else.
+    pub(super) fn of(fields: &Fields) -> Option<Self> {
+        match fields.get("acao") {
+            "bloquear" => Some(Self::Block),
+            "liberar" => Some(Self::Allow),
+            _ => None,
+        }
+    }
+
+    /// It needs no majority. The answer is no redirect, because only the node's reply says who has the order.
+    pub(super) async fn give(self, visit: Visit) -> Answer {
+        match self.send(&visit).await {
+            Ok(answer) => {
+                let tiles = Some(answer.computer.iter().map(|one| Tile::of(&visit, one)).collect());
+                Section { tiles, is_through_door: visit.call.through().is_some() }
+                    .alone(&visit, Some(self.outcome(&answer)))
+            }
+            Err(problem) => Section::of(&visit).await.alone(&visit.with(problem), None),
+        }
+    }
+
+    async fn send(self, visit: &Visit) -> Result<v1::OrderLockResponse, Problem> {
+        if self == Self::Allow {
+            check_tick(visit)?;
+        }
+        let request = v1::OrderLockRequest { node_id: visit.call.fields.parsed("no")?, block: self == Self::Block };
+        waiting_for_keepers(&visit.cluster).order_lock(request).await.map_err(|error| match error {
+            Error::Denied(_) | Error::Refused(_) | Error::Invalid(_) | Error::NotFound(_) => error.into(),
+            _ => Problem::new(
+                StatusCode::GATEWAY_TIMEOUT,
+                "A confirmação não chegou.",
+                "A ordem pode não estar valendo. Repita, e ligue para a TI.",
+            ),
+        })
+    }
+
+    fn outcome(self, answer: &v1::OrderLockResponse) -> Outcome {
+        let computer = answer.computer.clone().unwrap_or_default();
+        let (name, silent, blocks) = (&computer.name, silent_keepers(&computer), self == Self::Block);
+        if computer.is_blocked != blocks {
+            let lines = vec!["Outra pessoa pode ter dado a ordem contrária. Repita, e ligue para a TI.".to_owned()];
+            return Outcome { is_complete: false, title: "A ordem não está valendo".to_owned(), lines };
+        }
+        let is_complete = silent.is_empty() && answer.is_logged;
+        let title = match self {
+            Self::Block if is_complete => format!("O computador {name} foi bloqueado"),
+            Self::Allow if is_complete => format!("O computador {name} foi liberado"),
+            Self::Block => format!("O bloqueio de {name} está incompleto"),
+            Self::Allow => format!("A liberação de {name} está incompleta"),
+        };
+        let of_keepers = match self {
+            Self::Block if silent.is_empty() => "A rede não o abre mais.".to_owned(),
+            Self::Block => {
+                format!("A ordem não chegou a: {silent}. Por ali, ele ainda pode ser aberto. Repita em alguns minutos.")
+            }
+            Self::Allow if computer.keepers.is_empty() => "Só o cartão o abre.".to_owned(),
+            Self::Allow if silent.is_empty() => {
+                "Se está trancado, ele abre sozinho ao ser ligado à internet na próxima hora.".to_owned()
+            }
+            Self::Allow => format!("A ordem não chegou a: {silent}. Se ele não abrir, use o cartão."),
+        };
+        let of_browsers = match (self, answer.is_logged) {
+            (Self::Block, true) => {
+                "Os navegadores da unidade estão suspensos. Em Proteção, confirme os que continuam na clínica."
+            }
+            (Self::Block, false) => {
+                "A rede ainda não gravou a ordem, e os navegadores da unidade só ficam suspensos depois disso."
+            }
+            (Self::Allow, true) => "Os navegadores da unidade não estão suspensos.",
+            (Self::Allow, false) => {
+                "A rede ainda não gravou a ordem. Até lá, os navegadores suspensos continuam assim."
+            }
+        };
+        let mut lines = vec![of_keepers, of_browsers.to_owned()];
+        if blocks && computer.is_running {
+            lines.push("Ele está ligado, e continua aberto até ser desligado.".to_owned());
+        }
+        if blocks {
+            lines.push(
+                "Se foi um furto, ligue agora para a TI, que o retira da rede, e avise o encarregado de dados."
+                    .to_owned(),
+            );
+        }
+        Outcome { is_complete, title, lines }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_block_is_complete_only_when_every_keeper_and_the_log_have_it() {
+        let outcome = |is_blocked, answers, is_logged| {
+            let keepers = vec![v1::LockKeeper { node_id: 3, name: "cofre".into(), answers }];
+            let computer = Some(v1::ComputerLock { is_blocked, keepers, ..Default::default() });
+            Order::Block.outcome(&v1::OrderLockResponse { computer, is_logged })
+        };
+        let all = [
+            outcome(true, true, true),
+            outcome(true, false, true),
+            outcome(true, true, false),
+            outcome(false, true, true),
+        ];
+        assert_eq!(all.each_ref().map(|one| one.is_complete), [true, false, false, false]);
+        assert!(all[1].lines[0].contains("cofre") && all[2].lines[1].contains("ainda não gravou"));
+    }
+}
