@@ -6,8 +6,10 @@ use crate::failure::Failure;
 use crate::session::Session;
 use plantao_client::config::{Context, Contexts};
 use plantao_client::identity::Slug;
+use plantao_client::lock::KeyFolder;
 use plantao_client::pki::{Authority, Request};
 use plantao_client::transport::{Credentials, CredentialsPaths, Leaf, unix_seconds};
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
@@ -57,6 +59,9 @@ pub(crate) async fn renew(
     context: &Context,
     name: &Slug,
 ) -> Result<(), Failure> {
+    if KeyFolder::of(&context.key).is_some() {
+        check_is_boxed(directory(context), name)?;
+    }
     let leaf = authority.prepare_operator(name, directory(context), SystemTime::now())?;
     admit(&session.admin()?.0, leaf.record()).await?;
     leaf.write()?;
@@ -75,9 +80,41 @@ pub(crate) fn directory(context: &Context) -> &Path {
     context.cert.parent().unwrap_or(Path::new("."))
 }
 
+/// The keys of `used` and of the caller's other contexts that are not in this computer's box. `None` if it has no box.
+pub(crate) fn unboxed_keys(session: &Session, used: &Context) -> Option<Vec<String>> {
+    let path = context::path(&session.global).unwrap_or_default();
+    let saved = Contexts::load(&path).unwrap_or_default();
+    let contexts = saved.contexts.keys().filter_map(|name| Some(saved.get(Some(name), &path).ok()?.1));
+    let keys = contexts.chain([used.clone()]).flat_map(|context| [Some(context.key), context.admin_key]).flatten();
+    let (boxed, unboxed): (BTreeSet<_>, BTreeSet<_>) = keys.partition(|key| KeyFolder::of(key).is_some());
+    let is_locked = !boxed.is_empty() || has_box();
+    is_locked.then(|| unboxed.iter().filter(|key| key.exists()).map(|key| key.display().to_string()).collect())
+}
+
+/// Refuses to put an operator's new key on the disk of a locked computer, where it would lead a thief to all data.
+pub(crate) fn check_is_boxed(directory: &Path, name: &Slug) -> Result<(), Failure> {
+    let key = directory.join(format!("{name}.key"));
+    if !has_box() || KeyFolder::of(&key).is_some() {
+        return Ok(());
+    }
+    let file = format!("'{}'", key.display().to_string().replace('\'', r"'\''"));
+    let create = if key.exists() { String::new() } else { format!("install -Dm600 /dev/null {file} && ") };
+    let command = format!("{create}plantaod lock add {file}");
+    let why = format!("the new key would lie on the disk of this locked computer, so first run {command}");
+    Err(Failure::BadValue { field: "--name", why })
+}
+
+/// Only root can look into that directory.
+fn has_box() -> bool {
+    node_settings().with_file_name("lock").is_dir()
+}
+
+fn node_settings() -> PathBuf {
+    std::env::var_os("PLANTAO_CONFIG_FILE").map_or("/etc/plantao/plantaod.toml".into(), PathBuf::from)
+}
+
 fn node_name() -> Option<String> {
-    let file = std::env::var_os("PLANTAO_CONFIG_FILE").map_or("/etc/plantao/plantaod.toml".into(), PathBuf::from);
-    let text = fs::read_to_string(file).ok()?;
+    let text = fs::read_to_string(node_settings()).ok()?;
     let section = text.split_once("[node]")?.1.lines().take_while(|line| !line.starts_with('['));
     let (_, value) = section.filter_map(|line| line.split_once('=')).find(|(key, _)| key.trim() == "name")?;
     Some(value.split('"').nth(1)?.to_owned())

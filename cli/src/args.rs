@@ -137,6 +137,9 @@ pub(crate) enum Command {
     /// The network's keys and the paper passphrase
     #[command(subcommand)]
     Keys(cmd::keys::KeysCommand),
+    /// Locked computers: what a thief could open
+    #[command(subcommand)]
+    Lock(cmd::lock::LockCommand),
     /// Certificates of the built-in authority
     #[command(subcommand)]
     Pki(cmd::pki::PkiCommand),
@@ -242,6 +245,7 @@ impl Command {
             Self::Retention(command) => Box::pin(cmd::retention::run(command, session)),
             Self::Erasure(command) => Box::pin(cmd::erasure::run(command, session)),
             Self::Keys(command) => Box::pin(cmd::keys::run(command, session)),
+            Self::Lock(command) => Box::pin(cmd::lock::run(command, session)),
             Self::Pki(command) => Box::pin(cmd::pki::run(command, session)),
             Self::Member(command) => Box::pin(cmd::member::run(command, session)),
             Self::Token(command) => Box::pin(cmd::token::run(command, session)),

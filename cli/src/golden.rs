@@ -128,6 +128,9 @@ fn reports_are_as_in_their_files() {
     check("drill-report.txt", &every_format(cmd::drill::view::samples::report));
     check("keys-awaits-manager.txt", &every_format(cmd::keys::view::samples::awaits_manager));
     check("keys-done.txt", &every_format(cmd::keys::view::samples::done));
+    check("lock-status.txt", &every_format(cmd::lock::samples::status));
+    check("lock-block.txt", &every_format(cmd::lock::samples::block_missed));
+    check("lock-allow.txt", &every_format(cmd::lock::samples::allowed));
     check("erasure-list.txt", &every_format(cmd::erasure::view::samples::all));
     check("erasure-report.txt", &every_format(cmd::erasure::view::samples::waiting));
     check("erasure-save-list.txt", &every_format(cmd::erasure::view::samples::list_saved));
@@ -240,6 +243,8 @@ fn json_is_the_same_in_every_language() {
         cmd::restore::view::samples::plan,
         cmd::restore::view::samples::applied,
         cmd::keys::view::samples::done,
+        cmd::lock::samples::status,
+        cmd::lock::samples::block_missed,
         cmd::protect::samples::list,
         cmd::protect::samples::pruning,
         cmd::erasure::view::samples::waiting,

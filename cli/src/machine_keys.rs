@@ -42,6 +42,11 @@ pub(crate) fn short(identity: &str) -> &str {
 }
 
 impl MachineKeys {
+    /// The nodes that leave.
+    pub(crate) fn node_ids(&self) -> Vec<u64> {
+        self.nodes.iter().map(|node| node.node_id).collect()
+    }
+
     /// Asks the network, and reads the authority's list too if its stick is at hand: that has certificates never used yet.
     pub(crate) async fn find(
         session: &Session,

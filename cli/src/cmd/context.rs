@@ -1,6 +1,6 @@
 //! `plantao context list|use|setup|add|rm|show`: the networks that this tool knows. Files hold paths, never keys.
 
-use crate::access::computer_name;
+use crate::access::{check_is_boxed, computer_name};
 use crate::authority::AuthorityArgs;
 use crate::cause::try_port;
 use crate::context::follow_members;
@@ -132,10 +132,12 @@ pub(crate) async fn run(command: ContextCommand, session: &Session) -> Result<Ex
 async fn setup(args: SetupArgs, contexts: &Path, session: &Session) -> Result<Exit, Failure> {
     let (authority, lang) = (args.authority.open(session)?, session.out.lang);
     let node = Ports { host: args.host.to_string(), first: args.port };
+    let directory = contexts.with_file_name(authority.cluster().as_str());
     let name = match args.name {
         Some(name) => name,
-        None => computer_name(&authority, &contexts.with_file_name(authority.cluster().as_str()))?,
+        None => computer_name(&authority, &directory)?,
     };
+    check_is_boxed(&directory, &name)?;
     if try_port(&node.admin(), PORT_TIME_MAX).await.is_err() {
         session.out.remark(&install::port_silent(lang, node.admin()));
     }

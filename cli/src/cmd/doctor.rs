@@ -12,6 +12,7 @@ mod own;
 #[allow(clippy::unwrap_used, reason = "tests")]
 pub(crate) mod samples;
 
+use crate::access;
 use crate::cause::try_port;
 use crate::cmd::status::{Asked, Pair, Status};
 use crate::context;
@@ -53,7 +54,8 @@ pub(crate) async fn run(args: DoctorArgs, session: &Session) -> Result<Exit, Fai
     if session.out.style.framed && !session.out.format.is_json() {
         session.out.note(&Say::See(See::Asking { nodes: context.admin_endpoints.len() }));
     }
-    let gathered = gather(&cluster, &context).await;
+    let gathered =
+        Gathered { unboxed_keys: access::unboxed_keys(session, &context), ..gather(&cluster, &context).await };
     if gathered.nodes.iter().all(|node| node.answer.is_err()) {
         let why = gathered.nodes.iter().find_map(|node| node.answer.as_ref().err()).cloned();
         return Err(Failure::Connect { why: why.unwrap_or_default() });
@@ -99,6 +101,7 @@ async fn gather(cluster: &Cluster, context: &Context) -> Gathered {
         nodes: nodes.into_iter().map(|(_, node)| node).collect(),
         public: public.into_iter().map(|(_, address, answer)| (address, answer)).collect(),
         credentials: credentials.into_iter().flatten().collect(),
+        unboxed_keys: None,
     }
 }
 

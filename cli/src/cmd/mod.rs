@@ -27,6 +27,7 @@ pub(crate) mod image;
 pub(crate) mod import;
 pub(crate) mod keys;
 pub(crate) mod lead;
+pub(crate) mod lock;
 pub(crate) mod man;
 pub(crate) mod member;
 pub(crate) mod notice;

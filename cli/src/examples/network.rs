@@ -10,6 +10,7 @@ const MOVE: &[Exit] = &[Done, Failed, Usage, NoLeader, Refused, NotFound, Denied
 const ATTACH: &[Exit] =
     &[Done, Failed, Usage, Partial, Refused, NotFound, Denied, Integrity, Busy, Connect, Interrupted];
 const COPY: &[Exit] = &[Done, Failed, Usage, Refused, NotFound, Integrity, Busy];
+const LOCK: &[Exit] = &[Done, Failed, Usage, Partial, NotFound, Denied, Connect];
 const DRILL: &[Exit] =
     &[Done, Failed, Usage, NoLeader, Refused, NotFound, Denied, Integrity, GoalNotMet, Busy, Connect, Interrupted];
 
@@ -74,6 +75,10 @@ pub(super) static EXAMPLES: &[Examples] = &[
         "plantao history --since 2026-11-01T00:00-03:00 -o json",
         &[Done, Failed, Usage, NoLeader, Connect],
     ),
+    of("lock", "plantao lock status", "plantao lock block jardins", LOCK),
+    of("lock status", "plantao lock status", "plantao lock status --since '2026-11-20 19:00' -o json", LOCK),
+    of("lock block", "plantao lock block jardins", "plantao lock block 2 -o json", LOCK),
+    of("lock allow", "plantao lock allow jardins", "plantao lock allow 2 -o json", LOCK),
     of("door", "plantao door show", "plantao door open porta.clinica.example", POLICY),
     of(
         "door open",

@@ -31,6 +31,7 @@ pub(crate) fn play_on(mut site: Site, scene: &str, more: serde_json::Value) {
         "software": program(&site, "software", "--role integration").replace(" --timeout 5", ""),
         "hosts": {"centro": site.address("centro"), "jardins": site.address("jardins")},
         "nodes": site.nodes,
+        "unlockers": site.unlockers,
         "pages": {"centro": site.pages[0], "jardins": site.pages[1]},
     });
     world.as_object_mut().unwrap().extend(serde_json::from_value::<serde_json::Map<_, _>>(more).unwrap());

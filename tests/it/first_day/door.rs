@@ -6,7 +6,7 @@
 //! ```
 
 use super::internet::{Internet, PRIVATE};
-use super::site::{Running, Site};
+use super::site::{Running, Site, page_program};
 use super::{OFFICE, program};
 use crate::clinic::pages::{BROWSER, play_on};
 use crate::status::alerts::SERVER;
@@ -21,7 +21,7 @@ const NAME: &str = "porta.clinica.example";
 const OPEN: &str = "plantao door open porta.clinica.example --programs";
 const PEBBLE: &str = "--acme https://203.0.113.5:14000/dir --acme-ca ../acme/server-root.crt";
 
-struct Clinic {
+pub(super) struct Clinic {
     site: Site,
     name_server: Option<Running>,
     _pebble: Running,
@@ -30,6 +30,10 @@ struct Clinic {
 impl Clinic {
     /// Installs the network by the manual. The authority's certificates live for so many seconds.
     fn new(life_seconds: u32) -> Option<Self> {
+        Self::with_locks(life_seconds, &[])
+    }
+
+    pub(super) fn with_locks(life_seconds: u32, locked: &[&'static str]) -> Option<Self> {
         if !has_tools("pebble dnsmasq openssl curl") || !has_python("socketserver") {
             return None;
         }
@@ -46,6 +50,7 @@ impl Clinic {
         internet.narrow(&["centro", "jardins", OFFICE]);
         internet.use_name_server("203.0.113.5");
         let mut site = Site::on(internet);
+        site.locked = locked.to_vec();
         site.environment = vec![("PLANTAO_NOTICES_AFTER", "3s".into())];
         site.follow(include_str!("../../../docs/operations/atras-de-nat.md"));
         site.run(
@@ -100,7 +105,7 @@ impl Clinic {
         )
     }
 
-    fn play(mut self, scene: &str) {
+    pub(super) fn play(mut self, scene: &str) {
         // Whichever node leads sends, and only its own computer may have a server without TLS.
         fs::write(self.site.path("acme/mail.py"), SERVER).unwrap();
         let _mail = ["centro", "jardins", "cofre"]
@@ -115,8 +120,8 @@ impl Clinic {
         let namespaces = serde_json::Map::from_iter(
             machines.map(|one| (one.to_owned(), self.site.internet().namespace(one).into())),
         );
-        let page = crate::support::world::PROGRAM.replace("plantaod-", "plantao-web-");
-        let more = json!({"namespace": true, "namespaces": namespaces, "reachable": [PRIVATE, NAME], "roots": ["../acme/root.crt"], "page": page, "open": format!("{OPEN} {PEBBLE}")});
+        let page = page_program();
+        let more = json!({"namespace": true, "namespaces": namespaces, "reachable": [PRIVATE, NAME, "127.0.0.1"], "roots": ["../acme/root.crt"], "page": page, "open": format!("{OPEN} {PEBBLE}")});
         play_on(self.site, scene, more);
     }
 }

@@ -12,7 +12,7 @@ use serde_json::json;
 use std::fs;
 use std::time::Duration;
 
-const MANUAL: &str = include_str!("../../../docs/operations/atras-de-nat.md");
+pub(super) const MANUAL: &str = include_str!("../../../docs/operations/atras-de-nat.md");
 const HUB_LOST: &str = include_str!("../../../docs/operations/ponto-central.md");
 
 #[test]
@@ -147,7 +147,7 @@ fn the_hub_is_named(site: &Site) {
 }
 
 /// Gives the command line of a program that knows only the node of the unit in which it runs.
-fn set_up_clinic(site: &Site) -> String {
+pub(super) fn set_up_clinic(site: &Site) -> String {
     site.run(OFFICE, "plantao unit add centro --name Centro && plantao room add sala --unit centro --name Sala");
     site.run(OFFICE, "plantao practitioner add prof --unit centro --name 'Eduardo Rocha'");
     let in_the_office = program(site, "software", "--role integration");
@@ -167,7 +167,7 @@ fn set_up_clinic(site: &Site) -> String {
 }
 
 /// Each of the two machines books through its own node, and reads what the other one booked.
-fn both_work(site: &Site, software: &str, machines: [&str; 2], hour: u8) {
+pub(super) fn both_work(site: &Site, software: &str, machines: [&str; 2], hour: u8) {
     for (machine, minute) in machines.into_iter().zip([0, 30]) {
         let slot =
             format!("--start '2031-03-03 {hour:02}:{minute:02}' --end '2031-03-03 {hour:02}:{:02}'", minute + 20);

@@ -7,9 +7,12 @@ use rustix::process::{Pid, Signal, kill_process};
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::Write as _;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
+
+/// What an installation prints before the process of `plantaod unlock`.
+const UNLOCKER: &str = "abre as chaves roda como processo";
 
 pub(crate) struct Site {
     directory: tempfile::TempDir,
@@ -21,6 +24,12 @@ pub(crate) struct Site {
     pub(crate) environment: Vec<(&'static str, String)>,
     /// Processes of `plantao-web`.
     pub(crate) pages: Vec<i32>,
+    /// Those of them that an installation or [`Self::boot`] has started, by machine.
+    own_pages: BTreeMap<String, i32>,
+    /// Processes of `plantaod unlock`.
+    pub(crate) unlockers: BTreeMap<String, i32>,
+    /// [`Self::follow`] installs these machines with a lock, and their cards at [`Self::card`].
+    pub(crate) locked: Vec<&'static str>,
     /// Without it, all machines share this computer's network.
     internet: Option<Internet>,
 }
@@ -54,6 +63,12 @@ impl Running {
         drop(self.child.stdin.take());
         let status = eventually(|| self.child.try_wait().unwrap().ok_or_else(|| self.text()));
         (status.code().unwrap(), self.text())
+    }
+
+    /// Gives what it had printed.
+    pub(crate) fn kill(mut self) -> String {
+        let _ = (self.child.kill(), self.child.wait());
+        self.text()
     }
 
     /// For a command that has a time limit of its own.
@@ -99,6 +114,9 @@ impl Site {
             machines: Vec::new(),
             nodes: BTreeMap::new(),
             pages: Vec::new(),
+            own_pages: BTreeMap::new(),
+            unlockers: BTreeMap::new(),
+            locked: Vec::new(),
             environment: Vec::new(),
             internet: None,
         }
@@ -207,17 +225,74 @@ impl Site {
         joining.succeed() + &inviting.succeed()
     }
 
+    /// Takes over the processes that an installation has started.
     pub(crate) fn adopt(&mut self, machine: &str, started: &mut Running) {
-        self.nodes.insert(machine.to_owned(), started.word_after("processo").parse().unwrap());
-        if started.end().1.contains("PID") {
-            self.pages.push(started.word_after("PID").parse().unwrap());
+        eventually(|| self.note_processes(machine, &started.text()).ok_or_else(|| started.text()));
+        self.note_processes(machine, &started.end().1);
+    }
+
+    /// Takes over the processes that this output names, and returns that of the node.
+    pub(crate) fn note_processes(&mut self, machine: &str, output: &str) -> Option<i32> {
+        let last_after = |text: &str, word: &str| {
+            let number = |rest: &str| {
+                rest.trim_start().split_once(|letter: char| !letter.is_ascii_digit())?.0.parse::<i32>().ok()
+            };
+            text.split(word).skip(1).filter_map(number).last()
+        };
+        self.unlockers.extend(last_after(output, UNLOCKER).map(|process| (machine.to_owned(), process)));
+        if let Some(page) = last_after(output, "PID").filter(|page| !self.pages.contains(page)) {
+            self.pages.push(page);
+            self.own_pages.insert(machine.to_owned(), page);
+        }
+        let node = last_after(&output.replace(UNLOCKER, ""), "processo")?;
+        self.nodes.insert(machine.to_owned(), node);
+        Some(node)
+    }
+
+    /// The file with the card of a machine in `locked`. It lies outside that machine.
+    pub(crate) fn card(&self, machine: &str) -> PathBuf {
+        self.path(&format!("cartao-{machine}.txt"))
+    }
+
+    fn lock_flags(&self, machine: &str) -> String {
+        if self.locked.contains(&machine) {
+            format!("--lock --card-file {}", self.card(machine).display())
+        } else {
+            String::new()
+        }
+    }
+
+    /// Kills the node, the page and the unlock service, and loses the keys in memory.
+    pub(crate) fn cut_power(&mut self, machine: &str) {
+        let all =
+            [&mut self.unlockers, &mut self.nodes, &mut self.own_pages].map(|processes| processes.remove(machine));
+        self.pages.retain(|page| !all.contains(&Some(*page)));
+        all.into_iter().flatten().for_each(kill);
+        all.into_iter().flatten().for_each(wait_for_end);
+        forget_keys(&self.path(machine));
+    }
+
+    /// Starts those of the three that the machine has, and waits for none.
+    pub(crate) fn boot(&mut self, machine: &str) {
+        if self.path(machine).join("lock/memory").is_symlink() {
+            let process = self.in_background(machine, "plantaod unlock --config \"$PLANTAO_CONFIG_FILE\" >>unlock.log");
+            self.unlockers.insert(machine.to_owned(), process);
+        }
+        self.start(machine);
+        if self.path(machine).join("web.env").exists() {
+            let page = self.in_background(machine, &format!("set -a; . ./web.env; {} >>web.log", page_program()));
+            self.pages.push(page);
+            self.own_pages.insert(machine.to_owned(), page);
         }
     }
 
     pub(crate) fn start(&mut self, machine: &str) {
+        self.nodes.insert(machine.to_owned(), self.in_background(machine, "plantaod run >>plantaod.log"));
+    }
+
+    fn in_background(&self, machine: &str, line: &str) -> i32 {
         // Under libfaketime the node must not share the shell's semaphore: the shell ends and removes it while the node opens it.
-        let process = self.run(machine, "unset FAKETIME_SHARED; plantaod run >>plantaod.log 2>&1 & echo $!");
-        self.nodes.insert(machine.to_owned(), process.trim().parse().unwrap());
+        self.run(machine, &format!("unset FAKETIME_SHARED; {line} 2>&1 & echo $!")).trim().parse().unwrap()
     }
 
     pub(crate) fn signal(&self, machine: &str, signal: Signal) {
@@ -227,11 +302,7 @@ impl Site {
 
     pub(crate) fn stop(&mut self, machine: &str, signal: Signal) {
         self.signal(machine, signal);
-        let process = self.nodes.remove(machine).unwrap();
-        eventually(|| match fs::read_to_string(format!("/proc/{process}/status")) {
-            Ok(status) if !(status.contains("(zombie)") && status.contains("Threads:\t1\n")) => Err(status),
-            _ => Ok(()),
-        });
+        wait_for_end(self.nodes.remove(machine).unwrap());
     }
 
     /// Runs each command of a page on the machine that its prompt names, and finds the printed lines in the output.
@@ -255,7 +326,7 @@ impl Site {
                 }
                 _ if command.starts_with("plantaod join") => {
                     let paper = if shown.contains(&"Senha de papel:") { "--recovery-file papel.txt" } else { "" };
-                    self.join(inviting.take().unwrap(), machine, paper)
+                    self.join(inviting.take().unwrap(), machine, &format!("{paper} {}", self.lock_flags(machine)))
                 }
                 _ if command.starts_with("plantaod setup") => self.set_up(machine, command, &shown, &address),
                 _ if command.starts_with("plantao status") || command == "plantao digest" => {
@@ -275,7 +346,7 @@ impl Site {
     fn set_up(&mut self, machine: &str, command: &str, shown: &[&str], address: &str) -> String {
         let answers = shown.iter().filter_map(|line| line.split_once(" [")?.1.split_once("]:"));
         let answers = answers.map(|(default, typed)| format!(" {}\n", if typed.is_empty() { default } else { typed }));
-        let mut setup = self.spawn(machine, command);
+        let mut setup = self.spawn(machine, &format!("{command} {}", self.lock_flags(machine)));
         setup.answer(&(self.local(&answers.collect::<String>()) + address));
         self.adopt(machine, &mut setup);
         if !command.contains("--restore") {
@@ -292,16 +363,42 @@ impl Site {
 impl Drop for Site {
     #[expect(clippy::print_stderr, reason = "what a failed test leaves")]
     fn drop(&mut self) {
-        for page in &self.pages {
-            let _ = kill_process(Pid::from_raw(*page).unwrap(), Signal::KILL);
-        }
+        self.pages.iter().chain(self.unlockers.values()).copied().for_each(kill);
+        fs::read_dir(self.directory.path()).into_iter().flatten().flatten().for_each(|home| forget_keys(&home.path()));
         for (machine, process) in &self.nodes {
-            let _ = kill_process(Pid::from_raw(*process).unwrap(), Signal::KILL);
+            kill(*process);
             if std::thread::panicking() {
                 let log = fs::read_to_string(self.path(machine).join("plantaod.log")).unwrap_or_default();
                 eprintln!("-- {machine}\n{}", log.lines().rev().take(8).collect::<Vec<_>>().join("\n"));
             }
         }
+    }
+}
+
+pub(crate) fn page_program() -> String {
+    PROGRAM.replace("plantaod-", "plantao-web-")
+}
+
+fn kill(process: i32) {
+    let _ = kill_process(Pid::from_raw(process).unwrap(), Signal::KILL);
+}
+
+fn wait_for_end(process: i32) {
+    eventually(|| match fs::read_to_string(format!("/proc/{process}/status")) {
+        Ok(status) if !(status.contains("(zombie)") && status.contains("Threads:\t1\n")) => Err(status),
+        _ => Ok(()),
+    });
+}
+
+/// Deletes the memory folder of a locked machine. It is always that of a trial, never this computer's own.
+fn forget_keys(home: &Path) {
+    if let Some(folder) = home
+        .join("lock/memory")
+        .read_link()
+        .ok()
+        .filter(|folder| folder.to_string_lossy().starts_with("/dev/shm/plantao-keys-"))
+    {
+        let _ = fs::remove_dir_all(folder);
     }
 }
 

@@ -36,7 +36,7 @@ impl Desk {
         desk.refused(&format!("{setup} --country BR --set node.country=PT"), 1, "node.country = PT");
         assert_eq!(desk.0.run(FIRST, "find . -type f"), "");
 
-        let mut asked = desk.on_terminal(&setup, "Brasil\n");
+        let mut asked = desk.on_terminal(&format!("{setup} --no-lock"), "Brasil\n");
         desk.0.adopt(FIRST, &mut asked);
         let said = asked.succeed();
         assert!(said.contains("País onde fica este computador") && said.contains("duas letras, como BR"), "{said}");

@@ -8,7 +8,7 @@ mod erasure;
 mod missed_rotation;
 mod released;
 pub(crate) mod rotation;
-mod runbooks;
+pub(crate) mod runbooks;
 mod search;
 
 use crate::support::world::World;

@@ -207,7 +207,7 @@ impl Clinic {
 }
 
 /// A client of the first node with the certificate `name` in `directory`.
-fn client(site: &mut Site, directory: &str, name: &str) -> Cluster {
+pub(crate) fn client(site: &mut Site, directory: &str, name: &str) -> Cluster {
     let paths = CredentialsPaths::in_directory(&site.path(directory), name);
     // A page replaces its files a moment after a change of the root.
     eventually(|| match Credentials::load(&paths, SystemTime::now()).map(|own| own.root_certificates().len()) {

@@ -18,6 +18,8 @@ pub(super) struct Gathered {
     /// Address, and whether anybody listens there.
     pub(super) public: Vec<(String, Result<(), String>)>,
     pub(super) credentials: Vec<Credential>,
+    /// The keys of the caller's contexts that lie on a disk. `None` if this computer is not locked.
+    pub(super) unboxed_keys: Option<Vec<String>>,
 }
 
 /// What one admin endpoint said.
@@ -54,7 +56,7 @@ use CheckVerdict::{Attention, Bad, Ok as Fine, Unknown};
 
 /// All of them.
 pub(super) fn findings(gathered: &Gathered) -> Vec<Finding> {
-    [credentials, clocks, endpoints, networks, versions, voters, staff]
+    [credentials, clocks, endpoints, networks, versions, voters, staff, unboxed_keys]
         .iter()
         .flat_map(|check| check(gathered))
         .collect()
@@ -89,6 +91,14 @@ fn credentials(gathered: &Gathered) -> Vec<Finding> {
         own("D31", case, verdict, "", vec![file, days.to_string()])
     };
     gathered.credentials.iter().map(of).collect()
+}
+
+fn unboxed_keys(gathered: &Gathered) -> Vec<Finding> {
+    match gathered.unboxed_keys.as_deref() {
+        None => Vec::new(),
+        Some([]) => vec![own("D39", "ok", Fine, "", Vec::new())],
+        Some(keys) => keys.iter().map(|key| own("D39", "readable", Attention, "", vec![key.clone()])).collect(),
+    }
 }
 
 fn clocks(gathered: &Gathered) -> Vec<Finding> {

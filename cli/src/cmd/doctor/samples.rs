@@ -69,6 +69,7 @@ fn healthy() -> Gathered {
             renewal_due: MOMENT / 1_000 + 30 * 86_400,
             key_mode: 0o600,
         }],
+        unboxed_keys: Some(Vec::new()),
     }
 }
 
@@ -135,6 +136,7 @@ fn each_fault_that_only_the_caller_sees_is_found_and_nothing_else() {
             &["D32 off"],
             Box::new(|gathered| gathered.nodes[0].clock.iter_mut().for_each(|clock| clock.theirs_ms += 60_000)),
         ),
+        (&["D39 readable"], Box::new(|gathered| gathered.unboxed_keys = Some(vec!["op.key".into()]))),
         (&["D33 public-silent"], Box::new(|gathered| gathered.public[0].1 = Err("refused".into()))),
         (&["D33 admin-silent"], Box::new(|gathered| gathered.nodes[2].answer = Err("refused".into()))),
         (

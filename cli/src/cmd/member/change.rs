@@ -1,6 +1,7 @@
 //! Changes of single nodes: tried first, shown, asked about, decided, and followed until they are so.
 
 use super::{find, leader, rank, warn_of_outbox};
+use crate::cmd::lock::Leaving;
 use crate::cmd::status::{self, Status};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -156,12 +157,13 @@ pub(super) async fn decide(
     request: ChangeMembersRequest,
     keys: &MachineKeys,
 ) -> Result<Exit, Failure> {
-    let (leader, _) = cluster.leader().await.ok_or(Failure::NoLeader)?;
-    let decided = leader.change_members(request).await.map_err(Failure::of_order)?;
+    let (leader, status) = cluster.leader().await.ok_or(Failure::NoLeader)?;
+    let locks = Leaving::block(session, &status.members, &keys.node_ids()).await;
+    let decided = locks.settle(session, leader.change_members(request).await.map_err(Failure::of_order)).await?;
     session.out.note(&Say::Members(MembersSay::Accepted { version: decided.layout_version }));
     let members = follow(cluster, session, decided.layout_version).await.inspect_err(|_| keys.advise(session))?;
     keys.revoke(session).await?;
-    session.out.report(&done(session, &decided, &members))?;
+    session.out.report(&locks.added_to(session, done(session, &decided, &members)))?;
     Ok(Exit::Done)
 }
 

@@ -23,7 +23,7 @@ use plantao_proto::admin::v1::{
 };
 use plantao_proto::public::v1::declare_country_request::Place as Declared;
 use plantao_text::install as say;
-use serde_json::{Map, json};
+use serde_json::{Map, Value, json};
 use std::net::Ipv4Addr;
 use std::time::{Duration, SystemTime};
 use tokio::sync::watch;
@@ -57,7 +57,7 @@ impl CallArgs {
 /// What the machine joins as.
 pub(super) enum Place {
     New { keyed: bool, country: Option<Country> },
-    Of { node_id: u64, keyed: bool, reason: String },
+    Of { node_id: u64, keyed: bool, reason: String, verdicts: Map<String, Value> },
 }
 
 struct Inviting<'a> {
@@ -96,9 +96,9 @@ pub(super) async fn run(
     let address = call.address().or(address).filter(|address| plain(address)).unwrap_or_default();
     let mut invitation = Invitation::new(name.clone(), address)?;
     invitation.is_called = call.address().is_some();
-    let (keyed, country) = match &place {
-        Place::New { keyed, country } => (*keyed, country.clone()),
-        Place::Of { keyed, .. } => (*keyed, None),
+    let (keyed, country, head) = match &place {
+        Place::New { keyed, country } => (*keyed, country.clone(), Map::new()),
+        Place::Of { keyed, verdicts, .. } => (*keyed, None, verdicts.clone()),
     };
     let key = invitation.key()?.as_bytes().to_vec().into();
     let call_address = call.address().unwrap_or_default();
@@ -106,7 +106,7 @@ pub(super) async fn run(
     let answer = host.invite(request.clone()).await?;
     invitation.pin = answer.node_fingerprint.first_chunk().copied().unwrap_or_default();
     let lifetime = Duration::from_secs(hours * 3_600);
-    show(&invitation, country.as_ref(), lifetime, session)?;
+    show(&invitation, country.as_ref(), lifetime, head, session)?;
     if !invitation.is_called && machines(&members).count() == 1 && is_local(&invitation.address) {
         session.out.remark(&say::maybe_behind_nat(lang, &name, &invitation.address));
     }
@@ -317,6 +317,7 @@ fn show(
     invitation: &Invitation,
     country: Option<&Country>,
     lifetime: Duration,
+    head: Map<String, Value>,
     session: &Session,
 ) -> Result<(), Failure> {
     let (out, until_ms) = (&session.out, when::now_ms().saturating_add_unsigned(lifetime.as_secs() * 1_000));
@@ -329,7 +330,7 @@ fn show(
     }
     let item = json!({"invitation": invitation.to_string(), "not_after": when::rfc3339(until_ms), "command": command});
     let table = Table::new(Vec::new(), Vec::new());
-    out.report(&Report { kind: "invitation", head: Map::new(), items: Items::One("invitation", item), table })
+    out.report(&Report { kind: "invitation", head, items: Items::One("invitation", item), table })
 }
 
 /// A fourth or sixth voter would tolerate no further failure, and more than five slow every write.

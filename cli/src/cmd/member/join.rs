@@ -5,6 +5,7 @@ use super::invite::{self, CallArgs, Place};
 use super::{answers, change, find, leader, warn_of_outbox};
 use crate::authority::AuthorityArgs;
 use crate::cause::MAJORITY_WAIT;
+use crate::cmd::lock::Leaving;
 use crate::cmd::status::{self, Status};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -178,9 +179,10 @@ async fn by_invitation(args: ReplaceArgs, old: &NodeStanding, label: &str, sessi
     session.confirm_name(args.confirm.as_deref(), Named::Node, &old.name, label)?;
     let name = old.name.parse().map_err(|_| Failure::BadId { what: Word::Node, text: old.name.clone() })?;
     let authority = args.authority.open(session)?;
+    let locks = block(session, old).await?;
     let replaced = async {
-        let place = Place::Of { node_id: old.node_id, keyed: old.keyed, reason: args.reason };
-        invite::run(name, place, &args.call, &authority, args.hours, session).await?;
+        let place = Place::Of { node_id: old.node_id, keyed: old.keyed, reason: args.reason, verdicts: locks.head() };
+        locks.settle(session, invite::run(name, place, &args.call, &authority, args.hours, session).await).await?;
         if let Some(context) = &exchanged {
             let name = access::computer_name(&authority, access::directory(context))?;
             access::renew(session, &authority, context, &name).await?;
@@ -193,7 +195,14 @@ async fn by_invitation(args: ReplaceArgs, old: &NodeStanding, label: &str, sessi
     if old.keyed {
         session.out.remark(&machines::browsers_trust_anew(lang, &old.name));
     }
+    locks.verdicts(session).iter().for_each(|verdict| session.advise(verdict));
     until_unsealed(|_| old.keyed, session).await
+}
+
+/// Blocks the computer that is replaced, if it is locked.
+async fn block(session: &Session, old: &NodeStanding) -> Result<Leaving, Failure> {
+    let (_, status) = session.admin()?.0.leader().await.ok_or(Failure::NoLeader)?;
+    Ok(Leaving::block(session, &status.members, &[old.node_id]).await)
 }
 
 /// Waits until the units that answer and are `meant` have the root key. A unit without it cannot work.
@@ -252,8 +261,9 @@ pub(super) async fn reinit(args: ReinitArgs, session: &Session) -> Result<Exit, 
         reason: args.reason,
         lifetime_ms: args.hours.saturating_mul(HOUR_MS),
     };
-    let planned = leader.plan_replacement(request).await.map_err(Failure::of_order)?;
-    session.out.report(&token(session, &planned.token, planned.not_after_ms, &members))?;
+    let locks = block(session, node).await?;
+    let planned = locks.settle(session, leader.plan_replacement(request).await.map_err(Failure::of_order)).await?;
+    session.out.report(&locks.added_to(session, token(session, &planned.token, planned.not_after_ms, &members)))?;
     session.out.note(&Say::TokenOnce);
     session.out.note(&Say::Members(MembersSay::OldStays { old: node.name.clone() }));
     Ok(Exit::Done)

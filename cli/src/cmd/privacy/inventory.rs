@@ -10,8 +10,10 @@ use crate::output::json::list_head;
 use crate::output::{Cell, Items, Report, Table, Tone};
 use crate::session::Session;
 use clap::{ArgGroup, Args, Subcommand, ValueEnum};
+use plantao_client::desk::theft::state_words;
 use plantao_proto::public::v1::{
-    ClassFacts, ClassStatement, DataClass, GetInventoryRequest, GetInventoryResponse, SetStatementRequest, Statement,
+    ClassFacts, ClassStatement, DataClass, GetInventoryRequest, GetInventoryResponse, LockState, SetStatementRequest,
+    Statement,
 };
 use plantao_text::Lang;
 use plantao_text::desk::{self as say, DeskWord};
@@ -145,6 +147,15 @@ fn class(facts: &ClassFacts) -> (&'static str, DeskWord) {
     }
 }
 
+pub(super) const fn lock_word(state: LockState) -> &'static str {
+    match state {
+        LockState::Locked => "locked",
+        LockState::OldKeysMayRemain => "old_keys_may_remain",
+        LockState::NotLocked => "not_locked",
+        LockState::Unspecified => "unknown",
+    }
+}
+
 /// Its texts are sentences, so the table has one field on each line.
 pub(super) fn report(lang: Lang, inventory: &GetInventoryResponse, files: &SignedFiles) -> Report {
     let statement = inventory.statement.clone().unwrap_or_default();
@@ -183,13 +194,19 @@ pub(super) fn report(lang: Lang, inventory: &GetInventoryResponse, files: &Signe
         ));
     }
     rows.extend(inventory.places.iter().map(|place| residency::summary(lang, place)));
+    let mut computers = Vec::new();
+    for computer in &inventory.computers {
+        let tone = if computer.state() == LockState::Locked { Tone::Good } else { Tone::Warn };
+        rows.push(vec![computer.name.as_str().into(), toned(state_words(lang, computer.state()).0, tone)]);
+        computers.push(json!({ "name": computer.name, "lock": lock_word(computer.state()) }));
+    }
     let lacks = (inventory.missing > 0).then(|| say::statement_lacks(lang, inventory.missing));
     let value = json!({
         "controller": statement.controller, "officer": statement.officer, "processors": statement.processors,
         "missing": inventory.missing, "classes": classes,
         "actors": inventory.actors.iter().map(actors::value).collect::<Vec<_>>(),
         "places": inventory.places.iter().map(residency::value).collect::<Vec<_>>(),
-        "files": files.value(),
+        "computers": computers, "files": files.value(),
     });
     let footer = lacks.into_iter().chain(files.advice(lang)).collect();
     Report {

@@ -187,8 +187,34 @@ fn file(lang: Lang) -> Report {
         v1::IncidentEntry { affected: open.affected, ..entry(Step::Scope(open.scope.clone().unwrap_or_default()), "") },
         entry(Step::Decision(v1::IncidentDecision::AuthorityToldInPart.into()), "protocolo 123"),
     ];
-    let answer = v1::GetIncidentResponse { as_of: Some(at()), incident: Some(open), entries, ..Default::default() };
-    incident::file(&Reader { lang, zone: &zone() }, &answer, &actors(), &files("incident-2"))
+    let since_ms = open.known_ms;
+    let visit = v1::DoorVisit {
+        actor_id: id(1),
+        person: "Júlia Prado".into(),
+        browser_code: "3FA90C".into(),
+        browser_kind: "Chrome, Windows".into(),
+        node_name: "centro".into(),
+        first_ms: since_ms,
+        last_ms: since_ms + 600_000,
+    };
+    let theft = Some(v1::Theft {
+        since_ms,
+        visits_since_ms: since_ms - 3 * 86_400_000,
+        visits: vec![visit],
+        ..Default::default()
+    });
+    let lost = v1::ComputerLock {
+        verdict: v1::LockVerdict::NotOpened.into(),
+        last_open_ms: since_ms - 3_600_000,
+        ..converted_computer()
+    };
+    let answer =
+        v1::GetIncidentResponse { as_of: Some(at()), incident: Some(open), entries, theft, ..Default::default() };
+    incident::file(&Reader { lang, zone: &zone() }, &answer, Some(&[lost]), &actors(), &files("incident-2"))
+}
+
+fn converted_computer() -> v1::ComputerLock {
+    v1::ComputerLock { name: "centro".into(), state: v1::LockState::OldKeysMayRemain.into(), ..Default::default() }
 }
 
 fn affected(lang: Lang) -> Report {
@@ -278,6 +304,7 @@ fn inventory(lang: Lang) -> Report {
         classes: vec![facts],
         actors: actors(),
         places: places(),
+        computers: vec![converted_computer()],
         missing: 3,
         report: None,
     };

@@ -22,6 +22,8 @@ fn member(node_id: u64, name: &str, site: &str, role: NodeRole) -> Member {
         clock_offset_ms: (role != NodeRole::Leader).then_some(i64::try_from(node_id).unwrap() - 4),
         clock_uncertainty_ms: (role != NodeRole::Leader).then_some(1),
         disk_fails: false,
+        is_locked: name != "cofre",
+        may_hold_old_keys: name == "jardins",
     }
 }
 

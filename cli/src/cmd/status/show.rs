@@ -1,7 +1,7 @@
 //! How a status looks: the table for people, the JSON for programs. What it says is decided in the parent.
 
 use super::{BEHIND_ENTRIES, Node, Status};
-use crate::cmd::door;
+use crate::cmd::{door, lock};
 use crate::exit::Exit;
 use crate::output::{Cell, Column, Items, Report, Table, Tone, label_beside};
 use crate::when::{self, Zone};
@@ -50,7 +50,9 @@ impl Status {
         let lead = self.lead_told(&|at| view.zone.minute(at, view.lang));
         let said = std::iter::once(&situation).chain(&source).chain(&copies).chain(&lead).chain(&warnings);
         let staff = self.door.iter().flat_map(|door| door::staff_lines(door, view.lang));
-        let footer = said.map(|say| view.lang.say(say)).chain(self.hubs_told(view.lang)).chain(staff).collect();
+        let locks = lock::states_line(self.nodes.iter().map(|node| &node.member), view.lang);
+        let footer =
+            said.map(|say| view.lang.say(say)).chain(self.hubs_told(view.lang)).chain(staff).chain(locks).collect();
         let table = Table {
             title: Some(title),
             footer,
@@ -181,6 +183,7 @@ impl Status {
                 "country": node.member.country,
                 "medium": node.member.medium,
                 "keyed": node.member.keyed,
+                "lock": lock::member_state(&node.member),
                 "unsealed": own.map(|own| own.unsealed),
                 "last_contact_ms": node.member.last_contact_ms,
                 "certificate_days": node.certificate_days(now_ms),

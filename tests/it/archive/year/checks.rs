@@ -4,7 +4,6 @@ use super::work::{ON_COMPUTER, SOFTWARE};
 use super::{Disk, HubDisk, Year};
 use crate::first_day::site::eventually;
 use plantao_client::Id;
-use rustix::process::Signal;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -66,9 +65,7 @@ impl Year {
     /// The restore names the time of the disk's last change, so it owes nothing that was confirmed later.
     pub(super) fn lose_all(&mut self, number: usize, hub: HubDisk) {
         let Some(disk) = self.disks[number].clone() else { return };
-        Vec::from_iter(self.site.nodes.keys().cloned())
-            .iter()
-            .for_each(|machine| self.site.stop(machine, Signal::KILL));
+        self.power_all_off();
         let data = self.site.path(&self.machines["centro"]).join("data").display().to_string();
         let mut flags = format!("--restore /media/{number}");
         match hub {

@@ -7,7 +7,6 @@ use plantao_client::Cluster;
 use plantao_client::config::Context;
 use plantao_client::connect::ConnectOptions;
 use plantao_client::transport::CredentialsPaths;
-use rustix::process::Signal;
 use std::fs;
 use std::time::Duration;
 
@@ -39,18 +38,19 @@ impl Year {
     /// The hub, a second unit and an off-site machine. Gives what `setup` said.
     pub(super) fn install(&mut self, flags: &str) -> String {
         let (hub, authority) = (self.name("machine"), self.name("/media/authority"));
-        let host = self.site.address(&hub);
+        let (host, lock) = (self.site.address(&hub), self.lock_flags("centro", &hub));
         let mut setup = self.site.spawn(
             &hub,
             &format!(
                 "plantaod setup --network {NETWORK} --name centro --host {host} --authority {authority} \
-                 --recovery-file papel.txt {SETTINGS} {flags} </dev/null"
+                 --recovery-file papel.txt {SETTINGS} {lock} {flags} </dev/null"
             ),
         );
         let said = setup.succeed();
         self.site.adopt(&hub, &mut setup);
         (self.office, self.machines) = (self.name("office"), [("centro", hub)].into());
         self.off.clear();
+        self.overdue.clear();
         self.site.run(
             &self.office,
             &format!(
@@ -67,10 +67,12 @@ impl Year {
     fn add_machine(&mut self, node: &'static str, command: &str) {
         let machine = self.name("machine");
         let inviting = self.site.spawn(&self.office, command);
-        self.site.join(inviting, &machine, SETTINGS);
+        self.site.join(inviting, &machine, &format!("{SETTINGS} {}", self.lock_flags(node, &machine)));
+        self.overdue.remove(node);
         self.machines.insert(node, machine);
         let active = self.machines.len().to_string();
         self.site.until(&self.office, "plantao archive status --lang en | grep -c ' active '", 0, &active);
+        self.wait_for_keeper();
     }
 
     fn client(&mut self, directory: &str, name: &str) -> Cluster {
@@ -108,7 +110,7 @@ impl Year {
 
     pub(super) fn switch_off(&mut self, node: &'static str) {
         if self.off.insert(node) {
-            self.site.stop(&self.machines[node].clone(), Signal::KILL);
+            self.power_off(node);
             self.wait_for_majority();
         }
     }
@@ -127,9 +129,8 @@ impl Year {
 
     /// Switches these nodes on. The hub then delivers its outbox.
     pub(super) fn reconnect(&mut self, nodes: &[&'static str]) {
-        for node in nodes.iter().filter(|node| self.off.remove(*node)) {
-            self.site.start(&self.machines[node].clone());
-        }
+        let off = Vec::from_iter(nodes.iter().copied().filter(|node| self.off.remove(node)));
+        self.power_on(&off);
         self.ledger.patients.append(&mut self.provisional);
         self.check_patients();
         if nodes.contains(&"jardins") {
@@ -155,26 +156,36 @@ impl Year {
         self.switch_off("jardins");
         self.site
             .run(&self.office, "plantao member remove jardins --reason furto --confirm jardins --allow-fewer-voters");
+        self.check_stays_locked("jardins");
         self.off.clear();
         self.rotate();
         self.add_machine("jardins", "plantao member add jardins");
     }
 
     pub(super) fn lose_hub(&mut self) {
-        self.site.stop(&self.machines["centro"].clone(), Signal::KILL);
+        self.power_off("centro");
         self.check_patients();
         self.add_machine("centro", "plantao member replace centro --invite --reason queimou --confirm centro");
         self.reach_page();
     }
 
+    pub(super) fn power_cut(&mut self) {
+        let running = self.power_all_off();
+        self.come_back(&running);
+    }
+
     pub(super) fn blackout(&mut self) {
-        let running = Vec::from_iter(self.site.nodes.keys().cloned());
-        running.iter().for_each(|machine| self.site.stop(machine, Signal::KILL));
+        let running = self.power_all_off();
+        (self.had_blackout, self.overdue) = (true, self.machines.keys().copied().collect());
         self.days_behind -= BLACKOUT_DAYS;
         self.set_clocks();
         // The faked clocks of the pages read their file once a second.
         std::thread::sleep(Duration::from_millis(1_200));
-        running.iter().for_each(|machine| self.site.start(machine));
+        self.come_back(&running);
+    }
+
+    fn come_back(&mut self, nodes: &[&'static str]) {
+        self.power_on(nodes);
         // A client remembers how far the network's clock was from its own, and none outlasts a blackout.
         self.reach_page();
         self.wait_for_majority();

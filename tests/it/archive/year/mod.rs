@@ -6,6 +6,7 @@
 
 mod checks;
 mod machines;
+mod power;
 mod work;
 
 use super::model::{Chance, seeds, site_with_programs};
@@ -45,6 +46,8 @@ enum Event {
     /// The second unit's machine is stolen, and the keys are changed.
     Theft,
     LoseHub,
+    /// No machine has power for a moment.
+    PowerCut,
     /// No machine has power for three weeks.
     Blackout,
     /// All nodes are lost, and the disk is restored.
@@ -55,6 +58,13 @@ enum Event {
 enum HubDisk {
     Lost,
     Readable,
+}
+
+/// Where the units of a life keep their keys.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Keys {
+    OnDisk,
+    Locked,
 }
 
 /// Names and texts that are unique in a life.
@@ -87,6 +97,10 @@ struct Year {
     machines: BTreeMap<&'static str, String>,
     /// The nodes that are switched off.
     off: BTreeSet<&'static str>,
+    keys: Keys,
+    had_blackout: bool,
+    /// The nodes that have not been opened since a blackout.
+    overdue: BTreeSet<&'static str>,
     ledger: Ledger,
     /// Patients that only the hub's outbox has.
     provisional: BTreeSet<String>,
@@ -107,7 +121,7 @@ struct Year {
 }
 
 impl Year {
-    fn live(events: &[Event]) -> Self {
+    fn live(keys: Keys, events: &[Event]) -> Self {
         let mut year = Self {
             site: site_with_programs(),
             runtime: Runtime::new().unwrap(),
@@ -115,6 +129,9 @@ impl Year {
             office: String::new(),
             machines: BTreeMap::new(),
             off: BTreeSet::new(),
+            keys,
+            had_blackout: false,
+            overdue: BTreeSet::new(),
             ledger: Ledger::default(),
             provisional: BTreeSet::new(),
             erasing: BTreeMap::new(),
@@ -134,6 +151,7 @@ impl Year {
 
     fn conditions(&self) -> impl Iterator<Item = &'static str> + use<> {
         let conditions = [
+            ("the units are locked", self.keys == Keys::Locked),
             ("a unit is absent", self.off.len() == 1),
             ("the hub is cut off", self.is_cut_off()),
             ("an erasure waits", !self.erasing.is_empty()),
@@ -150,7 +168,7 @@ impl Year {
         let name = format!("{event:?}");
         println!("{name}");
         match event {
-            Event::Write | Event::Check | Event::CutOff | Event::Blackout | Event::LoseAll(..) => {}
+            Event::Write | Event::Check | Event::CutOff | Event::PowerCut | Event::Blackout | Event::LoseAll(..) => {}
             Event::LoseHub => self.reconnect(&["cofre", "jardins"]),
             _ => self.reconnect(&["cofre"]),
         }
@@ -171,6 +189,7 @@ impl Year {
             Event::CutOff => self.cut_off(),
             Event::Theft => self.theft(),
             Event::LoseHub => self.lose_hub(),
+            Event::PowerCut => self.power_cut(),
             Event::Blackout => self.blackout(),
             Event::LoseAll(disk, hub) => self.lose_all(disk, hub),
         }
@@ -192,7 +211,7 @@ fn draw(chance: &mut Chance) -> Event {
     use Event::*;
     let (disk, hub) = (chance.below(DISKS), [HubDisk::Lost, HubDisk::Readable][chance.below(2)]);
     let work = [Write, Import, Incident, Erase, Backup, FailBackup, RestoreComputer, Attach(disk), Attach(disk), Check];
-    let trouble = [Rotate, Absence, CutOff, Theft, LoseHub, Blackout, LoseAll(disk, hub)];
+    let trouble = [Rotate, Absence, CutOff, Theft, LoseHub, PowerCut, Blackout, LoseAll(disk, hub)];
     [&work[..], &trouble].concat()[chance.below(work.len() + trouble.len())]
 }
 
@@ -209,9 +228,10 @@ fn whatever_a_year_brings_each_entry_comes_back_or_is_named() {
         println!("PLANTAO_MODEL_SEEDS={seed}..{seed} tests/run year::whatever");
         let mut chance = Chance(seed);
         let drawn = Vec::from_iter((0..EVENTS).map(|_| draw(&mut chance)));
+        let keys = if seed % 2 == 1 { Keys::Locked } else { Keys::OnDisk };
         let end = [Attach(0), Check, LoseAll(0, HubDisk::Lost)];
         pairs.append(
-            &mut Year::live(&[&[Write, Import, Backup, Attach(0), Attach(1)], &drawn[..], &end].concat()).pairs,
+            &mut Year::live(keys, &[&[Write, Import, Backup, Attach(0), Attach(1)], &drawn[..], &end].concat()).pairs,
         );
     }
     for pairs in Vec::from_iter(pairs).chunk_by(|one, next| one.0 == next.0) {
@@ -223,14 +243,24 @@ fn whatever_a_year_brings_each_entry_comes_back_or_is_named() {
 #[ignore = "tier long"]
 fn a_former_paper_is_not_approved_for_a_newer_disk() {
     use Event::*;
-    Year::live(&[Write, Attach(0), Rotate, Write, Attach(0), Check]);
+    Year::live(Keys::OnDisk, &[Write, Attach(0), Rotate, Write, Attach(0), Check]);
 }
 
 #[test]
 #[ignore = "tier long"]
 fn a_restore_names_the_work_that_a_cut_off_hub_took() {
     use Event::*;
-    Year::live(&[Attach(0), CutOff, LoseAll(0, HubDisk::Readable)]);
+    Year::live(Keys::OnDisk, &[Attach(0), CutOff, LoseAll(0, HubDisk::Readable)]);
+}
+
+#[test]
+#[ignore = "tier long"]
+fn locked_units_outlive_power_cuts_a_rotation_a_theft_and_the_loss_of_every_keeper() {
+    use Event::*;
+    if has_faketime() {
+        let end = LoseAll(0, HubDisk::Readable);
+        Year::live(Keys::Locked, &[Write, Theft, PowerCut, Blackout, Attach(0), CutOff, PowerCut, end]);
+    }
 }
 
 #[test]
@@ -238,6 +268,6 @@ fn a_restore_names_the_work_that_a_cut_off_hub_took() {
 fn a_computer_comes_back_from_its_last_complete_backup() {
     use Event::*;
     if has_tools("restic curl flock setpriv") {
-        Year::live(&[Backup, FailBackup, RestoreComputer]);
+        Year::live(Keys::OnDisk, &[Backup, FailBackup, RestoreComputer]);
     }
 }

@@ -1,5 +1,6 @@
 //! `plantao privacy incident`: the file of an incident. It only grows, so each change is one more entry.
 
+mod theft_view;
 pub(super) mod view;
 
 use super::actors;
@@ -13,7 +14,7 @@ use crate::output::files::{NewFile, unwritten};
 use crate::session::Session;
 use crate::{input, when};
 use clap::{Args, Subcommand, ValueEnum};
-use plantao_client::desk::{all_affected, sheets};
+use plantao_client::desk::{all_affected, sheets, theft};
 use plantao_proto::public::v1::incident_entry::Step;
 use plantao_proto::public::v1::{self, IncidentDecision, IncidentPhase, IncidentScope};
 use plantao_text::desk as say;
@@ -143,7 +144,7 @@ pub(super) struct ScopeArgs {
     /// All patients on this lost computer, disk or bucket
     #[arg(long, value_name = "NAME", conflicts_with_all = ["actor", "from"], requires = "keys")]
     lost: Option<String>,
-    /// With --lost: its keys or the paper passphrase went too. A unit's computer holds its keys
+    /// With --lost: its keys or the paper passphrase went too. A unit without a lock holds its keys
     #[arg(long, conflicts_with = "actor", group = "keys")]
     keys_lost: bool,
     /// With --lost: no key went with it, as with a backup disk or the off-site computer
@@ -212,7 +213,8 @@ pub(super) async fn run(command: IncidentCommand, session: &Session) -> Result<E
         IncidentCommand::Show { number, out } => {
             let (file, known) = (read(number, cluster).await?, actors::all(cluster).await?);
             let files = SignedFiles::write(out.as_deref(), &format!("incident-{number}"), file.report.as_ref())?;
-            return session.list(&view::file(&Reader::of(session), &file, &known, &files));
+            let lost = theft::lost_computers(cluster.client(), &file.theft.clone().unwrap_or_default()).await;
+            return session.list(&view::file(&Reader::of(session), &file, lost.as_deref(), &known, &files));
         }
         IncidentCommand::Affected { number, to } => return affected(number, to.as_deref(), cluster, session).await,
         IncidentCommand::Draft { number, recipient, out } => {

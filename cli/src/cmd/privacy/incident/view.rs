@@ -1,5 +1,6 @@
 //! Incidents, their affected patients and their drafts as tables and as JSON.
 
+use super::theft_view;
 use crate::cmd::archive::view::Reader;
 use crate::cmd::erasure::view::yes_or_no;
 use crate::cmd::privacy::view::{SignedFiles, day, if_set, toned};
@@ -9,7 +10,7 @@ use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::when::{birth_date_told, rfc3339_if_set};
 use plantao_proto::public::v1::incident_entry::Step;
 use plantao_proto::public::v1::{
-    AffectedCount, AffectedPatient, AsOf, GetIncidentResponse, Incident, IncidentDecision, IncidentEntry,
+    AffectedCount, AffectedPatient, AsOf, ComputerLock, GetIncidentResponse, Incident, IncidentDecision, IncidentEntry,
     IncidentPhase, IncidentScope, KnownActor,
 };
 use plantao_text::desk::{self as say, DeskWord};
@@ -175,6 +176,7 @@ fn entry_lines(reader: &Reader<'_>, entry: &IncidentEntry, known: &[KnownActor])
 pub(in crate::cmd::privacy) fn file(
     reader: &Reader<'_>,
     file: &GetIncidentResponse,
+    lost: Option<&[ComputerLock]>,
     known: &[KnownActor],
     files: &SignedFiles,
 ) -> Report {
@@ -197,13 +199,18 @@ pub(in crate::cmd::privacy) fn file(
     fields.push((Word::State, state(lang, incident)));
     let history: Vec<String> = file.entries.iter().flat_map(|entry| entry_lines(reader, entry, known)).collect();
     let advice: Vec<String> = next_steps(lang, incident).into_iter().chain(files.advice(lang)).collect();
-    let parts = [history, advice].into_iter().filter(|lines| !lines.is_empty());
+    let findings = file.theft.iter().flat_map(|theft| theft_view::lines(reader, theft, lost)).collect();
+    let theft = file.theft.as_ref().map(|theft| theft_view::value(theft, lost));
+    let parts = [findings, history, advice].into_iter().filter(|lines| !lines.is_empty());
     let footer = parts.flat_map(|lines| std::iter::once(String::new()).chain(lines)).collect();
     let entries: Vec<Value> = file.entries.iter().map(entry_value).collect();
     Report {
         kind: "incident",
         head: list_head(file.as_of.as_ref()),
-        items: Items::One("file", json!({ "incident": value(incident), "entries": entries, "files": files.value() })),
+        items: Items::One(
+            "file",
+            json!({ "incident": value(incident), "entries": entries, "theft": theft, "files": files.value() }),
+        ),
         table: Table { footer, ..Table::pairs(lang, fields) },
     }
 }

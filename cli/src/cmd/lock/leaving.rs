@@ -1,0 +1,87 @@
+//! The locked computers among nodes that leave the network.
+//!
+//! They are blocked first, because a removal takes time to reach a keeper. Trouble with the block never stops the removal.
+
+use super::ask::{Messengers, Order};
+use super::view::{self, View};
+use crate::failure::Failure;
+use crate::output::Report;
+use crate::session::Session;
+use plantao_proto::admin::v1::Member;
+use plantao_proto::public::v1::{ComputerLock, LockVerdict};
+use plantao_text::lock::tool as say;
+use serde_json::{Map, Value};
+
+/// Empty if none of the nodes is locked.
+#[derive(Default)]
+pub(crate) struct Leaving {
+    computers: Vec<ComputerLock>,
+    /// The computers that were running, and that nobody had blocked. An allowance opens a computer behind any router, so
+    /// undoing the block of a silent one could open it for its thief.
+    undoable: Vec<u64>,
+}
+
+impl Leaving {
+    /// Blocks those of `nodes` that `members` shows as locked.
+    pub(crate) async fn block(session: &Session, members: &[Member], nodes: &[u64]) -> Self {
+        let mut leaving = Self::default();
+        for member in members.iter().filter(|member| member.is_locked && nodes.contains(&member.node_id)) {
+            let computer = leaving.block_one(session, member.node_id).await.unwrap_or_else(|_| ComputerLock {
+                node_id: member.node_id,
+                name: member.name.clone(),
+                state: view::state_of(member).into(),
+                verdict: LockVerdict::Unknown.into(),
+                ..ComputerLock::default()
+            });
+            session.out.remark(&View::of(session).outcome(&computer, Order::Block));
+            leaving.computers.push(computer);
+        }
+        leaving
+    }
+
+    async fn block_one(&mut self, session: &Session, node: u64) -> Result<ComputerLock, Failure> {
+        let messengers = Messengers::find(session).await?;
+        let was_in_order =
+            |was: &ComputerLock| was.node_id == node && was.is_running && !was.is_blocked && !was.has_moved;
+        if messengers.names().await?.iter().any(was_in_order) {
+            self.undoable.push(node);
+        }
+        Ok(messengers.order(node, Order::Block).await?.computer)
+    }
+
+    /// Passes on the outcome of a removal. If it failed, each block is undone or named.
+    pub(crate) async fn settle<T>(&self, session: &Session, outcome: Result<T, Failure>) -> Result<T, Failure> {
+        let Err(failure) = &outcome else { return outcome };
+        let is_refused = matches!(failure, Failure::Rejected(_) | Failure::Declined | Failure::InvitationOver);
+        for computer in self.computers.iter().filter(|computer| computer.is_blocked) {
+            if !(is_refused && self.undoable.contains(&computer.node_id) && undo(session, computer.node_id).await) {
+                session.out.line(&say::stays_blocked(session.out.lang, &computer.name));
+            }
+        }
+        outcome
+    }
+
+    /// The verdicts, for the head of a JSON document.
+    pub(crate) fn head(&self) -> Map<String, Value> {
+        let locks = || ("locks".to_owned(), self.computers.iter().map(view::json).collect());
+        Map::from_iter((!self.computers.is_empty()).then(locks))
+    }
+
+    pub(crate) fn verdicts(&self, session: &Session) -> Vec<String> {
+        self.computers.iter().flat_map(|computer| View::of(session).verdict(computer)).collect()
+    }
+
+    pub(crate) fn added_to(&self, session: &Session, mut report: Report) -> Report {
+        report.head.extend(self.head());
+        report.table.footer.extend(self.verdicts(session));
+        report
+    }
+}
+
+/// Ends the block of a computer that is still running. Returns whether it did.
+async fn undo(session: &Session, node: u64) -> bool {
+    let Ok(messengers) = Messengers::find(session).await else { return false };
+    let is_running =
+        messengers.names().await.is_ok_and(|all| all.iter().any(|one| one.node_id == node && one.is_running));
+    is_running && messengers.order(node, Order::Allow).await.is_ok()
+}

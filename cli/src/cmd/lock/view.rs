@@ -1,0 +1,231 @@
+//! How locks and their verdicts look. Pure functions of the nodes' answers.
+
+use super::ask::{Order, Ordered, silent_keepers};
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::session::Session;
+use crate::when::{self, Zone};
+use plantao_proto::admin::v1::Member;
+use plantao_proto::public::v1::{ComputerLock, LockEvent, LockEventKind, LockKeeper, LockState, LockVerdict};
+use plantao_text::lock::tool::{self as say, LockWord};
+use plantao_text::{Lang, Word};
+use serde_json::{Map, Value, json};
+
+pub(super) struct View<'a> {
+    pub(super) lang: Lang,
+    pub(super) zone: &'a Zone,
+}
+
+impl<'a> View<'a> {
+    pub(super) fn of(session: &'a Session) -> Self {
+        Self { lang: session.out.lang, zone: &session.zone }
+    }
+
+    /// A computer in good order gets a verdict only if the reader has named the time of a theft.
+    pub(super) fn list(&self, computers: &[ComputerLock], since_ms: Option<i64>) -> Report {
+        let (lang, mut footer) = (self.lang, Vec::new());
+        for computer in computers.iter().filter(|computer| is_locked(computer)) {
+            let is_heard = silent_keepers(computer).is_empty();
+            if since_ms.is_some() || !is_heard || condition(computer).0 != LockWord::Running {
+                footer.extend(self.verdict(computer));
+            }
+            match computer {
+                ComputerLock { is_removed: true, .. } => {}
+                _ if computer.keepers.is_empty() => footer.push(say::no_keeper(lang, &computer.name)),
+                _ if is_heard && !computer.has_router => footer.push(say::no_router(lang, &computer.name)),
+                _ => {}
+            }
+        }
+        if computers.iter().any(|computer| !is_locked(computer) && !computer.is_removed) {
+            footer.push(say::how_to_lock(lang));
+        }
+        Report {
+            kind: "lock_status",
+            head: Map::from_iter([("since".to_owned(), since_ms.and_then(when::rfc3339).into())]),
+            items: Items::Many("locks", computers.iter().map(json).collect()),
+            table: self.table(computers, footer),
+        }
+    }
+
+    pub(super) fn ordered(&self, Ordered { computer, is_logged }: &Ordered, order: Order) -> Report {
+        let mut footer = vec![self.outcome(computer, order)];
+        footer.extend((!is_logged).then(|| say::not_logged(self.lang)));
+        match order {
+            Order::Block if computer.is_running => footer.push(say::still_open(self.lang, &computer.name)),
+            Order::Block => footer.extend(self.verdict(computer)),
+            Order::Allow => {}
+        }
+        let order = if order == Order::Block { "block" } else { "allow" };
+        Report {
+            kind: "lock_order",
+            head: Map::from_iter([("order".to_owned(), order.into()), ("logged".to_owned(), (*is_logged).into())]),
+            items: Items::One("lock", json(computer)),
+            table: self.table(std::slice::from_ref(computer), footer),
+        }
+    }
+
+    /// Whether every keeper has the order.
+    pub(super) fn outcome(&self, computer: &ComputerLock, order: Order) -> String {
+        let (lang, name, is_heard) = (self.lang, &computer.name, silent_keepers(computer).is_empty());
+        match order {
+            Order::Block if is_heard && computer.is_blocked => say::blocked(lang, name),
+            Order::Block => say::block_missed(lang, name, self.silent(computer)),
+            Order::Allow if computer.keepers.is_empty() => say::no_keeper(lang, name),
+            Order::Allow if is_heard => say::allowed(lang, name),
+            Order::Allow => say::allowance_missed(lang, name, self.silent(computer)),
+        }
+    }
+
+    /// Whether the computer was opened again, and the caveat if its disk may open without the network.
+    pub(super) fn verdict(&self, computer: &ComputerLock) -> Vec<String> {
+        let (lang, last_open) = (self.lang, self.zone.second(computer.last_open_ms, self.lang));
+        // Its successor may have the same name.
+        let name = match computer.is_removed {
+            true => format!("{} ({})", computer.name, computer.node_id),
+            false => computer.name.clone(),
+        };
+        let opening = last_opening(computer).map(|event| match (event.kind(), self.zone.second(event.at_ms, lang)) {
+            (LockEventKind::OpenedByCard, at) => say::by_card(lang, at, &event.address),
+            (_, at) => say::by_keeper(lang, at, &event.address),
+        });
+        let verdict = match computer.verdict() {
+            LockVerdict::Opened => say::opened(lang, &name, opening.unwrap_or_else(|| say::open_at(lang, last_open))),
+            LockVerdict::NotOpened if computer.last_open_ms == 0 => say::never_opened(lang, &name),
+            LockVerdict::NotOpened => {
+                let last = opening.map(|opening| format!(" {}", say::last_opening(lang, opening)));
+                say::not_opened(lang, &name, last_open) + &last.unwrap_or_default()
+            }
+            LockVerdict::Unknown | LockVerdict::Unspecified => say::unknown(lang, &name, self.silent(computer)),
+        };
+        let caveat = (computer.state() == LockState::OldKeysMayRemain).then(|| say::old_keys(lang, &name));
+        std::iter::once(verdict).chain(caveat).collect()
+    }
+
+    fn silent(&self, computer: &ComputerLock) -> String {
+        let names = silent_keepers(computer);
+        if names.is_empty() { say::some_keeper(self.lang) } else { names.join(", ") }
+    }
+
+    fn table(&self, computers: &[ComputerLock], footer: Vec<String>) -> Table {
+        let columns = vec![
+            Column::number(Word::Id),
+            Column::of(Word::Node),
+            Column::of(Word::Lock(LockWord::Lock)),
+            Column::of(Word::State),
+            Column::of(Word::Lock(LockWord::Keepers)),
+            Column::of(Word::Lock(LockWord::LastOpen)),
+        ];
+        Table { footer, ..Table::new(columns, computers.iter().map(|computer| self.row(computer)).collect()) }
+    }
+
+    fn row(&self, computer: &ComputerLock) -> Vec<Cell> {
+        let cell = |(word, tone): (LockWord, Tone)| Cell { text: word.say(self.lang).to_owned(), tone };
+        let keeper = |keeper: &LockKeeper| match keeper.answers {
+            true => keeper.name.clone(),
+            false => format!("{} ({})", keeper.name, LockWord::Silent.say(self.lang)),
+        };
+        let keepers = Vec::from_iter(computer.keepers.iter().map(keeper)).join(", ");
+        vec![
+            computer.node_id.to_string().into(),
+            computer.name.as_str().into(),
+            cell(state_word(computer.state())),
+            if is_locked(computer) || computer.is_removed { cell(condition(computer)) } else { "–".into() },
+            if keepers.is_empty() { "–".into() } else { keepers.into() },
+            self.zone.minute_if_set(computer.last_open_ms, self.lang).into(),
+        ]
+    }
+}
+
+/// The line of `plantao status`: the units, grouped by the state of their locks.
+pub(crate) fn states_line<'a>(members: impl Iterator<Item = &'a Member>, lang: Lang) -> Option<String> {
+    let units: Vec<&Member> = members.filter(|member| member.keyed).collect();
+    let group = |state: LockState| {
+        let names: Vec<&str> = units.iter().filter(|unit| state_of(unit) == state).map(|unit| &*unit.name).collect();
+        (!names.is_empty()).then(|| format!("{} ({})", names.join(", "), state_word(state).0.say(lang)))
+    };
+    let states = [LockState::Locked, LockState::OldKeysMayRemain, LockState::NotLocked];
+    let groups: Vec<String> = states.into_iter().filter_map(group).collect();
+    (!groups.is_empty()).then(|| say::states(lang, groups.join("; ")))
+}
+
+/// For JSON. `None` for an off-site node, which is never locked.
+pub(crate) fn member_state(member: &Member) -> Option<&'static str> {
+    member.keyed.then(|| state_key(state_of(member)))
+}
+
+pub(super) fn state_of(member: &Member) -> LockState {
+    match (member.is_locked, member.may_hold_old_keys) {
+        (false, _) => LockState::NotLocked,
+        (true, false) => LockState::Locked,
+        (true, true) => LockState::OldKeysMayRemain,
+    }
+}
+
+pub(super) fn json(computer: &ComputerLock) -> Value {
+    let keeper =
+        |keeper: &LockKeeper| json!({"node_id": keeper.node_id, "name": keeper.name, "answers": keeper.answers});
+    let event = |event: &LockEvent| {
+        let kind = match event.kind() {
+            LockEventKind::OpenedByKeeper => "opened_by_keeper",
+            LockEventKind::OpenedByCard => "opened_by_card",
+            LockEventKind::Refused => "refused",
+            LockEventKind::Unspecified => "unknown",
+        };
+        json!({"at": when::rfc3339(event.at_ms), "kind": kind, "address": event.address})
+    };
+    let verdict = match computer.verdict() {
+        LockVerdict::NotOpened => "not_opened",
+        LockVerdict::Opened => "opened",
+        LockVerdict::Unknown | LockVerdict::Unspecified => "unknown",
+    };
+    json!({
+        "node_id": computer.node_id,
+        "name": computer.name,
+        "state": state_key(computer.state()),
+        "removed": computer.is_removed,
+        "running": is_locked(computer).then_some(computer.is_running),
+        "blocked": computer.is_blocked,
+        "moved": computer.has_moved,
+        "router_known": computer.has_router,
+        "keepers": Vec::from_iter(computer.keepers.iter().map(keeper)),
+        "verdict": is_locked(computer).then_some(verdict),
+        "last_open": when::rfc3339_if_set(computer.last_open_ms),
+        "events": Vec::from_iter(computer.events.iter().map(event)),
+    })
+}
+
+fn is_locked(computer: &ComputerLock) -> bool {
+    matches!(computer.state(), LockState::Locked | LockState::OldKeysMayRemain)
+}
+
+fn last_opening(computer: &ComputerLock) -> Option<&LockEvent> {
+    computer
+        .events
+        .iter()
+        .find(|event| matches!(event.kind(), LockEventKind::OpenedByKeeper | LockEventKind::OpenedByCard))
+}
+
+fn condition(computer: &ComputerLock) -> (LockWord, Tone) {
+    match computer {
+        ComputerLock { is_removed: true, .. } => (LockWord::Removed, Tone::Plain),
+        ComputerLock { is_blocked: true, .. } => (LockWord::Blocked, Tone::Bad),
+        ComputerLock { has_moved: true, .. } => (LockWord::Moved, Tone::Bad),
+        ComputerLock { is_running: true, .. } => (LockWord::Running, Tone::Good),
+        _ => (LockWord::Silent, Tone::Warn),
+    }
+}
+
+fn state_word(state: LockState) -> (LockWord, Tone) {
+    match state {
+        LockState::Locked => (LockWord::Locked, Tone::Good),
+        LockState::OldKeysMayRemain => (LockWord::OldKeysMayRemain, Tone::Warn),
+        LockState::NotLocked | LockState::Unspecified => (LockWord::NotLocked, Tone::Warn),
+    }
+}
+
+fn state_key(state: LockState) -> &'static str {
+    match state {
+        LockState::Locked => "locked",
+        LockState::OldKeysMayRemain => "old_keys_may_remain",
+        LockState::NotLocked | LockState::Unspecified => "not_locked",
+    }
+}

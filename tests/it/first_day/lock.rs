@@ -1,0 +1,240 @@
+//! Locked units lose their power and are stolen. `tests/debian/locked.py` adds systemd, a real router and the raw disk.
+
+use super::internet::{Internet, PRIVATE};
+use super::nat::{MANUAL, both_work, set_up_clinic};
+use super::site::{Site, eventually};
+use super::{OFFICE, program};
+use crate::cluster::machine::{FAKETIME, has_faketime};
+use crate::privacy::{People, runbooks::client};
+use crate::status::alerts::SERVER;
+use plantao_client::lock::{KeyFolder, Request};
+use plantao_client::transport::{ChannelOptions, ExpectedServer, Target, TimeFloor, channel};
+use plantao_node::health::{plain_swap, plain_swap_at_boot};
+use plantao_node::lock::BoxState;
+use plantao_test_needs::{has, has_python, skip};
+use prost::Message as _;
+use std::fs;
+
+const UNITS: [&str; 2] = ["centro", "jardins"];
+const ALL: [&str; 3] = ["centro", "jardins", "cofre"];
+
+pub(crate) fn can_lock() -> bool {
+    has("a computer without unencrypted swap", plain_swap().is_empty() && plain_swap_at_boot().is_empty())
+}
+
+fn folder(site: &Site, unit: &str) -> KeyFolder {
+    KeyFolder(site.path(unit).join("lock/memory").read_link().unwrap())
+}
+
+/// Waits until the box is open, or closed for this reason.
+#[track_caller]
+pub(super) fn wait_for_box(site: &Site, unit: &str, closure: Option<&str>) {
+    eventually(|| match folder(site, unit).closure() {
+        Ok(found) if found.as_deref() == closure => Ok(()),
+        other => Err(format!("{unit}: {other:?}, not {closure:?}")),
+    });
+}
+
+fn wait_for_keeper(site: &Site, unit: &str, keeper: &str) {
+    site.until(unit, &format!("plantaod lock | grep 'quem o abre.*{keeper}'"), 0, "");
+}
+
+pub(super) fn type_card(site: &Site, unit: &str) -> String {
+    site.run(unit, &format!("plantaod lock card --card-file {}", site.card(unit).display()))
+}
+
+fn restart(site: &mut Site, machines: &[&str]) {
+    machines.iter().for_each(|machine| site.cut_power(machine));
+    machines.iter().for_each(|machine| site.boot(machine));
+}
+
+fn install(mut site: Site, page: &str) -> Site {
+    site.locked = UNITS.to_vec();
+    site.follow(page);
+    UNITS.iter().for_each(|unit| wait_for_keeper(&site, unit, "cofre"));
+    site
+}
+
+fn behind_nat() -> Option<Site> {
+    let Some(mut internet) = Internet::new() else {
+        skip("it needs root, iproute2, nftables and conntrack");
+        return None;
+    };
+    internet.public("cofre", 3);
+    internet.public("cofre2", 4);
+    internet.behind_nat("centro", 11, PRIVATE);
+    internet.behind_nat("jardins", 12, PRIVATE);
+    internet.behind_nat(OFFICE, 20, "192.168.0.20");
+    can_lock().then(|| Site::on(internet))
+}
+
+/// For the processes that start from now on.
+fn set_clocks(site: &mut Site, offset: &str) {
+    site.environment = vec![
+        ("LD_PRELOAD", FAKETIME.into()),
+        ("FAKETIME", offset.into()),
+        ("FAKETIME_DONT_FAKE_MONOTONIC", "1".into()),
+    ];
+}
+
+#[test]
+fn a_locked_unit_returns_after_a_power_cut_and_opens_for_no_thief() {
+    if !can_lock() {
+        return;
+    }
+    let mut site = install(Site::new(), include_str!("../../../docs/operations/instalar.md"));
+    let software = program(&site, "software", "--role integration");
+    site.run(OFFICE, &format!("{software} patient register --unit centro --id ana --name 'Ana Prado'"));
+    the_readable_key_may_only_ask(&mut site);
+    let private = site
+        .run("centro", "grep -h -A2 'BEGIN PRIVATE' tls/node.key web/web.key estetica-sul/centro.key | sed -n 3~4p");
+    assert_eq!(private.lines().count(), 3);
+    site.run(".", &format!("! grep -rlF '{}' centro cofre && ! find centro/keys -type f | grep .", private.trim()));
+
+    rotate_keys(&mut site);
+    restart(&mut site, &["centro", "cofre"]);
+    wait_for_box(&site, "centro", None);
+    assert!(type_card(&site, "centro").contains("Este é o cartão"));
+    site.until(OFFICE, &format!("{software} --endpoint 10.0.0.1:7400 patient get ana"), 0, "Ana Prado");
+    site.until("centro", "plantao digest", 0, "");
+
+    // The thief tries another router, and then the right one.
+    for router in ["thief", "trial"] {
+        site.cut_power("jardins");
+        fs::write(site.path("jardins/lock/router"), router).unwrap();
+        site.boot("jardins");
+        wait_for_box(&site, "jardins", Some("other-router"));
+    }
+    site.run("jardins", "! cat keys/root.key && ! plantaod verify");
+    site.until(OFFICE, REMOVE, 0, "não foi aberto");
+    restart(&mut site, &["jardins"]);
+    wait_for_box(&site, "jardins", Some("removed"));
+}
+
+const REMOVE: &str = "plantao member remove jardins --reason furto --confirm jardins --allow-fewer-voters";
+
+fn rotate_keys(site: &mut Site) {
+    // Renata never opened her invitation, and the only manager needs no confirmation.
+    site.run(OFFICE, "plantao person end renata --yes");
+    program(site, "gerencia", "--role manager");
+    tokio::runtime::Runtime::new().unwrap().block_on(async {
+        let people = People::hire(client(site, "centro/web", "web"), &client(site, OFFICE, "gerencia")).await;
+        let mut rotating =
+            site.spawn(OFFICE, "plantao keys rotate --new-recovery-file nova.txt --yes && cp nova.txt papel.txt");
+        people.confirm_rotation().await;
+        rotating.succeed();
+    });
+}
+
+/// Calls every method at every port of a keeper, with the one key that the stolen disk yields.
+fn the_readable_key_may_only_ask(site: &mut Site) {
+    let state: BoxState = folder(site, "centro").call(&Request::Keepers(None)).unwrap();
+    let roots = site.path("centro/tls/ca.crt");
+    let tls = plantao_client::pki::locked_tls(&state.seed, "estetica-sul", &roots, TimeFloor::default()).unwrap();
+    let mut methods = Vec::new();
+    for file in prost_types::FileDescriptorSet::decode(plantao_proto::DESCRIPTORS).unwrap().file {
+        for service in &file.service {
+            let path = |method: &str| &*format!("/{}.{}/{method}", file.package(), service.name()).leak();
+            methods.extend(service.method.iter().map(|method| path(method.name())));
+        }
+    }
+    let (keeper, mut answers) = (site.address("cofre"), Vec::new());
+    tokio::runtime::Runtime::new().unwrap().block_on(async {
+        for port in 7400..=7402 {
+            let target = Target { address: format!("{keeper}:{port}"), expected: ExpectedServer::AnyNode };
+            for method in &methods {
+                let channel = channel(&tls, &target, &ChannelOptions::default()).unwrap();
+                match crate::support::raw::call(channel, method, Vec::new().into()).await {
+                    Err(status) if status.code() == tonic::Code::PermissionDenied => {}
+                    answer => answers.push((port, *method, answer.map_err(|status| status.to_string()))),
+                }
+            }
+        }
+    });
+    let copy = plantao_proto::peer::v1::UnlockResponse { refusal: "copy".into(), ..Default::default() };
+    assert_eq!(answers, [(7402, "/plantao.peer.v1.KeeperService/Unlock", Ok(copy.encode_to_vec().into()))]);
+}
+
+#[test]
+#[ignore = "tier long"]
+fn keepers_count_the_silence_and_the_cards_need_neither_hub_nor_clock() {
+    let Some(site) = behind_nat().filter(|_| has_faketime() && has_python("socketserver")) else { return };
+    let mut site = install(site, MANUAL);
+    let software = set_up_clinic(&site);
+    fs::write(site.path("cofre/server.py"), SERVER).unwrap();
+    let _server = site.spawn("cofre", "exec python3 server.py 127.0.0.1");
+    site.until(OFFICE, "plantao notice set --smtp 127.0.0.1:2525 --security none --from p@c.example --to dona@c.example; plantao digest", 0, "");
+
+    set_clocks(&mut site, "+8h");
+    site.internet().renumber("jardins", 22);
+    restart(&mut site, &ALL);
+    both_work(&site, &software, UNITS, 8);
+    site.until("cofre", "cat mails", 0, "O computador de jardins foi aberto");
+
+    // No majority exists while both units wait.
+    for offset in ["+10d", "+9h"] {
+        set_clocks(&mut site, offset);
+        restart(&mut site, &ALL);
+        UNITS.iter().for_each(|unit| wait_for_box(&site, unit, Some("silent-too-long")));
+        site.until("cofre", "cat mails", 0, "O computador de jardins continua trancado");
+    }
+
+    site.cut_power("cofre");
+    set_clocks(&mut site, "-400d");
+    restart(&mut site, &UNITS);
+    for unit in UNITS {
+        wait_for_box(&site, unit, Some("no-answer"));
+        assert!(type_card(&site, unit).contains("está aberto"));
+    }
+    set_clocks(&mut site, "+9h");
+    for unit in UNITS {
+        site.until(
+            unit,
+            &format!("{software} --provisional patient register --unit centro --id {unit} --name Bia"),
+            13,
+            "",
+        );
+    }
+    site.boot("cofre");
+    site.until("cofre", "cat mails", 0, "O computador de jardins foi aberto com o cartão");
+
+    // A thief with the router and an empty clock battery. The keeper dies right after its answer.
+    set_clocks(&mut site, "-400d");
+    restart(&mut site, &["jardins"]);
+    site.stop("jardins", rustix::process::Signal::KILL);
+    wait_for_box(&site, "jardins", None);
+    set_clocks(&mut site, "+9h");
+    restart(&mut site, &["cofre", "centro"]);
+    site.until(OFFICE, REMOVE, 0, "jardins: aberto em");
+}
+
+#[test]
+#[ignore = "tier long"]
+fn keeper_and_card_open_in_any_order_and_after_a_new_root_and_a_new_keeper() {
+    let Some(site) = behind_nat() else { return };
+    let mut site = install(site, MANUAL);
+    let (software, mut hours) = (set_up_clinic(&site), 1..);
+    let mut lose_power = |site: &mut Site, order: [&str; 3]| {
+        restart(site, &order);
+        both_work(site, &software, UNITS, hours.next().unwrap());
+        UNITS.iter().for_each(|unit| assert!(type_card(site, unit).contains("Este é o cartão")));
+    };
+    for order in [[0, 2, 1], [1, 0, 2], [1, 2, 0], [2, 0, 1], [2, 1, 0]] {
+        lose_power(&mut site, order.map(|nth| ALL[nth]));
+    }
+
+    site.run(
+        OFFICE,
+        "plantao pki rotate-ca start && plantao pki rotate-ca switch && plantao pki renew --now --out . software",
+    );
+    site.until(OFFICE, "plantao pki rotate-ca finish --leave-behind", 0, "");
+    lose_power(&mut site, ALL);
+
+    site.join(site.spawn(OFFICE, "plantao member add cofre2 --off-site"), "cofre2", "");
+    UNITS.iter().for_each(|unit| wait_for_keeper(&site, unit, "cofre2"));
+    site.until(OFFICE, "plantao member remove cofre --reason troca --confirm cofre", 0, "");
+    site.cut_power("cofre");
+    lose_power(&mut site, ["centro", "jardins", "cofre2"]);
+    (1..=8).for_each(|hour| drop(site.run("centro", &format!("{software} agenda get v{hour}-30"))));
+    site.run("jardins", "test -L tls/node.key -a -L web/web.key");
+}

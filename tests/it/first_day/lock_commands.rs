@@ -1,0 +1,93 @@
+//! The operator's commands for locked computers, as the manual shows them.
+
+use super::OFFICE;
+use super::site::{Site, eventually};
+use plantao_client::lock::KeyFolder;
+use plantao_tests::json_tables::holds;
+use serde_json::{Value, json};
+
+const LOCK: &str = include_str!("../../../docs/operations/tranca.md");
+const STAYS_LOCKED: &str = include_str!("../../../docs/operations/continua-trancado.md");
+
+/// Repeats a command until it ends with `code`.
+fn document(site: &Site, command: &str, code: i32) -> Value {
+    let document =
+        serde_json::from_str(&site.until(OFFICE, &format!("{command} -o json 2>/dev/null"), code, "")).unwrap();
+    holds(&document);
+    document
+}
+
+/// Follows a page, with files in place of what a person types.
+fn follow(site: &mut Site, page: &str) {
+    let card = site.card("jardins").display().to_string();
+    for (machine, command, _) in super::site::transcript(page) {
+        let line = match command {
+            "plantaod lock" => {
+                format!("{command} --authority /media/autoridade --recovery-file papel.txt --card-file {card}")
+            }
+            "plantaod lock --new-card" => format!("rm {card} && {command} --card-file {card}"),
+            "plantaod lock card" => format!("{command} --card-file {card}"),
+            _ if machine == OFFICE => {
+                site.until(machine, command, 0, "");
+                continue;
+            }
+            _ => command.to_owned(),
+        };
+        let (code, said) = site.spawn(machine, &line).end();
+        site.note_processes(machine, &said);
+        assert_eq!(code, 0, "{line}: {said}");
+    }
+}
+
+/// No command of the tool puts the key of an operator on the disk of `jardins` unnoticed.
+fn keys_stay_in_the_box(site: &Site) {
+    let (setup, key) =
+        ("plantao context setup 10.0.0.1 --dir /media/autoridade", site.path("jardins/estetica-sul/jardins.key"));
+    let refusal = site.until("jardins", setup, 2, "plantaod lock add");
+    assert!(!key.exists());
+    site.run("jardins", refusal[refusal.find("install -D").unwrap()..].lines().next().unwrap());
+    site.run("jardins", &format!("{setup} && plantao pki renew jardins --out estetica-sul --now"));
+    assert!(KeyFolder::of(&key).is_some());
+
+    site.run("jardins", "plantao pki issue --name outro --role operator --out .");
+    let doctor = "plantao doctor --cert outro.crt --key outro.key --lang en";
+    site.until("jardins", doctor, 4, "can use outro.key");
+    site.run("jardins", "plantaod lock add outro.key");
+    assert!(!site.until("jardins", doctor, 4, "").contains("D39"));
+}
+
+#[test]
+#[ignore = "tier long"]
+fn an_operator_locks_a_unit_blocks_it_without_a_majority_and_gets_a_verdict() {
+    if !super::lock::can_lock() {
+        return;
+    }
+    let mut site = Site::installed();
+    site.until(OFFICE, "plantao lock block jardins", 2, "não tem tranca");
+    follow(&mut site, LOCK);
+    site.until(OFFICE, "plantao status --lang en", 0, "jardins (locked, old keys may remain); centro (not locked)");
+    site.until(OFFICE, "plantao lock status", 0, "cofre, centro");
+    follow(&mut site, STAYS_LOCKED);
+    keys_stay_in_the_box(&site);
+
+    site.cut_power("jardins");
+    site.cut_power("cofre");
+    let blocked = document(&site, "plantao lock block jardins", 3);
+    assert_eq!(
+        json!([blocked["logged"], blocked["lock"]["blocked"], blocked["lock"]["verdict"]]),
+        json!([false, true, "unknown"])
+    );
+    site.until(OFFICE, "plantao lock block jardins --lang en", 3, "did not reach cofre");
+
+    site.boot("cofre");
+    eventually(|| {
+        let allowed = document(&site, "plantao lock allow jardins", 0);
+        (allowed["logged"] == true).then_some(()).ok_or(allowed.to_string())
+    });
+    let remove = "plantao member remove jardins --reason furto --confirm jardins";
+    site.until(OFFICE, remove, 6, "");
+    assert_eq!(document(&site, "plantao lock status", 0)["locks"][1]["blocked"], false);
+    let removed = &document(&site, &format!("{remove} --allow-fewer-voters"), 0)["locks"][0];
+    assert_eq!(json!([removed["blocked"], removed["verdict"]]), json!([true, "not_opened"]));
+    site.until(OFFICE, "plantao lock status --since 1h --lang en", 0, "jardins (2): not opened");
+}

@@ -1,0 +1,67 @@
+//! A unit that a released version installed is locked, and loses its power at each step.
+
+use super::lock::{can_lock, wait_for_box};
+use super::site::Site;
+use plantao_test_needs::{skip, skip_without_data};
+use plantao_tests::wait::PATIENCE;
+use plantao_tidy::root;
+use std::net::TcpListener;
+use std::time::{Duration, Instant};
+
+/// The operator's computer: the directory with the release's contexts.
+const HERE: &str = ".";
+const LOCK: &str =
+    "exec plantaod lock --authority ../authority --recovery-file papel.txt --card-file ../cartao-manaus.txt";
+
+#[test]
+#[ignore = "tier long"]
+fn a_released_unit_is_converted_through_power_cuts_and_its_old_keys_are_void() {
+    let data = root().join("../shared/released/1450e1a/data");
+    if !data.exists() || !can_lock() {
+        return skip_without_data("the released data");
+    }
+    let mut site = Site::new();
+    let unpack = r#"umask 077 && tar --no-same-owner -xJf "$DATA/network.tar.xz" && cp "$DATA"/papel.* . &&
+        sed -i "s|@DIR@|$PWD|g" contexts.toml */plantaod.toml */web.env && mkdir old && cp -a manaus/keys manaus/web old"#;
+    site.run(HERE, &format!("DATA='{}'; {unpack}", data.display()));
+    // Its settings fix the addresses, and its certificates would open any other copy of it that runs.
+    let address = site.run("manaus", r#"sed -n 's/^public = "\(.*\)"/\1/p' plantaod.toml"#).trim().to_owned();
+    if TcpListener::bind(&address).is_err() {
+        return skip("another check uses the addresses of the released data");
+    }
+    ["centro", "manaus", "cofre"].iter().for_each(|node| site.start(node));
+    site.until("manaus", LOCK, 1, "formato 6");
+    site.until(HERE, "plantao upgrade finalize --reason 'todos na versão nova' --confirm legado", 0, "");
+    site.until(HERE, "plantao digest", 0, "");
+
+    let cuts = (1..).take_while(|writes| is_cut_after(&mut site, *writes)).count();
+    assert!(cuts >= 4, "{cuts}");
+    site.cut_power("manaus");
+    site.boot("manaus");
+    wait_for_box(&site, "manaus", None);
+    let reading = format!("plantao --context integration --endpoint {address} patient get maria");
+    site.until(HERE, &format!("{reading} && plantao digest && plantao status"), 0, "podem restar chaves antigas");
+    site.until(HERE, "! plantao --cert old/web/web.crt --key old/web/web.key --timeout 5 unit list", 0, "revogado");
+
+    site.stop("manaus", rustix::process::Signal::TERM);
+    site.run("manaus", "plantaod verify && plantaod lock --off && ! test -L keys/root.key && plantaod verify");
+    site.run("manaus", "! cmp keys/root.key ../old/keys/root.key && cp ../old/keys/* keys && ! plantaod verify");
+}
+
+/// Runs the command, and cuts the power once the box has been written so often. `false` if the command finishes first.
+fn is_cut_after(site: &mut Site, mut writes: u32) -> bool {
+    let (file, began) = (site.path("manaus/lock/box"), Instant::now());
+    let written = || file.metadata().and_then(|found| found.modified()).ok();
+    let (mut last, command) = (written(), site.spawn("manaus", LOCK));
+    while writes > 0 && !command.text().contains("Chaves antigas") {
+        assert!(began.elapsed() < PATIENCE, "{}", command.text());
+        let now = written();
+        writes -= u32::from(std::mem::replace(&mut last, now) != now);
+        std::thread::sleep(Duration::from_micros(200));
+    }
+    site.note_processes("manaus", &command.kill());
+    if writes == 0 {
+        site.cut_power("manaus");
+    }
+    writes == 0
+}

@@ -1,0 +1,24 @@
+//! What staff, a manager and the officer see of a locked computer. The network is that of `door`.
+
+use super::door::Clinic;
+use crate::clinic::pages::BROWSER;
+use plantao_test_needs::has_tools;
+
+fn play(scene: &str, locked: &[&'static str]) {
+    if let Some(clinic) = has_tools(&format!("{BROWSER} faketime")).then(|| Clinic::with_locks(3_600, locked)).flatten()
+    {
+        clinic.play(scene);
+    }
+}
+
+#[test]
+#[ignore = "tier long"]
+fn without_internet_only_its_own_card_opens_a_unit_and_its_outbox_enters_once() {
+    play("power_cut.js", &["centro", "jardins"]);
+}
+
+#[test]
+#[ignore = "tier long"]
+fn staff_of_a_locked_unit_use_the_door_until_a_manager_blocks_it_and_the_officer_sees_who_came() {
+    play("theft.js", &["centro"]);
+}
