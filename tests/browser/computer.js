@@ -43,10 +43,11 @@ export function crash() {
   powerOn();
 }
 
-/** `ofPage` sets variables for the page. */
-export function powerOn(ofPage = "") {
-  const start = (line) => spawn("ip", ["netns", "exec", world.namespaces.centro, "bash", "-c", line], { cwd: "../centro", stdio: "ignore" });
-  const page = `set -a; . ./web.env; ${ofPage} exec ${world.page} >>web.log 2>&1`;
+/** All its programs get these variables. */
+export function powerOn(variables = {}) {
+  const env = { ...process.env, ...variables };
+  const start = (line) => spawn("ip", ["netns", "exec", world.namespaces.centro, "bash", "-c", line], { cwd: "../centro", stdio: "ignore", env });
+  const page = `set -a; . ./web.env; exec ${world.page} >>web.log 2>&1`;
   const children = [start(`exec plantaod run --config ${resolve("../centro/plantaod.toml")} >>plantaod.log 2>&1`), start(page)];
   if (hasLock) children.push(start(`exec plantaod unlock --config ${resolve("../centro/plantaod.toml")} >>unlock.log 2>&1`));
   children.forEach((child) => child.unref());

@@ -1,4 +1,4 @@
-// Centro is locked. It loses its internet and then its power, with work in its outbox, and its page starts with a reset clock.
+// Centro is locked. It loses its internet and then its power, with work in its outbox, and starts with a reset clock.
 
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -31,7 +31,7 @@ await submit(known, "Salvar", { texto: "Escrita sem internet" });
 await sees(known, "Dados salvos só nesta unidade");
 for (const page of [known, plain]) await fill(page, { texto: "Ainda não salva" });
 pullPlug();
-powerOn(`LD_PRELOAD='${run("faketime now printenv LD_PRELOAD").trim()}' FAKETIME=-15y DONT_FAKE_MONOTONIC=1`);
+powerOn({ LD_PRELOAD: run("faketime -m now printenv LD_PRELOAD").trim(), FAKETIME: "-15y", DONT_FAKE_MONOTONIC: "1" });
 await says("a internet caiu");
 
 step("nothing passes for saved, and open tabs keep their text");

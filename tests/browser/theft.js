@@ -12,7 +12,7 @@ import { HOME, cardOf, enter, go, look, step } from "./locked.js";
 const JARDINS = "https://127.0.0.1:7443";
 const relay = (from, to) => ["node", "-e", `net.createServer((one) => stream.pipeline(one, net.connect(${to}), one, () => {})).listen(${from})`];
 const [port, socket] = ['7443, "127.0.0.1"', '"jardins.socket"'];
-for (const [program, ...words] of [relay(port, socket), ["ip", "netns", "exec", world.namespaces.jardins, ...relay(socket, port)]]) {
+for (const [program, ...words] of [relay(port, socket), ["ip", "netns", "exec", world.namespaces.jardins, ...relay(socket, `7443, "${world.hosts.jardins}"`)]]) {
   const child = spawn(program, words, { stdio: "ignore" });
   child.unref();
   process.on("exit", () => child.kill());
@@ -84,6 +84,7 @@ await go(officer, "/privacidade/incidente?id=1");
 for (const text of [await officer.innerText("#theft"), incident("show 1")]) {
   assert.match(text, /A rede não abriu o computador centro.*a rede recusou.*visto aberto pela última vez/s);
   assert.match(text, new RegExp(`Júlia Prado, de .* no navegador ${code}`));
+  assert.equal(text.match(/Alguém na tela de entrada/g).length, 1, "only curl came without a session");
 }
 await look(officer, "incidente-furto");
 assert((await signed()).door.visits.some((visit) => visit.person === "Júlia Prado" && visit.browser === code));

@@ -158,7 +158,8 @@ function unwrap(answer) {
 
 /** @param {Stored} state @returns {Promise<boolean>} */
 async function doorServes(state) {
-  const ask = { method: "GET", path: "/icon.svg", headers: new Headers(), isOurs: false };
+  // Without the pass, the officer would see this question as the visit of a stranger.
+  const ask = { method: "GET", path: "/icon.svg", headers: new Headers(), isOurs: true };
   return askDoor(ask, state, AbortSignal.timeout(KNOCK_MS)).then(isServed, () => false);
 }
 
