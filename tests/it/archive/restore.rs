@@ -176,3 +176,24 @@ pub(crate) async fn the_pages_work_without_the_old_authority(clinic: &mut Clinic
         format!("plantaod join --config {}/config.toml --peer {} --token-file token", config.display(), centro.peer());
     clinic.says(0, &format!("{join} --certificate nova/nova.crt --key nova/nova.key"), "node 6 (nova)");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
+async fn a_restored_node_alone_reads_an_image_that_was_placed_on_other_nodes() {
+    let mut clinic = Clinic::start(&[]).await;
+    until("three copies", || async {
+        let counts = ["centro", "jardins", "cofre"].map(|name| gallery::chunk_files(&clinic.world, name).len());
+        if counts.contains(&0) { Err(counts) } else { Ok(()) }
+    })
+    .await;
+    clinic.world.network.add(NodeSpec { voter: false, ..NodeSpec::unit("moema") }).await;
+    clinic.desk.place(&clinic.world, "moema");
+    clinic.output(0, "plantao archive attach disco");
+    assert!(gallery::chunk_files(&clinic.world, "moema").is_empty(), "the image has its places already");
+
+    clinic.world.network.kill_all().await;
+    clinic.output(0, "rm -r moema/data");
+    clinic.output(0, &clinic.restore("moema/data", "--from disco").replace("--config centro/", "--config moema/"));
+    clinic.world.network.run_node("moema").await;
+    gallery::reads_back(&clinic.world, clinic.image.0, &clinic.image.1, &["moema"]).await;
+}

@@ -244,6 +244,10 @@ impl Images {
                 nodes.push(node);
             }
         }
+        // A restore brings every chunk to one node, but the placement names the lost nodes until a second site joins.
+        if !nodes.iter().any(|node| *node == self.node() || holders.0.contains_key(node)) {
+            nodes.push(self.node());
+        }
         Ok(self.in_order(nodes))
     }
 
