@@ -59,6 +59,10 @@ class Machine(Terminal):
         self.begin(command)
         return self.end(code)
 
+    def retry(self, command: str) -> str:
+        """An emulated machine may be too slow for a time limit, or may just be electing."""
+        return self.run(f"(for _ in $(seq 10); do {command} && exit; sleep 3; done; false)")
+
     def type_card_back(self) -> str:
         card = self.expect(f"de novo:\\s+({PAPER})")
         self.answer("Digite o cartão: ", card)
@@ -117,7 +121,7 @@ def set_up(machine: Machine, off_site: Path) -> tuple[str, str]:
     card = machine.type_card_back()
     paper = machine.expect(f"de novo:\\s+({PAPER})")
     machine.end()
-    assert "PLT-2382" in machine.run("until plantao status | grep PLT-238[2]; do sleep 1; done")
+    machine.retry("plantao status | grep PLT-2382")
 
     machine.begin("plantao member add cofre --off-site --country BR --timeout 120")
     machine.answer("Senha de papel: ", paper)
@@ -127,12 +131,12 @@ def set_up(machine: Machine, off_site: Path) -> tuple[str, str]:
     joining.succeed()
     machine.end()
     machine.run("plantao unit add centro --name Centro --timeout 120")
-    machine.run("until plantaod lock | grep cofre; do sleep 1; done")
+    machine.retry("plantaod lock | grep cofre")
     # The node writes its next key from inside its sandbox.
-    machine.begin("plantao pki rotate-ca start && plantao pki rotate-ca switch --timeout 120")
-    for _ in range(2):
-        machine.answer("Senha de papel: ", paper)
-    machine.end()
+    nodes = "--admin-endpoint 10.0.0.1:7401 --admin-endpoint 10.0.0.3:7401"
+    machine.run(f"(umask 077; echo {paper} >/dev/shm/papel)")
+    for step in ["start", "switch"]:
+        machine.retry(f"plantao pki rotate-ca {step} --yes --recovery-file /dev/shm/papel {nodes}")
     return card, paper
 
 
@@ -156,7 +160,7 @@ def main() -> None:
 
     machine = Machine(root)
     wait_for_page("PODE TRABALHAR")
-    assert "Centro" in machine.run("plantao unit list --timeout 120")
+    assert "Centro" in machine.retry("plantao unit list --timeout 120")
     machine.pull_plug()
     print("\nthe machine has lost its power, and serves again with nobody at it")
 
@@ -177,7 +181,7 @@ def main() -> None:
     machine.type_card_back()
     assert "Chaves antigas" in machine.end()
     assert not set(keys) & set(machine.keys())
-    machine.run("until plantaod lock | grep cofre; do sleep 1; done")
+    machine.retry("plantaod lock | grep cofre")
     machine.pull_plug()
     machine = Machine(root)
     wait_for_page("PODE TRABALHAR")

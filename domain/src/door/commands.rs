@@ -5,6 +5,7 @@ use crate::bounds::{contents, hold, reason};
 use crate::digest;
 use crate::id::{ActorId, NodeId};
 use crate::level::LEVEL_DOOR;
+use crate::lock::rows::order_of;
 use crate::notices::{Sensitive, announce};
 use crate::outcome::{Field, Rejection};
 use crate::row::{delete, put, read};
@@ -122,7 +123,7 @@ impl Rule for NoteBrowser {
                 delete(&mut changes, rows::browser_key(&gone.id));
             }
             let (id, kind) = (self.id, self.kind.clone());
-            let browser = Browser { id, node: case.via, kind, signed_in_at: now, used_door_at, is_confirmed: false };
+            let browser = Browser { id, node: case.via, kind, signed_in_at: now, used_door_at, confirmed: None };
             put(&mut changes, rows::browser_key(&id), &browser);
         }
         Ok(Done::unlisted(changes))
@@ -222,7 +223,11 @@ impl Rule for JudgeBrowsers {
             if !self.keeps {
                 delete(&mut changes, rows::browser_key(id));
             } else if browser.standing(case.view, now)? == BrowserStanding::Suspended {
-                put(&mut changes, rows::browser_key(id), &Browser { is_confirmed: true, ..browser });
+                put(
+                    &mut changes,
+                    rows::browser_key(id),
+                    &Browser { confirmed: Some(order_of(case.view, browser.node)?), ..browser },
+                );
             }
         }
         Ok(if changes.is_empty() { Done::unchanged(0) } else { Done::changed(0, changes) })

@@ -7,7 +7,7 @@
 //! ```
 
 use crate::id::{ActorId, NodeId};
-use crate::lock::rows::is_blocked;
+use crate::lock::{self, rows::order_of};
 use crate::members::layout::is_removed;
 use crate::row::{KeyRange, all, key, prefix, read};
 use crate::terms::{Sealed, Tag};
@@ -90,9 +90,9 @@ pub struct Browser {
     /// The last use of the door that was noted.
     #[n(4)]
     pub used_door_at: Option<ClusterTime>,
-    /// A manager has vouched for it after its node was removed or blocked.
+    /// A manager has vouched for it after its node was removed or blocked, under this order. A later block needs that again.
     #[n(5)]
-    pub is_confirmed: bool,
+    pub confirmed: Option<lock::Order>,
 }
 
 /// One person's use of the door with one browser on one day. It outlasts the browser and the door, because after a theft a
@@ -134,9 +134,10 @@ pub enum BrowserStanding {
 impl Browser {
     /// Its standing at the time of day `now`.
     pub fn standing(&self, view: &dyn View, now: ClusterTime) -> Result<BrowserStanding, ViewFault> {
+        let order = order_of(view, self.node)?;
         Ok(if self.has_lapsed(now) {
             BrowserStanding::Lapsed
-        } else if !self.is_confirmed && (is_removed(view, self.node)? || is_blocked(view, self.node)?) {
+        } else if self.confirmed != Some(order) && (order.blocks || is_removed(view, self.node)?) {
             BrowserStanding::Suspended
         } else {
             BrowserStanding::Good

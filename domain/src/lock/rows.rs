@@ -58,7 +58,7 @@ pub fn lock(view: &dyn View, node: NodeId) -> Result<Option<LockRow>, ViewFault>
     read(view, &lock_key(node))
 }
 
-/// Whether a person has blocked this computer.
-pub fn is_blocked(view: &dyn View, node: NodeId) -> Result<bool, ViewFault> {
-    Ok(lock(view, node)?.is_some_and(|row| row.order.blocks))
+/// The last order of a person about this computer.
+pub fn order_of(view: &dyn View, node: NodeId) -> Result<Order, ViewFault> {
+    Ok(lock(view, node)?.map(|row| row.order).unwrap_or_default())
 }

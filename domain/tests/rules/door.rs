@@ -38,7 +38,7 @@ fn enter(n: u8, is_first: bool) -> Command {
     Command::NoteDoorUse(NoteDoorUse { browser: tag(n), is_first, person: None })
 }
 
-fn judge(n: u8, keeps: bool) -> Command {
+pub(crate) fn judge(n: u8, keeps: bool) -> Command {
     Command::JudgeBrowsers(JudgeBrowsers { browsers: vec![tag(n)], keeps })
 }
 

@@ -1,6 +1,6 @@
 //! The row of a locked computer, and what a block does to its browsers.
 
-use crate::door::{enters, know, opened};
+use crate::door::{enters, judge, know, opened};
 use crate::world::*;
 use plantao_domain::lock::{Lock, NoteLock, Order, OrderLock};
 use plantao_domain::*;
@@ -28,6 +28,7 @@ fn a_block_suspends_browsers_until_a_later_order_or_another_box() {
         (order(5, true), false),
         (order(5, false), false),
         (note(1), false),
+        (judge(1, true), true),
         (order(6, false), true),
         (order(7, true), false),
         (note(2), true),

@@ -79,6 +79,9 @@ impl Console {
             let mut line = String::new();
             let ended = std::io::stdin().lock().take(ANSWER_BYTES_MAX).read_line(&mut line)? == 0;
             let answer = Some(line.trim()).filter(|answer| !answer.is_empty()).or(default.as_deref());
+            if answer.is_none() && is_terminal && !ended {
+                continue;
+            }
             match answer.with_context(|| format!("an answer is needed, or the option {flag}"))?.parse() {
                 Ok(value) => return Ok(value),
                 Err(why) if is_terminal && !ended => writeln!(std::io::stderr(), "  {}", self.translate(why))?,

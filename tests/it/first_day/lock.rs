@@ -82,7 +82,11 @@ fn a_locked_unit_returns_after_a_power_cut_and_opens_for_no_thief() {
     if !can_lock() {
         return;
     }
-    let mut site = install(Site::new(), include_str!("../../../docs/operations/instalar.md"));
+    // The warning lasts until the last step of the page.
+    let page = include_str!("../../../docs/operations/instalar.md")
+        .replace("plantao status --check\n", "plantao status | grep PLT-2382\n ");
+    let mut site = install(Site::new(), &page);
+    site.until(OFFICE, "plantao status --check", 0, "centro, jardins (trancado)");
     let software = program(&site, "software", "--role integration");
     site.run(OFFICE, &format!("{software} patient register --unit centro --id ana --name 'Ana Prado'"));
     the_readable_key_may_only_ask(&mut site);
@@ -119,8 +123,10 @@ fn rotate_keys(site: &mut Site) {
     program(site, "gerencia", "--role manager");
     tokio::runtime::Runtime::new().unwrap().block_on(async {
         let people = People::hire(client(site, "centro/web", "web"), &client(site, OFFICE, "gerencia")).await;
-        let mut rotating =
-            site.spawn(OFFICE, "plantao keys rotate --new-recovery-file nova.txt --yes && cp nova.txt papel.txt");
+        let mut rotating = site.spawn(
+            OFFICE,
+            "plantao keys rotate --recovery-file papel.txt --new-recovery-file nova.txt --yes && cp nova.txt papel.txt",
+        );
         people.confirm_rotation().await;
         rotating.succeed();
     });
@@ -161,6 +167,7 @@ fn keepers_count_the_silence_and_the_cards_need_neither_hub_nor_clock() {
     let Some(site) = behind_nat().filter(|_| has_faketime() && has_python("socketserver")) else { return };
     let mut site = install(site, MANUAL);
     let software = set_up_clinic(&site);
+    site.run(OFFICE, "plantao unit add jardins --name Jardins");
     fs::write(site.path("cofre/server.py"), SERVER).unwrap();
     let _server = site.spawn("cofre", "exec python3 server.py 127.0.0.1");
     site.until(OFFICE, "plantao notice set --smtp 127.0.0.1:2525 --security none --from p@c.example --to dona@c.example; plantao digest", 0, "");
@@ -186,15 +193,16 @@ fn keepers_count_the_silence_and_the_cards_need_neither_hub_nor_clock() {
         wait_for_box(&site, unit, Some("no-answer"));
         assert!(type_card(&site, unit).contains("está aberto"));
     }
-    set_clocks(&mut site, "+9h");
+    set_clocks(&mut site, "+10d");
     for unit in UNITS {
         site.until(
             unit,
-            &format!("{software} --provisional patient register --unit centro --id {unit} --name Bia"),
+            &format!("{software} --provisional patient register --unit {unit} --id {unit} --name Bia"),
             13,
             "",
         );
     }
+    set_clocks(&mut site, "+9h");
     site.boot("cofre");
     site.until("cofre", "cat mails", 0, "O computador de jardins foi aberto com o cartão");
 
@@ -225,16 +233,25 @@ fn keeper_and_card_open_in_any_order_and_after_a_new_root_and_a_new_keeper() {
 
     site.run(
         OFFICE,
-        "plantao pki rotate-ca start && plantao pki rotate-ca switch && plantao pki renew --now --out . software",
+        "plantao pki rotate-ca start --yes && plantao pki rotate-ca switch --yes && plantao pki renew --now --out . software",
     );
-    site.until(OFFICE, "plantao pki rotate-ca finish --leave-behind", 0, "");
+    site.until(OFFICE, "plantao pki rotate-ca finish --leave-behind --yes", 0, "");
     lose_power(&mut site, ALL);
 
     site.join(site.spawn(OFFICE, "plantao member add cofre2 --off-site"), "cofre2", "");
     UNITS.iter().for_each(|unit| wait_for_keeper(&site, unit, "cofre2"));
-    site.until(OFFICE, "plantao member remove cofre --reason troca --confirm cofre", 0, "");
+    site.until(OFFICE, "plantao member remove cofre --reason troca --confirm cofre --allow-fewer-voters", 0, "");
     site.cut_power("cofre");
     lose_power(&mut site, ["centro", "jardins", "cofre2"]);
     (1..=8).for_each(|hour| drop(site.run("centro", &format!("{software} agenda get v{hour}-30"))));
     site.run("jardins", "test -L tls/node.key -a -L web/web.key");
+
+    // The keeper is away when the clinic decides that only the card opens.
+    site.cut_power("cofre2");
+    site.stop("jardins", rustix::process::Signal::TERM);
+    site.run("jardins", r#"printf '[lock]\nopen_within = "0s"\n' >>plantaod.toml"#);
+    site.start("jardins");
+    site.until("jardins", "! grep -q cofre2 lock/box", 0, "");
+    restart(&mut site, &["cofre2", "jardins"]);
+    wait_for_box(&site, "jardins", Some("no-keeper"));
 }

@@ -29,6 +29,8 @@ fn a_released_unit_is_converted_through_power_cuts_and_its_old_keys_are_void() {
     if TcpListener::bind(&address).is_err() {
         return skip("another check uses the addresses of the released data");
     }
+    let stick = tempfile::tempdir_in("/dev/shm").unwrap();
+    site.run("manaus", &format!(r#"mv keys/* {0} && sed -i "s|$PWD/keys|{0}|" plantaod.toml"#, stick.path().display()));
     ["centro", "manaus", "cofre"].iter().for_each(|node| site.start(node));
     site.until("manaus", LOCK, 1, "formato 6");
     site.until(HERE, "plantao upgrade finalize --reason 'todos na versão nova' --confirm legado", 0, "");
@@ -36,6 +38,7 @@ fn a_released_unit_is_converted_through_power_cuts_and_its_old_keys_are_void() {
 
     let cuts = (1..).take_while(|writes| is_cut_after(&mut site, *writes)).count();
     assert!(cuts >= 4, "{cuts}");
+    drop(stick);
     site.cut_power("manaus");
     site.boot("manaus");
     wait_for_box(&site, "manaus", None);
@@ -43,8 +46,13 @@ fn a_released_unit_is_converted_through_power_cuts_and_its_old_keys_are_void() {
     site.until(HERE, &format!("{reading} && plantao digest && plantao status"), 0, "podem restar chaves antigas");
     site.until(HERE, "! plantao --cert old/web/web.crt --key old/web/web.key --timeout 5 unit list", 0, "revogado");
 
+    site.run("manaus", "plantaod lock --stick-destroyed");
+    site.until(HERE, "plantao status", 0, "manaus (trancado)");
     site.stop("manaus", rustix::process::Signal::TERM);
-    site.run("manaus", "plantaod verify && plantaod lock --off && ! test -L keys/root.key && plantaod verify");
+    site.run(
+        "manaus",
+        "plantaod verify && rm -r keys && plantaod lock --off && ! test -L keys/root.key && plantaod verify",
+    );
     site.run("manaus", "! cmp keys/root.key ../old/keys/root.key && cp ../old/keys/* keys && ! plantaod verify");
 }
 

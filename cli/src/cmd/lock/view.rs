@@ -24,14 +24,15 @@ impl<'a> View<'a> {
     pub(super) fn list(&self, computers: &[ComputerLock], since_ms: Option<i64>) -> Report {
         let (lang, mut footer) = (self.lang, Vec::new());
         for computer in computers.iter().filter(|computer| is_locked(computer)) {
-            let is_heard = silent_keepers(computer).is_empty();
-            if since_ms.is_some() || !is_heard || condition(computer).0 != LockWord::Running {
+            if since_ms.is_some() || condition(computer).0 != LockWord::Running {
                 footer.extend(self.verdict(computer));
             }
             match computer {
                 ComputerLock { is_removed: true, .. } => {}
                 _ if computer.keepers.is_empty() => footer.push(say::no_keeper(lang, &computer.name)),
-                _ if is_heard && !computer.has_router => footer.push(say::no_router(lang, &computer.name)),
+                _ if silent_keepers(computer).is_empty() && !computer.has_router => {
+                    footer.push(say::no_router(lang, &computer.name))
+                }
                 _ => {}
             }
         }

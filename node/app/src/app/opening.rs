@@ -7,6 +7,7 @@ use crate::config::Config;
 use anyhow::{Context, bail};
 use futures_util::future::BoxFuture;
 use plantao_client_core::identity::Identity;
+use plantao_client_core::lock::KeyFolder;
 use plantao_client_core::transport::{CredentialsPaths, TlsVersions};
 use plantao_node_base::clock::SharedClock;
 use plantao_node_base::entropy::SharedEntropy;
@@ -78,6 +79,8 @@ pub struct Core {
 /// # Errors
 /// The source is refused.
 pub fn slot_secret(config: &Config, source: &SlotSource) -> anyhow::Result<SlotSecret> {
+    let is_boxed = source.file().is_some_and(|file| !file.exists() && KeyFolder::of(file).is_some());
+    anyhow::ensure!(!is_boxed, "this computer is locked: type its card on its page, or run plantaod lock card");
     let credentials = std::env::var_os("CREDENTIALS_DIRECTORY");
     let rules = SourceRules { data_dir: &config.node.data_dir, credentials_dir: credentials.as_deref().map(Path::new) };
     source.read(rules).map_err(|error| {

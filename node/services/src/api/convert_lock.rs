@@ -30,7 +30,11 @@ impl v1::lock_service_server::LockService for Locks {
         if state(self, unit).map_err(refuse)? == v1::LockState::NotLocked {
             return Err(Status::invalid_argument("that computer is not locked"));
         }
+        let was_blocked = self.orders_of(unit).is_ok_and(|orders| orders.order.blocks);
         let (survey, is_logged) = self.order(actor, unit, blocks).await.map_err(|fault| refuse(fault.into()))?;
+        if !blocks && !was_blocked && survey.as_ref().is_some_and(|survey| survey.is_card_only) {
+            return Err(Status::invalid_argument("no other node can open that computer: type its card on its page"));
+        }
         Ok(Response::new(v1::OrderLockResponse {
             computer: Some(computer(self, unit, survey).map_err(refuse)?),
             is_logged,
@@ -69,7 +73,7 @@ fn computer(locks: &Locks, unit: NodeId, survey: Option<Survey>) -> Result<v1::C
         is_removed: is_removed(&**locks.requests().state(), unit.0),
         ..v1::ComputerLock::default()
     };
-    let Some(Survey { orders, is_running, has_router, keepers, verdict, last_open_ms, events }) = survey else {
+    let Some(Survey { orders, is_running, has_router, keepers, verdict, last_open_ms, events, .. }) = survey else {
         return Ok(plain);
     };
     let keepers = keepers.into_iter().map(|(node, answers)| v1::LockKeeper {

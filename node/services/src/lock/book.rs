@@ -3,8 +3,8 @@
 
 use super::ledger::{Deposit, Ledger};
 use minicbor::{Decode, Encode};
+use plantao_domain::NodeId;
 use plantao_domain::notices::Notice;
-use plantao_domain::{NodeId, codec};
 use plantao_node_base::work::blocking;
 use plantao_node_store::crypto::StorageSeal;
 use plantao_node_store::storage::fs::{read_bounded, write_durably};
@@ -43,7 +43,7 @@ struct Disk {
 impl BookFile {
     pub(super) fn load(path: PathBuf, seal: Arc<StorageSeal>) -> Self {
         let plain = read_bounded(&path, FILE_BYTES_MAX).ok().and_then(|bytes| seal.open(PLACE, &bytes).ok());
-        let found: Option<Book> = plain.and_then(|plain| codec::decode_row(&plain).ok());
+        let found: Option<Book> = plain.and_then(|plain| minicbor::decode(&plain).ok());
         if found.is_none() && path.exists() {
             warn!(
                 "the secrets of locked units cannot be read; a unit that is closed now needs another keeper or its card"
@@ -70,7 +70,7 @@ impl BookFile {
         let book = self.peek(|book| book.clone());
         let writing = blocking(move || {
             if book != disk.saved {
-                write_durably(&disk.path, &disk.seal.seal(PLACE, &codec::encode_row(&book)))?;
+                write_durably(&disk.path, &disk.seal.seal(PLACE, &minicbor::to_vec(&book)?))?;
                 disk.saved = book;
             }
             Ok(())

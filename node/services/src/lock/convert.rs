@@ -4,7 +4,7 @@ use super::Locks;
 use super::ledger::{Call, Deposit, Orders};
 use super::orders::Ledgers;
 use anyhow::Context as _;
-use plantao_domain::{NodeId, codec};
+use plantao_domain::NodeId;
 use plantao_node_raft::peer::Caller;
 use plantao_node_raft::transport::{Lane, peer_identity};
 use plantao_proto::peer::v1::{self, keeper_service_client::KeeperServiceClient};
@@ -30,15 +30,15 @@ impl Locks {
     ) -> anyhow::Result<Ledgers> {
         let request = v1::ShareLedgersRequest {
             header: Some(self.0.parts.us.header(to.0)),
-            orders: codec::encode_row(orders).into(),
+            orders: minicbor::to_vec(orders)?.into(),
         };
-        Ok(codec::decode_row(&KeeperServiceClient::new(channel).share_ledgers(request).await?.get_ref().ledgers)?)
+        Ok(minicbor::decode(&KeeperServiceClient::new(channel).share_ledgers(request).await?.get_ref().ledgers)?)
     }
 
     pub(super) async fn send_deposit(&self, to: NodeId, deposit: &Deposit) -> anyhow::Result<()> {
         let request = v1::DepositRequest {
             header: Some(self.0.parts.us.header(to.0)),
-            report: codec::encode_row(deposit).into(),
+            report: minicbor::to_vec(deposit)?.into(),
         };
         KeeperServiceClient::new(self.channel(to)?).deposit(request).await?;
         Ok(())
@@ -77,7 +77,7 @@ impl v1::keeper_service_server::KeeperService for Locks {
     async fn deposit(&self, request: Request<v1::DepositRequest>) -> Result<Response<v1::DepositResponse>, Status> {
         let unit = self.0.parts.gate.admit(Caller::of(&request)?, request.get_ref().header.as_ref())?;
         let address = peer_identity(&request)?.remote_addr.ip().to_canonical().to_string();
-        let deposit = codec::decode_row(&request.get_ref().report).map_err(malformed)?;
+        let deposit = minicbor::decode(&request.get_ref().report).map_err(malformed)?;
         self.take_deposit(NodeId(unit), deposit, &address).await.map_err(failed)?;
         Ok(Response::new(v1::DepositResponse {}))
     }
@@ -87,8 +87,10 @@ impl v1::keeper_service_server::KeeperService for Locks {
         request: Request<v1::ShareLedgersRequest>,
     ) -> Result<Response<v1::ShareLedgersResponse>, Status> {
         self.0.parts.gate.admit(Caller::of(&request)?, request.get_ref().header.as_ref())?;
-        let orders = codec::decode_row(&request.get_ref().orders).map_err(malformed)?;
+        let orders = minicbor::decode(&request.get_ref().orders).map_err(malformed)?;
         let ledgers = self.take_orders(&orders).await.map_err(failed)?;
-        Ok(Response::new(v1::ShareLedgersResponse { ledgers: codec::encode_row(&ledgers).into() }))
+        Ok(Response::new(v1::ShareLedgersResponse {
+            ledgers: minicbor::to_vec(ledgers).map_err(|error| failed(error.into()))?.into(),
+        }))
     }
 }

@@ -31,6 +31,9 @@ pub(crate) struct Orders {
     moved: i64,
     #[n(4)]
     returned: i64,
+    /// The box that they are about. After a restore, a new computer may have the number of a stolen one.
+    #[cbor(n(5), with = "minicbor::bytes")]
+    key: [u8; 32],
 }
 
 impl Orders {
@@ -42,10 +45,6 @@ impl Orders {
         } else {
             Self { order, allowed: order.serial, returned: self.moved, ..self }
         }
-    }
-
-    pub(super) fn logged(order: Order) -> Self {
-        Self { order, ..Self::default() }
     }
 
     pub(crate) const fn has_moved(&self) -> bool {
@@ -120,6 +119,9 @@ pub(super) struct Ledger {
     /// The attempt that got the last answer, and `silence_ms` then.
     #[n(7)]
     answered: Option<(u64, i64)>,
+    /// This keeper has taken no secret.
+    #[n(8)]
+    pub(super) is_card_only: bool,
 }
 
 /// A closed box asks for its secret.
@@ -141,8 +143,19 @@ pub(super) struct Circumstances {
 }
 
 impl Ledger {
+    /// Takes the order in the log. Orders about another box end.
+    pub(super) fn follow(&mut self, key: [u8; 32], order: Order) {
+        if self.orders.key != key {
+            self.orders = Orders { key, ..Orders::default() };
+        }
+        self.orders.order = self.orders.order.max(order);
+    }
+
     pub(super) fn merge(&mut self, other: Orders, now_ms: i64) {
         let own = self.orders;
+        if other.key != own.key {
+            return;
+        }
         if other.allowed > own.allowed {
             self.allowed_ms = now_ms;
         }
@@ -152,6 +165,7 @@ impl Ledger {
             spent: own.spent.max(other.spent),
             moved: own.moved.max(other.moved),
             returned: own.returned.max(other.returned),
+            key: own.key,
         };
     }
 
@@ -168,7 +182,7 @@ impl Ledger {
     /// The open unit has made a deposit. Gives whether its card has opened it since the `former` one.
     pub(super) fn hear(&mut self, former: Option<&Deposit>, new: &Deposit, address: &str, now_ms: i64) -> bool {
         (self.heard_ms, self.silence_ms, self.answered) = (Some(now_ms), 0, None);
-        self.has_router = !new.routers.is_empty();
+        (self.has_router, self.is_card_only) = (!new.routers.is_empty(), new.secret.is_none());
         if former.is_some_and(|former| former.opening != new.opening) {
             self.orders = Orders { returned: self.orders.moved, spent: self.orders.allowed, ..self.orders };
             self.refusal = None;

@@ -128,3 +128,13 @@ fn no_number_of_refusals_hides_an_opening() {
         [None, Some(START_MS), Some(START_MS + DAY_MS)].map(|stolen| may_be_opened(&events, START_MS, stolen));
     assert_eq!(verdicts, [true, true, false]);
 }
+
+#[test]
+fn a_block_does_not_pass_to_another_box_under_the_same_number() {
+    let mut keeper = Keeper::new();
+    keeper.order(true);
+    let of_stolen = keeper.ledger.orders;
+    keeper.ledger.follow([9; 32], Order::default());
+    keeper.ledger.merge(of_stolen, START_MS);
+    assert_eq!(keeper.refusal(HOME), None);
+}

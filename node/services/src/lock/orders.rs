@@ -25,6 +25,8 @@ pub(crate) struct Survey {
     pub(crate) orders: Orders,
     pub(crate) is_running: bool,
     pub(crate) has_router: bool,
+    /// No keeper has a secret.
+    pub(crate) is_card_only: bool,
     /// With whether each has answered.
     pub(crate) keepers: Vec<(NodeId, bool)>,
     pub(crate) verdict: Verdict,
@@ -63,6 +65,7 @@ impl Locks {
             is_running: answers.contains_key(&unit),
             has_router: ledgers.iter().any(|ledger| ledger.has_router),
             keepers: keepers.iter().map(|keeper| (*keeper, notes(keeper).is_some())).collect(),
+            is_card_only: keepers.iter().all(|keeper| notes(keeper).is_some_and(|ledger| ledger.is_card_only)),
             verdict,
             last_open_ms,
             events,
@@ -92,8 +95,8 @@ impl Locks {
 
     /// Tries again with the orders that the log lacks.
     pub(super) async fn pass_orders_on(&self) -> Result<(), Error> {
-        let known = self.0.book.peek(|book| Vec::from_iter(book.ledgers.iter().map(|(unit, one)| (*unit, one.orders))));
-        for (unit, orders) in known {
+        for unit in self.0.book.peek(|book| Vec::from_iter(book.ledgers.keys().copied())) {
+            let orders = self.orders_of(unit)?;
             if lock(self.view(), unit)?.is_some_and(|row| row.order < orders.order) {
                 self.share(&[unit], self.keepers_of(unit)?.into_iter().collect()).await?;
                 self.log(node_actor(&self.0.parts.tls.identity()), unit, orders).await;
@@ -132,20 +135,22 @@ impl Locks {
     }
 
     pub(super) async fn take_orders(&self, orders: &BTreeMap<NodeId, Orders>) -> anyhow::Result<Ledgers> {
-        self.merge(orders.clone());
         // A keeper asks whether this unit runs, which it also does with a hanging disk.
         if orders.keys().all(|unit| *unit == self.requests().node()) {
             return Ok(Ledgers::new());
         }
         orders.keys().try_for_each(|unit| self.orders_of(*unit).map(drop))?;
+        self.merge(orders.clone());
         let mut ledgers = self.0.book.change(|book| book.ledgers.clone()).await?;
         ledgers.retain(|unit, _| orders.contains_key(unit));
         Ok(ledgers)
     }
 
     /// Of this node's book and its rows together.
-    pub(super) fn orders_of(&self, unit: NodeId) -> Result<Orders, ViewFault> {
-        self.merge(lock(self.view(), unit)?.map(|row| (unit, Orders::logged(row.order))));
+    pub(crate) fn orders_of(&self, unit: NodeId) -> Result<Orders, ViewFault> {
+        if let Some(row) = lock(self.view(), unit)? {
+            self.0.book.peek(|book| book.ledgers.entry(unit).or_default().follow(row.lock.key.0, row.order));
+        }
         Ok(self.0.book.peek(|book| book.ledgers.get(&unit).map(|ledger| ledger.orders).unwrap_or_default()))
     }
 

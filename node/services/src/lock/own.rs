@@ -94,10 +94,15 @@ impl Locks {
         let network = tls.identity().cluster().to_string();
         let asker = Asker(may_block(|| locked_tls(&state.seed, &network, &self.0.parts.roots, tls.floor().clone()))?);
         let key = *asker.0.credentials().leaf().key.as_bytes();
+        // The slots go at once, because a keeper that is away would not hear of the setting.
+        let is_card_only = self.0.parts.settings.open_within_ms() == Some(0);
+        if is_card_only && !state.keepers.is_empty() {
+            state = self.ask_box(&folder, Some("[]".to_owned())).await?;
+        }
         let held = Vec::from_iter(state.keepers.iter().map(|(keeper, _)| keeper.clone()));
         self.supply_all(&asker, &state, memory).await;
         if self.is_current() {
-            let chosen = self.choose_keepers(&held, memory).await?;
+            let chosen = if is_card_only { Vec::new() } else { self.choose_keepers(&held, memory).await? };
             let (keepers, operators) =
                 (chosen.iter().map(|keeper| NodeId(keeper.node)).collect(), state.operators.clone());
             self.note_own(Some(Lock { key: Tag(key), may_hold_old_keys: state.may_hold_old_keys, keepers, operators }))
@@ -172,7 +177,7 @@ impl Locks {
         for (keeper, secret) in &state.keepers {
             let deposit = Deposit {
                 key: *asker.0.credentials().leaf().key.as_bytes(),
-                secret: (open_within_ms != Some(0)).then_some(*secret),
+                secret: Some(*secret),
                 routers: state.routers.clone(),
                 open_within_ms,
                 opening: state.opening,

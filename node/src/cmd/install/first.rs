@@ -110,6 +110,7 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
         "{} is on a disk of this machine: mount a USB stick for the authority",
         medium.display()
     );
+    ensure!(!medium.join("ca.crt").exists(), "{} holds an authority already: use an empty medium", medium.display());
     let residence = Residence::ask(&mut machine, Country::default(), arguments.basis.clone(), console)?;
     let is_new = !Contexts::load_or_empty(&contexts)?.contexts.contains_key(network.as_str());
     ensure!(is_new, "you have a context of this name already: remove it with plantao context rm {network}");
@@ -221,7 +222,6 @@ fn certify(
         std::fs::read_dir(medium).into_iter().flatten().flatten().map(|entry| entry.path()).collect()
     };
     let (before, now) = (files(), SystemTime::now());
-    ensure!(!medium.join("ca.crt").exists(), "{} holds an authority already: use an empty medium", medium.display());
     let authority = Authority::create_with(network, medium, Some(Passphrase::new(&phrase.to_text())), now);
     files().into_iter().filter(|file| !before.contains(file)).for_each(|file| machine.undo_on_failure(file));
     let (authority, key) = (authority?, KeyRequest::new(None)?);

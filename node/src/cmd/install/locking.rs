@@ -120,7 +120,7 @@ pub(in crate::cmd) async fn report_keepers(key_box: &KeyBox, config: &Config, co
 async fn try_keepers(key_box: &KeyBox, config: &Config, lang: Lang) -> anyhow::Result<String> {
     let (began, asker) = (Instant::now(), asker(config, &key_box.read()?.seed)?);
     while began.elapsed() < KEEPER_TIME_MAX {
-        let (mut names, mut is_card_only) = (Vec::new(), false);
+        let (mut names, mut is_card_only) = (Vec::new(), config.lock.open_within == Some(Duration::ZERO));
         for keeper in key_box.read()?.keepers {
             match asker.probe(&keeper).await {
                 Ok(()) => names.push(keeper.name),

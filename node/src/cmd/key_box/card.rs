@@ -74,7 +74,9 @@ pub(in crate::cmd) fn read(file: Option<&Path>, console: Console) -> anyhow::Res
 impl KeyBox {
     /// Opens the box, or checks the card of an open one.
     pub(in crate::cmd) fn try_card(&self, typed: &str, now_ms: i64) -> anyhow::Result<CardVerdict> {
-        let (was_open, Ok(card)) = (self.is_open(), parse_phrase(typed)) else { return Ok(CardVerdict::Mistyped) };
+        // A phone adds invisible marks to copied text.
+        let typed = Zeroizing::new(typed.replace(|letter| ('\u{200b}'..='\u{200f}').contains(&letter), ""));
+        let (was_open, Ok(card)) = (self.is_open(), parse_phrase(&typed)) else { return Ok(CardVerdict::Mistyped) };
         let Some(mut open) = self.open_with(Opener::Card(&card))? else { return Ok(CardVerdict::Foreign) };
         open.contents.card_checked_ms = now_ms;
         if was_open {

@@ -117,11 +117,12 @@ impl OpenBox<'_> {
         self.insert(path, Owner::of(&path.metadata()?), &bytes)
     }
 
-    /// Writes every file back to the disk.
+    /// Writes every file back to the disk, also one whose link is gone: the box may be its only copy.
     pub(in crate::cmd) fn release_all(&mut self) -> anyhow::Result<()> {
         self.save()?;
-        let mut linked = self.contents.files.iter().filter(|(path, _)| KeyFolder::of(path).is_some());
-        linked.try_for_each(|(path, file)| {
+        let escaped = self.escaped();
+        self.contents.files.iter().filter(|(path, _)| !escaped.contains(path)).try_for_each(|(path, file)| {
+            path.parent().map(fs::create_dir_all).transpose()?;
             file.next.iter().try_for_each(|next| file.owner.write(&path.with_added_extension("next"), next))?;
             file.owner.write(path, &file.bytes)
         })

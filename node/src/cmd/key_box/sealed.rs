@@ -125,7 +125,7 @@ impl SealedBox {
     }
 
     pub(super) fn encode(&self) -> Vec<u8> {
-        let bytes = [MAGIC, &plantao_domain::codec::encode_row(self)].concat();
+        let bytes = [MAGIC, &minicbor::to_vec(self).expect("writing to memory does not fail")].concat();
         [&bytes[..], blake3::hash(&bytes).as_bytes()].concat()
     }
 

@@ -17,10 +17,11 @@ use crate::storage::fs::DataDir;
 use crate::storage::identity::NodeIdentity;
 use anyhow::{Context as _, ensure};
 use plantao_client::lock::{KeyFolder, place_of};
-use plantao_client::volume::{Volume, VolumeKind};
+use plantao_client::volume::Volume;
 use plantao_text::lock::machine as say;
 use std::collections::BTreeSet;
 use std::fs;
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use zeroize::Zeroizing;
 
@@ -37,10 +38,9 @@ impl Unit<'_> {
     }
 
     pub(super) fn is_on_stick(&self, file: &Path) -> bool {
-        let volume = Volume::of(file);
-        let is_own = volume.kind == VolumeKind::Own
-            || self.own_paths().iter().any(|own| Volume::of(own).shares_a_disk_with(&volume));
-        !is_own && KeyFolder::of(file).is_none() && !file.starts_with(self.config_file.with_file_name(""))
+        let (volume, device) = (Volume::of(file), |path: &Path| path.metadata().map(|found| found.dev()).ok());
+        let is_beside = |own: &&Path| device(own) == device(file) || Volume::of(own).shares_a_disk_with(&volume);
+        KeyFolder::of(file).is_none() && !self.own_paths().iter().any(is_beside)
     }
 
     /// A file on a stick gets a new place beside the configuration, so that the stick can go.
