@@ -19,6 +19,7 @@ from pathlib import Path
 from first_day import BOOT_SECONDS_MAX, PAPER, Terminal, connect, enter_namespaces, install, sh
 
 ROUTER = "02:00:5e:10:20:30"
+PAGE_SECONDS_MAX = 300
 SHELL = """[Service]
 Environment=HOME=/root TERM=dumb SYSTEMD_PAGER= PS1=ready:
 ExecStartPre=/bin/sh -ec 'until ip link set eth0 up; do sleep 1; done; \\
@@ -97,16 +98,16 @@ class Machine(Terminal):
 
 
 def wait_for_page(words: str) -> None:
-    until = time.monotonic() + BOOT_SECONDS_MAX
+    until, said = time.monotonic() + PAGE_SECONDS_MAX, ""
     while True:
         try:
             with socket.create_connection(("10.0.0.1", 7480), timeout=10) as page:
                 page.sendall(b"GET / HTTP/1.0\r\n\r\n")
-                if words.encode() in page.makefile("rb").read():
+                if words in (said := page.makefile("rb").read().decode()):
                     return
         except OSError:
             pass
-        assert time.monotonic() < until, f"the page does not say {words}"
+        assert time.monotonic() < until, f"the page does not say {words}: {said}"
         time.sleep(1)
 
 
