@@ -70,16 +70,15 @@ class Machine(Terminal):
         return card
 
     def keys(self) -> list[bytes]:
-        """The 32 secret bytes of each key file, and the file's own spelling of them."""
+        """The secret bytes of each key file."""
         found = []
         for key in KEYS:
             file = base64.b64decode(
                 re.findall(r"<(\S+)>", self.run(f'echo "<$(base64 -w0 {key})>"'))[0]
             )
             if file.startswith(b"-----"):
-                lines = file.splitlines()[1:-1]
-                der = base64.b64decode(b"".join(lines))
-                found += [der.split(b"\x04\x20", 1)[1][:32], lines[0]]
+                der = base64.b64decode(b"".join(file.splitlines()[1:-1]))
+                found.append(der.split(b"\x04\x20", 1)[1][:32])
             else:
                 found.append(file)
         return found
@@ -93,7 +92,8 @@ class Machine(Terminal):
             self.image.open("rb") as file,
             mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ) as disk,
         ):
-            forms = ([one, one.hex().encode(), base64.b64encode(one)[:-4]] for one in secrets)
+            # In a PEM file, a line ends after the first 12 bytes of the secret.
+            forms = ([one, one.hex().encode(), base64.b64encode(one[:12])] for one in secrets)
             return sum(any(disk.find(form) >= 0 for form in of_one) for of_one in forms)
 
 
