@@ -243,7 +243,7 @@ fn keeper_and_card_open_in_any_order_and_after_a_new_root_and_a_new_keeper() {
     site.until(OFFICE, "plantao member remove cofre --reason troca --confirm cofre --allow-fewer-voters", 0, "");
     site.cut_power("cofre");
     lose_power(&mut site, ["centro", "jardins", "cofre2"]);
-    (1..=8).for_each(|hour| drop(site.run("centro", &format!("{software} agenda get v{hour}-30"))));
+    (1..hours.start).for_each(|hour| drop(site.run("centro", &format!("{software} agenda get v{hour}-30"))));
     site.run("jardins", "test -L tls/node.key -a -L web/web.key");
 
     // The keeper is away when the clinic decides that only the card opens.
