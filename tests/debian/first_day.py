@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Follows docs/operations/instalar.md on a clean Debian, from the packages.
+"""Follows docs/operacao/instalar.md on a clean Debian, from the packages.
 
     debootstrap --include=systemd-sysv,udev,iproute2,linux-image-cloud-amd64 bookworm ROOT
     tests/debian/first_day.py ROOT target/debian/plantao_*.deb target/debian/plantaod_*.deb
@@ -21,7 +21,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-PAGE = Path(__file__).resolve().parents[2] / "docs/operations/instalar.md"
+PAGE = Path(__file__).resolve().parents[2] / "docs/operacao/instalar.md"
 MACHINES = ["centro", "jardins", "cofre", "escritorio"]
 PAPER = r"\w{4}(?:-\w{4}){7}"
 PATIENCE_SECONDS = 120

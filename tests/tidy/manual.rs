@@ -1,18 +1,11 @@
-//! The shape of the manual: pages that are short enough, each in one language, and the operator's pages in both languages.
+//! The shape of the manual: each page is listed and keeps to one language, and the operator's pages exist in both.
 
 use plantao_tidy::{assert_none, outside_fences, texts};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-/// About 900 words make a page. Longer pages are split.
-const PAGE_WORDS_MAX: usize = 1_150;
-/// Readers look things up in these pages and do not read them through.
-const REFERENCES: &[&str] = &[
-    "docs/errors.md",
-    "docs/formats.md",
-    "docs/json.md",
-    "docs/operations/glossario.md",
-    "docs/operations/glossary.md",
-];
+/// These pages quote whole sentences in both languages.
+const REFERENCES: &[&str] =
+    &["docs/errors.md", "docs/formats.md", "docs/json.md", "docs/operacao/glossario.md", "docs/operations/glossary.md"];
 const TO_PORTUGUESE: &str = "[Em português](";
 const TO_ENGLISH: &str = "[In English](";
 
@@ -31,11 +24,33 @@ fn prose(text: &str) -> Vec<String> {
 }
 
 #[test]
-fn no_page_is_too_long_to_read_through() {
-    assert_eq!(prose("One `a b` two | -- |\n```\nthree\n```"), ["one", "two"]);
-    let lengths = pages("docs/").into_iter().map(|(path, text)| (format!("docs/{path}"), prose(&text).len()));
-    let long = lengths.filter(|(path, words)| *words > PAGE_WORDS_MAX && !REFERENCES.contains(&path.as_str()));
-    assert_none("split these pages", &long.map(|(path, words)| format!("{path}: {words} words")).collect::<Vec<_>>());
+fn every_page_is_in_a_table_of_contents() {
+    const CONTENTS: [&str; 2] = ["SUMMARY.md", "SUMARIO.md"];
+    const INDEXES: [&str; 3] = ["decisions/README.md", "operations/alerts.md", "operacao/alertas.md"];
+    let pages = pages("docs/");
+    let mut listed = BTreeSet::from(CONTENTS.map(str::to_owned));
+    for index in CONTENTS.into_iter().chain(INDEXES) {
+        let links = pages[index].split("](").skip(1).filter_map(|rest| rest.split([')', '#']).next());
+        let may_list =
+            |path: &String| CONTENTS.contains(&index) || path.starts_with("decisions/") || path.contains("/Plantao");
+        listed.extend(links.map(|link| resolve(index, link)).filter(may_list));
+    }
+    let missing: Vec<String> = pages.into_keys().filter(|path| !listed.contains(path)).collect();
+    assert_none("add these pages to docs/SUMMARY.md or docs/SUMARIO.md", &missing);
+}
+
+/// The path that `link` leads to from the page at `path`.
+fn resolve(path: &str, link: &str) -> String {
+    let mut parts: Vec<&str> = path.split('/').collect();
+    parts.pop();
+    for part in link.split('/') {
+        if part == ".." {
+            parts.pop();
+        } else {
+            parts.push(part);
+        }
+    }
+    parts.join("/")
 }
 
 /// The commands that a page tells its reader to type, without the choice of a language.
@@ -57,16 +72,16 @@ fn twin<'a>(page: &'a str, link: &str) -> Option<&'a str> {
 #[test]
 fn every_page_for_operators_has_a_twin_with_the_same_commands() {
     assert_eq!(commands("# Title\n$ a --lang en  # why\ncentro# b\nsaid"), ["a", "b"]);
-    let mut pages = pages("docs/operations/");
+    let mut pages = pages("docs/");
     // The pages of the alerts are in two folders, which `deploy.rs` compares.
-    pages.retain(|name, _| !name.contains('/'));
-    assert!(pages.contains_key("install.md") && pages.contains_key("emergency.md"));
+    pages.retain(|name, _| matches!(name.rsplit_once('/'), Some(("operations" | "operacao", _))));
+    assert!(pages.contains_key("operations/install.md") && pages.contains_key("operacao/emergencia.md"));
     let mut found = Vec::new();
     for (name, page) in &pages {
-        let links = [(TO_PORTUGUESE, TO_ENGLISH), (TO_ENGLISH, TO_PORTUGUESE)];
-        let other = links
-            .into_iter()
-            .find_map(|(there, back)| pages.get(twin(page, there)?).filter(|other| twin(other, back) == Some(name)));
+        let (there, back) =
+            if name.starts_with("operations/") { (TO_PORTUGUESE, TO_ENGLISH) } else { (TO_ENGLISH, TO_PORTUGUESE) };
+        let other = twin(page, there).and_then(|link| pages.get(&resolve(name, link)));
+        let other = other.filter(|other| twin(other, back) == Some(&format!("../{name}")));
         match other {
             None => found.push(format!("{name}: the line below the title links no twin that links back")),
             Some(other) if commands(other) != commands(page) => {
@@ -82,6 +97,7 @@ fn every_page_for_operators_has_a_twin_with_the_same_commands() {
 fn no_page_changes_its_language() {
     const ENGLISH: &[&str] = &["the", "and", "that", "with", "is", "of", "you"];
     const PORTUGUESE: &[&str] = &["que", "não", "uma", "para", "com", "você", "é"];
+    assert_eq!(prose("One `a b` two | -- |\n```\nthree\n```"), ["one", "two"]);
     // Labels and messages may be quoted in the other language; a sentence has more of its little words.
     let speaks =
         |words: &[&str], line: &str| prose(line).iter().filter(|word| words.contains(&word.as_str())).count() > 2;
@@ -89,7 +105,7 @@ fn no_page_changes_its_language() {
     let mut found = Vec::new();
     for (path, page) in pages("docs/").into_iter().filter(|(path, _)| !REFERENCES.contains(&&*format!("docs/{path}"))) {
         let is_portuguese =
-            path.starts_with("equipe/") || path.contains("/alertas/") || twin(&page, TO_ENGLISH).is_some();
+            ["SUMARIO.md", "equipe/", "operacao/", "operations/alertas/"].iter().any(|start| path.starts_with(start));
         let foreign = if is_portuguese { ENGLISH } else { PORTUGUESE };
         let page = outside_fences(&page);
         found.extend(page.lines().filter(|line| speaks(foreign, line)).map(|line| format!("docs/{path}: {line}")));

@@ -152,7 +152,7 @@ pub(crate) async fn the_pages_work_without_the_old_authority(clinic: &mut Clinic
     clinic.world.network.kill_all().await;
     clinic.output(0, "rm autoridade && rm -r centro/data centro/tls centro/keys/*");
     clinic.output(0, "umask 077; for key in root storage; do head -c 32 /dev/urandom > centro/keys/$key.key; done");
-    let pages = [include_str!("../../../docs/operations/ransomware.md"), include_str!("../scripts/restore-network.md")];
+    let pages = [include_str!("../../../docs/operacao/ransomware.md"), include_str!("../scripts/restore-network.md")];
     for command in pages.into_iter().flat_map(commands) {
         match command.as_str() {
             "plantaod run --config centro/plantaod.toml" => clinic.world.network.run_node("centro").await,

@@ -16,7 +16,7 @@ use serde_json::json;
 use std::fs;
 use std::time::{Duration, Instant};
 
-const MANUAL: &str = include_str!("../../../docs/operations/porta.md");
+const MANUAL: &str = include_str!("../../../docs/operacao/porta.md");
 const NAME: &str = "porta.clinica.example";
 const OPEN: &str = "plantao door open porta.clinica.example --programs";
 const PEBBLE: &str = "--acme https://203.0.113.5:14000/dir --acme-ca ../acme/server-root.crt";
@@ -52,7 +52,7 @@ impl Clinic {
         let mut site = Site::on(internet);
         site.locked = locked.to_vec();
         site.environment = vec![("PLANTAO_NOTICES_AFTER", "3s".into())];
-        site.follow(include_str!("../../../docs/operations/atras-de-nat.md"));
+        site.follow(include_str!("../../../docs/operacao/atras-de-nat.md"));
         site.run(
             OFFICE,
             "plantao unit add centro --name 'Unidade Centro' && plantao room add centro-sala-1 --unit centro --name 'Sala 1' &&

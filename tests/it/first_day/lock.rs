@@ -83,7 +83,7 @@ fn a_locked_unit_returns_after_a_power_cut_and_opens_for_no_thief() {
         return;
     }
     // The warning lasts until the last step of the page.
-    let page = include_str!("../../../docs/operations/instalar.md")
+    let page = include_str!("../../../docs/operacao/instalar.md")
         .replace("plantao status --check\n", "plantao status | grep PLT-2382\n ");
     let mut site = install(Site::new(), &page);
     site.until(OFFICE, "plantao status --check", 0, "centro, jardins (trancado)");

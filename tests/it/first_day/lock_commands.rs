@@ -6,8 +6,8 @@ use plantao_client::lock::KeyFolder;
 use plantao_tests::json_tables::holds;
 use serde_json::{Value, json};
 
-const LOCK: &str = include_str!("../../../docs/operations/tranca.md");
-const STAYS_LOCKED: &str = include_str!("../../../docs/operations/continua-trancado.md");
+const LOCK: &str = include_str!("../../../docs/operacao/tranca.md");
+const STAYS_LOCKED: &str = include_str!("../../../docs/operacao/continua-trancado.md");
 
 /// Repeats a command until it ends with `code`.
 fn document(site: &Site, command: &str, code: i32) -> Value {

@@ -63,7 +63,7 @@ fn the_manual_leads_from_empty_machines_through_every_disaster() {
     let access =
         site.run("notebook", "plantao context setup 10.0.0.3 --dir /media/autoridade --timeout 2 --name notebook");
     assert!(access.contains("vale 30 dias"), "{access}");
-    site.follow(include_str!("../../../docs/operations/maioria-perdida.md"));
+    site.follow(include_str!("../../../docs/operacao/maioria-perdida.md"));
     site.until(OFFICE, "plantao pending --unit centro", 0, "possível perda");
     site.until(OFFICE, &format!("{software} patient find --name prado"), 0, "Ana Prado");
 
@@ -72,7 +72,7 @@ fn the_manual_leads_from_empty_machines_through_every_disaster() {
     let mistyped = "plantaod setup --network estetica-sol --name centro --host 10.0.0.9 --authority /media/outra \
                     --restore /media/backup --recovery-file papel.txt";
     site.until("engano", mistyped, 1, "este backup é da rede estetica-sul, e não de estetica-sol");
-    let said = site.follow(include_str!("../../../docs/operations/tudo-perdido.md"));
+    let said = site.follow(include_str!("../../../docs/operacao/tudo-perdido.md"));
     assert!(said.contains("(America/Sao_Paulo): quem saiu") && said.contains("  julia  Júlia Reis ("), "{said}");
     assert!(site.run("reserva", "plantao person list --due").contains("julia"));
     assert!(site.run("reserva", "plantao unit list").contains("Unidade Centro"));
@@ -164,7 +164,7 @@ fn after_two_unattended_years_everything_that_kept_calling_can_book() {
         ("FAKETIME_CACHE_DURATION", "1".into()),
         ("FAKETIME_DONT_FAKE_MONOTONIC", "1".into()),
     ];
-    site.follow(include_str!("../../../docs/operations/instalar.md"));
+    site.follow(include_str!("../../../docs/operacao/instalar.md"));
     let (busy, idle) = (program(&site, "ativo", "--role reception"), program(&site, "parado", "--role reception"));
     site.run(OFFICE, &format!("{busy} patient register --id ana --unit centro --name Ana && plantao pki crl --push"));
     let book = |site: &Site, step: i64, node: i64| {
@@ -195,5 +195,5 @@ fn after_two_unattended_years_everything_that_kept_calling_can_book() {
 
 #[test]
 fn the_portuguese_page_has_the_commands_that_replace_a_unit() {
-    assert_eq!(transcript(include_str!("../../../docs/operations/unidade-perdida.md")), transcript(BURNED));
+    assert_eq!(transcript(include_str!("../../../docs/operacao/unidade-perdida.md")), transcript(BURNED));
 }

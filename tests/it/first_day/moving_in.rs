@@ -4,9 +4,9 @@ use super::OFFICE;
 use super::site::Site;
 use std::fs;
 
-const FIRST: &str = include_str!("../../../docs/operations/importar.md");
-const TABLES: &str = include_str!("../../../docs/operations/importar-planilhas.md");
-const NIGHTLY: &str = include_str!("../../../docs/operations/importar-toda-noite.md");
+const FIRST: &str = include_str!("../../../docs/operacao/importar.md");
+const TABLES: &str = include_str!("../../../docs/operacao/importar-planilhas.md");
+const NIGHTLY: &str = include_str!("../../../docs/operacao/importar-toda-noite.md");
 
 /// The fenced blocks of one language.
 fn blocks<'a>(page: &'a str, language: &str) -> Vec<&'a str> {

@@ -12,8 +12,8 @@ use serde_json::json;
 use std::fs;
 use std::time::Duration;
 
-pub(super) const MANUAL: &str = include_str!("../../../docs/operations/atras-de-nat.md");
-const HUB_LOST: &str = include_str!("../../../docs/operations/ponto-central.md");
+pub(super) const MANUAL: &str = include_str!("../../../docs/operacao/atras-de-nat.md");
+const HUB_LOST: &str = include_str!("../../../docs/operacao/ponto-central.md");
 
 #[test]
 fn units_behind_separate_cgnats_are_installed_and_get_through_every_failure() {
@@ -248,7 +248,7 @@ fn one_forwarded_port_replaces_a_lost_hub(site: &mut Site, software: &str) {
 
 fn a_disk_brings_all_back(site: &mut Site) {
     ["centro", "novo"].into_iter().for_each(|machine| site.stop(machine, Signal::KILL));
-    site.follow(include_str!("../../../docs/operations/tudo-perdido.md"));
+    site.follow(include_str!("../../../docs/operacao/tudo-perdido.md"));
     site.run("reserva", "plantao pki issue --name software --out . --role integration");
     site.run("reserva", "mkdir fotos && plantao --cert software.crt --key software.key image get exame --out fotos");
 }

@@ -145,7 +145,7 @@ impl Site {
     /// The network of the *Install* page.
     pub(crate) fn installed() -> Self {
         let mut site = Self::new();
-        site.follow(include_str!("../../../docs/operations/instalar.md"));
+        site.follow(include_str!("../../../docs/operacao/instalar.md"));
         site
     }
 

@@ -5,7 +5,7 @@ use super::{OFFICE, program};
 use jiff::{SignedDuration, Timestamp};
 use std::time::Duration;
 
-const RUNBOOK: &str = include_str!("../../../docs/operations/desfazer.md");
+const RUNBOOK: &str = include_str!("../../../docs/operacao/desfazer.md");
 const MANAUS: &str = "America/Manaus";
 
 /// Each command of the page, in one terminal. Only the unit, the day, the time and the booking differ, and nobody is asked.

@@ -21,7 +21,7 @@ use tokio::runtime::Runtime;
 macro_rules! page {
     ($english:literal, $portuguese:literal) => {{
         let english = include_str!(concat!("../../../docs/operations/", $english, ".md"));
-        let portuguese = include_str!(concat!("../../../docs/operations/", $portuguese, ".md"));
+        let portuguese = include_str!(concat!("../../../docs/operacao/", $portuguese, ".md"));
         assert_eq!(transcript(english), transcript(portuguese));
         english
     }};
@@ -148,7 +148,7 @@ impl Clinic {
     fn installed() -> Self {
         let mut site = Site::new();
         site.environment = vec![("PLANTAO_PRIVACY_MINUTE", "1ms".into())];
-        let install = include_str!("../../../docs/operations/instalar.md");
+        let install = include_str!("../../../docs/operacao/instalar.md");
         site.follow(
             &install.replace("# plantao context setup 10.0.0.1", "# plantao context setup 10.0.0.1 --name escritorio"),
         );
