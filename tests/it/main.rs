@@ -1,4 +1,4 @@
-//! The promises of the README, each against real nodes, real files and real sockets.
+//! The promises of docs/promises.md, each against real nodes, real files and real sockets.
 //!
 //! A network of three processes takes seconds to make, so promises that do not disturb each other share one: each
 //! `#[tokio::test]` below is one network and the list of what is held on it, in order.

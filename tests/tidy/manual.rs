@@ -104,11 +104,29 @@ fn no_page_changes_its_language() {
     assert!(speaks(ENGLISH, "The node is the leader.") && !speaks(PORTUGUESE, "The page says *não é*."));
     let mut found = Vec::new();
     for (path, page) in pages("docs/").into_iter().filter(|(path, _)| !REFERENCES.contains(&&*format!("docs/{path}"))) {
-        let is_portuguese =
-            ["SUMARIO.md", "equipe/", "operacao/", "operations/alertas/"].iter().any(|start| path.starts_with(start));
+        let is_portuguese = ["SUMARIO.md", "garantias.md", "equipe/", "operacao/", "operations/alertas/"]
+            .iter()
+            .any(|start| path.starts_with(start));
         let foreign = if is_portuguese { ENGLISH } else { PORTUGUESE };
         let page = outside_fences(&page);
         found.extend(page.lines().filter(|line| speaks(foreign, line)).map(|line| format!("docs/{path}: {line}")));
     }
     assert_none("a sentence in the other language", &found);
+}
+
+#[test]
+fn every_promise_names_a_test_that_exists() {
+    let (page, sources) = (&pages("docs/")["promises.md"], BTreeMap::from_iter(texts()));
+    let rows: Vec<&str> =
+        page.lines().filter(|line| line.starts_with("| ") && !line.starts_with("| promise")).collect();
+    assert!(!rows.is_empty());
+    for row in rows {
+        let tests: Vec<&str> = row.rsplit('|').nth(1).unwrap().split('`').skip(1).step_by(2).collect();
+        assert!(!tests.is_empty(), "no test in {row}");
+        for test in tests {
+            let function = format!("fn {test}(");
+            let exists = sources.iter().any(|(path, text)| path.starts_with("tests/it/") && text.contains(&function));
+            assert!(exists, "tests/it has no {test}");
+        }
+    }
 }

@@ -3,6 +3,7 @@
 use super::{Clinic, RECORD_TEXT};
 use crate::cluster::machine::Disk;
 use crate::cluster::quorum::commands;
+use crate::support::manual::sections;
 use crate::support::world::PEOPLE;
 use plantao_client::archive::Files as _;
 use plantao_test_needs::skip;
@@ -15,9 +16,8 @@ use std::time::{Duration, Instant};
 /// With `sha256sum`, `openssl` and all five drills.
 pub(crate) fn the_page_works_as_printed(clinic: &Clinic) {
     let has_openssl = clinic.desk.run(&clinic.world, "openssl version").status.success();
-    let pages =
-        [include_str!("../../../docs/operations/archive.md"), include_str!("../../../docs/operations/check-a-copy.md")];
-    for command in pages.into_iter().flat_map(commands) {
+    let page = include_str!("../../../docs/operations/archive.md");
+    for command in commands(&sections(page, &["The first copy on a disk", "Drills", "Check a copy"])) {
         if command.contains("openssl") && !has_openssl {
             skip("openssl is not on this machine");
         } else {

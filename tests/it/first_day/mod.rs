@@ -15,6 +15,7 @@ pub(crate) mod site;
 mod undo;
 
 use crate::cluster::machine::{FAKETIME, has_faketime};
+use crate::support::manual::sections;
 use plantao_client::pki::{Authority, Error, Passphrase, Request, Terms};
 use plantao_test_needs::has_tools;
 use plantao_tests::benchmark::within;
@@ -47,7 +48,8 @@ fn the_manual_leads_from_empty_machines_through_every_disaster() {
         &format!("plantao pki renew software --out . --now && ! sha256sum -c sums && {software} unit list"),
     );
     if has_tools("openssl") {
-        site.follow(include_str!("../../../docs/operations/certificates.md"));
+        let page = include_str!("../../../docs/operations/certificates.md");
+        site.follow(&sections(page, &["A certificate for a program", "A lease lapsed, or a key is lost"]));
         let names = site.run("jardins", "openssl x509 -in tls/node.crt -noout -ext subjectAltName");
         assert!(names.contains(&site.address("jardins")) && names.contains("DNS:localhost"), "{names}");
     }

@@ -1,12 +1,11 @@
-//! A clinic follows the pages about imports: the first one, the job for each night, and the undo.
+//! A clinic follows the page about imports: the first one, the job for each night, and the undo.
 
 use super::OFFICE;
 use super::site::Site;
+use crate::support::manual::sections;
 use std::fs;
 
-const FIRST: &str = include_str!("../../../docs/operacao/importar.md");
-const TABLES: &str = include_str!("../../../docs/operacao/importar-planilhas.md");
-const NIGHTLY: &str = include_str!("../../../docs/operacao/importar-toda-noite.md");
+const PAGE: &str = include_str!("../../../docs/operacao/importar.md");
 
 /// The fenced blocks of one language.
 fn blocks<'a>(page: &'a str, language: &str) -> Vec<&'a str> {
@@ -26,7 +25,7 @@ fn follow(site: &mut Site, text: &str) -> String {
 
 /// The service's command with its environment, for the folders and the addresses of this site.
 fn nightly_job(site: &mut Site) -> String {
-    let settings = blocks(NIGHTLY, "ini")[0].lines();
+    let settings = blocks(PAGE, "ini")[0].lines();
     let words =
         settings.filter_map(|line| line.strip_prefix("Environment=").or(line.strip_prefix("ExecStart=/usr/bin/")));
     format!("PLANTAO_CONFIG=none {}", words.collect::<Vec<_>>().join(" "))
@@ -37,15 +36,16 @@ fn nightly_job(site: &mut Site) -> String {
 }
 
 pub(super) fn the_pages_work_as_written(site: &mut Site) {
-    let (export, tables) = (site.path(OFFICE).join("clinica"), blocks(FIRST, "csv"));
+    let (export, tables) = (site.path(OFFICE).join("clinica"), blocks(PAGE, "csv"));
     fs::create_dir_all(&export).unwrap();
     fs::write(export.join("pacientes.csv"), tables[0]).unwrap();
     fs::write(export.join("agenda.csv"), tables[1]).unwrap();
-    let said = follow(site, FIRST);
+    let said = follow(site, &sections(PAGE, &["A primeira importação"]));
     assert!(said.contains("Helena Souza") && said.contains("Para desfazer: plantao --cert importacao.crt"), "{said}");
-    follow(site, TABLES);
+    follow(site, &sections(PAGE, &["Planilhas e suas colunas"]));
 
-    let (setup, afterwards) = NIGHTLY.split_once("```ini").unwrap();
+    let nightly = sections(PAGE, &["Importar toda noite", "Desfazer uma importação"]);
+    let (setup, afterwards) = nightly.split_once("```ini").unwrap();
     follow(site, setup);
     fs::write(export.join("pacientes.csv"), tables[0].replace("não tem", "(11) 97777-0202")).unwrap();
     let job = nightly_job(site);

@@ -5,6 +5,7 @@
 use super::{People, wait_for_erasure};
 use crate::first_day::site::{Site, eventually, transcript};
 use crate::first_day::{OFFICE, program};
+use crate::support::manual::sections;
 use plantao_client::config::Context;
 use plantao_client::connect::ConnectOptions;
 use plantao_client::transport::{Credentials, CredentialsPaths};
@@ -17,12 +18,18 @@ use std::fs;
 use std::time::SystemTime;
 use tokio::runtime::Runtime;
 
-/// The text of a page. Its twin must have the same commands on the same machines, so one run executes both.
+/// A page, or sections of it. Its twin must have the same commands on the same machines, so one run executes both.
 macro_rules! page {
     ($english:literal, $portuguese:literal) => {{
         let english = include_str!(concat!("../../../docs/operations/", $english, ".md"));
         let portuguese = include_str!(concat!("../../../docs/operacao/", $portuguese, ".md"));
         assert_eq!(transcript(english), transcript(portuguese));
+        english
+    }};
+    ($english:literal: $headings:expr, $portuguese:literal: $titles:expr) => {{
+        let english = sections(include_str!(concat!("../../../docs/operations/", $english, ".md")), &$headings);
+        let portuguese = sections(include_str!(concat!("../../../docs/operacao/", $portuguese, ".md")), &$titles);
+        assert_eq!(transcript(&english), transcript(&portuguese));
         english
     }};
 }
@@ -76,10 +83,12 @@ fn a_computer_is_stolen(clinic: &mut Clinic) {
     clinic.site.until(OFFICE, "plantao pki list | grep node/2", 0, "revogado");
 
     // The general page has the same commands, and then the yearly check.
-    let (general, yearly) = page!("change-keys", "trocar-chaves").split_once("## Check the paper").unwrap();
+    let general = page!("certificates": ["Change the keys"], "certificados": ["Trocar as chaves"]);
+    let yearly =
+        page!("certificates": ["Check the paper once a year"], "certificados": ["Confira o papel uma vez por ano"]);
     let executed = transcript(page!("stolen-computer", "computador-furtado"));
-    assert!(transcript(general).iter().all(|step| executed.contains(step)));
-    clinic.site.follow(yearly);
+    assert!(transcript(&general).iter().all(|step| executed.contains(step)));
+    clinic.site.follow(&yearly);
 }
 
 fn an_operator_is_dismissed(clinic: &mut Clinic) {
@@ -117,7 +126,11 @@ fn old_disks_are_disposed_of(clinic: &mut Clinic) {
     let site = &mut clinic.site;
     let copies = site.json(OFFICE, "plantao archive status");
     let old = copies["copies"].as_array().unwrap().iter().find(|copy| copy["medium"] != "node").unwrap();
-    let page = page!("old-disks", "discos-antigos").replace("3f9a01c2", &old["id"].as_str().unwrap()[..8]);
+    let page = page!(
+        "archive": ["Dispose of old disks", "Free space on a disk or in a bucket"],
+        "backup": ["Descartar discos antigos", "Liberar espaço em um disco ou bucket"]
+    );
+    let page = page.replace("3f9a01c2", &old["id"].as_str().unwrap()[..8]);
     let (disposal, check) = page.split_once("Then check the report").unwrap();
     // Only the stolen node and the old disk may be left waiting.
     eventually(|| {
@@ -134,9 +147,9 @@ fn old_disks_are_disposed_of(clinic: &mut Clinic) {
     site.follow(check);
     site.follow(stolen);
 
-    let report = page!("erase", "eliminar");
+    let report = page!("erase": ["The report"], "eliminar": ["O relatório"]);
     if has_tools("openssl") {
-        site.follow(report);
+        site.follow(&report);
     }
     let extract =
         "plantaod extract --from /media/novo --recovery-file papel.txt --out lidos && cat lidos/pacientes.csv";

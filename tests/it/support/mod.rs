@@ -1,5 +1,6 @@
 //! What tests start from. No test lives here.
 
 pub(crate) mod gallery;
+pub(crate) mod manual;
 pub(crate) mod raw;
 pub(crate) mod world;

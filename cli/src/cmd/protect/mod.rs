@@ -1,4 +1,4 @@
-//! `plantao protect`: the clinic's other computers, which restic backs up into the network (docs/cli/protect.md).
+//! `plantao protect`: the clinic's other computers, which restic backs up into the network (docs/cli.md).
 //!
 //! ```text
 //! add, renew, restore ─► handover (a manager confirms) ─► script (templates/) ─► the standard output
