@@ -26,6 +26,8 @@ if [ -z "${PLANTAO_BUILT:-}" ]; then
 fi
 manual=target/manual
 rm -rf "$manual"
+mkdir -p "$manual"
+deploy/debian/documents.sh "$manual/doc"
 for program in plantao plantaod; do
     tool=$target/dist/$program
     pages=$manual/$program

@@ -34,6 +34,7 @@ fn allowed_arrows() -> BTreeMap<&'static str, Vec<&'static str>> {
         ("node/local", vec!["client/core", "proto"]),
         ("node", [&NODE_LAYERS[..], &["node/local", "client", "domain", "proto", "text", "text/help"]].concat()),
         ("cli", vec!["client", "proto", "text", "text/help"]),
+        ("manual", vec![]),
         ("web", vec!["client", "proto", "text"]),
         ("chaos/common", vec!["client/core", "node/local", "proto"]),
         ("chaos/measure", vec!["chaos/common", "client", "node", "node/local", "proto"]),
@@ -87,7 +88,8 @@ fn testing_one_crate_compiles_no_dependency_again() {
     assert!(workspace.len() > 100, "only {} crates", workspace.len());
     let mut found = Vec::new();
     // These have few dependencies, and should not wait for those of the others.
-    let apart = ["plantao-client-intake", "plantao-domain", "plantao-proto", "plantao-text", "plantao-tidy"];
+    let apart =
+        ["plantao-client-intake", "plantao-domain", "plantao-manual", "plantao-proto", "plantao-text", "plantao-tidy"];
     for name in members().keys().filter(|name| !apart.contains(&name.as_str())) {
         found.extend(compiled_for(&["--package", name]).difference(&workspace).map(|other| format!("{name}: {other}")));
     }

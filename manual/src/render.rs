@@ -1,0 +1,67 @@
+//! One Markdown page as HTML. The caller decides where its links lead.
+
+use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd, html};
+use std::collections::BTreeMap;
+
+/// Renders `markdown`, with `id_prefix` before each heading's id. A link or image for which `address` returns `None` becomes text.
+pub(crate) fn body(markdown: &str, id_prefix: &str, address: &dyn Fn(&str) -> Option<String>) -> String {
+    let events = Vec::from_iter(Parser::new_ext(markdown, Options::ENABLE_TABLES));
+    let (mut kept, mut open_links, mut uses) = (Vec::new(), Vec::new(), BTreeMap::new());
+    for (at, mut event) in events.iter().cloned().enumerate() {
+        match &mut event {
+            Event::Start(Tag::Heading { id, .. }) => {
+                let anchor = anchor(&heading(events[at..].iter().cloned()));
+                let earlier = *uses.entry(anchor.clone()).and_modify(|count| *count += 1).or_insert(0);
+                let suffix = if earlier == 0 { String::new() } else { format!("-{earlier}") };
+                *id = Some(format!("{id_prefix}{anchor}{suffix}").into());
+            }
+            Event::Start(Tag::Link { dest_url, .. } | Tag::Image { dest_url, .. }) => {
+                let target = address(dest_url);
+                open_links.push(target.is_some());
+                let Some(target) = target else { continue };
+                *dest_url = target.into();
+            }
+            Event::End(TagEnd::Link | TagEnd::Image) if open_links.pop() == Some(false) => continue,
+            // A placeholder such as <name> must stay visible.
+            Event::Html(text) | Event::InlineHtml(text) => event = Event::Text(text.clone()),
+            _ => {}
+        }
+        kept.push(event);
+    }
+    to_html(kept)
+}
+
+/// The first heading, escaped for HTML.
+pub(crate) fn title(markdown: &str) -> String {
+    to_html(vec![Event::Text(heading(Parser::new(markdown)).into())])
+}
+
+/// The target of each link, in order.
+pub(crate) fn links(markdown: &str) -> Vec<String> {
+    let target = |event| match event {
+        Event::Start(Tag::Link { dest_url, .. }) => Some(dest_url.into_string()),
+        _ => None,
+    };
+    Parser::new(markdown).filter_map(target).collect()
+}
+
+fn to_html(events: Vec<Event<'_>>) -> String {
+    let mut out = String::new();
+    html::push_html(&mut out, events.into_iter());
+    out
+}
+
+fn heading<'a>(events: impl Iterator<Item = Event<'a>>) -> String {
+    let mut heading = String::new();
+    for event in events.take_while(|event| !matches!(event, Event::End(TagEnd::Heading(_)))) {
+        if let Event::Text(text) | Event::Code(text) = event {
+            heading.push_str(&text);
+        }
+    }
+    heading
+}
+
+/// GitHub's rule, so that the same link works in the repository.
+fn anchor(heading: &str) -> String {
+    heading.to_lowercase().replace(' ', "-").replace(|c: char| !c.is_alphanumeric() && c != '-' && c != '_', "")
+}
