@@ -1,13 +1,25 @@
-//! The manual as static HTML, which needs no node, server or internet (`docs/decisions/manual.md`).
+//! The manual as HTML, which needs no node or internet (`docs/decisions/manual.md`).
+//! [`export`] makes static files for the packages. [`Manual`] renders and searches the same pages for a server.
 
 mod render;
+mod search;
+mod served;
+mod words;
 
+pub use search::{Hit, QUERY_CHARS_MAX};
+pub use served::{CODES_PAGE, Explanation, Manual, Page};
+
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::{fs, io};
 
 /// The content of files, by their path below the manual's folder.
-pub type Files = BTreeMap<String, Vec<u8>>;
+pub type Files = BTreeMap<String, Cow<'static, [u8]>>;
+/// The same inside a program, as `embed!` gives it.
+pub type Embedded = &'static [(&'static str, &'static [u8])];
+
+include!(concat!(env!("OUT_DIR"), "/embed.rs"));
 
 struct Language {
     tag: &'static str,
@@ -21,7 +33,10 @@ const PORTUGUESE: Language =
     Language { tag: "pt-BR", contents: "SUMARIO.md", emergency: "Emergência", printable: "emergencia.html" };
 const ENGLISH: Language =
     Language { tag: "en", contents: "SUMMARY.md", emergency: "Emergency", printable: "emergency.html" };
-const PORTUGUESE_PATHS: [&str; 4] = [PORTUGUESE.contents, "equipe/", "operacao/", "operations/alertas/"];
+/// Only a [`Manual`] has this page.
+const CODES_SOURCE: &str = "codigos.md";
+const PORTUGUESE_PATHS: [&str; 6] =
+    [PORTUGUESE.contents, CODES_SOURCE, "garantias.md", "equipe/", "operacao/", "operations/alertas/"];
 
 /// Reads every file below `folder`.
 pub fn read(folder: &Path) -> io::Result<Files> {
@@ -32,7 +47,7 @@ pub fn read(folder: &Path) -> io::Result<Files> {
         if entry.file_type()?.is_dir() {
             files.extend(read(&entry.path())?.into_iter().map(|(path, bytes)| (format!("{name}/{path}"), bytes)));
         } else {
-            files.insert(name, fs::read(entry.path())?);
+            files.insert(name, fs::read(entry.path())?.into());
         }
     }
     Ok(files)
@@ -43,21 +58,36 @@ pub fn export(sources: &Files) -> io::Result<Files> {
     let mut site = Files::new();
     for (path, bytes) in sources {
         match path.strip_suffix(".md") {
-            Some(stem) => site.insert(format!("{stem}.html"), page(sources, path)?),
+            Some(stem) => site.insert(format!("{stem}.html"), page(sources, path)?.into()),
             None => site.insert(path.clone(), bytes.clone()),
         };
     }
-    site.insert("index.html".into(), page(sources, PORTUGUESE.contents)?);
+    site.insert("index.html".into(), page(sources, PORTUGUESE.contents)?.into());
     for language in [PORTUGUESE, ENGLISH] {
-        site.insert(language.printable.into(), printable(sources, &language)?);
+        site.insert(
+            language.printable.into(),
+            document(&language, language.emergency, &printable(sources, &language)?).into(),
+        );
     }
     Ok(site)
 }
 
 fn page(sources: &Files, path: &str) -> io::Result<Vec<u8>> {
-    let language = if PORTUGUESE_PATHS.iter().any(|start| path.starts_with(start)) { PORTUGUESE } else { ENGLISH };
+    let language = language_of(path);
     let (markdown, up) = (text(sources, path)?, "../".repeat(path.matches('/').count()));
-    let body = render::body(markdown, "", &|link| {
+    let body = linked_body(sources, path, markdown, &up);
+    let menu = [("SUMARIO.html", "Sumário"), ("SUMMARY.html", "Contents"), (language.printable, language.emergency)];
+    let menu = menu.map(|(file, label)| format!("<a href=\"{up}{file}\">{label}</a>")).concat();
+    Ok(document(&language, &render::title(markdown), &format!("<nav>{menu}</nav><main>{body}</main>")))
+}
+
+fn language_of(path: &str) -> Language {
+    if PORTUGUESE_PATHS.iter().any(|start| path.starts_with(start)) { PORTUGUESE } else { ENGLISH }
+}
+
+/// Each link inside the manual starts with `root`.
+fn linked_body(sources: &Files, path: &str, markdown: &str, root: &str) -> String {
+    render::body(markdown, "", &|link| {
         if link.contains("://") {
             return Some(link.to_owned());
         }
@@ -66,15 +96,12 @@ fn page(sources: &Files, path: &str) -> io::Result<Vec<u8>> {
             target = Some(format!("{target}/README.md")).filter(|index| sources.contains_key(index))?;
         }
         let separator = if anchor.is_empty() { "" } else { "#" };
-        Some(format!("{up}{}{separator}{anchor}", target.replace(".md", ".html")))
-    });
-    let menu = [("SUMARIO.html", "Sumário"), ("SUMMARY.html", "Contents"), (language.printable, language.emergency)];
-    let menu = menu.map(|(file, label)| format!("<a href=\"{up}{file}\">{label}</a>")).concat();
-    Ok(document(&language, &render::title(markdown), &format!("<nav>{menu}</nav><main>{body}</main>")))
+        Some(format!("{root}{}{separator}{anchor}", target.replace(".md", ".html")))
+    })
 }
 
 /// The file links only to itself, so that it works alone on a USB stick.
-fn printable(sources: &Files, language: &Language) -> io::Result<Vec<u8>> {
+fn printable(sources: &Files, language: &Language) -> io::Result<String> {
     let Language { contents, emergency, .. } = language;
     let part = text(sources, contents)?.split("\n## ").find(|part| part.lines().next() == Some(emergency));
     let part = part.ok_or_else(|| io::Error::other(format!("{contents} has no part \"{emergency}\"")))?;
@@ -89,7 +116,7 @@ fn printable(sources: &Files, language: &Language) -> io::Result<Vec<u8>> {
         let article = render::body(text(sources, path)?, &id, &|link| address(path, link));
         body += &format!("<article id=\"{id}\">{article}</article>");
     }
-    Ok(document(language, emergency, &body))
+    Ok(body)
 }
 
 fn document(language: &Language, title: &str, body: &str) -> Vec<u8> {

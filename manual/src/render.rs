@@ -10,10 +10,8 @@ pub(crate) fn body(markdown: &str, id_prefix: &str, address: &dyn Fn(&str) -> Op
     for (at, mut event) in events.iter().cloned().enumerate() {
         match &mut event {
             Event::Start(Tag::Heading { id, .. }) => {
-                let anchor = anchor(&heading(events[at..].iter().cloned()));
-                let earlier = *uses.entry(anchor.clone()).and_modify(|count| *count += 1).or_insert(0);
-                let suffix = if earlier == 0 { String::new() } else { format!("-{earlier}") };
-                *id = Some(format!("{id_prefix}{anchor}{suffix}").into());
+                let anchor = unique_anchor(&heading(events[at..].iter().cloned()), &mut uses);
+                *id = Some(format!("{id_prefix}{anchor}").into());
             }
             Event::Start(Tag::Link { dest_url, .. } | Tag::Image { dest_url, .. }) => {
                 let target = address(dest_url);
@@ -29,6 +27,38 @@ pub(crate) fn body(markdown: &str, id_prefix: &str, address: &dyn Fn(&str) -> Op
         kept.push(event);
     }
     to_html(kept)
+}
+
+/// A heading and the plain text up to the next one.
+pub(crate) struct Section {
+    pub(crate) heading: String,
+    pub(crate) anchor: String,
+    /// One line for each line of prose, item of a list and row of a table.
+    pub(crate) text: String,
+}
+
+pub(crate) fn sections(markdown: &str) -> Vec<Section> {
+    let mut events = Parser::new_ext(markdown, Options::ENABLE_TABLES);
+    let (mut sections, mut uses) = (Vec::new(), BTreeMap::new());
+    while let Some(event) = events.next() {
+        let piece = match &event {
+            Event::Start(Tag::Heading { .. }) => {
+                let heading = heading(&mut events);
+                sections.push(Section { anchor: unique_anchor(&heading, &mut uses), heading, text: String::new() });
+                continue;
+            }
+            Event::Text(text) if matches!(&**text, "In English" | "Em português") => continue,
+            Event::Text(text) | Event::Code(text) => text,
+            Event::End(TagEnd::TableCell) => " ",
+            Event::SoftBreak
+            | Event::Start(Tag::Paragraph | Tag::Item | Tag::TableHead | Tag::TableRow | Tag::CodeBlock(_)) => "\n",
+            _ => continue,
+        };
+        if let Some(section) = sections.last_mut() {
+            section.text.push_str(piece);
+        }
+    }
+    sections
 }
 
 /// The first heading, escaped for HTML.
@@ -59,6 +89,12 @@ fn heading<'a>(events: impl Iterator<Item = Event<'a>>) -> String {
         }
     }
     heading
+}
+
+fn unique_anchor(heading: &str, uses: &mut BTreeMap<String, u32>) -> String {
+    let anchor = anchor(heading);
+    let earlier = *uses.entry(anchor.clone()).and_modify(|count| *count += 1).or_insert(0);
+    if earlier == 0 { anchor } else { format!("{anchor}-{earlier}") }
 }
 
 /// GitHub's rule, so that the same link works in the repository.

@@ -23,10 +23,11 @@ fn every_link_picture_and_anchor_exists_and_the_printable_files_stand_alone() {
         for link in links.filter_map(|rest| rest.split('"').next()).filter(|link| !link.contains("://")) {
             let link = percent_decoded(link);
             let (target, anchor) = resolve(path, &link).unwrap();
-            let has_anchor = |page: &Vec<u8>| {
-                anchor.is_empty() || String::from_utf8_lossy(page).contains(&format!(" id=\"{anchor}\""))
-            };
-            if !site.get(&target).is_some_and(has_anchor) || (path.starts_with("emergenc") && target != *path) {
+            let has_anchor =
+                |page: &[u8]| anchor.is_empty() || String::from_utf8_lossy(page).contains(&format!(" id=\"{anchor}\""));
+            if !site.get(&target).is_some_and(|page| has_anchor(page))
+                || (path.starts_with("emergenc") && target != *path)
+            {
                 broken.push(format!("{path}: {link}"));
             }
             followed += 1;

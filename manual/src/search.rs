@@ -1,0 +1,223 @@
+//! Ranks the sections of the manual with BM25F: a word counts more in a heading than in the text, and rare words count most.
+
+use crate::words::{is_one_edit_apart, terms};
+use crate::{CODES_PAGE, CODES_SOURCE, ENGLISH, Files, PORTUGUESE, language_of, render, text};
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, HashMap};
+
+/// The search ignores the rest of a query. A pasted error message fits.
+pub const QUERY_CHARS_MAX: usize = 300;
+const HITS_MAX: usize = 10;
+/// One page never fills the first three places.
+const HITS_PER_PAGE_MAX: usize = 2;
+const EXCERPT_CHARS_MAX: usize = 220;
+/// A shorter term is one letter away from too many others.
+const CORRECTED_BYTES_MIN: usize = 5;
+/// BM25's `k1` and `b`, within their usual ranges.
+const SATURATION: f32 = 1.6;
+const LENGTH_EFFECT: f32 = 0.6;
+/// About the mean of the manual.
+const SECTION_TERMS: f32 = 70.0;
+/// Relative to one use of the typed word in the text.
+const HEADING_WEIGHT: f32 = 4.0;
+const TITLE_WEIGHT: f32 = 1.5;
+const SYNONYM_WEIGHT: f32 = 0.85;
+/// The gain of a section whose whole heading is in the query.
+const HEADING_BONUS: f32 = 0.4;
+/// Twice as many matched words raise a score by about a quarter.
+const COVERAGE_EXPONENT: f32 = 0.3;
+
+/// A section that was found. All fields are plain text.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Hit {
+    /// The page, with an anchor unless this is its first section.
+    pub address: String,
+    /// The page's title, and the section's heading.
+    pub title: String,
+    /// The passage that has most words of the query.
+    pub excerpt: String,
+}
+
+pub(crate) struct Index {
+    entries: Vec<Entry>,
+    /// For each term, the entries that have it and its weighted frequency there.
+    postings: HashMap<String, Vec<(usize, f32)>>,
+    /// The terms of an everyday phrase, and those that the manual uses for it.
+    synonyms: Vec<(Vec<String>, Vec<String>)>,
+}
+
+struct Entry {
+    page: usize,
+    address: String,
+    title: String,
+    text: String,
+    heading_terms: Vec<String>,
+    weight: f32,
+}
+
+/// One word of a query: the terms that may stand for it, each with its weight.
+type Alternatives<'a> = Vec<(&'a str, f32)>;
+
+impl Index {
+    pub(crate) fn new(sources: &Files) -> Self {
+        let mut index = Self { entries: Vec::new(), postings: HashMap::new(), synonyms: synonyms() };
+        for (page, path) in sources.keys().enumerate() {
+            if let Some(stem) = path.strip_suffix(".md")
+                && ![PORTUGUESE.contents, ENGLISH.contents].contains(&path.as_str())
+            {
+                index.insert_page(page, stem, text(sources, path).unwrap_or_default(), page_weight(path));
+            }
+        }
+        index.postings.values_mut().for_each(Vec::shrink_to_fit);
+        index
+    }
+
+    fn insert_page(&mut self, page: usize, stem: &str, markdown: &str, weight: f32) {
+        let sections = render::sections(markdown);
+        let page_title = sections.first().map(|first| first.heading.clone()).unwrap_or_default();
+        let title_terms = terms(&page_title);
+        for (at, render::Section { heading, anchor, text }) in sections.into_iter().enumerate() {
+            let (heading_terms, text_terms) = (terms(&heading), terms(&text));
+            let text_weight = 1.0 / (1.0 - LENGTH_EFFECT + LENGTH_EFFECT * text_terms.len() as f32 / SECTION_TERMS);
+            for (field, weight) in
+                [(&title_terms, TITLE_WEIGHT), (&heading_terms, HEADING_WEIGHT), (&text_terms, text_weight)]
+            {
+                for term in field {
+                    let postings = self.postings.entry(term.clone()).or_default();
+                    match postings.last_mut() {
+                        Some((entry, frequency)) if *entry == self.entries.len() => *frequency += weight,
+                        _ => postings.push((self.entries.len(), weight)),
+                    }
+                }
+            }
+            let (address, title) = match at {
+                0 => (format!("{stem}.html"), heading),
+                _ => (format!("{stem}.html#{anchor}"), format!("{page_title} › {heading}")),
+            };
+            self.entries.push(Entry { page, address, title, text, heading_terms, weight });
+        }
+    }
+
+    pub(crate) fn search(&self, query: &str) -> Vec<Hit> {
+        let query = String::from_iter(query.chars().take(QUERY_CHARS_MAX));
+        let mut typed = terms(&query);
+        let codes = code_addresses(&typed);
+        // It would find all codes.
+        typed.retain(|term| term != "plt");
+        let words = self.alternatives(&typed);
+        let is_asked = |term: &&String| words.iter().flatten().any(|(asked, _)| asked == term);
+        let mut ranked = Vec::new();
+        for (entry, score) in self.entries.iter().zip(self.scores(&words)) {
+            if codes.contains(&entry.address) {
+                ranked.push((entry, f32::INFINITY));
+            } else if score > 0.0 {
+                let share = entry.heading_terms.iter().filter(is_asked).count() as f32
+                    / entry.heading_terms.len().max(1) as f32;
+                ranked.push((entry, score * entry.weight * (1.0 + HEADING_BONUS * share)));
+            }
+        }
+        ranked.sort_by(|(_, one), (_, other)| other.total_cmp(one));
+        let mut shown = BTreeMap::new();
+        ranked.retain(|(entry, _)| {
+            *shown.entry(entry.page).and_modify(|count| *count += 1).or_insert(1) <= HITS_PER_PAGE_MAX
+        });
+        let hit = |(entry, _): (&Entry, f32)| Hit {
+            address: entry.address.clone(),
+            title: entry.title.clone(),
+            excerpt: excerpt(&entry.text, &words),
+        };
+        ranked.into_iter().take(HITS_MAX).map(hit).collect()
+    }
+
+    fn alternatives<'a>(&'a self, typed: &'a [String]) -> Vec<Alternatives<'a>> {
+        let mut words = BTreeMap::new();
+        for (at, term) in typed.iter().enumerate() {
+            let word = words.entry(term).or_insert_with(|| vec![(term.as_str(), 1.0)]);
+            let is_part_of =
+                |phrase: &[String]| (0..phrase.len().min(at + 1)).any(|back| typed[at - back..].starts_with(phrase));
+            for (_, meanings) in self.synonyms.iter().filter(|(phrase, _)| is_part_of(phrase)) {
+                word.extend(meanings.iter().map(|meaning| (meaning.as_str(), SYNONYM_WEIGHT)));
+            }
+            if word.len() == 1 {
+                word.extend(self.correction(term).map(|meant| (meant, SYNONYM_WEIGHT)));
+            }
+        }
+        words.into_values().collect()
+    }
+
+    /// For a term that the manual lacks, the most common one that is a single typing error away.
+    fn correction(&self, term: &str) -> Option<&str> {
+        if term.len() < CORRECTED_BYTES_MIN || self.postings.contains_key(term) {
+            return None;
+        }
+        let near = self.postings.iter().filter(|(known, _)| is_one_edit_apart(term.as_bytes(), known.as_bytes()));
+        near.max_by_key(|(known, postings)| (postings.len(), *known)).map(|(known, _)| known.as_str())
+    }
+
+    /// One score for each entry. Only the best alternative of a word counts, and an entry gains by having many of the words.
+    fn scores(&self, words: &[Alternatives<'_>]) -> Vec<f32> {
+        let mut scores = vec![(0.0, 0.0_f32); self.entries.len()];
+        for word in words {
+            let mut best = vec![0.0_f32; self.entries.len()];
+            for (term, weight) in word {
+                let Some(postings) = self.postings.get(*term) else { continue };
+                // A word belongs to one language, which has about half of the entries.
+                let rarity = (self.entries.len() as f32 / 2.0 / postings.len() as f32).ln_1p();
+                for &(entry, frequency) in postings {
+                    best[entry] = best[entry].max(weight * rarity * frequency / (frequency + SATURATION));
+                }
+            }
+            for ((score, matched), best) in scores.iter_mut().zip(best).filter(|(_, best)| *best > 0.0) {
+                *score += best;
+                *matched += 1.0;
+            }
+        }
+        scores.into_iter().map(|(score, matched)| score * matched.powf(COVERAGE_EXPONENT)).collect()
+    }
+}
+
+/// Portuguese pages about tasks come first, then Portuguese references, English pages, and the developers' decisions.
+fn page_weight(path: &str) -> f32 {
+    const REFERENCES: [&str; 5] =
+        [CODES_SOURCE, "operacao/glossario.md", "operacao/alertas.md", "operations/alertas/", "equipe/sbis"];
+    match path {
+        _ if REFERENCES.iter().any(|start| path.starts_with(start)) => 0.7,
+        _ if language_of(path).tag == PORTUGUESE.tag => 1.0,
+        _ if path.starts_with("decisions/") || path == "errors.md" => 0.3,
+        _ => 0.5,
+    }
+}
+
+fn synonyms() -> Vec<(Vec<String>, Vec<String>)> {
+    let lines = include_str!("synonyms.txt").lines().filter(|line| !line.starts_with('#'));
+    lines
+        .filter_map(|line| line.split_once('='))
+        .flat_map(|(phrases, meanings)| phrases.split(',').map(|phrase| (terms(phrase), terms(meanings))))
+        .filter(|(phrase, _)| !phrase.is_empty())
+        .collect()
+}
+
+/// A number counts as a code only if it stands alone or the query speaks of an error. Otherwise it may be a year.
+fn code_addresses(typed: &[String]) -> Vec<String> {
+    let is_about_code = typed.len() == 1
+        || typed.iter().any(|term| ["plt", "err", "codig"].iter().any(|start| term.starts_with(start)));
+    let numbers =
+        typed.iter().filter(|_| is_about_code).filter_map(|term| term.trim_start_matches("plt").parse::<u32>().ok());
+    numbers.map(|number| format!("{CODES_PAGE}#plt-{number}")).collect()
+}
+
+fn excerpt(text: &str, words: &[Alternatives<'_>]) -> String {
+    let matches = |line: &str| {
+        let found = terms(line);
+        words.iter().filter(|word| word.iter().any(|(term, _)| found.iter().any(|one| one == term))).count()
+    };
+    let start = text.lines().enumerate().min_by_key(|(_, line)| Reverse(matches(line))).map_or(0, |(at, _)| at);
+    let mut excerpt = String::new();
+    for word in text.lines().skip(start).flat_map(str::split_whitespace) {
+        if excerpt.chars().chain(word.chars()).count() > EXCERPT_CHARS_MAX {
+            return excerpt + "…";
+        }
+        excerpt.extend([word, " "]);
+    }
+    excerpt.trim_end().to_owned()
+}

@@ -1,0 +1,90 @@
+//! The embedded manual, as a server uses it.
+#![allow(clippy::unwrap_used, clippy::print_stdout)]
+
+use plantao_manual::{Embedded, Explanation, Manual, QUERY_CHARS_MAX, embed, read};
+use std::sync::LazyLock;
+
+static FILES: Embedded = embed!("../../docs");
+/// The codes compete for the first places, as they do in the product.
+static MANUAL: LazyLock<Manual> = LazyLock::new(|| {
+    let codes = include_str!("../../docs/errors.md").split("### PLT-").skip(1).map(|entry| {
+        let line = entry.lines().find_map(|line| line.strip_prefix("- **Português:** ")).unwrap();
+        let (what, fix) = line.split_once(" → ").unwrap_or((line, ""));
+        Explanation { number: entry[..4].parse().unwrap(), what, why: None, fix }
+    });
+    Manual::new(FILES.iter().map(|&(path, bytes)| (path.into(), bytes.into())).collect(), &Vec::from_iter(codes))
+});
+
+fn first_three(query: &str) -> Vec<String> {
+    MANUAL.search(query).iter().take(3).map(|hit| hit.address.replace(".html", "")).collect()
+}
+
+fn exists(section: &str) -> bool {
+    let (path, anchor) = section.split_once('#').unwrap_or((section, ""));
+    let page = MANUAL.page("/", &format!("{path}.html"));
+    page.is_some_and(|page| anchor.is_empty() || page.body_html.contains(&format!(" id=\"{anchor}\"")))
+}
+
+#[test]
+fn eighteen_of_twenty_questions_find_their_section_among_the_first_three() {
+    let questions = Vec::from_iter(include_str!("questions.txt").lines().filter_map(|line| line.split_once(" | ")));
+    assert_eq!(questions.len(), 20);
+    let mut missed = Vec::new();
+    for (question, right) in questions {
+        let found = first_three(question);
+        for section in right.split(' ').chain(found.iter().map(String::as_str)) {
+            assert!(exists(section), "the manual has no {section}");
+        }
+        if !right.split(' ').any(|section| found.iter().any(|one| one == section)) {
+            missed.push(format!("{question}: {found:?}"));
+        }
+    }
+    println!("{} of 20; missed: {missed:#?}", 20 - missed.len());
+    assert!(missed.len() <= 2);
+}
+
+#[test]
+fn a_code_finds_its_explanation_first() {
+    for query in ["PLT-2001", "plt2001", "2001", "deu erro 2001 ao cancelar na agenda"] {
+        assert_eq!(first_three(query)[0], "codigos#plt-2001", "{query}");
+    }
+    assert!(exists("codigos#plt-2001") && first_three("PLT-8765").is_empty());
+    assert_ne!(first_three("importar planilha de 2001")[0], "codigos#plt-2001");
+}
+
+#[test]
+fn accents_case_endings_and_a_typing_error_do_not_matter() {
+    for (one, other) in [
+        ("PRONTUÁRIOS", "prontuario"),
+        ("evoluc\u{327}a\u{303}o", "evoluções"),
+        ("bloqueio", "bloquear"),
+        ("bakup", "backup"),
+    ] {
+        assert!(!first_three(one).is_empty());
+        assert_eq!(first_three(one), first_three(other));
+    }
+}
+
+#[test]
+fn odd_and_overlong_queries_find_nothing() {
+    for query in ["", "de a o", "\0<>\"🦀", &format!("{} agenda", "ß".repeat(QUERY_CHARS_MAX))] {
+        assert_eq!(MANUAL.search(query), [], "{query}");
+    }
+}
+
+#[test]
+fn every_page_and_picture_is_embedded_and_no_other_path_opens() {
+    for path in read("../docs".as_ref()).unwrap().keys().filter(|path| path.ends_with(".md") || path.ends_with(".png"))
+    {
+        assert!(FILES.iter().any(|(name, _)| name == path), "{path} is new: touch docs/SUMMARY.md");
+    }
+    assert!(MANUAL.page("/ajuda/", "").unwrap().body_html.contains("href=\"/ajuda/equipe/agenda.html\""));
+    assert!(exists("emergencia") && !exists("../README") && !exists("equipe"));
+}
+
+#[test]
+fn an_explanation_is_text() {
+    let code = Explanation { number: 1, what: "<b> *a* [b](c)", why: None, fix: "`a --b`" };
+    let html = Manual::new([].into(), &[code]).page("/", "codigos.html").unwrap().body_html;
+    assert!(html.contains("&lt;b&gt; *a* [b](c)") && html.contains("<code>a --b</code>"), "{html}");
+}
