@@ -25,6 +25,16 @@ pub(crate) struct Cli {
 /// What to do.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
+    /// Show what is left to do, by urgency
+    Todo(cmd::todo::TodoArgs),
+    /// Do the monthly routine: backup, drills and proof
+    Monthly(cmd::monthly::MonthlyArgs),
+    /// Show the recent log of a node or its page
+    Logs(cmd::logs::LogsArgs),
+    /// Collect one file for support, without patient data
+    Support(cmd::support::SupportArgs),
+    /// Restart the nodes and pages, one at a time
+    Restart(cmd::restart::RestartArgs),
     /// Show the nodes and whether the network works
     Status(cmd::status::StatusArgs),
     /// Watch the network on one screen
@@ -109,13 +119,13 @@ pub(crate) enum Command {
     #[command(subcommand)]
     Room(cmd::directory::RoomCommand),
     /// Undo: bring appointments, patients and records back to how they were
-    #[command(subcommand)]
+    #[command(subcommand, name = "undo", visible_alias = "restore")]
     Restore(cmd::restore::RestoreCommand),
     /// The archive of the last 30 days, and its copies on disks and in buckets
-    #[command(subcommand)]
+    #[command(subcommand, name = "backup", visible_alias = "archive")]
     Archive(cmd::archive::ArchiveCommand),
     /// Back up the clinic's other computers with restic
-    #[command(subcommand)]
+    #[command(subcommand, name = "computer", visible_alias = "protect")]
     Protect(cmd::protect::ProtectCommand),
     /// Recovery drills: prove that the data comes back
     #[command(subcommand)]
@@ -201,6 +211,11 @@ impl Command {
     /// Each command has a box of its own. One future for all would repeat their code in its state machine and its destructor.
     fn dispatch(self, session: &Session) -> LocalBoxFuture<'_, Result<Exit, Failure>> {
         match self {
+            Self::Todo(args) => Box::pin(cmd::todo::run(args, session)),
+            Self::Monthly(args) => Box::pin(cmd::monthly::run(args, session)),
+            Self::Logs(args) => Box::pin(cmd::logs::run(args, session)),
+            Self::Support(args) => Box::pin(cmd::support::run(args, session)),
+            Self::Restart(args) => Box::pin(cmd::restart::run(args, session)),
             Self::Person(command) => Box::pin(cmd::person::run(command, session)),
             Self::Notice(command) => Box::pin(cmd::notice::run(command, session)),
             Self::Door(command) => Box::pin(cmd::door::run(command, session)),

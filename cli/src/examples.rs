@@ -6,6 +6,7 @@ mod network;
 mod privacy;
 mod protect;
 mod setup;
+mod upkeep;
 
 use crate::exit::Exit::{
     self, Busy, Connect, Denied, Done, Failed, Interrupted, NoLeader, NotFound, Refused, Unknown, Usage,
@@ -33,7 +34,15 @@ const fn of(path: &'static str, first: &'static str, second: &'static str, exits
 
 /// Those of every command.
 pub(crate) fn all() -> impl Iterator<Item = &'static Examples> {
-    [clinic::EXAMPLES, desk::EXAMPLES, network::EXAMPLES, privacy::EXAMPLES, protect::EXAMPLES, setup::EXAMPLES]
-        .into_iter()
-        .flatten()
+    [
+        clinic::EXAMPLES,
+        desk::EXAMPLES,
+        network::EXAMPLES,
+        privacy::EXAMPLES,
+        protect::EXAMPLES,
+        setup::EXAMPLES,
+        upkeep::EXAMPLES,
+    ]
+    .into_iter()
+    .flatten()
 }

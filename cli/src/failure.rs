@@ -362,7 +362,7 @@ pub(crate) enum Failure {
     /// A repair would let restic delete for no reason.
     #[error("the backups of this computer need no repair")]
     NoRepairNeeded,
-    /// `protect undelete` found nothing.
+    /// `computer undelete` found nothing.
     #[error("no deleted file matched")]
     NothingDeleted,
     /// The repository has no snapshot.

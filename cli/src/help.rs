@@ -1,6 +1,8 @@
 //! Help pages: the tree of [`crate::args`] in the reader's language, with two examples and the exit codes of each
 //! command, and what is said when a command line cannot be understood.
 
+mod groups;
+
 use crate::args::Cli;
 use crate::examples::{self, Examples};
 use crate::exit::USAGE_CODE;
@@ -41,10 +43,11 @@ pub(crate) fn pages(lang: Lang) -> Command {
     let globals: Vec<String> =
         command.get_arguments().filter(|arg| arg.is_global_set()).map(|arg| arg.get_id().to_string()).collect();
     command.build();
-    in_words(command.mut_subcommands(|sub| hide(sub, &globals)), lang)
+    let template = groups::template(&command, lang);
+    in_words(command.help_template(template).mut_subcommands(|sub| hide(sub, &globals)), lang)
 }
 
-/// The page of the command that a line names, as far as it names one.
+/// The page of the command that a line names, as far as it names one. If it names none, the daily commands.
 pub(crate) fn page_of(arguments: &[OsString], lang: Lang) -> String {
     let mut command = pages(lang);
     for word in arguments.iter().skip(1).filter_map(|argument| argument.to_str()) {
@@ -52,7 +55,7 @@ pub(crate) fn page_of(arguments: &[OsString], lang: Lang) -> String {
             command = below.clone();
         }
     }
-    command.render_help().to_string()
+    if command.get_name() == "plantao" { groups::daily(&command, lang) } else { command.render_help().to_string() }
 }
 
 fn hide(command: Command, globals: &[String]) -> Command {

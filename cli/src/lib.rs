@@ -74,10 +74,13 @@ fn not_run(error: &clap::Error, lang: Lang, arguments: &[OsString]) -> Exit {
     let out =
         Out { format: output::Format::Table, lang, style: Style { framed: false, coloured: false }, quiet: false };
     match error.kind() {
-        ErrorKind::DisplayHelp | ErrorKind::DisplayVersion => match out.raw(error.render().to_string().as_bytes()) {
-            Ok(()) => Exit::Done,
-            Err(failure) => failure.exit(),
-        },
+        ErrorKind::DisplayHelp | ErrorKind::DisplayVersion => {
+            let page = error.render().to_string();
+            let is_short =
+                arguments.iter().any(|word| word == "-h") && page == help::pages(lang).render_help().to_string();
+            let page = if is_short { help::page_of(&[], lang) } else { page };
+            out.raw(page.as_bytes()).map_or_else(|failure| failure.exit(), |()| Exit::Done)
+        }
         _ if help::wants_json(arguments) => {
             out.line(&output::json::usage(error));
             USAGE_EXIT

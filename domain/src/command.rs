@@ -942,4 +942,7 @@ pub enum Command {
     /// Blocks a locked computer, or ends its block.
     #[n(197)]
     OrderLock(#[n(0)] lock::OrderLock),
+    /// An operator accepts a risk, or ticks off a step.
+    #[n(198)]
+    SettleTodo(#[n(0)] crate::todo::SettleTodo),
 }

@@ -34,6 +34,8 @@ pub const LEVEL_APPROVALS: u32 = 6;
 pub const LEVEL_TIME_OF_DAY: u32 = 6;
 /// The level of the door and its browsers.
 pub const LEVEL_DOOR: u32 = 6;
+/// Accepted risks, and rotations without an exposure.
+pub const LEVEL_UPKEEP: u32 = 6;
 /// Locked computers.
 pub const LEVEL_LOCK: u32 = 6;
 /// The level of held import items, of the memory of sources, of consents to publication and of revocations in any unit.

@@ -13,7 +13,7 @@
 //! apply, access, codec, rows      what joins the areas
 //! command                         the list of commands: number, fields, area
 //! oversight, computers, privacy, rotation, purge, waits, clock_ahead, door,
-//! imports, provisional, people, retirement, notices, certificates, lock,
+//! imports, provisional, people, retirement, notices, certificates, lock, todo,
 //! erasures, archive, images, audit, upgrade, lead, agenda, records, consents, patients, directory, members, keys
 //! rule, level, row, bounds, trail, outcome, terms, id, time, time_of_day, view, …   what every area stands on
 //! ```
@@ -64,6 +64,7 @@ mod rule;
 mod terms;
 pub mod time;
 pub mod time_of_day;
+pub mod todo;
 mod trail;
 pub mod upgrade;
 pub mod view;

@@ -33,7 +33,7 @@ pub use crate::patients::rows::*;
 pub use crate::people::rows::*;
 pub use crate::provisional::rows::*;
 pub use crate::records::rows::*;
-pub use crate::rotation::rows::{is_paper_check_due, paper_checked_at, paper_made_at, root_held, rotation};
+pub use crate::rotation::rows::{is_paper_check_due, paper_checked_at, paper_made_at, root_held, rotation, safe_since};
 pub use crate::row::{KeyRange, PAGE_ROWS_MAX, successor};
 pub use kinds::{OnErasure, ROW_KINDS, Reencoded, RowKind, prefix};
 

@@ -6,7 +6,7 @@ import { writeFileSync } from "node:fs";
 import { audit, browser, click, open, sees, submit } from "./chromium.js";
 import { Client, PASSWORD, managersLink, origin, run, software, until } from "./clinic.js";
 
-const add = (name, unit) => run(`plantao protect add ${name} --unit ${unit} --folder /srv --wait 0s -o json`);
+const add = (name, unit) => run(`plantao computer add ${name} --unit ${unit} --folder /srv --wait 0s -o json`);
 /** Exit code 10 says that the handover waits for a manager. */
 const ask = (name, unit) => assert.throws(() => add(name, unit), { status: 10 });
 const text = async (client) => (await client.get("/protecao")).text;
@@ -31,7 +31,7 @@ async function inspect(name) {
 }
 
 // The open page counts the request of the manager's other unit, and not that of a third one.
-assert.throws(() => run("plantao protect add recepcao --unit norte --via centro --wait 0s"), { status: 10 });
+assert.throws(() => run("plantao computer add recepcao --unit norte --via centro --wait 0s"), { status: 10 });
 ask("servidor", "jardins");
 await sees(page, "Proteção · 1");
 await click(page, "Proteção · 1");
@@ -63,7 +63,7 @@ const trail = run("plantao --cert auditoria.crt --key auditoria.key audit list -
 assert.match(trail, /pediu as senhas[^]*recusou a entrega[^]*confirmou a entrega[^]*recebeu as senhas/);
 
 await renata.post("/protecao", decision("recusar", "recepcao", 1));
-run("plantao protect remove recepcao --yes");
+run("plantao computer remove recepcao --yes");
 assert.match(await text(renata), /Retirado/);
 writeFileSync("pagina.crt", secrets.ca_pem);
 const restic = `RESTIC_PASSWORD=${secrets.password} restic --no-cache --cacert pagina.crt --repo ${secrets.repository}`;

@@ -176,6 +176,20 @@ process.kill(world.nodes.jardins, "SIGKILL");
 within("LIGUE PARA", await sees(wall, "LIGUE PARA"), 5_000);
 await sees(wall, "5555-0100");
 await inspect(wall, "ligue");
+
+// The help needs neither a node nor a session, and takes a question as text.
+const help = await open(new URL(await wall.getByRole("link", { name: "Ajuda" }).getAttribute("href"), wall.url()).href);
+await sees(help, "Vermelho: LIGUE PARA A TI");
+assert(await help.evaluate("document.images.length > 1 && [...document.images].every((image) => image.naturalWidth > 0)"));
+await inspect(help, "ajuda");
+const question = `PLT-2001 "><script>alert(1)</script>`;
+await submit(help, "Buscar", { busca: question });
+assert.deepEqual([await help.inputValue("[name=busca]"), await help.locator("script").count()], [question, 0]);
+await inspect(help, "ajuda-busca");
+await help.locator("main li a").first().click();
+assert.equal(await help.innerText(":target"), "PLT-2001");
+await help.close();
+
 process.kill(world.pages.jardins, "SIGSTOP");
 within("grey", await sees(wall, "Sem informação"), 10_200);
 await sees(wall, `http://${world.hosts.centro}:7480`);

@@ -66,6 +66,11 @@ await fill(form, { cartao: cartao.slice(0, 7) });
 await sleep(1_500);
 assert.equal(await form.inputValue("[name=cartao]"), cartao.slice(0, 7));
 
+step("the help of a locked computer opens, also through the worker");
+const [help] = await Promise.all([form.context().waitForEvent("page"), form.click("#help")]);
+await sees(help, "Nunca deixe o cartão perto do computador");
+await help.close();
+
 step("only its own card opens it");
 await submit(form, "Abrir o computador", { cartao: (cartao[0] === "7" ? "3" : "7") + cartao.slice(1) });
 await sees(form, "Há um erro de digitação");

@@ -81,6 +81,7 @@ const table = [
   [`/termos?paciente=${patient}`, "Fotos para o tratamento", "(clinician|dpo).centro"],
   [`/revogar?paciente=${patient}`, "Termo revogado", "^$"],
   ["/certificado", "Impressão digital", "."],
+  ["/ajuda", "Manual do Plantão", "."],
   ["/raiz.cer", "BEGIN CERTIFICATE", "."],
   [`/registro?id=${note}&unidade=centro`, "dipirona", "clinician.centro"],
   [`/registro/arquivo?id=${scan}&versao=1&n=0&unidade=centro`, "%PDF", "clinician.centro"],
@@ -113,6 +114,16 @@ for (const [who, client] of Object.entries({ ...people, nobody: new Client("cent
     }
   }
 assert((await people["clinician.centro"].get(`/imagem?id=${image}`)).bytes.equals(readFileSync("exame.dcm")));
+
+// A screen and its error code link to the help, which keeps the policy of all pages.
+const reader = new Client("centro");
+const refusedEntry = await reader.send("POST", "/entrar", { usuario: "leitor", senha: "senha que ninguem tem" });
+for (const link of ["equipe/entrar.html#entrar", "codigos.html#plt-1801"]) {
+  const { text, headers } = await reader.get(`/ajuda/${link}`);
+  assert(refusedEntry.text.includes(`href="/ajuda/${link}"`) && text.includes(`id="${link.split("#")[1]}"`), link);
+  assert.equal(headers["content-security-policy"], refusedEntry.headers["content-security-policy"]);
+}
+assert.equal((await reader.get("/ajuda/nada.html")).status, 404);
 
 // A colleague's booking opens the chart of another unit; so does an emergency, for a clinician.
 const opens = async (client) => (await client.get(prontuario)).text.includes("dipirona");

@@ -39,7 +39,7 @@ if [ ! -e /etc/plantao/plantaod.toml ]; then
     plantao unit add centro --name Centro --timeout 120
     plug
     mount /dev/sda /media/backup
-    retry plantao archive attach /media/backup/plantao --timeout 120
+    retry plantao backup attach /media/backup/plantao --timeout 120
     umount /media/backup
     unplug
     exec systemctl reboot

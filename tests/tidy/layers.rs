@@ -35,7 +35,7 @@ fn allowed_arrows() -> BTreeMap<&'static str, Vec<&'static str>> {
         ("node", [&NODE_LAYERS[..], &["node/local", "client", "domain", "proto", "text", "text/help"]].concat()),
         ("cli", vec!["client", "proto", "text", "text/help"]),
         ("manual", vec![]),
-        ("web", vec!["client", "proto", "text"]),
+        ("web", vec!["client", "manual", "proto", "text"]),
         ("chaos/common", vec!["client/core", "node/local", "proto"]),
         ("chaos/measure", vec!["chaos/common", "client", "node", "node/local", "proto"]),
         ("chaos", vec!["chaos/common", "chaos/measure", "client", "domain", "node", "proto"]),

@@ -125,8 +125,8 @@ impl ArchiveSay<'_> {
                 )
             }
             Self::NoCopies => (
-                "Nenhuma cópia fora da rede. Conecte um disco e execute: plantao archive attach DIR".into(),
-                "No copy outside the network. Plug in a disk and run: plantao archive attach DIR".into(),
+                "Nenhuma cópia fora da rede. Conecte um disco e execute: plantao backup attach DIR".into(),
+                "No copy outside the network. Plug in a disk and run: plantao backup attach DIR".into(),
             ),
             Self::Preparing { node } => {
                 (format!("{node} ainda está preparando o backup…"), format!("{node} is still preparing its archive…"))
@@ -138,23 +138,23 @@ impl ArchiveSay<'_> {
             Self::MissingChunks(count) => (
                 format!(
                     "Blocos de imagens que nenhum nó entregou: {count}. Ligue os nós que estão fora do ar e repita.\n\
-                     Se todos estão ligados, a rede perdeu esses blocos. Traga-os de outra cópia: plantao archive restore-images DIR\n\
+                     Se todos estão ligados, a rede perdeu esses blocos. Traga-os de outra cópia: plantao backup restore-images DIR\n\
                      Todo o resto está nesta cópia."
                 ),
                 format!(
                     "Chunks of images that no node gave: {count}. Start the nodes that are down, and repeat.\n\
-                     If all are running, the network has lost these chunks. Bring them from another copy: plantao archive restore-images DIR\n\
+                     If all are running, the network has lost these chunks. Bring them from another copy: plantao backup restore-images DIR\n\
                      Everything else is in this copy."
                 ),
             ),
             Self::ImagesAwaited(count) => (
                 format!(
                     "Blocos de imagens que a restauração ainda não trouxe: {count}.\n\
-                     Execute plantao archive restore-images com a cópia restaurada e repita."
+                     Execute plantao backup restore-images com a cópia restaurada e repita."
                 ),
                 format!(
                     "Chunks of images that the restore has not brought yet: {count}.\n\
-                     Run plantao archive restore-images with the restored copy, and repeat."
+                     Run plantao backup restore-images with the restored copy, and repeat."
                 ),
             ),
             Self::NotNoted { why } => (
@@ -162,8 +162,8 @@ impl ArchiveSay<'_> {
                 format!("The copy can be restored, but the network did not record it:\n{why}"),
             ),
             Self::DetachNext { place } => (
-                format!("Antes de desconectar o disco: plantao archive detach {place}"),
-                format!("Before you unplug the disk: plantao archive detach {place}"),
+                format!("Antes de desconectar o disco: plantao backup detach {place}"),
+                format!("Before you unplug the disk: plantao backup detach {place}"),
             ),
             Self::SafeToUnplug => (
                 "Nenhuma gravação está em andamento. Pode ejetar o disco. Guarde-o longe da senha de papel.".into(),
@@ -175,10 +175,10 @@ impl ArchiveSay<'_> {
             }
             Self::Damaged { files, place } => (
                 format!(
-                    "Arquivos ausentes ou danificados: {files}. Para reparar: plantao archive attach --verify {place}"
+                    "Arquivos ausentes ou danificados: {files}. Para reparar: plantao backup attach --verify {place}"
                 ),
                 format!(
-                    "Files that are missing or damaged: {files}. To repair them: plantao archive attach --verify {place}"
+                    "Files that are missing or damaged: {files}. To repair them: plantao backup attach --verify {place}"
                 ),
             ),
             Self::Forgotten => (
@@ -200,11 +200,11 @@ impl ArchiveSay<'_> {
             Self::ImagesNotOnCopy { chunks, place } => (
                 format!(
                     "Blocos que faltam ou estão danificados nesta cópia: {chunks}. Repita o comando com outro disco ou bucket, de preferência mais novo.\n\
-                     Se não houver outra cópia, desista deles: plantao archive restore-images {place} --accept-loss"
+                     Se não houver outra cópia, desista deles: plantao backup restore-images {place} --accept-loss"
                 ),
                 format!(
                     "Chunks that are missing or damaged in this copy: {chunks}. Repeat the command with another disk or bucket, preferably a newer one.\n\
-                     If there is no other copy, give them up: plantao archive restore-images {place} --accept-loss"
+                     If there is no other copy, give them up: plantao backup restore-images {place} --accept-loss"
                 ),
             ),
             Self::ImagesGivenUp { chunks } => (

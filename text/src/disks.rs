@@ -10,6 +10,10 @@ crate::sentences::sentences! {
     write_on_disk(name) =
         "Escreva este nome no disco, pois as mensagens vão chamá-lo assim: {name}",
         "Write this name on the disk, because messages will call it so: {name}";
+    authenticators_of_then() =
+        "senhas e autenticadores também são os daquela hora: quem os trocou depois precisa de um novo convite (plantao person reset)",
+        "passwords and authenticators are those of that time too: a person who changed them later needs a new invitation (plantao \
+         person reset)";
     outbox_left(count, place) =
         "A caixa de saída deste nó tem {count} pedidos de trabalho provisório, que nenhuma restauração traz. Entregue-os depois: plantao outbox import {place}",
         "This node's outbox has {count} requests of provisional work, which no restore brings. Deliver them afterwards: plantao outbox import {place}";
@@ -44,6 +48,6 @@ crate::sentences::sentences! {
         "{device}: o disco já está montado, então o backup automático não o usa.",
         "{device}: the disk is mounted already, so the automatic backup leaves it alone.";
     unconfirmed(device) =
-        "{device}: nada foi gravado, porque a rede foi restaurada. Para confirmar este disco, monte-o e execute: plantao archive attach DIR",
-        "{device}: nothing was written, because the network was restored. To confirm this disk, mount it and run: plantao archive attach DIR";
+        "{device}: nada foi gravado, porque a rede foi restaurada. Para confirmar este disco, monte-o e execute: plantao backup attach DIR",
+        "{device}: nothing was written, because the network was restored. To confirm this disk, mount it and run: plantao backup attach DIR";
 }

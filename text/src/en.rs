@@ -99,6 +99,8 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::NoQuorum => "NO QUORUM",
         Word::Electing => "ELECTING A LEADER",
         Word::Fragile => "NO SPARE",
+        Word::WorkStopped => "WORK HAS STOPPED",
+        Word::Remedy => "what to do",
         Word::NoShow => "no-show",
         Word::Node => "unit/node",
         Word::NotAfter => "valid until",

@@ -37,6 +37,7 @@ pub enum ErasureWord {
     PaperChecked,
     Rotation,
     Exposed,
+    NotExposed,
     PaperLost,
     StickLost,
     AwaitsPaper,
@@ -83,6 +84,7 @@ impl ErasureWord {
             Self::PaperChecked => ("papel conferido em", "paper checked"),
             Self::Rotation => ("troca de chaves", "rotation"),
             Self::Exposed => ("chaves expostas", "keys exposed"),
+            Self::NotExposed => ("só o papel muda", "only the paper changes"),
             Self::PaperLost => ("papel perdido", "paper lost"),
             Self::StickLost => ("pendrive perdido", "stick lost"),
             Self::AwaitsPaper => ("aguarda o novo papel", "awaits the new paper"),
@@ -109,13 +111,16 @@ crate::sentences::sentences! {
     complete_but_stolen(number, names) =
         "A eliminação {number} foi até onde pode ir. O que foi furtado ou perdido ainda pode ter as chaves dos pacientes: {names}.",
         "Erasure {number} has gone as far as it can. What was stolen or lost may still have the patients' keys: {names}.";
+    no_report_yet() =
+        "esta eliminação ainda espera ou foi cancelada, e só as executadas têm relatório; veja plantao erasure list",
+        "this erasure still waits or was cancelled, and only one that was carried out has a report; see plantao erasure list";
     incomplete(number) = "A eliminação {number} ainda não está completa.", "Erasure {number} is not complete yet.";
     node_waits(name) =
         "O nó {name} apaga as chaves sozinho quando está ligado.",
         "The node {name} removes the keys by itself when it runs.";
     copy_waits(name) =
-        "Uma cópia guarda cada arquivo por 30 dias, e só conectar um disco não apaga nenhum. Atualize {name} agora e de novo após 31 dias: plantao archive attach DIR",
-        "A copy keeps each file for 30 days, and plugging a disk in removes none. Update {name} now, and again after 31 days: plantao archive attach DIR";
+        "Uma cópia guarda cada arquivo por 30 dias, e só conectar um disco não apaga nenhum. Atualize {name} agora e de novo após 31 dias: plantao backup attach DIR",
+        "A copy keeps each file for 30 days, and plugging a disk in removes none. Update {name} now, and again after 31 days: plantao backup attach DIR";
     unused_waits(name, command) =
         "{name} saiu de uso. Se foi furtado ou perdido, use plantao erasure stolen. Senão, destrua ou apague seus dados e declare isso: {command}",
         "{name} is out of use. If it was stolen or lost, use plantao erasure stolen. Otherwise destroy or wipe it, and declare that: {command}";

@@ -86,10 +86,10 @@ impl HistorySay<'_> {
             ),
             Self::ChooseWithFlag { place } => (
                 format!(
-                    "Uma restauração vai perguntar qual usar. Para que valha o da rede em uso: plantao archive attach --take-over {place}"
+                    "Uma restauração vai perguntar qual usar. Para que valha o da rede em uso: plantao backup attach --take-over {place}"
                 ),
                 format!(
-                    "A restore will ask which one to use. To choose that of the running network: plantao archive attach --take-over {place}"
+                    "A restore will ask which one to use. To choose that of the running network: plantao backup attach --take-over {place}"
                 ),
             ),
             Self::Gives { time } => (
@@ -117,18 +117,18 @@ impl HistorySay<'_> {
             ),
             Self::DamageRemains { files, place } => (
                 format!(
-                    "Arquivos antigos danificados que este nó não tem mais: {files}. Para listá-los: plantao archive verify {place}"
+                    "Arquivos antigos danificados que este nó não tem mais: {files}. Para listá-los: plantao backup verify {place}"
                 ),
                 format!(
-                    "Older damaged files that this node does not have: {files}. To list them: plantao archive verify {place}"
+                    "Older damaged files that this node does not have: {files}. To list them: plantao backup verify {place}"
                 ),
             ),
             Self::LacksImages { chunks, place } => (
                 format!(
-                    "Blocos de imagens que faltam nesta cópia: {chunks}. Ligue todos os nós e execute: plantao archive attach {place}"
+                    "Blocos de imagens que faltam nesta cópia: {chunks}. Ligue todos os nós e execute: plantao backup attach {place}"
                 ),
                 format!(
-                    "Chunks of images that this copy lacks: {chunks}. Start all nodes, and run: plantao archive attach {place}"
+                    "Chunks of images that this copy lacks: {chunks}. Start all nodes, and run: plantao backup attach {place}"
                 ),
             ),
             Self::WithoutPaper => (
@@ -136,8 +136,8 @@ impl HistorySay<'_> {
                 "Without the paper passphrase, this checked only the files, the signatures and the continuity of the history.".into(),
             ),
             Self::ReplayNext { place } => (
-                format!("Para também reconstruir os dados: plantao archive verify {place} --recovery-file papel.txt"),
-                format!("To replay it as a restore would: plantao archive verify {place} --recovery-file papel.txt"),
+                format!("Para também reconstruir os dados: plantao backup verify {place} --recovery-file papel.txt"),
+                format!("To replay it as a restore would: plantao backup verify {place} --recovery-file papel.txt"),
             ),
             Self::Replayed { counts } => (
                 format!("A senha de papel abre a cópia, e os dados foram reconstruídos: {counts}."),

@@ -87,6 +87,16 @@ crate::sentences::sentences! {
          com o novo papel.",
         "- Check the stick: repeat the same plantao keys rotate, without beginning another rotation. It must say that the \
          stick opens with the new paper.";
+    assumed_no_exposure() =
+        "Nesta troca nada vazou, e por isso autenticadores e contas continuam valendo. Depois de um furto, faça outra, sem \
+         --not-exposed.",
+        "This rotation follows no exposure, so authenticators and accounts stay valid. After a theft, make another one without \
+         --not-exposed.";
+    only_paper_under_way() =
+        "a troca em andamento muda só o papel; para continuá-la, repita com --not-exposed; se algo vazou, execute antes plantao \
+         keys cancel",
+        "the rotation under way changes only the paper; to continue it, repeat with --not-exposed; if anything was exposed, first \
+         run plantao keys cancel";
     change_root() =
         "- Troque a raiz dos certificados, pois o papel antigo com uma cópia do pendrive ainda assina: plantao pki rotate-ca start, \
          depois switch e finish.",
@@ -118,11 +128,11 @@ crate::sentences::sentences! {
         "- Estes nós ainda têm as chaves antigas em seus arquivos, e as apagam sozinhos quando estão ligados: {nodes}.",
         "- These nodes still have the former keys in their files, and remove them by themselves when they run: {nodes}.";
     attach_outdated(copies) =
-        "- Estas cópias ainda dependem de um papel antigo: {copies}. Atualize cada uma: plantao archive attach DIR",
-        "- These copies still need the former paper: {copies}. Update each of them: plantao archive attach DIR";
+        "- Estas cópias ainda dependem de um papel antigo: {copies}. Atualize cada uma: plantao backup attach DIR",
+        "- These copies still need the former paper: {copies}. Update each of them: plantao backup attach DIR";
     attach_one() =
-        "- Faça um backup com as novas chaves: plantao archive attach DIR",
-        "- Make a backup with the new keys: plantao archive attach DIR";
+        "- Faça um backup com as novas chaves: plantao backup attach DIR",
+        "- Make a backup with the new keys: plantao backup attach DIR";
     run_drill() =
         "- Prove que o backup restaura: plantao drill run network-loss",
         "- Prove that the backup restores: plantao drill run network-loss";

@@ -12,6 +12,12 @@ pub struct Hub {
 }
 
 impl Hub {
+    /// The id under which an operator accepts this risk.
+    #[must_use]
+    pub fn risk_id(&self) -> String {
+        crate::todo::check_id("D12", if self.strands.is_some() { "hub-of-some" } else { "hub" })
+    }
+
     /// Who depends on it, and the remedies.
     #[must_use]
     pub fn told(&self, lang: Lang) -> String {

@@ -318,13 +318,13 @@ pub const HANDED_OVER: Step = [
 pub const COMPUTER_REMOVED: Step = [
     "um computador foi retirado dos backups",
     "Ele não faz mais backups, e os que existem serão apagados em 30 dias.",
-    "Veja qual é na página Proteção. Se foi engano, a TI desfaz com plantao protect undelete.",
+    "Veja qual é na página Proteção. Se foi engano, a TI desfaz com plantao computer undelete.",
 ];
 /// For at most an hour, a computer can delete its own backups.
 pub const PRUNING_ALLOWED: Step = [
     "a TI permitiu apagar backups de um computador",
     "Por até uma hora, esse computador pode apagar os próprios backups. O que ele apagar pode voltar por 30 dias.",
-    "Se ninguém planejou essa limpeza, peça à TI que a desfaça com plantao protect undelete.",
+    "Se ninguém planejou essa limpeza, peça à TI que a desfaça com plantao computer undelete.",
 ];
 /// The off-site node takes visitors from the internet.
 pub const DOOR_OPENED: Step = [
@@ -391,6 +391,17 @@ pub fn ended(title: &str, at: &str, lasted_ms: i64) -> (String, String) {
         duration(lasted_ms)
     );
     (format!("Resolvido: {title}"), body)
+}
+
+/// As [`ended`], for a silent node that an operator has removed.
+#[must_use]
+pub fn node_left(title: &str) -> (String, String) {
+    let body = format!(
+        "O que aconteceu\nA TI retirou da rede o computador do aviso “{title}”. Ele não voltou.\n\n\
+         A clínica pode trabalhar?\nSim, onde a página diz PODE TRABALHAR.\n\n\
+         O que fazer\nVeja o que falta na página Proteção.\n"
+    );
+    (format!("Computador retirado da rede: {title}"), body)
 }
 
 /// Subject and body of the monthly report.

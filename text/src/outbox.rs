@@ -210,8 +210,10 @@ crate::sentences::sentences! {
         "O trabalho provisório de {from} a {to} pode ter se perdido. Se o disco ou o espelho existe: plantao outbox import DIRETÓRIO",
         "Provisional work from {from} to {to} may be lost. If the disk or its mirror exists: plantao outbox import DIR";
     to_review() =
-        "Estes itens entraram, mas o autor já tinha perdido o acesso. Confira-os na trilha de auditoria.",
-        "These objects entered although their author had lost their access. Check them in the audit trail.";
+        "Estes itens entraram, mas o autor já tinha perdido o acesso, ou usava um certificado de antes de uma restauração. \
+         Confira-os na trilha de auditoria.",
+        "These objects entered although their author had lost their access, or had a certificate from before a restore. Check \
+         them in the audit trail.";
     to_merge() =
         "Os dois cadastros têm o mesmo CPF. Aplicar os unifica; descartar os mantém separados.",
         "The two registrations have the same CPF. Applying merges them, and discarding keeps them apart.";

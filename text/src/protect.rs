@@ -1,4 +1,4 @@
-//! Words and sentences of `plantao protect`, and what other commands say about the clinic's computers. The scripts that it
+//! Words and sentences of `plantao computer`, and what other commands say about the clinic's computers. The scripts that it
 //! prints carry their own sentences.
 
 use super::Lang;
@@ -56,18 +56,18 @@ impl ProtectWord {
 // The list, and what to do about each computer.
 crate::sentences::sentences! {
     no_computers() =
-        "Nenhum computador faz backup nesta rede → plantao protect add --help",
-        "No computer backs up into this network → plantao protect add --help";
+        "Nenhum computador faz backup nesta rede → plantao computer add --help",
+        "No computer backs up into this network → plantao computer add --help";
     time_left(span) = "faltam {span}", "{span} left";
     last_protected(name, time, state) =
         "Computador {name}: {state}; último backup protegido: {time}",
         "Computer {name}: {state}; last protected backup: {time}";
     do_repair(name) =
-        "■ {name}: arquivos dos backups se perderam, e nenhum backup conta como protegido → plantao protect repair {name}",
-        "■ {name}: files of its backups were lost, so no backup counts as protected → plantao protect repair {name}";
+        "■ {name}: arquivos dos backups se perderam, e nenhum backup conta como protegido → plantao computer repair {name}",
+        "■ {name}: files of its backups were lost, so no backup counts as protected → plantao computer repair {name}";
     do_renew(name) =
-        "■ {name}: a troca de chaves encerrou a senha da conta, e os backups pararam → plantao protect renew {name}",
-        "■ {name}: the key rotation ended its account's password, so its backups have stopped → plantao protect renew {name}";
+        "■ {name}: a troca de chaves encerrou a senha da conta, e os backups pararam → plantao computer renew {name}",
+        "■ {name}: the key rotation ended its account's password, so its backups have stopped → plantao computer renew {name}";
     do_read_log(name, time) =
         "■ {name}: o backup de {time} falhou → leia o log nesse computador: journalctl -u plantao-protect-{name}, ou backup.log no Windows",
         "■ {name}: the backup of {time} failed → read the log on that computer: journalctl -u plantao-protect-{name}, or backup.log on Windows";
@@ -84,14 +84,14 @@ crate::sentences::sentences! {
         "▲ {name}: {size} ainda por copiar para outro local → veja os nós e as conexões com plantao status, e o limite links.bulk",
         "▲ {name}: {size} not yet copied to another site → check the nodes and links with plantao status, and the limit links.bulk";
     do_raise_quota(name, size) =
-        "▲ {name}: a cota está quase cheia, e o que é apagado ainda conta por 30 dias → plantao protect set {name} --quota {size}",
-        "▲ {name}: the quota is nearly full, and deleted files still count for 30 days → plantao protect set {name} --quota {size}";
+        "▲ {name}: a cota está quase cheia, e o que é apagado ainda conta por 30 dias → plantao computer set {name} --quota {size}",
+        "▲ {name}: the quota is nearly full, and deleted files still count for 30 days → plantao computer set {name} --quota {size}";
     may_prune(name, time) =
-        "▲ {name}: o restic pode apagar backups até {time} → para encerrar antes: plantao protect prune {name} --end",
-        "▲ {name}: restic may delete backups until {time} → to end that earlier: plantao protect prune {name} --end";
+        "▲ {name}: o restic pode apagar backups até {time} → para encerrar antes: plantao computer prune {name} --end",
+        "▲ {name}: restic may delete backups until {time} → to end that earlier: plantao computer prune {name} --end";
     is_removed(name, time) =
-        "▲ {name}: os backups serão apagados em {time} → para desfazer: plantao protect undelete {name}",
-        "▲ {name}: its backups will be deleted on {time} → to undo that: plantao protect undelete {name}";
+        "▲ {name}: os backups serão apagados em {time} → para desfazer: plantao computer undelete {name}",
+        "▲ {name}: its backups will be deleted on {time} → to undo that: plantao computer undelete {name}";
     handover_waits(name) =
         "▲ {name}: um pedido das senhas aguarda um gestor na página Proteção",
         "▲ {name}: a request for its passwords waits for a manager on the page Proteção";
@@ -157,8 +157,8 @@ crate::sentences::sentences! {
 // Changes.
 crate::sentences::sentences! {
     schedule_stays(name, unit) =
-        "O agendamento no computador continua o mesmo. Para mudá-lo, instale o script de novo: plantao protect add {name} --unit {unit}",
-        "The schedule on the computer stays as it is. To change it, install the script again: plantao protect add {name} --unit {unit}";
+        "O agendamento no computador continua o mesmo. Para mudá-lo, instale o script de novo: plantao computer add {name} --unit {unit}",
+        "The schedule on the computer stays as it is. To change it, install the script again: plantao computer add {name} --unit {unit}";
     on_computer(name) = "Em {name}, como root:", "On {name}, as root:";
     on_windows(linux, windows) =
         "No Windows, como administrador, troque {linux} por: {windows}",
@@ -171,15 +171,15 @@ crate::sentences::sentences! {
         "2. See what would be deleted. Use only --keep-within… policies: with --keep-last or --keep-daily, fake snapshots push out good ones.";
     then_prune() = "3. Apague.", "3. Delete.";
     may_undelete(name) =
-        "O que o restic apagar pode voltar por 30 dias, e conta na cota até lá: plantao protect undelete {name}",
-        "What restic deletes can come back for 30 days, and counts against the quota until then: plantao protect undelete {name}";
+        "O que o restic apagar pode voltar por 30 dias, e conta na cota até lá: plantao computer undelete {name}",
+        "What restic deletes can come back for 30 days, and counts against the quota until then: plantao computer undelete {name}";
     pruning_ended(name) = "{name} só pode acrescentar arquivos.", "{name} can only add files.";
     repair_does() =
         "Isso refaz o índice (restic repair index --read-all-packs; na versão 0.14, rebuild-index --read-all-packs) e faz um backup completo.",
         "That rebuilds the index (restic repair index --read-all-packs; in 0.14, rebuild-index --read-all-packs), and makes a full backup.";
     after_repair() =
-        "Só os backups feitos depois do reparo contam como protegidos. Confira com plantao protect list.",
-        "Only backups made after the repair count as protected. Check with plantao protect list.";
+        "Só os backups feitos depois do reparo contam como protegidos. Confira com plantao computer list.",
+        "Only backups made after the repair count as protected. Check with plantao computer list.";
     files_restored(count) = "Arquivos que voltaram: {count}.", "Files that came back: {count}.";
     reopened(name) = "A conta de {name} está aberta de novo.", "The account of {name} is open again.";
     ask_remove(name, label) =
@@ -195,9 +195,9 @@ crate::sentences::sentences! {
 // Key rotations.
 crate::sentences::sentences! {
     rotation_stops(names) =
-        "Atenção: com a troca, os backups destes computadores param até cada um receber um script novo (plantao protect renew): {names}.",
-        "Warning: after the switch, the backups of these computers stop until each has a new script (plantao protect renew): {names}.";
+        "Atenção: com a troca, os backups destes computadores param até cada um receber um script novo (plantao computer renew): {names}.",
+        "Warning: after the switch, the backups of these computers stop until each has a new script (plantao computer renew): {names}.";
     renew_after_rotation(name) =
-        "- Os backups de {name} pararam. Gere um script novo e instale-o nesse computador: plantao protect renew {name}",
-        "- The backups of {name} have stopped. Print a new script, and install it on that computer: plantao protect renew {name}";
+        "- Os backups de {name} pararam. Gere um script novo e instale-o nesse computador: plantao computer renew {name}",
+        "- The backups of {name} have stopped. Print a new script, and install it on that computer: plantao computer renew {name}";
 }

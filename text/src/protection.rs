@@ -125,6 +125,14 @@ pub struct Drill {
     pub rto_ms: (i64, i64),
 }
 
+impl Drill {
+    /// Whether it brought the data back, and is not overdue.
+    #[must_use]
+    pub const fn is_recent_proof(&self) -> bool {
+        self.has_restored && self.ms_ago <= OVERDUE_MS
+    }
+}
+
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Certificates {
     pub in_use: usize,
@@ -187,6 +195,16 @@ fn line(
     Line { topic, answer: answer.into(), detail: detail.into(), advice, items: Vec::new() }
 }
 
+/// The list of `plantao todo` in the monthly report. `open` counts the items that are not accepted.
+#[must_use]
+pub fn left_to_do(open: usize, items: Vec<String>) -> Line {
+    let answer = if open == 0 { "Nada".to_owned() } else { count(open as u64, "item", "itens") };
+    Line {
+        items,
+        ..line("O que falta fazer", answer, "", (open > 0).then_some("A TI vê como resolver em: plantao todo"))
+    }
+}
+
 fn depends_on(Hub { name, strands }: &Hub) -> Line {
     let detail = match strands {
         Some(names) => format!("Se {name} parar, modo provisório em: {}.", names.join(", ")),
@@ -223,7 +241,7 @@ impl Facts {
                     "Voltar no tempo",
                     "Backup parado",
                     "",
-                    Some("Peça à TI para ver a causa: plantao archive status"),
+                    Some("Peça à TI para ver a causa: plantao backup status"),
                 ),
             },
             self.offline_backup(),
@@ -232,7 +250,7 @@ impl Facts {
                 self.drill.map_or("Nenhum", |drill| if drill.has_restored { "Os dados voltaram" } else { "Falhou" }),
                 self.drill.map(|drill| format!("Há {}.", duration(drill.ms_ago))).unwrap_or_default(),
                 restored
-                    .is_none_or(|drill| drill.ms_ago > OVERDUE_MS)
+                    .is_none_or(|drill| !drill.is_recent_proof())
                     .then_some("Peça à TI um simulado: plantao drill run deletion"),
             ),
             goal(
@@ -280,7 +298,7 @@ impl Facts {
                 topic,
                 count(faulty.len() as u64, "pede atenção", "pedem atenção"),
                 format!("De {all}: {}{more}.", named.join(", ")),
-                Some("Peça à TI para ver a causa: plantao protect list"),
+                Some("Peça à TI para ver a causa: plantao computer list"),
             )
         };
         Some(Line { items: self.computers.iter().map(Computer::sentence).collect(), ..summary })
@@ -311,8 +329,8 @@ impl Facts {
         let advice = match self.attached_ms_ago {
             Some(..=OVERDUE_MS) => None,
             _ if self.has_plugged_disk => Some("Quando o backup terminar, desconecte o disco e guarde-o."),
-            Some(_) => Some("Conecte o disco de backup ao computador da unidade, ou peça à TI: plantao archive status"),
-            None => Some("Peça à TI para conectar o disco: plantao archive attach /media/backup"),
+            Some(_) => Some("Conecte o disco de backup ao computador da unidade, ou peça à TI: plantao backup status"),
+            None => Some("Peça à TI para conectar o disco: plantao backup attach /media/backup"),
         };
         line(
             "Backup fora da rede",
@@ -330,7 +348,7 @@ impl Facts {
         });
         let faults: Vec<String> = faults.collect();
         let (answer, advice) =
-            (count(faults.len() as u64, "cópia", "cópias"), "Peça à TI para ver a causa: plantao archive status");
+            (count(faults.len() as u64, "cópia", "cópias"), "Peça à TI para ver a causa: plantao backup status");
         (!faults.is_empty()).then(|| line("Backups com problema", answer, faults.join(" "), Some(advice)))
     }
 

@@ -101,6 +101,8 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::NoQuorum => "SEM QUÓRUM",
         Word::Electing => "ELEGENDO LÍDER",
         Word::Fragile => "SEM RESERVA",
+        Word::WorkStopped => "TRABALHO PARADO",
+        Word::Remedy => "o que fazer",
         Word::NoShow => "faltou",
         Word::Node => "nó",
         Word::NotAfter => "válido até",

@@ -79,6 +79,8 @@ pub enum Word {
     NoQuorum,
     Electing,
     Fragile,
+    WorkStopped,
+    Remedy,
     Node,
     NotAfter,
     Now,

@@ -5,6 +5,7 @@
 //   door  ── the page has worked for 30 s, or only the page is of use ─────────► local, after /porta/volta
 //
 // A locked computer counts as down. The form for its card, /cartao, is always the computer's own.
+// The help, /ajuda, needs no node, so it also comes from a computer that is down or locked.
 // It stores its secret, its route and one count. It stores no page, no form and no pass.
 
 /** @typedef {"local" | "door"} Route */
@@ -301,6 +302,14 @@ async function serve(event, { pathname, search }, isOurs) {
   }
 }
 
+/** @param {FetchEvent} event @param {URL} url @param {boolean} isOurs @returns {Promise<Response>} */
+async function serveHelp(event, url, isOurs) {
+  const { route } = await loaded;
+  if (desk === "silent" || (route === "door" && !isLocked)) return serve(event, url, isOurs);
+  const own = await Promise.race([fetch(event.request.clone()).catch(() => undefined), pause(PATIENCE_MS).then(() => undefined)]);
+  return own ?? serve(event, url, isOurs);
+}
+
 worker.addEventListener("install", (event) => event.waitUntil(loaded.then(() => worker.skipWaiting())));
 worker.addEventListener("activate", (event) => event.waitUntil(worker.clients.claim()));
 worker.addEventListener("fetch", (event) => {
@@ -311,5 +320,6 @@ worker.addEventListener("fetch", (event) => {
   // An upload that passes through a worker reports no progress. If it fails, upload.js sends it again.
   const isLocalUpload = request.headers.has("plantao-upload") && stored?.route === "local";
   const isOfCard = url.pathname.split("/")[1] === "cartao";
-  if (url.origin === location.origin && mayPass && !isLocalUpload && !isOfCard) event.respondWith(serve(event, url, isOurs));
+  const answer = request.method === "GET" && url.pathname.split("/")[1] === "ajuda" ? serveHelp : serve;
+  if (url.origin === location.origin && mayPass && !isLocalUpload && !isOfCard) event.respondWith(answer(event, url, isOurs));
 });

@@ -6,7 +6,7 @@ const MEGABYTE = 1_000_000;
 const CUT_OFF = { what: "A conexão caiu durante o envio.", fix: "Não apague o arquivo. Confira o Wi-Fi e salve de novo." };
 const LOCKED = { what: "A página foi bloqueada ou não permite este envio.", fix: "Entre de novo e repita." };
 
-/** The page's answer: where to go next, or a problem. @typedef {{next?: string, what?: string, fix?: string}} Answer */
+/** The page's answer: where to go next, or a problem. @typedef {{next?: string, what?: string, fix?: string, code?: number, help?: string}} Answer */
 
 let isSending = false;
 /** @type {XMLHttpRequest | undefined} */
@@ -69,7 +69,7 @@ async function send(form) {
     const answer = await postAnywhere(form.action, body, (sent, total) => showProgress(form, which, sent, total));
     if (!answer.next) {
       const saved = at > 0 ? ` Já guardados: ${at} de ${files.length}.` : "";
-      return { what: files.length > 1 ? `${file.name}: ${answer.what}` : answer.what, fix: answer.fix + saved };
+      return { ...answer, what: files.length > 1 ? `${file.name}: ${answer.what}` : answer.what, fix: answer.fix + saved };
     }
     // If one file only waits in this unit, the confirmation must not call them all safe.
     if (!next.includes("provisorio=")) next = answer.next.replace("quantos=1", `quantos=${files.length}`);
@@ -86,12 +86,16 @@ async function submit(form, button) {
   const staying = setInterval(() => form.dispatchEvent(new Event("input", { bubbles: true })), 1_000);
   isSending = true;
   [progress.hidden, problem.hidden] = [false, true];
-  const { next, what = "", fix = "" } = await send(form);
+  const { next, what = "", fix = "", code, help } = await send(form);
   clearInterval(staying);
   isSending = false;
   if (next) return location.assign(next);
   find(problem, "strong").textContent = what;
   find(problem, "p").textContent = fix;
+  if (code) {
+    const link = help ? { href: help, target: "_blank", rel: "noreferrer" } : {};
+    find(problem, "p").append(" ", Object.assign(document.createElement("a"), { textContent: `PLT-${code}` }, link));
+  }
   [progress.hidden, problem.hidden] = [true, false];
   problem.scrollIntoView({ block: "nearest" });
   button?.removeAttribute("aria-busy");

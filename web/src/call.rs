@@ -100,6 +100,10 @@ impl Call {
         Ok((status, Html(page)).into_response())
     }
 
+    pub(crate) fn help_address(&self) -> String {
+        crate::help::section_of(self.head.uri.path())
+    }
+
     pub(crate) fn origin(&self) -> String {
         self.app.options.origin(authority(&self.head.uri, &self.head.headers))
     }

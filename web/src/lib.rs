@@ -17,6 +17,7 @@ mod door;
 mod fields;
 mod guard;
 mod handover_tasks;
+mod help;
 mod import_tasks;
 mod imports;
 mod lock;
@@ -35,12 +36,16 @@ mod sight;
 mod standing;
 mod transport;
 mod unit_links;
+mod upkeep;
 mod upload;
 mod visit;
 mod when;
 
+pub use plantao_manual::embed as embed_manual;
+
 use clap::Parser as _;
 use lock::Scheme;
+use plantao_client::process::{program, recent_log};
 use std::process::ExitCode;
 use std::sync::Arc;
 use tokio::signal::unix::{SignalKind, signal};
@@ -103,8 +108,10 @@ impl App {
 }
 
 /// Runs `plantao-web` until a signal ends it.
+/// The program passes [`embed_manual!`], so that an edit of the manual does not recompile this library.
 #[must_use]
-pub fn main() -> ExitCode {
+pub fn main(manual: plantao_manual::Embedded) -> ExitCode {
+    help::set_files(manual);
     let options = options::Options::parse();
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
     match runtime.map_err(Into::into).and_then(|runtime| runtime.block_on(serve(options))) {
@@ -117,6 +124,10 @@ pub fn main() -> ExitCode {
 }
 
 async fn serve(options: options::Options) -> anyhow::Result<()> {
+    if options.check {
+        return upkeep::check_start(&options);
+    }
+    recent_log::recall(&options.dir);
     let options = Arc::new(options);
     let lock = lock::Lock::new(Arc::clone(&options));
     // The monitor learns the time, which the certificate needs. Without its key, the saved time has to do.
@@ -139,8 +150,13 @@ async fn serve(options: options::Options) -> anyhow::Result<()> {
             }
         };
         let app = App::new(Arc::clone(&options), sight, root_pem);
-        work(&app, monitor, &lock).await;
-        Ok(())
+        tokio::select! {
+            biased;
+            () = work(&app, monitor, &lock) => {}
+            () = upkeep::report_until_restart(&app) => log(format_args!("restarting")),
+        }
+        recent_log::save(&options.dir);
+        Err(program::start_anew().into())
     };
     tokio::select! {
         // A computer that is open has its pages before the first connection.
@@ -177,6 +193,7 @@ async fn work(app: &Arc<App>, monitor: monitor::Monitor, lock: &Arc<lock::Lock>)
 /// Requests are never logged: their addresses hold names and invitations.
 fn log(line: std::fmt::Arguments<'_>) {
     use std::io::Write as _;
+    recent_log::push(&format!("{} {line}", plantao_client::time::format_rfc3339(when::now_ms()).unwrap_or_default()));
     // A full log must not take the page down.
     // One write, so that the lines of two programs on one terminal stay whole.
     let _ = std::io::stderr().write_all(format!("{line}\n").as_bytes());

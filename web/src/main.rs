@@ -1,5 +1,5 @@
 //! `plantao-web`, the pages of one unit.
 
 fn main() -> std::process::ExitCode {
-    plantao_web::main()
+    plantao_web::main(plantao_web::embed_manual!("../../docs"))
 }

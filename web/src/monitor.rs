@@ -337,7 +337,7 @@ pub(crate) fn remembered(options: &Options) -> Remembered {
     serde_json::from_slice(&std::fs::read(options.dir.join(REMEMBERED_FILE)).unwrap_or_default()).unwrap_or_default()
 }
 
-fn load(paths: &CredentialsPaths) -> anyhow::Result<Arc<Credentials>> {
+pub(crate) fn load(paths: &CredentialsPaths) -> anyhow::Result<Arc<Credentials>> {
     let advice = "the page needs a certificate of the role web (plantao pki issue --name web --role web --out DIR)";
     let (credentials, _, floor) =
         Credentials::load_after(FLOOR.get(), paths, SystemTime::now()).map_err(|error| match error {

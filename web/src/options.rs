@@ -16,6 +16,9 @@ const EXAMPLES: &str = "Examples:
 #[derive(clap::Parser)]
 #[command(name = "plantao-web", version, after_help = EXAMPLES)]
 pub(crate) struct Options {
+    /// Only check that the options and certificates allow a start
+    #[arg(long)]
+    pub(crate) check: bool,
     /// Directory for certificates, and for uploads on their way, which are encrypted
     #[arg(long, env = "PLANTAO_WEB_DIR", default_value = "/var/lib/plantao-web")]
     pub(crate) dir: PathBuf,

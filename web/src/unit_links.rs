@@ -59,6 +59,7 @@ fn with_unit(address: &str, ampersand: &str, slug: &str) -> String {
     let is_own_page = path.starts_with('/')
         && !path.starts_with("//")
         && path != "/"
+        && !path.starts_with(crate::help::ROOT)
         && !FILE_ENDINGS.iter().any(|ending| path.ends_with(ending));
     let names_unit = query.split(['&', ';']).any(|pair| pair.starts_with("unidade="));
     if slug.is_empty() || !is_own_page || names_unit {

@@ -29,8 +29,9 @@ use plantao_client::{AdminNode, Cluster};
 use plantao_proto::admin::v1::{Check, CheckVerdict};
 use plantao_text::doctor as text;
 use plantao_text::see::{See, SeeWord};
-use plantao_text::{Lang, Say, Word};
+use plantao_text::{Lang, Say, Word, todo};
 use serde_json::{Map, Value, json};
+use std::collections::BTreeSet;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::time::SystemTime;
@@ -60,8 +61,16 @@ pub(crate) async fn run(args: DoctorArgs, session: &Session) -> Result<Exit, Fai
         let why = gathered.nodes.iter().find_map(|node| node.answer.as_ref().err()).cloned();
         return Err(Failure::Connect { why: why.unwrap_or_default() });
     }
-    let findings = findings(&gathered);
-    session.out.report(&report(&gathered, &findings, args.all, session.out.lang))?;
+    let risks = Vec::from_iter(gathered.nodes.iter().flat_map(|node| &node.status).flat_map(|own| &own.accepted_risks));
+    let is_accepted =
+        |it: &Finding| it.verdict == CheckVerdict::Attention && risks.contains(&&todo::check_id(&it.id, &it.case));
+    let (accepted, findings): (Vec<_>, Vec<_>) =
+        findings(&gathered).into_iter().partition(|it| !args.all && is_accepted(it));
+    let mut report = report(&gathered, &findings, args.all, session.out.lang);
+    report.table.footer.extend((!accepted.is_empty()).then(|| {
+        todo::accepted_count(session.out.lang, BTreeSet::from_iter(accepted.iter().map(|it| (&it.id, &it.case))).len())
+    }));
+    session.out.report(&report)?;
     Ok(exit(&findings))
 }
 

@@ -154,7 +154,7 @@ fn happened(event: &Event) -> Option<Happened> {
 }
 
 /// The name of an event in documents.
-const fn event_key(kind: EventKind) -> &'static str {
+pub(super) const fn event_key(kind: EventKind) -> &'static str {
     match kind {
         EventKind::Unspecified => "unknown",
         EventKind::Started => "started",

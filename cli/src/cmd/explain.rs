@@ -28,7 +28,7 @@ pub(crate) fn run(args: &ExplainArgs, session: &Session) -> Result<Exit, Failure
     let alert = alerts::find(&args.code).ok_or_else(|| Failure::UnknownCode { text: args.code.clone() })?;
     match session.out.format {
         Format::Table | Format::Wide => session.out.raw(alert.page(lang).as_bytes())?,
-        Format::Json | Format::Jsonl | Format::Tsv => session.out.report(&page(lang, alert))?,
+        _ => session.out.report(&page(lang, alert))?,
     }
     Ok(Exit::Done)
 }

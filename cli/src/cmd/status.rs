@@ -13,6 +13,7 @@ mod pairs;
 #[allow(clippy::unwrap_used, reason = "tests")]
 pub(crate) mod samples;
 mod show;
+mod working;
 
 pub(crate) use ask::{Asked, ask};
 pub(crate) use pairs::Pair;
@@ -88,15 +89,12 @@ pub(crate) async fn run(args: StatusArgs, session: &Session) -> Result<Exit, Fai
     loop {
         let (asked, computers) = ask::with_computers(&cluster, session).await;
         let Some(mut status) = Status::merge(&asked) else {
-            let why = asked.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default();
-            if let Some(hub) = pairs::only_hub(&known) {
-                plantao_text::hub::lost(session.out.lang, hub).lines().for_each(|line| session.out.line(line));
-            }
+            let failure = nobody_answers(&asked, session);
             // A picture that repeats outlives a blackout; a single one does not.
             if pause.is_none() {
-                return Err(Failure::Connect { why });
+                return Err(failure);
             }
-            session.out.failure(&Failure::Connect { why });
+            session.out.failure(&failure);
             tokio::time::sleep(pause.unwrap_or_default()).await;
             continue;
         };
@@ -110,6 +108,10 @@ pub(crate) async fn run(args: StatusArgs, session: &Session) -> Result<Exit, Fai
             report.table.footer.extend(plantao_text::hub::lost(session.out.lang, hub).lines().map(str::to_owned));
         }
         protect::view::add_to_status(&mut report, &Reader::of(session), &computers);
+        // Only a person who reads "good" needs the count. Everybody else must not wait for it.
+        let looks_good = status.exit() == Exit::Done && pause.is_none() && !session.out.format.is_json();
+        let left = if looks_good { super::todo::summary(session).await } else { None };
+        report.table.footer.push(left.unwrap_or_else(|| plantao_text::todo::pointer(session.out.lang)));
         session.out.report(&report)?;
         match pause {
             Some(pause) => tokio::time::sleep(pause).await,
@@ -117,6 +119,14 @@ pub(crate) async fn run(args: StatusArgs, session: &Session) -> Result<Exit, Fai
             None => return Ok(Exit::Done),
         }
     }
+}
+
+/// The failure when no node answers. If only a hub can be called, this first says what that means.
+pub(crate) fn nobody_answers(asked: &[Asked], session: &Session) -> Failure {
+    if let Some(hub) = crate::context::resolve(&session.global).ok().and_then(|it| pairs::only_hub(&it.context.nodes)) {
+        plantao_text::hub::lost(session.out.lang, hub).lines().for_each(|line| session.out.line(line));
+    }
+    Failure::Connect { why: asked.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default() }
 }
 
 /// What all answers say together.
@@ -287,8 +297,7 @@ impl Status {
     /// How many nodes more may be lost, whichever they are; `None`: there is no quorum.
     pub(crate) fn spare(&self) -> Option<usize> {
         let spare = self.topology().spare()?;
-        let warned = self.nodes.iter().filter_map(|node| node.own.as_ref()).flat_map(|own| &own.warnings);
-        if warned.into_iter().any(|warning| WRITES_STOP.contains(&warning.code)) {
+        if self.writes_stop() {
             return Some(0);
         }
         // Only a unit with the root key can write for a patient.

@@ -10,24 +10,39 @@ const HANDOVER: &[Exit] =
     &[Done, Failed, Usage, NoLeader, Refused, NotFound, Denied, GoalNotMet, Busy, Connect, Unknown, Interrupted];
 
 pub(super) static EXAMPLES: &[Examples] = &[
-    of("protect", "plantao protect add servidor --unit centro --folder /srv/exames", "plantao protect list", HANDOVER),
     of(
-        "protect add",
-        "plantao protect add servidor --unit centro --folder /srv/exames --postgres clinica",
-        "plantao protect add caixa --unit centro --os windows --mariadb clinica --every 6h",
+        "computer",
+        "plantao computer add servidor --unit centro --folder /srv/exames",
+        "plantao computer list",
         HANDOVER,
     ),
-    of("protect list", "plantao protect list", "plantao protect list -o json", READ),
-    of("protect set", "plantao protect set servidor --quota 500GiB", "plantao protect set servidor --every 6h", CHANGE),
     of(
-        "protect restore",
-        "plantao protect restore servidor",
-        "plantao protect restore caixa --os windows --via jardins",
+        "computer add",
+        "plantao computer add servidor --unit centro --folder /srv/exames --postgres clinica",
+        "plantao computer add caixa --unit centro --os windows --mariadb clinica --every 6h",
         HANDOVER,
     ),
-    of("protect prune", "plantao protect prune servidor", "plantao protect prune servidor --end", CHANGE),
-    of("protect undelete", "plantao protect undelete servidor", "plantao protect undelete servidor --since 2h", CHANGE),
-    of("protect repair", "plantao protect repair servidor", "plantao protect repair servidor -o json", CHANGE),
-    of("protect renew", "plantao protect renew servidor", "plantao protect renew caixa --os windows", HANDOVER),
-    of("protect remove", "plantao protect remove servidor", "plantao protect remove servidor --yes", CHANGE),
+    of("computer list", "plantao computer list", "plantao computer list -o json", READ),
+    of(
+        "computer set",
+        "plantao computer set servidor --quota 500GiB",
+        "plantao computer set servidor --every 6h",
+        CHANGE,
+    ),
+    of(
+        "computer restore",
+        "plantao computer restore servidor",
+        "plantao computer restore caixa --os windows --via jardins",
+        HANDOVER,
+    ),
+    of("computer prune", "plantao computer prune servidor", "plantao computer prune servidor --end", CHANGE),
+    of(
+        "computer undelete",
+        "plantao computer undelete servidor",
+        "plantao computer undelete servidor --since 2h",
+        CHANGE,
+    ),
+    of("computer repair", "plantao computer repair servidor", "plantao computer repair servidor -o json", CHANGE),
+    of("computer renew", "plantao computer renew servidor", "plantao computer renew caixa --os windows", HANDOVER),
+    of("computer remove", "plantao computer remove servidor", "plantao computer remove servidor --yes", CHANGE),
 ];

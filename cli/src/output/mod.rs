@@ -34,6 +34,9 @@ pub(crate) enum Format {
     Jsonl,
     /// Titles and rows, tab between fields.
     Tsv,
+    /// For a command that another one runs and sums up.
+    #[value(skip)]
+    Nothing,
 }
 
 impl Format {
@@ -125,6 +128,7 @@ impl Out {
         match self.format {
             Format::Json => json::document(report),
             Format::Jsonl => json::lines(report),
+            Format::Nothing => String::new(),
             Format::Tsv => report.table.tsv(self.lang),
             Format::Table => report.table.text(self.lang, self.style, false),
             Format::Wide => report.table.text(self.lang, self.style, true),

@@ -21,6 +21,7 @@ pub mod images;
 pub mod lock;
 mod network_clock;
 pub mod pki;
+pub mod process;
 pub mod retry;
 pub mod services;
 pub mod text_file;

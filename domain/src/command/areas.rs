@@ -181,6 +181,7 @@ impl Command {
             Self::NoteDoorUse(command) => ask(command),
             Self::NoteLock(command) => ask(command),
             Self::OrderLock(command) => ask(command),
+            Self::SettleTodo(command) => ask(command),
             Self::JudgeBrowsers(command) => ask(command),
             Self::CountMinutes(command) => ask(command),
             Self::SetRetention(command) => ask(command),

@@ -268,6 +268,7 @@ impl Command {
             | Self::JudgeBrowsers(_)
             | Self::NoteLock(_)
             | Self::OrderLock(_)
+            | Self::SettleTodo(_)
             | Self::CountMinutes(_)
             | Self::SetRetention(_)
             | Self::SetHold(_)

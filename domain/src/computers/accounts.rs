@@ -9,6 +9,7 @@ use crate::level::LEVEL_HISTORIES;
 use crate::members::rows::cluster;
 use crate::notices::{Sensitive, announce_in};
 use crate::outcome::{Field, Rejection, What};
+use crate::rotation::rows::safe_since;
 use crate::row::Edit;
 use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
 use crate::trail::{Action, Module, Object};
@@ -36,7 +37,8 @@ pub fn check_account(view: &dyn View, row: &ComputerRow) -> Result<Result<(), Re
 }
 
 pub(super) fn is_current(view: &dyn View, account: &Account) -> Result<bool, ViewFault> {
-    Ok(cluster(view)?.is_some_and(|network| network.epoch == account.epoch))
+    let Some(network) = cluster(view)? else { return Ok(false) };
+    Ok((safe_since(view, network.epoch)?..=network.epoch).contains(&account.epoch))
 }
 
 /// The computer that sends a command about its own repository.

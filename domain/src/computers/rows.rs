@@ -140,7 +140,7 @@ pub struct Account {
     /// From 1 on. The frame of `secrets` is bound to it.
     #[n(0)]
     pub version: u32,
-    /// The key epoch in which it was made. It works only in that epoch, so a rotation ends it.
+    /// The key epoch in which it was made. A rotation after an exposure or a loss ends it.
     #[n(1)]
     pub epoch: u32,
     /// Of the account's password, which is random and too long to guess.

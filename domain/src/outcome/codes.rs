@@ -169,16 +169,16 @@ impl Rejection {
             Self::StillWaiting => "wait: the network takes this step by itself",
             Self::RotationUnderWay => "continue it with `plantao keys rotate`, or stop it with `plantao keys cancel`",
             Self::OtherUnits => "remove lost nodes with `plantao member remove`, and start again",
-            Self::StillAMember => "first run `plantao member remove` or `plantao archive forget`",
-            Self::AppendOnly => "an operator allows deleting for an hour with `plantao protect prune`",
-            Self::QuotaFull => "raise it with `plantao protect set --quota`",
+            Self::StillAMember => "first run `plantao member remove` or `plantao backup forget`",
+            Self::AppendOnly => "an operator allows deleting for an hour with `plantao computer prune`",
+            Self::QuotaFull => "raise it with `plantao computer set --quota`",
             Self::TooManyKeysOrLocks => "run `restic unlock`, or remove keys with `restic key remove`",
-            Self::AccountExpired => "run `plantao protect renew`, and install the new script on the computer",
-            Self::ComputerRemoved => "bring it back with `plantao protect undelete`, or choose another name",
+            Self::AccountExpired => "run `plantao computer renew`, and install the new script on the computer",
+            Self::ComputerRemoved => "bring it back with `plantao computer undelete`, or choose another name",
             Self::TooManyComputers => "remove computers that are out of use; their names are free after 30 days",
             Self::HandoverUnconfirmed => "ask again, and have a manager confirm it on the page Proteção",
             Self::DrillUnderWay => "wait for its end: `plantao drill list`",
-            Self::TooManyCopies => "remove those that are out of use from the list: `plantao archive forget`",
+            Self::TooManyCopies => "remove those that are out of use from the list: `plantao backup forget`",
             Self::LevelTooLow { .. } => {
                 "end the upgrade once every node runs the new program: `plantao upgrade status`, then `plantao upgrade finalize`"
             }

@@ -210,11 +210,11 @@ pub fn oversees(view: &dyn View, actor: &Actor, units: &[UnitId]) -> Result<bool
     Ok(own.is_some_and(|own| includes(&own, units)))
 }
 
-/// Ends all sessions and invitations, and marks each authenticator as known to the holder of the former keys.
-pub(crate) fn expose_all(view: &dyn View) -> Result<Changes, ViewFault> {
+/// Ends all sessions and invitations. `exposure` says whether a stranger may know a person's authenticator.
+pub(crate) fn sign_out_all(view: &dyn View, exposure: fn(&Access) -> Option<bool>) -> Result<Changes, ViewFault> {
     let mut changes = Changes::new();
     for row in rows::people(view)? {
-        let is_exposed = row.access.has_authenticator().then_some(true);
+        let is_exposed = exposure(&row.access);
         let access = Access { sessions: Vec::new(), invitation: None, is_exposed, ..row.access.clone() };
         if access != row.access {
             put(&mut changes, rows::person_key(row.id), &PersonRow { access, ..row });

@@ -22,7 +22,7 @@ pub(crate) use approval::{
     Party, SUPERVISORS, check_another_person, check_another_reviewer, check_first_person, check_own_session,
     is_entitled,
 };
-pub(crate) use manage::expose_all;
+pub(crate) use manage::sign_out_all;
 pub(crate) use rights::scope;
 
 pub use amend::{Amend, Column, Settle};

@@ -2,11 +2,14 @@
 //!
 //! A computer whose number the restored rows do not have, or give to another one, is recorded as a copy that is out of use.
 
-use super::rows::{self, Holder};
-use crate::archive::rows::{CopyContent, CopyRow, archive_copies, forgotten_copy_key};
+use super::rows::{self, Holder, Stage};
+use crate::archive::rows::{
+    CopyContent, CopyKind, CopyMedium, CopyRow, archive_copies, archive_copy_key, forgotten_copy_key,
+};
 use crate::id::{CopyId, NodeId};
 use crate::level::{self, LEVEL_HISTORIES};
 use crate::members::rows::{self as members, NodeRow};
+use crate::purge;
 use crate::row::Edit;
 use crate::time::{ClusterTime, Interval};
 use crate::view::{Changes, View, ViewFault};
@@ -22,7 +25,7 @@ pub fn replace_computer(view: &dyn View, node: NodeId, at: ClusterTime) -> Resul
     {
         match rows::destroyed_at(view, Holder::Node(node))? {
             Some(_) => edit.delete(rows::destroyed_key(Holder::Node(node))),
-            None => note_computer(&mut edit, node, &row, at),
+            None => note_computer(&mut edit, view, node, &row, at)?,
         }
         if let Some(stolen_at) = rows::stolen_at(view, Holder::Node(node))? {
             edit.delete(rows::stolen_key(Holder::Node(node)));
@@ -49,6 +52,22 @@ pub fn note_source(view: &dyn View, copy: CopyId, mut place: String, at: Cluster
     Ok(edit.into_changes())
 }
 
+/// Records the time of the oldest keys on a copy from which the network is restored. The rows on a copy describe it as it was
+/// before its last update.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn note_oldest_keys(view: &dyn View, copy: CopyId, keys_from: ClusterTime) -> Result<Changes, ViewFault> {
+    let mut edit = Edit::new(view);
+    if let Some((_, mut row)) = archive_copies(view)?.into_iter().find(|(id, _)| *id == copy)
+        && let Some(medium) = &mut row.medium
+    {
+        medium.keys_from = Some(keys_from);
+        edit.put(archive_copy_key(copy), &row);
+    }
+    Ok(edit.into_changes())
+}
+
 /// Records the computers and the copies that came after the restored time.
 pub(super) fn note_later(edit: &mut Edit<'_>, newest: &dyn View, at: ClusterTime) -> Result<(), ViewFault> {
     if level::level(edit)? < LEVEL_HISTORIES {
@@ -57,7 +76,7 @@ pub(super) fn note_later(edit: &mut Edit<'_>, newest: &dyn View, at: ClusterTime
     for (node, row) in members::every_node(newest)? {
         let is_known = members::node(edit, node)?.is_some_and(|then| then.joined_at == row.joined_at);
         if !is_known && rows::destroyed_at(newest, Holder::Node(node))?.is_none() {
-            note_computer(edit, node, &row, at);
+            note_computer(edit, newest, node, &row, at)?;
         }
     }
     let known = archive_copies(edit)?;
@@ -76,12 +95,33 @@ fn id_of_computer(node: NodeId, row: &NodeRow) -> CopyId {
     CopyId::from_bytes(id)
 }
 
-fn note_computer(edit: &mut Edit<'_>, node: NodeId, row: &NodeRow, at: ClusterTime) {
+/// `known` has the node's last purge. The computer stays clean of the erasures before it.
+fn note_computer(
+    edit: &mut Edit<'_>,
+    known: &dyn View,
+    node: NodeId,
+    row: &NodeRow,
+    at: ClusterTime,
+) -> Result<(), ViewFault> {
     let content = CopyContent {
         place: format!("{} (computador anterior, former computer)", row.description.name),
         period: Interval { start: row.joined_at, end: at },
         bytes: 0,
         missing_chunks: 0,
     };
-    edit.put(forgotten_copy_key(id_of_computer(node, row)), &CopyRow::new(content, at));
+    let purged = purge::purged(known, node)?;
+    let is_sweeping = rows::open_erasures(known)?.iter().any(|row| matches!(row.stage, Stage::Erased { .. }));
+    let is_clean = purged.number > 0 && purged.number == purge::wanted(known)?.wanted && !is_sweeping;
+    let medium = is_clean.then(|| CopyMedium {
+        kind: CopyKind::Disk,
+        mount_point: String::new(),
+        volume: String::new(),
+        folder: String::new(),
+        connection: 0,
+        keys_from: Some(purged.at),
+        name: None,
+        paper: None,
+    });
+    edit.put(forgotten_copy_key(id_of_computer(node, row)), &CopyRow { medium, ..CopyRow::new(content, at) });
+    Ok(())
 }

@@ -3,7 +3,7 @@
 use super::rows::{self, Cause, RotationRow, Stage};
 use crate::bounds::{MEMBERS_MAX, contents, hold, ids};
 use crate::id::{KeyId, NodeId};
-use crate::level::LEVEL_HISTORIES;
+use crate::level::{LEVEL_HISTORIES, LEVEL_UPKEEP};
 use crate::members::layout;
 use crate::members::rows::{cluster, join_token_key, join_tokens};
 use crate::notices::{Sensitive, announce_in};
@@ -22,7 +22,7 @@ pub const WAIT_DAYS: u64 = 3;
 /// The keys of all rotations fit one page of rows.
 const EPOCHS_MAX: u32 = 400;
 
-/// An operator asks for new keys. For [`Cause::Exposed`], the node has checked the current paper passphrase.
+/// An operator asks for new keys. Unless it is lost, the node has checked the current paper passphrase.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Propose {
     /// Names the new root key.
@@ -45,7 +45,7 @@ impl Rule for Propose {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        if self.cause == Cause::NotExposed { LEVEL_UPKEEP } else { LEVEL_HISTORIES }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -145,7 +145,7 @@ impl Rule for Confirm {
         }
         people::check_first_person(case.view, &row.proposed_by)?;
         let (mut edit, mut due_minute) = (Edit::new(case.view), 0);
-        if row.cause != Cause::Exposed {
+        if matches!(row.cause, Cause::PaperLost | Cause::StickLost) {
             due_minute = waits::due_after(case.view, WAIT_DAYS)?;
             announce_in(case, &mut edit, Sensitive::RotationWaits)?;
         }

@@ -1,6 +1,7 @@
 //! Rows of key rotations.
 //!
 //! ```text
+//! de epoch u32    ClusterTime: when a rotation without an exposure began this epoch
 //! ea              RotationRow: the latest one
 //! eb node u64     KeyId: the newest root key that the node has in a slot
 //! ef              ClusterTime: when the paper passphrase was last typed
@@ -33,6 +34,9 @@ pub enum Cause {
     /// Nobody has the authority's stick.
     #[n(2)]
     StickLost,
+    /// Only the paper is to change, because it is worn, for example. Authenticators and accounts stay valid.
+    #[n(3)]
+    NotExposed,
 }
 
 /// How far a rotation is.
@@ -112,6 +116,18 @@ pub(super) fn rotation_key() -> Vec<u8> {
 /// The latest rotation.
 pub fn rotation(view: &dyn View) -> Result<Option<RotationRow>, ViewFault> {
     read(view, &rotation_key())
+}
+
+pub(super) fn unexposed_epoch_key(epoch: u32) -> Vec<u8> {
+    key(prefix::UNEXPOSED_EPOCH, &[&epoch.to_be_bytes()])
+}
+
+/// The first epoch whose secrets are still safe in `epoch`: no rotation since then followed an exposure or a loss.
+pub fn safe_since(view: &dyn View, mut epoch: u32) -> Result<u32, ViewFault> {
+    while epoch > 1 && view.get(&unexposed_epoch_key(epoch))?.is_some() {
+        epoch -= 1;
+    }
+    Ok(epoch)
 }
 
 pub(super) fn root_held_key(node: NodeId) -> Vec<u8> {

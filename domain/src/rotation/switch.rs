@@ -1,7 +1,7 @@
 //! The entry that switches to the new keys, and the batches that wrap every data key anew.
 
 use super::decision::proposed;
-use super::rows::{self, RotationRow, Stage};
+use super::rows::{self, Cause, RotationRow, Stage};
 use crate::bounds::{contents, hold};
 use crate::id::KeyId;
 use crate::keys::rows::{self as keys, KeyOwner, NetworkKeys, WrappedKey};
@@ -89,7 +89,12 @@ impl Rule for Switch {
             edit.put(rows::paper_made_key(epoch), &row.proposed_at);
         }
         edit.put(rows::rotation_key(), &RotationRow { stage: Stage::Switched { at: case.at, purge: None }, ..row });
-        edit.write(people::expose_all(case.view)?);
+        if row.cause == Cause::NotExposed {
+            edit.put(rows::unexposed_epoch_key(epoch), &case.at);
+            edit.write(people::sign_out_all(case.view, |access| access.is_exposed)?);
+        } else {
+            edit.write(people::sign_out_all(case.view, |access| access.has_authenticator().then_some(true))?);
+        }
         purge::note_key_change(&mut edit, case.at)?;
         announce_in(case, &mut edit, Sensitive::KeysRotated)?;
         Ok(Done::changed(epoch, edit.into_changes()))

@@ -95,6 +95,7 @@ macro_rules! with_table {
             NOTICE = 0x92: (rows::Notice, 4, Untouched);
             OUTAGE = 0x93: (rows::Outage, 4, Untouched);
             SENSITIVE_CHANGE = 0x94: (notices::SensitiveChange, 5, Untouched);
+            TODO_REMARK = 0x95: (todo::Remark, 6, Untouched);
 
             // People
             PERSON = 0xa0: (rows::PersonRow, 4, Untouched);
@@ -158,6 +159,9 @@ macro_rules! with_table {
 
             LOCK = 0xda: (lock::LockRow, 6, Untouched);
             DOOR_VISIT = 0xdb: (door::rows::Visit, 6, Untouched);
+
+            // Rotations without an exposure
+            UNEXPOSED_EPOCH = 0xde: (ClusterTime, 6, Untouched);
 
             // Network time that is ahead
             TIME_OF_DAY = 0xdf: (time_of_day::TimeOfDayRow, 6, Untouched);

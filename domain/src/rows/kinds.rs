@@ -8,7 +8,7 @@ use crate::members::{cluster, layout};
 use crate::row::with_table;
 use crate::time::ClusterTime;
 use crate::{
-    agenda, audit, computers, door, lead, lock, notices, oversight, privacy, purge, rotation, rows, time_of_day,
+    agenda, audit, computers, door, lead, lock, notices, oversight, privacy, purge, rotation, rows, time_of_day, todo,
     upgrade,
 };
 use minicbor::bytes::ByteVec;

@@ -266,6 +266,18 @@ fn a_restore_to_an_earlier_time_revives_no_password_and_no_permission() {
 }
 
 #[test]
+fn an_account_outlives_a_new_paper_and_stays_ended_after_an_exposure() {
+    use plantao_domain::rotation::Cause::{Exposed, NotExposed};
+    let mut world = crate::erasure::clinic_at(6);
+    done(&mut world, [add(NAME, id(18, 1))]);
+    for (epoch, cause, works) in [(2, NotExposed, true), (3, Exposed, false), (4, NotExposed, false)] {
+        done(&mut world, crate::rotation::steps(epoch, cause));
+        crate::rotation::rewrap_all(&mut world);
+        assert_eq!(check_account(&world.rows, &row(&world)).unwrap().is_ok(), works, "{epoch}");
+    }
+}
+
+#[test]
 fn a_computer_cannot_hide_its_backups_behind_another_config_or_key() {
     let mut world = office();
     done(&mut world, [store(Key, 1), store(Config, 0), store(Lock, 2), delete(Lock, 2)]);

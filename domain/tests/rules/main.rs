@@ -40,6 +40,7 @@ mod requests;
 mod restore;
 mod rotation;
 mod row_kinds;
+mod todo;
 mod trail;
 mod upgrade;
 mod upkeep;

@@ -48,8 +48,12 @@ fn switch(epoch: u8) -> Command {
     }))
 }
 
+pub(crate) fn steps(epoch: u8, cause: Cause) -> [Command; 5] {
+    [propose(epoch, cause), type_paper(epoch), note_root(epoch), confirm(epoch), switch(epoch)]
+}
+
 pub(crate) fn switch_to(world: &mut World, epoch: u8) {
-    done(world, [propose(epoch, Cause::Exposed), type_paper(epoch), note_root(epoch), confirm(epoch), switch(epoch)]);
+    done(world, steps(epoch, Cause::Exposed));
 }
 
 fn epoch(world: &World) -> u32 {
@@ -195,6 +199,21 @@ fn a_rotation_ends_join_tokens_sessions_invitations_and_the_trust_in_authenticat
     assert_eq!(world.send(redeem), rejected(Rejection::TokenRefused));
     done(&mut world, [sign_in(7)]);
     assert!(!access(&world, 1).sessions[0].has_second_factor);
+}
+
+#[test]
+fn a_new_paper_alone_keeps_the_trust_in_authenticators_and_never_restores_it() {
+    assert!(matches!(clinic().send(propose(2, Cause::NotExposed)), Outcome::Rejected(_)), "level 5");
+    let mut world = crate::erasure::clinic_at(6);
+    let enrol = Step::Enrol { invitation: tag(1), secrets: sealed("hash"), recovery_codes: vec![], step: 5 };
+    done(&mut world, [Command::Authenticate(Authenticate(person(1), enrol))]);
+    for (epoch, cause, is_exposed) in
+        [(2, Cause::NotExposed, None), (3, Cause::Exposed, Some(true)), (4, Cause::NotExposed, Some(true))]
+    {
+        done(&mut world, steps(epoch, cause));
+        rewrap_all(&mut world);
+        assert_eq!(rows::person(&world.rows, person(1)).unwrap().unwrap().access.is_exposed, is_exposed, "{epoch}");
+    }
 }
 
 #[test]

@@ -223,7 +223,7 @@ pub(crate) fn entitled(command: &Command) -> Actor {
         OpenIncident(_) | AddIncidentEntry(_) | SetTransferBasis(_) | DeclareCountry(_) => Role::Dpo,
         NoteUse(_) | NoteTimeOfDay(_) | RenewDoor(_) | NoteBrowser(_) | NoteDoorUse(_) => Role::Node,
         NoteLock(_) => Role::Node,
-        SetDoor(_) | OrderLock(_) => Role::Operator,
+        SetDoor(_) | OrderLock(_) | SettleTodo(_) => Role::Operator,
         JudgeBrowsers(_) => return signed_in(1, Role::Manager),
         _ => Role::Clinician,
     };

@@ -38,6 +38,7 @@ use plantao_node_services::api::Serving;
 use plantao_node_services::join::Invitations;
 use plantao_node_services::lead::ForcedElection;
 use plantao_node_services::members::Members;
+use plantao_node_services::processes::RestartOrder;
 use plantao_node_services::survivor::{Order, Survivors};
 use plantao_node_services::tasks::{Supervisor, Task, TaskReport};
 use plantao_node_services::telemetry::{RequestCounts, metrics};
@@ -59,7 +60,7 @@ use tracing::{info, warn};
 
 use listeners::{Listener, Listeners};
 use opening::superseded;
-pub use opening::{Core, certificates, log_identity, owner, passphrase_cost, slot_secret, storage_key};
+pub use opening::{Core, certificates, check_start, log_identity, owner, passphrase_cost, slot_secret, storage_key};
 pub use platform::{Platform, Storage, Store};
 use services::Doorway;
 
@@ -101,6 +102,8 @@ pub struct App {
     forced: ForcedElection,
     /// What an operator has this node do once it has stopped.
     orders: mpsc::Receiver<Order>,
+    restart: mpsc::Sender<RestartOrder>,
+    restart_orders: Option<mpsc::Receiver<RestartOrder>>,
 }
 
 impl App {
@@ -234,6 +237,7 @@ impl App {
         let giver = ArchiveSender::new(Archiver::new(config, archive), images.clone());
         let drills =
             Drills::new(config, images.clone(), giver.clone(), archive_peers.clone(), node_actor(&core.tls.identity()));
+        let (restart, restart_orders) = mpsc::channel(1);
         let mut app = Self {
             core,
             requests,
@@ -253,6 +257,8 @@ impl App {
             request_counts,
             forced: ForcedElection::default(),
             orders,
+            restart,
+            restart_orders: Some(restart_orders),
         };
         app.serve(config, health, survivors, invitations, doorway, started)?;
         drop(early);
@@ -327,6 +333,11 @@ impl App {
             // The services are gone: the node stops anyway.
             None => std::future::pending().await,
         }
+    }
+
+    /// The operators' orders to start this process anew. Only the first caller gets them.
+    pub fn take_restart_orders(&mut self) -> Option<mpsc::Receiver<RestartOrder>> {
+        self.restart_orders.take()
     }
 
     /// Stops in order: not ready, no new requests, lead handed over, Raft, state flushed.

@@ -4,6 +4,8 @@ mod time_left;
 
 pub(crate) use time_left::time_left_ms;
 
+use crate::privacy::exposure_ended_at;
+use crate::warnings::EXPLAINED;
 use plantao_domain::ViewFault;
 use plantao_domain::computers::{ComputerRow, Standing, State, rows};
 use plantao_domain::images::Holders;
@@ -34,33 +36,46 @@ pub(crate) fn warnings(requests: &Requests, warn: &mut dyn FnMut(u32, String, &s
         let name = &row.name;
         // restic's pruning may delete packs that no index names before it replaces the index.
         let is_pruning = row.damage.is_none() && row.may_prune(requests.consensus().time());
-        // A cause with its own remedy explains a late backup.
+        // The first cause explains the others.
+        let mut is_explained = false;
+        let mut remedy = |own| if std::mem::replace(&mut is_explained, true) { EXPLAINED } else { own };
         if standing.state == State::NeedsRepair && !is_pruning {
             warn(
                 2361,
                 format!("files of the backups of {name} were lost, so none of them is protected"),
-                "run plantao protect repair with the computer's name, and follow its steps",
+                remedy("run plantao computer repair with the computer's name, and follow its steps"),
             );
-        } else if standing.is_expired {
+        }
+        let stopped = format!("{name} cannot make backups since the key rotation");
+        if standing.is_expired {
             warn(
                 2362,
-                format!("{name} cannot make backups since the key rotation"),
-                "run plantao protect renew with the computer's name, and install the new script on it",
+                stopped,
+                remedy("run plantao computer renew with the computer's name, and install the new script on it"),
             );
-        } else if row.failed_at.is_some() {
-            warn(2363, format!("the last backup of {name} failed"), "read the log of the script on that computer");
-        } else if standing.is_late {
+        } else if standing.last_protected < exposure_ended_at(&**requests.state()).unwrap_or_default() {
+            // The account is renewed, and nothing shows yet that the computer has its new script.
+            warn(2362, stopped, EXPLAINED);
+        }
+        if row.failed_at.is_some() {
+            warn(
+                2363,
+                format!("the last backup of {name} failed"),
+                remedy("read the log of the script on that computer"),
+            );
+        }
+        if standing.is_late {
             warn(
                 2360,
                 format!("the protected backup of {name} is late"),
-                "plantao protect list shows whether the backup is missing or waits for a link",
+                remedy("plantao computer list shows whether the backup is missing or waits for a link"),
             );
         }
         if row.used_bytes > row.quota_bytes / 10 * 9 {
             warn(
                 2364,
                 format!("the backups of {name} have used nine tenths of their quota"),
-                "raise it with plantao protect set --quota, or prune; deleted files count for 30 days",
+                "raise it with plantao computer set --quota, or prune; deleted files count for 30 days",
             );
         }
     }

@@ -1,7 +1,7 @@
 //! The gRPC services for programs (`api`) and operators (`admin`), and the background work of running a network.
 //!
 //! ```text
-//! admin ─► health, join ─► api ─► outages, protection ─► backups, plugged_disk, about ─► door ─► pages, tasks ◄─ telemetry
+//! admin ─► health, join ─► api ─► todo ─► outages, protection ─► backups, plugged_disk, about ─► door ─► pages, tasks ◄─ telemetry
 //!       └► notices, keys, privacy, oversight, lead, leases, members, survivor, upgrade
 //! ```
 //! No service knows the whole configuration or starts another one. `plantao-node-app` does that.
@@ -29,6 +29,7 @@ pub mod oversight;
 pub mod pages;
 pub mod plugged_disk;
 pub mod privacy;
+pub mod processes;
 pub mod protection;
 mod sources;
 pub mod survivor;
@@ -36,5 +37,7 @@ pub mod tasks;
 pub mod telemetry;
 pub mod time_floor;
 pub mod time_of_day;
+pub mod todo;
 mod units;
 pub mod upgrade;
+mod warnings;

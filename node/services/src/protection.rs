@@ -24,6 +24,8 @@ use tokio::time::{Instant, timeout};
 const DAY_MS: i64 = 86_400_000;
 /// A proof asks every node, so readers share one for this long.
 const PROOF_AGE_MAX: Duration = Duration::from_secs(30);
+/// An operator who has mended the cause looks again at once.
+const FAILED_PROOF_AGE_MAX: Duration = Duration::from_secs(2);
 const PROOF_TIME_MAX: Duration = Duration::from_secs(20);
 const PROOF: proof::Options = proof::Options { challenge_chunks: 8, check_age_max: Duration::from_secs(35 * 86_400) };
 const ENDS_SOON_DAYS: i64 = 10;
@@ -48,8 +50,7 @@ impl Protection {
     }
 
     /// Today's facts, and the time without writes within `period`.
-    pub(crate) async fn facts(&self, period: Interval) -> Result<Facts, Error> {
-        let copies = self.copies().await;
+    pub(crate) fn facts(&self, period: Interval, copies: Option<Copies>) -> Result<Facts, Error> {
         let (view, now) = (&**self.requests.state(), self.requests.consensus().time());
         let archive = self.about.archiver.status();
         let whole =
@@ -90,16 +91,17 @@ impl Protection {
         })
     }
 
-    /// The facts of the last 30 days.
-    pub(crate) async fn recent(&self) -> Result<Facts, Error> {
+    /// The last 30 days.
+    pub(crate) fn recent(&self) -> Interval {
         let end = self.requests.consensus().time();
-        self.facts(Interval { start: ClusterTime::saturating_from_millis(end.millis() - 30 * DAY_MS), end }).await
+        Interval { start: ClusterTime::saturating_from_millis(end.millis() - 30 * DAY_MS), end }
     }
 
-    async fn copies(&self) -> Option<Copies> {
+    /// `None` if the proof does not finish.
+    pub(crate) async fn copies(&self) -> Option<Copies> {
         // Held while proving, so that one proof runs at a time.
         let mut proved = self.proved.lock().await;
-        if proved.as_ref().is_none_or(|(at, _)| at.elapsed() > PROOF_AGE_MAX) {
+        if proved.as_ref().is_none_or(|(at, last)| at.elapsed() > if last.holds { PROOF_AGE_MAX } else { FAILED_PROOF_AGE_MAX }) {
             let proving = self.prover.prove(PROOF, random(&SystemEntropy), false, |_| {});
             let report = timeout(PROOF_TIME_MAX, proving).await.ok()?.ok()?;
             let nodes =

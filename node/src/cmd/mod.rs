@@ -27,6 +27,7 @@ mod program;
 pub mod quorum;
 mod replay_check;
 mod repositories;
+mod restart;
 pub mod restore;
 pub mod run;
 mod sandbox;

@@ -45,7 +45,8 @@ impl ReplayArguments {
         sources.revoked_certificates()?;
         let lacks = Lacks::of(&sources, &replayed, &walked)?;
 
-        let (counts, time) = (Counts::of(&state)?, format_rfc3339(replayed.time.millis()).unwrap_or_default());
+        let (counts, time) =
+            (Counts::without_erased(&state)?, format_rfc3339(replayed.time.millis()).unwrap_or_default());
         if output == Output::Json {
             let mut report = json!({
                 "schema_version": 1, "kind": "replayed", "history": sources.history().id.to_string(),

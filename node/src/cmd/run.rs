@@ -1,23 +1,29 @@
 //! `plantaod run`: a node, until a signal or a fault.
 
-use super::{ConfigArguments, late, ownership, quorum};
-use crate::app::{App, Platform};
+use super::{ConfigArguments, late, ownership, quorum, restart};
+use crate::app::{App, Platform, check_start};
 use crate::config::Config;
 use crate::health::disk_fault;
 use crate::survivor::Order;
 use crate::telemetry;
 use anyhow::Context;
+use plantao_client::process::{program, recent_log};
 use std::io::Write;
-use std::os::unix::process::CommandExt;
-use std::path::{Path, PathBuf};
+use std::time::Duration;
 use tokio::signal::unix::{SignalKind, signal};
 use tracing::{error, info, warn};
+
+/// As long as systemd waits for a stop.
+const STOP_TIME_MAX: Duration = Duration::from_secs(30);
 
 /// Runs the node of a configuration.
 #[derive(Debug, clap::Args)]
 pub struct Run {
     #[command(flatten)]
     config: ConfigArguments,
+    /// Only check that the settings, certificates and keys allow a start.
+    #[arg(long)]
+    check: bool,
 }
 
 /// Runs it. Prints one line on standard output once it listens.
@@ -30,13 +36,16 @@ pub async fn run(arguments: &Run) -> anyhow::Result<()> {
     let file = arguments.config.config.clone();
     let config = arguments.config.load().map_err(|error| ownership::explain(error, &file))?;
     ownership::check(&config, &file)?;
+    if arguments.check {
+        return check_start(&config, &Platform::default().clock);
+    }
     telemetry::start_logs(&config.log.level, config.log.format)?;
     for doubt in &config.doubts {
         warn!(%doubt, "the configuration has a value that is refused to new nodes");
     }
     let (data, images) = (config.node.data_dir.clone(), config.chunk_dir());
     let ended = tokio::select! {
-        ended = Box::pin(node(config, &file)) => ended,
+        ended = Box::pin(node(config, &arguments.config)) => ended,
         // Nobody is left to wait for an orderly stop, and a node survives any sudden end.
         () = crate::local_network::owner_ended() => std::process::exit(1),
     };
@@ -52,7 +61,7 @@ pub async fn run(arguments: &Run) -> anyhow::Result<()> {
     ended
 }
 
-async fn node(config: Config, file: &Path) -> anyhow::Result<()> {
+async fn node(config: Config, arguments: &ConfigArguments) -> anyhow::Result<()> {
     let mut terminate = signal(SignalKind::terminate()).context("signals cannot be awaited")?;
     let mut interrupt = signal(SignalKind::interrupt()).context("signals cannot be awaited")?;
     let waited = tokio::select! {
@@ -62,7 +71,7 @@ async fn node(config: Config, file: &Path) -> anyhow::Result<()> {
     };
     if waited {
         // What came late may be somebody else's.
-        ownership::check(&config, file)?;
+        ownership::check(&config, &arguments.config)?;
     }
     let platform = Platform::default();
     let mut app = tokio::select! {
@@ -70,7 +79,8 @@ async fn node(config: Config, file: &Path) -> anyhow::Result<()> {
         _ = terminate.recv() => return Ok(()),
         _ = interrupt.recv() => return Ok(()),
     };
-    let at = app.addresses();
+    let (at, directory) = (app.addresses(), config.node.data_dir.clone());
+    recent_log::recall(&directory);
     // A closed pipe is no reason to stop a node.
     let _ = writeln!(
         std::io::stdout().lock(),
@@ -83,13 +93,22 @@ async fn node(config: Config, file: &Path) -> anyhow::Result<()> {
     let _ = std::io::stdout().lock().flush();
     // In a task: this future is polled by a thread of its own, which nothing but the end should wake.
     let fatal = tokio::spawn(app.fatal());
+    let restarting = restart::agreed(app.take_restart_orders(), arguments, &config);
     tokio::select! {
         _ = terminate.recv() => info!(signal = "TERM", "stopping"),
         _ = interrupt.recv() => info!(signal = "INT", "stopping"),
         stopped = fatal => {
             let stopped = stopped.context("whoever watches over this node panicked")?;
             error!(reason = %stopped, "this node cannot go on safely and exits; its log says why");
+            recent_log::save(&directory);
             return Err(stopped.into());
+        }
+        () = restarting => {
+            info!("restarting");
+            // A node survives any sudden end.
+            let _ = tokio::time::timeout(STOP_TIME_MAX, app.stop()).await;
+            recent_log::save(&directory);
+            return Err(program::start_anew()).context("the process does not start anew: start it");
         }
         order = app.ordered() => {
             app.stop().await;
@@ -106,9 +125,6 @@ async fn go_on_alone(config: Config, order: Order) -> anyhow::Result<()> {
     let recovering = tokio::task::spawn_blocking(move || quorum::recover_own(&config, &order));
     let incarnation = recovering.await.context("the recovery was cut off; repeat `plantaod quorum recover`")??;
     info!(incarnation, "the network goes on with this node alone; it starts anew");
-    let mut arguments = std::env::args_os();
-    let named = arguments.next().map(PathBuf::from).filter(|path| path.is_absolute());
-    let program = named.map_or_else(std::env::current_exe, Ok).context("this program is not found again")?;
-    let error = std::process::Command::new(program).args(arguments).exec();
-    Err(anyhow::Error::new(error).context("the directory is recovered, and the process does not start anew: start it"))
+    Err(anyhow::Error::new(program::start_anew())
+        .context("the directory is recovered, and the process does not start anew: start it"))
 }

@@ -30,7 +30,7 @@ fn elements(xml: &str, name: &str) -> Vec<String> {
 pub(crate) async fn a_bucket_with_object_lock_holds_a_copy(clinic: &Clinic) {
     clinic.says(
         1,
-        "plantao archive attach s3://cofre --lang en",
+        "plantao backup attach s3://cofre --lang en",
         "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY are not set",
     );
     // Each network of the tests has loopback addresses of its own.
@@ -76,13 +76,13 @@ pub(crate) async fn a_bucket_with_object_lock_holds_a_copy(clinic: &Clinic) {
     let configure =
         |what: &str, xml: &str| call("PUT", &format!("cofre?{what}= -H 'content-type: application/xml' -d '{xml}'"));
     let keys = |folder: &str| elements(&call("GET", &format!("'cofre?list-type=2&prefix=rede%2F{folder}'")), "Key");
-    let attach = "plantao archive attach s3://cofre/rede";
+    let attach = "plantao backup attach s3://cofre/rede";
     says(1, "segredo", attach, "o bucket precisa de object lock");
 
     // A weak lock and a harmful rule are named, and the copy is made all the same.
     configure("object-lock", &lock("GOVERNANCE"));
     configure("lifecycle", &FORGETFUL_RULE.replace("rede/", "fraca/"));
-    let weak = says(0, "segredo", "plantao archive attach s3://cofre/fraca", "está no modo GOVERNANCE");
+    let weak = says(0, "segredo", "plantao backup attach s3://cofre/fraca", "está no modo GOVERNANCE");
     assert!(weak.contains("\"limpeza\" faz expirar versões não atuais de imagens"), "{weak}");
 
     configure("object-lock", &lock("COMPLIANCE"));
@@ -95,8 +95,8 @@ pub(crate) async fn a_bucket_with_object_lock_holds_a_copy(clinic: &Clinic) {
     clinic.add_records(20).await;
     let attached = says(0, "segredo", attach, "A cópia está em dia");
     assert!(attached.matches("aviso").count() == 1 && attached.contains("retenção padrão para 60 dias"), "{attached}");
-    says(1, "segredo", "plantao archive prune s3://cofre/rede", "guarda os blocos para sempre");
-    assert!(!text(&clinic.output(0, "plantao archive status")).contains("falhou"));
+    says(1, "segredo", "plantao backup prune s3://cofre/rede", "guarda os blocos para sempre");
+    assert!(!text(&clinic.output(0, "plantao backup status")).contains("falhou"));
     let images = keys("chunks");
     assert!(!images.is_empty());
     for key in &images {
@@ -107,7 +107,7 @@ pub(crate) async fn a_bucket_with_object_lock_holds_a_copy(clinic: &Clinic) {
             "{key} has only its first lock: {until:?}"
         );
     }
-    let verify = "plantao archive verify s3://cofre/rede";
+    let verify = "plantao backup verify s3://cofre/rede";
     assert!(!says(0, "segredo", verify, "íntegros").contains(EARLIER_VERSIONS));
 
     // With a stolen key, every file is deleted, overwritten, or both.

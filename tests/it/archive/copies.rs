@@ -1,4 +1,4 @@
-//! `plantao archive` with disks.
+//! `plantao backup` with disks.
 
 use super::{Clinic, RECORD_TEXT};
 use crate::cluster::machine::Disk;
@@ -34,8 +34,8 @@ pub(crate) fn the_page_works_as_printed(clinic: &Clinic) {
 }
 
 pub(crate) fn an_unchanged_run_writes_almost_nothing_and_nothing_in_clear(clinic: &Clinic) {
-    clinic.output(0, "plantao archive attach disco");
-    let second = clinic.json(0, "plantao archive attach disco");
+    clinic.output(0, "plantao backup attach disco");
+    let second = clinic.json(0, "plantao backup attach disco");
     assert!(second["written_bytes"].as_u64().unwrap() * 100 < second["copy"]["bytes"].as_u64().unwrap(), "{second}");
     let mut scanner = Scanner::default();
     PEOPLE
@@ -48,12 +48,12 @@ pub(crate) fn an_unchanged_run_writes_almost_nothing_and_nothing_in_clear(clinic
     // A chunk that the network does not name is noted, and stays for now.
     let stray = format!("disco/chunks/00/{:064}", 0);
     clinic.output(0, &format!("mkdir -p disco/chunks/00 && echo x >{stray}"));
-    clinic.output(0, "plantao archive attach disco");
-    let pruned = &clinic.json(0, "plantao archive prune disco --yes")["prune"];
+    clinic.output(0, "plantao backup attach disco");
+    let pruned = &clinic.json(0, "plantao backup prune disco --yes")["prune"];
     assert!(pruned["used_chunks"] != 0 && pruned["waiting_chunks"] == 1 && pruned["removed"] == false, "{pruned}");
     clinic.output(0, &format!("rm {stray} disco/chunks/unnamed.json"));
-    clinic.output(0, &format!("plantao archive forget {}", &second["copy"]["id"].as_str().unwrap()[..8]));
-    clinic.says(0, "plantao archive status", "Nenhuma cópia fora da rede");
+    clinic.output(0, &format!("plantao backup forget {}", &second["copy"]["id"].as_str().unwrap()[..8]));
+    clinic.says(0, "plantao backup status", "Nenhuma cópia fora da rede");
 }
 
 pub(crate) async fn only_operators_get_files_and_only_those_of_the_archive(clinic: &Clinic) {
@@ -62,8 +62,8 @@ pub(crate) async fn only_operators_get_files_and_only_those_of_the_archive(clini
     clinic.output(0, &manager("archive status"));
     clinic.output(8, &manager("archive attach dela"));
     clinic.output(8, &manager("drill run deletion"));
-    clinic.says(1, "plantao archive attach cofre/data", "é o diretório de dados de um nó");
-    clinic.says(1, "plantao archive attach sem/disco", "PLT-9080");
+    clinic.says(1, "plantao backup attach cofre/data", "é o diretório de dados de um nó");
+    clinic.says(1, "plantao backup attach sem/disco", "PLT-9080");
     let node = clinic.world.network.admin("centro");
     let series = node.flush_archive(Default::default()).await.unwrap().series;
     assert!(node.read(&format!("{series}/grant.txt")).await.unwrap().is_some());
@@ -78,14 +78,14 @@ pub(crate) async fn a_full_disk_keeps_what_it_had(clinic: &Clinic) {
         Ok(disk) => disk,
         Err(why) => return skip(&why),
     };
-    clinic.output(0, "plantao archive attach pequeno");
-    let (before, filler) = (clinic.json(0, "plantao archive verify pequeno"), disk.fill());
+    clinic.output(0, "plantao backup attach pequeno");
+    let (before, filler) = (clinic.json(0, "plantao backup verify pequeno"), disk.fill());
     clinic.add_records(20).await;
-    clinic.says(1, "plantao archive attach pequeno --lang en", "No space left");
+    clinic.says(1, "plantao backup attach pequeno --lang en", "No space left");
     clinic.says(1, &clinic.restore("pequeno/dados", "--from disco"), "No space left");
-    assert_eq!(clinic.json(0, "plantao archive verify pequeno"), before);
+    assert_eq!(clinic.json(0, "plantao backup verify pequeno"), before);
     std::fs::remove_file(filler).unwrap();
-    clinic.output(0, "plantao archive attach pequeno");
+    clinic.output(0, "plantao backup attach pequeno");
     clinic.output(0, &clinic.restore("pequeno/dados", "--from disco --set 'chunks.reserve=0 B'"));
 }
 
@@ -96,7 +96,7 @@ pub(crate) fn a_fat32_disk_is_refused_on_the_first_day(clinic: &Clinic) {
     if !clinic.desk.run(&clinic.world, mount).status.success() {
         return skip("FAT32 needs root, dosfstools, and the kernel's vfat or fusefat");
     }
-    let attached = clinic.desk.run(&clinic.world, "plantao archive attach fat --lang en");
+    let attached = clinic.desk.run(&clinic.world, "plantao backup attach fat --lang en");
     let left = text(&clinic.output(0, "ls -A fat; umount fat"));
     let said = text(&attached);
     assert!(attached.status.code() == Some(1) && said.contains("FAT32") && said.contains("exFAT or ext4"), "{said}");
@@ -105,43 +105,43 @@ pub(crate) fn a_fat32_disk_is_refused_on_the_first_day(clinic: &Clinic) {
 
 /// Also the checks that only the paper passphrase makes possible.
 pub(crate) fn verify_says_what_a_restore_would_give(clinic: &Clinic) {
-    clinic.output(0, "plantao archive attach conferido");
-    let verify = "plantao archive verify conferido --lang en";
+    clinic.output(0, "plantao backup attach conferido");
+    let verify = "plantao backup verify conferido --lang en";
     for words in ["The history is continuous", "gives the data of", "Without the paper passphrase"] {
         clinic.says(0, verify, words);
     }
-    let replayed = clinic.json(0, "plantao archive verify conferido --recovery-file papel.txt");
+    let replayed = clinic.json(0, "plantao backup verify conferido --recovery-file papel.txt");
     assert_eq!(["bookings", "images"].map(|kind| &replayed["check"]["replay"]["counts"][kind]), [6, 1], "{replayed}");
     clinic.says(1, &format!("echo 0000 >errado.txt; {verify} --recovery-file errado.txt"), "did NOT rebuild");
     for command in ["attach conferido/archive", "attach conferido/chunks/nova", "verify conferido/archive"] {
-        clinic.says(7, &format!("plantao archive {command} --lang en"), "/conferido instead");
+        clinic.says(7, &format!("plantao backup {command} --lang en"), "/conferido instead");
     }
     clinic.output(0, "test ! -e conferido/archive/archive && test ! -e conferido/chunks/nova");
     clinic.says(9, &format!("rm -r conferido/chunks conferido/archive/*/heads/*.images && {verify}"), "chunks/lists");
     clinic.says(9, &format!("{verify} --recovery-file papel.txt"), "chunks/");
     clinic.says(9, "plantaod verify --from conferido --recovery-file papel.txt", "chunks/");
-    clinic.output(0, "plantao archive attach conferido");
+    clinic.output(0, "plantao backup attach conferido");
     assert_eq!(clinic.json(0, "plantaod verify --from conferido --recovery-file papel.txt")["counts"]["images"], 1);
 }
 
 pub(crate) fn a_node_replaces_a_file_that_rotted(clinic: &Clinic) {
     clinic.damage("jardins/data/archive/*/snapshots/*");
-    clinic.output(0, "plantao archive attach disco --node jardins");
+    clinic.output(0, "plantao backup attach disco --node jardins");
     clinic.output(0, "plantao drill run ransomware");
 }
 
 pub(crate) async fn a_capped_copy_takes_its_time_and_survives_a_pulled_disk(clinic: &mut Clinic) {
     clinic.restart("centro", &["links.bulk=archive = else 4 Mbit/s"]).await;
-    let (attach, began) = ("plantao archive attach lento --node centro", Instant::now());
+    let (attach, began) = ("plantao backup attach lento --node centro", Instant::now());
     let running = clinic.desk.shell(&clinic.world, attach).stderr(Stdio::piped()).spawn().unwrap();
     until("the first file", || async { clinic.path("lento/archive").metadata() }).await;
-    clinic.says(11, "plantao archive detach lento", "PLT-9084");
+    clinic.says(11, "plantao backup detach lento", "PLT-9084");
     clinic.output(0, "mv lento puxado");
     let said = text(&running.wait_with_output().unwrap());
     assert!(said.contains("o disco foi desconectado") && !clinic.path("lento").exists(), "{said}");
     clinic.output(0, "mv puxado lento");
-    clinic.says(7, "plantao archive detach lento", "PLT-9083");
+    clinic.says(7, "plantao backup detach lento", "PLT-9083");
     clinic.output(0, attach);
     assert!(began.elapsed() > Duration::from_secs(4), "2 MiB of images at 4 Mbit/s");
-    clinic.output(0, "plantao archive verify lento");
+    clinic.output(0, "plantao backup verify lento");
 }

@@ -7,7 +7,7 @@ use plantao_proto::admin::v1;
 use plantao_test_needs::{has_python, skip};
 use serde_json::Value;
 
-const ATTACH: &str = "plantao archive attach /media/cofre/plantao";
+const ATTACH: &str = "plantao backup attach /media/cofre/plantao";
 
 /// One USB port: a loop device that takes one image at a time.
 struct Port<'a> {
@@ -36,7 +36,7 @@ impl Port<'_> {
 
     fn serve(&self, machine: &str) -> Running {
         let flags = format!("--socket /media/{machine}.sock --mount-point /media/auto --device {}", self.link);
-        self.site.spawn(machine, &format!("exec plantao archive auto {flags}"))
+        self.site.spawn(machine, &format!("exec plantao backup auto {flags}"))
     }
 
     /// Plugs in a disk, waits for `words` on the page at `host`, and unplugs it. Returns whether a byte changed.
@@ -72,7 +72,7 @@ fn set_up(site: &mut Site, machine: &str, flags: &str) -> String {
 
 /// The copies of this medium that the network knows.
 fn copies(site: &Site, medium: &str) -> Vec<Value> {
-    let all = site.json("centro", "plantao archive status")["copies"].as_array().unwrap().clone();
+    let all = site.json("centro", "plantao backup status")["copies"].as_array().unwrap().clone();
     all.into_iter().filter(|copy| copy["medium"] == medium).collect()
 }
 
@@ -117,18 +117,18 @@ fn a_backup_goes_to_a_known_disk_and_to_nothing_that_stands_in_for_it() {
 
 fn a_folder_is_named_and_a_missing_disk_is_refused(site: &Site) {
     let said =
-        site.run("centro", "plantao archive attach pasta && plantao archive detach pasta && plantao archive status");
+        site.run("centro", "plantao backup attach pasta && plantao backup detach pasta && plantao backup status");
     assert_eq!(said.matches("é uma pasta comum").count(), 2, "{said}");
     assert!(said.contains("Nenhuma cópia fora da rede") && !said.contains("ejetar"), "{said}");
     assert_eq!(copies(site, "folder")[0]["offline"], false);
 
-    let said = port(site).by_hand("a", &format!("{ATTACH} && plantao archive detach /media/cofre/plantao"));
+    let said = port(site).by_hand("a", &format!("{ATTACH} && plantao backup detach /media/cofre/plantao"));
     assert!(said.contains("basta conectar este disco") && said.contains("Pode ejetar"), "{said}");
     for place in ["cofre", "cofre/plantao", "cofre/outra", "cofer"] {
-        site.until("centro", &format!("plantao archive attach /media/{place}"), 6, "PLT-9101");
+        site.until("centro", &format!("plantao backup attach /media/{place}"), 6, "PLT-9101");
     }
     site.run("centro", "test ! -e /media/cofer && rmdir /media/cofre && mkdir /media/cofre");
-    site.run("centro", "plantao archive attach /media/cofer --folder && plantao archive attach /media/cofer");
+    site.run("centro", "plantao backup attach /media/cofer --folder && plantao backup attach /media/cofer");
 }
 
 fn a_clone_becomes_a_copy_of_its_own(site: &Site) {
@@ -168,10 +168,10 @@ fn plugging_in_a_known_disk_starts_its_backup(site: &Site, host: &str) {
     let service = usb.serve("centro");
     usb.plug("a");
     site.until("centro", &format!("curl -sS http://{host}:7480/"), 0, "Pode desconectar o disco");
-    site.until("centro", "plantao archive status", 0, "disco ainda conectado");
+    site.until("centro", "plantao backup status", 0, "disco ainda conectado");
     site.run("centro", "! mountpoint -q /media/auto");
     usb.unplug();
-    site.until("centro", "plantao archive status | grep -c 'ainda conectado'", 1, "0");
+    site.until("centro", "plantao backup status | grep -c 'ainda conectado'", 1, "0");
 
     site.run("centro", "mkfs.ext4 -qF -U $(blkid -p -s UUID -o value a) foreign");
     assert!(!usb.visit("foreign", host, "O backup falhou"), "it has only the UUID of a known disk");

@@ -120,7 +120,7 @@ fn a_withdrawn_image_leaves_the_list_and_is_kept(clinic: &Clinic) {
 
 async fn documents_come_back_from_an_archive(clinic: &Clinic, report: Id, contract: Id) {
     clinic.flush().await;
-    clinic.output(0, "plantao archive attach disco");
+    clinic.output(0, "plantao backup attach disco");
     clinic.output(0, "plantaod extract --from disco --recovery-file papel.txt --out tudo");
     clinic.output(
         0,

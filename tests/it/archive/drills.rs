@@ -13,13 +13,13 @@ pub(crate) fn without_a_copy_there_is_no_ransomware_drill(clinic: &Clinic) {
 }
 
 pub(crate) async fn a_drill_tells_an_old_copy_and_a_damaged_one(clinic: &Clinic) {
-    clinic.output(0, "plantao archive attach disco && cp -r disco podre");
+    clinic.output(0, "plantao backup attach disco && cp -r disco podre");
     let chunk = clinic.damage("podre/chunks/??/*");
-    clinic.says(9, "plantao archive verify podre", &chunk);
+    clinic.says(9, "plantao backup verify podre", &chunk);
     clinic.says(9, "plantao drill run ransomware --from podre", &chunk);
     clinic.status_says("(ransomware) não recuperou os dados").await;
 
-    clinic.output(0, "plantao archive attach podre --verify");
+    clinic.output(0, "plantao backup attach podre --verify");
     clinic.add_records(20).await;
     let request = StartDrillRequest {
         scenario: DrillScenario::Ransomware.into(),

@@ -71,7 +71,7 @@ pub(crate) async fn without_one_key_exactly_that_patient_is_unreadable(clinic: &
     };
     world.through("centro").register_patient(request).await.unwrap();
     world.through("centro").add_record(world.record(id(), patient)).await.unwrap();
-    clinic.output(0, "plantao archive attach apagado");
+    clinic.output(0, "plantao backup attach apagado");
     let (place, sources) = (Place::private(&clinic.path("apagado")).unwrap(), sources(clinic, "apagado"));
     let mut old = Survey::of(&place).await.unwrap().catalogs.remove(0);
     let newest_keys = *old.files.keys().rfind(|name| name.kind == FileKind::Keys).unwrap();
@@ -105,7 +105,7 @@ pub(crate) async fn a_pause_is_told_and_other_nodes_fill_its_gap(clinic: &mut Cl
         .restart("centro", &[&format!("storage.reserve={} MiB", (disk.f_bavail * disk.f_frsize * 2 / 3) >> 20)])
         .await;
     clinic.status_says("o backup deste nó está pausado").await;
-    clinic.says(1, "plantao archive attach disco --node centro", "PLT-9085");
+    clinic.says(1, "plantao backup attach disco --node centro", "PLT-9085");
     clinic.says(1, "plantao drill run deletion --node centro", "a clínica precisa do espaço em disco");
     let in_gap = now(&clinic.world).await;
     until("the log to go on without the archive", || async {
@@ -116,7 +116,7 @@ pub(crate) async fn a_pause_is_told_and_other_nodes_fill_its_gap(clinic: &mut Cl
     .await;
     clinic.restart("centro", &[]).await;
     clinic.flush().await;
-    clinic.says(0, "plantao archive status", "O backup de centro tem uma lacuna");
+    clinic.says(0, "plantao backup status", "O backup de centro tem uma lacuna");
     clinic.says(0, "cat centro/data/archive/*/heads/*.sha256; true", "# gap ");
     clinic.says(2, &clinic.restore("novo", &format!("--from centro/data --at {in_gap}")), "the archive does not hold");
     let restored =

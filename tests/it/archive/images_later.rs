@@ -17,7 +17,7 @@ async fn the_clinic_works_while_its_images_are_on_the_disk_and_booked_patients_g
     let image = gallery::image(world, tomorrow, gallery::consent(world, tomorrow).await, MediaType::Dicom);
     let bytes = gallery::dicom(2, 5_000);
     gallery::put(&world.through("centro"), &image, &bytes).await.unwrap();
-    clinic.output(0, "plantao archive attach disco && cp -r disco ferido && mkdir vazio");
+    clinic.output(0, "plantao backup attach disco && cp -r disco ferido && mkdir vazio");
     clinic.output(0, "for f in $(find ferido/chunks -type f -size +1000k); do printf 1234 | dd of=$f bs=1 seek=999 conv=notrunc; done");
 
     clinic.world.network.kill_all().await;
@@ -28,7 +28,7 @@ async fn the_clinic_works_while_its_images_are_on_the_disk_and_booked_patients_g
     clinic.says(
         0,
         &clinic.restore("centro/data", "--from disco --images-later"),
-        "plantao archive restore-images disco",
+        "plantao backup restore-images disco",
     );
     clinic.world.network.run_node("centro").await;
     let (world, node) = (&clinic.world, clinic.world.network.admin("centro"));
@@ -43,17 +43,17 @@ async fn the_clinic_works_while_its_images_are_on_the_disk_and_booked_patients_g
 
     let refused = gallery::get(&software, gallery::read_request(image.image_id)).await.unwrap_err();
     assert!(format!("{refused:?}").contains("2405"), "{refused:?}");
-    clinic.says(3, "plantao archive attach novo --folder", "plantao archive restore-images");
-    let empty = clinic.desk.run(world, "plantao archive restore-images vazio --accept-loss");
+    clinic.says(3, "plantao backup attach novo --folder", "plantao backup restore-images");
+    let empty = clinic.desk.run(world, "plantao backup restore-images vazio --accept-loss");
     assert!(!empty.status.success(), "{}", text(&empty));
     let mut stranger = Clinic::start(&[]).await;
-    stranger.output(0, "plantao archive attach disco");
+    stranger.output(0, "plantao backup attach disco");
     stranger.world.network.kill_all().await;
     let disk = text(&stranger.output(0, "echo $PWD/disco"));
-    let foreign = format!("plantao archive restore-images {} --accept-loss", disk.trim());
+    let foreign = format!("plantao backup restore-images {} --accept-loss", disk.trim());
     let foreign = clinic.desk.run(world, &foreign);
     assert!(!foreign.status.success() && text(&foreign).contains("PLT-9082"), "{}", text(&foreign));
-    let damaged = &clinic.json(9, "plantao archive restore-images ferido")["images"];
+    let damaged = &clinic.json(9, "plantao backup restore-images ferido")["images"];
     assert!(damaged["chunks"] == 2 && damaged["missing_chunks"] == 2, "{damaged}");
     gallery::reads_back(world, image.image_id, &bytes, &["centro"]).await;
     let officer = world.network.client("rede/dpo/encarregada", &["centro"]);
@@ -66,7 +66,7 @@ async fn the_clinic_works_while_its_images_are_on_the_disk_and_booked_patients_g
     .await;
     clinic.status_says("PLT-2339").await;
 
-    let rest = &clinic.json(0, "plantao archive restore-images ferido disco")["images"];
+    let rest = &clinic.json(0, "plantao backup restore-images ferido disco")["images"];
     assert!(rest["chunks"] == 2 && rest["missing_chunks"] == 0, "{rest}");
     gallery::reads_back(world, clinic.image.0, &clinic.image.1, &["centro"]).await;
     until("the end of the warning", || async {
@@ -74,5 +74,5 @@ async fn the_clinic_works_while_its_images_are_on_the_disk_and_booked_patients_g
         if said.contains("PLT-2339") { Err(said) } else { Ok(()) }
     })
     .await;
-    assert_eq!(clinic.json(0, "plantao archive restore-images disco")["images"]["chunks"], 0);
+    assert_eq!(clinic.json(0, "plantao backup restore-images disco")["images"]["chunks"], 0);
 }

@@ -109,7 +109,7 @@ async fn a_second_network_takes_an_extract_and_the_next_night_changes_nothing() 
     withdraw_the_later_notes_and_the_file(&software).await;
     let zone = v1::UnitZone { unit_id: first.world.centro.unit.to_wire(), name: "America/Sao_Paulo".into() };
     software.set_unit_zone(v1::SetUnitZoneRequest { header: None, zone: Some(zone) }).await.unwrap();
-    first.output(0, "plantao archive attach disco --folder");
+    first.output(0, "plantao backup attach disco --folder");
     first.world.network.kill_all().await;
     first.says(0, "plantaod extract --from disco --recovery-file papel.txt --out saida", "left out: passwords");
     first.says(0, "cat saida/agenda.csv", "Retorno");
@@ -141,9 +141,9 @@ async fn a_second_network_takes_an_extract_and_the_next_night_changes_nothing() 
 #[ignore = "tier long"]
 async fn a_copy_has_a_name_an_outbox_is_named_and_an_accepted_loss_fails_no_later_backup() {
     let mut clinic = Clinic::start(&[]).await;
-    clinic.says(0, "plantao archive attach disco --folder --name 'Disco azul'", "Disco azul (");
-    clinic.says(2, "plantao archive attach outro --folder --name 'disco AZUL'", "outra cópia tem este nome");
-    clinic.says(0, "plantao archive verify disco --lang en", "paper 1, of");
+    clinic.says(0, "plantao backup attach disco --folder --name 'Disco azul'", "Disco azul (");
+    clinic.says(2, "plantao backup attach outro --folder --name 'disco AZUL'", "outra cópia tem este nome");
+    clinic.says(0, "plantao backup verify disco --lang en", "paper 1, of");
     clinic.world.network.kill_all().await;
     clinic.output(0, "mv centro/data velho && rm -r velho/chunks jardins/data cofre/data && find disco/chunks -type f -size +1000k -delete");
     clinic.output(0, "mkdir -p velho/outbox && touch velho/outbox/0000000001-x.request");
@@ -153,7 +153,7 @@ async fn a_copy_has_a_name_an_outbox_is_named_and_an_accepted_loss_fails_no_late
     clinic.world.network.leader().await;
     let pending = text(&clinic.desk.run(&clinic.world, "plantao pending --lang en"));
     assert!(pending.lines().any(|line| line.contains("possible loss") && line.contains("centro")), "{pending}");
-    clinic.output(0, "plantao archive attach novo --folder");
+    clinic.output(0, "plantao backup attach novo --folder");
     clinic.says(0, "plantaod verify --from novo --recovery-file papel.txt", "loss was accepted earlier");
     clinic.says(0, "plantaod extract --from novo --recovery-file papel.txt --out tudo", "loss was accepted earlier");
 }

@@ -272,7 +272,7 @@ impl Life {
     fn grow(&mut self) {
         self.add_machine("jardins", "plantao member add jardins");
         self.add_machine("cofre", "plantao member add cofre --off-site");
-        self.site.until(&self.office(Role::Real), "plantao archive status --lang en | grep -c ' active '", 0, "3");
+        self.site.until(&self.office(Role::Real), "plantao backup status --lang en | grep -c ' active '", 0, "3");
         self.networks.get_mut(&Role::Real).unwrap().off_site_since = Some(now());
     }
 
@@ -285,7 +285,7 @@ impl Life {
                 node,
                 &format!("plantao member replace {node} --invite --reason 'queimou' --confirm {node}"),
             );
-            self.site.until(&self.office(Role::Real), "plantao archive status --lang en | grep -c ' active '", 0, "3");
+            self.site.until(&self.office(Role::Real), "plantao backup status --lang en | grep -c ' active '", 0, "3");
         }
     }
 
@@ -299,7 +299,7 @@ impl Life {
     fn attach(&mut self, role: Role, disk: usize, flags: &str) {
         let (history, before) = (self.networks[&role].history, self.disks[disk].clone());
         self.disks[disk].writers.insert(history);
-        let told = match self.told(&self.office(role), &format!("plantao archive attach /media/{disk} {flags}")) {
+        let told = match self.told(&self.office(role), &format!("plantao backup attach /media/{disk} {flags}")) {
             Ok(told) => told,
             Err(why) => {
                 let has_others = before.writers.iter().any(|writer| *writer != history);
@@ -337,7 +337,7 @@ impl Life {
     fn pull(&mut self, disk: usize) {
         self.write(Role::Real);
         let (office, history) = (self.office(Role::Real), self.networks[&Role::Real].history);
-        let running = self.site.spawn(&office, &format!("exec plantao archive attach /media/{disk}"));
+        let running = self.site.spawn(&office, &format!("exec plantao backup attach /media/{disk}"));
         std::thread::sleep(Duration::from_millis(20 + self.chance.below(300) as u64));
         drop(running);
         self.disks[disk].writers.insert(history);
@@ -359,7 +359,7 @@ impl Life {
     /// What the disk's history held up to the disk's end, and the periods that `verify` named, if it ends with 0.
     fn verify(&mut self, disk: usize) -> Option<(Timeline, Vec<(i64, i64)>)> {
         let Disk { attached, pulled, is_spoiled, .. } = self.disks[disk].clone();
-        let told = self.told(LAPTOP, &format!("plantao archive verify /media/{disk}"));
+        let told = self.told(LAPTOP, &format!("plantao backup verify /media/{disk}"));
         assert!(told.is_ok() || attached.is_none() || is_spoiled, "verify refuses without a reason: {told:?}");
         let named = periods(&told.ok()?["check"]["periods"]);
         let (end_ms, restored) = (named.last().unwrap().1, self.read(disk, None));
@@ -435,7 +435,7 @@ fn whatever_happens_to_a_backup_success_means_that_it_restores() {
 fn a_rehearsal_never_wins_unseen_and_each_branch_can_be_restored() {
     use {Role::*, Step::*};
     let mut life = live(&[Attach(Real, 0), Restore(Spare, 0, When::Newest), Attach(Spare, 0)]);
-    for reader in ["plantao archive verify /media/0", "plantaod verify --from /media/0 --recovery-file papel.txt"] {
+    for reader in ["plantao backup verify /media/0", "plantaod verify --from /media/0 --recovery-file papel.txt"] {
         life.site.until(
             LAPTOP,
             &format!("{reader} --lang en"),
@@ -446,7 +446,7 @@ fn a_rehearsal_never_wins_unseen_and_each_branch_can_be_restored() {
     [Write(Real), Attach(Real, 0)].into_iter().for_each(|step| life.take(step));
     let [real, rehearsal] = [0, 1].map(|history| life.histories[history].at(i64::MAX));
     life.take(TakeOver(Real, 0));
-    let checked = life.told(LAPTOP, "plantao archive verify /media/0 --recovery-file papel.txt").unwrap();
+    let checked = life.told(LAPTOP, "plantao backup verify /media/0 --recovery-file papel.txt").unwrap();
     assert_eq!(checked["check"]["replay"]["counts"]["patients"], real.patients.len(), "{checked}");
     let aside = checked["check"]["restore"]["other_histories"][0]["id"].as_str().unwrap();
     assert_eq!(life.read_with(0, &format!("--history {aside}")).as_ref(), Ok(&rehearsal));
@@ -456,7 +456,7 @@ fn a_rehearsal_never_wins_unseen_and_each_branch_can_be_restored() {
     let ours = checked["check"]["restore"]["history"].as_str().unwrap();
     let refusal = life.read_with(0, "").unwrap_err();
     assert!([ours, aside, "--history", "last change"].iter().all(|word| refusal.contains(word)), "{refusal}");
-    life.site.until(LAPTOP, "plantao archive verify /media/0", 4, aside);
+    life.site.until(LAPTOP, "plantao backup verify /media/0", 4, aside);
     for (id, state) in [(ours, real), (aside, rehearsal)] {
         life.install(Spare, &format!("--restore /media/0 --history {id}"), Timeline::default());
         let found =
@@ -496,7 +496,7 @@ fn attach_names_no_time_that_rests_on_a_rotten_file_of_an_earlier_history() {
     use {Role::*, Step::*};
     let mut life = live(&[Write(Real), Attach(Real, 0), Attach(Real, 1), Restore(Real, 1, When::Newest)]);
     life.site.run(LAPTOP, "shred -x -n 1 /media/0/archive/*/snapshots/*.plt");
-    let told = life.told(&life.office(Real), "plantao archive attach /media/0").unwrap();
+    let told = life.told(&life.office(Real), "plantao backup attach /media/0").unwrap();
     let (named, timeline) = (periods(&told["restore"]["periods"]), life.histories[1].clone());
     for (ms, state) in timeline.0.into_iter().filter(|(ms, _)| holds(&named, *ms)) {
         assert_eq!(life.read(0, Some(ms)), Ok(state), "attach named {told}");

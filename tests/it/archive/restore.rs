@@ -54,7 +54,7 @@ pub(crate) fn what_cannot_be_restored_is_refused_and_leaves_nothing(clinic: &Cli
 }
 
 pub(crate) fn damage_is_replaced_or_listed(clinic: &Clinic) {
-    clinic.output(0, "plantao archive attach disco");
+    clinic.output(0, "plantao backup attach disco");
     for (nth, files) in
         ["archive/*/log/*", "archive/*/keys/*", "chunks/??/*", "archive/*/heads/*.sha256"].iter().enumerate()
     {
@@ -110,7 +110,7 @@ pub(crate) async fn everything_burns_and_returns_to_before_the_attack(clinic: &m
         0,
         "plantao pki revoke --dir autoridade unit/rede/integration/invasor --reason key-compromise --push --yes",
     );
-    clinic.output(0, "plantao archive attach disco");
+    clinic.output(0, "plantao backup attach disco");
     clinic.world.network.kill_all().await;
     clinic.output(
         0,
@@ -148,7 +148,7 @@ pub(crate) async fn everything_burns_and_returns_to_before_the_attack(clinic: &m
 
 pub(crate) async fn the_pages_work_without_the_old_authority(clinic: &mut Clinic) {
     let at = now(&clinic.world).await;
-    clinic.output(0, "plantao archive attach disco");
+    clinic.output(0, "plantao backup attach disco");
     clinic.world.network.kill_all().await;
     clinic.output(0, "rm autoridade && rm -r centro/data centro/tls centro/keys/*");
     clinic.output(0, "umask 077; for key in root storage; do head -c 32 /dev/urandom > centro/keys/$key.key; done");
@@ -188,7 +188,7 @@ async fn a_restored_node_alone_reads_an_image_that_was_placed_on_other_nodes() {
     .await;
     clinic.world.network.add(NodeSpec { voter: false, ..NodeSpec::unit("moema") }).await;
     clinic.desk.place(&clinic.world, "moema");
-    clinic.output(0, "plantao archive attach disco");
+    clinic.output(0, "plantao backup attach disco");
     assert!(gallery::chunk_files(&clinic.world, "moema").is_empty(), "the image has its places already");
 
     clinic.world.network.kill_all().await;

@@ -53,7 +53,7 @@ pub(super) async fn open_items_and_results_come_back_from_the_archive(world: &mu
 async fn burn_and_restore(world: &mut World) {
     let mut operator = Desk::new(world);
     OTHERS.into_iter().chain([ISLAND]).for_each(|name| operator.place(world, name));
-    operator.asks_until_done(world, "plantao archive attach disco").await;
+    operator.asks_until_done(world, "plantao backup attach disco").await;
     world.network.kill_all().await;
     let restore = "plantaod restore --config centro/plantaod.toml --recovery-file papel.txt --from disco";
     let restored = operator.run(world, &format!("rm -r centro/data jardins/data cofre/data && {restore}"));

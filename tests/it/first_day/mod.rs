@@ -13,6 +13,7 @@ mod moving_in;
 mod nat;
 pub(crate) mod site;
 mod undo;
+mod upkeep;
 
 use crate::cluster::machine::{FAKETIME, has_faketime};
 use crate::support::manual::sections;
@@ -69,7 +70,7 @@ fn the_manual_leads_from_empty_machines_through_every_disaster() {
     site.until(OFFICE, "plantao pending --unit centro", 0, "possível perda");
     site.until(OFFICE, &format!("{software} patient find --name prado"), 0, "Ana Prado");
 
-    site.until(OFFICE, "mkdir -p /media/backup && plantao archive attach /media/backup", 0, "");
+    site.until(OFFICE, "mkdir -p /media/backup && plantao backup attach /media/backup", 0, "");
     ["cofre", "centro2", "jardins2"].into_iter().for_each(|machine| site.stop(machine, Signal::KILL));
     let mistyped = "plantaod setup --network estetica-sol --name centro --host 10.0.0.9 --authority /media/outra \
                     --restore /media/backup --recovery-file papel.txt";

@@ -52,7 +52,7 @@ fn units_behind_separate_cgnats_are_installed_and_get_through_every_failure() {
         "",
     );
     both_work(&site, &software, ["centro", "novo"], 11);
-    site.until(OFFICE, "mkdir -p /media/backup && plantao archive attach /media/backup", 0, "");
+    site.until(OFFICE, "mkdir -p /media/backup && plantao backup attach /media/backup", 0, "");
 
     a_hub_from_a_snapshot_still_relays(&mut site, &software);
     one_forwarded_port_replaces_a_lost_hub(&mut site, &software);
@@ -71,6 +71,7 @@ fn a_new_public_computer_replaces_a_lost_hub_and_nobody_visits_a_unit() {
     site.follow(MANUAL);
     let software = set_up_clinic(&site);
     both_work(&site, &software, ["centro", "jardins"], 8);
+    super::upkeep::the_office_reads_the_list_and_the_logs(&site);
     site.run(
         OFFICE,
         "plantao runbook --out roteiros && grep -q 'plantaod relay ponte/node-2.crt' roteiros/queda-cofre.md",

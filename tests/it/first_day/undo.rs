@@ -57,7 +57,7 @@ pub(super) fn the_runbook_works_as_written(site: &Site) {
         .filter_map(|line| line.strip_prefix("$ "))
         // The last section is an alternative to step 3.
         .filter(|line| !line.contains("--appointment"))
-        .map(|line| format!("{line}{}\n", if line.contains("restore apply") { " --yes" } else { "" }))
+        .map(|line| format!("{line}{}\n", if line.contains("undo apply") { " --yes" } else { "" }))
         .collect();
     let script = script
         .replace("2026-12-22 17:55", &at)

@@ -295,7 +295,7 @@ async fn a_disk_gives_the_same_affected_patients_as_the_network_and_nothing_else
     assert!(read.contains("(48) 99876-1234"), "{read}");
     clinic.flush().await;
     clinic.output(0, "mkdir disco");
-    clinic.output(0, "plantao archive attach disco");
+    clinic.output(0, "plantao backup attach disco");
 
     let [since, until] = [from_ms, to_ms].map(|ms| format_rfc3339(ms).unwrap());
     let period = format!("--since {since} --until {until}");

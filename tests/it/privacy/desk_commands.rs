@@ -57,10 +57,10 @@ impl Desk {
         self.0.join(inviting, "cofre", "--country US");
         self.0.run("cofre", "grep 'country = \"US\"' plantaod.toml");
 
-        self.refused("plantao archive attach fora --country PT", 6, "plantao privacy residency basis PT");
+        self.refused("plantao backup attach fora --country PT", 6, "plantao privacy residency basis PT");
         assert!(!self.0.path(FIRST).join("fora").exists());
-        self.0.until(FIRST, "plantao archive attach fora --country US", 0, "");
-        self.0.until(FIRST, "plantao archive attach gaveta", 0, "");
+        self.0.until(FIRST, "plantao backup attach fora --country US", 0, "");
+        self.0.until(FIRST, "plantao backup attach gaveta", 0, "");
         let places = self.json(OPERATOR, "residency")["places"].take();
         let state = |name: &str| {
             let mut places = places.as_array().unwrap().iter();

@@ -70,7 +70,7 @@ impl Trial {
         }
         gallery::settled(world).await;
         let before = now(world).await;
-        clinic.output(0, "plantao archive attach disco --node centro && cp -a disco gaveta");
+        clinic.output(0, "plantao backup attach disco --node centro && cp -a disco gaveta");
         let search = Search::new(&Opened::new(&clinic.path("gaveta"), &clinic.path("papel.txt")), &erased);
         Self { clinic, people, erased, visits, others, search, before }
     }
@@ -229,7 +229,7 @@ impl Trial {
     /// It leaves `recente`, which is the disk after the first attachment, with the old key files and the new ones.
     async fn a_disk_is_clean_after_a_month_and_a_second_attachment(&self, number: u32) {
         let (clinic, disk) = (&self.clinic, self.clinic.path("disco"));
-        clinic.output(0, "plantao archive attach disco --node centro && cp -a disco recente");
+        clinic.output(0, "plantao backup attach disco --node centro && cp -a disco recente");
         clinic.output(10, &charts::tool(self.world(), &format!("erasure report {number}")));
         assert!(!self.search.on_disk(&disk).is_empty());
 
@@ -237,7 +237,7 @@ impl Trial {
             file.set_modified(file.metadata().unwrap().modified().unwrap() - Duration::from_secs(31 * 86_400)).unwrap();
         }
         charts::register(self.world(), 1).await;
-        clinic.output(0, "plantao archive attach disco --node centro");
+        clinic.output(0, "plantao backup attach disco --node centro");
         assert_eq!(self.search.on_disk(&disk), BTreeSet::new());
         let signed = wait_for_report(&self.operator(), number, |signed| signed.complete).await;
         assert_eq!(Vec::from_iter(signed.places.iter().map(|place| place.state())), [PlaceState::Clean; 4]);
@@ -344,7 +344,7 @@ impl Trial {
         assert_eq!(alone.leader_contact_ms, 0, "the only voter is its own majority");
 
         // The first incarnation knows nothing of the erasure, and its key files are still on the disk.
-        self.clinic.output(0, "plantao archive attach gaveta --node centro");
+        self.clinic.output(0, "plantao backup attach gaveta --node centro");
         let (said, keys) = self.restore(&format!("--from gaveta --at {}", self.before));
         assert!(keys == 0 && said["incarnation"] == 3, "{keys}: {said}");
     }

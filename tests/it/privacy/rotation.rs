@@ -114,7 +114,7 @@ impl Trial {
         let stolen_at = now(world).await;
         // A copy reaches up to its last entry.
         charts::register(world, 1).await;
-        clinic.output(0, "plantao archive attach disco --node centro && cp -a disco roubado");
+        clinic.output(0, "plantao backup attach disco --node centro && cp -a disco roubado");
         let (thief, before) = (Opened::new(&clinic.path("roubado"), &clinic.path("papel.txt")), now(world).await);
         Self { clinic, people, patients, stolen, thief, stolen_at, before }
     }
@@ -175,7 +175,7 @@ impl Trial {
             later.push(Visit::add(world, *patient, NOON).await);
         }
         later[0].reads_back(world).await;
-        clinic.output(0, "plantao archive attach disco --node centro && cp -a disco segundo");
+        clinic.output(0, "plantao backup attach disco --node centro && cp -a disco segundo");
         let copy = Opened::new(&clinic.path("disco"), &clinic.path("segunda.txt"));
 
         // The thief gets more than a later disk would give: also the rows, as a unit's storage key opens them.
@@ -294,7 +294,7 @@ impl Trial {
         clinic.output(0, "plantaod extract --from roubado --recovery-file papel.txt --out como-era");
         // One disk has the series of all three papers, and the other is new.
         for (disk, node) in [("disco", "centro"), ("virgem", "cofre")] {
-            clinic.output(0, &format!("plantao archive attach {disk} --node {node}"));
+            clinic.output(0, &format!("plantao backup attach {disk} --node {node}"));
             let from = format!("--from {disk} --at {}", self.before);
             assert_eq!(
                 extracted(clinic, &format!("{from} --recovery-file terceira.txt"), &self.patients),
@@ -339,7 +339,7 @@ impl Trial {
             assert_eq!(search.in_node(node.directory(), node.data_dir()), BTreeSet::new(), "{}", node.name());
         }
 
-        clinic.output(0, "plantao archive attach disco --node centro");
+        clinic.output(0, "plantao backup attach disco --node centro");
         let before = format!("--from disco --recovery-file terceira.txt --at {}", self.before);
         assert_eq!(extracted(clinic, &before, &self.patients), self.patients.len() - 1);
         for drill in DRILLS {
@@ -372,7 +372,7 @@ fn patient(id: Id) -> Owner {
 pub(crate) async fn propose(world: &World) -> ProposeRotationResponse {
     let paper = fs::read_to_string(world.network.recovery()).unwrap().trim().to_owned();
     let units = UNITS.map(|unit| world.network.node(unit).id()).to_vec();
-    let request = ProposeRotationRequest { paper, stick_lost: false, units };
+    let request = ProposeRotationRequest { paper, stick_lost: false, not_exposed: false, units };
     world.network.admin("centro").propose_rotation(request).await.unwrap()
 }
 

@@ -50,7 +50,7 @@ fn the_runbooks_about_keys_and_old_disks_work_as_written() {
     let mut clinic = Clinic::installed();
     let erased = clinic.register("Ana Prado");
     clinic.register("Bia Nunes");
-    clinic.site.until(OFFICE, "mkdir -p /media/backup && plantao archive attach /media/backup", 0, "");
+    clinic.site.until(OFFICE, "mkdir -p /media/backup && plantao backup attach /media/backup", 0, "");
     // Its seven days pass during the next pages.
     let erasure = clinic.runtime.block_on(clinic.people.begin_erasure(&[erased]));
 
@@ -124,7 +124,7 @@ fn the_paper_and_the_stick_are_lost(clinic: &mut Clinic, page: &str) {
 
 fn old_disks_are_disposed_of(clinic: &mut Clinic) {
     let site = &mut clinic.site;
-    let copies = site.json(OFFICE, "plantao archive status");
+    let copies = site.json(OFFICE, "plantao backup status");
     let old = copies["copies"].as_array().unwrap().iter().find(|copy| copy["medium"] != "node").unwrap();
     let page = page!(
         "archive": ["Dispose of old disks", "Free space on a disk or in a bucket"],

@@ -1,4 +1,4 @@
-//! `plantao protect` as an operator uses it, with a manager who answers each handover.
+//! `plantao computer` as an operator uses it, with a manager who answers each handover.
 
 use super::Office;
 use crate::privacy::rotation::{propose, type_back};
@@ -83,7 +83,7 @@ impl Office {
         told(&output)
     }
 
-    /// A shell that runs `plantao protect`.
+    /// A shell that runs `plantao computer`.
     pub(super) fn protect(&self, arguments: &str) -> Command {
         self.tool(&format!("protect {arguments}"))
     }

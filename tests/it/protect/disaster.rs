@@ -31,7 +31,7 @@ async fn one_disk_and_the_paper_bring_a_computer_back_after_all_nodes_are_lost()
     })
     .await;
     assert!(proof.contains(r#""backups""#), "{proof}");
-    clinic.output(0, "plantao archive attach disco && cp -r disco podre");
+    clinic.output(0, "plantao backup attach disco && cp -r disco podre");
     let drill = clinic.json(0, "plantao drill run ransomware --from disco");
     let measure = one(&drill["drill"]["measures"], "module", "backups");
     assert!(measure["compared"].as_u64() > Some(0) && measure["restored"] == measure["live"], "{drill}");
@@ -68,7 +68,7 @@ async fn one_disk_and_the_paper_bring_a_computer_back_after_all_nodes_are_lost()
     office.clinic.world.network.run_node("centro").await;
     // The leader looks for lost files every second, and must not take these for lost.
     tokio::time::sleep(std::time::Duration::from_secs(4)).await;
-    office.clinic.output(0, "plantao archive restore-images disco");
+    office.clinic.output(0, "plantao backup restore-images disco");
     office.restores(&computer, "dados");
     office.write("dados/hoje.txt", 1_000);
     computer.does("backup dados");

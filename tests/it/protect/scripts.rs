@@ -1,4 +1,4 @@
-//! The scripts that `plantao protect` prints, with real databases. The servers listen only on sockets in a temporary directory.
+//! The scripts that `plantao computer` prints, with real databases. The servers listen only on sockets in a temporary directory.
 
 use super::{NO_MANAGER, Office, restics};
 use crate::archive::Process;
@@ -304,7 +304,7 @@ impl Host {
         }
     }
 
-    /// Saves what `plantao protect` prints. `values` are `$1` and the following.
+    /// Saves what `plantao computer` prints. `values` are `$1` and the following.
     #[track_caller]
     fn print(&self, office: &Office, file: &str, arguments: &str, values: &[&str]) {
         let mut tool = office.protect(arguments);

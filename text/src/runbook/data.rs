@@ -19,9 +19,9 @@ pub(super) fn undo(network: &Network) -> Page {
          ```console\n$ plantao pki issue --name desfazer --role manager --days 1 --out .\n```\n\n\
          2. Veja o que voltaria; isto não altera nada. Troque a unidade, o dia dos agendamentos e o último horário certo, que é \
          o horário da unidade:\n\n\
-         ```console\n$ plantao {identity} restore plan {scope}\n```\n\n\
+         ```console\n$ plantao {identity} undo plan {scope}\n```\n\n\
          3. Traga de volta. Se o comando for interrompido, repita-o:\n\n\
-         ```console\n$ plantao {identity} restore apply {scope} --reason engano\n```\n\n\
+         ```console\n$ plantao {identity} undo apply {scope} --reason engano\n```\n\n\
          Para desfazer só o que uma pessoa fez, troque `--day` e `--at` por `--changed-by LOGIN --since HORÁRIO`.\n\n\
          ## Como conferir\nRepita o passo 2: ele diz \"Nada a desfazer\". Peça à recepção que olhe a agenda.\n\n\
          ## No fim, sempre\nO certificado provisório lê dados de pacientes. Revogue-o e apague os arquivos:\n\n\
@@ -53,7 +53,7 @@ pub(super) fn everything_lost(network: &Network) -> Page {
          ## O que fazer\n\
          Mantenha os computadores antigos desligados. Execute tudo como root.\n\n\
          1. Veja até quando vai o disco. Se houver vários, use o mais recente:\n\n\
-         ```console\n$ plantao archive verify /media/backup\n```\n\n\
+         ```console\n$ plantao backup verify /media/backup\n```\n\n\
          2. Restaure. Para um estado anterior, acrescente `--at '2026-12-22 17:55'`:\n\n\
          ```console\n$ plantaod setup --network {name} --name {first} --authority /media/nova --restore /media/backup \
          --recovery-file papel.txt\n```\n\n\
@@ -89,7 +89,7 @@ pub(super) fn ransomware(network: &Network) -> Page {
          papel, digitada no arquivo `papel.txt`; uma impressora.\n\n\
          ## O que fazer\n\
          1. Veja o período que o disco cobre e extraia os dados de um horário anterior ao ataque:\n\n\
-         ```console\n$ plantao archive verify /media/backup\n\
+         ```console\n$ plantao backup verify /media/backup\n\
          $ plantaod extract --from /media/backup --recovery-file papel.txt --at '2026-12-22 17:55' --out documentos\n```\n\n\
          2. Abra `documentos/agenda.csv`. Se já houver alterações do invasor, apague `documentos` e repita com um horário \
          anterior. Imprima a agenda dos próximos dias e apague `documentos`, que não é criptografado.\n\

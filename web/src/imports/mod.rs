@@ -41,6 +41,10 @@ impl Default for Imports {
 }
 
 impl Imports {
+    pub(crate) fn is_working(&self) -> bool {
+        self.turns.available_permits() < WORKING_AT_ONCE
+    }
+
     /// For work that a request waits for, and that therefore cannot queue.
     pub(crate) fn try_turn(&self) -> Result<OwnedSemaphorePermit, Problem> {
         Arc::clone(&self.turns).try_acquire_owned().map_err(|_| {

@@ -4,10 +4,12 @@
 //! Closed ── the key appears ─► Opening ── a node answers ─► Open
 //! └───── `screen` answers every request with 503 ─────┘     the usual pages, and `screen` checks a card
 //! ```
+//! The help opens in every phase.
 
 mod screen;
 
 use crate::guard::{self, Attempts};
+use crate::help;
 use crate::options::Options;
 use crate::pages::asset;
 use crate::sight::Sight;
@@ -128,6 +130,7 @@ impl Lock {
     fn closed_routes(self: &Arc<Self>, scheme: Scheme, root_pem: Option<String>) -> Router {
         // A browser keeps its worker when `/door.js` fails, as it does here.
         let mut pages = self.card_routes(scheme).route("/style.css", asset(CSS, STYLE)).fallback(screen::show);
+        pages = pages.merge(help::routes::<(Arc<Self>, Scheme)>());
         if let Some(pem) = root_pem {
             // The card may have to be typed on a device that is new here.
             let headers = [("content-type", "application/x-pem-file"), ("content-disposition", "attachment")];

@@ -73,6 +73,7 @@ pub(crate) fn public() -> Router<Arc<App>> {
         .route("/privacy.css", asset("text/css; charset=utf-8", include_str!("../../assets/privacy.css")))
         .route("/upload.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/upload.js")))
         .route("/icon.svg", asset("image/svg+xml", include_str!("../../assets/icon.svg")))
+        .merge(crate::help::routes::<Arc<App>>())
 }
 
 pub(crate) fn all() -> Router<Arc<App>> {

@@ -1,4 +1,4 @@
-//! Tells the network this page's address and root certificate, which `plantao protect add` puts into each script.
+//! Tells the network this page's address and root certificate, which `plantao computer add` puts into each script.
 
 use crate::App;
 use plantao_proto::public::v1::OfferRepositoriesRequest;

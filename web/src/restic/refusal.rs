@@ -11,18 +11,18 @@ pub(super) struct Refusal(StatusCode, Cow<'static, str>);
 impl Refusal {
     pub(super) const NO_SUCH_PATH: Self = Self::new(
         StatusCode::NOT_FOUND,
-        "a restic repository has no such path; use the address that `plantao protect add` printed",
+        "a restic repository has no such path; use the address that `plantao computer add` printed",
     );
     /// It asks for no scheme, so that no browser offers to remember the password.
     pub(super) const NO_LOGIN: Self = Self::new(
         StatusCode::UNAUTHORIZED,
-        "the request has no user and password; use the address that `plantao protect add` printed",
+        "the request has no user and password; use the address that `plantao computer add` printed",
     );
     pub(super) const OTHER_METHOD: Self =
         Self::new(StatusCode::METHOD_NOT_ALLOWED, "restic's protocol has no such method for this path");
     pub(super) const WHOLE_REPOSITORY: Self = Self::new(
         StatusCode::FORBIDDEN,
-        "a computer cannot delete its repository; an operator uses `plantao protect remove`",
+        "a computer cannot delete its repository; an operator uses `plantao computer remove`",
     );
     pub(super) const NO_LENGTH: Self =
         Self::new(StatusCode::LENGTH_REQUIRED, "the request does not say its length; send Content-Length");

@@ -7,11 +7,13 @@ pub(crate) use certificate::Certificate;
 use crate::networks::{Networks, Peer, Side};
 use anyhow::Context as _;
 use axum::Router;
+use futures_util::FutureExt as _;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto::Builder;
 use hyper_util::service::TowerToHyperService;
 use plantao_client::transport::{Seat, Seats};
 use std::net::SocketAddr;
+use std::sync::LazyLock;
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpListener;
@@ -34,6 +36,19 @@ const STREAMS_MAX: u32 = 32;
 const STREAM_WINDOW_BYTES: u32 = 512 << 10;
 /// Then a connection takes no new requests, and has as long again for a download.
 const LIFETIME: Duration = Duration::from_secs(15 * 60);
+
+/// Each form or upload holds a receiver until it has its answer.
+static POSTS: LazyLock<watch::Sender<()>> = LazyLock::new(watch::Sender::default);
+
+/// Returns at a moment when no form or upload is under way.
+pub(crate) async fn posts_answered() {
+    /// Lets the last answer leave.
+    const SENDING: Duration = Duration::from_millis(200);
+    while POSTS.receiver_count() > 0 {
+        POSTS.closed().await;
+        sleep(SENDING).await;
+    }
+}
 
 pub(crate) async fn bind(address: SocketAddr) -> anyhow::Result<TcpListener> {
     TcpListener::bind(address)
@@ -84,10 +99,11 @@ async fn converse(
     router: Router,
 ) {
     let mut used = requests.subscribe();
-    let service = router.map_request(move |mut request: axum::http::Request<_>| {
+    let service = tower::service_fn(move |mut request: axum::http::Request<_>| {
         requests.send_replace(Instant::now());
         request.extensions_mut().insert(peer);
-        request
+        let post = (!request.method().is_safe()).then(|| POSTS.subscribe());
+        router.clone().oneshot(request).inspect(move |_| drop(post))
     });
     let mut builder = Builder::new(TokioExecutor::new());
     builder.http1().timer(TokioTimer::new()).header_read_timeout(HEAD_TIME_MAX).max_buf_size(HEAD_BYTES_MAX);

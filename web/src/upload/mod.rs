@@ -191,8 +191,8 @@ pub(crate) fn answer_script(visit: &Visit, done: Answer) -> Answer {
     let (status, told) = match done {
         Ok(redirect) => (StatusCode::OK, serde_json::json!({ "next": header(redirect.headers(), "location") })),
         Err(Problem { status, what, fix, code }) => {
-            let fix = code.map_or_else(|| fix.clone(), |code| format!("{fix} PLT-{code}"));
-            (status, serde_json::json!({ "what": what, "fix": fix }))
+            let help = code.and_then(crate::help::code_address);
+            (status, serde_json::json!({ "what": what, "fix": fix, "code": code, "help": help }))
         }
     };
     Ok((status, [("content-type", "application/json")], told.to_string()).into_response())

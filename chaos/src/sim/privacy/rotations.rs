@@ -106,7 +106,7 @@ impl Rotations {
     async fn propose(&mut self, office: &Office, keys: &v1::Keys) -> anyhow::Result<()> {
         let paper = if self.chance.percent(PAPER_LOST_PERCENT) { String::new() } else { self.paper.clone() };
         let units = keys.units.iter().map(|unit| unit.node_id).collect();
-        let request = admin::ProposeRotationRequest { paper, stick_lost: false, units };
+        let request = admin::ProposeRotationRequest { paper, stick_lost: false, not_exposed: false, units };
         let answer = tokio::time::timeout(ANSWER_MAX, self.node(office)?.propose_rotation(request)).await??;
         self.proposed = Some((answer.rotation_id, answer.paper));
         Ok(())

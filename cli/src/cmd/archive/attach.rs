@@ -1,4 +1,4 @@
-//! `plantao archive attach`: opens the copy, has it fed, and tells the network and the operator what it holds.
+//! `plantao backup attach`: opens the copy, has it fed, and tells the network and the operator what it holds.
 
 use super::feed::feed_from_any;
 use super::identity::{self, Identity};

@@ -1,4 +1,4 @@
-//! `plantao archive auto`: plugging in a known disk starts its backup. The service `plantao-backup` runs it beside a node.
+//! `plantao backup auto`: plugging in a known disk starts its backup. The service `plantao-backup` runs it beside a node.
 //!
 //! ```text
 //! new device ─► UUID known and confirmed? ─► mount read-only ─► our id and key? ─► mount ─► copy ─► check ─► unmount ─► page
@@ -15,6 +15,7 @@ use crate::session::Session;
 use clap::Args;
 use plantao_client::AdminNode;
 use plantao_client::archive::{self, OtherHistories, Place, Recheck, Survey};
+use plantao_client::process::program;
 use plantao_client::volume::BlockDevice;
 use plantao_proto::admin::v1::{self, ArchiveCopy, CopyEvent, DiskState, GetArchiveResponse};
 use plantao_text::disks as say;
@@ -103,6 +104,10 @@ impl Service<'_> {
         loop {
             if self.look(&mut disks) {
                 asked = None;
+            }
+            // No operator can restart this service from afar, and it must know the formats of a new node.
+            if disks.iter().all(|disk| disk.state() == DiskState::default()) && program::is_outdated() {
+                return Err(Failure::Work { why: program::start_anew().to_string() });
             }
             self.show(disks.iter().map(Plugged::state).max().unwrap_or_default());
             if asked.is_none_or(|at| at.elapsed() > ASK_EVERY) && self.serve(&mut disks).await.is_ok() {

@@ -1,4 +1,4 @@
-//! `plantao archive`: what each node has archived, and copies of it on disks and in buckets.
+//! `plantao backup`: what each node has archived, and copies of it on disks and in buckets.
 
 mod attach;
 mod auto;
@@ -45,7 +45,7 @@ pub(crate) enum ArchiveCommand {
     Prune(prune::PruneArgs),
     /// Stop tracking a copy that is out of use; removes no file
     Forget {
-        /// The beginning of its id, from `plantao archive status`
+        /// The beginning of its id, from `plantao backup status`
         id: String,
     },
 }
@@ -79,6 +79,11 @@ pub(crate) async fn run(command: ArchiveCommand, session: &Session) -> Result<Ex
         ArchiveCommand::Prune(args) => prune::run(args, session).await,
         ArchiveCommand::Forget { id } => forget(id, session).await,
     }
+}
+
+/// Whether a copy at this place would lie on this computer's own disk.
+pub(crate) fn is_plain_folder(place: &str) -> bool {
+    target::describe(place).kind() == v1::CopyKind::Folder
 }
 
 /// What the nodes say.
@@ -121,7 +126,9 @@ impl Archives {
     pub(crate) fn only(mut self, wanted: Option<&str>) -> Result<Self, Failure> {
         let Some(wanted) = wanted else { return Ok(self) };
         self.nodes.retain(|(_, one)| one.node_name == wanted || one.node_id.to_string() == wanted);
-        if self.nodes.is_empty() {
+        if self.nodes.is_empty() && !self.silent.is_empty() {
+            Err(Failure::Connect { why: self.silent.join(", ") })
+        } else if self.nodes.is_empty() {
             Err(Failure::NotFound { what: Word::Node, text: wanted.to_owned() })
         } else {
             Ok(self)

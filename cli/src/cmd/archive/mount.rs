@@ -1,4 +1,4 @@
-//! Mounts a backup disk for `plantao archive auto`. Nothing on the disk can run, act as a device, or lead elsewhere by a link.
+//! Mounts a backup disk for `plantao backup auto`. Nothing on the disk can run, act as a device, or lead elsewhere by a link.
 
 use crate::failure::Failure;
 use plantao_client::archive::COPY_ID_FILE;

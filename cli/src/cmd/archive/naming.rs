@@ -31,7 +31,7 @@ pub(super) fn choose(
     let (own, others): (Vec<_>, Vec<_>) = known.iter().partition(|copy| id.is_some_and(|id| copy.id == id.to_wire()));
     let is_free = |name: &String| others.iter().all(|copy| copy.name.to_lowercase() != name.to_lowercase());
     if let Some(name) = wanted.map(str::to_owned) {
-        let why = "another copy has this name; plantao archive status lists them".to_owned();
+        let why = "another copy has this name; plantao backup status lists them".to_owned();
         return if is_free(&name) { Ok(Some(name)) } else { Err(Failure::BadValue { field: "--name", why }) };
     }
     let recorded = own.first().map(|copy| copy.name.clone()).filter(|name| !name.is_empty());

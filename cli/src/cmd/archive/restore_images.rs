@@ -1,4 +1,4 @@
-//! `plantao archive restore-images`: brings a running node the chunks that it lacks, from disks or buckets.
+//! `plantao backup restore-images`: brings a running node the chunks that it lacks, from disks or buckets.
 //!
 //! The chunks are encrypted and named by their digests, so the command needs no passphrase, and the node verifies each one.
 //! It keeps nothing itself: a second run asks the node again what is missing.

@@ -1,4 +1,4 @@
-//! `plantao archive verify` and the check of `detach`: what a restore from a copy would give.
+//! `plantao backup verify` and the check of `detach`: what a restore from a copy would give.
 //!
 //! The replay with the paper passphrase runs in `plantaod`. It must apply the very rules that a restore applies, and this
 //! tool contains none of them.

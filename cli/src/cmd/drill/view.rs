@@ -10,7 +10,7 @@ use plantao_text::{Lang, Word, audit, reasons, span};
 use serde_json::{Map, Value, json};
 
 /// As the command line takes it, in every language.
-fn scenario(scenario: DrillScenario) -> String {
+pub(in crate::cmd) fn scenario(scenario: DrillScenario) -> String {
     scenario.as_str_name().trim_start_matches("DRILL_SCENARIO_").to_lowercase().replace('_', "-")
 }
 

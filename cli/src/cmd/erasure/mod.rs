@@ -130,7 +130,12 @@ pub(crate) async fn run(command: ErasureCommand, session: &Session) -> Result<Ex
 }
 
 async fn report(number: u32, out: Option<&Path>, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
-    let signed = cluster.erasure_report(number).await?;
+    let signed = match cluster.erasure_report(number).await {
+        Err(Failure::Invalid { why }) if why.contains("was not carried out") => {
+            return Err(Failure::BadValue { field: "NUMBER", why: say::no_report_yet(session.out.lang) });
+        }
+        signed => signed?,
+    };
     let contents = [signed.report.as_bytes(), &signed.signature, signed.public_key_pem.as_bytes()];
     let files = out.map(|out| files::write_signed(out, &format!("erasure-{number}"), contents)).transpose()?;
     session.out.report(&view::report(&Reader::of(session), &signed, files.as_ref()))?;
@@ -196,7 +201,7 @@ async fn reported_places(cluster: &ClusterCalls) -> Result<Vec<ErasurePlace>, Fa
 fn pick(what: Word, text: &str, places: &[ErasurePlace]) -> Result<Place, Failure> {
     let is_node = |place: &ErasurePlace| place.kind() == PlaceKind::Node;
     let rank = |place: &ErasurePlace| (!place.in_use, place.state() == PlaceState::Waiting);
-    // `archive status` shows the first eight digits of a copy's id.
+    // `backup status` shows the first eight digits of a copy's id.
     let is_named = |place: &ErasurePlace| {
         let on_disk = place.label.rsplit_once(" (").map_or("", |(name, _)| name);
         [&*place.name, &place.label, on_disk].contains(&text)

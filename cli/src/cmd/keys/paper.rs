@@ -33,8 +33,8 @@ impl<'a> Units<'a> {
     }
 
     /// Proposes a rotation to these units. It is sent once, because a repetition would meet its own proposal.
-    pub(super) async fn propose(&self, paper: String, stick_lost: bool) -> Result<ProposeRotationResponse, Failure> {
-        let request = ProposeRotationRequest { paper, stick_lost, units: self.numbers.clone() };
+    pub(super) async fn propose(&self, request: ProposeRotationRequest) -> Result<ProposeRotationResponse, Failure> {
+        let request = ProposeRotationRequest { units: self.numbers.clone(), ..request };
         let node = self.choose(Instant::now() + self.session.patience()).await?;
         node.propose_rotation(request).await.map_err(Failure::of_order)
     }

@@ -16,7 +16,8 @@ use crate::input;
 use crate::session::Session;
 use clap::Args;
 use plantao_client::pki::Passphrase;
-use plantao_proto::public::v1::{Keys, Rotation, RotationStage};
+use plantao_proto::admin::v1::ProposeRotationRequest;
+use plantao_proto::public::v1::{Keys, Rotation, RotationCause, RotationStage};
 use plantao_text::{Word, install, keys as say};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -38,6 +39,9 @@ pub(crate) struct RotateArgs {
     /// The authority's stick is lost: wait three days, then make a new authority
     #[arg(long)]
     stick_lost: bool,
+    /// Nothing was stolen or seen: authenticators and accounts stay valid
+    #[arg(long, conflicts_with_all = ["paper_lost", "stick_lost"])]
+    not_exposed: bool,
     /// Write the new paper passphrase into this file, and read it from there to continue
     #[arg(long, value_name = "FILE")]
     new_recovery_file: Option<PathBuf>,
@@ -82,6 +86,10 @@ pub(super) async fn run(args: &RotateArgs, cluster: &ClusterCalls, session: &Ses
     }
     let units = Units::of(&found, session);
     let stick = stick::follow(args.dir.as_deref(), rotation.cause(), run.papers, &units, session).await?;
+    if !stick.is_awaited() && stick != stick::Stick::Unknown && !rotation.stick_checked {
+        // If this fails, the reminder stays, and the rotation is done all the same.
+        let _ = crate::cmd::todo::tick_off(plantao_text::todo::STICK, session).await;
+    }
     session.out.report(&status(&keys(cluster).await?, Some(&stick), cluster, session).await?)?;
     Ok(if stick.is_awaited() { Exit::GoalNotMet } else { Exit::Done })
 }
@@ -90,6 +98,12 @@ impl Run<'_> {
     /// Returns the id of a rotation whose new paper has been typed back.
     async fn begin_or_resume(&mut self, found: Keys) -> Result<Vec<u8>, Failure> {
         let Some(rotation) = &found.rotation else { return self.begin(&found, None).await };
+        if is_before_switch(rotation) && rotation.cause() == RotationCause::NotExposed && !self.args.not_exposed {
+            return Err(Failure::BadValue {
+                field: "--not-exposed",
+                why: say::only_paper_under_way(self.session.out.lang),
+            });
+        }
         let units = Units::of(&found, self.session);
         match rotation.stage() {
             RotationStage::Cancelled | RotationStage::Unspecified => return self.begin(&found, None).await,
@@ -129,7 +143,7 @@ impl Run<'_> {
         let (args, session, lang) = (self.args, self.session, self.session.out.lang);
         self.approve_units(found)?;
         let computers: Vec<String> = protect::in_use(self.cluster).await?.into_iter().map(|one| one.name).collect();
-        if !computers.is_empty() {
+        if !computers.is_empty() && !args.not_exposed {
             session.advise(&plantao_text::protect::rotation_stops(lang, computers.join(", ")));
         }
         session.confirm_text(args.yes, &say::ask_begin(lang, session.admin()?.1))?;
@@ -141,7 +155,11 @@ impl Run<'_> {
         if let Some(abandoned) = abandoned {
             cancel(abandoned, self.cluster, session).await?;
         }
-        let proposed = units.propose(self.papers.former.clone().unwrap_or_default(), args.stick_lost).await?;
+        let (paper, RotateArgs { stick_lost, not_exposed, .. }) =
+            (self.papers.former.clone().unwrap_or_default(), args);
+        let request =
+            ProposeRotationRequest { paper, stick_lost: *stick_lost, not_exposed: *not_exposed, units: Vec::new() };
+        let proposed = units.propose(request).await?;
         match file {
             Some(file) => file.write(&proposed.paper)?,
             None => session.out.line(&install::paper(lang, &proposed.paper)),

@@ -118,7 +118,7 @@ async fn reencrypt(
         return take_over(authority, &network, &nodes, session).await.map(Some);
     }
     let directory = authority.directory().to_owned();
-    let is_ours = changed == 0 && cause != RotationCause::Exposed;
+    let is_ours = changed == 0 && matches!(cause, RotationCause::PaperLost | RotationCause::StickLost);
     Ok(Some(if is_ours { Stick::Created(directory) } else { Stick::Reencrypted(directory) }))
 }
 

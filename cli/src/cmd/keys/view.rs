@@ -31,6 +31,7 @@ pub(super) fn stage(rotation: &Rotation) -> (&'static str, ErasureWord) {
 fn cause(rotation: &Rotation) -> (&'static str, ErasureWord) {
     match rotation.cause() {
         RotationCause::Exposed | RotationCause::Unspecified => ("exposed", ErasureWord::Exposed),
+        RotationCause::NotExposed => ("not_exposed", ErasureWord::NotExposed),
         RotationCause::PaperLost => ("paper_lost", ErasureWord::PaperLost),
         RotationCause::StickLost => ("stick_lost", ErasureWord::StickLost),
     }
@@ -124,8 +125,10 @@ fn checklist(reader: &Reader<'_>, keys: &Keys, rotation: &Rotation, stick: Optio
         Stick::Reencrypted(directory) => say::stick_reencrypted(lang, directory.display()),
         Stick::Created(directory) => say::stick_created(lang, directory.display()),
     }));
-    let mut left = Vec::from_iter(stick.is_none().then(|| say::check_stick(lang)));
-    if let Some(stick) = stick {
+    let mut left = Vec::from_iter((stick.is_none() && !rotation.stick_checked).then(|| say::check_stick(lang)));
+    if rotation.cause() == RotationCause::NotExposed {
+        lines.push(say::assumed_no_exposure(lang));
+    } else if let Some(stick) = stick {
         let is_new = matches!(stick, Stick::Created(_) | Stick::Missing);
         left.push(if is_new { say::carry_over(lang) } else { say::change_root(lang) });
         left.extend([say::change_mail(lang), say::change_bucket(lang), say::change_key_files(lang)]);

@@ -147,7 +147,11 @@ async fn send(node: &AdminNode, file: &Path) -> Result<ImportResult, Stop> {
                 message.part = part.map_err(|error| Stop::File(format!("{name}: {error}")))?.into();
             }
             ImportResult::NeedsPart => return refused("the node asks for a part that an outbox cannot have"),
-            ImportResult::Unreadable => return refused("it is damaged, or belongs to another network"),
+            ImportResult::Unreadable => {
+                return refused(
+                    "it is damaged, or belongs to another network, or to a key rotation after the restored backup",
+                );
+            }
             ImportResult::Unspecified => return refused("the node gave a result that this version does not know"),
             done => return Ok(done),
         }
@@ -168,7 +172,9 @@ fn read(path: &Path, bytes_max: u64) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     File::open(path)?.take(bytes_max + 1).read_to_end(&mut bytes)?;
     match bytes.len() as u64 {
-        0 => Err(io::Error::other("it is damaged, or belongs to another network")),
+        0 => Err(io::Error::other(
+            "it is damaged, or belongs to another network, or to a key rotation after the restored backup",
+        )),
         length if length > bytes_max => Err(io::Error::other(format!("longer than {bytes_max} bytes"))),
         _ => Ok(bytes),
     }

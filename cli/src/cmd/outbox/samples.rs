@@ -69,8 +69,10 @@ pub(crate) fn results(lang: Lang) -> Report {
 }
 
 pub(crate) fn imported(lang: Lang) -> Report {
-    let damaged =
-        ("outbox/0000000007-\u{1b}.request".into(), "it is damaged, or belongs to another network".to_owned());
+    let damaged = (
+        "outbox/0000000007-\u{1b}.request".into(),
+        "it is damaged, or belongs to another network, or to a key rotation after the restored backup".to_owned(),
+    );
     import::view(
         lang,
         "centro",

@@ -17,7 +17,7 @@ use plantao_text::erasure::ErasureWord;
 use plantao_text::{Lang, Word};
 use serde_json::{Value, json};
 
-/// `archive status` shows this many digits of a copy's id.
+/// `backup status` shows this many digits of a copy's id.
 const ID_DIGITS_MIN: usize = 8;
 
 /// Without a command, it lists them.

@@ -1,4 +1,4 @@
-//! The command line of `plantao protect`. A value that cannot be used is refused here, before the network is asked.
+//! The command line of `plantao computer`. A value that cannot be used is refused here, before the network is asked.
 
 use crate::when;
 use clap::{Args, Subcommand, ValueEnum};

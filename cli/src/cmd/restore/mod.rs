@@ -1,4 +1,4 @@
-//! `plantao restore plan|apply`: undo. What goes back, and in which order, is decided by the node; here it is asked for, shown,
+//! `plantao undo plan|apply`: undo. What goes back, and in which order, is decided by the node; here it is asked for, shown,
 //! confirmed and followed.
 
 mod scope;
@@ -42,7 +42,7 @@ pub(crate) struct ApplyArgs {
     /// Why; kept with every change
     #[arg(long, value_name = "TEXT")]
     reason: String,
-    /// Only the plan that `restore plan` showed under this number; another one is refused
+    /// Only the plan that `undo plan` showed under this number; another one is refused
     #[arg(long, value_name = "PLAN", value_parser = plan_number)]
     plan: Option<String>,
     /// Do not ask

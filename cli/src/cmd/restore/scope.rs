@@ -165,7 +165,7 @@ impl ScopeArgs {
             ("--changed-by", &of.changed_by),
             ("--zone", &global.zone),
         ];
-        let mut command = "plantao restore apply".to_owned();
+        let mut command = "plantao undo apply".to_owned();
         for (option, value) in options {
             if let Some(value) = value {
                 command.push_str(&format!(" {option} {}", shell_word(value)));

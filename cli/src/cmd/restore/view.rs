@@ -68,7 +68,7 @@ impl Shown {
         item.action() != RestoreAction::Leave
     }
 
-    /// `restore plan`.
+    /// `undo plan`.
     pub(super) fn plan_report(&self, people: &People<'_>) -> Report {
         let mut footer = self.would_do(people.lang);
         if self.plan.items.iter().any(|item| Self::is_to_do(&item)) {
@@ -85,7 +85,7 @@ impl Shown {
         if whole { Table { footer, ..self.table(people) } } else { self.summary(people.lang, footer) }
     }
 
-    /// `restore apply`.
+    /// `undo apply`.
     pub(super) fn done_report(&self, people: &People<'_>, done: Done) -> Report {
         let lang = people.lang;
         let mut footer = Vec::new();
@@ -398,7 +398,7 @@ pub(crate) mod samples {
         };
         let (zone, names) = (zone(), Names::fixed([(5, "Ana Souza")]));
         let people = People { lang, zone: &zone, names: &names };
-        let command = "plantao restore apply --unit centro --at '21/11/2026 14:32'".to_owned();
+        let command = "plantao undo apply --unit centro --at '21/11/2026 14:32'".to_owned();
         let plan = RestorePlan { items, summary };
         let asked = Asked { scope: RestoreScope::default(), at_ms: MOMENT, zone: zone.clone(), merges: Vec::new() };
         show(&Shown { asked, plan, command }, &people)

@@ -86,7 +86,7 @@ impl Status {
     pub(super) fn hubs_told(&self, lang: Lang) -> Vec<String> {
         let is_cut = self.links.values().any(|link| link.cut);
         let told = |hub: &Hub| if is_cut { say::hub_during_cut(lang, &hub.name) } else { hub.told(lang) };
-        self.hubs(&[]).iter().map(told).collect()
+        self.hubs(&[]).iter().filter(|hub| is_cut || !self.accepts(&hub.risk_id())).map(told).collect()
     }
 
     /// A silent hub, behind which silent units may be running unseen. The context knows it, or a unit that used it.

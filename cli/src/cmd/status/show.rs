@@ -34,6 +34,7 @@ impl Status {
             Exit::NoLeader if self.is_electing() => Word::Electing,
             Exit::NoLeader if self.spare().is_some() => Word::NoLeader,
             Exit::NoLeader => Word::NoQuorum,
+            _ if self.has_stopped() => Word::WorkStopped,
             _ => Word::Attention,
         };
         let situation = Say::Situation { word, voters: self.voters, alive: self.alive, spare: self.spare() };

@@ -51,7 +51,7 @@ pub enum BucketWarning {
     VersionsUnread { why: String },
     #[error(
         "somebody deleted or overwrote files in the bucket, so their earlier versions were read (files: {files}); \
-         replace the access key, and restore or run plantao archive attach --verify before those versions expire"
+         replace the access key, and restore or run plantao backup attach --verify before those versions expire"
     )]
     EarlierVersionsRead { files: usize },
 }

@@ -106,6 +106,18 @@ enum Transfer {
     Unavailable,
 }
 
+impl Place {
+    /// As [`ArchiveCopy::keys_from_ms`], for a place that is only read.
+    ///
+    /// # Errors
+    /// The place fails.
+    pub async fn keys_from_ms(&self) -> Result<Option<i64>, Error> {
+        let paths = self.list("archive").await?.into_keys();
+        let names = paths.filter_map(|path| FileName::parse(split_series(&path)?.1.trim_end_matches(".new")));
+        Ok(names.filter(|name| name.kind == FileKind::Keys).map(|name| name.time_ms).min())
+    }
+}
+
 impl ArchiveCopy {
     /// Writes nothing yet.
     ///
@@ -350,9 +362,7 @@ impl ArchiveCopy {
     /// # Errors
     /// The place fails.
     pub async fn keys_from_ms(&self) -> Result<Option<i64>, Error> {
-        let paths = self.place.list("archive").await?.into_keys();
-        let names = paths.filter_map(|path| FileName::parse(split_series(&path)?.1.trim_end_matches(".new")));
-        Ok(names.filter(|name| name.kind == FileKind::Keys).map(|name| name.time_ms).min())
+        self.place.keys_from_ms().await
     }
 
     /// Sets aside every history that the committed `catalog` does not continue. No file is removed.

@@ -151,6 +151,6 @@ pub enum Unfit {
     NoObjectLock,
     #[error("a bucket keeps its chunks for good; to be rid of them, make a new copy in an empty folder of the bucket")]
     NeverForgets,
-    #[error("its last backup did not note which chunks are unused; run plantao archive attach on it first")]
+    #[error("its last backup did not note which chunks are unused; run plantao backup attach on it first")]
     NotesOutdated,
 }

@@ -32,6 +32,7 @@ mod privacy;
 mod public;
 mod quorum;
 mod upgrade;
+mod upkeep;
 mod watch;
 
 pub use admin::TransferError;

@@ -15,6 +15,7 @@ use plantao_proto::public::v1::history_service_client::HistoryServiceClient;
 use plantao_proto::public::v1::image_service_client::ImageServiceClient;
 use plantao_proto::public::v1::import_service_client::ImportServiceClient;
 use plantao_proto::public::v1::outbox_service_client::OutboxServiceClient;
+use plantao_proto::public::v1::page_process_service_client::PageProcessServiceClient;
 use plantao_proto::public::v1::page_service_client::PageServiceClient;
 use plantao_proto::public::v1::patient_service_client::PatientServiceClient;
 use plantao_proto::public::v1::people_service_client::PeopleServiceClient;
@@ -161,6 +162,8 @@ reads! {
     get_condition(ConditionServiceClient, GetConditionRequest) -> v1::GetConditionResponse;
     /// The roots that a node trusts, and a new certificate for the page that calls.
     follow_root(PageServiceClient, FollowRootRequest) -> v1::FollowRootResponse;
+    /// Gives its node the log of the page that calls, and learns whether to restart.
+    report_process(PageProcessServiceClient, ReportProcessRequest) -> v1::ReportProcessResponse;
     /// One page of units.
     list_units(DirectoryServiceClient, ListUnitsRequest) -> v1::ListUnitsResponse;
     /// One page of professionals.

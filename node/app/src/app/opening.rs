@@ -22,7 +22,7 @@ use plantao_node_raft::transport::{PeerChannels, TlsReloader};
 use plantao_node_services::keys::RootSlots;
 use plantao_node_services::{names, time_floor};
 use plantao_node_store::crypto::{
-    Keyring, PassphraseCost, SlotFile, SlotSecret, SlotSource, SourceRules, StorageKey, StorageSeal,
+    Keyring, PassphraseCost, RootKey, SlotFile, SlotSecret, SlotSource, SourceRules, StorageKey, StorageSeal,
 };
 use plantao_node_store::storage::checkpoint::Owner;
 use plantao_node_store::storage::fs::DataDir;
@@ -134,6 +134,34 @@ pub fn storage_key(config: &Config, data: &DataDir, identity: &NodeIdentity) -> 
         let help = error.help();
         anyhow::Error::new(error).context(format!("the storage slot does not open; {help}"))
     })
+}
+
+/// `None` without a root slot.
+fn root_key(data: &DataDir, identity: &NodeIdentity, secret: &SlotSecret) -> anyhow::Result<Option<RootKey>> {
+    let file = SlotFile::new(&data.slots(), "root");
+    if !file.exists() {
+        return Ok(None);
+    }
+    let loaded = file.load().context("the root slot cannot be read; restore it with the paper passphrase")?;
+    loaded.slot.open_root(identity.cluster, identity.node, secret).map(Some).map_err(|error| {
+        let help = error.help();
+        anyhow::Error::new(error).context(format!("the root slot does not open; {help}"))
+    })
+}
+
+/// Takes the steps of a start that need neither a port nor the directory's lock, so it works beside the running node.
+///
+/// # Errors
+/// A start would fail, or would wait for a key.
+pub fn check_start(config: &Config, clock: &SharedClock) -> anyhow::Result<()> {
+    let data = DataDir::new(&config.node.data_dir);
+    let identity = load_identity(&data)?;
+    storage_key(config, &data, &identity)?;
+    if let Some(source) = &config.slots.root {
+        root_key(&data, &identity, &slot_secret(config, source)?)?;
+    }
+    certificates(config, clock)?;
+    Levels::of(config.upgrade.level_max, data.identity(), identity).check_mark().map_err(too_old)
 }
 
 /// The log's identity.
@@ -323,12 +351,7 @@ fn unseal(
     }
     let Some(source) = &config.slots.root else { return Ok(None) };
     let secret = slot_secret(config, source)?;
-    if file.exists() {
-        let loaded = file.load().context("the root slot cannot be read; restore it with the paper passphrase")?;
-        let root = loaded.slot.open_root(identity.cluster, identity.node, &secret).map_err(|error| {
-            let help = error.help();
-            anyhow::Error::new(error).context(format!("the root slot does not open; {help}"))
-        })?;
+    if let Some(root) = root_key(data, identity, &secret)? {
         keyring.unseal(root).context("the root key is not this network's")?;
     }
     let wrapping = (secret, passphrase_cost(config)?);

@@ -30,10 +30,12 @@ use plantao_node_services::lock::{Locks, Parts as LockParts};
 use plantao_node_services::notices::Notices;
 use plantao_node_services::outages::Outages;
 use plantao_node_services::pages::Pages;
+use plantao_node_services::processes::Processes;
 use plantao_node_services::protection::Protection;
 use plantao_node_services::survivor::Survivors;
 use plantao_node_services::tasks::Task;
 use plantao_node_services::telemetry::RequestMeter;
+use plantao_node_services::todo::{Findings, Todo};
 use plantao_node_services::upgrade::Upgrades;
 use plantao_node_services::{time_floor, time_of_day};
 use plantao_proto::admin::v1::archive_service_server::ArchiveServiceServer;
@@ -47,12 +49,15 @@ use plantao_proto::admin::v1::lead_service_server::LeadServiceServer;
 use plantao_proto::admin::v1::members_service_server::MembersServiceServer;
 use plantao_proto::admin::v1::notice_service_server::NoticeServiceServer;
 use plantao_proto::admin::v1::outbox_service_server::OutboxServiceServer as AdminOutboxServer;
+use plantao_proto::admin::v1::process_service_server::ProcessServiceServer;
 use plantao_proto::admin::v1::proof_service_server::ProofServiceServer;
 use plantao_proto::admin::v1::quorum_service_server::QuorumServiceServer;
+use plantao_proto::admin::v1::todo_service_server::TodoServiceServer;
 use plantao_proto::admin::v1::upgrade_service_server::UpgradeServiceServer;
 use plantao_proto::peer::v1::archive_service_server::ArchiveServiceServer as PeerArchiveServer;
 use plantao_proto::peer::v1::chunk_service_server::ChunkServiceServer;
 use plantao_proto::peer::v1::evidence_service_server::EvidenceServiceServer;
+use plantao_proto::peer::v1::finding_service_server::FindingServiceServer;
 use plantao_proto::peer::v1::forward_service_server::ForwardServiceServer;
 use plantao_proto::peer::v1::join_service_server::JoinServiceServer;
 use plantao_proto::peer::v1::keeper_service_server::KeeperServiceServer;
@@ -75,6 +80,7 @@ use plantao_proto::public::v1::import_service_server::ImportServiceServer;
 use plantao_proto::public::v1::lock_service_server::LockServiceServer;
 use plantao_proto::public::v1::outbox_service_server::OutboxServiceServer as PublicOutboxServer;
 use plantao_proto::public::v1::oversight_service_server::OversightServiceServer;
+use plantao_proto::public::v1::page_process_service_server::PageProcessServiceServer;
 use plantao_proto::public::v1::page_service_server::PageServiceServer;
 use plantao_proto::public::v1::patient_service_server::PatientServiceServer;
 use plantao_proto::public::v1::people_service_server::PeopleServiceServer;
@@ -131,8 +137,9 @@ impl App {
         let (requests, identity) = (self.requests.clone(), self.core.tls.identity());
         self.tasks.supervise(Task::TimeOfDay, move || time_of_day::keep(requests.clone(), identity.clone()));
         self.tasks.supervise(Task::Outages, move || outages.clone().run());
+        let findings = notices.todo.findings.clone();
         self.tasks.supervise(Task::Notices, move || notices.clone().run());
-        self.serve_peer(public, join, locks);
+        self.serve_peer(public, join, locks, findings);
         Ok(())
     }
 
@@ -206,7 +213,7 @@ impl App {
         let condition = ConditionServices {
             requests: self.requests.clone(),
             node: Arc::clone(&self.core.identity),
-            protection: notices.protection.clone(),
+            todo: notices.todo.clone(),
             outages: notices.outages.clone(),
             pages: None,
         };
@@ -253,6 +260,7 @@ impl App {
             routes
                 .clone()
                 .add_service(ConditionServiceServer::new(direct))
+                .add_service(PageProcessServiceServer::new(notices.todo.findings.processes.clone()))
                 .add_service(DoorPageServiceServer::new(door)),
         );
         let relay = self.find_stand_in();
@@ -293,15 +301,15 @@ impl App {
             timeline.clone(),
         );
         let health = self.watch_health(&about, &services, config, timeline);
-        let status = services.clone();
+        let todo = self.todo(&about, services.clone(), health.clone(), outages.clone());
         let notices = Notices {
             requests: self.requests.clone(),
             identity: self.core.tls.identity(),
             outages,
             pages: about.pages.clone(),
             locks: about.locks.clone(),
-            protection: Protection::new(self.requests.clone(), about.clone(), self.prover()),
-            warnings: Arc::new(move || status.current_warnings()),
+            warnings: Arc::clone(&todo.findings.warnings),
+            todo: todo.clone(),
             zone: config.links.zone.clone(),
             after: config.notices.after,
             file: self.core.data.incident(),
@@ -318,7 +326,8 @@ impl App {
             self.drills.clone(),
             self.keeper.clone(),
         );
-        let local = archive.clone().for_backup_service(&self.core.tls.identity(), notices.protection.disk().clone());
+        let local =
+            archive.clone().for_backup_service(&self.core.tls.identity(), notices.todo.protection.disk().clone());
         let (socket, stopping) = (config.archive.socket.clone(), self.stopping.clone());
         self.tasks.supervise(Task::ArchiveSocket, move || {
             super::archive_socket::serve(socket.clone(), local.clone(), stopping.clone())
@@ -335,6 +344,8 @@ impl App {
             .add_service(DoorServiceServer::new(door))
             .add_service(LockServiceServer::new(notices.locks.clone()))
             .add_service(NoticeServiceServer::new(notices.clone()))
+            .add_service(ProcessServiceServer::new(todo.findings.processes.clone()))
+            .add_service(TodoServiceServer::new(todo))
             .add_service(AdminOutboxServer::new(outbox))
             .add_service(ProofServiceServer::new(proofs))
             .add_service(ArchiveServiceServer::new(archive))
@@ -348,6 +359,20 @@ impl App {
         Ok(notices)
     }
 
+    fn todo(&self, about: &About, status: AdminServices, health: HealthServices, outages: Outages) -> Todo {
+        let findings = Findings {
+            consensus: self.core.consensus.clone(),
+            us: self.core.affiliation(),
+            gate: self.gate(),
+            channels: self.core.channels.clone(),
+            warnings: Arc::new(move || status.current_warnings()),
+            health: Arc::new(health),
+            processes: Processes::new(self.requests.clone(), about.pages.clone(), self.restart.clone()),
+        };
+        let protection = Protection::new(self.requests.clone(), about.clone(), self.prover());
+        Todo { requests: self.requests.clone(), protection, outages, findings }
+    }
+
     /// Begins to watch what happens here, and gives what tells of it.
     fn watch_health(
         &mut self,
@@ -358,7 +383,7 @@ impl App {
     ) -> HealthServices {
         let ring = EventRing::new(self.core.clock.now().millis());
         let (requests, keeper, services) = (self.requests.clone(), self.keeper.clone(), services.clone());
-        let warnings = Arc::new(move || services.current_warnings());
+        let warnings = Arc::new(move || services.without_muted(services.current_warnings()));
         let parts = (requests.clone(), about.clone(), keeper.clone(), warnings, timeline, ring.clone());
         self.tasks.supervise(Task::Events, move || {
             let (requests, about, keeper, warnings, timeline, ring) = parts.clone();
@@ -375,7 +400,7 @@ impl App {
         })
     }
 
-    fn serve_peer(&mut self, public: Routes, join: JoinServer, locks: Locks) {
+    fn serve_peer(&mut self, public: Routes, join: JoinServer, locks: Locks, findings: Findings) {
         let gate = self.gate();
         let succession = self.core.succession.clone();
         let raft = PeerRaftService::new(
@@ -398,6 +423,7 @@ impl App {
             .add_service(ForwardServiceServer::new(forward))
             .add_service(ChunkServiceServer::new(chunks).max_decoding_message_size(limit))
             .add_service(EvidenceServiceServer::new(evidence))
+            .add_service(FindingServiceServer::new(findings))
             .add_service(PeerArchiveServer::new(archive))
             .add_service(KeeperServiceServer::new(locks).max_decoding_message_size(Locks::REQUEST_BYTES_MAX))
             .add_service(JoinServiceServer::new(join));

@@ -229,6 +229,19 @@ impl Sources {
         Ok(copies)
     }
 
+    /// The time of the oldest keys on each of those copies.
+    ///
+    /// # Errors
+    /// A place fails.
+    pub fn oldest_keys_ms(&self) -> Result<Vec<(CopyId, i64)>, ReadError> {
+        let mut oldest = Vec::new();
+        for place in &self.places {
+            let id = self.runtime.block_on(place.copy_id())?.map(|id| CopyId::from_bytes(*id.as_bytes()));
+            oldest.extend(id.zip(self.runtime.block_on(place.keys_from_ms())?));
+        }
+        Ok(oldest)
+    }
+
     /// Records something that is needed and that no copy has.
     pub fn note_loss(&self, lost: impl IntoIterator<Item = String>) {
         self.findings().lost.extend(lost);

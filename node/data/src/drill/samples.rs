@@ -90,7 +90,7 @@ impl Samples {
 }
 
 /// The oldest file of a repository, which every copy of the archive has, and a random one. A file that has not left its unit
-/// yet is no sample: `protect list` reports that.
+/// yet is no sample: `computer list` reports that.
 fn backup_files(view: &dyn View, computer: &ComputerRow, entropy: &dyn Entropy) -> Result<Vec<Arrival>, ViewFault> {
     let waiting = computers::waiting(view, &images::Holders::read(view)?, computer.id, 1)?;
     let end = waiting.first().map_or(computer.next_number, |first| first.number);

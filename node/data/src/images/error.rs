@@ -159,7 +159,7 @@ impl Error {
             Self::Full => "free space on the disk of chunks.directory, or ask another node meanwhile",
             Self::Busy => "send it again after a short pause, or ask another node",
             Self::NoCopy => "send it again in a moment; `plantao copies` shows where the copies are",
-            Self::NotRestored => "an operator brings it with `plantao archive restore-images DIR`",
+            Self::NotRestored => "an operator brings it with `plantao backup restore-images DIR`",
         }
     }
 

@@ -6,7 +6,8 @@ use crate::about::About;
 use crate::api::convert::status as status_of;
 use crate::health::{self, Timeline};
 use crate::lead::hand_over;
-use crate::links;
+use crate::warnings::{EXPLAINED, is_muted};
+use crate::{links, todo};
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_base::work;
 use plantao_node_data::images::keeping::{ImagesReport, Keeper};
@@ -40,12 +41,21 @@ impl AdminServices {
         Self { requests, about, entropy, keeper, timeline }
     }
 
-    /// The current warnings, as `GetStatus` reports them, without calling another node. Empty if the state cannot be
+    /// The current warnings, the muted ones too, without calling another node. Empty if the state cannot be
     /// read; another task stops the node in that case.
     pub fn current_warnings(&self) -> Vec<v1::Warning> {
         let status = self.requests.consensus().status();
         let images = self.keeper.own_report();
         images.map(|images| self.warnings(&status, &self.links(&status), &images)).unwrap_or_default()
+    }
+
+    /// Those of them that `GetStatus` reports.
+    pub fn without_muted(&self, mut warnings: Vec<v1::Warning>) -> Vec<v1::Warning> {
+        if !warnings.is_empty() {
+            let accepted = todo::accepted_ids(&self.requests);
+            warnings.retain(|warning| !is_muted(warning, self.about.node.node.0, &accepted));
+        }
+        warnings
     }
 
     fn certificate_not_after(&self) -> i64 {
@@ -85,6 +95,7 @@ impl AdminServices {
                 "another unit gives it by itself; if none that has it runs, type the new paper passphrase on this computer: \
                  systemctl stop plantaod && plantaod unseal && systemctl start plantaod",
             );
+            warn(2001, "this node is sealed".to_string(), EXPLAINED);
         } else if self.about.node.keyed && self.requests.keyring().is_sealed() {
             warn(
                 2001,
@@ -260,7 +271,8 @@ impl v1::cluster_service_server::ClusterService for AdminServices {
             uptime_ms: u64::try_from(self.about.started.elapsed().as_millis()).unwrap_or(u64::MAX),
             leader_contact_ms: contact.map_or(u64::MAX, |age| u64::try_from(age.as_millis()).unwrap_or(u64::MAX)),
             journal_backlog: self.requests.journal().backlog().borrow().waiting(),
-            warnings: self.warnings(&status, &links, &images),
+            warnings: self.without_muted(self.warnings(&status, &links, &images)),
+            accepted_risks: Vec::from_iter(todo::accepted_ids(&self.requests)),
             links: links.iter().map(|link| links::wire(link, now_ms)).collect(),
             images: Some(convert::images(&images)),
             lead: Some(lead),

@@ -4,11 +4,12 @@ use super::people::convert::may_see_protection;
 use super::{caller, refuse};
 use crate::outages::Outages;
 use crate::pages::Pages;
-use crate::protection::Protection;
+use crate::todo::{Todo, for_owner};
 use plantao_node_data::requests::Error;
 use plantao_node_data::requests::Requests;
 use plantao_node_raft::consensus::DiskFault;
 use plantao_node_store::storage::identity::NodeIdentity;
+use plantao_proto::admin::v1::Urgency;
 use plantao_proto::public::v1::{self, get_condition_response::OtherUnit};
 use std::sync::Arc;
 use tonic::{Request, Response, Status};
@@ -18,7 +19,7 @@ pub struct ConditionServices {
     pub requests: Requests,
     pub node: Arc<NodeIdentity>,
     pub outages: Outages,
-    pub protection: Protection,
+    pub todo: Todo,
     /// `None` for calls that another node passes on, because their page belongs to that node.
     pub pages: Option<Pages>,
 }
@@ -69,7 +70,7 @@ impl v1::condition_service_server::ConditionService for ConditionServices {
             lasting_ms: u64::try_from(condition.lasting.as_millis()).unwrap_or(u64::MAX),
             unsealed: !self.requests.keyring().is_sealed(),
             disks_full: consensus.disks_stop_writes().is_some(),
-            backup_disk: self.protection.disk().get().into(),
+            backup_disk: self.todo.protection.disk().get().into(),
             contact: self.requests.contact().map_err(refuse)?,
             other_units: others
                 .map(|one| OtherUnit { name: one.member.name, peer_address: one.member.peer_address })
@@ -85,13 +86,19 @@ impl v1::condition_service_server::ConditionService for ConditionServices {
         if !may_see_protection(self.requests.in_role(&actor, may_see_protection).map_err(refuse)?.role) {
             return Err(refuse(Error::Denied));
         }
-        let lines =
-            self.protection.recent().await.map_err(refuse)?.lines().into_iter().map(|line| v1::ProtectionLine {
-                topic: line.topic.to_owned(),
-                answer: line.answer,
-                detail: line.detail,
-                advice: line.advice.unwrap_or_default().to_owned(),
-            });
-        Ok(Response::new(v1::GetProtectionResponse { lines: lines.collect() }))
+        let report = self.todo.report(self.todo.protection.recent()).await.map_err(refuse)?;
+        let stopped = report.items.iter().any(|item| item.urgency() == Urgency::Stopped);
+        let todo = report.items.into_iter().map(|item| {
+            let (topic, answer) = for_owner(&item);
+            let advice = if item.accepted_because.is_empty() { item.remedy } else { String::new() };
+            v1::ProtectionLine { topic, answer, detail: item.accepted_because, advice }
+        });
+        let lines = report.lines.into_iter().map(|line| v1::ProtectionLine {
+            topic: line.topic.to_owned(),
+            answer: line.answer,
+            detail: line.detail,
+            advice: line.advice.unwrap_or_default().to_owned(),
+        });
+        Ok(Response::new(v1::GetProtectionResponse { lines: lines.collect(), todo: todo.collect(), stopped }))
     }
 }

@@ -132,7 +132,7 @@ impl Door {
                 caa_record: String::new(),
                 needs_caa: false,
                 validity: None,
-                generation: requests.keyring().generation(),
+                generation: self.generation(),
                 secrets: Sealed::default(),
             };
             return Ok(Draft { row, secrets: DoorSecrets::default() });
@@ -148,7 +148,7 @@ impl Door {
         directory: &str,
         roots_pem: &str,
     ) -> Result<Session, Obstacle> {
-        let (generation, secrets) = (self.requests().keyring().generation(), &mut door.secrets);
+        let (generation, secrets) = (self.generation(), &mut door.secrets);
         let account = match secrets.account.take() {
             Some(own) if own.directory == directory && own.generation == generation => {
                 AcmeAccount { roots_pem: roots_pem.to_owned(), ..own }
@@ -175,7 +175,7 @@ impl Door {
     /// The open door that `wish` asks for, so far without a new certificate from an authority.
     async fn draft(&self, before: &Draft, Wish { name, ports, source }: Wish) -> Result<Draft, Obstacle> {
         let Draft { mut row, mut secrets } = before.clone();
-        let generation = self.requests().keyring().generation();
+        let generation = self.generation();
         let is_exposed = row.generation != generation;
         if is_exposed || !row.is_open {
             secrets.pass_key = random(&SystemEntropy);
@@ -234,7 +234,7 @@ impl Door {
         }
         let key =
             door.key().ok_or_else(|| Obstacle::Authority(anyhow::anyhow!("the certificate is for another name")))?;
-        (door.row.validity, door.row.generation) = (Some(validity(&key)), self.requests().keyring().generation());
+        (door.row.validity, door.row.generation) = (Some(validity(&key)), self.generation());
         door.secrets.exposed_account = None;
         self.store(operator, door).await?;
         // A network of programs alone has no page that could answer.

@@ -120,6 +120,13 @@ impl Door {
         }
     }
 
+    /// The generation of the network's keys that began with the last exposure.
+    pub(super) fn generation(&self) -> u32 {
+        let newest = self.requests().keyring().generation();
+        // Rows that cannot be read stop the node.
+        plantao_domain::rows::safe_since(&**self.requests().state(), newest).unwrap_or(newest)
+    }
+
     fn warn_of_network(&self, row: &plantao_domain::door::Door, warn: &mut dyn FnMut(u32, String, &str)) {
         let now_ms = self.requests().consensus().clock_time().millis();
         let (left_ms, life_ms) =
@@ -132,7 +139,7 @@ impl Door {
                 "repeat plantao door open to renew it or to see why not",
             );
         }
-        if row.generation != self.requests().keyring().generation() {
+        if row.generation != self.generation() {
             let message = "a computer from before the key rotation has the door's key".to_owned();
             warn(2375, message, "repeat plantao door open, which replaces the key and the account");
         }

@@ -24,7 +24,7 @@ pub(crate) use troubles::Warnings;
 use crate::lock::Locks;
 use crate::outages::{Outages, earlier};
 use crate::pages::Pages;
-use crate::protection::Protection;
+use crate::todo::Todo;
 use anyhow::{anyhow, ensure};
 use futures_util::{FutureExt as _, StreamExt as _, stream};
 use plantao_client_core::identity::Identity;
@@ -55,7 +55,7 @@ pub struct Notices {
     pub outages: Outages,
     pub pages: Pages,
     pub locks: Locks,
-    pub protection: Protection,
+    pub todo: Todo,
     pub warnings: Warnings,
     pub zone: Zone,
     pub after: Duration,
@@ -164,10 +164,17 @@ impl Notices {
             Some(trouble) => {
                 (trouble.title.clone(), trouble.began(&moment) + if incident.is_relapse { say::UNSTABLE } else { "" })
             }
+            None if self.has_left(topic) => say::node_left(&incident.title),
             None => say::ended(&incident.title, &moment, since.millis() - incident.since.millis()),
         };
         let id = format!("{topic}.{}.{}", incident.since.millis(), if trouble.is_some() { "began" } else { "ended" });
         Some((incident, Notice { id, at: self.now(), subject, body, ..Notice::default() }))
+    }
+
+    /// Whether this is the topic of a silent node that is no member any more.
+    fn has_left(&self, topic: &str) -> bool {
+        let node = topic.strip_prefix("silent-").and_then(|number| number.parse().ok());
+        node.is_some_and(|node| self.requests.consensus().member(node).is_none())
     }
 
     async fn queue_report(&self) -> Result<(), Error> {
@@ -195,7 +202,7 @@ impl Notices {
 
     async fn report(&self, period: Interval) -> Result<(String, String), Error> {
         let month = self.zone.local(period.start).strftime("%m/%Y").to_string();
-        Ok(say::report(&month, &self.protection.facts(period).await?.lines()))
+        Ok(say::report(&month, &self.todo.report(period).await?.monthly_lines()))
     }
 
     async fn queue(&self, seen: Option<Incident>, incident: Incident, notice: Option<Notice>) -> Result<(), Error> {

@@ -2,7 +2,8 @@
 
 use super::stalled::{DeliveryWatch, Waiting};
 use crate::pages::{PageState, Pages};
-use crate::{links, sources, units};
+use crate::warnings::{Kind, Mail, Scope, is_muted, subject};
+use crate::{links, sources, todo, units};
 use plantao_node_data::requests::{Error, Requests};
 use plantao_node_raft::consensus::Link;
 use plantao_proto::admin::v1::Warning;
@@ -12,17 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Warnings about the network: full and hanging disks, lapsed leases, a forgotten or failing backup, a failed drill, the paper, the erasure list,
-/// the backups of computers, the door, and blocked computers.
-const OF_NETWORK: [u32; 21] = [
-    2105, 2306, 2308, 2313, 2334, 2335, 2336, 2337, 2338, 2339, 2351, 2352, 2360, 2361, 2362, 2363, 2364, 2374, 2375,
-    2376, 2381,
-];
-/// Warnings of a node about itself: its key, its certificate, its clock, its outbox, its archive, the door, its lock, its images.
-const OF_NODE: [u32; 17] =
-    [2001, 2002, 2122, 2124, 2301, 2312, 2332, 2354, 2371, 2372, 2373, 2377, 2383, 2384, 3101, 3102, 3103];
-
-/// This node's warnings, as `plantao status` shows them.
+/// This node's warnings, the muted ones too.
 pub(crate) type Warnings = Arc<dyn Fn() -> Vec<Warning> + Send + Sync>;
 
 pub(super) struct TroubleScan {
@@ -30,11 +21,13 @@ pub(super) struct TroubleScan {
     pub(super) troubles: BTreeMap<String, (Trouble, Duration)>,
     /// Beginnings of the topics that this node judges now.
     watched: Vec<String>,
+    /// Troubles that last, and are accepted or explained by another. They neither begin nor end an incident.
+    muted: Vec<String>,
 }
 
 impl TroubleScan {
     pub(super) fn covers(&self, topic: &str) -> bool {
-        self.watched.iter().any(|start| topic.starts_with(start))
+        self.watched.iter().any(|start| topic.starts_with(start)) && self.muted.iter().all(|muted| muted != topic)
     }
 }
 
@@ -46,7 +39,7 @@ pub(super) fn look(
 ) -> Result<TroubleScan, Error> {
     let (consensus, status) = (requests.consensus(), requests.consensus().status());
     let own = format!("node-{}-", status.node);
-    let mut sight = TroubleScan { troubles: BTreeMap::new(), watched: vec![own.clone()] };
+    let mut sight = TroubleScan { troubles: BTreeMap::new(), watched: vec![own.clone()], muted: Vec::new() };
     let is_maintained = requests.lead_policy()?.is_maintained(consensus.time());
     let watches_network = status.leads() && !is_maintained;
     let pages = pages.states();
@@ -61,17 +54,22 @@ pub(super) fn look(
         }
         sight.watched.push(topics);
     }
-    for Warning { code, message, help } in warnings() {
-        let (topic, node) = match code {
-            _ if OF_NODE.contains(&code) => {
+    let accepted = todo::accepted_ids(requests);
+    for warning in warnings() {
+        let Warning { code, message, help } = &warning;
+        let (topic, node) = match Kind::of(*code) {
+            Kind { mail: Mail::NotSent, .. } => continue,
+            Kind { scope: Scope::Node, .. } => {
                 (format!("{own}{code}"), status.member(status.node).map(|own| own.member.name.as_str()))
             }
-            _ if OF_NETWORK.contains(&code) && watches_network => {
-                (format!("network-{code}-{:08x}", subject(&message)), None)
-            }
+            _ if watches_network => (format!("network-{code}-{:08x}", subject(message)), None),
             _ => continue,
         };
-        sight.troubles.entry(topic).or_insert((Trouble::warning(node, code, &message, &help), Duration::ZERO));
+        if is_muted(&warning, status.node, &accepted) {
+            sight.muted.push(topic);
+        } else {
+            sight.troubles.entry(topic).or_insert((Trouble::warning(node, *code, message, help), Duration::ZERO));
+        }
     }
     if let Some(overdue) = delivery.overdue_for(waiting(requests)?, Instant::now()) {
         sight
@@ -126,21 +124,4 @@ fn waiting(requests: &Requests) -> Result<Waiting, Error> {
     let report = requests.outbox_report()?;
     let delivered = report.round.confirmed + report.round.held;
     Ok(Waiting { requests: report.requests, files: report.files, file_bytes: report.file_bytes, delivered })
-}
-
-/// Tells two full disks apart, but not the same forgotten disk on two days.
-fn subject(message: &str) -> u32 {
-    crc32fast::hash(message.split(' ').filter(|word| word.parse::<u64>().is_err()).collect::<String>().as_bytes())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::subject;
-
-    #[test]
-    fn names_make_another_incident_and_counts_do_not() {
-        let overdue = |copy, days| subject(&format!("the copy {copy} was last attached {days} days ago"));
-        assert_eq!(overdue("usb1", 9), overdue("usb1", 10));
-        assert_ne!(overdue("usb1", 9), overdue("usb2", 9));
-    }
 }

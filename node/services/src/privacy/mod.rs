@@ -17,7 +17,7 @@ pub use settings::PrivacySettings;
 pub use steward::Steward;
 
 use plantao_domain::upgrade::{LEVEL_HISTORIES, reached_at};
-use plantao_domain::{ActorId, ClusterTime, Role, View, ViewFault, rows};
+use plantao_domain::{ActorId, ClusterTime, Role, View, ViewFault, rotation, rows};
 use plantao_node_base::config::address::is_loopback;
 use plantao_node_data::requests::Requests;
 
@@ -46,6 +46,20 @@ pub(crate) fn list_reach(view: &dyn View, now: ClusterTime) -> Result<ClusterTim
     let end = cluster.recoveries.iter().flatten().last().map_or(now, |recovery| recovery.at);
     let known = rows::erased_keys(view)?.into_iter().map(|(_, at)| at).filter(|at| *at <= end).max();
     Ok(known.unwrap_or(cluster.created_at))
+}
+
+/// When a rotation began this epoch. Of all but the latest, only the time of the proposal is known.
+pub(crate) fn rotated_at(view: &dyn View, epoch: u32) -> Result<Option<ClusterTime>, ViewFault> {
+    match rows::rotation(view)?.filter(|row| row.epoch == epoch).map(|row| row.stage) {
+        Some(rotation::Stage::Switched { at, .. }) => Ok(Some(at)),
+        _ if epoch > 1 => rows::paper_made_at(view, epoch),
+        _ => Ok(None),
+    }
+}
+
+/// The time of the last rotation that followed an exposure or a loss.
+pub(crate) fn exposure_ended_at(view: &dyn View) -> Result<Option<ClusterTime>, ViewFault> {
+    rotated_at(view, rows::safe_since(view, rows::cluster(view)?.map_or(0, |row| row.epoch))?)
 }
 
 /// The people whose authenticator is older than the last rotation.

@@ -2,6 +2,7 @@
 
 use plantao_client_core::archive::{PublicKey, names_a_bucket};
 use plantao_client_core::time::format_rfc3339;
+use plantao_domain::archive::restored_at;
 use plantao_domain::privacy::{Basis, ErasureRow, Holder, Stage};
 use plantao_domain::{Actor, ClusterTime, NodeId, PatientId, View, ViewFault, layout, purge, rows};
 use plantao_node_data::requests::{Error, Requests};
@@ -63,7 +64,9 @@ impl Report {
         for (id, (row, is_in_use)) in copies.collect::<BTreeMap<_, _>>() {
             let keys_from = row.medium.as_ref().and_then(|medium| medium.keys_from);
             let (holder, label, name) = (Holder::Copy(id), row.label(id), row.content.place);
-            let state = state(holder, is_in_use, (keys_from >= Some(erased_at)).then_some(row.seen_at))?;
+            // A restore reads what its copy holds, but not when it was last updated.
+            let seen_at = restored_at(view)?.filter(|_| is_in_use).map_or(row.seen_at, |at| at.max(row.seen_at));
+            let state = state(holder, is_in_use, (keys_from >= Some(erased_at)).then_some(seen_at))?;
             places.push(Place {
                 holder,
                 is_bucket: names_a_bucket(&name),

@@ -4,7 +4,9 @@
 
 use super::LogFormat;
 use crate::tasks::log_panics;
+use plantao_client_core::process::recent_log;
 use tracing_subscriber::EnvFilter;
+use tracing_subscriber::fmt::writer::MakeWriterExt as _;
 
 /// openraft and h2 tell steps at info that only matter while their own code is looked at. What openraft warns of where it calls
 /// other nodes is every call that fails; who does not answer is told by `health::events`. Its `management` says `error` of a
@@ -34,7 +36,9 @@ pub enum LogError {
 /// See [`LogError`].
 pub fn start(level: &str, format: LogFormat) -> Result<(), LogError> {
     let filter = EnvFilter::builder().parse(format!("{QUIET},{}", for_all_crates(level))).map_err(LogError::Filter)?;
-    let lines = tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr);
+    // Debug lines of libraries may hold anything, so they never leave this computer.
+    let recent = (|| RecentLog).with_max_level(tracing::Level::INFO);
+    let lines = tracing_subscriber::fmt().with_env_filter(filter).with_writer(recent.and(std::io::stderr));
     match format {
         LogFormat::Json => lines.json().flatten_event(true).with_current_span(false).try_init(),
         LogFormat::Text => lines.with_ansi(false).try_init(),
@@ -42,6 +46,20 @@ pub fn start(level: &str, format: LogFormat) -> Result<(), LogError> {
     .map_err(|_| LogError::Twice)?;
     log_panics();
     Ok(())
+}
+
+/// The subscriber writes each event in one piece.
+struct RecentLog;
+
+impl std::io::Write for RecentLog {
+    fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
+        recent_log::push(&String::from_utf8_lossy(bytes));
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> std::io::Result<()> {
+        Ok(())
+    }
 }
 
 /// A log line names the crate that holds its module, as `plantao_node_raft::consensus`. Operators write the public path,

@@ -64,7 +64,7 @@ pub(in crate::cmd) struct Setup {
     /// For a rehearsal: turn e-mail off in the restored network, so that the clinic's recipients get nothing from it.
     #[arg(long, requires = "restore")]
     no_mail: bool,
-    /// Leave the images on the copy, so that the clinic can work sooner. `plantao archive restore-images` then brings them.
+    /// Leave the images on the copy, so that the clinic can work sooner. `plantao backup restore-images` then brings them.
     #[arg(long, requires = "restore")]
     images_later: bool,
     #[command(flatten)]

@@ -40,6 +40,7 @@ pub(super) fn report(people: &[Person], time: &str) {
     let console = Console::current();
     let say = |english: String| console.say(console.translate(english));
     say(format!("access is as it was on {time}: anybody who left the clinic after that can sign in again"));
+    console.say(plantao_text::disks::authenticators_of_then(console.lang));
     say(format!("people whose access is due for review ({}):", people.len()));
     for Person { login, name, role } in people {
         console.say(format_args!("  {login}  {name} ({})", plantao_text::audit::told(console.lang, role)));

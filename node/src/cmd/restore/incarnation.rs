@@ -117,6 +117,9 @@ impl Later {
         for (copy, place) in sources.copies()? {
             rows.write(privacy::note_source(&rows, copy, place, at)?);
         }
+        for (copy, from_ms) in sources.oldest_keys_ms()? {
+            rows.write(privacy::note_oldest_keys(&rows, copy, ClusterTime::saturating_from_millis(from_ms))?);
+        }
         self.ended = rows.into_changes();
         Ok(hidden)
     }

@@ -55,7 +55,7 @@ pub struct Restore {
     /// For a rehearsal: turn e-mail off in the restored network, so that the clinic's recipients get nothing from it.
     #[arg(long)]
     no_mail: bool,
-    /// Leave the images on the copy, so that the clinic can work sooner. `plantao archive restore-images` then brings them.
+    /// Leave the images on the copy, so that the clinic can work sooner. `plantao backup restore-images` then brings them.
     #[arg(long)]
     images_later: bool,
     /// Output format.
@@ -99,7 +99,7 @@ pub(super) fn restore(
     let revoked = sources.revoked_certificates()?;
     let lacks = Lacks::of(&sources, &node.replayed, &walked)?;
     let revoked = revoked.map(|list| node.tls.install_revocations(&list).map(|list| list.len()));
-    let (counts, replayed, consents) = (Counts::of(&node.state)?, node.replayed, node.consents_revoked);
+    let (counts, replayed, consents) = (Counts::without_erased(&node.state)?, node.replayed, node.consents_revoked);
     let hidden = node.hidden_patients;
     let computers = Vec::from_iter(computers::rows::computers(&node.state)?.into_iter().map(|row| row.name));
     let people = access::people(&sources, &node.state)?;
@@ -152,7 +152,7 @@ pub(super) fn restore(
         writeln!(
             out,
             "the images and the computers' backups are still on the copy: once the node runs, bring them with\n\
-             plantao archive restore-images {}",
+             plantao backup restore-images {}",
             archive.from.join(" ")
         )?;
     }

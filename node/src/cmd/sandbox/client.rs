@@ -52,7 +52,7 @@ pub(super) async fn read_images(cluster: &Cluster, samples: &[Sample]) -> anyhow
     Ok(samples.len() as u64)
 }
 
-/// Cancels the open bookings that a unit has on a day, and returns them to `at_ms` as `plantao restore apply` does.
+/// Cancels the open bookings that a unit has on a day, and returns them to `at_ms` as `plantao undo apply` does.
 pub(super) async fn cancel_and_undo(
     cluster: &Cluster,
     unit: [u8; 16],

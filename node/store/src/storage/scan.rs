@@ -1,7 +1,7 @@
 //! All rows of one kind, read page by page, so that memory does not grow with the clinic. Blocks.
 
 use minicbor::Decode;
-use plantao_domain::rows::{KeyRange, prefix};
+use plantao_domain::rows::{KeyRange, PatientRow, prefix};
 use plantao_domain::view::Order;
 use plantao_domain::{View, ViewFault, codec};
 use serde::{Deserialize, Serialize};
@@ -53,6 +53,16 @@ impl Counts {
             consents: count(prefix::CONSENT)?,
             images: count(prefix::IMAGE)?,
         })
+    }
+
+    /// As [`Self::of`], without the stubs that erased patients leave.
+    ///
+    /// # Errors
+    /// The rows cannot be read.
+    pub fn without_erased(view: &dyn View) -> Result<Self, ViewFault> {
+        let patients =
+            scan::<PatientRow>(view, prefix::PATIENT).map(|found| Ok(u64::from(found?.1.erased_at.is_none())));
+        Ok(Self { patients: patients.sum::<Result<_, ViewFault>>()?, ..Self::of(view)? })
     }
 }
 

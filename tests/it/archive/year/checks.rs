@@ -41,7 +41,7 @@ impl Year {
 
     fn check_disk(&self, number: usize, disk: &Disk, paper: usize) {
         let open = format!("/media/{number} --recovery-file /media/paper{paper}");
-        let checks = ["plantao archive verify", "plantaod verify --from"]
+        let checks = ["plantao backup verify", "plantaod verify --from"]
             .map(|command| self.site.spawn(LAPTOP, &format!("{command} {open}")).end());
         let is_approved = checks.each_ref().map(|(code, _)| *code == 0);
         assert!(paper != disk.paper || is_approved == [true; 2], "the disk's own paper is refused: {checks:?}");
@@ -56,7 +56,8 @@ impl Year {
     }
 
     pub(super) fn restore_computer(&self) {
-        let restore = "rm -rf plantao-restore-* && plantao protect restore servidor >restore.sh && sh restore.sh files";
+        let restore =
+            "rm -rf plantao-restore-* && plantao computer restore servidor >restore.sh && sh restore.sh files";
         let said = self.site.until(&self.office, &format!("{ON_COMPUTER} && {restore}"), 0, "");
         let read = self.site.run(&self.office, "find plantao-restore-servidor -name a.txt -exec cat {} +");
         assert_eq!(self.ledger.files.iter().find(|file| !read.contains(*file)), None, "{said}");

@@ -71,7 +71,7 @@ impl Year {
         self.overdue.remove(node);
         self.machines.insert(node, machine);
         let active = self.machines.len().to_string();
-        self.site.until(&self.office, "plantao archive status --lang en | grep -c ' active '", 0, &active);
+        self.site.until(&self.office, "plantao backup status --lang en | grep -c ' active '", 0, &active);
         self.wait_for_keeper();
     }
 

@@ -75,8 +75,8 @@ impl Year {
 
     /// Rotations, restores and a new hub each end the computer's script, so every backup begins with a new one.
     fn install_script(&self) {
-        let add = "plantao protect add servidor --unit centro --folder /media/pc/exames";
-        let script = format!("{{ plantao protect renew servidor || {add}; }} >install.sh && sh install.sh");
+        let add = "plantao computer add servidor --unit centro --folder /media/pc/exames";
+        let script = format!("{{ plantao computer renew servidor || {add}; }} >install.sh && sh install.sh");
         self.site.until(&self.office, &format!("{ON_COMPUTER} && {script}"), 0, "");
     }
 
@@ -88,7 +88,7 @@ impl Year {
             &format!("mkdir -p /media/pc/exames/{file} && echo {file} >/media/pc/exames/{file}/a.txt"),
         );
         self.site.until(&self.office, BACKUP, 0, "");
-        self.site.until(&self.office, "plantao protect list --lang en", 0, " protected ");
+        self.site.until(&self.office, "plantao computer list --lang en", 0, " protected ");
         self.ledger.files.insert(file);
         self.is_last_backup_failed = false;
     }
@@ -104,7 +104,7 @@ impl Year {
 
     pub(super) fn attach(&mut self, disk: usize) {
         self.note_erasures();
-        self.site.run(&self.office, &format!("plantao archive attach /media/{disk}"));
+        self.site.run(&self.office, &format!("plantao backup attach /media/{disk}"));
         self.disks[disk] = Some(Disk { ledger: self.ledger.clone(), paper: self.papers.1 });
     }
 }

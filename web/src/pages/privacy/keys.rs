@@ -3,9 +3,10 @@
 use super::staff::Staff;
 use super::{change, check_role, check_tick, page, problem, words};
 use crate::call::Answer;
-use crate::problem::Problem;
+use crate::problem::{NO_SESSION, Problem};
 use crate::visit::Visit;
 use askama::Template;
+use axum::response::{IntoResponse as _, Redirect};
 use data_encoding::HEXLOWER;
 use plantao_client::identity::Kind;
 use plantao_client::services::LOCAL;
@@ -23,9 +24,16 @@ struct Keys<'a> {
 
 pub(super) async fn show(visit: Visit) -> Answer {
     check_role(&visit)?;
-    let privacy = visit.cluster.get_privacy(v1::GetPrivacyRequest { read: Some(LOCAL) }).await.map_err(problem)?;
-    let staff = Staff::read(&visit).await?;
-    page(&visit, PATH, &Keys { visit: &visit, keys: privacy.keys.unwrap_or_default(), staff })
+    let reading = async {
+        let privacy = visit.cluster.get_privacy(v1::GetPrivacyRequest { read: Some(LOCAL) }).await.map_err(problem)?;
+        Ok::<_, Problem>((privacy.keys.unwrap_or_default(), Staff::read(&visit).await?))
+    };
+    match reading.await {
+        Ok((keys, staff)) => page(&visit, PATH, &Keys { visit: &visit, keys, staff }),
+        // The switch ends every session, often while this page loads after the confirmation.
+        Err(problem) if problem.code == Some(NO_SESSION) => Ok(Redirect::to("/entrar").into_response()),
+        Err(problem) => Err(problem),
+    }
 }
 
 pub(super) async fn save(visit: Visit) -> Answer {
@@ -94,6 +102,7 @@ impl Keys<'_> {
             RotationCause::Exposed => {
                 "As chaves podem ter vazado: roubo, saída de alguém da TI ou senha de papel exposta"
             }
+            RotationCause::NotExposed => "Só a senha de papel muda. Segundo a TI, nada foi roubado nem visto",
             RotationCause::PaperLost => "A senha de papel foi perdida",
             RotationCause::StickLost => "O pendrive da autoridade certificadora foi perdido",
             RotationCause::Unspecified => "Não informado",

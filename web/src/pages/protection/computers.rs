@@ -36,17 +36,17 @@ fn verdict(computer: &v1::Computer) -> (&'static str, &'static str, String) {
     let name = &computer.name;
     match computer.state() {
         BackupState::Removed => {
-            ("Retirado", "mute", format!("Se foi engano, peça à TI: plantao protect undelete {name}"))
+            ("Retirado", "mute", format!("Se foi engano, peça à TI: plantao computer undelete {name}"))
         }
         BackupState::NeedsRepair => (
             "Precisa de reparo",
             "bad",
-            format!("Parte do backup se perdeu. Peça à TI para repará-lo: plantao protect repair {name}"),
+            format!("Parte do backup se perdeu. Peça à TI para repará-lo: plantao computer repair {name}"),
         ),
         _ if computer.account_expired => (
             "Conta vencida",
             "bad",
-            format!("Ele não faz backups desde a troca das chaves. Peça à TI: plantao protect renew {name}"),
+            format!("Ele não faz backups desde a troca das chaves. Peça à TI: plantao computer renew {name}"),
         ),
         _ if computer.failed_at_ms != 0 => {
             ("O último backup falhou", "bad", "Peça à TI para ver a causa nesse computador.".to_owned())
@@ -54,7 +54,7 @@ fn verdict(computer: &v1::Computer) -> (&'static str, &'static str, String) {
         BackupState::OnlyInUnit if computer.late => (
             "Atrasado",
             "warn",
-            "Peça à TI para conferir a internet entre as unidades: plantao protect list".to_owned(),
+            "Peça à TI para conferir a internet entre as unidades: plantao computer list".to_owned(),
         ),
         _ if computer.late => {
             ("Atrasado", "warn", "Veja se o computador está ligado. Se estiver, avise a TI.".to_owned())

@@ -26,6 +26,9 @@ const PROOF_TIME_MAX: Duration = Duration::from_secs(40);
 struct Protection<'a> {
     visit: &'a Visit,
     lines: &'a [v1::ProtectionLine],
+    todo: &'a [v1::ProtectionLine],
+    accepted: &'a [v1::ProtectionLine],
+    stopped: bool,
     problems: usize,
     /// The problems first.
     computers: Vec<Card>,
@@ -39,24 +42,41 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
         RetryPolicy { attempt_timeout: PROOF_TIME_MAX, read_deadline: PROOF_TIME_MAX, ..RetryPolicy::default() };
     let patient = visit.cluster.with_policy(policy);
     let report = async {
-        let lines = patient.get_protection(v1::GetProtectionRequest {}).await?.lines;
-        Ok::<_, Problem>((lines, handover_tasks::computers(&visit).await?))
+        let protection = patient.get_protection(v1::GetProtectionRequest {}).await?;
+        Ok::<_, Problem>((protection, handover_tasks::computers(&visit).await?))
     };
     let (report, locks) = tokio::join!(report, locks::Section::of(&visit));
-    let (mut lines, all) = match report {
+    let (v1::GetProtectionResponse { mut lines, todo, stopped }, all) = match report {
         Ok(report) => report,
         // The theft may have cost the majority, and a block needs none.
         Err(problem) if locks.has_buttons() => return locks.alone(&visit.with(problem), None),
         Err(problem) => return Err(problem),
     };
     lines.sort_by_key(|line| line.advice.is_empty());
-    let problems = lines.partition_point(|line| !line.advice.is_empty());
+    // A node of an earlier version has no list.
+    let counts = [&todo, &lines].map(|lines| lines.iter().filter(|line| !line.advice.is_empty()).count());
+    let problems = counts.into_iter().find(|count| *count > 0).unwrap_or(0);
+    let (todo, accepted) = todo.split_at(todo.partition_point(|item| item.detail.is_empty()));
     visit.handover_tasks = handover_tasks::count_among(&visit, &all);
     let mut computers: Vec<Card> = all.iter().map(|one| Card::of(one, unit_name(&visit, one), &visit.zone)).collect();
     computers.sort_by_key(|card| card.advice.is_empty());
     let decides = handover_tasks::decides(&visit);
     let door = door::Section::of(&visit).await;
-    visit.page("Proteção", &Protection { visit: &visit, lines: &lines, problems, computers, decides, locks, door })
+    visit.page(
+        "Proteção",
+        &Protection {
+            visit: &visit,
+            lines: &lines,
+            todo,
+            accepted,
+            stopped,
+            problems,
+            computers,
+            decides,
+            locks,
+            door,
+        },
+    )
 }
 
 pub(super) async fn save(visit: Visit) -> Answer {

@@ -47,10 +47,10 @@ impl RepositoryError {
         match self {
             Self::Storage(error) => error.help(),
             Self::Refused(rejection) => rejection.help(),
-            Self::WrongPassword => "print the computer's script again with `plantao protect add`, and install it",
-            Self::OtherRepository => "use the address that `plantao protect add` printed for this computer",
+            Self::WrongPassword => "print the computer's script again with `plantao computer add`, and install it",
+            Self::OtherRepository => "use the address that `plantao computer add` printed for this computer",
             Self::OtherDigest => "run the backup again; if this repeats, test the computer's memory",
-            Self::NoSuchFile => "if restic deleted it, bring it back with `plantao protect undelete`",
+            Self::NoSuchFile => "if restic deleted it, bring it back with `plantao computer undelete`",
             Self::OnlyReads => "run restic with --no-lock",
             Self::NoRoom => "give the node a larger disk, or back up less; chunks.backup_reserve stays free for care",
         }

@@ -155,7 +155,7 @@ impl Error {
             Self::OutboxFull { .. } => "work on paper until the link is back; `plantao outbox` shows what waits",
             Self::CutOffTooLong => "restore the link; what waits stays in the outbox",
             Self::StillToCome { .. } => "give a time that is over",
-            Self::OtherPlan => "look at the new plan, then apply that one: `plantao restore plan`",
+            Self::OtherPlan => "look at the new plan, then apply that one: `plantao undo plan`",
             Self::NoCopy => {
                 "plug the disk into this node's computer and name it with --from; the node's user must be able to read it"
             }

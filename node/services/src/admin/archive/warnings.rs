@@ -2,6 +2,7 @@
 //! drills.
 
 use crate::backups::{Backup, HOUR_MS};
+use crate::warnings::EXPLAINED;
 use plantao_client_core::archive::DAY_MS;
 use plantao_domain::archive::{CopyKind, Scenario};
 use plantao_domain::rows;
@@ -39,7 +40,7 @@ pub(in crate::admin) fn warnings(requests: &Requests, archive: &Status, warn: &m
         warn(
             2339,
             "the restore has left the images and the computers' backups on the backup copy".to_owned(),
-            "keep that copy, and run plantao archive restore-images with it",
+            "keep that copy, and run plantao backup restore-images with it",
         );
     }
     let copies = Backup::all(&**requests.state(), requests.consensus().time()).unwrap_or_default();
@@ -58,13 +59,19 @@ pub(in crate::admin) fn warnings(requests: &Requests, archive: &Status, warn: &m
 fn warn_of_copy(copy: &Backup, place: &str, warn: &mut dyn FnMut(u32, String, &str)) {
     if let Some(code) = copy.row.failure {
         let message = format!("the last backup to {place} failed with PLT-{code}");
-        warn(2336, message, "run plantao archive attach for this copy to see why, and remove the cause");
-    } else if copy.is_overdue() && copy.kind() == Some(CopyKind::Bucket) {
+        warn(2336, message, "run plantao backup attach for this copy to see why, and remove the cause");
+    }
+    let remedy = |own| if copy.row.failure.is_some() { EXPLAINED } else { own };
+    if copy.is_overdue() && copy.kind() == Some(CopyKind::Bucket) {
         let message = format!("the bucket {place} was last updated {} hours ago", copy.age_ms() / HOUR_MS);
-        warn(2337, message, "check the timer that runs plantao archive attach for it each day");
+        warn(2337, message, remedy("check the timer that runs plantao backup attach for it each day"));
     } else if copy.is_overdue() {
         let message = format!("the copy {place} was last attached {} days ago", copy.age_ms() / DAY_MS);
-        warn(2334, message, "plug it in and run plantao archive attach; plantao archive status lists all copies");
+        warn(
+            2334,
+            message,
+            remedy("plug it in and run plantao backup attach DIR; plantao backup status lists all copies"),
+        );
     }
     if let Some(ms) = copy.plugged_too_long_ms() {
         let message = format!("the backup disk {place} has stayed plugged in for {} hours", ms / HOUR_MS);

@@ -8,6 +8,7 @@ pub(super) fn cause(request: &v1::ProposeRotationRequest) -> Cause {
     match (request.paper.is_empty(), request.stick_lost) {
         (true, _) => Cause::PaperLost,
         (false, true) => Cause::StickLost,
+        (false, false) if request.not_exposed => Cause::NotExposed,
         (false, false) => Cause::Exposed,
     }
 }

@@ -17,7 +17,9 @@ pub(in crate::admin) fn warnings(requests: &Requests, warn: &mut dyn FnMut(u32, 
 fn try_warnings(requests: &Requests, warn: &mut dyn FnMut(u32, String, &str)) -> Result<(), ViewFault> {
     let (view, now) = (&**requests.state(), requests.consensus().time());
     let wanted = purge::wanted(view)?;
-    let is_overdue = now.millis().saturating_sub(wanted.keys_changed_at.millis()) > PURGE_OVERDUE_MS;
+    // A new computer has had no time yet.
+    let joined_at = rows::node(view, requests.node())?.map_or(now, |row| row.joined_at);
+    let is_overdue = now.millis().saturating_sub(wanted.keys_changed_at.max(joined_at).millis()) > PURGE_OVERDUE_MS;
     if is_overdue && purge::purged(view, requests.node())?.number < wanted.wanted {
         warn(
             2354,

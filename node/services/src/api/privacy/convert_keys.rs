@@ -4,12 +4,12 @@ use crate::api::convert::{Checked, key_id, wire};
 use crate::keys::WantedRoots;
 use crate::links;
 use crate::privacy::exposed_people;
-use plantao_domain::archive::Verdict;
+use crate::todo::{has_drill_since, is_done_since};
 use plantao_domain::rotation::{Cancel, Cause, Confirm, RotationRow, Stage};
 use plantao_domain::{Command, NodeId, View, layout, purge, rows};
-use plantao_node_data::drill::DRILLS_READ_MAX;
 use plantao_node_data::requests::{Draft, Requests};
 use plantao_proto::public::v1;
+use plantao_text::todo::STICK;
 
 pub(super) fn confirm_draft(request: &v1::ConfirmRotationRequest) -> Checked<Draft> {
     Ok(Draft::Plain(Command::ConfirmRotation(Confirm(key_id("rotation_id", &request.rotation_id)?))))
@@ -56,6 +56,7 @@ fn rotation(view: &dyn View, row: &RotationRow) -> Checked<v1::Rotation> {
     };
     let cause = match row.cause {
         Cause::Exposed => v1::RotationCause::Exposed,
+        Cause::NotExposed => v1::RotationCause::NotExposed,
         Cause::PaperLost => v1::RotationCause::PaperLost,
         Cause::StickLost => v1::RotationCause::StickLost,
     };
@@ -92,11 +93,7 @@ fn rotation(view: &dyn View, row: &RotationRow) -> Checked<v1::Rotation> {
         });
         shown.outdated_copies.push(copy.content.place);
     }
-    let mut ends = rows::drills(view, DRILLS_READ_MAX)?
-        .into_iter()
-        .filter(|drill| drill.started_at >= at)
-        .filter_map(|drill| drill.end);
-    shown.has_passed_drill = ends.any(|(_, result)| matches!(result.verdict, Verdict::Passed | Verdict::GoalMissed));
+    (shown.has_passed_drill, shown.stick_checked) = (has_drill_since(view, at)?, is_done_since(view, STICK, at)?);
     Ok(shown)
 }
 

@@ -1,0 +1,59 @@
+//! `plantao logs`: the last lines of a node's or a page's log.
+
+use super::processes::Machines;
+use crate::escape;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::{Items, Report, Table};
+use crate::session::Session;
+use clap::Args;
+use plantao_text::processes as say;
+use serde_json::{Map, Value};
+
+#[derive(Debug, Args)]
+pub(crate) struct LogsArgs {
+    /// The node's name or number
+    #[arg(value_name = "NODE")]
+    node: String,
+    /// Show the log of the node's page instead
+    #[arg(long)]
+    page: bool,
+    /// How many of the last lines
+    #[arg(long, short = 'n', value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=1_000))]
+    lines: u32,
+}
+
+pub(crate) async fn run(args: LogsArgs, session: &Session) -> Result<Exit, Failure> {
+    let (machines, lang) = (Machines::ask(&session.admin()?.0, session).await?, session.out.lang);
+    let machine = machines.find(&args.node)?;
+    let mut processes = machine.processes(args.lines, lang).await?;
+    processes.retain(|process| process.page.is_empty() != args.page);
+    if processes.is_empty() {
+        return Err(Failure::NotThere { why: say::no_page(lang, &machine.member.name) });
+    }
+    if session.out.format.is_json() {
+        let items = Items::Many("logs", processes.iter().map(|process| machine.value(process)).collect());
+        return session.list(&Report { kind: "logs", head: Map::new(), items, table: Table::default() });
+    }
+    for process in &processes {
+        let label = machine.label(process, lang);
+        session.out.remark(&if process.answers {
+            format!("{label} · {}", process.version)
+        } else {
+            say::last_report(lang, label)
+        });
+        session
+            .out
+            .raw(String::from_iter(process.log.iter().map(|line| escape::shown(&readable(line)) + "\n")).as_bytes())?;
+    }
+    Ok(Exit::Done)
+}
+
+/// A node that logs JSON for a collector is still read by a person here.
+fn readable(line: &str) -> String {
+    let Ok(mut fields) = serde_json::from_str::<Map<String, Value>>(line) else { return line.to_owned() };
+    fields.remove("target");
+    let first = ["timestamp", "level", "message"].map(|key| Some(fields.remove(key)?.as_str()?.to_owned()));
+    Vec::from_iter(first.into_iter().flatten().chain(fields.iter().map(|(key, value)| format!("{key}={value}"))))
+        .join(" ")
+}

@@ -1,0 +1,151 @@
+//! `plantao monthly`: runs the commands of the monthly routine, each as an operator would type it, and goes on after a failure.
+
+use super::archive::{self, ArchiveCommand, Archives};
+use super::compliance::{self, ComplianceCommand};
+use super::drill::{self, DrillCommand};
+use super::todo;
+use crate::escape::shell_word;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::{Cell, Column, Format, Items, Out, Report, Table, Tone};
+use crate::session::Session;
+use clap::{Args, Parser};
+use plantao_proto::admin::v1::{DrillScenario, ListDrillsRequest};
+use plantao_text::{Lang, Word, todo as say};
+use serde_json::{Map, json};
+
+#[derive(Debug, Args)]
+pub(crate) struct MonthlyArgs {
+    /// The backup disks or buckets
+    #[arg(value_name = "DIR", required = true)]
+    places: Vec<String>,
+    /// Also replay each copy as a restore would. Needs the paper, and plantaod on this computer
+    #[arg(long)]
+    ask_paper: bool,
+    /// Accept a plain folder on this computer's own disk where a disk is expected
+    #[arg(long)]
+    folder: bool,
+    /// Write the report as JSON to this file
+    #[arg(long, value_name = "FILE")]
+    report: Option<String>,
+    /// Sign the report with this key (see pki report-key); the signature is written to the report's file and .sig
+    #[arg(long, value_name = "KEY", requires = "report")]
+    sign: Option<String>,
+}
+
+#[derive(Parser)]
+#[command(no_binary_name = true)]
+enum Step {
+    #[command(subcommand)]
+    Backup(ArchiveCommand),
+    #[command(subcommand)]
+    Drill(DrillCommand),
+    #[command(subcommand)]
+    Compliance(ComplianceCommand),
+}
+
+struct Routine {
+    /// For a program it prints no results, so that the summary is the only document.
+    session: Session,
+    /// Each command line, and how it ended.
+    steps: Vec<(String, Exit)>,
+}
+
+pub(crate) async fn run(args: MonthlyArgs, session: &Session) -> Result<Exit, Failure> {
+    if let Some(place) = args.places.iter().find(|place| !args.folder && archive::is_plain_folder(place)) {
+        return Err(Failure::NoDisk { why: say::only_a_folder(session.out.lang, place) });
+    }
+    let mut routine = Routine::new(session);
+    for place in &args.places {
+        let attach = ["backup", "attach", place].into_iter().chain(args.folder.then_some("--folder"));
+        if routine.take(&Vec::from_iter(attach)).await == Exit::Done {
+            let verify = ["backup", "verify", place].into_iter().chain(args.ask_paper.then_some("--ask-paper"));
+            routine.take(&Vec::from_iter(verify)).await;
+        }
+    }
+    for scenario in overdue_drills(session).await? {
+        routine.take(&["drill", "run", &scenario]).await;
+    }
+    // A proof that fails has its own item on the list.
+    let has_backup = routine.has_passed();
+    let flags = [("--report", &args.report), ("--sign", &args.sign)].into_iter();
+    let flags = flags.filter_map(|(flag, value)| Some([flag, value.as_deref()?])).flatten();
+    routine.take(&Vec::from_iter(["compliance", "321"].into_iter().chain(flags))).await;
+
+    let is_done = routine.has_passed();
+    if has_backup {
+        todo::tick_off(say::MONTHLY, session).await?;
+    }
+    if routine.session.out.format != Format::Nothing {
+        session.out.remark("\n$ plantao todo");
+        todo::run(todo::TodoArgs::default(), session).await?;
+        session.out.remark("");
+    }
+    session.out.report(&summary(&routine.steps, is_done, session.out.lang))?;
+    Ok(if is_done { Exit::Done } else { Exit::GoalNotMet })
+}
+
+impl Routine {
+    fn new(session: &Session) -> Self {
+        let is_for_people = matches!(session.out.format, Format::Table | Format::Wide);
+        let out = Out { format: if is_for_people { session.out.format } else { Format::Nothing }, ..session.out };
+        let session =
+            Session { out, zone: session.zone.clone(), global: session.global.clone(), late: Default::default() };
+        Self { session, steps: Vec::new() }
+    }
+
+    fn has_passed(&self) -> bool {
+        self.steps.iter().all(|(_, exit)| *exit == Exit::Done)
+    }
+
+    async fn take(&mut self, words: &[&str]) -> Exit {
+        let (session, line) =
+            (&self.session, format!("plantao {}", Vec::from_iter(words.iter().map(|word| shell_word(word))).join(" ")));
+        session.out.remark(&format!("\n$ {line}"));
+        let ended = match Step::try_parse_from(words) {
+            Ok(Step::Backup(command)) => Box::pin(archive::run(command, session)).await,
+            Ok(Step::Drill(command)) => Box::pin(drill::run(command, session)).await,
+            Ok(Step::Compliance(command)) => Box::pin(compliance::run(command, session)).await,
+            Err(error) => Err(Failure::Work { why: error.to_string() }),
+        };
+        let exit = ended.unwrap_or_else(|failure| {
+            session.out.failure(&failure);
+            // A closed pipe may have hidden a bad result.
+            if failure.exit() == Exit::Done { Exit::Failed } else { failure.exit() }
+        });
+        self.steps.push((line, exit));
+        exit
+    }
+}
+
+/// Nodes run these by themselves, so usually there is none. The drill `ransomware` needs the disk in a unit.
+async fn overdue_drills(session: &Session) -> Result<Vec<String>, Failure> {
+    let (node, _) = Archives::ask(session).await?.best_unit();
+    let scenarios = node.list_drills(ListDrillsRequest {}).await?.scenarios.into_iter();
+    let is_listed = todo::Collector::find(session).await?.items(Lang::En).await?.iter().any(|item| item.id == "drill");
+    let due = scenarios.filter(|due| match due.scenario() {
+        DrillScenario::Ransomware => false,
+        scenario => due.overdue || (is_listed && scenario == DrillScenario::NetworkLoss),
+    });
+    Ok(due.map(|due| drill::view::scenario(due.scenario())).collect())
+}
+
+fn summary(steps: &[(String, Exit)], is_done: bool, lang: Lang) -> Report {
+    let row = |(line, exit): &(String, Exit)| match exit {
+        Exit::Done => vec![line.as_str().into(), Cell { text: say::step_passed(lang), tone: Tone::Good }],
+        _ => vec![line.as_str().into(), Cell { text: say::step_failed(lang), tone: Tone::Bad }],
+    };
+    let footer = vec![if is_done { say::month_done(lang) } else { say::month_failed(lang) }];
+    Report {
+        kind: "monthly",
+        head: Map::from_iter([("done".to_owned(), json!(is_done))]),
+        items: Items::Many(
+            "steps",
+            steps.iter().map(|(line, exit)| json!({"command": line, "exit_code": exit.code()})).collect(),
+        ),
+        table: Table {
+            footer,
+            ..Table::new([Word::What, Word::Outcome].map(Column::of).into(), steps.iter().map(row).collect())
+        },
+    }
+}

@@ -1,0 +1,79 @@
+//! What `logs`, `support` and `restart` share: the members with their admin ports, and the processes of each.
+
+use super::status::{self, Status};
+use crate::failure::Failure;
+use crate::session::Session;
+use plantao_client::{AdminNode, Cluster, Error};
+use plantao_proto::admin::v1::{GetStatusResponse, ListProcessesRequest, Member, Process};
+use plantao_text::{Lang, Word, processes as say};
+use serde_json::{Value, json};
+
+/// The network at one moment.
+pub(super) struct Machines {
+    pub(super) status: Status,
+    pub(super) all: Vec<Machine>,
+}
+
+pub(super) struct Machine {
+    pub(super) member: Member,
+    /// `None` if it does not answer this tool.
+    pub(super) answer: Option<(AdminNode, GetStatusResponse)>,
+}
+
+impl Machines {
+    pub(super) async fn ask(cluster: &Cluster, session: &Session) -> Result<Self, Failure> {
+        let asked = status::ask(cluster).await;
+        let status = Status::merge(&asked).ok_or_else(|| status::nobody_answers(&asked, session))?;
+        let answers =
+            cluster.admin_nodes().iter().zip(&asked).filter_map(|(node, one)| Some((node, one.answer.as_ref().ok()?)));
+        let machine = |member: &Member| {
+            let answer = answers.clone().find(|(_, own)| own.node_id == member.node_id);
+            Machine { member: member.clone(), answer: answer.map(|(node, own)| (node.clone(), own.clone())) }
+        };
+        Ok(Self { all: status.members().map(machine).collect(), status })
+    }
+
+    /// By name or number.
+    pub(super) fn find(&self, text: &str) -> Result<&Machine, Failure> {
+        let found =
+            self.status.find(text).and_then(|member| self.all.iter().find(|one| one.member.node_id == member.node_id));
+        found.ok_or_else(|| Failure::NotFound { what: Word::Node, text: text.to_owned() })
+    }
+}
+
+impl Machine {
+    pub(super) fn node(&self, lang: Lang) -> Result<&AdminNode, Failure> {
+        let node = self.answer.as_ref().map(|(node, _)| node);
+        node.ok_or_else(|| Failure::Work { why: say::silent(lang, &self.member.name) })
+    }
+
+    /// The node and then its pages, with so many lines of each log.
+    pub(super) async fn processes(&self, lines: u32, lang: Lang) -> Result<Vec<Process>, Failure> {
+        let listed = self.node(lang)?.list_processes(ListProcessesRequest { lines }).await;
+        Ok(listed.map_err(|error| failure(error, &self.member.name, lang))?.processes)
+    }
+
+    pub(super) fn label(&self, process: &Process, lang: Lang) -> String {
+        if process.page.is_empty() {
+            self.member.name.clone()
+        } else {
+            say::page_of(lang, &self.member.name, &process.page)
+        }
+    }
+
+    pub(super) fn value(&self, process: &Process) -> Value {
+        json!({
+            "node": self.member.name,
+            "page": (!process.page.is_empty()).then_some(&process.page),
+            "version": process.version,
+            "answers": process.answers,
+            "outdated": process.outdated,
+            "lines": process.log,
+        })
+    }
+}
+
+/// These calls have nothing to get wrong, so a node that does not understand one lacks the service.
+pub(super) fn failure(error: Error, node: &str, lang: Lang) -> Failure {
+    if matches!(error, Error::Invalid(_)) { Failure::Work { why: say::too_old(lang, node) } } else { error.into() }
+}

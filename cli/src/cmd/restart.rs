@@ -1,0 +1,269 @@
+//! `plantao restart`: restarts processes one at a time, and stops at the first that does not work again.
+//!
+//! ```text
+//! nodes without a vote ─► the off-site node ─► units ─► the leader; each node's pages follow it
+//! for each: are the voters well? ─► order ─► another run answers ─► it has caught up, and has its key ─► it stays up
+//! ```
+
+use super::processes::{Machine, Machines};
+use super::status::{self, Status};
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::session::Session;
+use clap::Args;
+use plantao_client::{Cluster, Error};
+use plantao_proto::admin::v1::{NodeRole, Process, RestartProcessRequest};
+use plantao_text::{Lang, Word, processes as say, reasons};
+use serde_json::{Map, json};
+use std::time::Duration;
+use tokio::time::{Instant, sleep, timeout};
+
+const LOOK_EVERY: Duration = Duration::from_millis(300);
+/// How long the others may take to find each other again after the previous step.
+const SETTLE_TIME_MAX: Duration = Duration::from_secs(20);
+/// A program that fails right after its start must not reach the next node.
+const STAYS_UP: Duration = Duration::from_secs(3);
+
+#[derive(Debug, Args)]
+pub(crate) struct RestartArgs {
+    /// Only this node and its pages; default: all
+    #[arg(value_name = "NODE")]
+    node: Option<String>,
+    /// Only the pages
+    #[arg(long)]
+    page: bool,
+    /// Only those that have a new program installed
+    #[arg(long)]
+    outdated: bool,
+    /// Restart this node although the network is not well; writes may stop
+    #[arg(long, requires = "node")]
+    force: bool,
+    /// How long each may take to come back, in seconds
+    #[arg(long, value_name = "SEC", default_value_t = 300, value_parser = clap::value_parser!(u64).range(5..=86_400))]
+    wait: u64,
+    /// Show the order, and restart nothing
+    #[arg(long)]
+    dry_run: bool,
+    /// Do not ask
+    #[arg(long)]
+    yes: bool,
+}
+
+struct Step<'a> {
+    machine: &'a Machine,
+    /// As it was before the restart.
+    process: Process,
+    had_worked: bool,
+    outcome: Outcome,
+}
+
+enum Outcome {
+    Planned,
+    /// With this version.
+    Back(String),
+    /// It runs as before, for this reason.
+    Refused(String),
+    Missing,
+    /// An earlier step failed.
+    Untouched,
+}
+
+struct Run<'a> {
+    args: &'a RestartArgs,
+    cluster: &'a Cluster,
+    /// Of the sentences in the report.
+    lang: Lang,
+}
+
+pub(crate) async fn run(args: RestartArgs, session: &Session) -> Result<Exit, Failure> {
+    let ((cluster, label), lang) = (session.admin()?, session.out.lang);
+    let run = Run { args: &args, cluster: &cluster, lang: if session.out.format.is_json() { Lang::En } else { lang } };
+    let machines = Machines::ask(&cluster, session).await?;
+    let mut steps = run.plan(&machines).await?;
+    if !steps.is_empty() {
+        announce(&steps, &machines, session);
+        session.confirm_text(args.yes || args.dry_run, &say::ask(lang, label))?;
+    }
+    let (mut exit, mut goes_on) = (Exit::Done, true);
+    for step in steps.iter_mut().filter(|_| !args.dry_run) {
+        if !goes_on {
+            step.outcome = Outcome::Untouched;
+            continue;
+        }
+        session.advise(&say::restarting(lang, step.label(lang)));
+        step.outcome = run.take(step).await?;
+        (exit, goes_on) = match step.outcome {
+            // A page that was down before says nothing about the new program.
+            Outcome::Refused(_) => (Exit::Refused, !step.process.answers),
+            Outcome::Missing => (Exit::GoalNotMet, false),
+            _ => (exit, true),
+        };
+    }
+    session.out.report(&run.report(&steps))?;
+    Ok(exit)
+}
+
+fn announce(steps: &[Step<'_>], machines: &Machines, session: &Session) {
+    let (lang, hubs) = (session.out.lang, machines.status.hubs(&[]));
+    session.advise(&say::plan(lang, Vec::from_iter(steps.iter().map(|step| step.label(lang))).join(" → ")));
+    for member in steps.iter().filter(|step| step.is_node()).map(|step| &step.machine.member) {
+        let is_needed = member.role() != NodeRole::Learner && machines.status.spare_voters() == Some(0);
+        if is_needed || hubs.iter().any(|hub| hub.name == member.name) {
+            session.advise(&say::pauses(lang, &member.name));
+        }
+    }
+}
+
+impl Step<'_> {
+    fn is_node(&self) -> bool {
+        self.process.page.is_empty()
+    }
+
+    fn label(&self, lang: Lang) -> String {
+        self.machine.label(&self.process, lang)
+    }
+}
+
+impl Run<'_> {
+    /// Fails unless every chosen node can be asked, so that nothing is begun that cannot end.
+    async fn plan<'a>(&self, machines: &'a Machines) -> Result<Vec<Step<'a>>, Failure> {
+        let mut chosen = match &self.args.node {
+            Some(name) => vec![machines.find(name)?],
+            None => Vec::from_iter(&machines.all),
+        };
+        chosen.sort_by_key(|it| {
+            (it.member.role() == NodeRole::Leader, it.member.role() != NodeRole::Learner, it.member.keyed)
+        });
+        let mut steps = Vec::new();
+        for machine in chosen {
+            let processes = machine.processes(0, self.lang).await?.into_iter();
+            let had_worked = machine
+                .answer
+                .as_ref()
+                .is_some_and(|(_, own)| own.leader_id != 0 && (own.unsealed || !machine.member.keyed));
+            steps.extend(processes.map(|process| Step { machine, process, had_worked, outcome: Outcome::Planned }));
+        }
+        steps.retain(|step| !(self.args.page && step.is_node()));
+        if steps.is_empty() {
+            return Err(Failure::NotThere { why: say::no_page(self.lang, self.args.node.as_deref().unwrap_or("*")) });
+        }
+        // Nobody knows what a silent page runs.
+        steps.retain(|step| !self.args.outdated || step.process.outdated || !step.process.answers);
+        Ok(steps)
+    }
+
+    async fn take(&self, step: &Step<'_>) -> Result<Outcome, Failure> {
+        let until = Instant::now() + SETTLE_TIME_MAX;
+        let run = loop {
+            match self.ready_run(step).await {
+                Ok(run) => break run,
+                Err(why) if Instant::now() >= until => return Ok(Outcome::Refused(why)),
+                Err(_) => sleep(LOOK_EVERY).await,
+            }
+        };
+        let restarting = async {
+            loop {
+                match step.machine.node(self.lang)?.restart_process(RestartProcessRequest { run }).await {
+                    Ok(answer) if answer.obstacle.is_empty() => return Ok(self.return_of(step, run).await),
+                    Ok(answer) => return Ok(self.refusal(step, &answer.obstacle)),
+                    // The order or its answer was lost.
+                    Err(Error::Unavailable(_)) => sleep(LOOK_EVERY).await,
+                    Err(error) => return Err(Failure::from(error)),
+                }
+            }
+        };
+        timeout(Duration::from_secs(self.args.wait), restarting).await.unwrap_or(Ok(Outcome::Missing))
+    }
+
+    /// The run to end, or why this is not the moment.
+    async fn ready_run(&self, step: &Step<'_>) -> Result<u64, String> {
+        let (lang, own) = (self.lang, &step.machine.member);
+        if step.is_node() && !self.args.force {
+            let now = self.look().await.ok_or_else(|| say::silent(lang, &own.name))?;
+            if now.is_paused() {
+                return Err(say::in_pause(lang));
+            }
+            let others = now.members().filter(|it| it.node_id != own.node_id && it.role() != NodeRole::Learner);
+            let unwell = Vec::from_iter(others.filter(|it| !now.is_working(it.node_id)).map(|it| it.name.as_str()));
+            if !unwell.is_empty() {
+                return Err(say::unsafe_now(lang, unwell.join(", ")));
+            }
+        }
+        match self.process_now(step).await {
+            Some(process) => Ok(process.run),
+            None if step.is_node() => Err(say::silent(lang, &own.name)),
+            None => Err(say::page_silent(lang, step.label(lang), &own.name)),
+        }
+    }
+
+    async fn return_of(&self, step: &Step<'_>, ended: u64) -> Outcome {
+        let mut working: Option<(u64, Instant)> = None;
+        loop {
+            sleep(LOOK_EVERY).await;
+            match self.process_now(step).await {
+                Some(process) if process.run == ended && !process.obstacle.is_empty() => {
+                    return self.refusal(step, &process.obstacle);
+                }
+                Some(process) if process.run != ended && self.works(step).await => {
+                    let since =
+                        working.filter(|(run, _)| *run == process.run).map_or_else(Instant::now, |(_, since)| since);
+                    if since.elapsed() >= STAYS_UP {
+                        return Outcome::Back(process.version);
+                    }
+                    working = Some((process.run, since));
+                }
+                _ => working = None,
+            }
+        }
+    }
+
+    /// A page works when it reports. Of a node that did not work before, an answer is all that a restart can promise.
+    async fn works(&self, step: &Step<'_>) -> bool {
+        !step.is_node()
+            || !step.had_worked
+            || self.look().await.is_some_and(|now| now.is_working(step.machine.member.node_id))
+    }
+
+    async fn look(&self) -> Option<Status> {
+        Status::merge(&status::ask(self.cluster).await)
+    }
+
+    async fn process_now(&self, step: &Step<'_>) -> Option<Process> {
+        let all = step.machine.processes(0, self.lang).await.ok()?;
+        all.into_iter().find(|process| process.page == step.process.page && process.answers)
+    }
+
+    fn refusal(&self, step: &Step<'_>, obstacle: &str) -> Outcome {
+        let told = if self.lang == Lang::PtBr { reasons::portuguese(obstacle) } else { obstacle.to_owned() };
+        Outcome::Refused(say::obstacle(self.lang, step.label(self.lang), told))
+    }
+
+    fn report(&self, steps: &[Step<'_>]) -> Report {
+        let (lang, mut values) = (self.lang, Vec::new());
+        let mut table = Table::new([Word::What, Word::Outcome, Word::Version].map(Column::of).into(), Vec::new());
+        for step in steps {
+            let (key, text, tone, why) = match &step.outcome {
+                Outcome::Planned => ("planned", say::planned(lang), Tone::Plain, None),
+                Outcome::Back(_) => ("back", say::back(lang), Tone::Good, None),
+                Outcome::Refused(why) => ("refused", say::refused(lang), Tone::Warn, Some(why.clone())),
+                Outcome::Missing => (
+                    "missing",
+                    say::missing(lang),
+                    Tone::Bad,
+                    Some(say::not_back(lang, step.label(lang), self.args.wait)),
+                ),
+                Outcome::Untouched => ("untouched", say::untouched(lang), Tone::Plain, None),
+            };
+            let version = if let Outcome::Back(version) = &step.outcome { version } else { &step.process.version };
+            let page = (!step.is_node()).then_some(&step.process.page);
+            values.push(
+                json!({"node": step.machine.member.name, "page": page, "outcome": key, "version": version, "why": why}),
+            );
+            table.rows.push(vec![step.label(lang).into(), Cell { text, tone }, version.as_str().into()]);
+            table.footer.extend(why);
+        }
+        table.footer.extend(steps.is_empty().then(|| say::nothing_outdated(lang)));
+        Report { kind: "restart", head: Map::new(), items: Items::Many("steps", values), table }
+    }
+}

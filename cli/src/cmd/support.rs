@@ -1,0 +1,105 @@
+//! `plantao support`: one JSON file with the status, the list of what is left to do, and each node's checks, events and logs.
+//! It asks only admin calls that open no content, and leaves out the reasons that operators have typed.
+
+use super::processes::{Machine, Machines};
+use super::status::View;
+use super::todo::{self, Collector};
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::files::NewFile;
+use crate::output::{Items, Report, SCHEMA_VERSION, Table, json as documents};
+use crate::session::Session;
+use crate::when;
+use clap::Args;
+use futures_util::future::join_all;
+use plantao_client::AdminNode;
+use plantao_client::services::Followed;
+use plantao_proto::admin::v1::TodoItem;
+use plantao_text::{Lang, Word, processes as say};
+use serde_json::{Map, Value, json};
+use std::path::PathBuf;
+
+#[derive(Debug, Args)]
+pub(crate) struct SupportArgs {
+    /// The new file; default: plantao-support-TIME.json
+    #[arg(long, value_name = "FILE")]
+    to: Option<PathBuf>,
+}
+
+pub(crate) async fn run(args: SupportArgs, session: &Session) -> Result<Exit, Failure> {
+    let ((cluster, _), now_ms, lang) = (session.admin()?, when::now_ms(), session.out.lang);
+    let time = when::rfc3339(now_ms).unwrap_or_default();
+    let file = NewFile::create(
+        &args.to.unwrap_or_else(|| format!("plantao-support-{:.15}.json", time.replace(['-', ':'], "")).into()),
+    )?;
+    let machines = Machines::ask(&cluster, session).await?;
+    let mut status = machines.status.view(&View { lang: Lang::En, zone: &session.zone, label: "", now_ms });
+    status.head.remove("lead");
+
+    let mut missing = Vec::new();
+    let mut part = |name: String, found: Result<Value, Failure>| {
+        missing.extend(found.is_err().then_some(name));
+        found.unwrap_or_else(|failure| parsed(&documents::failure(&failure)))
+    };
+    let (list, answers) = tokio::join!(list(session), join_all(machines.all.iter().map(parts_of)));
+    let nodes = machines.all.iter().zip(answers).map(|(machine, parts)| {
+        let name = &machine.member.name;
+        (name.clone(), Value::from_iter(parts.map(|(key, found)| (key, part(format!("{name}/{key}"), found)))))
+    });
+    let nodes = Value::from_iter(nodes);
+    let content = json!({
+        "schema_version": SCHEMA_VERSION, "collected_at": time, "tool_version": env!("CARGO_PKG_VERSION"),
+        "status": parsed(&documents::document(&status)), "todo": part("todo".to_owned(), list), "nodes": nodes,
+    });
+    let path = file.keep_with(format!("{content:#}\n").as_bytes())?;
+
+    let mut footer = vec![say::support_written(lang)];
+    footer.extend((!missing.is_empty()).then(|| say::support_lacks(lang, missing.join(", "))));
+    let items = Items::One("support", json!({"file": path, "missing": missing}));
+    let table = Table { footer, ..Table::pairs(lang, vec![(Word::File, path.into())]) };
+    session.out.report(&Report { kind: "support", head: Map::new(), items, table })?;
+    Ok(if missing.is_empty() { Exit::Done } else { Exit::Partial })
+}
+
+fn parsed(document: &str) -> Value {
+    serde_json::from_str(document).unwrap_or_default()
+}
+
+async fn list(session: &Session) -> Result<Value, Failure> {
+    let items = Collector::find(session).await?.items(Lang::En).await?.into_iter();
+    Ok(items.map(|item| todo::value(&TodoItem { accepted_because: String::new(), ..item })).collect())
+}
+
+async fn parts_of(machine: &Machine) -> [(&'static str, Result<Value, Failure>); 3] {
+    let logs = machine.processes(u32::MAX, Lang::En).await;
+    [
+        ("logs", logs.map(|all| all.iter().map(|process| machine.value(process)).collect())),
+        ("checks", async { checks(machine.node(Lang::En)?).await }.await),
+        ("events", async { events(machine.node(Lang::En)?).await }.await),
+    ]
+}
+
+async fn checks(node: &AdminNode) -> Result<Value, Failure> {
+    Ok(node
+        .diagnose()
+        .await?
+        .checks
+        .iter()
+        .map(|check| json!({"id": check.id, "case": check.case, "seen": check.seen}))
+        .collect())
+}
+
+async fn events(node: &AdminNode) -> Result<Value, Failure> {
+    let (mut follower, mut events) = (node.events(false), Vec::new());
+    while let Some(told) = follower.next().await {
+        match told {
+            Followed::Of(_) => {}
+            Followed::Lost(error) => return Err(error.into()),
+            Followed::Event(event) => events.push(json!({
+                "at": when::rfc3339(event.at_ms), "event": super::events::event_key(event.kind()), "node": event.node_name,
+                "other_node": event.other_node_name, "code": event.code, "message": event.message,
+            })),
+        }
+    }
+    Ok(events.into())
+}

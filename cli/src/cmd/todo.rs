@@ -1,0 +1,219 @@
+//! `plantao todo`: shows the list that a node collects, and sends an operator's decisions about its items.
+
+use super::archive::view::Reader;
+use super::status;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::{Cell, Column, Format, Items, Report, Table};
+use crate::session::Session;
+use crate::{escape, when};
+use clap::{Args, Subcommand};
+use plantao_client::AdminNode;
+use plantao_proto::admin::v1::settle_todo_request::Decision;
+use plantao_proto::admin::v1::{ListTodoRequest, NodeRole, SettleTodoRequest, StepDone, TodoItem, Urgency};
+use plantao_text::{Lang, Word, todo as say};
+use serde_json::{Map, Value, json};
+use std::time::Duration;
+
+/// The first format level that stores decisions.
+const LEVEL_MIN: u32 = 6;
+const SUMMARY_WAIT: Duration = Duration::from_millis(1_500);
+
+#[derive(Debug, Default, Args)]
+pub(crate) struct TodoArgs {
+    #[command(subcommand)]
+    command: Option<TodoCommand>,
+    /// Also show the accepted risks
+    #[arg(long)]
+    all: bool,
+    /// Exit 4 when something is left to do, 5 when work has stopped
+    #[arg(long)]
+    check: bool,
+}
+
+#[derive(Debug, Subcommand)]
+enum TodoCommand {
+    /// Accept a known risk for a year
+    Accept {
+        /// The item, as the list names it
+        id: String,
+        /// Why the clinic lives with it; the manager reads this
+        #[arg(long, value_name = "TEXT")]
+        reason: String,
+    },
+    /// Tick off a step that no node can see
+    Done {
+        /// The item, as the list names it
+        id: String,
+    },
+    /// Put an accepted risk back on the list
+    Reopen {
+        /// The item, as the list names it
+        id: String,
+    },
+}
+
+pub(crate) async fn run(args: TodoArgs, session: &Session) -> Result<Exit, Failure> {
+    let collector = Collector::find(session).await?;
+    let lang = if session.out.format.is_json() { Lang::En } else { session.out.lang };
+    let mut items = collector.items(lang).await?;
+    if let Some(command) = args.command {
+        collector.node.settle_todo(request(command, &items, lang)?).await.map_err(Failure::of_order)?;
+        items = collector.items(lang).await?;
+    }
+    match session.out.format {
+        Format::Table | Format::Wide => session.out.raw(text(&items, args.all, &Reader::of(session)).as_bytes())?,
+        _ => session.out.report(&report(&items, lang))?,
+    }
+    Ok(match items.first().filter(|item| args.check && !is_accepted(item)).map(TodoItem::urgency) {
+        None => Exit::Done,
+        Some(Urgency::Stopped) => Exit::NoLeader,
+        Some(_) => Exit::Degraded,
+    })
+}
+
+/// The node that is asked for the list.
+pub(super) struct Collector {
+    node: AdminNode,
+    name: String,
+    level: u32,
+}
+
+impl Collector {
+    /// Prefers a program that has the list, and then the node that knows most.
+    pub(super) async fn find(session: &Session) -> Result<Self, Failure> {
+        let (cluster, _) = session.admin()?;
+        let asked = status::ask(&cluster).await;
+        let answers =
+            cluster.admin_nodes().iter().zip(&asked).filter_map(|(node, one)| Some((node, one.answer.as_ref().ok()?)));
+        let best = answers
+            .max_by_key(|(_, it)| (it.format_level_max, it.leader_id != 0, it.term, it.role() == NodeRole::Leader));
+        let (node, own) = best.ok_or_else(|| status::nobody_answers(&asked, session))?;
+        Ok(Self { node: node.clone(), name: own.node_name.clone(), level: own.format_level })
+    }
+
+    pub(super) async fn items(&self, lang: Lang) -> Result<Vec<TodoItem>, Failure> {
+        let listed = self.node.list_todo(ListTodoRequest { portuguese: lang == Lang::PtBr }).await;
+        Ok(listed.map_err(|error| super::processes::failure(error, &self.name, lang))?.items)
+    }
+}
+
+/// The last line of `status`, if the list comes in time. A network that works may still lack its backup.
+pub(super) async fn summary(session: &Session) -> Option<String> {
+    let listing = async { Collector::find(session).await?.items(Lang::En).await };
+    let items = tokio::time::timeout(SUMMARY_WAIT, listing).await.ok()?.ok()?;
+    let open = Vec::from_iter(items.iter().filter(|item| !is_accepted(item)));
+    let (lang, urgent) = (session.out.lang, open.iter().filter(|item| item.urgency() <= Urgency::Today).count());
+    Some(if open.is_empty() { say::nothing(lang) } else { say::summary(lang, open.len(), urgent) })
+}
+
+/// For a command that has taken this step itself.
+pub(super) async fn tick_off(id: &str, session: &Session) -> Result<(), Failure> {
+    let collector = Collector::find(session).await?;
+    if collector.level >= LEVEL_MIN {
+        let request = SettleTodoRequest { id: id.to_owned(), decision: Some(Decision::Done(StepDone {})) };
+        collector.node.settle_todo(request).await.map_err(Failure::of_order)?;
+    }
+    Ok(())
+}
+
+/// Refuses a decision that would have no effect.
+fn request(command: TodoCommand, items: &[TodoItem], lang: Lang) -> Result<SettleTodoRequest, Failure> {
+    let (id, decision) = match command {
+        TodoCommand::Accept { reason, .. } if ["MOTIVO", "WHY"].contains(&reason.as_str()) => {
+            return Err(Failure::BadValue { field: "--reason", why: say::placeholder(lang) });
+        }
+        TodoCommand::Accept { id, reason } => (id, Some(Decision::AcceptBecause(reason))),
+        TodoCommand::Done { id } => (id, Some(Decision::Done(StepDone {}))),
+        TodoCommand::Reopen { id } => (id, None),
+    };
+    let item = items.iter().find(|item| item.id.eq_ignore_ascii_case(&id));
+    let item = item.ok_or_else(|| Failure::NotThere { why: say::not_listed(lang, &id) })?;
+    let why = match decision {
+        Some(Decision::AcceptBecause(_)) if !item.may_accept => say::not_acceptable(lang, id),
+        Some(Decision::Done(_)) if !item.may_tick => say::ticks_itself(lang, id),
+        None if !is_accepted(item) => say::not_accepted(lang, id),
+        _ => return Ok(SettleTodoRequest { id: item.id.clone(), decision }),
+    };
+    Err(Failure::BadValue { field: "ID", why })
+}
+
+const fn is_accepted(item: &TodoItem) -> bool {
+    item.accepted_until_ms != 0
+}
+
+/// Its key in JSON, its mark, and its heading.
+fn urgency(item: &TodoItem, lang: Lang) -> (&'static str, char, String) {
+    match item.urgency() {
+        _ if is_accepted(item) => ("accepted", '✓', say::accepted(lang)),
+        Urgency::Stopped => ("stopped", '■', say::stopped(lang)),
+        Urgency::Today | Urgency::Unspecified => ("today", '▲', say::today(lang)),
+        Urgency::Soon => ("soon", '○', say::soon(lang)),
+        Urgency::Risk => ("risk", '◇', say::risk(lang)),
+    }
+}
+
+/// Sentences do not fit into columns, so people get a list.
+fn text(items: &[TodoItem], all: bool, reader: &Reader<'_>) -> String {
+    let (lang, open) = (reader.lang, items.partition_point(|item| !is_accepted(item)));
+    let mut blocks = Vec::from_iter((open == 0).then(|| say::nothing(lang)));
+    let shown = if all { items } else { &items[..open] };
+    for group in shown.chunk_by(|one, other| urgency(one, lang) == urgency(other, lang)) {
+        let (_, mark, heading) = urgency(&group[0], lang);
+        let mut lines = vec![heading];
+        for same in group.chunk_by(|one, other| (&one.id, &one.remedy) == (&other.id, &other.remedy)) {
+            lines.extend(same.iter().map(|item| format!("{mark} {}", finding(item))));
+            lines.extend(advice(&same[0], reader));
+        }
+        blocks.push(lines.join("\n"));
+    }
+    blocks.extend(
+        (shown.len() < items.len())
+            .then(|| say::accepted_count(lang, items[open..].chunk_by(|one, other| one.id == other.id).count())),
+    );
+    escape::lines(&blocks.join("\n\n")) + "\n"
+}
+
+fn finding(item: &TodoItem) -> String {
+    let place = if item.nodes.is_empty() { String::new() } else { item.nodes.join(", ") + ": " };
+    let code = if item.code == 0 { String::new() } else { format!(" (PLT-{})", item.code) };
+    format!("{place}{}{code}", item.what)
+}
+
+fn advice(item: &TodoItem, reader: &Reader<'_>) -> Vec<String> {
+    let (lang, id) = (reader.lang, &item.id);
+    if is_accepted(item) {
+        let until = reader.zone.minute(item.accepted_until_ms, lang);
+        return vec![format!("  {id}, {}", say::accepted_until(lang, until, &item.accepted_because))];
+    }
+    let next = item.may_accept.then(|| say::or_accept(lang, id)).or(item.may_tick.then(|| say::then_tick(lang, id)));
+    [format!("  → {}", item.remedy)].into_iter().chain(next.map(|next| format!("    {next}"))).collect()
+}
+
+pub(super) fn value(item: &TodoItem) -> Value {
+    json!({
+        "id": item.id,
+        "urgency": urgency(item, Lang::En).0,
+        "nodes": item.nodes,
+        "what": item.what,
+        "remedy": item.remedy,
+        "code": (item.code != 0).then(|| format!("PLT-{}", item.code)),
+        "may_accept": item.may_accept,
+        "may_tick": item.may_tick,
+        "accepted_because": is_accepted(item).then_some(&item.accepted_because),
+        "accepted_until": when::rfc3339_if_set(item.accepted_until_ms),
+    })
+}
+
+fn report(items: &[TodoItem], lang: Lang) -> Report {
+    let row = |item: &TodoItem| {
+        [item.id.clone(), urgency(item, lang).2, finding(item), item.remedy.clone()].map(Cell::from).into()
+    };
+    let columns = [Word::Id, Word::State, Word::What, Word::Remedy].map(Column::of);
+    Report {
+        kind: "todo",
+        head: Map::new(),
+        items: Items::Many("items", items.iter().map(value).collect()),
+        table: Table::new(columns.into(), items.iter().map(row).collect()),
+    }
+}

@@ -1,0 +1,37 @@
+//! Examples of the commands for routine work from the office.
+
+use super::{Examples, POLICY, of};
+use crate::exit::Exit::{
+    Connect, Degraded, Denied, Done, Failed, GoalNotMet, NoLeader, NotFound, Partial, Refused, Usage,
+};
+
+pub(super) static EXAMPLES: &[Examples] = &[
+    of("todo", "plantao todo", "plantao todo --check -o json", &[Done, Failed, Usage, Degraded, NoLeader, Connect]),
+    of(
+        "todo accept",
+        "plantao todo accept d12-hub --reason 'as duas unidades usam CGNAT'",
+        "plantao todo accept mail --reason 'usamos o Prometheus'",
+        POLICY,
+    ),
+    of("todo done", "plantao todo done other-secrets", "plantao todo done stick", POLICY),
+    of("todo reopen", "plantao todo reopen d12-hub", "plantao todo reopen mail -o json", POLICY),
+    of(
+        "monthly",
+        "plantao monthly /media/backup",
+        "plantao monthly /media/backup --ask-paper --report prova.json --sign relatorio.key",
+        &[Done, Failed, Usage, Refused, GoalNotMet, Connect],
+    ),
+    of(
+        "logs",
+        "plantao logs jardins",
+        "plantao logs jardins --page --lines 20",
+        &[Done, Failed, Usage, NotFound, Denied, Connect],
+    ),
+    of("support", "plantao support", "plantao support --to suporte.json", &[Done, Failed, Usage, Partial, Connect]),
+    of(
+        "restart",
+        "plantao restart",
+        "plantao restart jardins --page --yes",
+        &[Done, Failed, Usage, Refused, NotFound, Denied, GoalNotMet, Connect],
+    ),
+];

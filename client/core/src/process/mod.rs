@@ -1,0 +1,4 @@
+//! What the node and the page need so that an operator can attend to them from afar (docs/decisions/remote-upkeep.md).
+
+pub mod program;
+pub mod recent_log;

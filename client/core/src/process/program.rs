@@ -1,0 +1,63 @@
+//! Lets a process become the program that is installed at its own path. It keeps its number, its arguments and its sandbox, so
+//! this works with or without a supervisor.
+
+use std::io;
+use std::os::unix::fs::MetadataExt as _;
+use std::os::unix::process::CommandExt as _;
+use std::path::PathBuf;
+use std::process::{Command, Stdio};
+use std::sync::LazyLock;
+use std::time::Duration;
+
+/// A rehearsal reads a few files, and may stretch a passphrase.
+pub const REHEARSAL_TIME_MAX: Duration = Duration::from_secs(30);
+const OBSTACLE_CHARS_MAX: usize = 600;
+
+/// Names this run of the program. It is never 0.
+pub fn run_id() -> u64 {
+    static ID: LazyLock<u64> = LazyLock::new(|| getrandom::u64().unwrap_or_default().max(1));
+    *ID
+}
+
+/// Whether another file has been installed at the program's path.
+pub fn is_outdated() -> bool {
+    let identity = |path: PathBuf| path.metadata().map(|file| (file.dev(), file.ino()));
+    matches!((identity(path()), identity("/proc/self/exe".into())), (Ok(installed), Ok(own)) if installed != own)
+}
+
+/// Runs the installed program with this one's arguments and `--check`.
+///
+/// # Errors
+/// Why it would not start.
+pub async fn rehearse() -> Result<(), String> {
+    let mut command = tokio::process::Command::from(command());
+    let running = command.arg("--check").stdin(Stdio::null()).kill_on_drop(true).output();
+    let ended = tokio::time::timeout(REHEARSAL_TIME_MAX, running).await.unwrap_or_else(|late| Err(late.into()));
+    let why = match ended {
+        Ok(output) if output.status.success() => return Ok(()),
+        Ok(output) if output.stderr.is_empty() => output.status.to_string(),
+        Ok(output) => Vec::from_iter(String::from_utf8_lossy(&output.stderr).split_whitespace()).join(" "),
+        Err(error) => error.to_string(),
+    };
+    Err(format!("{}: {why:.OBSTACLE_CHARS_MAX$}", path().display()))
+}
+
+/// Replaces this process. It returns only if that fails.
+pub fn start_anew() -> io::Error {
+    command().exec()
+}
+
+fn command() -> Command {
+    let mut command = Command::new(path());
+    command.args(std::env::args_os().skip(1));
+    command
+}
+
+/// The name by which this process was started. Linux marks the name of a file that a package has replaced.
+fn path() -> PathBuf {
+    let named = PathBuf::from(std::env::args_os().next().unwrap_or_default());
+    match std::env::current_exe() {
+        Ok(own) if named.is_relative() => own.to_string_lossy().trim_end_matches(" (deleted)").into(),
+        _ => named,
+    }
+}

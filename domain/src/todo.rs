@@ -1,0 +1,118 @@
+//! What operators say about the items of `plantao todo` (docs/decisions/todo.md). Nodes compute the items themselves.
+//!
+//! ```text
+//! 95 id     Remark
+//! ```
+
+use crate::bounds::{hold, operators_reason};
+use crate::level::LEVEL_UPKEEP;
+use crate::outcome::{Field, Rejection};
+use crate::row::{Edit, KeyRange, all, key, prefix, read};
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::time::ClusterTime;
+use crate::trail::{Action, Module, Object};
+use crate::view::{Order, View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// Somebody looks at each accepted risk again once a year.
+const ACCEPTED_FOR_MS: i64 = 365 * 86_400_000;
+const REMARKS_MAX: usize = 500;
+const ID_BYTES_MAX: usize = 64;
+
+/// What an operator says about an item.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub enum Decision {
+    /// The clinic lives with this risk, for this reason.
+    #[n(0)]
+    Accepted(#[n(0)] String),
+    /// The operator has taken a step that no node can see.
+    #[n(1)]
+    Done,
+}
+
+/// The latest decision about one item.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Remark {
+    /// Names the item.
+    #[n(0)]
+    pub id: String,
+    /// What the operator said.
+    #[n(1)]
+    pub decision: Decision,
+    /// When.
+    #[n(2)]
+    pub at: ClusterTime,
+}
+
+impl Remark {
+    /// The reason and the end of an acceptance that still holds.
+    pub fn acceptance(&self, now: ClusterTime) -> Option<(&str, ClusterTime)> {
+        let until = ClusterTime::saturating_from_millis(self.at.millis().saturating_add(ACCEPTED_FOR_MS));
+        match &self.decision {
+            Decision::Accepted(reason) if now < until => Some((reason, until)),
+            _ => None,
+        }
+    }
+}
+
+fn remark_key(id: &str) -> Vec<u8> {
+    key(prefix::TODO_REMARK, &[id.as_bytes()])
+}
+
+/// All remarks, by id.
+pub fn remarks(view: &dyn View) -> Result<Vec<Remark>, ViewFault> {
+    all(view, KeyRange::with_start(remark_key("")), Order::Ascending, REMARKS_MAX)
+}
+
+/// The remark about one item.
+pub fn remark(view: &dyn View, id: &str) -> Result<Option<Remark>, ViewFault> {
+    read(view, &remark_key(id))
+}
+
+/// When an operator last took this step.
+pub fn done_at(view: &dyn View, id: &str) -> Result<Option<ClusterTime>, ViewFault> {
+    Ok(remark(view, id)?.filter(|row| row.decision == Decision::Done).map(|row| row.at))
+}
+
+/// An operator decides about an item.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct SettleTodo {
+    /// Names the item.
+    #[n(0)]
+    pub id: String,
+    /// `None` takes the last decision back.
+    #[n(1)]
+    pub decision: Option<Decision>,
+}
+
+impl Rule for SettleTodo {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_UPKEEP
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        let is_plain = self.id.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
+        hold(is_plain && (1..=ID_BYTES_MAX).contains(&self.id.len()), Field::Content)?;
+        match &self.decision {
+            Some(Decision::Accepted(reason)) => operators_reason(reason),
+            Some(Decision::Done) | None => Ok(()),
+        }
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let mut edit = Edit::new(case.view);
+        let stays =
+            |row: &Remark| row.id != self.id && (row.decision == Decision::Done || row.acceptance(case.at).is_some());
+        let (kept, ended): (Vec<_>, Vec<_>) = remarks(case.view)?.into_iter().partition(stays);
+        ended.iter().for_each(|row| edit.delete(remark_key(&row.id)));
+        if let Some(decision) = self.decision.clone() {
+            hold(kept.len() < REMARKS_MAX, Field::Content)?;
+            edit.put(remark_key(&self.id), &Remark { id: self.id.clone(), decision, at: case.at });
+        }
+        Ok(Done::changed(0, edit.into_changes()))
+    }
+}

@@ -1,0 +1,33 @@
+//! The operator's calls about the list of what is left to do.
+
+use super::convert::order;
+use crate::api::convert::status;
+use crate::todo::Todo;
+use plantao_domain::Command;
+use plantao_domain::todo::{Decision, SettleTodo};
+use plantao_proto::admin::v1::{self, settle_todo_request as asked};
+use plantao_text::Lang;
+use tonic::{Request, Response, Status};
+
+#[tonic::async_trait]
+impl v1::todo_service_server::TodoService for Todo {
+    async fn list_todo(&self, request: Request<v1::ListTodoRequest>) -> Result<Response<v1::ListTodoResponse>, Status> {
+        let lang = if request.get_ref().portuguese { Lang::PtBr } else { Lang::En };
+        Ok(Response::new(v1::ListTodoResponse { items: self.items(lang).await.map_err(|error| status(&error))? }))
+    }
+
+    async fn settle_todo(
+        &self,
+        request: Request<v1::SettleTodoRequest>,
+    ) -> Result<Response<v1::SettleTodoResponse>, Status> {
+        let decision = request.get_ref().decision.clone().map(|decision| match decision {
+            asked::Decision::AcceptBecause(reason) => Decision::Accepted(reason),
+            asked::Decision::Done(_) => Decision::Done,
+        });
+        order(&self.requests, &request, |asked| Ok(Command::SettleTodo(SettleTodo { id: asked.id.clone(), decision })))
+            .await?;
+        // The caller reads the list next.
+        let _ = self.requests.up_to_date().await;
+        Ok(Response::new(v1::SettleTodoResponse {}))
+    }
+}

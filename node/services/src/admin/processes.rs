@@ -1,0 +1,47 @@
+//! The calls about logs and restarts: the operator's, and the reports of pages.
+
+use crate::api::convert::status;
+use crate::processes::Processes;
+use plantao_client_core::identity::Kind;
+use plantao_node_data::requests::Error;
+use plantao_node_raft::transport::peer_identity;
+use plantao_proto::admin::v1;
+use plantao_proto::public::v1::{
+    ReportProcessRequest, ReportProcessResponse, page_process_service_server::PageProcessService,
+};
+use tonic::{Request, Response, Status};
+use tracing::info;
+
+#[tonic::async_trait]
+impl v1::process_service_server::ProcessService for Processes {
+    async fn list_processes(
+        &self,
+        request: Request<v1::ListProcessesRequest>,
+    ) -> Result<Response<v1::ListProcessesResponse>, Status> {
+        self.requests.operator(&peer_identity(&request)?.identity).map_err(|error| status(&error))?;
+        Ok(Response::new(v1::ListProcessesResponse { processes: self.all(request.get_ref().lines as usize).await }))
+    }
+
+    async fn restart_process(
+        &self,
+        request: Request<v1::RestartProcessRequest>,
+    ) -> Result<Response<v1::RestartProcessResponse>, Status> {
+        let operator = self.requests.operator(&peer_identity(&request)?.identity).map_err(|error| status(&error))?;
+        info!(operator = %operator.id, "an operator asks for a restart");
+        let obstacle = self.restart(request.get_ref().run).await.err().unwrap_or_default();
+        Ok(Response::new(v1::RestartProcessResponse { obstacle }))
+    }
+}
+
+#[tonic::async_trait]
+impl PageProcessService for Processes {
+    async fn report_process(
+        &self,
+        request: Request<ReportProcessRequest>,
+    ) -> Result<Response<ReportProcessResponse>, Status> {
+        if peer_identity(&request)?.identity.kind() != Some(Kind::Web) {
+            return Err(status(&Error::Denied));
+        }
+        Ok(Response::new(self.take_report(request.into_inner())))
+    }
+}

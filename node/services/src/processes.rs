@@ -1,0 +1,119 @@
+//! The logs and restarts of this node's process and of its pages (docs/decisions/remote-upkeep.md).
+//!
+//! ```text
+//! operator ─► restart ─► the node's run: `plantaod run` rehearses, stops in order, and starts anew
+//!                     └► a page's run: noted ─► the answer to its next report ─► the page does the same
+//! ```
+
+use crate::pages::Pages;
+use plantao_client_core::process::{program, recent_log};
+use plantao_node_base::work;
+use plantao_node_data::requests::Requests;
+use plantao_proto::admin::v1::Process;
+use plantao_proto::public::v1::{ReportProcessRequest, ReportProcessResponse};
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::Instant;
+
+/// A page reports every second. An order that it has not fetched by then lapses, so that none strikes hours later.
+const REPORTS_WITHIN: Duration = Duration::from_secs(10);
+/// Of each page's log. The logs of the node and of several pages must fit one answer.
+const PAGE_LOG_BYTES_MAX: usize = 32 << 10;
+
+/// An operator's order to restart the node. It takes the answer, or why the node goes on as it is.
+pub type RestartOrder = oneshot::Sender<Result<(), String>>;
+
+#[derive(Clone)]
+pub struct Processes {
+    pub(crate) requests: Requests,
+    pages: Pages,
+    /// By address. A page's last report stays after its end, because its log is needed most then.
+    reports: Arc<Mutex<BTreeMap<String, Report>>>,
+    orders: mpsc::Sender<RestartOrder>,
+}
+
+struct Report {
+    process: Process,
+    at: Instant,
+    ordered_at: Option<Instant>,
+}
+
+impl Processes {
+    pub fn new(requests: Requests, pages: Pages, orders: mpsc::Sender<RestartOrder>) -> Self {
+        Self { requests, pages, reports: Arc::default(), orders }
+    }
+
+    /// The node and then each page that it expects, with so many lines of each log.
+    pub(crate) async fn all(&self, lines: usize) -> Vec<Process> {
+        // The program may lie on a disk that hangs.
+        let outdated = tokio::time::timeout(Duration::from_secs(2), work::blocking(program::is_outdated)).await;
+        let own = Process {
+            run: program::run_id(),
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            answers: true,
+            outdated: matches!(outdated, Ok(Ok(true))),
+            log: recent_log::last(lines),
+            ..Process::default()
+        };
+        let pages = self.pages.states().into_iter().map(|(page, _)| match self.reports().get(&page) {
+            Some(Report { process, at, .. }) => {
+                let log = process.log[process.log.len().saturating_sub(lines)..].to_vec();
+                Process { answers: at.elapsed() < REPORTS_WITHIN, log, ..process.clone() }
+            }
+            None => Process { page, ..Process::default() },
+        });
+        [own].into_iter().chain(pages).collect()
+    }
+
+    /// Does nothing for a run that has ended.
+    pub(crate) async fn restart(&self, run: u64) -> Result<(), String> {
+        if run == program::run_id() {
+            let (order, answer) = oneshot::channel();
+            // A node that takes no more orders is stopping already.
+            let _ = self.orders.send(order).await;
+            answer.await.unwrap_or(Ok(()))?;
+        } else if let Some(report) = self.reports().values_mut().find(|report| report.process.run == run) {
+            (report.ordered_at, report.process.obstacle) = (Some(Instant::now()), String::new());
+        }
+        Ok(())
+    }
+
+    pub(crate) fn take_report(&self, report: ReportProcessRequest) -> ReportProcessResponse {
+        let ReportProcessRequest { page, run, version, outdated, obstacle, log } = report;
+        let (expected, mut reports) = (self.pages.states(), self.reports());
+        let before = reports.remove(&page).filter(|before| before.process.run == run);
+        let restart =
+            before.as_ref().and_then(|before| before.ordered_at).is_some_and(|at| at.elapsed() < REPORTS_WITHIN);
+        let before = before.map(|before| before.process).unwrap_or_default();
+        let process = Process {
+            page: page.clone(),
+            run,
+            version: format!("{version:.40}"),
+            answers: true,
+            outdated,
+            obstacle: if obstacle.is_empty() { before.obstacle } else { format!("{obstacle:.1000}") },
+            log: if log.is_empty() { before.log } else { tail(log) },
+        };
+        let needs_log = process.log.is_empty();
+        reports.insert(page, Report { process, at: Instant::now(), ordered_at: None });
+        // `Pages` bounds their number.
+        reports.retain(|page, _| expected.iter().any(|(address, _)| address == page));
+        ReportProcessResponse { restart, needs_log }
+    }
+
+    fn reports(&self) -> MutexGuard<'_, BTreeMap<String, Report>> {
+        self.reports.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+fn tail(mut log: Vec<String>) -> Vec<String> {
+    let mut bytes = 0;
+    let fits = |line: &&String| {
+        bytes += line.len();
+        bytes <= PAGE_LOG_BYTES_MAX
+    };
+    let kept = log.iter().rev().take(recent_log::LINES_MAX).take_while(fits).count();
+    log.split_off(log.len() - kept)
+}

@@ -1,0 +1,119 @@
+//! The one list of what is left to do (docs/decisions/todo.md). It is computed for each reader, so an item ends with its cause.
+//!
+//! ```text
+//! findings: every node's warnings and checks ─► of_nodes ─┐
+//! this node's rows, and the proof of 3-2-1   ─► duties   ─┴► list ─► plantao todo, Proteção, the monthly report
+//!                                          accepted risks ───┴─────► status, doctor and e-mails leave them out
+//! ```
+
+mod duties;
+mod findings;
+mod list;
+mod of_nodes;
+
+pub(crate) use duties::{has_drill_since, is_done_since};
+pub use findings::Findings;
+pub(crate) use list::for_owner;
+
+use crate::outages::Outages;
+use crate::protection::Protection;
+use findings::Heard;
+use list::{Item, List};
+use plantao_domain::todo::remarks;
+use plantao_domain::{Interval, upgrade};
+use plantao_node_data::requests::{Error, Requests};
+use plantao_text::Lang;
+use plantao_text::protection::{Facts, Line, left_to_do};
+use std::collections::BTreeSet;
+use std::time::Duration;
+use tokio::time::sleep;
+
+/// An ordinary election is over by then, and is no alarm.
+const ELECTION_TIME_MAX: Duration = Duration::from_secs(5);
+const LOOK_EVERY: Duration = Duration::from_millis(100);
+/// An e-mail holds 16 KiB.
+const MAILED_ITEMS_MAX: usize = 20;
+
+#[derive(Clone)]
+pub struct Todo {
+    pub requests: Requests,
+    pub protection: Protection,
+    pub outages: Outages,
+    pub findings: Findings,
+}
+
+/// What the clinic's owner reads, in Portuguese.
+pub(crate) struct OwnersReport {
+    pub(crate) lines: Vec<Line>,
+    pub(crate) items: Vec<Item>,
+}
+
+impl Todo {
+    /// For an operator, who must not wait for a proof that a silent node would fail anyway.
+    pub(crate) async fn items(&self, lang: Lang) -> Result<Vec<Item>, Error> {
+        let heard = self.hear().await;
+        let copies = if heard.iter().all(Heard::has_answered) { self.protection.copies().await } else { None };
+        self.list(lang, &heard, &self.protection.facts(self.protection.recent(), copies)?)
+    }
+
+    pub(crate) async fn report(&self, period: Interval) -> Result<OwnersReport, Error> {
+        let (heard, copies) = tokio::join!(self.hear(), self.protection.copies());
+        let (mut facts, accepted) = (self.protection.facts(period, copies)?, accepted_ids(&self.requests));
+        facts.hubs.retain(|hub| !accepted.contains(&hub.risk_id()));
+        Ok(OwnersReport { items: self.list(Lang::PtBr, &heard, &facts)?, lines: facts.lines() })
+    }
+
+    async fn hear(&self) -> Vec<Heard> {
+        let is_electing = || {
+            let condition = self.outages.condition();
+            !condition.is_confirmed && condition.lasting < ELECTION_TIME_MAX
+        };
+        let election = async {
+            while is_electing() {
+                sleep(LOOK_EVERY).await;
+            }
+        };
+        let _ = tokio::time::timeout(ELECTION_TIME_MAX, election).await;
+        self.findings.of_all().await
+    }
+
+    fn list(&self, lang: Lang, heard: &[Heard], facts: &Facts) -> Result<Vec<Item>, Error> {
+        let (view, consensus) = (&**self.requests.state(), self.requests.consensus());
+        let (now, mut list) = (consensus.time(), List::new(lang));
+        let network = of_nodes::Network {
+            asker: crate::links::name(&consensus.status(), consensus.node()),
+            has_majority: self.outages.condition().is_confirmed,
+            is_paused: self.requests.lead_policy()?.is_paused(now),
+            level: upgrade::level(view)?,
+        };
+        of_nodes::add(&mut list, &network, heard);
+        if heard.iter().all(Heard::has_answered) {
+            duties::add_proof(&mut list, facts);
+        }
+        duties::add(&mut list, view, now, facts)?;
+        for remark in remarks(view)? {
+            if let Some((reason, until)) = remark.acceptance(now) {
+                list.accept(&remark.id, reason, until.millis());
+            }
+        }
+        Ok(list.sorted())
+    }
+}
+
+impl OwnersReport {
+    pub(crate) fn monthly_lines(mut self) -> Vec<Line> {
+        let open = self.items.iter().filter(|item| item.accepted_because.is_empty()).count();
+        let told = self.items.iter().take(MAILED_ITEMS_MAX).map(|item| {
+            let (heading, what) = list::for_owner(item);
+            format!("{heading}: {what:.200}. {}", item.accepted_because)
+        });
+        self.lines.insert(0, left_to_do(open, told.collect()));
+        self.lines
+    }
+}
+
+/// The ids of the accepted risks. Rows that cannot be read give none, and stop the node.
+pub(crate) fn accepted_ids(requests: &Requests) -> BTreeSet<String> {
+    let (all, now) = (remarks(&**requests.state()).unwrap_or_default(), requests.consensus().time());
+    all.into_iter().filter(|remark| remark.acceptance(now).is_some()).map(|remark| remark.id).collect()
+}

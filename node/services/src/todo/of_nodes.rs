@@ -1,0 +1,151 @@
+//! Turns what the nodes said, or their silence, into items. Pure.
+
+use super::findings::{Answer, Heard, has_several_roots};
+use super::list::List;
+use crate::warnings::{self, EXPLAINED, Kind, Scope};
+use plantao_proto::admin::v1::Urgency::{self, Risk, Soon, Stopped, Today};
+use plantao_proto::admin::v1::{Check, CheckVerdict, Warning};
+use plantao_text::todo::{check_id, items as say};
+use plantao_text::{Lang, doctor, faults};
+
+const SEALED: u32 = 2001;
+const NO_LEADER: u32 = 2101;
+const MEMBER_SILENT: u32 = 2303;
+const WRITES_STALL: u32 = 2309;
+const HUB_LOST: u32 = 2314;
+
+/// What the node that collects knows by itself.
+pub(super) struct Network {
+    pub(super) asker: String,
+    pub(super) has_majority: bool,
+    pub(super) is_paused: bool,
+    pub(super) level: u32,
+}
+
+pub(super) fn add(list: &mut List, network: &Network, heard: &[Heard]) {
+    add_stoppage(list, network, heard);
+    heard.iter().for_each(|one| add_member(list, network, one));
+    let lang = list.lang;
+    // Only a leader warns about backups, drills and keys.
+    if network.has_majority && heard.iter().all(|one| one.found().is_some_and(|found| !found.leads)) {
+        list.add("incomplete", Today, &say::unheard(lang, &network.asker));
+    }
+    if heard.iter().filter(|one| one.is_voter).count() < 3 {
+        list.add("voters", Risk, &say::few_voters(lang));
+    }
+    if heard.iter().all(|one| one.found().is_some_and(|found| found.format_level_max > network.level)) {
+        list.add("upgrade", Soon, &say::unfinished_upgrade(lang));
+    }
+}
+
+fn add_stoppage(list: &mut List, network: &Network, heard: &[Heard]) {
+    let warns = |one: &Heard, code| one.found().is_some_and(|found| found.warnings.iter().any(|it| it.code == code));
+    let (lang, is_explained) = (list.lang, heard.iter().any(|one| warns(one, HUB_LOST) || warns(one, WRITES_STALL)));
+    if network.is_paused {
+        list.add("paused", if network.has_majority { Today } else { Stopped }, &say::paused(lang));
+    } else if !network.has_majority && !is_explained {
+        list.add("no-majority", Stopped, &say::no_majority(lang, &network.asker));
+    }
+    let may_open = |one: &Heard| one.is_unit && !matches!(one.answer, Answer::Silent) && !warns(one, SEALED);
+    if network.has_majority && !heard.iter().any(may_open) {
+        list.add("no-unit", Stopped, &say::no_unit(lang));
+    }
+}
+
+fn add_member(list: &mut List, network: &Network, member: &Heard) {
+    let (lang, name) = (list.lang, &member.name);
+    if matches!(member.answer, Answer::Silent) {
+        let text =
+            if network.has_majority { say::silent(lang, name) } else { say::silent_without_majority(lang, name) };
+        list.add(format!("silent-{}", member.node), Today, &text);
+    } else if member.found().is_none_or(|found| found.unchecked) {
+        list.add("incomplete", Today, &say::unheard(lang, name));
+    }
+    let Some(found) = member.found() else { return };
+    found.warnings.iter().for_each(|warning| add_warning(list, network, member, warning));
+    for (check, urgency) in found.checks.iter().filter_map(|check| Some((check, urgency_of(check)?))) {
+        let translated = doctor::of_node(&check.id, &check.case, &check.values).filter(|_| lang == Lang::PtBr);
+        let (what, remedy) = translated.unwrap_or_else(|| (check.seen.clone(), &check.help));
+        let item = list.add_parts(check_id(&check.id, &check.case), urgency, &what, remedy);
+        // Every node finds the same hub.
+        item.nodes.extend((check.id != "D12").then(|| name.clone()));
+    }
+    if found.checks.iter().any(has_several_roots) {
+        // A clinic with an authority of its own may trust two for good.
+        list.add("roots", Soon, &say::two_roots(lang)).may_accept = true;
+    }
+    if found.outdated {
+        list.add("restart", Soon, &say::outdated(lang)).nodes.push(name.clone());
+    }
+}
+
+fn add_warning(list: &mut List, network: &Network, member: &Heard, warning: &Warning) {
+    let (Warning { code, message, help }, id) = (warning, warnings::id(warning, member.node));
+    let Kind { urgency, scope, .. } = Kind::of(*code);
+    let is_told = *code == MEMBER_SILENT || (*code == NO_LEADER && !network.has_majority);
+    if is_told || help == EXPLAINED || (scope == Scope::Network && list.has(&id)) {
+        return;
+    }
+    let urgency = if *code == HUB_LOST && !network.has_majority { Stopped } else { urgency };
+    let (what, remedy) = (faults::what(list.lang, *code, message), faults::help(list.lang, *code, help));
+    let item = list.add_parts(id, urgency, &what, &remedy);
+    item.code = *code;
+    item.nodes.extend((scope == Scope::Node).then(|| member.name.clone()));
+}
+
+/// `None` for a finding that a warning or a silence already tells.
+fn urgency_of(check: &Check) -> Option<Urgency> {
+    Some(match (check.id.as_str(), check.case.as_str()) {
+        ("D07" | "D09" | "D11" | "D13" | "D14" | "D17" | "D24" | "D26", _)
+        | ("D01", "reset" | "ahead")
+        | ("D08", "ok")
+        | ("D12", "edge" | "lost")
+        | ("D18", "bad" | "no-source")
+        | ("D19", "waits")
+        | ("D27", "unreadable" | "stopped" | "mirror") => return None,
+        _ if check.verdict() == CheckVerdict::Bad => Today,
+        ("D15", "closed" | "missing") => Today,
+        ("D05" | "D06" | "D10" | "D12" | "D15" | "D16" | "D22" | "D23" | "D25" | "D27", _) => Risk,
+        _ => Soon,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use plantao_proto::peer::v1::GetFindingsResponse;
+
+    /// Two units and the off-site node, which leads. Each has these warnings, or is silent.
+    fn listed(has_majority: bool, codes: [Option<&[u32]>; 3]) -> Vec<(String, Urgency)> {
+        let warning = |code: &u32| Warning { code: *code, message: String::new(), help: "mend it".into() };
+        let heard = (1..).zip(codes).map(|(node, codes)| {
+            let found = |warnings| GetFindingsResponse { warnings, leads: node == 3, ..Default::default() };
+            let answer =
+                codes.map_or(Answer::Silent, |codes| Answer::Given(found(codes.iter().map(warning).collect())));
+            Heard { node, name: node.to_string(), is_unit: node < 3, is_voter: true, answer }
+        });
+        let (mut list, network) =
+            (List::new(Lang::En), Network { asker: "1".into(), has_majority, is_paused: false, level: 6 });
+        add(&mut list, &network, &Vec::from_iter(heard));
+        list.sorted().into_iter().map(|item| (item.id.clone(), item.urgency())).collect()
+    }
+
+    #[test]
+    fn one_sealed_unit_stops_the_work_only_when_the_other_is_gone() {
+        assert_eq!(listed(true, [Some(&[]), Some(&[SEALED]), Some(&[])]), [("2001-2".into(), Today)]);
+        assert_eq!(listed(true, [None, Some(&[SEALED]), Some(&[2353])])[0], ("no-unit".into(), Stopped));
+    }
+
+    #[test]
+    fn a_lost_hub_replaces_the_advice_for_a_lost_majority() {
+        let stops =
+            |codes| Vec::from_iter(listed(false, [Some(codes), None, None]).into_iter().filter(|it| it.1 == Stopped));
+        assert_eq!(stops(&[NO_LEADER]), [("no-majority".into(), Stopped)]);
+        assert_eq!(stops(&[NO_LEADER, HUB_LOST]), [("2314-0000".into(), Stopped)]);
+    }
+
+    #[test]
+    fn what_every_node_says_of_one_disk_is_one_item() {
+        assert_eq!(listed(true, [Some(&[2306]); 3]).len(), 1);
+    }
+}

@@ -1,0 +1,171 @@
+//! The items of `plantao todo` that are neither a warning nor a finding of `doctor`. The first line says what is wrong, and the
+//! second gives the remedy.
+
+crate::sentences::sentences! {
+    no_majority(node) =
+        "{node} não alcança a maioria dos nós: por ele nada é confirmado, e só há trabalho provisório\n\
+         confira a internet de {node} e ligue os computadores que não respondem; se eles se perderam de vez: plantao quorum show",
+        "{node} reaches no majority: nothing is confirmed through it, and work is only provisional\n\
+         check the internet line of {node}, and start the computers that do not answer; if they are lost for good: plantao \
+         quorum show";
+    paused() =
+        "a troca automática de líder está em pausa: se o líder parar, nada é confirmado\n\
+         ao terminar o serviço: plantao resume; se nenhum nó lidera, plantao status diz qual eleger",
+        "automatic changes of leader are paused: if the leader stops, nothing is confirmed\n\
+         when the work is over: plantao resume; if no node leads, plantao status says which one to elect";
+    no_unit() =
+        "nenhuma unidade que responde consegue abrir os dados dos pacientes\n\
+         resolva primeiro os itens sobre unidades sem a chave raiz ou que não respondem",
+        "no unit that answers can open patients' data\n\
+         begin with the items about units that are sealed or do not answer";
+    silent(name) =
+        "{name} não responde\n\
+         confira a energia e a internet de lá; se o computador se perdeu: plantao member replace {name} --invite --reason \
+         perdido; se foi furtado, siga antes a página Computador furtado do manual",
+        "{name} does not answer\n\
+         check its power and its internet line; if the computer is lost: plantao member replace {name} --invite --reason \
+         lost; if it was stolen, first follow the page A stolen computer of the manual";
+    silent_without_majority(name) =
+        "{name} não responde a este nó\n\
+         ligue para lá e pergunte pela energia, pela internet e pelo que a página diz; não substitua nem apague nada \
+         ainda",
+        "{name} does not answer this node\n\
+         call there, and ask about power, internet and what the page says; do not replace or wipe anything yet";
+    unheard(name) =
+        "a lista pode estar incompleta: {name} não informou tudo, ou roda uma versão anterior\n\
+         repita em um minuto; se continuar: plantao doctor e plantao upgrade status",
+        "the list may be incomplete: {name} did not report everything, or runs an earlier version\n\
+         repeat in a minute; if it lasts: plantao doctor and plantao upgrade status";
+    outdated() =
+        "há um programa novo instalado, que ainda não está rodando\n\
+         plantao restart --outdated",
+        "a new program is installed, and does not run yet\n\
+         plantao restart --outdated";
+    unfinished_upgrade() =
+        "todos os nós rodam a versão nova, e a atualização não foi concluída\n\
+         depois de alguns dias de uso, atualize o disco de backup e conclua, sem volta: plantao upgrade finalize --reason \
+         'versão nova'",
+        "all nodes run the new version, and the upgrade is not finished\n\
+         after some days of use, update the backup disk and finish for good: plantao upgrade finalize --reason 'new \
+         version'";
+    few_voters() =
+        "a rede tem menos de três votantes: se um computador parar, nada é confirmado\n\
+         adicione outro computador: plantao member add --help",
+        "the network has fewer than three voters: if one computer stops, nothing is confirmed\n\
+         add another computer: plantao member add --help";
+    copies() =
+        "não está provado que tudo tem três cópias, em duas mídias, uma delas externa\n\
+         veja o que falta: plantao compliance 321",
+        "it is not proved that everything has three copies on two media, one of them off-site\n\
+         see what is missing: plantao compliance 321";
+    no_mail() =
+        "ninguém recebe e-mail quando algo falha\n\
+         plantao notice set --help",
+        "nobody gets an e-mail when something fails\n\
+         plantao notice set --help";
+    no_backup() =
+        "não há backup fora do alcance de um ransomware; uma pasta ou um disco sempre conectado não conta\n\
+         monte um disco externo, execute plantao backup attach /media/backup e desconecte-o",
+        "no backup is out of the reach of ransomware; a folder or a disk that stays plugged in does not count\n\
+         mount an external disk, run plantao backup attach /media/backup, and unplug it";
+    never_protected(name) =
+        "o computador {name} ainda não tem um backup protegido\n\
+         execute nele o script de backup; veja a situação em plantao computer list",
+        "the computer {name} has no protected backup yet\n\
+         run its backup script there; plantao computer list shows its state";
+    no_drill() =
+        "nenhum simulado recente provou que os dados voltam\n\
+         plantao drill run network-loss",
+        "no recent drill has proved that the data comes back\n\
+         plantao drill run network-loss";
+    slow_drill() =
+        "o último simulado trouxe os dados de volta, mas demorou mais que a meta\n\
+         veja as medidas em plantao drill list; use um disco ou computador mais rápido e repita o simulado",
+        "the last drill brought the data back, but took longer than its goal\n\
+         see the figures in plantao drill list; use a faster disk or computer, and repeat the drill";
+    monthly() =
+        "a rotina do mês está pendente\n\
+         monte o disco de backup e execute: plantao monthly /media/backup",
+        "the monthly routine is due\n\
+         mount the backup disk and run: plantao monthly /media/backup";
+    certificates(count) =
+        "certificados no fim da validade: {count}\n\
+         veja quais são e como renová-los: plantao pki list --due",
+        "certificates that are about to end: {count}\n\
+         see which they are and how to renew them: plantao pki list --due";
+    reviews(count) =
+        "pessoas com a revisão de acesso pendente: {count}\n\
+         um gestor mantém ou encerra cada acesso na página Pessoas",
+        "people whose access is due for review: {count}\n\
+         a manager keeps or ends each access on the page Pessoas";
+    emergencies(count) =
+        "acessos de emergência a revisar: {count}\n\
+         um gestor lê os motivos na página Pessoas",
+        "emergency accesses that wait for a review: {count}\n\
+         a manager reads the reasons on the page Pessoas";
+
+    stick() =
+        "o pendrive da autoridade certificadora pode depender do papel antigo\n\
+         conecte-o, execute plantao keys rotate e responda não quando ele oferecer outra troca",
+        "the authority's stick may still need the former paper\n\
+         plug it in, run plantao keys rotate, and answer no when it offers another rotation";
+    removed_unit(name, node) =
+        "o antigo computador de {name} (nó {node}) saiu da rede e tinha a chave raiz que ela ainda usa\n\
+         se ele foi furtado ou sumiu: plantao keys rotate; se o disco foi apagado ou destruído: plantao erasure destroyed \
+         --node {node}",
+        "the former computer of {name} (node {node}) has left the network, and had the root key that is still in use\n\
+         if it was stolen or is missing: plantao keys rotate; if its disk is wiped or destroyed: plantao erasure destroyed \
+         --node {node}";
+    stolen_unit(name, node) =
+        "o computador furtado de {name} (nó {node}) tinha a chave raiz que a rede ainda usa\nplantao keys rotate",
+        "the stolen computer of {name} (node {node}) had the root key that is still in use\nplantao keys rotate";
+    unless_unopened() =
+        "; ele estava trancado, então basta conferir em plantao lock status que ninguém o abriu, se o cartão está seguro",
+        "; it was locked, so if its card is safe, it is enough that plantao lock status shows that nobody opened it";
+    two_roots() =
+        "a troca da raiz dos certificados não terminou, e a raiz antiga ainda vale\n\
+         continue com plantao pki rotate-ca switch e depois finish, que diz o que falta",
+        "the change of the root certificate is not finished, and the old root still counts\n\
+         go on with plantao pki rotate-ca switch and then finish, which says what is missing";
+    old_script(name) =
+        "o computador {name} não faz backup desde a troca de chaves ou a restauração\n\
+         instale nele o script novo e execute-o; se você ainda não gerou um: plantao computer renew {name}",
+        "the computer {name} has made no backup since the key rotation or the restore\n\
+         install its new script there, and run it; if you have made none yet: plantao computer renew {name}";
+    other_secrets() =
+        "a troca de chaves não muda a raiz dos certificados, a senha do e-mail nem as chaves dos buckets\n\
+         plantao pki rotate-ca start, depois switch e finish; troque a senha e as chaves nos provedores, e informe a \
+         senha com plantao notice set",
+        "a key rotation does not change the root of the certificates, the mail password or the keys of buckets\n\
+         plantao pki rotate-ca start, then switch and finish; change the password and the keys at their providers, and \
+         enter the password with plantao notice set";
+    former_paper(copy, place) =
+        "a cópia {copy} ainda depende de um papel antigo\n\
+         guarde aquele papel até atualizá-la: plantao backup attach {place}",
+        "the copy {copy} still needs a former paper\n\
+         keep that paper until you have updated the copy: plantao backup attach {place}";
+    drill_after_rotation() =
+        "nenhum simulado provou que o backup abre com as chaves novas\n\
+         plantao drill run network-loss",
+        "no drill has proved that the backup opens with the new keys\n\
+         plantao drill run network-loss";
+    erased_on_copy(copy, place) =
+        "a cópia {copy} ainda tem as chaves de pacientes eliminados\n\
+         execute plantao backup attach {place} agora, e de novo 31 dias depois; só conectar o disco não basta",
+        "the copy {copy} still has the keys of erased patients\n\
+         run plantao backup attach {place} now, and again 31 days later; plugging the disk in is not enough";
+    erased_on_untracked(name, id) =
+        "a rede não acompanha {name}, que pode ter as chaves de pacientes eliminados\n\
+         se é um backup que ainda serve, como o da última restauração: plantao backup attach DIR; se já foi apagado ou \
+         destruído: plantao erasure destroyed --copy {id}; se foi furtado ou perdido: plantao erasure stolen --copy {id}",
+        "the network does not track {name}, which may have the keys of erased patients\n\
+         if it is a backup that you still need, such as that of the last restore: plantao backup attach DIR; once it is wiped \
+         or destroyed: plantao erasure destroyed --copy {id}; if it was stolen or lost: plantao erasure stolen --copy {id}";
+    erased_on_removed(name, node) =
+        "{name} saiu de uso e pode ter as chaves de pacientes eliminados\n\
+         apague ou destrua e declare: plantao erasure destroyed --node {node}; se foi furtado ou perdido: plantao erasure stolen \
+         --node {node}",
+        "{name} is out of use, and may have the keys of erased patients\n\
+         wipe or destroy it, and declare that: plantao erasure destroyed --node {node}; if it was stolen or lost: plantao \
+         erasure stolen --node {node}";
+}

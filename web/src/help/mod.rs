@@ -1,0 +1,107 @@
+//! The manual at `/ajuda` (`docs/decisions/manual.md`). It needs no session, node or key, so a locked computer serves it too.
+
+mod links;
+
+pub(crate) use links::{code_address, code_link, section_of, with_code_links};
+
+use crate::call::Answer;
+use crate::fields::Fields;
+use crate::problem::Problem;
+use askama::Template;
+use axum::Router;
+use axum::http::{StatusCode, Uri};
+use axum::response::{Html, IntoResponse as _};
+use axum::routing::get;
+use plantao_manual::{Embedded, Explanation, Files, Hit, Manual, Page, QUERY_CHARS_MAX};
+use plantao_text::{Lang, codes};
+use std::borrow::Cow;
+use std::sync::{LazyLock, OnceLock};
+use std::time::Duration;
+use tokio::sync::Semaphore;
+use tokio::task::spawn_blocking;
+use tokio::time::timeout;
+
+pub(crate) const ROOT: &str = "/ajuda/";
+/// Below [`ROOT`] like all that the help loads, because a locked computer and `door.js` treat only that path apart.
+const ASSETS: [(&str, &[u8]); 3] = [
+    ("style.css", include_bytes!("../../assets/style.css")),
+    ("help.css", include_bytes!("../../assets/help.css")),
+    ("icon.svg", include_bytes!("../../assets/icon.svg")),
+];
+/// Long enough to wait for the first search, which builds the index.
+const TURN_TIME_MAX: Duration = Duration::from_secs(15);
+
+static FILES: OnceLock<Embedded> = OnceLock::new();
+static MANUAL: LazyLock<Manual> =
+    LazyLock::new(|| manual_of(files().iter().map(|&(path, bytes)| (path.to_owned(), Cow::Borrowed(bytes))).collect()));
+/// Readers need no password, so together they get one thread, and none that the agenda uses.
+static TURN: Semaphore = Semaphore::const_new(1);
+
+#[derive(Template)]
+#[template(path = "help.html")]
+struct Screen {
+    query: String,
+    hits: Vec<Hit>,
+    /// `None` for a search, and for a path that the manual does not have.
+    page: Option<Page>,
+}
+
+pub(crate) fn set_files(files: Embedded) {
+    FILES.get_or_init(|| files);
+}
+
+pub(crate) fn routes<S: Clone + Send + Sync + 'static>() -> Router<S> {
+    Router::new().route("/ajuda", get(show)).route(ROOT, get(show)).route("/ajuda/{*path}", get(show))
+}
+
+async fn show(uri: Uri) -> Answer {
+    let path = uri.path().strip_prefix(ROOT).unwrap_or_default().to_owned();
+    if let Some((_, bytes)) = ASSETS.into_iter().chain(files().iter().copied()).find(|(name, _)| *name == path) {
+        return Ok(([("content-type", media_type(&path))], bytes).into_response());
+    }
+    let fields = Fields::parse(b"", uri.query().unwrap_or_default());
+    let query: String = fields.get("busca").chars().take(QUERY_CHARS_MAX).collect();
+    let Ok(Ok(turn)) = timeout(TURN_TIME_MAX, TURN.acquire()).await else { return Err(busy()) };
+    // The turn goes with the work, which continues if the browser hangs up.
+    let screen = spawn_blocking(move || (Screen::of(&path, query), turn).0).await.map_err(|_| busy())?;
+    let status = if screen.page.is_none() && screen.query.is_empty() { StatusCode::NOT_FOUND } else { StatusCode::OK };
+    Ok((status, Html(screen.render()?)).into_response())
+}
+
+impl Screen {
+    fn of(path: &str, query: String) -> Self {
+        if query.is_empty() {
+            Self { page: MANUAL.page(ROOT, path), hits: Vec::new(), query }
+        } else {
+            Self { page: None, hits: MANUAL.search(&query), query }
+        }
+    }
+}
+
+fn files() -> Embedded {
+    FILES.get().copied().unwrap_or_default()
+}
+
+fn manual_of(sources: Files) -> Manual {
+    let explanations = codes::all().map(|code| Explanation {
+        number: code.number,
+        what: code.what(Lang::PtBr),
+        why: code.why(Lang::PtBr),
+        fix: code.fix(Lang::PtBr),
+    });
+    Manual::new(sources, &explanations.collect::<Vec<_>>())
+}
+
+/// Example programs are plain text, so that no browser runs them.
+fn media_type(path: &str) -> &'static str {
+    match path.rsplit('.').next() {
+        Some("png") => "image/png",
+        Some("svg") => "image/svg+xml",
+        Some("css") => "text/css; charset=utf-8",
+        _ => "text/plain; charset=utf-8",
+    }
+}
+
+fn busy() -> Problem {
+    Problem::new(StatusCode::SERVICE_UNAVAILABLE, "A ajuda está ocupada.", "Tente de novo em alguns segundos.")
+}

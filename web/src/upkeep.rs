@@ -1,0 +1,47 @@
+//! Gives the own node this page's log, and takes an operator's order to restart from it.
+
+use crate::options::Options;
+use crate::{App, monitor, saved_time, transport};
+use plantao_client::process::{program, recent_log};
+use plantao_proto::public::v1::ReportProcessRequest;
+use std::time::Duration;
+use tokio::time::{sleep, timeout};
+
+const REPORT_EVERY: Duration = Duration::from_secs(1);
+const LINES_SENT_MAX: usize = 300;
+/// How long a restart waits for the forms and uploads that are on their way.
+const DRAIN_TIME_MAX: Duration = Duration::from_secs(20);
+
+/// Returns when the page is to restart, and the installed program has shown that it can start.
+pub(crate) async fn report_until_restart(app: &App) {
+    let (mut delivered, mut obstacle) = (Vec::new(), String::new());
+    loop {
+        sleep(REPORT_EVERY).await;
+        let (node, log) = (app.sight.borrow().own_node.clone(), recent_log::last(LINES_SENT_MAX));
+        let report = ReportProcessRequest {
+            page: app.options.origin("").trim_start_matches("https://").to_owned(),
+            run: program::run_id(),
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            outdated: tokio::task::spawn_blocking(program::is_outdated).await.unwrap_or(false),
+            obstacle: obstacle.clone(),
+            log: if log == delivered { Vec::new() } else { log.clone() },
+        };
+        // The monitor logs why a node does not answer.
+        let Ok(answer) = node.report_process(report).await else { continue };
+        (delivered, obstacle) = (if answer.needs_log { Vec::new() } else { log }, String::new());
+        if answer.restart {
+            obstacle = match program::rehearse().await {
+                Ok(()) if app.imports.is_working() => "the page is working on an import".to_owned(),
+                Ok(()) => return timeout(DRAIN_TIME_MAX, transport::posts_answered()).await.unwrap_or_default(),
+                Err(why) => why,
+            };
+        }
+    }
+}
+
+/// `--check`: the steps of a start that need no port.
+pub(crate) fn check_start(options: &Options) -> anyhow::Result<()> {
+    saved_time::recall_without_key(options);
+    monitor::load(&options.credentials())?;
+    transport::Certificate::open(options).map(drop)
+}
