@@ -51,6 +51,8 @@ impl Rule for Imported<'_> {
         self.rule.right(view)
     }
 
+    // For the same reason as in `provisional::Deliver`.
+    #[inline(never)]
     fn level(&self) -> u32 {
         self.rule.level().max(LEVEL_HISTORIES)
     }
