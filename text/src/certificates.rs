@@ -64,7 +64,8 @@ impl CertificateSay {
                 nodes.join(", ")
             ),
             Self::Switched { others } => format!(
-                "Certificados de pessoas e programas que falta renovar: {others} (plantao pki renew --now). Depois → plantao \
+                "Certificados de pessoas e programas que falta renovar: {others} (plantao pki renew --now --out DIR NOME). \
+                 Depois → plantao \
                  pki rotate-ca finish"
             ),
             Self::Finishes { others } => {
@@ -101,7 +102,8 @@ impl CertificateSay {
                 nodes.join(", ")
             ),
             Self::Switched { others } => format!(
-                "{others} certificate(s) of people and programs are still to be renewed (plantao pki renew --now); then → \
+                "{others} certificate(s) of people and programs are still to be renewed (plantao pki renew --now --out DIR NAME); \
+                 then → \
                  plantao pki rotate-ca finish"
             ),
             Self::Finishes { others } => {

@@ -53,7 +53,7 @@ crate::sentences::sentences! {
     awaits_manager(id) =
         "Peça a um gestor que abra a página /privacidade com o próprio login e confirme a troca de chaves {id}.",
         "Ask a manager to open the page /privacidade with their own login, and to confirm key rotation {id}.";
-    then_repeat() = "Depois, repita plantao keys rotate.", "Then run plantao keys rotate again.";
+    then_repeat() = "Depois, repita o mesmo plantao keys rotate.", "Then repeat the same plantao keys rotate.";
     waits(span) =
         "A troca está confirmada e acontece sozinha em {span}. Depois disso, repita plantao keys rotate.",
         "The rotation is confirmed and switches by itself in {span}. After that, run plantao keys rotate again.";

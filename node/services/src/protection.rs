@@ -101,7 +101,10 @@ impl Protection {
     pub(crate) async fn copies(&self) -> Option<Copies> {
         // Held while proving, so that one proof runs at a time.
         let mut proved = self.proved.lock().await;
-        if proved.as_ref().is_none_or(|(at, last)| at.elapsed() > if last.holds { PROOF_AGE_MAX } else { FAILED_PROOF_AGE_MAX }) {
+        if proved
+            .as_ref()
+            .is_none_or(|(at, last)| at.elapsed() > if last.holds { PROOF_AGE_MAX } else { FAILED_PROOF_AGE_MAX })
+        {
             let proving = self.prover.prove(PROOF, random(&SystemEntropy), false, |_| {});
             let report = timeout(PROOF_TIME_MAX, proving).await.ok()?.ok()?;
             let nodes =

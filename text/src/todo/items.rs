@@ -124,13 +124,13 @@ crate::sentences::sentences! {
         "; it was locked, so if its card is safe, it is enough that plantao lock status shows that nobody opened it";
     two_roots() =
         "a troca da raiz dos certificados não terminou, e a raiz antiga ainda vale\n\
-         continue com plantao pki rotate-ca switch e depois finish, que diz o que falta",
+         plantao pki rotate-ca finish conclui a troca ou diz o que falta",
         "the change of the root certificate is not finished, and the old root still counts\n\
-         go on with plantao pki rotate-ca switch and then finish, which says what is missing";
+         plantao pki rotate-ca finish ends the change, or says what is missing";
     old_script(name) =
-        "o computador {name} não faz backup desde a troca de chaves ou a restauração\n\
+        "o computador {name} não faz backup desde que o script dele deixou de valer\n\
          instale nele o script novo e execute-o; se você ainda não gerou um: plantao computer renew {name}",
-        "the computer {name} has made no backup since the key rotation or the restore\n\
+        "the computer {name} has made no backup since its script stopped being valid\n\
          install its new script there, and run it; if you have made none yet: plantao computer renew {name}";
     other_secrets() =
         "a troca de chaves não muda a raiz dos certificados, a senha do e-mail nem as chaves dos buckets\n\

@@ -7,6 +7,12 @@ pub const STICK: &str = "stick";
 /// The id of the step that `plantao monthly` ticks off.
 pub const MONTHLY: &str = "monthly";
 
+/// The id of the step that `plantao computer renew` ticks off.
+#[must_use]
+pub fn renewal_id(computer: &str) -> String {
+    format!("renewed-{computer:.56}")
+}
+
 /// The id of a finding of `plantao doctor`.
 #[must_use]
 pub fn check_id(check: &str, case: &str) -> String {

@@ -99,10 +99,7 @@ impl Run<'_> {
     async fn begin_or_resume(&mut self, found: Keys) -> Result<Vec<u8>, Failure> {
         let Some(rotation) = &found.rotation else { return self.begin(&found, None).await };
         if is_before_switch(rotation) && rotation.cause() == RotationCause::NotExposed && !self.args.not_exposed {
-            return Err(Failure::BadValue {
-                field: "--not-exposed",
-                why: say::only_paper_under_way(self.session.out.lang),
-            });
+            return Err(Failure::Work { why: say::only_paper_under_way(self.session.out.lang) });
         }
         let units = Units::of(&found, self.session);
         match rotation.stage() {

@@ -121,6 +121,8 @@ impl Run<'_> {
         let (list, computer) = (script::list(sources, delivery.os)?, self.find(name).await?);
         let server = find_page(Unit::of(&computer), delivery.via.as_deref(), cluster, session).await?;
         handover::renew(name, cluster, session).await?;
+        // If this fails, the list names the computer only once its backup is late.
+        let _ = super::todo::tick_off(&plantao_text::todo::renewal_id(name), session).await;
         let access = handover::obtain((name, server), delivery.wait_ms, cluster, session).await?;
         self.print_installer(&access, delivery.os, &list, computer.every_ms)
     }

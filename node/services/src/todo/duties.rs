@@ -13,7 +13,7 @@ use plantao_domain::{ClusterTime, View, ViewFault, layout, lock, rows};
 use plantao_node_data::drill::DRILLS_READ_MAX;
 use plantao_node_data::requests::Error;
 use plantao_text::protection::{ComputerFault, Facts};
-use plantao_text::todo::{MONTHLY, STICK, items as say};
+use plantao_text::todo::{MONTHLY, STICK, items as say, renewal_id};
 
 const OTHER_SECRETS: &str = "other-secrets";
 /// Also the time for which a copy keeps each file.
@@ -70,9 +70,10 @@ fn add_computers(list: &mut List, view: &dyn View, now: ClusterTime, facts: &Fac
     let scripts_ended = exposure_ended_at(view)?.max(restored_at(view)?);
     for computer in facts.computers.iter().filter(|one| matches!(one.fault, None | Some(ComputerFault::Late))) {
         let (id, name) = (format!("computer-{}", computer.name), &computer.name);
+        let script_ended = scripts_ended.max(done_at(view, &renewal_id(name))?);
         match computer.protected_ms_ago {
             None if computer.fault.is_none() => list.add(id, Soon, &say::never_protected(list.lang, name)),
-            Some(ago) if scripts_ended.is_some_and(|at| now.millis() - ago < at.millis()) => {
+            Some(ago) if script_ended.is_some_and(|at| now.millis() - ago < at.millis()) => {
                 list.add(id, Today, &say::old_script(list.lang, name))
             }
             _ => continue,

@@ -31,7 +31,7 @@ pub(super) fn add(list: &mut List, network: &Network, heard: &[Heard]) {
         list.add("incomplete", Today, &say::unheard(lang, &network.asker));
     }
     if heard.iter().filter(|one| one.is_voter).count() < 3 {
-        list.add("voters", Risk, &say::few_voters(lang));
+        list.add("voters", Today, &say::few_voters(lang)).may_accept = true;
     }
     if heard.iter().all(|one| one.found().is_some_and(|found| found.format_level_max > network.level)) {
         list.add("upgrade", Soon, &say::unfinished_upgrade(lang));
