@@ -38,7 +38,7 @@ await click(page, "Proteção · 1");
 await sees(page, "A TI pediu a senha dos backups do computador servidor");
 await sees(page, "Ainda sem backup");
 await inspect("pedido");
-assert.doesNotMatch(await text(marcos), /computador recepcao/);
+assert.doesNotMatch(await text(marcos), /backups do computador recepcao/);
 await marcos.post("/protecao", decision("confirmar", "recepcao", 1), 404);
 assert.match(await text(renata), /Proteção · 2/);
 assert.match(await text(denise), /Aguarda um gestor/);

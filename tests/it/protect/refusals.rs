@@ -37,7 +37,7 @@ async fn a_computer_needs_a_manager_keeps_to_its_own_repository_and_loses_its_ac
     office.answers(&computer, &format!("--data-binary @other {pack}"), 400, "PLT-1903");
     office.answers(&computer, "--data-binary second config", 403, "PLT-1904");
     office.answers(&computer, &format!("--request DELETE {pack}"), 403, "PLT-1904");
-    office.answers(&computer, "--request DELETE .", 403, "protect remove");
+    office.answers(&computer, "--request DELETE .", 403, "computer remove");
     office.answers(&computer, &format!("--range 9999999- {pack}"), 416, "");
     office.restart(&["centro"], &[FULL_DISK]).await;
     office.answers(&other, &format!("--data-binary @other {other_pack}"), 507, "PLT-2410");
