@@ -70,6 +70,7 @@ const restic = `RESTIC_PASSWORD=${secrets.password} restic --no-cache --cacert p
 run(`${restic} init && ${restic} backup world.json`);
 await until(async () => /answer good">Protegido/.test(await text(marcos)));
 assert.match(await text(marcos), /1 computador com backup em dois locais/);
+assert.doesNotMatch(await text(marcos), /deixou de valer/);
 
 // A failure is not hidden by the protected backup before it. It spoils the snapshot of its own run.
 run(`${restic} backup world.json`);
@@ -80,4 +81,10 @@ await page.goto(`${origin("centro")}/protecao`);
 await sees(page, "De 1 computador: servidor.");
 await sees(page, "Último backup protegido:");
 await inspect("falha");
+
+// A renewal ends the script of a computer that is in order, so the list asks for the new one.
+run(`${restic} backup world.json`);
+await until(async () => /answer good">Protegido/.test(await text(marcos)));
+assert.throws(() => run("plantao computer renew servidor --folder /srv --wait 0s"), { status: 10 });
+await until(async () => /deixou de valer/.test(await text(marcos)));
 await browser.close();
