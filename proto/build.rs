@@ -36,6 +36,7 @@ const FILES: &[&str] = &[
     "plantao/public/v1/agenda.proto",
     "plantao/public/v1/audit.proto",
     "plantao/public/v1/batches.proto",
+    "plantao/public/v1/programs.proto",
     "plantao/public/v1/common.proto",
     "plantao/public/v1/computers.proto",
     "plantao/public/v1/condition.proto",

@@ -945,4 +945,10 @@ pub enum Command {
     /// An operator accepts a risk, or ticks off a step.
     #[n(198)]
     SettleTodo(#[n(0)] crate::todo::SettleTodo),
+    /// A person registers, confirms, changes or ends a program.
+    #[n(200)]
+    ManageProgram(#[n(0)] crate::people::programs::ManageProgram),
+    /// A program signs in.
+    #[n(201)]
+    IssueToken(#[n(0)] crate::people::programs::IssueToken),
 }

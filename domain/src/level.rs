@@ -36,6 +36,10 @@ pub const LEVEL_TIME_OF_DAY: u32 = 6;
 pub const LEVEL_DOOR: u32 = 6;
 /// Accepted risks, and rotations without an exposure.
 pub const LEVEL_UPKEEP: u32 = 6;
+/// Programs that sign in with a secret.
+pub const LEVEL_PROGRAMS: u32 = 6;
+/// The level of an incident's assessment, declaration and dated notices, of growing alerts, and of people's last sign-in.
+pub const LEVEL_DECLARATIONS: u32 = 6;
 /// Locked computers.
 pub const LEVEL_LOCK: u32 = 6;
 /// The level of held import items, of the memory of sources, of consents to publication and of revocations in any unit.

@@ -3,6 +3,7 @@
 #![expect(missing_docs, reason = "the values say it")]
 
 pub const SESSION_KEY: &str = "plantao-session";
+pub const PROGRAM_KEY: &str = "plantao-program";
 pub const UNIT_KEY: &str = "plantao-unit";
 pub const USER_ID_KEY: &str = "plantao-user-id";
 pub const USER_ROLE_KEY: &str = "plantao-user-role";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
-import { audit, browser, click, find, open, sees, submit } from "./chromium.js";
+import { audit, browser, click, fill, find, open, sees, submit } from "./chromium.js";
 import { Client, DAY, HOSTILE, PASSWORD, managersLink, origin, run, seats, software, until, world } from "./clinic.js";
 
 /** @typedef {import("./clinic.js").Form} Form */
@@ -232,16 +232,18 @@ await desk.emulateMedia({ media: "screen" });
 // A visiting professional's column books her. A new patient is not called booked too early, and the week comes back.
 await desk.locator("section", { hasText: "Paula Nunes" }).locator("[value='14:00']").click();
 await click(desk, "Novo paciente");
-await submit(desk, "Salvar", { nome: "Sofia Teles" });
+await fill(desk, { nome: "Sofia Teles" });
+await click(desk, "Salvar");
 await sees(desk, "Falta agendar");
 assert(!(await find(desk, "Dados salvos").isVisible()));
 assert.equal(await desk.inputValue("[name=profissional]"), guest.profissional);
 await desk.goto(`${origin("centro")}/agenda?dia=${DAY}&ver=semana&de=${second.profissional}`);
 await inspect(desk, "agenda-semana");
 await desk.locator(`form:has([name=dia][value='${DAY}']) [value='08:00']`).click();
-await submit(desk, "Buscar", { busca: "Sofia" });
+await fill(desk, { busca: "Sofia" });
 await click(desk, "Sofia Teles");
-await submit(desk, "13:30");
+await desk.getByRole("button", { name: "13:30" }).click();
+await desk.locator("#panel [name=hora][value='13:30']").waitFor();
 await inspect(desk, "novo-agendamento");
 await submit(desk, "Agendar");
 await sees(desk, /Agendado:\s+Sofia Teles.*13:30–14:00/);
@@ -256,7 +258,7 @@ await desk.setViewportSize({ width: 390, height: 844 });
 await click(desk, "Camila Duarte");
 await click(desk, "livre até 13:30");
 await sees(desk, "Agendar para quem?");
-await desk.goBack();
+await click(desk, "Fechar");
 await click(desk, "Mais");
 await inspect(desk, "agenda-mais");
 

@@ -18,6 +18,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 export const world = JSON.parse(readFileSync("world.json", "utf8"));
 export const PASSWORD = "cavalo azul na ponte";
 export const DAY = new Date(Date.now() + 3 * 86_400_000).toISOString().slice(0, 10);
+export const TODAY = new Date().toLocaleDateString("sv", { timeZone: "America/Sao_Paulo" });
 export const HOSTILE = `=1+1;"<script>alert('x')</script> `.padEnd(300, "w");
 
 /** @type {(line: string) => string} */

@@ -69,8 +69,8 @@ writeFileSync("pagina.crt", secrets.ca_pem);
 const restic = `RESTIC_PASSWORD=${secrets.password} restic --no-cache --cacert pagina.crt --repo ${secrets.repository}`;
 run(`${restic} init && ${restic} backup world.json`);
 await until(async () => /answer good">Protegido/.test(await text(marcos)));
-assert.match(await text(marcos), /1 computador com backup em dois locais/);
-assert.doesNotMatch(await text(marcos), /deixou de valer/);
+assert.match(await text(marcos), /class="good">\s*<div>Backup dos computadores/);
+assert.doesNotMatch(await text(marcos), /está sem fazer backup/);
 
 // A failure is not hidden by the protected backup before it. It spoils the snapshot of its own run.
 run(`${restic} backup world.json`);
@@ -86,5 +86,7 @@ await inspect("falha");
 run(`${restic} backup world.json`);
 await until(async () => /answer good">Protegido/.test(await text(marcos)));
 assert.throws(() => run("plantao computer renew servidor --folder /srv --wait 0s"), { status: 10 });
-await until(async () => /deixou de valer/.test(await text(marcos)));
+await until(async () => /está sem fazer backup/.test(await text(marcos)));
+assert.match(await text(marcos), /answer bad">Falta reconfigurar/);
+assert.match(run("plantao computer list || true"), /falta o script novo/);
 await browser.close();

@@ -5,8 +5,9 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { resolve } from "node:path";
-import { audit, browser, click, find, open, sees, signIn, submit } from "./chromium.js";
+import { audit, browser, choosePhotos, click, find, open, sees, signIn, submit } from "./chromium.js";
 import { Client, DAY, PASSWORD, managersLink, origin, run, seats, until, within, world } from "./clinic.js";
+import { quickVisit } from "./quick_visit.js";
 
 /** @typedef {import("./chromium.js").Page} Page */
 
@@ -36,12 +37,12 @@ async function look(page, name) {
 
 /** @param {Page} page @param {string} patient @returns {Promise<void>} */
 async function addPhotograph(page, patient) {
-  await page.goto(`${here}/fotos?paciente=${patient}&adicionar=1`);
-  const buffer = await page.screenshot({ type: "jpeg" });
-  await page.setInputFiles("[name=arquivo]", { name: "face.jpg", mimeType: "image/jpeg", buffer });
-  if (await page.isVisible("[name=assinado]")) await page.check("[name=assinado]");
-  await page.getByLabel("Antes").check();
-  await click(page, "Salvar fotos");
+  await page.goto(`${here}/fotos?paciente=${patient}`);
+  await choosePhotos(page, "Antes", { "face.jpg": await page.screenshot({ type: "jpeg" }) });
+  if (await page.locator("[name=assinado]").count()) {
+    await page.check("[name=assinado]");
+    await click(page, "Salvar fotos");
+  }
   await sees(page, "Foto salva só nesta unidade, a confirmar");
   assert(!(await page.innerText("body")).includes("dois locais"));
 }
@@ -120,6 +121,7 @@ await look(room, "fotos-provisorias");
 await room.goto(`${here}/prontuario?paciente=${caio}`);
 assert.match(await card(room, "Pele oleosa").innerText(), /a confirmar/);
 await look(room, "prontuario-provisorio");
+await quickVisit(desk, room, "Zuleica Brandão");
 await look(wall, "provisorio");
 
 // Centro is warned, and gives the same professional and time to another patient.

@@ -1,7 +1,7 @@
 // A day at the desk, in Chromium, which trusts only the units' own roots. PLANTAO_SCREENSHOTS names a directory for pictures.
 
 import assert from "node:assert/strict";
-import { bookAnyway, browser, click, find, open, require, sees, submit } from "./chromium.js";
+import { bookAnyway, browser, click, fill, find, open, require, sees, submit } from "./chromium.js";
 import { Client, DAY, HOSTILE, PASSWORD, chart, clock, code, managersLink, origin, run, seats, succeeds, until, within, world } from "./clinic.js";
 
 const pictures = process.env.PLANTAO_SCREENSHOTS;
@@ -52,8 +52,11 @@ await submit(desk, "Entrar", { usuario: "julia", senha: PASSWORD });
 // From a free slot to a new patient, a conflict, and an encaixe.
 await manager.locator("section", { hasText: "Eduardo Rocha" }).locator("[value='09:00']").click();
 await click(manager, "Novo paciente");
-await submit(manager, "Salvar", { nome: "Maria Aparecida da Silva", telefones: "\u202a(11) 97777-1234\u202c" });
-await submit(manager, "Agendar", { hora: "08:15" });
+await fill(manager, { nome: "Maria Aparecida da Silva", telefones: "\u202a(11) 97777-1234\u202c" });
+await click(manager, "Salvar");
+await sees(manager, "Novo agendamento");
+await manager.fill("#panel [name=hora]", "08:15");
+await click(manager, "Agendar");
 await sees(manager, /já tem neste horário: Ana Lúcia Prado.*08:00–08:30/);
 await inspect(manager, "conflito");
 await manager.fill("[name=encaixe]", "dor forte");

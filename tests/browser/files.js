@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { randomBytes, randomUUID } from "node:crypto";
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { crc32, deflateSync } from "node:zlib";
-import { audit, browser, click, open, sees, submit } from "./chromium.js";
+import { audit, browser, choosePhotos, click, open, sees, submit } from "./chromium.js";
 import { Client, PASSWORD, managersLink, origin, run, seats, software, until, world } from "./clinic.js";
 
 const SCRIPT = "<script>alert('x')</script>";
@@ -85,16 +85,16 @@ await submit(page, "Entrar", { usuario: "eduardo", senha: PASSWORD });
 // The first photographs take their consent and its signed term on the same screen.
 const [before, after] = [await photograph("#d9ab8f"), await photograph("#e8c9b5")];
 await page.goto(origin("centro") + fotos);
-await click(page, "Adicionar fotos");
+await choosePhotos(page, "Antes", { "2.jpg": after.subarray(0, 3_000), "1.jpg": before });
 await page.check("[name=assinado]");
 await choose("termo", { "termo.pdf": PDF });
-await choose("arquivo", { "1.jpg": before, "2.jpg": after.subarray(0, 3_000) });
-await page.getByLabel("Antes").check();
 await click(page, "Salvar fotos");
 await sees(page, "2.jpg: A foto está incompleta.");
+await sees(page, "Foto guardada em dois locais.");
 await inspect("adicionar-fotos");
-await choose("arquivo", { "1.jpg": before, "2.jpg": after });
-await submit(page, "Salvar fotos");
+await page.getByLabel("Descartar 2.jpg").click();
+await click(page, "Descartar");
+await choosePhotos(page, "Antes", { "1.jpg": before, "2.jpg": after });
 await sees(page, "2 fotos guardadas em dois locais.");
 assert.equal(images().length, 2, "the first one was sent twice");
 const upright = await page.locator(".photos img").first().evaluate(async (/** @type {HTMLImageElement} */ tile) => {
@@ -105,7 +105,7 @@ assert.deepEqual(upright, [240, 320]);
 for (const box of await page.locator("[name=id][type=checkbox]").all()) await box.check();
 await inspect("fotos");
 await submit(page, "Comparar");
-assert.equal(await page.locator(".viewer img").count(), 2);
+assert.equal(await page.locator(".stage img").count(), 2);
 await inspect("comparar");
 
 // One of them belongs to another patient.

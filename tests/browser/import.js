@@ -182,6 +182,7 @@ await inspect(manager, "importacoes");
 await click(manager, "Desfazer…");
 await sees(manager, /agendamentos: 2 · saem/i);
 await sees(manager, /pacientes: 1 · ficam/i);
+await manager.getByRole("link", { name: "Ana Lúcia" }).waitFor();
 await inspect(manager, "desfazer-importacao");
 await submit(manager, "Desfazer a importação");
 await sees(manager, "Importação desfeita");

@@ -38,6 +38,7 @@ const officer = await open(`${origin("centro")}/entrar`, { viewport: { width: 13
 // The pages must work without their scripts. Only axe-core runs.
 await officer.route("**/*.js", (route) => route.abort());
 await submit(officer, "Entrar", { usuario: "denise", senha: PASSWORD, codigo: denise.recovery[1] });
+assert.equal(new URL(officer.url()).pathname, "/privacidade");
 const go = (path) => officer.goto(`${origin("centro")}/privacidade${path}`);
 
 const [seat] = seats("centro", []);
@@ -93,7 +94,7 @@ assert.match((await renata.post("/privacidade/alertas", { alerta: lockout, expli
 await renata.post("/privacidade/alertas", { alerta: lockout, explicacao: "Ele mesmo errou a <b>senha</b>" });
 await officer.reload();
 await follow(officer, "Abrir um incidente…");
-assert.match(await officer.inputValue("[name=titulo]"), /Prontuários de 6 pacientes .* Eduardo Rocha/);
+assert.match(await officer.inputValue("[name=titulo]"), /^Muitos prontuários abertos por Eduardo Rocha/);
 await look(officer, "abrir");
 const opening = { novo: await officer.inputValue("[name=novo]"), titulo: "Senha de um profissional usada por outra pessoa", quando: await officer.inputValue("[name=quando]") };
 const opensAt = officer.url();
@@ -135,6 +136,11 @@ async function decide(what, texto) {
 await decide("A ANPD recebeu uma comunicação preliminar", "Protocolo 00261.000123");
 await sees(officer, "Falta avisar os pacientes");
 await decide("Os pacientes foram avisados", "Por telefone");
+await sees(officer, "Declarar até");
+assert.match(await text(denise, ""), /Enviar a declaração do incidente nº 1/);
+await click(officer, "Rascunho para a declaração");
+await sees(officer, /Meios de comunicação[^]*Por telefone/);
+await decide("A ANPD recebeu a declaração", "");
 await sees(officer, "Complementar até");
 await decide("A ANPD recebeu o complemento", "");
 assert.match(await text(denise, ""), /Encerrar o incidente nº 1/);
@@ -142,7 +148,10 @@ await officer.check("[name=ciente]");
 await submit(officer, "Encerrar o incidente");
 await sees(officer, "Incidente nº 1 · Encerrado");
 await look(officer, "incidente-encerrado");
-assert.match(await keep(officer, "incidente"), /sob o teclado/);
+await sees(officer, "A avaliação do risco e dos possíveis danos");
+const signed = await keep(officer, "incidente");
+assert.match(signed, /sob o teclado/);
+assert.match(signed, /"missing": ?\[\s*"assessment",\s*"communication"\s*]/);
 assert.doesNotMatch(await text(renata, "/incidente?id=1"), /<textarea|afetados\.csv/);
 
 // A practice with a stolen computer concerns all patients.
@@ -240,6 +249,7 @@ assert(counts.headers["content-type"].startsWith("text/csv") && /centro.*10/.tes
 // The review covers programs. A form that is sent twice signs once.
 await follow(officer, "Revisão de acessos");
 await sees(officer, "software");
+await sees(officer, "Última entrada há menos de 1 dia");
 await look(officer, "revisao");
 const novo = await officer.inputValue("[name=novo]");
 await officer.check("[name=ciente]");

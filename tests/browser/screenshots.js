@@ -4,8 +4,8 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { writeFileSync } from "node:fs";
-import { browser, click, fill, find, open, sees, submit } from "./chromium.js";
-import { Client, PASSWORD, code, managersLink, origin, run, seats, software, until, world } from "./clinic.js";
+import { browser, choosePhotos, click, fill, find, open, portrait, sees, submit } from "./chromium.js";
+import { Client, PASSWORD, code, managersLink, origin, run, seats, software, succeeds, until, world } from "./clinic.js";
 
 /** @typedef {import("./chromium.js").Page} Page */
 /** @typedef {{width: number, height: number}} Size */
@@ -21,6 +21,8 @@ const SIZES = {
   paper: { width: 800, height: 405 },
   form: { width: 800, height: 900 },
   list: { width: 1280, height: 900 },
+  laptop: { width: 1280, height: 720 },
+  phone: { width: 390, height: 760 },
   wall: { width: 720, height: 540 },
 };
 const PROFESSIONALS = ["Camila Duarte", "Eduardo Rocha", "Paula Nunes", "Rafael Teixeira"];
@@ -62,8 +64,11 @@ const BOOKINGS = [
 const inDays = (days) => new Date(Date.now() + days * DAY_MS);
 /** @param {Date} date @returns {string} */
 const dayOf = (date) => date.toISOString().slice(0, 10);
-/** The next Tuesday: a working day, and near enough for its bookings to open charts. */
-const dia = dayOf(inDays(7 - ((new Date().getUTCDay() + 5) % 7)));
+/** Only today's cards check in and open charts, so the units get the zone in which it is past nine in the morning. */
+const hoursBehind = ((new Date().getUTCHours() + 3) % 24) - 12;
+const timeZone = `Etc/GMT${hoursBehind < 0 ? "" : "+"}${hoursBehind}`;
+for (const unit of ["centro", "jardins"]) run(`plantao unit zone ${unit} ${timeZone}`);
+const dia = new Date().toLocaleDateString("sv", { timeZone });
 const centro = origin("centro");
 const agenda = `${centro}/agenda?dia=${dia}`;
 
@@ -76,7 +81,8 @@ async function picture(page, name, size, texts) {
   for (const text of texts) await sees(page, text).catch(async () => assert.fail(`${name} lacks ${text}:\n${await page.innerText("body")}`));
   await page.waitForLoadState();
   await page.mouse.move(0, 0);
-  await page.evaluate("document.activeElement.blur(); scrollTo(0, 0)");
+  await page.evaluate("document.activeElement.blur(); scrollTo(0, 0); document.querySelector('.lightbox')?.scrollIntoView()");
+  await until(() => page.evaluate("[...document.images].every((image) => image.complete)"));
   const main = await page.locator("main").boundingBox();
   const clip = { x: 0, y: 0, width: size.width, height: Math.min(size.height, Math.ceil(main.y + main.height)) };
   await page.screenshot({ path: `${world.pictures}/${name}.png`, clip });
@@ -150,13 +156,12 @@ await click(desk, "Ana Lúcia Moreira");
 await picture(desk, "agendamento", SIZES.list, ["Confirmou presença", "Corrigir o serviço…", "Cancelar…", "Outro horário", "Histórico"]);
 for (const [button, names] of Object.entries({
   Chegou: ["Helena Dias", "João Pedro Ramos", "Vera Antunes", "Beatriz Sato", "Otávio Brandão", "Ana Lúcia Moreira", "Fernanda Queiroz", "Gustavo Pires"],
-  Atendido: ["Helena Dias", "João Pedro Ramos", "Vera Antunes"],
+  Atendido: ["Beatriz Sato", "Helena Dias", "João Pedro Ramos", "Vera Antunes"],
   Faltou: ["Lucas Tavares"],
 })) {
   for (const name of names) {
     await desk.goto(agenda);
     await click(desk, name);
-    if (await find(desk, "Registrar chegada ou falta…").isVisible()) await click(desk, "Registrar chegada ou falta…");
     await submit(desk, button);
   }
 }
@@ -164,10 +169,10 @@ for (const [button, names] of Object.entries({
 // From a free time to a booking form. The time is then taken, and reception may not overlap it.
 await desk.locator("section", { hasText: "Eduardo Rocha" }).locator("[value='11:00']").click();
 await sees(desk, "Agendar para quem?");
-await submit(desk, "Buscar", { busca: "maria" });
+await fill(desk, { busca: "maria" });
 await click(desk, "Mariana Lopes");
 await fill(desk, { servico: "Retorno" });
-await picture(desk, "novo-agendamento", SIZES.form, ["Novo agendamento · Unidade Centro", "Minutos", "Serviço (opcional)"]);
+await picture(desk, "novo-agendamento", SIZES.laptop, ["Novo agendamento · Unidade Centro", "Minutos", "Serviço (opcional)"]);
 assert(!(await find(desk, "Motivo do encaixe").isVisible()), "reception makes no encaixe");
 await submit(desk, "Agendar");
 await picture(desk, "agendado", SIZES.agendaTop, ["Agendado: Mariana Lopes", "Desfazer"]);
@@ -213,13 +218,29 @@ await desk.evaluate("document.querySelector('.grid').scrollTop = 0");
 await picture(desk, "agenda", SIZES.agenda, [...PROFESSIONALS, "24 agendamentos", "Chegou", "Atendido", "Faltou", "Encaixe", "Bloqueado"]);
 
 // A professional takes over the same browser.
+const eduardo = JSON.parse(run("plantao person list -o json")).people.find((/** @type {{login: string}} */ { login }) => login === "eduardo");
+await renata.post("/pessoa", { acao: "nome", id: eduardo.id, nome: "Eduardo Rocha", coluna: columns[1].profissional });
 await chooseInMenu(desk, "Trocar de pessoa");
 await click(desk, "Outra pessoa");
 await submit(desk, "Entrar", { usuario: "eduardo", senha: DEMO_PASSWORD });
-await desk.goto(agenda);
+await picture(desk, "celular", SIZES.phone, ["Meus pacientes", "Próximo paciente", "Menu"]);
 await click(desk, "Ana Lúcia Moreira");
-await click(desk, "Prontuário");
-await picture(desk, "prontuario", SIZES.form, ["Nova evolução", "Alergia: Dipirona", "Corrigir"]);
+await fill(desk, { texto: "Biópsia de 3 mm na região malar direita. Sem intercorrências." });
+await choosePhotos(desk, "Antes", { "antes.jpg": await portrait(desk, 70) });
+await choosePhotos(desk, "Depois", { "depois.jpg": await portrait(desk, 8) });
+await desk.check("[name=assinado]");
+await click(desk, "Salvar fotos");
+await picture(desk, "prontuario", SIZES.list, ["2 fotos guardadas", "Nova evolução", "Alergia: Dipirona", "Salvar e concluir", "Corrigir"]);
+await desk.goto(agenda);
+await picture(desk, "nao-salvo", SIZES.agendaTop, ["1 evolução não salva", "Descartar…"]);
+await find(desk, "1 evolução não salva").click();
+await sees(desk, "Você digitou isto");
+await submit(desk, "Salvar");
+await click(desk, "Ver todas");
+await picture(desk, "fotos", SIZES.list, ["Adicionar fotos", "Antes e depois", "Comparar"]);
+await Promise.all([desk.waitForEvent("load"), click(desk, "Antes e depois")]);
+await click(desk, "Deslizar");
+await picture(desk, "comparar", SIZES.laptop, ["Lado a lado", "Tela cheia", "Detalhes"]);
 await desk.goto(`${centro}/prontuario?paciente=${patients["Sérgio Valente"]}`);
 await fill(desk, { motivo: "Reação alérgica, paciente chegou sem agendamento" });
 await picture(desk, "prontuario-fechado", SIZES.form, ["Prontuário fechado", "Motivo da emergência"]);
@@ -234,18 +255,20 @@ await submit(desk, "Continuar", { senha: DEMO_PASSWORD });
 const denise = await renata.invite("denise", "Denise Alves", "dpo", "centro");
 const officer = await open(`${centro}/entrar`);
 await submit(officer, "Entrar", { usuario: "denise", senha: PASSWORD, codigo: denise.recovery[1] });
+await officer.goto(`${centro}/pacientes`);
 await submit(officer, "Buscar", { busca: "moreira" });
 await click(officer, "Ana Lúcia Moreira");
 await desk.goto(`${centro}/paciente?id=${ana}`);
 await click(officer, "Quem acessou");
 await picture(officer, "quem-acessou", SIZES.table, ["Baixar planilha", "Por pessoa e dia", "Eduardo Rocha", "consultou: registro"]);
+await denise.post("/privacidade/declaracao", { controlador: "Clínica Exemplo Ltda." });
 await renata.post("/pessoas", { acao: "convidar", usuario: "marcos", nome: "Marcos Vieira", perfil: "operator" }, 200);
 await click(manager, "Pessoas");
 await picture(manager, "pessoas", SIZES.list, ["Reação alérgica", "Marcar como revisado", "Convidar alguém", "Aguarda confirmação", "Alterar"]);
 await submit(manager, "Marcar como revisado");
 run("plantao drill run deletion");
 await click(manager, "Proteção");
-await picture(manager, "protecao", SIZES.list, [/pedem? atenção/, "Cópias (regra 3-2-1)", "Backup fora da rede", "Os dados voltaram"]);
+await picture(manager, "protecao", { ...SIZES.list, height: 1500 }, [/pedem? atenção/, "A rede agora", "Onde estão as cópias", "Os dados voltaram"]);
 
 // A preview, which writes nothing.
 const rows = ["Código;Nome;Nascimento;Celular;Convênio", "71;Vera Cunha;04/03/1980;(11) 95555-0171;Particular", "72;Davi Lins;25/01/1975;5555;", "73;;01/01/1990;;"];
@@ -284,8 +307,14 @@ await sees(desk, "Pendências · 1");
 await desk.goto(`${centro}/pendencias`);
 await picture(desk, "pendencias", SIZES.list, ["2 de 3 alterações foram confirmadas", "Dois pacientes no mesmo horário", "Outro horário…", "Descartar…"]);
 
+// The leader stops, and another node takes over.
+await until(() => succeeds("plantao switchover --to centro --reason manual --yes"));
+process.kill(world.nodes.centro, "SIGSTOP");
+await until(async () => (await afar.goto(`${origin("jardins")}/protecao?unidade=jardins`)) && find(afar, "A clínica continua trabalhando").isVisible());
+await picture(afar, "protecao-falha", SIZES.list, ["Não responde", "coordena"]);
+
 // All nodes stop, and then the page. The demo would restart a node that is killed, but not one that is frozen.
-for (const node of ["centro", "jardins", "cofre"]) process.kill(world.nodes[node], "SIGSTOP");
+for (const node of ["jardins", "cofre"]) process.kill(world.nodes[node], "SIGSTOP");
 await picture(wall, "ligue-para-a-ti", SIZES.wall, ["LIGUE PARA A TI", CONTACT, "Outra unidade"]);
 process.kill(world.pages.centro, "SIGSTOP");
 await picture(wall, "sem-informacao", SIZES.wall, ["Este endereço parou de responder", "Tente outra unidade"]);

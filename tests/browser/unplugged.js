@@ -8,6 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { LAUNCH, audit, browser, click, fill, find, require, sees, submit } from "./chromium.js";
 import { Client, DAY, PASSWORD, managersLink, origin, run, seats, succeeds, until, within, world } from "./clinic.js";
 import { AT_THE_DOOR, drop, lead, mend, on, powerOn, pullCable, pullPlug, ready, returned } from "./computer.js";
+import { quickVisit } from "./quick_visit.js";
 
 const [HOME, DOOR, NAME] = [origin("centro"), "porta.clinica.example", "Zuleica Brandão"];
 const renata = await new Client("centro").accept(managersLink, "renata", true);
@@ -84,10 +85,9 @@ await returned(manager);
 step("a note and a photograph survive the leader's plug, with 1,000 idle visitors");
 await go(room, chart);
 await fill(room, { texto: "Preenchimento labial, lote H77" });
-const photos = await tab(room, `/fotos?paciente=${patient}&adicionar=1`);
-await photos.setInputFiles("[name=arquivo]", { name: "face.jpg", mimeType: "image/jpeg", buffer: await room.screenshot({ type: "jpeg" }) });
+const photos = await tab(room, `/fotos?paciente=${patient}`);
+await photos.setInputFiles("[data-kind=before]", { name: "face.jpg", mimeType: "image/jpeg", buffer: await room.screenshot({ type: "jpeg" }) });
 await photos.check("[name=assinado]");
-await photos.getByLabel("Antes").check();
 const idle = `const all = Array.from({ length: 1000 }, (_, n) => require(n % 2 ? "tls" : "net").connect({ host: "203.0.113.3", port: 443, rejectUnauthorized: false }).on("error", () => {})); setTimeout(() => all, 60_000)`;
 const flood = spawn("ip", ["netns", "exec", world.namespaces.acme, "node", "-e", idle], { stdio: "ignore" });
 await lead("centro");
@@ -113,6 +113,10 @@ await desk.goto(HOME + agenda);
 await submit(desk, "Entrar", { usuario: "julia", senha: PASSWORD });
 await sees(desk, NAME);
 assert.equal(await desk.getAttribute("body", "data-unit"), "centro");
+
+step("a whole visit takes no more clicks than at home");
+await quickVisit(desk, room, "Helena Dias");
+await go(room, chart);
 
 step("a bookmark shows no lock over an open desk, and no link or root is the stand-in's");
 await desk.goto(HOME + agenda);

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { audit, bookAnyway, browser, click, fill, find, sees, signIn, submit } from "./chromium.js";
+import { audit, bookAnyway, browser, choosePhotos, click, fill, find, sees, signIn, submit } from "./chromium.js";
 import { Client, managersLink, origin, succeeds, until, world } from "./clinic.js";
 
 const PDF = Buffer.from("%PDF-1.4\n1 0 obj <<>> endobj\ntrailer <<>>\n%%EOF\n");
@@ -57,30 +57,24 @@ async function play(size, name, hora, leader) {
   await link(desk, "Agendar");
   await submit(desk, "Agendar", { dia: day(0), hora, servico: "Laser" });
   await sees(desk, `Agendado: ${name}`);
-  await link(desk, name);
-  await submit(desk, "Chegou");
+  await submit(desk, `Chegou? ${name}`);
   await sees(desk, `Chegou: ${name}`);
   await look(desk, "agenda");
 
   // The professional takes the consent with the first photograph.
   const room = await signIn("centro", "eduardo", SIZES[size]);
   await link(room, name);
-  await link(room, "Prontuário");
   await sees(room, "Nenhuma alergia registrada");
   await sees(room, `hoje às ${hora}, Laser, chegou há`);
   await room.getByLabel("Alergia", { exact: true }).check();
   await submit(room, "Salvar", { texto: "Lidocaína\nanafilaxia" });
-  await link(room, "Adicionar fotos");
-  const photograph = await room.screenshot({ type: "jpeg" });
-  await room.setInputFiles("[name=arquivo]", { name: "face.jpg", mimeType: "image/jpeg", buffer: photograph });
+  await choosePhotos(room, "Antes", { "face.jpg": await room.screenshot({ type: "jpeg" }) });
   await room.check("[name=assinado]");
-  await room.getByLabel("Antes").check();
   await look(room, "foto");
   await click(room, "Salvar fotos");
   await sees(room, "Foto guardada em dois locais");
 
   // The note, its correction and the PDF are written while the leader is dead.
-  await tab(room, "Prontuário");
   await fill(room, { texto: NOTE });
   const restart = await killLeader(leader);
   await until(async () => {

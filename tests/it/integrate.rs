@@ -31,6 +31,8 @@ const PAGES: &str = concat!(
     include_str!("../../docs/integrate/batches.md"),
     include_str!("../../docs/integrate/other-languages.md"),
     include_str!("../../docs/integrate/compatibility.md"),
+    include_str!("../../docs/integrate/fhir.md"),
+    include_str!("../../docs/integrate/fhir-reference.md"),
 );
 
 /// The files in `docs/integrate`, by name: the programs and the pages beside them.
@@ -168,7 +170,8 @@ async fn the_examples_for_integrators_run_as_written() {
     let mut written = commands(PAGES);
     assert!(written.len() > 8, "{written:?}");
     // What the pages install is on `PATH` already.
-    written.retain(|command| !command.contains(" -m venv "));
+    // `clinic::fhir` runs the examples for FHIR.
+    written.retain(|command| !command.contains(" -m venv ") && !command.contains(" fhir_book."));
     written.retain(|command| {
         !command.contains(" install") && desk.there.iter().any(|first| command.split(' ').next() == Some(*first))
     });

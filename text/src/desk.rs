@@ -79,6 +79,12 @@ pub enum DeskWord {
     Month,
     AgeBand,
     Unknown,
+    Assessment,
+    DeclarationSent,
+    DeclarationDue,
+    Invited,
+    CivilName,
+    TermRoles,
 }
 
 impl DeskWord {
@@ -157,6 +163,12 @@ impl DeskWord {
             Self::LacksBasis => ("sem base legal", "lacks a basis"),
             Self::Month => ("mês", "month"),
             Self::AgeBand => ("faixa etária", "age band"),
+            Self::Assessment => ("avaliação do risco", "assessment of the risk"),
+            Self::DeclarationSent => ("declaração enviada", "declaration sent"),
+            Self::DeclarationDue => ("prazo da declaração", "declaration due"),
+            Self::Invited => ("só convite", "only invited"),
+            Self::CivilName => ("nome civil", "civil name"),
+            Self::TermRoles => ("só termos assinados", "signed terms only"),
             Self::Unknown => ("desconhecido", "unknown"),
         };
         match lang {
@@ -176,6 +188,9 @@ crate::sentences::sentences! {
         "The network has no mail server, so it sends no alerts and no reminders: plantao notice set --help";
     duty_notices(number) = "incidente {number}: comunicar a ANPD e os pacientes", "incident {number}: notify the ANPD and the patients";
     duty_supplement(number) = "incidente {number}: enviar o complemento à ANPD", "incident {number}: send the supplement to the ANPD";
+    duty_declaration(number) =
+        "incidente {number}: declarar à ANPD que os pacientes foram comunicados",
+        "incident {number}: declare to the ANPD that the patients were notified";
     duty_closing(number) = "incidente {number}: encerrar", "incident {number}: close the file";
     duty_copy(number) = "pedido {number}: entregar a cópia ao paciente", "request {number}: deliver the patient's copy";
     duty_alerts(count) = "alertas para analisar: {count}", "alerts to review: {count}";
@@ -228,6 +243,12 @@ crate::sentences::sentences! {
     next_supplement(day, number) =
         "Envie o complemento à ANPD até {day} e registre: plantao privacy incident decide {number} supplement-sent",
         "Send the supplement to the ANPD by {day}, and record it: plantao privacy incident decide {number} supplement-sent";
+    next_declaration(day, number) =
+        "Declare à ANPD até {day} que comunicou os pacientes, e registre: plantao privacy incident decide {number} declaration-sent",
+        "Declare to the ANPD by {day} that the patients were notified, and record it: plantao privacy incident decide {number} declaration-sent";
+    record_lacks(what, number, phase) =
+        "Falta no registro uma anotação de {what}: plantao privacy incident note {number} --phase {phase} --text TEXTO",
+        "The record lacks a note on the {what}: plantao privacy incident note {number} --phase {phase} --text TEXT";
     next_close(number) =
         "O incidente pode ser encerrado: plantao privacy incident close {number}",
         "The file can be closed: plantao privacy incident close {number}";
@@ -249,6 +270,12 @@ crate::sentences::sentences! {
         "Grupos com menos de dez pacientes ficam de fora, por isso as linhas não somam o total.",
         "Groups of fewer than ten patients are left out, so the rows do not add up to a total.";
     review_signed(number, at, by) = "Revisão {number}, assinada em {at} por {by}", "Review {number}, signed at {at} by {by}";
+    unused_certificates() =
+        "A rede só conhece um certificado depois do primeiro uso. Pergunte à TI se ela emitiu outros.",
+        "The network knows a certificate only after its first use. Ask the operator whether others were issued.";
+    only_own_units() =
+        "Esta lista deixa de fora quem só tem acesso a outras unidades. Quem assina a revisão é o encarregado ou um gestor de toda a rede.",
+        "This list leaves out those who have access only to other units. The officer or a manager of the whole network signs the review.";
     review_today() = "Quem tem acesso hoje", "Who has access today";
     review_next() =
         "Retire os acessos desnecessários e depois assine: plantao privacy review sign",

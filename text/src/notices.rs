@@ -344,6 +344,24 @@ pub const DOOR_USED: Step = [
     "O computador dela parou, ou a gerência está ensaiando a troca. Enquanto isso, os navegadores dela entram pela internet só com a senha.",
     "Veja na página Proteção quais navegadores usaram a porta. Se houve um furto, encerre lá os que foram levados.",
 ];
+/// A manager asked for a program, a new secret or a wider right.
+pub const PROGRAM_PROPOSED: Step = [
+    "há um pedido de acesso para um programa",
+    "Um gestor cadastrou um programa, ou pediu para ele um novo segredo ou mais direitos. Nada muda sem uma segunda pessoa.",
+    "Outro gestor ou o encarregado de dados confirma ou recusa o pedido na página Pessoas, em Programas.",
+];
+/// A second person agreed.
+pub const PROGRAM_CONFIRMED: Step = [
+    "o acesso de um programa foi confirmado",
+    "Quem tem o segredo desse programa lê dados de pacientes, também pela internet se a porta estiver aberta.",
+    "Se isso não foi combinado, encerre o acesso na página Pessoas, em Programas.",
+];
+/// A program's access was ended.
+pub const PROGRAM_ENDED: Step = [
+    "o acesso de um programa foi encerrado",
+    "O segredo dele não vale mais. O fornecedor continua com o que já copiou.",
+    "Se o contrato terminou, peça ao fornecedor que apague os dados.",
+];
 /// The officer asked for an erasure.
 pub const ERASURE_REQUESTED: Step = [
     "há um pedido de eliminação de pacientes",
@@ -393,11 +411,35 @@ pub fn ended(title: &str, at: &str, lasted_ms: i64) -> (String, String) {
     (format!("Resolvido: {title}"), body)
 }
 
-/// As [`ended`], for a silent node that an operator has removed.
+/// As [`ended`], for a majority that is back without the nodes `silent`.
+#[must_use]
+pub fn works_without(title: &str, at: &str, silent: &str) -> (String, String) {
+    let body = format!(
+        "O que aconteceu\nDepois do aviso “{title}”, a rede voltou a confirmar o trabalho em {at}. Ainda sem resposta: {silent}.\n\n\
+         A clínica pode trabalhar?\nSim, onde a página diz PODE TRABALHAR.\n\n\
+         O que fazer\nSe algo foi anotado em papel, passe para o sistema. Veja o que falta na página Proteção.\n"
+    );
+    (format!("A rede voltou a funcionar, ainda sem {silent}"), body)
+}
+
+/// Subject and body of the reminder of `plantao todo`. Each item has its urgency, what is wrong, and its remedy.
+pub fn left_to_do<'a>(items: impl Iterator<Item = ((String, String), &'a str)>) -> (String, String) {
+    let items =
+        items.map(|((urgency, what), remedy)| format!("- {urgency}: {what:.200}.\n  Como resolver: {remedy:.400}\n"));
+    let body = format!(
+        "O que falta fazer\n{}\nA clínica pode trabalhar?\nSim, se não houver outro aviso em aberto.\n\n\
+         O que fazer\nEncaminhe à TI. A lista inteira está na página Proteção e em: plantao todo\n\
+         Este lembrete se repete uma vez por semana, ou quando há um item novo.\n",
+        String::from_iter(items)
+    );
+    ("Lembrete: o que falta fazer".to_owned(), body)
+}
+
+/// As [`ended`], for a node that an operator has removed.
 #[must_use]
 pub fn node_left(title: &str) -> (String, String) {
     let body = format!(
-        "O que aconteceu\nA TI retirou da rede o computador do aviso “{title}”. Ele não voltou.\n\n\
+        "O que aconteceu\nA TI retirou da rede o computador do aviso “{title}”. Isso encerra o aviso.\n\n\
          A clínica pode trabalhar?\nSim, onde a página diz PODE TRABALHAR.\n\n\
          O que fazer\nVeja o que falta na página Proteção.\n"
     );

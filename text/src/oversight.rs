@@ -52,6 +52,11 @@ pub fn supplement_owed(number: u32, is_practice: bool) -> String {
     format!("{} nº {number}: complementar a comunicação à ANPD", incident(is_practice))
 }
 
+/// After the notice to the patients.
+pub fn declaration_owed(number: u32, is_practice: bool) -> String {
+    format!("{} nº {number}: declarar à ANPD que os pacientes foram comunicados", incident(is_practice))
+}
+
 const fn incident(is_practice: bool) -> &'static str {
     if is_practice { "Simulado" } else { "Incidente" }
 }
@@ -94,6 +99,19 @@ pub const TRAIL_RETENTION: &str = "Sem prazo. Guarda códigos, e nenhum nome ou 
 /// How long other computers' backups are kept.
 pub const BACKUPS_RETENTION: &str = "Até a TI permitir a limpeza ou remover o computador, e mais 30 dias.";
 
+/// The English of one of the sentences about retention.
+pub fn retention_in_english(sentence: &str, chart_years: u16) -> String {
+    match sentence {
+        STAFF_RETENTION => "No limit: the name stays in the audit trail after the person leaves.".to_owned(),
+        TRAIL_RETENTION => "No limit. It holds ids, and no patient's name or content.".to_owned(),
+        BACKUPS_RETENTION => "Until an operator allows pruning or removes the computer, and 30 more days.".to_owned(),
+        _ => format!(
+            "{chart_years} years after the last record in the chart; without a chart, 5 years after the last booking. \
+             Nothing is erased without the decision of two people."
+        ),
+    }
+}
+
 /// What an incident's file knows. An empty text is missing.
 #[derive(Default)]
 #[expect(missing_docs, reason = "the names say it")]
@@ -116,6 +134,8 @@ pub struct IncidentFacts {
     pub description: String,
     /// The notes of containment, eradication and recovery.
     pub measures: String,
+    /// The notes of the assessment.
+    pub assessment: String,
 }
 
 const PROTECTION: &str =
@@ -145,7 +165,10 @@ impl IncidentFacts {
                 "Medidas de segurança antes e depois do incidente",
                 format!("{PROTECTION} {}", given("", "outras medidas da clínica")),
             ),
-            ("Riscos e possíveis impactos aos titulares", self.risks()),
+            (
+                "Riscos e possíveis impactos aos titulares",
+                if self.assessment.is_empty() { self.risks() } else { self.assessment.clone() },
+            ),
             ("Motivo da demora", delay),
             ("Medidas para reverter ou mitigar os efeitos", given(&self.measures, "o que foi feito")),
             (
@@ -182,6 +205,23 @@ impl IncidentFacts {
         if self.is_late {
             items.push(("Por que avisamos só agora", given("", "o motivo da demora")));
         }
+        self.letter(&opening, &items)
+    }
+
+    /// Art. 9, § 4: that the patients were told on `day`, and by which means.
+    pub fn declaration_draft(&self, day: &str, means: &str) -> String {
+        let opening = format!(
+            "Declaração de comunicação aos titulares (Resolução CD/ANPD nº 15/2024, art. 9º, § 4º)\n\n\
+             {} declara que comunicou aos titulares afetados o incidente de segurança de que tomou conhecimento em {}.\n",
+            given(&self.controller, "nome e CNPJ da clínica"),
+            self.known_day
+        );
+        let items = [
+            ("Processo na ANPD", given("", "número do processo")),
+            ("Data da comunicação", day.to_owned()),
+            ("Meios de comunicação ou de divulgação", given(means, "telefone, e-mail, carta ou aviso público")),
+            ("Encarregado", given(&self.officer, "nome e contato do encarregado")),
+        ];
         self.letter(&opening, &items)
     }
 

@@ -46,9 +46,9 @@ crate::sentences::sentences! {
         "{name} goes on running as before. Remove the cause and repeat: {why}";
     page_silent(page, node) =
         "A {page} está parada ou roda uma versão anterior. Veja plantao logs {node} --page. Se ela foi desativada de \
-         propósito: plantao notice retire-page {node}",
+         propósito: plantao notice retire-page {node}. Para seguir sem ela, um nó de cada vez: plantao restart NOME",
         "The {page} has stopped, or runs an earlier version. See plantao logs {node} --page. If it is off on purpose: \
-         plantao notice retire-page {node}";
+         plantao notice retire-page {node}. To go on without it, one node at a time: plantao restart NAME";
     not_back(name, seconds) =
         "{name} não voltou a trabalhar em {seconds} s, e nada mais foi reiniciado. Acompanhe com plantao todo. Se não \
          voltar, alguém precisa ver naquele computador: journalctl -u plantaod -u plantao-web",

@@ -23,6 +23,7 @@ pub enum ProtectWord {
     Failed,
     Expired,
     Never,
+    NeedsScript,
 }
 
 impl ProtectWord {
@@ -44,6 +45,7 @@ impl ProtectWord {
             Self::Late => ("atrasado", "late"),
             Self::Failed => ("falhou", "failed"),
             Self::Expired => ("conta vencida", "account expired"),
+            Self::NeedsScript => ("falta o script novo", "needs its new script"),
             Self::Never => ("nenhum", "none"),
         };
         match lang {

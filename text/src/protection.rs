@@ -8,6 +8,8 @@ use crate::pt_br::count;
 const DAY_MS: i64 = 86_400_000;
 /// Drills and backup disks are due monthly.
 const OVERDUE_MS: i64 = 35 * DAY_MS;
+/// In a month. It is the goal for one whole restore.
+const STOPPED_MS_MAX: i64 = 15 * 60_000;
 /// More names would not fit on a card of the page.
 const COMPUTERS_NAMED_MAX: usize = 5;
 
@@ -53,6 +55,8 @@ pub enum ComputerFault {
     Expired,
     Failed,
     Late,
+    /// It explains a late backup too.
+    OldScript,
 }
 
 impl Computer {
@@ -66,6 +70,7 @@ impl Computer {
             ComputerFault::NeedsRepair => " (precisa de reparo)",
             ComputerFault::Expired => " (conta vencida)",
             ComputerFault::Failed => " (o último backup falhou)",
+            ComputerFault::OldScript => " (falta o script novo)",
             ComputerFault::Late => " (atrasado)",
         });
         match self.protected_ms_ago {
@@ -267,7 +272,8 @@ impl Facts {
                 "Minutos sem gravar",
                 if self.stoppages_ms.is_empty() { "Nenhum".into() } else { duration(self.stoppages_ms.iter().sum()) },
                 format!("{} de toda a rede no período.", count(self.stoppages_ms.len() as u64, "parada", "paradas")),
-                None,
+                (self.stoppages_ms.iter().sum::<i64>() > STOPPED_MS_MAX)
+                    .then_some("Passou de 15 minutos. Pergunte à TI qual foi a causa, e como evitá-la."),
             ),
             line(
                 "Certificados",
@@ -460,6 +466,7 @@ mod tests {
                 .collect::<Vec<_>>()
         };
         assert_eq!(in_order(&Facts::default()), ["Nenhum", "Em dia"]);
+        assert_eq!(in_order(&Facts { stoppages_ms: vec![600_000; 2], ..Facts::default() }), ["Em dia"]);
         let drill = Some(Drill {
             ms_ago: 40 * DAY_MS,
             has_restored: true,

@@ -1,29 +1,39 @@
-// Keeps what a person typed into a form with `data-draft` until the server has confirmed it.
+// Keeps what a person typed into a form until the server has confirmed it. tab.js stores it.
 //
-// A draft lives in this tab's sessionStorage, encrypted with a key that only that person's pages carry. So it outlives the
-// lock and a restart of the server, and the next person at the computer cannot read it.
-// A form with `data-draft-stays` gets its draft back whenever it opens. Any other form gets it back only after an
-// interruption, because a half-typed registration must not turn up in the next patient's form.
+// Each form with `data-draft`, a text box or a field for a sentence has a draft. A long text gets its draft back whenever its
+// form opens. Any other form gets it back only after an interruption, because a half-typed registration must not turn up in the
+// next patient's form.
 
-/** @typedef {{address: string, values: [string, string][]}} Draft */
+import { LAST, OWN, draftKey, element, forget, go, keep, load, person } from "./tab.js";
+import { showUnsaved } from "./unsaved.js";
 
 /** A navigation that begins this soon after a form was sent is the answer to that form. */
 const ANSWER_MS = 1_000;
-const NONCE_BYTES = 12;
+/** Of the `maxlength` of one field, and of all fields of a form together. */
+const [SENTENCE_CHARS, LONG_CHARS] = [200, 1_500];
+/** Hidden fields that differ each time a form is shown. */
+const PASSING = ["novo", "versao", "agora", "unidade"];
 
-const { person = "" } = document.body.dataset;
-const { draftKey = "", posted } = document.querySelector("main")?.dataset ?? {};
-/** Names the draft that this person last typed into, until they move on by themselves. */
-const LAST = `last:${person}`;
+const isPosted = document.querySelector("main[data-posted]") !== null;
 /** The form that the page before this one sent, if any. @type {{name: string, at: number, isRedirected?: boolean}} */
 const sent = JSON.parse(take("sent") ?? "{}");
 
-/** @param {HTMLFormElement} form @returns {string} */
-const nameOf = (form) => `draft:${person}:${form.dataset.draft}`;
-/** @param {Uint8Array} bytes @returns {string} */
-const toHex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
-/** @param {string} hex */
-const fromHex = (hex) => Uint8Array.from(hex.match(/../g) ?? [], (pair) => parseInt(pair, 16));
+/** @param {HTMLFormElement} form @param {string} selector */
+const fieldsOf = (form, selector) => [.../** @type {NodeListOf<HTMLInputElement>} */ (form.querySelectorAll(selector))];
+/** @param {HTMLFormElement} form */
+const textsOf = (form) => fieldsOf(form, "textarea, input").filter(({ type, maxLength }) => type === "textarea" || maxLength >= SENTENCE_CHARS);
+/** @param {HTMLFormElement} form @returns {boolean} */
+const isLong = (form) => textsOf(form).reduce((sum, { type, maxLength }) => sum + (type === "textarea" ? LONG_CHARS : maxLength), 0) >= LONG_CHARS;
+/** @param {HTMLFormElement} form @returns {boolean} */
+const hasDraft = (form) =>
+  form.matches("[data-draft]") || (form.matches("[method=post]:not([enctype], :has([type=password]))") && textsOf(form).length > 0);
+
+/** Without `data-draft`, a form is known by its page, its subject and its button. @param {HTMLFormElement} form @returns {string} */
+function nameOf(form) {
+  if (form.dataset.draft) return OWN + form.dataset.draft;
+  const marks = fieldsOf(form, "[type=hidden], button[name=acao]").filter(({ name, value }) => !PASSING.includes(name) && /^[\w-]+$/.test(value));
+  return OWN + [location.pathname, new URLSearchParams(location.search).get("id"), textsOf(form)[0].name, ...marks.map(({ value }) => value)].join();
+}
 
 /** @param {string} name @returns {string | null} */
 function take(name) {
@@ -32,33 +42,35 @@ function take(name) {
   return value;
 }
 
-/** @param {CryptoKey} key @param {HTMLFormElement} form @returns {Promise<void>} */
-async function store(key, form) {
-  /** @type {Draft} */
-  const draft = { address: location.href, values: [...new FormData(form)].map(([name, value]) => [name, String(value)]) };
-  const iv = crypto.getRandomValues(new Uint8Array(NONCE_BYTES));
-  const sealed = await crypto.subtle.encrypt({ name: "AES-GCM", iv }, key, new TextEncoder().encode(JSON.stringify(draft)));
-  sessionStorage.setItem(nameOf(form), toHex(iv) + toHex(new Uint8Array(sealed)));
-  sessionStorage.setItem(LAST, nameOf(form));
-}
-
-/** @param {CryptoKey} key @param {string} name @returns {Promise<Draft | null>} */
-async function load(key, name) {
-  const bytes = fromHex(sessionStorage.getItem(name) ?? "");
-  try {
-    const plain = await crypto.subtle.decrypt({ name: "AES-GCM", iv: bytes.slice(0, NONCE_BYTES) }, key, bytes.slice(NONCE_BYTES));
-    return JSON.parse(new TextDecoder().decode(plain));
-  } catch {
-    return null;
+/** @param {HTMLFormElement} form @returns {Promise<void>} */
+async function store(form) {
+  const name = nameOf(form);
+  // A refused form comes back with the typed text as its default.
+  const isRefused = isPosted && name === sent.name;
+  const hasText = textsOf(form).some(({ value, defaultValue }) => value.trim() !== (isRefused ? "" : defaultValue.trim()));
+  if (!hasText && (isLong(form) || !form.dataset.draft)) {
+    form.querySelectorAll(".not-saved, .recovered").forEach((mark) => mark.remove());
+    return void forget(name);
   }
+  const { kind = "text", patient = "", page = location.href } = form.dataset;
+  const notice = isLong(form) ? { kind, patient, about: document.querySelector("#content h1")?.textContent?.trim() ?? "" } : undefined;
+  sessionStorage.setItem(LAST, name);
+  const isKept = await keep(name, { address: page, notice, values: [...new FormData(form)].map(([key, value]) => [key, String(value)]) });
+  // It speaks of an earlier save.
+  document.getElementById("saved")?.remove();
+  if (!notice || (isKept && form.querySelector(".recovered"))) return;
+  const mark = form.querySelector(".not-saved") ?? element("span", { className: "pill warn not-saved" });
+  mark.textContent = isKept ? "Não salvo" : "Sem rascunho: salve antes de sair";
+  fieldsOf(form, "button, .button").at(-1)?.after(mark);
 }
 
 /**
- * Hidden fields come back too: with its old id a form creates nothing twice, and with its old version it overwrites nobody.
- * @param {HTMLFormElement} form @param {Draft} draft @returns {void}
+ * With `data-draft`, hidden fields come back too: with its old id a form creates nothing twice, and with its old version it
+ * overwrites nobody. Other forms may share their id with a neighbour that was sent meanwhile.
+ * @param {HTMLFormElement} form @param {import("./tab.js").Item} draft @returns {void}
  */
 function restore(form, { values }) {
-  for (const field of /** @type {NodeListOf<HTMLInputElement>} */ (form.querySelectorAll("input:not([name=unidade]), textarea, select"))) {
+  for (const field of fieldsOf(form, `input:not(${form.dataset.draft ? "[name=unidade]" : "[type=hidden]"}), textarea, select`)) {
     const typed = values.filter(([name]) => name === field.name).map(([, value]) => value);
     if (field.type === "radio" || field.type === "checkbox") field.checked = typed.includes(field.value);
     else if (typed.length > 0 && field.value !== typed[0]) {
@@ -66,59 +78,73 @@ function restore(form, { values }) {
       field.closest("details")?.setAttribute("open", "");
     }
   }
-  const discard = Object.assign(document.createElement("button"), { type: "button", textContent: "Descartar" });
-  discard.addEventListener("click", () => {
-    sessionStorage.removeItem(nameOf(form));
-    location.reload();
-  });
-  const notice = Object.assign(document.createElement("p"), { className: "note warn recovered", role: "status" });
-  notice.append(Object.assign(document.createElement("strong"), { textContent: "Você digitou isto e ainda não salvou." }), discard);
-  form.prepend(notice);
-  // It speaks of an earlier save.
-  document.getElementById("saved")?.remove();
+  const discard = element("button", { type: "button", onclick: () => forget(nameOf(form)).then(() => go("", "reload")) }, "Descartar");
+  form.prepend(element("p", { className: "note warn recovered", role: "status" }, element("strong", {}, "Você digitou isto e ainda não salvou."), discard));
+  form.firstElementChild?.scrollIntoView({ block: "nearest" });
 }
 
 /** The server confirms a form by redirecting to a page of the person. Any other answer keeps the draft. @returns {void} */
 function forgetIfSaved() {
   const [navigation] = /** @type {PerformanceNavigationTiming[]} */ (performance.getEntriesByType("navigation"));
   const isAnswer = Math.abs(Date.now() - performance.now() - sent.at) < ANSWER_MS;
-  if (person && isAnswer && (navigation.redirectCount > 0 || sent.isRedirected)) sessionStorage.removeItem(sent.name);
+  if (person && isAnswer && (navigation.redirectCount > 0 || sent.isRedirected)) forget(sent.name);
 }
 
-/** @returns {Promise<void>} */
-async function start() {
-  const key = await crypto.subtle.importKey("raw", fromHex(draftKey), "AES-GCM", false, ["encrypt", "decrypt"]);
-  const forms = [.../** @type {NodeListOf<HTMLFormElement>} */ (document.querySelectorAll("form[data-draft]"))];
-  for (const form of forms) {
-    form.addEventListener("input", () => store(key, form));
-    // silence.js sends the form by itself, and follows the redirect afterwards.
-    for (const type of ["submit", "redirected"]) {
-      const note = () => JSON.stringify({ name: nameOf(form), at: Date.now(), isRedirected: type === "redirected" });
-      form.addEventListener(type, () => sessionStorage.setItem("sent", note()));
+/** Also for a form that a script adds later. @param {string} type @param {(form: HTMLFormElement) => unknown} react @returns {void} */
+function listen(type, react) {
+  document.addEventListener(type, ({ target }) => {
+    const form = /** @type {Element} */ (target).closest("form");
+    if (form && hasDraft(form)) react(form);
+  }, { capture: true });
+}
+
+/** @param {HTMLFormElement[]} forms @returns {Promise<void>} */
+async function start(forms) {
+  /** @type {HTMLFormElement | undefined} */
+  let sending;
+  /** @param {HTMLFormElement} form @param {boolean} isRedirected */
+  const markSent = (form, isRedirected) => sessionStorage.setItem("sent", JSON.stringify({ name: nameOf(form), at: Date.now(), isRedirected }));
+  listen("submit", (form) => markSent((sending = form), false));
+  listen("input", (form) => {
+    // The answer to a slow save does not confirm what was typed meanwhile.
+    if (form === sending) {
+      sending = undefined;
+      sessionStorage.removeItem("sent");
     }
-  }
+    store(form);
+  });
+  // silence.js sends a form by itself, and follows the redirect afterwards. panel.js is done with a form without leaving the page.
+  listen("redirected", (form) => form === sending && markSent(form, true));
+  listen("done", (form) => forget(nameOf(form)));
+  // The browser's own memory would give a form, or a refused one to send again, to whoever presses Back.
+  for (const form of forms) form.autocomplete = "off";
+  if (isPosted && forms.some((form) => !form.hasAttribute("action"))) history.replaceState(null, "", location.href);
 
   const [wasInterrupted, last] = [take(`interrupted:${person}`), take(LAST) ?? ""];
-  const interrupted = wasInterrupted ? await load(key, last) : null;
+  const interrupted = wasInterrupted ? await load(last) : null;
   if (interrupted && !forms.some((form) => nameOf(form) === last) && wasInterrupted !== "returning") {
     sessionStorage.setItem(`interrupted:${person}`, "returning");
     sessionStorage.setItem(LAST, last);
-    return location.replace(interrupted.address);
+    return go(interrupted.address, "replace");
   }
   for (const form of forms) {
-    const draft = await load(key, nameOf(form));
-    if (!draft) continue;
+    const name = nameOf(form);
+    const draft = sessionStorage.getItem(name) && (await load(name));
+    // The person may have begun to type already.
+    if (!draft || sessionStorage.getItem(LAST) === name) continue;
     // The answer to a form has the typed text already, and perhaps a newer id or version.
-    if (posted !== undefined && nameOf(form) === sent.name) await store(key, form);
-    else if ("draftStays" in form.dataset || (interrupted && nameOf(form) === last)) {
+    if (isPosted && name === sent.name) await store(form);
+    else if (isLong(form) || (interrupted && name === last)) {
       restore(form, draft);
-      sessionStorage.setItem(LAST, nameOf(form));
-    } else sessionStorage.removeItem(nameOf(form));
+      await store(form);
+    } else forget(name);
   }
 }
 
+const forms = [...document.forms].filter(hasDraft);
 forgetIfSaved();
-if (draftKey) await start();
+showUnsaved(forms.map(nameOf));
+if (draftKey) await start(forms);
 else {
   // A page without a person is the lock or an error. Whoever was typing returns to their form afterwards.
   const typists = Object.keys(sessionStorage).filter((name) => name.startsWith("last:"));

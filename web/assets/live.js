@@ -1,6 +1,7 @@
 // Keeps an open page true: it follows changes, locks with its person, and admits silence. Pages work without it.
 
 import { follow, show, shown } from "./silence.js";
+import { go } from "./tab.js";
 
 /** @typedef {{version: string, tone: string, word: string, door: boolean | null, unlocked: boolean, banner?: string, pending?: number, privacy?: number, protection?: number, copies?: number | null}} Beat */
 
@@ -24,7 +25,8 @@ let lock = "";
 /** The same while the server may still answer that form. */
 let locking = "";
 let hasAskedForWorker = false;
-let usedAt = Date.now();
+const loadedAt = Date.now();
+let usedAt = loadedAt;
 let reportedAt = usedAt;
 
 /** @param {string} id @param {Document} page @returns {HTMLElement} */
@@ -107,7 +109,7 @@ async function refresh() {
     former.replaceWith(child);
     child.scrollTo(scrollLeft, scrollTop);
   });
-  if (focused) [...old.querySelectorAll("a")].find((card) => card.dataset.id === focused)?.focus({ preventScroll: true });
+  if (focused) /** @type {HTMLElement | null} */ (old.querySelector(`[data-id="${focused}"]`))?.focus({ preventScroll: true });
 }
 
 /** A browser that does not trust the certificate refuses the worker, and *Posso atender?* says so.
@@ -138,7 +140,7 @@ async function offerCard() {
   // Until the page admits silence, a worker may still find the door.
   const needsCard = isLocked && (!navigator.serviceWorker?.controller || document.body.classList.contains("silent"));
   part("locked").hidden = !needsCard;
-  if (needsCard && ["/", "/entrar"].includes(location.pathname)) location.replace("/cartao?aberto");
+  if (needsCard && ["/", "/entrar"].includes(location.pathname)) go("/cartao?aberto", "replace");
 }
 
 /** @returns {Promise<void>} */
@@ -146,7 +148,7 @@ async function pulse() {
   const answer = await ask(`${person ? "/presenca" : "/pulso"}?versao=${version}&pessoa=${person}&unidade=${unit}`);
   if (answer.status === 401) {
     document.body.replaceChildren();
-    location.replace(isAgenda ? `/entrar?volta=${encodeURIComponent(location.pathname + location.search)}` : "/entrar");
+    go(isAgenda ? `/entrar?volta=${encodeURIComponent(location.pathname + location.search)}` : "/entrar", "replace");
     return new Promise(() => {});
   }
   /** @type {Beat} */
@@ -154,13 +156,13 @@ async function pulse() {
   part("locked").hidden = true;
   if (lock) {
     await fetch(lock, { method: "POST", redirect: "manual" });
-    location.replace("/entrar");
+    go("/entrar", "replace");
     return new Promise(() => {});
   }
   // A bookmark reaches the door without the pass, and its sign-in form must not pass for a lock.
   if (beat.unlocked && location.pathname === "/entrar" && !document.referrer.startsWith(location.origin)) {
     const wanted = new URLSearchParams(location.search).get("volta");
-    location.replace(wanted?.startsWith("/agenda?") ? wanted : "/inicio");
+    go(wanted?.startsWith("/agenda?") ? wanted : "/inicio", "replace");
   }
   keepWorker(beat.door);
   const isOutdated = isOutdatedBy(beat);
@@ -186,12 +188,28 @@ function reportUse() {
   fetch(`/presenca?pessoa=${person}&unidade=${unit}`).catch(() => {});
 }
 
+/** @returns {void} */
+function hidePatients() {
+  part("content").replaceChildren();
+  for (const other of document.querySelectorAll("#unsaved, .find, dialog")) other.remove();
+}
+
+/** Paper gets the time of printing, by the unit's clock, and each sheet names the clinic and its subject. @returns {void} */
+function signPaper() {
+  const time = /** @type {HTMLTimeElement | null} */ (document.querySelector(".letterhead time"));
+  if (!time) return;
+  const printedAt = new Date(Date.parse(`${time.dateTime}Z`) + Date.now() - loadedAt);
+  time.textContent = printedAt.toLocaleString("pt-BR", { timeZone: "UTC", dateStyle: "short", timeStyle: "short" }).replace(",", "");
+  const names = [".letterhead b", "#content h1"].map((selector) => document.querySelector(selector)?.textContent?.trim().slice(0, 80));
+  document.documentElement.style.setProperty("--footer", `"${CSS.escape([...names, time.textContent].filter(Boolean).join(" · "))}"`);
+}
+
 /** A silent server cannot lock an idle page. The agenda stays: the clinic works from it meanwhile. @returns {void} */
 function clearIfIdle() {
   const leftMs = !isAgenda && document.body.classList.contains("silent") ? idleMs() - (Date.now() - usedAt) : Infinity;
   if (leftMs < 0) lock ||= "/trocar";
   if (lock) {
-    part("content").replaceChildren();
+    hidePatients();
     show("locked");
   } else if (leftMs < Math.min(IDLE_WARNING_MS, idleMs() / 2)) show("idle");
   else if (shown() === "idle") show("stopped");
@@ -201,25 +219,28 @@ function clearIfIdle() {
 const pause = (ms) => new Promise((done) => setTimeout(done, ms));
 
 addEventListener("click", ({ target }) => target === part("print") && print());
+addEventListener("beforeprint", signPaper);
 addEventListener("input", reportUse);
 addEventListener("pointerdown", () => shown() && reportUse());
 addEventListener("locking", (event) => {
   locking = /** @type {CustomEvent<string>} */ (event).detail;
-  part("content").replaceChildren();
+  hidePatients();
   // A page that is down still answers, and nothing else would lock its desk.
   if (shown()) lock = locking;
 });
-// Today opens at the present hour. After a check-in, a day returns to where it was.
-const now = /** @type {HTMLElement | null} */ (document.querySelector(".now"));
+// Today opens at the professional's next patient, or else at the present hour. After a check-in, a day returns to where it was.
+const now = /** @type {HTMLElement | null} */ (document.querySelector(".slot.next") ?? document.querySelector(".now"));
 const day = part("content").querySelector("h1")?.textContent;
 const scrolled = sessionStorage.day === day ? Number(sessionStorage.scroll) : (now?.offsetTop ?? 0) - PAST_PIXELS;
 document.querySelector(".grid")?.scrollTo(0, scrolled);
-for (const chosen of document.querySelectorAll(".slot.changed, .chips [aria-current]")) {
+for (const chosen of document.querySelectorAll(".slot.changed, .slot.next, main nav:is(.chips, .tabs) [aria-current]")) {
   chosen.scrollIntoView({ block: "nearest", inline: "nearest" });
 }
-addEventListener("pagehide", () => {
+(document.querySelector(".day .next") ?? document.querySelector(".day .changed"))?.scrollIntoView({ block: "center" });
+addEventListener("pagehide", ({ persisted }) => {
   const grid = document.querySelector(".grid");
   if (grid) Object.assign(sessionStorage, { day, scroll: grid.scrollTop });
+  if (persisted) hidePatients();
 });
 // A bookmark may name no unit. From now on this tab keeps its own, whatever other tabs choose.
 const address = new URL(location.href);
@@ -232,7 +253,7 @@ if (["/pacientes", "/paciente", "/juntar", "/privacidade/paciente"].includes(loc
 // A reload must not allow a computer again that somebody has blocked since.
 if (location.pathname === "/protecao") history.replaceState(null, "", location.href);
 // The back button must not bring the last person's page out of the browser's memory.
-addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
+addEventListener("pageshow", ({ persisted }) => persisted && go("", "reload"));
 
 // Only a request that a script makes can tell the page which browser this is.
 if (location.pathname === "/" && navigator.serviceWorker?.controller) refresh().catch(() => {});

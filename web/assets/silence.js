@@ -6,6 +6,9 @@
 //   a form with a draft                goes by `fetch`, so even a broken connection leaves it on the screen
 //
 // Where door.js runs, that worker holds the requests itself, and reports here.
+// A link or a form within `data-scripted` never leaves the page, and its own script reports a failure.
+
+import { go } from "./tab.js";
 
 const KEEP_TAB = "Não feche nem recarregue esta aba.";
 /** @type {Record<string, [string, string]>} */
@@ -68,7 +71,7 @@ export function follow(state) {
   if (state === "answers") refusal = "";
   if (state === "answers" && shown() !== "unknown") show(isSaveUnsent ? "again" : "");
   if (state === "stopped" && ["", "stopped", "again"].includes(shown()) && document.body.dataset.person) show("stopped");
-  if (state !== "answers" && leaving && !hasWorker() && !document.querySelector(".progress:not([hidden])")) {
+  if (state !== "answers" && leaving && !hasWorker() && !document.querySelector("form:not([data-scripted]) .progress:not([hidden])")) {
     sending.abort();
     stop();
     report(leaving.isSave ? "unknown" : "unsent");
@@ -99,7 +102,7 @@ async function send(form, button) {
   if (!answer || next === "/" || answer.headers.has("plantao-locked")) return report(answer ? "unsent" : "unknown");
   if (next) {
     form.dispatchEvent(new Event("redirected"));
-    return location.assign(next);
+    return go(next);
   }
   button?.removeAttribute("aria-busy");
   released = form;
@@ -108,7 +111,7 @@ async function send(form, button) {
 
 addEventListener("click", async (event) => {
   const target = /** @type {Element} */ (event.target);
-  const link = target.closest("a[href]");
+  const link = target.closest("a[href]:not([data-scripted], [data-scripted] *)");
   if (link instanceof HTMLAnchorElement && link.origin === location.origin && !link.target && !link.getAttribute("href")?.startsWith("#")) {
     mayLeave(event, false);
   }
@@ -122,6 +125,7 @@ addEventListener("click", async (event) => {
 
 addEventListener("submit", (event) => {
   const [form, button] = [/** @type {HTMLFormElement} */ (event.target), event.submitter];
+  if (form.closest("[data-scripted]")) return;
   // Whoever locks the page walks away, whether or not the server hears of it.
   if (button?.matches("[formaction^='/trocar'], [formaction^='/sair']")) dispatchEvent(new CustomEvent("locking", { detail: button.getAttribute("formaction") }));
   if (button?.ariaBusy) return event.preventDefault();

@@ -1,6 +1,8 @@
 // Sends the files of a form one by one, with progress. After a failure the form stays as it is, and sending it again
 // stores nothing twice. Without this script the browser sends the form whole.
 
+import { go } from "./tab.js";
+
 const BYTES_MAX = 2 ** 31;
 const MEGABYTE = 1_000_000;
 const CUT_OFF = { what: "A conexão caiu durante o envio.", fix: "Não apague o arquivo. Confira o Wi-Fi e salve de novo." };
@@ -56,72 +58,66 @@ function showProgress(form, which, sent, total) {
     sent < total ? `Enviando${which}: ${megabytes(sent)} de ${megabytes(total)} MB` : `Guardando${which}…`;
 }
 
+/** @param {HTMLFormElement} form @param {FormData} body @param {File} file @param {string} which @returns {Promise<Answer>} */
+export async function sendFile(form, body, file, which) {
+  if (file.size > BYTES_MAX) return { what: "O arquivo tem mais de 2 GiB.", fix: "Divida-o em partes." };
+  body.set("arquivo", file);
+  showProgress(form, which, 0, file.size || 1);
+  return postAnywhere(form.action, body, (sent, total) => showProgress(form, which, sent, total));
+}
+
 /** @param {HTMLFormElement} form @returns {Promise<Answer>} */
 async function send(form) {
   const body = new FormData(form);
   const files = /** @type {File[]} */ (body.getAll("arquivo"));
-  if (files.some((file) => file.size > BYTES_MAX)) return { what: "O arquivo tem mais de 2 GiB.", fix: "Divida-o em partes." };
   let next = "";
   for (const [at, file] of files.entries()) {
-    const which = files.length > 1 ? ` ${at + 1} de ${files.length}` : "";
-    body.set("arquivo", file);
-    showProgress(form, which, 0, file.size || 1);
-    const answer = await postAnywhere(form.action, body, (sent, total) => showProgress(form, which, sent, total));
+    const answer = await sendFile(form, body, file, files.length > 1 ? ` ${at + 1} de ${files.length}` : "");
     if (!answer.next) {
       const saved = at > 0 ? ` Já guardados: ${at} de ${files.length}.` : "";
       return { ...answer, what: files.length > 1 ? `${file.name}: ${answer.what}` : answer.what, fix: answer.fix + saved };
     }
     // If one file only waits in this unit, the confirmation must not call them all safe.
     if (!next.includes("provisorio=")) next = answer.next.replace("quantos=1", `quantos=${files.length}`);
-    // The signed term has gone with the first photograph.
-    body.delete("termo");
   }
   return { next };
 }
 
-/** @param {HTMLFormElement} form @param {HTMLElement | null} button @returns {Promise<void>} */
-async function submit(form, button) {
-  const [progress, problem] = [find(form, ".progress"), find(form, "[role=alert]")];
+/** @template T @param {HTMLFormElement} form @param {() => Promise<T>} work @returns {Promise<T>} */
+export function whileSending(form, work) {
+  const progress = find(form, ".progress");
   // live.js takes input for use. Without it, the page would lock in the middle of a long upload.
   const staying = setInterval(() => form.dispatchEvent(new Event("input", { bubbles: true })), 1_000);
-  isSending = true;
-  [progress.hidden, problem.hidden] = [false, true];
-  const { next, what = "", fix = "", code, help } = await send(form);
-  clearInterval(staying);
-  isSending = false;
-  if (next) return location.assign(next);
+  [progress.hidden, find(form, "[role=alert]").hidden] = [false, true];
+  return work().finally(() => {
+    clearInterval(staying);
+    progress.hidden = true;
+  });
+}
+
+/** @param {HTMLFormElement} form @param {Answer} answer @returns {void} */
+export function showProblem(form, { what = "", fix = "", code, help }) {
+  const problem = find(form, "[role=alert]");
   find(problem, "strong").textContent = what;
   find(problem, "p").textContent = fix;
   if (code) {
     const link = help ? { href: help, target: "_blank", rel: "noreferrer" } : {};
     find(problem, "p").append(" ", Object.assign(document.createElement("a"), { textContent: `PLT-${code}` }, link));
   }
-  [progress.hidden, problem.hidden] = [true, false];
+  problem.hidden = false;
   problem.scrollIntoView({ block: "nearest" });
-  button?.removeAttribute("aria-busy");
 }
 
-/** Some phones offer only the gallery for several files. This opens the camera, and adds each photograph to the chosen ones.
- * @param {HTMLElement} button @param {HTMLInputElement} chosen @returns {void} */
-function offerCamera(button, chosen) {
-  const camera = Object.assign(document.createElement("input"), { type: "file", accept: "image/*" });
-  camera.setAttribute("capture", "environment");
-  camera.addEventListener("change", () => {
-    const all = new DataTransfer();
-    for (const file of [...(chosen.files ?? []), ...(camera.files ?? [])]) all.items.add(file);
-    chosen.files = all.files;
-    camera.value = "";
-  });
-  button.addEventListener("click", () => camera.click());
-  button.hidden = !matchMedia("(pointer: coarse)").matches;
-}
-
-addEventListener("submit", (event) => {
+addEventListener("submit", async (event) => {
   const form = /** @type {HTMLFormElement} */ (event.target);
-  if (form.enctype !== "multipart/form-data") return;
+  if (form.enctype !== "multipart/form-data" || event.defaultPrevented) return;
   event.preventDefault();
-  if (!isSending) submit(form, event.submitter);
+  if (isSending) return;
+  isSending = true;
+  const answer = await whileSending(form, () => send(form));
+  isSending = false;
+  if (answer.next) return go(answer.next);
+  showProblem(form, answer);
+  event.submitter?.removeAttribute("aria-busy");
 });
 navigator.serviceWorker?.addEventListener("message", ({ data }) => data.route === "door" && data.desk !== "rehearsal" && current?.abort());
-const cameraButton = find(document, "[data-camera]");
-if (cameraButton) offerCamera(cameraButton, /** @type {HTMLInputElement} */ (find(document, "[name=arquivo]")));

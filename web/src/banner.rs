@@ -113,7 +113,9 @@ impl Banner {
         if total == 0 || now_ms - outbox.back_ms > RETURN_SHOWN_MS {
             return None;
         }
-        let mut text = match (confirmed, total) {
+        let text = match (confirmed, total) {
+            // The counts are those of the delivery, and know nothing of what people have resolved since.
+            _ if pending == 0 && outbox.held > 0 => "O envio terminou. Não há pendências para você.".to_owned(),
             (1, 1) => "A alteração feita aqui foi confirmada.".to_owned(),
             (0, 1) => "A alteração feita aqui não foi confirmada.".to_owned(),
             (1, _) => format!("1 de {total} alterações foi confirmada."),
@@ -125,9 +127,6 @@ impl Banner {
             1 => "Uma pendência precisa de você.".to_owned(),
             count => format!("{count} pendências precisam de você."),
         };
-        if pending.is_empty() && outbox.held > 0 {
-            text.push_str(" Não há pendências para você.");
-        }
         Some(Self { tone: "good", title, text, pending, ..Self::default() })
     }
 
@@ -182,5 +181,12 @@ mod tests {
         };
         assert_eq!([shown(1, 1).tone, shown(0, 0).tone, shown(0, 1).tone], ["booked", "good", ""]);
         assert_eq!(shown(0, 0).text, "36 de 37 alterações foram confirmadas.");
+    }
+
+    #[test]
+    fn resolved_items_are_not_counted_as_unconfirmed() {
+        let outbox = OutboxCondition { back_ms: NINE_MS, confirmed: 3, held: 2, ..Default::default() };
+        let banner = Banner::returned(&outbox, 0, &Zone::named(""), NINE_MS).unwrap_or_default();
+        assert_eq!(banner.text, "O envio terminou. Não há pendências para você.");
     }
 }

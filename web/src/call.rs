@@ -95,7 +95,9 @@ impl Call {
     pub(crate) fn page(&self, visit: Option<&Visit>, title: &str, content: &impl Template) -> Answer {
         let status = self.problem.as_ref().map_or(StatusCode::OK, |problem| problem.status);
         let (standing, banner) = (visit.map_or(self.sight.standing, Visit::standing), visit.and_then(Banner::of));
-        let page = Frame { call: self, visit, title, standing, banner, content: content.render()? }.render()?;
+        // A browser would refill a text box for whoever presses Back, and no template may forget to forbid that.
+        let content = content.render()?.replace("<textarea ", r#"<textarea autocomplete="off" "#);
+        let page = Frame { call: self, visit, title, standing, banner, content }.render()?;
         let page = unit_links::in_page(page, visit.map_or("", |visit| &visit.unit.slug));
         Ok((status, Html(page)).into_response())
     }

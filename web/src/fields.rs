@@ -9,7 +9,7 @@ use std::str::FromStr;
 /// What a click on a free slot chose. It travels through finding or registering the patient.
 const SLOT: [&str; 5] = ["dia", "hora", "profissional", "sala", "vista"];
 /// A form is sent to the address of its page. That may say what it is about, but a link must not choose what a button does.
-const SUBJECTS: [&str; 4] = ["id", "paciente", "volta", "unidade"];
+const SUBJECTS: [&str; 5] = ["id", "paciente", "agendamento", "volta", "unidade"];
 /// The one field that keeps its line breaks.
 const MULTILINE: &str = "texto";
 

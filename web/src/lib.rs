@@ -5,6 +5,7 @@
 //! browser ─► transport ─► guard ─► Call ─► Visit (a person) ─► pages ─► client ─► node
 //!                                           ▲ desks: who is unlocked      ▲ monitor: which node, and can it work?
 //! restic  ─► transport ─► restic ─► client ─► the own node, which checks the computer's account
+//! program ─► transport ─► fhir ─► client ─► node, which checks the token
 //! another unit's browser ─► the door ─► the own node ─► transport ─► door, which unwraps the request ─► guard
 //! ```
 //! While this computer is locked, `lock` answers all requests instead.
@@ -14,6 +15,7 @@ mod call;
 mod copy_tasks;
 mod desks;
 mod door;
+mod fhir;
 mod fields;
 mod guard;
 mod handover_tasks;
@@ -62,6 +64,7 @@ struct App {
     sight: watch::Receiver<sight::Sight>,
     desks: desks::Desks,
     door: door::Door,
+    fhir: fhir::Access,
     attempts: guard::Attempts,
     agendas: Semaphore,
     exports: Arc<Semaphore>,
@@ -88,6 +91,7 @@ impl App {
         Arc::new(Self {
             desks: desks::Desks::new(options.idle()),
             door: door::Door::default(),
+            fhir: fhir::Access::default(),
             attempts: guard::Attempts::default(),
             agendas: Semaphore::new(AGENDAS_AT_ONCE),
             exports: Arc::new(Semaphore::new(EXPORTS_AT_ONCE)),
@@ -179,7 +183,8 @@ async fn work(app: &Arc<App>, monitor: monitor::Monitor, lock: &Arc<lock::Lock>)
     }
     let imports = Imports(&app.imports);
     let plain = guard::plain(pages::public().merge(lock.card_routes(Scheme::Http)), app);
-    let secure = door::local::routes(app, lock.card_routes(Scheme::Https)).merge(restic::routes(app));
+    let secure =
+        door::local::routes(app, lock.card_routes(Scheme::Https)).merge(restic::routes(app)).merge(fhir::routes(app));
     tokio::join!(
         lock.hand_over(app.sight.clone(), plain, secure),
         other_page::follow(monitor.sight(), &app.options),

@@ -7,6 +7,8 @@ use plantao_client::Error;
 use plantao_text::{Lang, codes, reasons};
 
 pub(crate) const NO_SESSION: u32 = 1803;
+/// A form was saved, and then sent again with other content.
+pub(crate) const ID_IN_USE: u32 = 1202;
 pub(crate) const STALE_VERSION: u32 = 1203;
 const DENIED: u32 = 1001;
 /// Of a read and of a write.

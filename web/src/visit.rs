@@ -47,7 +47,9 @@ pub(crate) struct Visit {
     pub(crate) zone: Zone,
     /// Its calls name the person.
     pub(crate) cluster: Cluster,
-    /// For `drafts.js`, in hexadecimal.
+    /// For the head of a printout.
+    pub(crate) clinic_name: String,
+    /// For `tab.js`, in hexadecimal.
     pub(crate) draft_key: String,
     /// The tasks on *Privacidade* that wait for this person.
     pub(crate) privacy_tasks: usize,
@@ -116,6 +118,7 @@ impl Visit {
             units,
             unit,
             cluster,
+            clinic_name: session.clinic_name,
             draft_key: data_encoding::HEXLOWER.encode(&session.draft_key),
             privacy_tasks: 0,
             handover_tasks: 0,
@@ -239,7 +242,7 @@ impl Visit {
 
     /// Why an answer may be incomplete, in sentences.
     pub(crate) fn gaps(&self, gaps: &[Gap]) -> Vec<String> {
-        plantao_client::readable::gap_sentences(plantao_text::Lang::PtBr, gaps, &|ms| self.zone.short_moment(ms))
+        plantao_client::readable::gap_sentences(plantao_text::Lang::PtBr, gaps, &|ms| self.zone.moment(ms))
     }
 
     pub(crate) fn offers(&self, path: &str) -> bool {
@@ -290,6 +293,15 @@ impl Visit {
 
     pub(crate) fn is_clinician(&self) -> bool {
         self.has_role(Clinician)
+    }
+
+    /// Whether this professional's patients are the person's own. A clinician without a column may attend anybody's.
+    pub(crate) fn attends_for(&self, professional: &[u8]) -> bool {
+        self.is_clinician() && (self.person.practitioner_id.is_empty() || self.person.practitioner_id == professional)
+    }
+
+    pub(crate) fn works_at_the_desk(&self) -> bool {
+        self.has_any_role(&[Reception, Manager])
     }
 
     pub(crate) fn works_in_a_unit(&self) -> bool {

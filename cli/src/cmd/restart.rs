@@ -85,19 +85,18 @@ pub(crate) async fn run(args: RestartArgs, session: &Session) -> Result<Exit, Fa
         announce(&steps, &machines, session);
         session.confirm_text(args.yes || args.dry_run, &say::ask(lang, label))?;
     }
-    let (mut exit, mut goes_on) = (Exit::Done, true);
+    let mut exit = Exit::Done;
     for step in steps.iter_mut().filter(|_| !args.dry_run) {
-        if !goes_on {
+        if exit != Exit::Done {
             step.outcome = Outcome::Untouched;
             continue;
         }
         session.advise(&say::restarting(lang, step.label(lang)));
         step.outcome = run.take(step).await?;
-        (exit, goes_on) = match step.outcome {
-            // A page that was down before says nothing about the new program.
-            Outcome::Refused(_) => (Exit::Refused, !step.process.answers),
-            Outcome::Missing => (Exit::GoalNotMet, false),
-            _ => (exit, true),
+        exit = match step.outcome {
+            Outcome::Refused(_) => Exit::Refused,
+            Outcome::Missing => Exit::GoalNotMet,
+            _ => Exit::Done,
         };
     }
     session.out.report(&run.report(&steps))?;
@@ -150,6 +149,10 @@ impl Run<'_> {
         }
         // Nobody knows what a silent page runs.
         steps.retain(|step| !self.args.outdated || step.process.outdated || !step.process.answers);
+        // The new program may have ended that page, so it must stop the run before the next unit loses its page too.
+        if self.args.node.is_none() {
+            steps.sort_by_key(|step| step.process.answers);
+        }
         Ok(steps)
     }
 

@@ -374,6 +374,13 @@ impl Cluster {
         })
     }
 
+    /// The same connections, for calls of the program that holds this token. `None` if no header can carry it.
+    pub fn with_token(&self, token: &str) -> Option<Self> {
+        let mut metadata = tonic::metadata::MetadataMap::new();
+        metadata.insert(plantao_proto::person::PROGRAM_KEY, token.parse().ok()?);
+        Some(Self { person: Some(Arc::new(metadata)), ..self.clone() })
+    }
+
     /// The same connections, with each call opted in to provisional work. The caller must then look at
     /// [`Written::is_provisional`](crate::Written::is_provisional) and at `Image::provisional`.
     #[must_use]

@@ -37,9 +37,10 @@ pub fn affected(patients: &[v1::AffectedPatient]) -> String {
     let row = |patient: &v1::AffectedPatient| {
         let phones = patient.phones.iter().map(|digits| phone(digits)).collect::<Vec<_>>().join(", ");
         let id = Id::from_wire(&patient.id).map(|id| id.to_string()).unwrap_or_default();
-        [&patient.name, &readable::day(&patient.birth_date), &phones, &patient.email, &id].map(|cell| quoted(cell))
+        [&patient.name, &readable::day(&patient.birth_date), &phones, &patient.email, &id, &patient.civil_name]
+            .map(|cell| quoted(cell))
     };
-    table(["Nome", "Nascimento", "Telefones", "E-mail", "Id"], patients.iter().map(row))
+    table(["Nome", "Nascimento", "Telefones", "E-mail", "Id", "Nome civil, se for outro"], patients.iter().map(row))
 }
 
 /// Without regard to case and accents; namesakes by id.
@@ -116,9 +117,9 @@ mod tests {
         ];
         sort_by_name(&mut patients);
         let rows = [
-            r#""'=A1;""x"" ";"31/01/1970";"";"'@a";"""#,
-            r#""Ângela";"31/01/1970";"(11) 91234-5678, (11) 3333-4444";"'@a";"""#,
-            r#""Zélia";"31/01/1970";"tel. 08007771234";"'@a";"""#,
+            r#""'=A1;""x"" ";"31/01/1970";"";"'@a";"";"""#,
+            r#""Ângela";"31/01/1970";"(11) 91234-5678, (11) 3333-4444";"'@a";"";"""#,
+            r#""Zélia";"31/01/1970";"tel. 08007771234";"'@a";"";"""#,
         ];
         assert_eq!(affected(&patients).lines().skip(1).collect::<Vec<_>>(), rows);
     }

@@ -355,7 +355,8 @@ pub(super) fn query(unit: Id, booking: v1::Booking) -> v1::ItemQuery {
     }
 }
 
-const fn state(status: Status) -> AppointmentState {
+/// The state of a booking with this status.
+pub const fn state(status: Status) -> AppointmentState {
     match status {
         Status::Booked | Status::Confirmed => AppointmentState::Booked,
         Status::Arrived => AppointmentState::Arrived,

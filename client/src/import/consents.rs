@@ -78,7 +78,8 @@ impl Run<'_> {
     }
 }
 
-const fn wire(purpose: Purpose) -> v1::Purpose {
+/// A purpose as requests name it.
+pub const fn wire(purpose: Purpose) -> v1::Purpose {
     match purpose {
         Purpose::Treatment => v1::Purpose::Treatment,
         Purpose::ClinicalImages => v1::Purpose::ClinicalImages,

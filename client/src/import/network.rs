@@ -21,6 +21,8 @@ use tokio::sync::{OnceCell, Semaphore};
 
 /// The number of "another object has this id".
 pub(super) const CODE_EXISTS: u32 = 1202;
+/// The number of "the request has a field that this node does not know".
+const CODE_UNKNOWN_FIELD: u32 = 1402;
 /// The number of "the session has ended", for an import from the page.
 const CODE_SESSION_ENDED: u32 = 1803;
 /// So many calls in a row without an answer end the import: the cluster is gone, and each further line would wait a minute.
@@ -193,6 +195,23 @@ impl Network {
         outcome
     }
 
+    /// A node of an earlier release refuses the fields that it does not know. Each call finds that out anew: during an upgrade the
+    /// next one may reach a newer node, whose check of the telephone keeps namesakes apart.
+    async fn compare_at_any_node(&self, items: &[v1::ItemQuery]) -> Result<Vec<v1::ItemFinding>, Error> {
+        let compare = |items| {
+            let source = self.options.source.clone().unwrap_or_default();
+            self.cluster.compare_items(v1::CompareItemsRequest { read: Some(self.read), source, items })
+        };
+        let answer = match compare(items.to_vec()).await {
+            Err(error) if error.code() == Some(CODE_UNKNOWN_FIELD) && !self.can.holds_items => {
+                let released = |item| v1::ItemQuery { phone: String::new(), patient_id: bytes::Bytes::new(), ..item };
+                compare(items.iter().cloned().map(released).collect()).await
+            }
+            answer => answer,
+        };
+        Ok(answer?.findings)
+    }
+
     /// One finding for each query, in the same order.
     pub(super) async fn compare(&self, queries: Vec<v1::ItemQuery>) -> Result<Vec<v1::ItemFinding>, Error> {
         if !self.can.compares {
@@ -203,9 +222,7 @@ impl Network {
         }
         let mut findings = Vec::with_capacity(queries.len());
         for items in queries.chunks(COMPARED_MAX) {
-            let source = self.options.source.clone().unwrap_or_default();
-            let request = v1::CompareItemsRequest { read: Some(self.read), source, items: items.to_vec() };
-            findings.extend(self.cluster.compare_items(request).await?.findings);
+            findings.extend(self.compare_at_any_node(items).await?);
         }
         if findings.len() != queries.len() {
             return Err(Error::Protocol("another number of findings than items"));

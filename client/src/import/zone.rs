@@ -16,7 +16,7 @@ impl Zone {
     }
 
     /// In milliseconds UTC, within the years that a node takes. Where the clocks skip a time, it lies after the gap.
-    pub(super) fn instant(&self, moment: Moment) -> i64 {
+    pub fn instant(&self, moment: Moment) -> i64 {
         let ms = match moment {
             Moment::Instant(ms) => ms,
             Moment::Local(time) => self.0.to_timestamp(time).map_or(TIME_MS_MAX, |at| at.as_millisecond()),

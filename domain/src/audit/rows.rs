@@ -289,3 +289,25 @@ pub fn journal_key(node: NodeId, journal: JournalId) -> Vec<u8> {
 pub fn journal_last(view: &dyn View, node: NodeId, journal: JournalId) -> Result<u64, ViewFault> {
     Ok(read(view, &journal_key(node, journal))?.unwrap_or_default())
 }
+
+/// A log index before which nothing changed at `since` or later. Changes are in the order of their times. Reads are not, because
+/// a node may bring them days later.
+pub fn audit_index_at(view: &dyn View, since: ClusterTime) -> Result<u64, ViewFault> {
+    /// After so many log entries of reads, the search settles for an earlier index.
+    const PASSED_MAX: usize = 5_000;
+    let (mut low, mut high) = (0, trail_head(view)?.index.saturating_add(1));
+    while low < high {
+        let middle = low + (high - low) / 2;
+        let (mut next, mut is_earlier) = (middle, false);
+        for _ in 0..PASSED_MAX {
+            let Some((place, entry)) = audit(view, AuditFrom::Index(next), high, 1)?.pop() else { break };
+            next = place.index.saturating_add(1);
+            if entry.action != crate::trail::Action::Read {
+                is_earlier = entry.at < since;
+                break;
+            }
+        }
+        (low, high) = if is_earlier { (next, high) } else { (low, middle) };
+    }
+    Ok(low)
+}

@@ -182,6 +182,8 @@ impl Command {
             Self::NoteLock(command) => ask(command),
             Self::OrderLock(command) => ask(command),
             Self::SettleTodo(command) => ask(command),
+            Self::ManageProgram(command) => ask(command),
+            Self::IssueToken(command) => ask(command),
             Self::JudgeBrowsers(command) => ask(command),
             Self::CountMinutes(command) => ask(command),
             Self::SetRetention(command) => ask(command),

@@ -269,6 +269,8 @@ impl Command {
             | Self::NoteLock(_)
             | Self::OrderLock(_)
             | Self::SettleTodo(_)
+            | Self::ManageProgram(_)
+            | Self::IssueToken(_)
             | Self::CountMinutes(_)
             | Self::SetRetention(_)
             | Self::SetHold(_)

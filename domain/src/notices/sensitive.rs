@@ -1,5 +1,6 @@
 //! Changes that the clinic must hear of: those with which an operator could take over a manager's login or hide that, and
-//! the steps of a key rotation and of an erasure, who gets or ends a computer's backups, and the use of the door.
+//! the steps of a key rotation and of an erasure, who gets or ends a computer's backups, the use of the door, and the
+//! access of programs.
 //!
 //! The entry that makes such a change also queues its announcement, so no later command can get in between.
 
@@ -102,6 +103,15 @@ pub enum Sensitive {
     /// The first browser of a unit came through it in an outage.
     #[n(20)]
     DoorUsed,
+    /// A manager asked for a program, a new secret or a wider right.
+    #[n(21)]
+    ProgramProposed,
+    /// A second person agreed.
+    #[n(22)]
+    ProgramConfirmed,
+    /// A program's access was ended.
+    #[n(23)]
+    ProgramEnded,
 }
 
 /// As [`announce`], after the changes of `rows`.

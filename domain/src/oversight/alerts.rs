@@ -4,7 +4,7 @@
 use super::matter::{Matter, Signed, check_id, known, matter_key, matters, right_on, saved};
 use crate::bounds::{contents, hold};
 use crate::id::{ActorId, MatterId};
-use crate::level::LEVEL_HISTORIES;
+use crate::level::{LEVEL_DECLARATIONS, LEVEL_HISTORIES, level};
 use crate::notices::{self, Notice};
 use crate::outcome::{Field, Rejection};
 use crate::people::check_another_reviewer;
@@ -20,6 +20,8 @@ const HOUR_MS: i64 = 3_600_000;
 /// A program is compared with this many days before.
 const PEAK_DAYS: u32 = 30;
 const PEAKS_MAX: usize = 256;
+/// Only the newest alerts follow a use that goes on.
+const GROWING_MAX: usize = 100;
 const MAIL_BYTES_MAX: usize = 4 << 10;
 
 /// What was unusual.
@@ -83,6 +85,17 @@ impl Use {
 pub fn is_raised(view: &dyn View, found: &Use) -> Result<bool, ViewFault> {
     let quiet_ms = found.kind.quiet_ms();
     Ok(!view.range(&found.mark(-quiet_ms), &found.mark(quiet_ms), Order::Ascending, 1)?.is_empty())
+}
+
+/// The alert that covers this use, if it has a lower count.
+pub fn outgrown(view: &dyn View, found: &Use) -> Result<Option<AlertRow>, ViewFault> {
+    if level(view)? < LEVEL_DECLARATIONS {
+        return Ok(None);
+    }
+    let covers = |row: &AlertRow| {
+        (found.mark(-found.kind.quiet_ms())..found.mark(found.kind.quiet_ms())).contains(&row.found.mark(0))
+    };
+    Ok(matters(view, None, GROWING_MAX)?.into_iter().find(covers).filter(|row| row.found.count < found.count))
 }
 
 /// One alert.
@@ -184,7 +197,7 @@ pub struct NoteUse {
     /// They only grow.
     #[n(1)]
     pub peaks: Vec<Peak>,
-    /// Dropped if another alert covers it.
+    /// If another alert covers it, it only raises the count of that one.
     #[n(2)]
     pub alert: Option<Alert>,
 }
@@ -227,6 +240,12 @@ impl Rule for NoteUse {
             edit.write(notices::send(case.view, notice)?);
             state.waiting = state.waiting.saturating_add(1);
             about.push(About { object: Object::Alert(id), patient: None, unit: None, version: Some(number) });
+        }
+        if let Some(Alert { found, .. }) = &self.alert
+            && let Some(mut row) = outgrown(case.view, found)?
+        {
+            row.found.count = found.count;
+            edit.put(matter_key::<AlertRow>(row.number), &row);
         }
         edit.put(watch_key(), &state);
         let changes = edit.into_changes();

@@ -6,7 +6,7 @@ use super::matter::{Matter, Signed, check_id, known, next_number, right_on, save
 use super::settings::{Settings, settings};
 use crate::bounds::{hold, times};
 use crate::id::MatterId;
-use crate::level::LEVEL_HISTORIES;
+use crate::level::{LEVEL_DECLARATIONS, LEVEL_HISTORIES, level};
 use crate::outcome::{Field, Rejection};
 use crate::row::{KeyRange, all, key, prefix, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -70,6 +70,9 @@ pub enum Phase {
     Recovery,
     #[n(4)]
     Communication,
+    /// Of the risk and the possible harm. Level 6.
+    #[n(5)]
+    Assessment,
 }
 
 /// A step that settles a duty.
@@ -91,6 +94,9 @@ pub enum Decision {
     NoNotice,
     #[n(5)]
     Closed,
+    /// The authority has the declaration that the patients were told. A closed file takes it too. Level 6.
+    #[n(6)]
+    DeclarationSent,
 }
 
 /// The people of a scope, as the node counted them when the officer set it.
@@ -122,6 +128,9 @@ pub enum Step {
     /// It corrects when the clinic learnt of the incident.
     #[n(3)]
     Known(#[n(0)] ClusterTime),
+    /// It settles a duty that was met at this earlier time. Level 6.
+    #[n(4)]
+    Decided(#[n(0)] Decision, #[n(1)] ClusterTime),
 }
 
 /// One entry; never written again.
@@ -148,7 +157,7 @@ impl Matter for IncidentRow {
 }
 
 impl IncidentRow {
-    /// When the officer recorded it.
+    /// When it happened, or else when the officer recorded it.
     #[must_use]
     pub fn decided(&self, decision: Decision) -> Option<ClusterTime> {
         self.decisions.iter().find(|(one, _)| *one == decision).map(|(_, at)| *at)
@@ -179,6 +188,12 @@ impl IncidentRow {
         self.decided(Decision::AuthorityToldInPart).filter(|_| self.decided(Decision::SupplementSent).is_none())
     }
 
+    /// Whether the patients were told, and the authority lacks the declaration of that.
+    #[must_use]
+    pub fn lacks_declaration(&self) -> bool {
+        self.decided(Decision::PatientsTold).is_some() && self.decided(Decision::DeclarationSent).is_none()
+    }
+
     /// Whether the file is open and nothing is missing in it.
     #[must_use]
     pub fn can_close(&self) -> bool {
@@ -186,10 +201,14 @@ impl IncidentRow {
         is_settled && self.scope.is_some() && self.decided(Decision::Closed).is_none()
     }
 
-    fn take(&mut self, step: &Step, at: ClusterTime) -> Result<(), Rejection> {
-        let is_note = matches!(step, Step::Note(_));
+    fn take(&mut self, step: &Step, at: ClusterTime, level: u32) -> Result<(), Rejection> {
+        let (step, at) = match *step {
+            Step::Decided(decision, then) => (&Step::Decide(decision), then.min(at)),
+            _ => (step, at),
+        };
+        let may_follow_closing = matches!(step, Step::Note(_) | Step::Decide(Decision::DeclarationSent));
         hold(self.entries < if matches!(step, Step::Decide(_)) { ENTRIES_MAX } else { NOTES_MAX }, Field::Content)?;
-        if self.decided(Decision::Closed).is_some() && !is_note {
+        if self.decided(Decision::Closed).is_some() && !may_follow_closing {
             return Err(Rejection::IncidentIncomplete);
         }
         match step {
@@ -201,12 +220,15 @@ impl IncidentRow {
                     if !before.covers(scope) || affected.patients > counted.patients {
                         self.reopen_notices();
                     }
+                } else if level >= LEVEL_DECLARATIONS && affected.patients > 0 {
+                    // Notices from before the first scope did not know these patients.
+                    self.reopen_notices();
                 }
             }
             Step::Known(known_at) => self.known_at = at.min(*known_at),
             Step::Decide(Decision::Closed) if !self.can_close() => return Err(Rejection::IncidentIncomplete),
             Step::Decide(decision) if !self.is_next(*decision) => return Err(Rejection::NotThisStep),
-            Step::Decide(decision) => self.decisions.push((*decision, at)),
+            Step::Decide(decision) | Step::Decided(decision, _) => self.decisions.push((*decision, at)),
         }
         self.entries += 1;
         Ok(())
@@ -214,7 +236,9 @@ impl IncidentRow {
 
     /// The notices that were sent leave patients out: those must be told, and the authority needs a supplement.
     fn reopen_notices(&mut self) {
-        self.decisions.retain(|(decision, _)| !matches!(decision, Decision::PatientsTold | Decision::SupplementSent));
+        self.decisions.retain(|(decision, _)| {
+            !matches!(decision, Decision::PatientsTold | Decision::SupplementSent | Decision::DeclarationSent)
+        });
         for (decision, _) in self.decisions.iter_mut().filter(|(decision, _)| *decision == Decision::AuthorityTold) {
             *decision = Decision::AuthorityToldInPart;
         }
@@ -224,6 +248,7 @@ impl IncidentRow {
         match decision {
             Decision::AuthorityTold | Decision::AuthorityToldInPart => self.authority_told_at().is_none(),
             Decision::SupplementSent => self.owes_supplement_since().is_some(),
+            Decision::DeclarationSent => self.lacks_declaration(),
             Decision::NoNotice => self.decisions.is_empty(),
             Decision::PatientsTold | Decision::Closed => self.decided(decision).is_none(),
         }
@@ -326,15 +351,26 @@ impl Rule for AddEntry {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        match self.step {
+            Step::Note(Phase::Assessment) | Step::Decide(Decision::DeclarationSent) | Step::Decided(..) => {
+                LEVEL_DECLARATIONS
+            }
+            _ => LEVEL_HISTORIES,
+        }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_id(self.id).and(hold(self.text.0.len() <= SEALED_BYTES_MAX, Field::Content))?;
         match &self.step {
-            Step::Note(_) | Step::Known(_) | Step::Decide(Decision::NoNotice) if self.text.0.is_empty() => {
+            Step::Note(_)
+            | Step::Known(_)
+            | Step::Decide(Decision::NoNotice)
+            | Step::Decided(Decision::NoNotice, _)
+                if self.text.0.is_empty() =>
+            {
                 Err(Rejection::ReasonMissing)
             }
+            Step::Decided(decision, at) => hold(*decision != Decision::Closed, Field::Kind).and(times(&[*at])),
             Step::Scope(scope, _) => scope.check_limits(),
             _ => Ok(()),
         }
@@ -345,7 +381,7 @@ impl Rule for AddEntry {
         if entries(case.view, self.number)?.iter().any(|kept| kept.entry.id == self.id) {
             return Ok(Done::unchanged(self.number));
         }
-        row.take(&self.step, case.at)?;
+        row.take(&self.step, case.at, level(case.view)?)?;
         if self.step == Step::Decide(Decision::Closed) {
             row.closed_under = Some(settings(case.view)?);
         }

@@ -27,7 +27,9 @@ mod reviews;
 mod settings;
 
 pub use affected::{Scope, affected};
-pub use alerts::{Alert, AlertKind, AlertRow, NoteUse, Peak, ReviewAlert, Use, Watch, is_raised, peak_before, watch};
+pub use alerts::{
+    Alert, AlertKind, AlertRow, NoteUse, Peak, ReviewAlert, Use, Watch, is_raised, outgrown, peak_before, watch,
+};
 pub use copies::{CopyRow, EndCopy, NoteExported, OpenCopy};
 pub use incidents::{
     AddEntry, Affected, Decision, EntryRow, IncidentRow, OpenIncident, Phase, Step, TEXT_BYTES_MAX, entries,
@@ -37,4 +39,5 @@ pub use residency::{DeclareCountry, Residence, SetBasis, residence};
 pub use reviews::{Grantee, ReviewRow, SignReview, grantees, reviewed};
 pub use settings::{Holiday, SetSettings, SetStatement, Settings, settings, statement};
 
+pub use crate::level::LEVEL_DECLARATIONS;
 pub use crate::members::abroad::{HOME_COUNTRY, bases, basis};

@@ -1,12 +1,14 @@
 //! The quarterly review of access. The rule itself records who has access, so a record cannot leave anybody out.
 
 use super::matter::{Matter, Signed, check_id, next_number, saved};
+use crate::archive::restored_at;
 use crate::bounds::contents;
 use crate::certificates::rows::{Lease, Validity, certificates, lease_clock};
 use crate::id::{ActorId, MatterId};
-use crate::level::LEVEL_HISTORIES;
+use crate::level::{LEVEL_DECLARATIONS, LEVEL_HISTORIES, level};
 use crate::outcome::Rejection;
 use crate::people::Duties;
+use crate::people::programs::{self, Grant};
 use crate::people::rows::people;
 use crate::row::{KeyRange, all, key, prefix, put};
 use crate::rule::{Case, Right, Rule, Ruling};
@@ -58,6 +60,12 @@ pub enum Grantee {
         duties: Duties,
         #[n(2)]
         is_unreviewed: bool,
+        /// Since the last recorded sign-in. This field and the next need level 6.
+        #[n(3)]
+        idle_days: Option<u32>,
+        /// Their invitation still waits for its confirmation or its use.
+        #[n(4)]
+        is_invited: Option<bool>,
     },
     /// All certificates with one identity.
     #[n(1)]
@@ -67,6 +75,18 @@ pub enum Grantee {
         /// `None` if the network does not record its use.
         #[n(1)]
         idle_days: Option<u32>,
+    },
+    /// A program that signs in with a secret. Level 6.
+    #[n(2)]
+    SecretHolder {
+        #[n(0)]
+        id: ActorId,
+        #[n(1)]
+        grant: Grant,
+        #[n(2)]
+        country: String,
+        #[n(3)]
+        idle_days: u32,
     },
 }
 
@@ -80,14 +100,28 @@ pub fn grantees(view: &dyn View, now: ClusterTime) -> Result<Vec<(Grantee, bool)
         let known = programs.entry(row.certificate.identity).or_default();
         *known = (known.0 || works, known.1.max(used_day));
     }
+    let is_detailed = level(view)? >= LEVEL_DECLARATIONS;
+    let restored_at = restored_at(view)?.filter(|_| is_detailed);
     let people = people(view)?.into_iter().map(|row| {
-        let person = Grantee::Person { id: row.id, duties: row.duties(), is_unreviewed: row.is_review_due(now) };
+        let person = Grantee::Person {
+            id: row.id,
+            duties: row.duties(),
+            is_unreviewed: row.needs_review(now, restored_at),
+            idle_days: row
+                .signed_in_at
+                .map(|at| u32::try_from(now.millis().saturating_sub(at.millis()) / 86_400_000).unwrap_or(0)),
+            is_invited: is_detailed.then_some(row.access.secrets.0.is_empty()),
+        };
         (person, row.ended_at.is_none())
     });
     let programs = programs.into_iter().map(|(identity, (works, used_day))| {
         (Grantee::Program { identity, idle_days: used_day.map(|day| clock.day.saturating_sub(day)) }, works)
     });
-    Ok(people.chain(programs).collect())
+    let holders = programs::programs(view)?.into_iter().map(|row| {
+        let (idle_days, has_access) = (row.idle_days(now), row.has_access(now));
+        (Grantee::SecretHolder { id: row.id, grant: row.grant, country: row.country, idle_days }, has_access)
+    });
+    Ok(people.chain(programs).chain(holders).collect())
 }
 
 /// Those who had access when a review was signed.

@@ -81,6 +81,7 @@ impl Rule for Invite {
             access: Access::default(),
             other_roles,
             practitioner: former.and_then(|row| row.practitioner),
+            signed_in_at: None,
             proposal: None,
         };
         Ok(Done::row(rows::person_key(id), &invited(case, row, invitation)?))

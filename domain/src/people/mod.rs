@@ -14,6 +14,7 @@ mod approval;
 mod chart;
 mod duties;
 mod manage;
+pub mod programs;
 mod rights;
 pub(crate) mod rows;
 mod sign_in;

@@ -55,6 +55,9 @@ pub struct PersonRow {
     /// Other duties, until a second person answers.
     #[n(10)]
     pub proposal: Option<Proposal>,
+    /// Their last sign-in. Format level 6.
+    #[n(11)]
+    pub signed_in_at: Option<ClusterTime>,
 }
 
 /// How a person gets in.

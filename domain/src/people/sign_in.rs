@@ -5,7 +5,7 @@ use super::rows::{self, Access, PersonRow, Ticket, later};
 use crate::bounds::{contents, hold};
 use crate::digest;
 use crate::id::ActorId;
-use crate::level::{LEVEL_HISTORIES, LEVEL_PEOPLE};
+use crate::level::{LEVEL_DECLARATIONS, LEVEL_HISTORIES, LEVEL_PEOPLE, level};
 use crate::outcome::{Field, Rejection};
 use crate::row::{put, read};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -117,14 +117,16 @@ impl Rule for Authenticate {
         // A session that began while its unit was cut off lasts no longer for being delivered late.
         let at = time_of_day(case.view, case.made_at.unwrap_or(case.at))?;
         let row = rows::person(case.view, self.0)?;
+        let is_noted = matches!(self.1, Step::SignIn { .. }) && level(case.view)? >= LEVEL_DECLARATIONS;
+        let signed_in_at = row.as_ref().and_then(|row| row.signed_in_at).max(is_noted.then_some(at));
         if case.made_at.is_some() && matches!(self.1, Step::SignIn { .. }) {
-            let row = row.and_then(|row| Some(PersonRow { access: self.1.delivered(&row, at)?, ..row }));
+            let row = row.and_then(|row| Some(PersonRow { access: self.1.delivered(&row, at)?, signed_in_at, ..row }));
             return Ok(row.map_or(Done::unchanged(1), |row| Done::row(rows::person_key(row.id), &row)));
         }
         if let Some(row) = &row
             && let Some(access) = self.1.accepted(row, at)
         {
-            return Ok(Done::row(rows::person_key(row.id), &PersonRow { access, ..row.clone() }));
+            return Ok(Done::row(rows::person_key(row.id), &PersonRow { access, signed_in_at, ..row.clone() }));
         }
         let day = rows::failed_sign_ins_key(at);
         let mut done = Done::row(day.clone(), &read::<u32>(case.view, &day)?.unwrap_or(0).saturating_add(1));

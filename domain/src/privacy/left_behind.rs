@@ -68,6 +68,19 @@ pub fn note_oldest_keys(view: &dyn View, copy: CopyId, keys_from: ClusterTime) -
     Ok(edit.into_changes())
 }
 
+/// Records the last update of a copy from which the network is restored, which its own rows cannot know.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn note_last_update(view: &dyn View, copy: CopyId, at: ClusterTime) -> Result<Changes, ViewFault> {
+    let mut edit = Edit::new(view);
+    if let Some((_, mut row)) = archive_copies(view)?.into_iter().find(|(id, row)| *id == copy && row.seen_at < at) {
+        (row.seen_at, row.content.period.end, row.connected_since, row.failure) = (at, at, None, None);
+        edit.put(archive_copy_key(copy), &row);
+    }
+    Ok(edit.into_changes())
+}
+
 /// Records the computers and the copies that came after the restored time.
 pub(super) fn note_later(edit: &mut Edit<'_>, newest: &dyn View, at: ClusterTime) -> Result<(), ViewFault> {
     if level::level(edit)? < LEVEL_HISTORIES {

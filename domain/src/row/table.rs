@@ -102,6 +102,7 @@ macro_rules! with_table {
             EMERGENCY = 0xa1: (rows::EmergencyRow, 4, KeptSealed);
             ASSERTED_NAME = 0xa2: (Sealed, 4, Untouched);
             FAILED_SIGN_INS = 0xa3: (u32, 4, Untouched);
+            PROGRAM = 0xa4: (people::programs::ProgramRow, 6, Untouched);
 
             // Oversight
             MATTER = 0xa8:

@@ -8,8 +8,8 @@ use crate::members::{cluster, layout};
 use crate::row::with_table;
 use crate::time::ClusterTime;
 use crate::{
-    agenda, audit, computers, door, lead, lock, notices, oversight, privacy, purge, rotation, rows, time_of_day, todo,
-    upgrade,
+    agenda, audit, computers, door, lead, lock, notices, oversight, people, privacy, purge, rotation, rows,
+    time_of_day, todo, upgrade,
 };
 use minicbor::bytes::ByteVec;
 use minicbor::{Decode, Encode};

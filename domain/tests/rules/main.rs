@@ -31,6 +31,7 @@ mod old_photographs;
 mod origins;
 mod oversight;
 mod people;
+mod programs;
 mod provisional;
 mod recovery;
 mod refusals;

@@ -1,6 +1,6 @@
 //! The officer's desk: copies, alerts, incidents, reviews and countries.
 
-use crate::erasure::{clinic, done, manager, officer};
+use crate::erasure::{clinic, clinic_at, done, manager, officer};
 use crate::world::*;
 use plantao_domain::audit::{Object, ReadNote};
 use plantao_domain::command::Overlap;
@@ -179,6 +179,39 @@ fn a_scope_with_further_patients_asks_for_their_notice() {
         let found = (row.owes_notices(), row.owes_supplement_since().is_some(), row.closed_under.is_none());
         assert_eq!(found, (is_owed, is_owed, is_owed), "{next:?}");
     }
+}
+
+#[test]
+fn an_alert_follows_a_use_that_goes_on() {
+    for (level, count) in [(5, 51), (6, 137)] {
+        let mut world = clinic_at(level);
+        for (n, count) in [(1, 51), (2, 137), (3, 60)] {
+            let Command::NoteUse(mut noted) = raise(n, 2, START + i64::from(n) * 60_000) else { unreachable!() };
+            noted.alert.as_mut().unwrap().found.count = count;
+            done(&mut world, [Command::NoteUse(noted)]);
+        }
+        let all: Vec<AlertRow> = matters(&world.rows, None, 9).unwrap();
+        assert_eq!(Vec::from_iter(all.iter().map(|row| row.found.count)), [count]);
+    }
+}
+
+#[test]
+fn the_first_scope_reopens_earlier_notices_and_a_closed_file_takes_its_declaration() {
+    use Decision::*;
+    let (mut world, Step::Scope(scope, _)) = (clinic_at(6), lost()) else { unreachable!() };
+    let row = |world: &World| matter::<IncidentRow>(&world.rows, 1).unwrap().unwrap();
+    done(
+        &mut world,
+        [open_incident(1, None), entry(2, Step::Decide(AuthorityTold)), entry(3, Step::Decide(PatientsTold))],
+    );
+    done(&mut world, [entry(4, Step::Scope(scope, Affected { patients: 9, ..Affected::default() }))]);
+    assert!(row(&world).owes_notices());
+    assert_eq!(world.send(entry(5, Step::Decide(DeclarationSent))), rejected(Rejection::NotThisStep));
+    let told = Step::Decided(PatientsTold, time(START - DAY));
+    done(&mut world, [entry(6, told), entry(7, Step::Decide(SupplementSent)), entry(8, Step::Decide(Closed))]);
+    assert_eq!((row(&world).decided(PatientsTold), row(&world).lacks_declaration()), (Some(time(START - DAY)), true));
+    done(&mut world, [entry(9, Step::Decide(DeclarationSent))]);
+    assert!(!row(&world).lacks_declaration());
 }
 
 #[test]

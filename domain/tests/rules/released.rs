@@ -122,6 +122,7 @@ pub(crate) fn stories() -> Vec<(World, Vec<Command>)> {
     stories.push((World::begun_at(6), crate::lock::samples()));
     stories.push((World::begun_at(6), crate::todo::samples()));
     stories.push((crate::erasure::clinic_at(6), crate::rotation::steps(2, rotation::Cause::NotExposed).into()));
+    stories.push((crate::erasure::clinic_at(6), crate::programs::samples()));
     stories
 }
 

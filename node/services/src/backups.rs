@@ -51,7 +51,13 @@ impl Backup {
     }
 
     pub(crate) fn is_overdue(&self) -> bool {
-        self.age_ms() > if self.kind() == Some(CopyKind::Bucket) { BUCKET_AGE_MS_MAX } else { DISK_AGE_MS_MAX }
+        self.now.millis() > self.due_ms()
+    }
+
+    /// When its next update is due at the latest.
+    pub(crate) fn due_ms(&self) -> i64 {
+        self.row.seen_at.millis()
+            + if self.kind() == Some(CopyKind::Bucket) { BUCKET_AGE_MS_MAX } else { DISK_AGE_MS_MAX }
     }
 
     pub(crate) fn is_automatic(&self) -> bool {

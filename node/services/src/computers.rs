@@ -6,10 +6,13 @@ pub(crate) use time_left::time_left_ms;
 
 use crate::privacy::exposure_ended_at;
 use crate::warnings::EXPLAINED;
-use plantao_domain::ViewFault;
+use plantao_domain::archive::restored_at;
 use plantao_domain::computers::{ComputerRow, Standing, State, rows};
 use plantao_domain::images::Holders;
+use plantao_domain::todo::done_at;
+use plantao_domain::{View, ViewFault};
 use plantao_node_data::requests::Requests;
+use plantao_text::todo::renewal_id;
 
 /// Judges each of these computers as of now.
 pub(crate) fn standings(
@@ -23,6 +26,12 @@ pub(crate) fn standings(
     let (view, now) = (&**requests.state(), requests.consensus().time());
     let holders = Holders::read(view)?;
     rows.into_iter().map(|row| Standing::of(view, &holders, &row, now).map(|standing| (row, standing))).collect()
+}
+
+/// Whether a renewal, a key rotation or a restore has ended its script. Only a new backup shows that it has another one.
+pub(crate) fn needs_script(view: &dyn View, row: &ComputerRow, standing: Standing) -> Result<bool, ViewFault> {
+    let ended = exposure_ended_at(view)?.max(restored_at(view)?).max(done_at(view, &renewal_id(&row.name))?);
+    Ok(standing.state != State::Removed && standing.last_backup.is_some() && standing.last_backup < ended)
 }
 
 /// Calls `warn` with code, message and remedy. Only the leader warns, so that each warning appears once.

@@ -35,6 +35,11 @@ pub(crate) fn hubs(consensus: &Consensus, status: &Status, links: &[Link]) -> Ve
     hubs.map(|hub| Hub { name: name(status, hub.node), strands: hub.strands.map(names) }).collect()
 }
 
+/// Whether this node's own link leads to a node that is down. A stand-in answers for a hub that is still down.
+pub(crate) fn is_silence(consensus: &Consensus, link: &Link) -> bool {
+    link.from == consensus.node() && ((!link.reachable && !link.cut) || consensus.only_relays(link.to))
+}
+
 /// Whether a node is this one, or this one reaches it.
 pub(crate) fn answers(consensus: &Consensus, node: u64) -> bool {
     let is_reached = |link: &Link| (link.from, link.to, link.reachable) == (consensus.node(), node, true);

@@ -30,12 +30,14 @@ const PROOF_TIME_MAX: Duration = Duration::from_secs(20);
 const PROOF: proof::Options = proof::Options { challenge_chunks: 8, check_age_max: Duration::from_secs(35 * 86_400) };
 const ENDS_SOON_DAYS: i64 = 10;
 
+type DatedProof = (Instant, Arc<proof::Report>);
+
 #[derive(Clone)]
 pub struct Protection {
     requests: Requests,
     about: About,
     prover: Prover,
-    proved: Arc<Mutex<Option<(Instant, Copies)>>>,
+    proved: Arc<Mutex<Option<DatedProof>>>,
     disk: PluggedDisk,
 }
 
@@ -50,7 +52,7 @@ impl Protection {
     }
 
     /// Today's facts, and the time without writes within `period`.
-    pub(crate) fn facts(&self, period: Interval, copies: Option<Copies>) -> Result<Facts, Error> {
+    pub(crate) fn facts(&self, period: Interval, proof: Option<&proof::Report>) -> Result<Facts, Error> {
         let (view, now) = (&**self.requests.state(), self.requests.consensus().time());
         let archive = self.about.archiver.status();
         let whole =
@@ -72,7 +74,7 @@ impl Protection {
         Ok(Facts {
             hubs: links::hubs(self.requests.consensus(), &status, &links::known(self.requests.consensus(), &status)),
             people: (!everybody.is_empty() || people.emergencies > 0).then_some(people),
-            copies,
+            copies: proof.map(copies),
             archived_ms: archive
                 .periods
                 .last()
@@ -87,7 +89,10 @@ impl Protection {
             certificates: self.certificates(view, now)?,
             sources: sources::regular(&self.requests)?,
             left_out: sources::left_out(&self.requests)?,
-            computers: computers.into_iter().map(|(row, standing)| computer(row, standing, now)).collect(),
+            computers: computers
+                .into_iter()
+                .map(|(row, standing)| computer(view, row, standing, now))
+                .collect::<Result<_, _>>()?,
         })
     }
 
@@ -98,22 +103,17 @@ impl Protection {
     }
 
     /// `None` if the proof does not finish.
-    pub(crate) async fn copies(&self) -> Option<Copies> {
+    pub(crate) async fn proof(&self) -> Option<Arc<proof::Report>> {
         // Held while proving, so that one proof runs at a time.
         let mut proved = self.proved.lock().await;
-        if proved
-            .as_ref()
-            .is_none_or(|(at, last)| at.elapsed() > if last.holds { PROOF_AGE_MAX } else { FAILED_PROOF_AGE_MAX })
-        {
+        if proved.as_ref().is_none_or(|(at, last)| {
+            at.elapsed() > if copies(last).holds { PROOF_AGE_MAX } else { FAILED_PROOF_AGE_MAX }
+        }) {
             let proving = self.prover.prove(PROOF, random(&SystemEntropy), false, |_| {});
             let report = timeout(PROOF_TIME_MAX, proving).await.ok()?.ok()?;
-            let nodes =
-                report.holders.iter().map(|one| (one.name.clone(), one.answer == proof::Answer::Answered)).collect();
-            let (holds, is_simulated) =
-                (report.verdict() != proof::Verdict::DoesNotHold, report.verdict() == proof::Verdict::HoldsSimulated);
-            *proved = Some((Instant::now(), Copies { holds, is_simulated, nodes }));
+            *proved = Some((Instant::now(), Arc::new(report)));
         }
-        proved.as_ref().map(|(_, copies)| copies.clone())
+        proved.as_ref().map(|(_, report)| Arc::clone(report))
     }
 
     /// Counts identities by their longest-lasting certificate. One that ended a month ago is out of use.
@@ -139,24 +139,33 @@ impl Protection {
     }
 }
 
+fn copies(report: &proof::Report) -> Copies {
+    Copies {
+        holds: report.verdict() != proof::Verdict::DoesNotHold,
+        is_simulated: report.verdict() == proof::Verdict::HoldsSimulated,
+        nodes: report.holders.iter().map(|one| (one.name.clone(), one.answer == proof::Answer::Answered)).collect(),
+    }
+}
+
 fn fault(backup: &Backup) -> Option<BackupFault> {
     let failed = backup.row.failure.map(|_| BackupFault::Failed);
     let overdue = backup.is_overdue().then(|| BackupFault::Overdue { ms: backup.age_ms() });
     failed.or(overdue).or(backup.plugged_too_long_ms().map(|ms| BackupFault::PluggedIn { ms }))
 }
 
-fn computer(row: ComputerRow, standing: Standing, now: ClusterTime) -> Computer {
+fn computer(view: &dyn View, row: ComputerRow, standing: Standing, now: ClusterTime) -> Result<Computer, Error> {
     let faults = [
         (standing.state == BackupState::NeedsRepair, ComputerFault::NeedsRepair),
         (standing.is_expired, ComputerFault::Expired),
         (row.failed_at.is_some(), ComputerFault::Failed),
+        (computers::needs_script(view, &row, standing)?, ComputerFault::OldScript),
         (standing.is_late, ComputerFault::Late),
     ];
-    Computer {
+    Ok(Computer {
         name: row.name,
         protected_ms_ago: standing.last_protected.map(|at| now.millis() - at.millis()),
         fault: faults.into_iter().find_map(|(holds, fault)| holds.then_some(fault)),
-    }
+    })
 }
 
 fn last_drill(view: &dyn View, now: ClusterTime) -> Result<Option<Drill>, Error> {

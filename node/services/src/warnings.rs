@@ -20,6 +20,8 @@ pub(crate) enum Scope {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Mail {
     Sent,
+    /// The daily reading of the list names it.
+    Reminded,
     /// The monthly report is enough, or `notices` has words of its own for it.
     NotSent,
 }
@@ -43,11 +45,13 @@ impl Kind {
             // Members and links
             2306 | 2308 | 2313 | 2381 => (Today, Network, Sent),
             2305 | 2314 => (Today, Network, NotSent),
-            2106 | 2304 | 2311 => (Soon, Network, NotSent),
+            2106 | 2304 => (Soon, Network, NotSent),
+            2311 => (Soon, Network, Reminded),
+            2101 | 2120 | 2303 | 2342 => (Today, Node, NotSent),
             // A node's keys, outbox, certificate, clock, archive, lock and images
             2001 | 2002 | 2124 | 2301 | 2312 | 2332 | 2384 | 3101..=3103 => (Today, Node, Sent),
             2122 | 2354 | 2383 => (Soon, Node, Sent),
-            2307 => (Soon, Node, NotSent),
+            2307 => (Soon, Node, Reminded),
             2333 | 2380 => (Risk, Node, NotSent),
             // Backups, drills and restores
             2335 | 2336 | 2338 | 2339 | 2352 | 2361..=2363 => (Today, Network, Sent),
@@ -58,10 +62,11 @@ impl Kind {
             2374..=2376 => (Today, Network, Sent),
             // Work for people
             2121 | 2341 => (Today, Network, NotSent),
-            2347 | 2348 | 2350 | 2353 => (Soon, Network, NotSent),
+            2347 | 2348 | 2350 => (Soon, Network, NotSent),
+            2353 => (Soon, Network, Reminded),
             2382 => (Risk, Network, NotSent),
             // The rest, and the warnings of a later version
-            _ => (Today, Node, NotSent),
+            _ => (Today, Node, Reminded),
         };
         Self { urgency, scope, mail }
     }

@@ -96,6 +96,7 @@ fn a_backup_goes_to_a_known_disk_and_to_nothing_that_stands_in_for_it() {
         "centro",
         "plantao notice set --smtp 10.0.0.1:2525 --security none --from a@c.example --to dona@c.example",
     );
+    let before_last_update = copies(&site, "disk");
     plugging_in_a_known_disk_starts_its_backup(&site, &centro);
     a_second_disk_that_does_not_mount_gets_an_e_mail_of_its_own(&site, &centro);
 
@@ -106,6 +107,13 @@ fn a_backup_goes_to_a_known_disk_and_to_nothing_that_stands_in_for_it() {
     let mail = &site.json("reserva", "plantao notice show")["mail"];
     assert!(mail["server"] == "" && mail["waiting"] == serde_json::json!([]), "{mail}");
     assert!(site.run("reserva", "plantao unit list").contains("Unidade Nova"));
+    // The rows on the disk know only its update before the last one.
+    let restored = site.json("reserva", "plantao backup status")["copies"].take();
+    let newest = |all: &[Value]| {
+        let disks = all.iter().filter(|copy| copy["medium"] == "disk");
+        disks.map(|copy| copy["seen_at"].as_str().unwrap().to_owned()).max()
+    };
+    assert!(newest(restored.as_array().unwrap()) > newest(&before_last_update), "{restored}");
     let usb = port(&site);
     let service = usb.serve("reserva");
     assert!(!usb.visit("a", &spare, "a TI precisa confirmar este disco"));

@@ -4,6 +4,7 @@ pub(crate) mod access;
 pub(crate) mod agenda;
 pub(crate) mod bad_input;
 pub(crate) mod batches;
+pub(crate) mod fhir;
 pub(crate) mod import;
 pub(crate) mod import_service;
 pub(crate) mod pages;

@@ -78,6 +78,24 @@ fn without_a_door_a_dead_page_keeps_the_note_and_the_day() {
 }
 
 #[test]
+#[ignore = "tier long"]
+fn a_visit_takes_few_clicks_and_reads_well_on_a_phone_and_on_paper() {
+    play("visit.js", BROWSER);
+}
+
+#[test]
+#[ignore = "tier long"]
+fn unsaved_notes_and_photographs_return_to_their_author_alone() {
+    play("unsaved_work.js", BROWSER);
+}
+
+#[test]
+#[ignore = "tier long"]
+fn the_owner_sees_a_failover_and_a_lost_majority_at_a_glance() {
+    play("protection.js", BROWSER);
+}
+
+#[test]
 fn each_role_reaches_its_pages_and_nothing_else() {
     play("rights.js", "node");
 }

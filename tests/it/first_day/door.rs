@@ -51,7 +51,7 @@ impl Clinic {
         internet.use_name_server("203.0.113.5");
         let mut site = Site::on(internet);
         site.locked = locked.to_vec();
-        site.environment = vec![("PLANTAO_NOTICES_AFTER", "3s".into())];
+        site.environment = vec![("PLANTAO_NOTICES_AFTER", "3s".into()), ("PLANTAO_PRIVACY_MINUTE", "1ms".into())];
         site.follow(include_str!("../../../docs/operacao/atras-de-nat.md"));
         site.run(
             OFFICE,
@@ -248,5 +248,16 @@ fn staff_go_on_in_the_same_tab_when_their_computer_is_unplugged() {
 fn the_next_booking_comes_within_seconds_of_each_pulled_plug_also_in_firefox() {
     if let Some(clinic) = has_tools(&format!("{BROWSER} firefox-esr")).then(|| Clinic::new(3_600)).flatten() {
         clinic.play("plugs.js");
+    }
+}
+
+#[test]
+#[ignore = "tier long"]
+fn a_vendors_cloud_follows_every_change_over_fhir_and_survives_a_unit() {
+    if has_tools(BROWSER)
+        && crate::clinic::fhir::has_clients()
+        && let Some(clinic) = Clinic::new(86_400)
+    {
+        clinic.play("fhir_failover.js");
     }
 }

@@ -1,7 +1,7 @@
 //! Units that nobody can call are installed by the manual, and get through what happens to any network.
 
 use super::internet::{Internet, PRIVATE};
-use super::site::Site;
+use super::site::{Running, Site};
 use super::{OFFICE, program};
 use crate::status::alerts::SERVER;
 use crate::support::gallery::dicom;
@@ -61,6 +61,9 @@ fn units_behind_separate_cgnats_are_installed_and_get_through_every_failure() {
 
 #[test]
 fn a_new_public_computer_replaces_a_lost_hub_and_nobody_visits_a_unit() {
+    if !has_python("socketserver") {
+        return;
+    }
     let Some(mut internet) = Internet::new() else { return skip("it needs root, iproute2, nftables and conntrack") };
     internet.public("cofre", 3);
     internet.public("cofre2", 4);
@@ -68,6 +71,7 @@ fn a_new_public_computer_replaces_a_lost_hub_and_nobody_visits_a_unit() {
     internet.behind_nat("jardins", 12, PRIVATE);
     internet.behind_nat(OFFICE, 20, "192.168.0.20");
     let mut site = Site::on(internet);
+    site.environment = vec![("PLANTAO_NOTICES_AFTER", "3s".into())];
     site.follow(MANUAL);
     let software = set_up_clinic(&site);
     both_work(&site, &software, ["centro", "jardins"], 8);
@@ -77,8 +81,11 @@ fn a_new_public_computer_replaces_a_lost_hub_and_nobody_visits_a_unit() {
         "plantao runbook --out roteiros && grep -q 'plantaod relay ponte/node-2.crt' roteiros/queda-cofre.md",
     );
 
+    let _servers = send_mail(&site, &["centro", "jardins"]);
+    let mails = |site: &Site, words| site.until(OFFICE, "cat ../*/mails", 0, words);
     site.stop("cofre", Signal::KILL);
     site.until("centro", "plantao status --check", 5, "plantao pki issue --node 2");
+    mails(&site, "perdeu o contato com cofre");
     site.until(
         "centro",
         "plantao quorum recover --keep centro --reason teste --confirm estetica-sul",
@@ -93,6 +100,8 @@ fn a_new_public_computer_replaces_a_lost_hub_and_nobody_visits_a_unit() {
     let mut relaying = site.spawn("cofre2", &format!("exec {relay} 203.0.113.3"));
     both_work(&site, &software, ["centro", "jardins"], 9);
     site.until(OFFICE, "plantao status --check", 4, "PLT-2314");
+    mails(&site, "voltou a funcionar, ainda sem cofre");
+    mails(&site, "] cofre não responde");
 
     let mut inviting = site.spawn(OFFICE, "plantao member replace cofre --invite --reason perdido --confirm cofre");
     relaying.answer(&format!("plantaod join {}", inviting.word_after("plantaod join")));
@@ -104,6 +113,8 @@ fn a_new_public_computer_replaces_a_lost_hub_and_nobody_visits_a_unit() {
     site.until(OFFICE, "plantao status --check", 0, "só se alcançam por meio de cofre");
     site.until(OFFICE, "plantao digest", 0, "");
     site.run("jardins", &format!("{software} agenda get v8-0 && {software} agenda get v9-0"));
+    let all = mails(&site, "Computador retirado da rede: cofre não responde");
+    assert!(!all.contains("Resolvido: cofre"), "the lost computer never came back: {all}");
 }
 
 #[test]
@@ -215,16 +226,18 @@ fn a_hub_from_a_snapshot_still_relays(site: &mut Site, software: &str) {
     both_work(site, software, ["centro", "novo"], 16);
 }
 
+/// Each of these machines gets a mail server of its own.
+fn send_mail(site: &Site, machines: &[&str]) -> Vec<Running> {
+    fs::write(site.path("server.py"), SERVER).unwrap();
+    let servers = machines.iter().map(|machine| site.spawn(machine, "exec python3 ../server.py 127.0.0.1")).collect();
+    let set = "plantao notice set --smtp 127.0.0.1:2525 --security none --from p@c.example --to dona@c.example";
+    site.until("centro", set, 0, "");
+    servers
+}
+
 /// The manual's remedy, applied after the hub has gone for good.
 fn one_forwarded_port_replaces_a_lost_hub(site: &mut Site, software: &str) {
-    fs::write(site.path("centro/server.py"), SERVER).unwrap();
-    let _server = site.spawn("centro", "exec python3 server.py 127.0.0.1");
-    site.until(
-        "centro",
-        "plantao notice set --smtp 127.0.0.1:2525 --security none --from p@c.example --to dona@c.example",
-        0,
-        "",
-    );
+    let _servers = send_mail(site, &["centro"]);
     site.stop("cofre", Signal::KILL);
     site.until("centro", "plantao status --check", 5, "podem estar funcionando");
     site.until("centro", "cat mails", 0, "centro perdeu o contato com cofre");

@@ -31,6 +31,8 @@ fn the_office_upgrades_units_behind_nat_under_load_and_stops_at_a_broken_program
 
     an_upgrade_loses_no_write(&site, &software.replace("--timeout 5", "--timeout 60"));
     the_month_is_one_command(&site);
+    a_relay_that_has_just_started_calls_no_unit_silent(&mut site);
+    a_dead_page_stops_the_restart(&site);
 
     install_script(&site, "echo sem biblioteca >&2; exit 127");
     assert_eq!(restart(&site, "", 6), ["refused", "untouched", "untouched", "untouched", "untouched"]);
@@ -115,6 +117,25 @@ fn the_month_is_one_command(site: &Site) {
     assert_eq!(document(site, "plantao monthly /media/backup --folder", 0)["done"], true);
     site.run(OFFICE, "! plantao todo -o json | grep '\"id\": \"drill\"'");
     site.until(OFFICE, "plantao monthly /media/ausente/backup --folder", 10, "NÃO está feita");
+}
+
+fn a_relay_that_has_just_started_calls_no_unit_silent(site: &mut Site) {
+    site.stop("cofre", Signal::KILL);
+    site.until("centro", "plantao status --check", 5, "");
+    site.start("cofre");
+    eventually(|| {
+        let (code, list) = site.spawn(OFFICE, "plantao todo -o json").end();
+        assert!(!list.contains("silent-"), "{list}");
+        if code == 0 && !list.contains("incomplete") { Ok(()) } else { Err(list) }
+    });
+}
+
+fn a_dead_page_stops_the_restart(site: &Site) {
+    site.run(OFFICE, &format!("kill -STOP {}", site.pages[1]));
+    site.until(OFFICE, "plantao logs jardins --page; true", 0, "não responde");
+    assert_eq!(restart(site, "", 6), ["refused", "untouched", "untouched", "untouched", "untouched"]);
+    site.run(OFFICE, &format!("kill -CONT {}", site.pages[1]));
+    site.until(OFFICE, "! plantao logs jardins --page 2>&1 | grep 'não responde'", 0, "");
 }
 
 /// Gives the outcome of each step.

@@ -65,7 +65,16 @@ impl Chart {
         for (patient, place) in [(main, world.centro), (duplicate, world.jardins)] {
             software.register_patient(registration(place.unit, patient)).await.unwrap();
         }
-        software.book(booking(duplicate, world.jardins.slot(0, NOON, 30))).await.unwrap();
+        let first = booking(duplicate, world.jardins.slot(0, NOON + DAY, 30));
+        let (appointment_id, slot) = (first.appointment_id.clone(), Some(world.jardins.slot(0, NOON, 30)));
+        software.book(first).await.unwrap();
+        let moved = wire::MoveAppointmentRequest { appointment_id, seen_version: 1, slot, ..Default::default() };
+        software.move_appointment(moved).await.unwrap();
+        let mut demographics = registration(world.centro.unit, main).demographics;
+        demographics.as_mut().unwrap().email = "novo@c.example".into();
+        let amended =
+            wire::AmendPatientRequest { header: None, patient_id: main.to_wire(), seen_version: 1, demographics };
+        software.amend_patient(amended).await.unwrap();
         let mut chart = Self { main, duplicate, records, files: BTreeMap::new() };
         chart.write_records(world).await;
         chart.write_files(world, images, image_bytes).await;
@@ -151,7 +160,9 @@ impl Chart {
             ("cadastro.html", name(self.main).as_str()),
             ("cadastro.html", name(self.duplicate).as_str()),
             ("agendamentos.html", "01/03/2027 09:00 às 09:30</td><td>Unidade jardins</td><td>Profissional 0"),
-            ("consentimentos.html", "revogado"),
+            ("agendamentos.html", "versão anterior: 02/03/2027 09:00"),
+            ("cadastro.html", "que foi substituída"),
+            ("consentimentos.html", "Revogado em: "),
             ("acessos.html", "criou: registro"),
             ("acessos.html", "registrou o pedido de cópia"),
             ("fhir/patients.ndjson", "replaced-by"),

@@ -79,6 +79,11 @@ async fn unusual_use_raises_one_alert_each_over_a_failover_and_an_incident_finds
     read(&thief, &charts[51..136]).await;
     let request = wire::ListRecordsRequest { patient_id: charts[136].0.to_wire(), ..Default::default() };
     thief.list_records(request).await.unwrap();
+    until("the alert to count every chart", || async {
+        let count = expect_alerts(&officer, &[AlertKind::ManyCharts]).await[0].count;
+        if count == 137 { Ok(()) } else { Err(count) }
+    })
+    .await;
 
     let page = world.network.client("rede/web/pagina", &units);
     fail_sign_ins(&page, (0..30).map(|nth| format!("ninguem{nth}"))).await;

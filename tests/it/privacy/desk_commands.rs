@@ -61,6 +61,7 @@ impl Desk {
         assert!(!self.0.path(FIRST).join("fora").exists());
         self.0.until(FIRST, "plantao backup attach fora --country US", 0, "");
         self.0.until(FIRST, "plantao backup attach gaveta", 0, "");
+        self.refused("plantao privacy residency declare UK --node cofre", 6, "ISO 3166");
         let places = self.json(OPERATOR, "residency")["places"].take();
         let state = |name: &str| {
             let mut places = places.as_array().unwrap().iter();
@@ -139,11 +140,26 @@ impl Desk {
             draft["text"]
         );
 
-        for command in ["decide 1 authority-told --text 'protocolo 9'", "decide 1 patients-told", "close 1 --yes"] {
+        for command in
+            ["decide 1 authority-told --text 'protocolo 9'", "decide 1 patients-told --at 1h", "close 1 --yes"]
+        {
             self.json(OFFICER, &format!("incident {command}"));
         }
         let file = self.json(OFFICER, "incident show 1")["file"].take();
         assert!(file["incident"]["closed_at"].is_string() && file["entries"][0]["text"] == "um\ndois", "{file}");
+        assert!(file["incident"]["patients_told_at"].as_str() < file["incident"]["authority_told_at"].as_str());
+
+        // The closed file still asks for what the law requires, and takes it.
+        assert_eq!(file["missing"], json!(["identification", "assessment", "communication"]));
+        assert!(self.due().contains(&"incident_declaration".to_owned()));
+        assert!(self.json(OFFICER, "incident draft 1 declaration").to_string().contains("art. 9º, § 4º"));
+        self.refused(&format!("{OFFICER} privacy incident decide 1 declaration-sent --at 1926-01-05"), 6, "ano");
+        self.json(OFFICER, "incident decide 1 declaration-sent");
+        self.json(OFFICER, "incident note 1 --phase assessment --text 'risco alto'");
+        assert_eq!(
+            self.json(OFFICER, "incident show 1")["file"]["missing"],
+            json!(["identification", "communication"])
+        );
         assert!(self.due().iter().all(|kind| !kind.starts_with("incident")));
         self.verify("incident show 1");
     }

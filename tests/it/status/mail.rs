@@ -152,14 +152,23 @@ fn an_incident_costs_one_message_and_its_end_another() {
     expect(&site, &["Resolvido: cofre perdeu"]);
 
     if has_faketime() {
-        ["centro", "jardins", "cofre"].into_iter().for_each(|node| site.stop(node, Signal::KILL));
-        site.environment = vec![
-            ("LD_PRELOAD", FAKETIME.into()),
-            ("FAKETIME", "+31d".into()),
-            ("FAKETIME_DONT_FAKE_MONOTONIC", "1".into()),
-        ];
-        ["centro", "jardins", "cofre"].into_iter().for_each(|node| site.start(node));
-        site.environment.clear();
+        // Early in the next month, so that the week after the report ends in the same month.
+        let days = 35 - site.run(OFFICE, "date +%-d").trim().parse::<u32>().unwrap();
+        restart_later(&mut site, days);
         expect(&site, &["Relatório de"]);
+        restart_later(&mut site, days + 8);
+        assert!(expect(&site, &["Lembrete: o que falta fazer"]).contains("plantao backup attach"));
     }
+}
+
+fn restart_later(site: &mut Site, days: u32) {
+    ["centro", "jardins", "cofre"].into_iter().for_each(|node| site.stop(node, Signal::KILL));
+    site.environment = vec![
+        ("LD_PRELOAD", FAKETIME.into()),
+        ("FAKETIME", format!("+{days}d")),
+        ("FAKETIME_DONT_FAKE_MONOTONIC", "1".into()),
+        ("PLANTAO_NOTICES_AFTER", "10s".into()),
+    ];
+    ["centro", "jardins", "cofre"].into_iter().for_each(|node| site.start(node));
+    site.environment.clear();
 }

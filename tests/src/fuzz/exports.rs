@@ -94,6 +94,7 @@ fn good_seeds(name: &str, seeds: &[&str]) -> Vec<Vec<u8>> {
 /// FHIR as NDJSON, as an array and as a Bundle.
 pub(super) mod fhir {
     use super::*;
+    use plantao_client::import::intake::fhir::{Checked, read_alone};
 
     const NAME: &str = "records.ndjson";
 
@@ -115,6 +116,11 @@ pub(super) mod fhir {
 
     pub(crate) fn run(data: &[u8]) {
         read(NAME, data, Corrections::default());
+        // What /fhir accepts, it accepts again as it stores it.
+        if let Ok(checked) = Checked::new(data) {
+            assert_eq!(Checked::new(checked.json.as_bytes()).unwrap().json, checked.json);
+            drop(read_alone(checked.json.as_bytes()));
+        }
     }
 }
 

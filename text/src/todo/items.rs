@@ -36,6 +36,9 @@ crate::sentences::sentences! {
          repita em um minuto; se continuar: plantao doctor e plantao upgrade status",
         "the list may be incomplete: {name} did not report everything, or runs an earlier version\n\
          repeat in a minute; if it lasts: plantao doctor and plantao upgrade status";
+    awaited(name) =
+        "a lista pode estar incompleta: um nó acabou de ligar, e ainda não há notícia de {name}\nrepita em meio minuto",
+        "the list may be incomplete: a node has just started, and there is no news of {name} yet\nrepeat in half a minute";
     outdated() =
         "há um programa novo instalado, que ainda não está rodando\n\
          plantao restart --outdated",

@@ -87,6 +87,10 @@ impl Door {
         }
     }
 
+    pub(crate) fn origin(&self) -> Option<String> {
+        self.open().map(|open| open.origin.clone())
+    }
+
     fn open(&self) -> Option<Arc<Open>> {
         self.known().open.clone().flatten()
     }

@@ -1,4 +1,4 @@
-//! The listener for the door's visitors. It has no page and no form, and answers one kind of request:
+//! The listener for the door's visitors. It has no page and no form. Besides `/fhir`, it answers one kind of request:
 //!
 //! ```text
 //! POST /   plantao-request: GET /agenda?dia=…   plantao-browser: SECRET   plantao-pass: PASS   and the body, if there is one
@@ -13,7 +13,7 @@ use crate::call::{Cookie, cookie_in, cookie_start};
 use crate::guard::{self, REDIRECT_AS_HEADER};
 use crate::networks::{Peer, Side};
 use crate::problem::Problem;
-use crate::{App, lock, pages};
+use crate::{App, fhir, lock, pages};
 use axum::Router;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
@@ -39,8 +39,17 @@ const CORS: [(&str, &str); 5] = [
     ("cache-control", "no-store"),
 ];
 /// A manager who blocks their own unit's computer suspends their own browser, which needs these files to show the outcome.
-const OF_FRAME: [&str; 6] =
-    ["GET /style.css", "GET /agenda.css", "GET /patient.css", "GET /live.js", "GET /silence.js", "GET /drafts.js"];
+const OF_FRAME: [&str; 9] = [
+    "GET /style.css",
+    "GET /agenda.css",
+    "GET /patient.css",
+    "GET /live.js",
+    "GET /silence.js",
+    "GET /drafts.js",
+    "GET /tab.js",
+    "GET /unsaved.js",
+    "GET /search.js",
+];
 /// The host of unwrapped requests. No link may use it.
 const HOST: &str = "door.invalid";
 
@@ -84,7 +93,7 @@ pub(super) fn routes(app: &Arc<App>) -> Router {
         )
     };
     let (app, pages) = (Arc::clone(app), guard::secure(pages::all().route(lock::CARD_PATH, any(no_card)), app));
-    Router::new().fallback(async move |request: Request| {
+    fhir::routes(&app).fallback(async move |request: Request| {
         let mut response = match *request.method() {
             Method::OPTIONS => StatusCode::NO_CONTENT.into_response(),
             Method::POST => answer(&app, pages, request).await.unwrap_or_else(refusal),

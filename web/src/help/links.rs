@@ -34,6 +34,7 @@ const SECTIONS: &[(&str, &str)] = &[
     ("/pendencias", "equipe/pendencias.html"),
     ("/pessoa", "equipe/alterar-pessoa.html"),
     ("/pessoas", "equipe/gestor.html"),
+    ("/programas", "equipe/programas.html"),
     ("/privacidade", "equipe/privacidade.html"),
     ("/privacidade/ajustes", "equipe/alertas-de-uso.html#mudar-os-limites"),
     ("/privacidade/alertas", "equipe/alertas-de-uso.html"),

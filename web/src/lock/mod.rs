@@ -145,6 +145,7 @@ impl Lock {
         pages
             .layer(from_fn(guard::protect))
             .route("/restic/{*path}", any(no_backups))
+            .merge(crate::fhir::routes_while_locked())
             .layer(map_response(async |response: Response| ([("plantao-desk", "down"), (LOCKED, "1")], response)))
             .with_state((Arc::clone(self), scheme))
     }

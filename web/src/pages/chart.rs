@@ -1,7 +1,9 @@
 //! *Prontuário*: allergies and medicines from the whole chart, a new note, the records newest first, and emergency access.
 //! Each record shown is an audited read.
 
+use super::agenda_view::View;
 use super::chart_cards::Cards;
+use super::finish::finish;
 use super::held::Held;
 use super::notes::{self, Note};
 use super::other_data::InChart;
@@ -12,7 +14,7 @@ use super::places::Places;
 use super::record::{self, Entry};
 use crate::call::Answer;
 use crate::fields::{Fields, id_text};
-use crate::problem::Problem;
+use crate::problem::{ID_IN_USE, Problem};
 use crate::visit::Visit;
 use crate::when;
 use askama::Template;
@@ -37,7 +39,6 @@ const PINNED: [(&str, &str, &str); 4] = [
 ];
 const POSSIBLE_ALLERGY: &str = "Possível alergia";
 const VISITS: Wanted = Wanted { coming: 4, past: 0, has_cancelled: false };
-const RECORD_EXISTS: u32 = 1202;
 /// The clocks of a browser's user and of this computer may differ by this much.
 const AHEAD_MS_MAX: i64 = 5 * 60_000;
 /// For how long a note that is sent again keeps the time of its first sending.
@@ -49,6 +50,8 @@ struct Chart<'a> {
     fields: &'a Fields,
     header: Header<'a>,
     patient: &'a Found,
+    /// The booking that *Salvar e concluir* closes.
+    unfinished: Option<&'a str>,
     /// Word, tone and record.
     alerts: Vec<(&'static str, &'static str, Entry)>,
     has_more_alerts: bool,
@@ -81,6 +84,7 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
     if visit.call.fields.get("ver") == "imagens" {
         return super::photos::show(visit).await;
     }
+    visit.call.fields.suggest("agora", when::now_ms());
     visit.call.fields.suggest_new_id()?;
     match open(&visit).await {
         Err(_) if visit.call.problem.is_some() && visit.call.fields.has("texto") => record::unsaved(&visit),
@@ -131,7 +135,8 @@ async fn open(visit: &Visit) -> Answer {
     let absences = [(ALLERGY, "Nenhuma alergia registrada"), ("Medication", "Nenhum medicamento em uso registrado")];
     let page = Chart {
         fields,
-        header: Header::new(visit, &patient, Tab::Chart).with_today(&today),
+        header: Header::new(visit, &patient, Tab::Chart).with_today(today.as_ref()),
+        unfinished: today.as_ref().and_then(|today| today.unfinished.as_deref()),
         patient: &patient,
         absences: absences.into_iter().filter(|(kind, _)| lacks(kind)).map(|(_, sentence)| sentence).collect(),
         alerts,
@@ -180,9 +185,9 @@ fn possible(
 /// The open chart sends a note, and the closed one the reason of an emergency.
 pub(super) async fn save(mut visit: Visit) -> Answer {
     let is_note = visit.call.fields.all("texto").next().is_some();
-    let changed = if is_note { visit.change(add_note(&visit)).await } else { visit.change(declare(&visit)).await };
+    let changed = if is_note { visit.change(write(&visit)).await } else { visit.change(declare(&visit)).await };
     match changed {
-        Err(problem) if problem.code == Some(RECORD_EXISTS) => {
+        Err(problem) if problem.code == Some(ID_IN_USE) => {
             visit.call.fields.remove("novo");
             let what = "Esta evolução já tinha sido salva, com outro texto.";
             let fix = "Confira abaixo. Para mudá-la, use Corrigir. Salvar de novo acrescenta uma segunda evolução.";
@@ -193,7 +198,23 @@ pub(super) async fn save(mut visit: Visit) -> Answer {
     }
 }
 
-async fn add_note(visit: &Visit) -> Result<String, Problem> {
+async fn write(visit: &Visit) -> Result<String, Problem> {
+    let fields = &visit.call.fields;
+    // A visit whose note was saved earlier ends without another one.
+    if fields.has("texto") || !fields.has("concluir") {
+        add_note(visit).await?;
+    }
+    if fields.has("concluir") {
+        return Box::pin(finish(visit)).await;
+    }
+    let mut next = format!("/prontuario?paciente={}&salvo=1", fields.parsed::<Id>("paciente")?);
+    if let Ok(booking) = fields.parsed::<Id>("agendamento") {
+        next += &format!("&agendamento={booking}&vista={}", View::of(fields, visit.zone.today()).token());
+    }
+    Ok(next)
+}
+
+async fn add_note(visit: &Visit) -> Result<(), Problem> {
     let fields = &visit.call.fields;
     let (patient, record_id): (Id, _) = (fields.parsed("paciente")?, fields.id("novo")?);
     let (note, text) = (Note::chosen(fields.get("tipo")), record::typed_text(fields)?);
@@ -208,10 +229,10 @@ async fn add_note(visit: &Visit) -> Result<String, Problem> {
         authored_ms,
         document: record::within_limit(note.document(&patient.to_string(), &time, text))?,
     };
-    let (next, written) = (format!("/prontuario?paciente={patient}&salvo=1"), notes::text_of(&request.document));
+    let written = notes::text_of(&request.document);
     match visit.cluster.add_record(request).await.map(|written| visit.note(written)) {
-        Ok(done) if done.changed => return Ok(next),
-        Err(error) if error.code() != Some(RECORD_EXISTS) => return Err(error.into()),
+        Ok(done) if done.changed => return Ok(()),
+        Err(error) if error.code() != Some(ID_IN_USE) => return Err(error.into()),
         _ => {}
     }
     // The form was sent before. That is a success only if the chart has this very text.
@@ -219,9 +240,9 @@ async fn add_note(visit: &Visit) -> Result<String, Problem> {
     let first = visit.cluster.get_record(v1::GetRecordRequest { read: Some(LOCAL), record_id, version: 1 }).await?;
     let is_same_kind = first.head.is_some_and(|head| head.kind == note.kind() && head.patient_id == patient.to_wire());
     if is_same_kind && notes::text_of(&first.document) == written {
-        return Ok(next);
+        return Ok(());
     }
-    Err(Problem { code: Some(RECORD_EXISTS), ..Problem::invalid("Esta evolução já foi salva.") })
+    Err(Problem { code: Some(ID_IN_USE), ..Problem::invalid("Esta evolução já foi salva.") })
 }
 
 /// Now, or the earlier time of a note that is copied in from paper.

@@ -1,6 +1,6 @@
 //! The cards beside a chart: its newest photographs and documents, and what the patient has consented to.
 
-use super::words;
+use super::{consents, photos, words};
 use crate::fields::id_text;
 use crate::visit::Visit;
 use crate::when;
@@ -47,6 +47,11 @@ impl<'a> Cards<'a> {
             visit.cluster.consents(consents).try_collect::<Vec<_>>(),
         );
         Self { visit, patient: id_text(patient), photographs, documents, consents: consents.ok() }
+    }
+
+    fn camera(&self) -> photos::Form<'_> {
+        let (visit, has_consent) = (self.visit, self.consents.iter().flatten().any(consents::covers_images));
+        photos::Form { visit, fields: &visit.call.fields, patient: &self.patient, page: "/prontuario", has_consent }
     }
 
     /// Whether the patient has revoked the consent to share between units, and has given no newer one.

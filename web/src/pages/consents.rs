@@ -92,6 +92,10 @@ fn names_images(consent: &v1::Consent) -> bool {
     consent.purposes().any(|purpose| purpose == Purpose::ClinicalImages)
 }
 
+pub(super) fn covers_images(consent: &v1::Consent) -> bool {
+    state(consent) == VALID && names_images(consent)
+}
+
 impl Row {
     fn is_provisional(&self) -> bool {
         is_provisional(self.consent.version)
@@ -102,7 +106,7 @@ impl Row {
     }
 
     fn allows_images(&self) -> bool {
-        state(&self.consent) == VALID && names_images(&self.consent)
+        covers_images(&self.consent)
     }
 
     fn of(visit: &Visit, consent: v1::Consent, documents: &[v1::File]) -> Self {
@@ -138,8 +142,7 @@ async fn list(visit: &Visit, patient_id: Bytes, read: v1::ReadOptions) -> Result
 pub(super) async fn for_images(visit: &Visit, patient_id: Bytes) -> Result<Option<Id>, Problem> {
     // The form before this one may have granted it a moment ago, through a node that has failed since.
     let read = if visit.call.head.method.is_safe() || !visit.can_write() { LOCAL } else { FRESHEST };
-    let covers = |it: &v1::Consent| state(it) == VALID && names_images(it);
-    Ok(list(visit, patient_id, read).await?.into_iter().find(covers).and_then(|it| Id::from_wire(&it.id).ok()))
+    Ok(list(visit, patient_id, read).await?.into_iter().find(covers_images).and_then(|it| Id::from_wire(&it.id).ok()))
 }
 
 pub(super) fn ticked(fields: &Fields) -> BTreeSet<Purpose> {

@@ -60,8 +60,7 @@ impl Item {
             }
         };
         let zone = places.zone(&item.unit_id);
-        let day =
-            item.record.as_ref().filter(|it| it.authored_ms != TIME_MS_MIN).map(|it| zone.short_day(it.authored_ms));
+        let day = item.record.as_ref().filter(|it| it.authored_ms != TIME_MS_MIN).map(|it| zone.date(it.authored_ms));
         let source = (!item.source.is_empty()).then(|| format!("origem {}", item.source));
         Self {
             id: id_text(&item.id),

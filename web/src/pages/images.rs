@@ -102,7 +102,10 @@ impl Opened {
     }
 }
 
-async fn range(cluster: Cluster, request: v1::ReadImageRequest) -> Result<(v1::ImageHeader, Bytes), ReadError> {
+pub(crate) async fn range(
+    cluster: Cluster,
+    request: v1::ReadImageRequest,
+) -> Result<(v1::ImageHeader, Bytes), ReadError> {
     let mut bytes = Vec::new();
     let header = cluster.read_image(request, |piece| std::io::Write::write_all(&mut bytes, &piece)).await?;
     Ok((header, bytes.into()))

@@ -11,10 +11,11 @@ mod consents;
 mod directory;
 mod documents;
 mod files;
+mod finish;
 mod grid;
 mod held;
 mod history;
-mod images;
+pub(crate) mod images;
 mod import;
 mod invitation;
 mod merge;
@@ -32,6 +33,7 @@ mod people;
 mod photos;
 mod places;
 mod privacy;
+mod programs;
 mod protection;
 mod record;
 mod registration;
@@ -70,8 +72,16 @@ pub(crate) fn public() -> Router<Arc<App>> {
         .route("/files.css", asset("text/css; charset=utf-8", include_str!("../../assets/files.css")))
         .route("/pending.css", asset("text/css; charset=utf-8", include_str!("../../assets/pending.css")))
         .route("/import.css", asset("text/css; charset=utf-8", include_str!("../../assets/import.css")))
+        .route("/protection.css", asset("text/css; charset=utf-8", include_str!("../../assets/protection.css")))
         .route("/privacy.css", asset("text/css; charset=utf-8", include_str!("../../assets/privacy.css")))
         .route("/upload.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/upload.js")))
+        .route("/tab.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/tab.js")))
+        .route("/unsaved.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/unsaved.js")))
+        .route("/held.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/held.js")))
+        .route("/camera.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/camera.js")))
+        .route("/search.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/search.js")))
+        .route("/panel.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/panel.js")))
+        .route("/viewer.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/viewer.js")))
         .route("/icon.svg", asset("image/svg+xml", include_str!("../../assets/icon.svg")))
         .merge(crate::help::routes::<Arc<App>>())
 }
@@ -115,6 +125,7 @@ pub(crate) fn all() -> Router<Arc<App>> {
         .route("/importacao.csv", get(import::job::download))
         .route("/protecao", get(protection::show).post(protection::save))
         .route("/pessoas", get(people::list).post(people::change))
+        .route("/programas", get(programs::list).post(programs::change))
         .route("/pessoa", get(people::person::form).post(people::person::save))
         .route("/unidade", get(unit::show).post(unit::change))
         .route("/acessos", get(trail::show))

@@ -1,5 +1,6 @@
 //! The top of every page about one patient: who it is, and the tabs that the person's role may open.
 
+use super::patient_visits::Today;
 use super::patients::Found;
 use super::words;
 use crate::visit::Visit;
@@ -31,16 +32,15 @@ pub(super) struct Header<'a> {
     visit: &'a Visit,
     patient: &'a Found,
     current: Tab,
-    /// "hoje às 09:00, Laser, chegou há 6 min"; may be empty.
-    today: &'a str,
+    today: Option<&'a Today>,
 }
 
 impl<'a> Header<'a> {
     pub(super) fn new(visit: &'a Visit, patient: &'a Found, current: Tab) -> Self {
-        Self { visit, patient, current, today: "" }
+        Self { visit, patient, current, today: None }
     }
 
-    pub(super) fn with_today(self, today: &'a str) -> Self {
+    pub(super) fn with_today(self, today: Option<&'a Today>) -> Self {
         Self { today, ..self }
     }
 

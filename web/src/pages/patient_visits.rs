@@ -1,7 +1,8 @@
 //! A patient's bookings in all units in which the person works, each in the time zone of its unit.
 
+use super::patient_list::READS_AT_ONCE;
 use super::places::Places;
-use super::words;
+use super::{history, words};
 use crate::fields::id_text;
 use crate::problem::Problem;
 use crate::visit::Visit;
@@ -9,6 +10,7 @@ use crate::when;
 use axum::body::Bytes;
 use futures_util::TryStreamExt as _;
 use futures_util::future::try_join_all;
+use jiff::civil::Date;
 use plantao_client::patients::overlaps_another;
 use plantao_client::readable::{self, Fact};
 use plantao_client::services::LOCAL;
@@ -38,11 +40,22 @@ pub(super) struct Visits {
     pub(super) only_in: String,
 }
 
+pub(super) struct Today {
+    /// "hoje às 09:00, Laser, chegou há 6 min"
+    pub(super) line: String,
+    pub(super) on_paper: String,
+    pub(super) address: String,
+    /// The booking's id, while it is this person's to finish.
+    pub(super) unfinished: Option<String>,
+}
+
 pub(super) struct Row {
     booking: v1::Appointment,
     slot: v1::Slot,
     pub(super) address: String,
     pub(super) time: String,
+    /// With its year, for paper.
+    pub(super) full_time: String,
     pub(super) service: String,
     /// The columns that an import kept with it. Only the chart shows them.
     pub(super) kept: Vec<Fact>,
@@ -85,15 +98,20 @@ impl Visits {
         self.coming.iter().any(|row| row.overlaps)
     }
 
-    /// Takes today's booking in this unit out of the coming ones: "hoje às 09:00, Laser, chegou há 6 min".
-    pub(super) async fn take_today(&mut self, visit: &Visit) -> String {
+    /// Takes today's booking in this unit out of the coming ones. Of several, it prefers the one that the address names.
+    pub(super) async fn take_today(&mut self, visit: &Visit) -> Option<Today> {
         let is_today =
             |row: &Row| row.slot.unit_id == visit.unit.id && visit.zone.day(row.slot.start_ms) == visit.zone.today();
-        let has_arrived = |row: &Row| is_today(row) && row.booking.state() == AppointmentState::Arrived;
-        let Some(at) = self.coming.iter().position(has_arrived).or(self.coming.iter().position(is_today)) else {
-            return String::new();
-        };
+        let is_named = |row: &Row| id_text(&row.booking.id) == visit.call.fields.get("agendamento");
+        let is_own = |row: &Row| is_named(row) || visit.attends_for(&row.slot.practitioner_id);
+        let is_open = |row: &Row| matches!(row.booking.state(), AppointmentState::Booked | AppointmentState::Arrived);
+        let rank =
+            |row: &Row| (!is_named(row), !is_own(row), !is_open(row), row.booking.state() != AppointmentState::Arrived);
+        let (at, _) =
+            self.coming.iter().enumerate().filter(|(_, row)| is_today(row)).min_by_key(|(_, row)| rank(row))?;
         let row = self.coming.remove(at);
+        let unfinished = (is_own(&row) && is_open(&row)).then(|| id_text(&row.booking.id));
+        let on_paper = history::joined(&[&format!("horário em {}", row.full_time), &row.service]);
         let state = match row.booking.state() {
             AppointmentState::Booked => String::new(),
             AppointmentState::Arrived => format!("chegou {}", waiting(visit, &row.booking).await).trim().to_owned(),
@@ -104,7 +122,7 @@ impl Visits {
             parts.push("a confirmar".to_owned());
         }
         parts.retain(|part| !part.is_empty());
-        parts.join(", ")
+        Some(Today { line: parts.join(", "), on_paper, address: row.address, unfinished })
     }
 }
 
@@ -133,6 +151,7 @@ impl Row {
         Ok(Self {
             address: format!("/agendamento?id={}&unidade={}", id_text(&booking.id), unit.slug),
             time,
+            full_time: zone.moment(slot.start_ms),
             service: content.service,
             kept: readable::other_data(&content.document),
             place: format!("{professional} · {}", unit.name),
@@ -145,7 +164,30 @@ impl Row {
     }
 }
 
-async fn in_unit(visit: &Visit, unit: &v1::SessionUnit, patient: &Bytes) -> Result<Vec<v1::Appointment>, Error> {
+/// The services for which the patient came on these days, in the person's units. Each is an audited read.
+pub(super) async fn services_on(visit: &Visit, patient: &Bytes, days: &[Date]) -> Result<Vec<(Date, String)>, Error> {
+    let mut reads = Vec::new();
+    for unit in &visit.units {
+        for booking in in_unit(visit, unit, patient).await? {
+            let day = visit.zone.day(start_ms(&booking));
+            let is_missed = matches!(booking.state(), AppointmentState::Cancelled | AppointmentState::NoShow);
+            if days.contains(&day) && !is_missed {
+                reads.push((day, visit.acting_in(unit)?, booking));
+            }
+        }
+    }
+    reads.sort_by_key(|(day, ..)| std::cmp::Reverse(*day));
+    reads.truncate(READS_AT_ONCE);
+    let contents: Vec<_> = reads.iter().map(|(_, cluster, booking)| with_content(cluster, booking)).collect();
+    let contents = try_join_all(contents).await?;
+    Ok(reads.iter().zip(contents).map(|((day, ..), content)| (*day, content.service)).collect())
+}
+
+pub(super) async fn in_unit(
+    visit: &Visit,
+    unit: &v1::SessionUnit,
+    patient: &Bytes,
+) -> Result<Vec<v1::Appointment>, Error> {
     let now = when::now_ms();
     let request = v1::ListAppointmentsRequest {
         read: Some(LOCAL),

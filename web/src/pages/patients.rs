@@ -4,9 +4,11 @@ use super::words;
 use crate::call::Answer;
 use crate::fields::{Fields, id_text};
 use crate::problem::Problem;
+use crate::unit_links;
 use crate::visit::Visit;
 use askama::Template;
 use axum::body::Bytes;
+use axum::response::{Html, IntoResponse as _};
 use plantao_client::Error;
 use plantao_client::patients::{called, shown};
 use plantao_client::services::LOCAL;
@@ -36,15 +38,45 @@ pub(super) struct Matches {
 struct Search<'a> {
     visit: &'a Visit,
     fields: &'a Fields,
+    answers: Answers<'a>,
+}
+
+#[derive(Template)]
+#[template(path = "matches.html")]
+struct Answers<'a> {
+    fields: &'a Fields,
     matches: Matches,
+}
+
+impl Search<'_> {
+    /// "terça, 22 de dezembro, às 11:00", on the way from a free slot.
+    fn chosen_time(&self) -> Option<String> {
+        let zone = &self.visit.zone;
+        let ms = zone.typed(self.fields, "dia", "hora").ok()?;
+        Some(format!("{}, às {}", zone.spoken(zone.day(ms)), zone.clock(ms)))
+    }
 }
 
 pub(super) async fn search(mut visit: Visit) -> Answer {
     if !visit.offers("/pacientes") {
         return Err(Problem::denied());
     }
-    let matches = find_typed(&mut visit).await?;
-    visit.page("Pacientes", &Search { visit: &visit, fields: &visit.call.fields, matches })
+    if visit.call.fields.has("digitando") {
+        return suggest(&visit).await;
+    }
+    let (matches, fields) = (find_typed(&mut visit).await?, &visit.call.fields);
+    visit.page("Pacientes", &Search { visit: &visit, fields, answers: Answers { fields, matches } })
+}
+
+/// Only the list, for `search.js`.
+async fn suggest(visit: &Visit) -> Answer {
+    let fields = &visit.call.fields;
+    let list = match find(visit, By::Typing(fields.get("busca").into())).await {
+        // Half a date is no mistake yet. A node of an earlier version refuses this kind of search in the same way.
+        Err(Error::Invalid(_)) => "<p>Continue digitando, ou tecle Enter para buscar.</p>".to_owned(),
+        matches => Answers { fields, matches: matches? }.render()?,
+    };
+    Ok(Html(unit_links::in_page(list, &visit.unit.slug)).into_response())
 }
 
 /// Searches for the field `busca`. A text that is too short becomes the page's problem.

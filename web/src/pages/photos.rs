@@ -1,17 +1,20 @@
-//! *Fotos*: a patient's images, and the form that adds some. Without a valid consent, the same form takes one.
+//! *Fotos*: a patient's images by visit, and the form that adds some. Without a valid consent, the same form takes one.
 
-use super::files::{self, List};
+use super::files::{self, List, Shown};
 use super::patient_header::{Header, Tab};
-use super::{consents, patients};
+use super::{consents, history, patient_visits, patients};
 use crate::call::Answer;
 use crate::fields::Fields;
 use crate::problem::Problem;
 use crate::upload::{self, Files, Upload};
 use crate::visit::Visit;
+use crate::when;
 use askama::Template;
+use jiff::civil::Date;
 use plantao_client::Id;
 use plantao_client::images::{NewImage, upload_id};
 use plantao_proto::public::v1::{MediaType, Purpose, list_files_request::Of};
+use std::collections::BTreeMap;
 
 /// Key and caption.
 const KINDS: [(&str, &str); 3] = [("before", "Antes"), ("after", "Depois"), ("exam", "Exame")];
@@ -24,25 +27,53 @@ struct Gallery<'a> {
     header: String,
     address: String,
     list: List,
+    form: Form<'a>,
+    /// What the patient came for, on the days of the photographs.
+    services: Vec<(Date, String)>,
 }
 
+/// The photographs of one day, the oldest first. Imported ones name no booking, so the day stands for the visit.
+struct Group<'a> {
+    title: String,
+    services: String,
+    files: Vec<&'a Shown>,
+}
+
+/// Part of the gallery and of the chart. `camera.js` works it.
 #[derive(Template)]
 #[template(path = "photos_add.html")]
-struct Form<'a> {
-    fields: &'a Fields,
-    header: String,
-    address: String,
-    has_consent: bool,
+pub(super) struct Form<'a> {
+    pub(super) visit: &'a Visit,
+    pub(super) fields: &'a Fields,
+    pub(super) patient: &'a str,
+    /// The path of the page that has it.
+    pub(super) page: &'static str,
+    pub(super) has_consent: bool,
 }
 
-impl Form<'_> {
-    /// Key, caption, and whether it is chosen.
-    fn kinds(&self) -> Vec<(&'static str, &'static str, bool)> {
-        KINDS.iter().map(|(key, caption)| (*key, *caption, *key == self.fields.get("tipo"))).collect()
+impl Group<'_> {
+    /// The address that compares the first photograph before with the first one after.
+    fn comparison(&self) -> Option<String> {
+        let first = |kind: &str| self.files.iter().find(|file| file.may_open && file.stored.kind == kind);
+        Some(format!("/foto?id={}&id={}", first("before")?.id, first("after")?.id))
     }
 }
 
 impl Gallery<'_> {
+    /// The newest first.
+    fn groups(&self) -> Vec<Group<'_>> {
+        let mut days = BTreeMap::<Date, Vec<&Shown>>::new();
+        for file in self.list.files.iter().rev() {
+            days.entry(self.visit.zone.day(file.stored.taken_ms)).or_default().push(file);
+        }
+        let group = |(day, files): (Date, _)| {
+            let services = self.services.iter().filter(|(of, _)| *of == day).map(|(_, service)| service.as_str());
+            let title = format!("{} de {}", when::spoken(day), day.year());
+            Group { title, services: history::joined(&services.collect::<Vec<_>>()), files }
+        };
+        days.into_iter().rev().map(group).collect()
+    }
+
     fn has_revoked(&self) -> bool {
         self.list.files.iter().any(|file| file.is_revoked)
     }
@@ -61,8 +92,6 @@ impl Gallery<'_> {
 }
 
 pub(super) async fn show(mut visit: Visit) -> Answer {
-    // The date stays empty, so that each photograph keeps its own.
-    visit.call.fields.suggest("data", "");
     files::suggest_upload(&mut visit)?;
     files::or_closed_chart(&visit, page(&visit).await)
 }
@@ -75,12 +104,13 @@ async fn page(visit: &Visit) -> Answer {
     let patient = patients::get(visit, patient_id.clone()).await?;
     let header = Header::new(visit, &patient, Tab::Photos).render()?;
     let address = format!("/fotos?paciente={}", patient.id);
-    if fields.has("adicionar") {
-        let has_consent = consents::for_images(visit, patient_id).await?.is_some();
-        return visit.page("Pacientes", &Form { fields, header, address, has_consent });
-    }
-    let list = List::read(visit, Of::ImagesOfPatientId(patient_id)).await?;
-    visit.page("Pacientes", &Gallery { visit, fields, header, address, list })
+    let list = List::read(visit, Of::ImagesOfPatientId(patient_id.clone())).await?;
+    let days: Vec<Date> = list.files.iter().map(|file| visit.zone.day(file.stored.taken_ms)).collect();
+    // They only complete the headings, so the photographs open without them.
+    let services = Box::pin(patient_visits::services_on(visit, &patient_id, &days)).await.unwrap_or_default();
+    let has_consent = consents::for_images(visit, patient_id).await?.is_some();
+    let form = Form { visit, fields, patient: &patient.id, page: "/fotos", has_consent };
+    visit.page("Pacientes", &Gallery { visit, fields, header, address, list, form, services })
 }
 
 pub(super) async fn add(Upload(mut visit, body): Upload) -> Answer {
@@ -90,10 +120,7 @@ pub(super) async fn add(Upload(mut visit, body): Upload) -> Answer {
     let sent = body.read(&mut visit).await;
     let done = visit.change(async { store(&visit, &sent?).await }).await;
     match upload::answer_script(&visit, done) {
-        Err(problem) => {
-            visit.call.fields.suggest("adicionar", 1);
-            show(visit.with(problem)).await
-        }
+        Err(problem) => show(visit.with(problem)).await,
         done => done,
     }
 }
@@ -112,12 +139,12 @@ async fn store(visit: &Visit, sent: &Files) -> Result<String, Problem> {
         None if fields.has("assinado") => {
             let mut purposes = consents::ticked(fields);
             purposes.insert(Purpose::ClinicalImages);
-            consents::grant(visit, purposes, visit.zone.day(opened_ms), None).await?
+            consents::grant(visit, purposes, visit.zone.today(), None).await?
         }
         None => {
             let what = "Não há termo válido para fotos deste paciente.";
             return Err(Problem {
-                fix: "Abra “Adicionar fotos” de novo e registre o termo.".into(),
+                fix: "Peça a assinatura do paciente, marque a caixa do termo e salve de novo.".into(),
                 ..Problem::invalid(what)
             });
         }

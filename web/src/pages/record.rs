@@ -34,7 +34,7 @@ pub(super) struct Entry {
     pub(super) number: u32,
     pub(super) summary: Summary,
     pub(super) day: String,
-    /// "4 dez, 10:00 · Helena Almeida · Jardins"
+    /// "04/12/2026 10:00 · Helena Almeida · Jardins"
     pub(super) byline: String,
     /// When, by whom and why this version was written.
     pub(super) change: String,
@@ -51,8 +51,8 @@ impl Entry {
         let (day, time) = match head.authored_ms {
             TIME_MS_MIN => ("sem data".to_owned(), "sem data".to_owned()),
             // And midnight to those that have only a day.
-            ms if ms % 60_000 == 0 && zone.clock(ms) == "00:00" => (zone.short_day(ms), zone.short_day(ms)),
-            ms => (zone.short_day(ms), zone.short_moment(ms)),
+            ms if ms % 60_000 == 0 && zone.clock(ms) == "00:00" => (zone.date(ms), zone.date(ms)),
+            ms => (zone.date(ms), zone.moment(ms)),
         };
         let summary = Summary::of(&head.kind, &record.document, head.authored_ms, &zone);
         let (writer, unit) = (author(&record.first_author_name), places.name(&head.unit_id));
@@ -63,10 +63,10 @@ impl Entry {
         // The document's author is only the source's word, so the byline also names who brought it.
         let byline = match (summary.author.as_str(), is_late) {
             ("", false) => format!("{time} · {writer} · {unit}"),
-            ("", true) => format!("{time} · {writer} · {unit} · transcrito em {}", zone.short_day(written_ms)),
+            ("", true) => format!("{time} · {writer} · {unit} · transcrito em {}", zone.date(written_ms)),
             (named, _) => format!("{time} · {named} · {unit} · trazido por {writer}"),
         };
-        let mut change = format!("{} por {}", zone.short_moment(written_ms), author(&record.author_name));
+        let mut change = format!("{} por {}", zone.moment(written_ms), author(&record.author_name));
         if !record.reason.is_empty() {
             change += &format!(": {}", record.reason);
         }

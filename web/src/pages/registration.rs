@@ -7,7 +7,7 @@ use super::places::Places;
 use super::words;
 use crate::call::Answer;
 use crate::fields::{Fields, id_text};
-use crate::problem::{Problem, STALE_VERSION};
+use crate::problem::{ID_IN_USE, Problem, STALE_VERSION};
 use crate::standing::Standing;
 use crate::visit::Visit;
 use askama::Template;
@@ -122,9 +122,21 @@ pub(super) async fn save(visit: Visit) -> Answer {
         }
     }
     match visit.change(register(&visit)).await {
+        Err(problem) if problem.code == Some(ID_IN_USE) => already_registered(visit).await,
         Err(problem) => form(visit.with(problem)).await,
         done => done,
     }
+}
+
+/// Only the person knows whether the changed form corrects that patient or describes the next one.
+async fn already_registered(mut visit: Visit) -> Answer {
+    visit.catch_up().await;
+    let found = vec![patients::get(&visit, visit.call.fields.id("novo")?).await?];
+    visit.call.fields.remove("novo");
+    let what = "Este cadastro já tinha sido salvo, com outros dados.";
+    let fix = "A sua mudança não foi salva. Se é a mesma pessoa, clique no nome dela e corrija o cadastro.";
+    let problem = Problem::new(StatusCode::UNPROCESSABLE_ENTITY, what, fix);
+    new_form(visit.with(problem), Matches { found, ..Matches::default() })
 }
 
 async fn register(visit: &Visit) -> Result<String, Problem> {

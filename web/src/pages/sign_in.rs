@@ -40,6 +40,10 @@ pub(super) async fn enter(mut call: Call) -> Answer {
 }
 
 pub(super) async fn home(visit: Visit) -> Redirect {
+    // The officer's day begins with what is due.
+    if visit.offers("/privacidade") && !visit.offers("/agenda") {
+        return visit.redirect("/privacidade");
+    }
     visit.redirect(visit.menu().next().map_or("/", |(path, _)| path))
 }
 

@@ -1,4 +1,4 @@
-//! One photograph or document, or two photographs side by side, on a page that names the patient and locks like any other.
+//! One photograph or document, or two photographs to compare, on a page that names the patient and locks like any other.
 
 use super::files::Shown;
 use super::patient_header::{Header, Tab};
@@ -17,6 +17,8 @@ use plantao_proto::public::v1::{self, MediaType, list_files_request::Of};
 #[template(path = "viewer.html")]
 struct Viewer {
     header: String,
+    /// The full screen hides the header.
+    patient_name: String,
     /// The address of the list that these files are in.
     list: String,
     /// Oldest first.
@@ -24,6 +26,13 @@ struct Viewer {
     /// Ids of the neighbours of a single photograph.
     earlier: Option<String>,
     later: Option<String>,
+}
+
+impl Viewer {
+    /// Whether these are photographs that the browser can show.
+    fn has_lightbox(&self) -> bool {
+        self.files.iter().all(|file| !file.is_document() && file.picture().is_some())
+    }
 }
 
 pub(super) async fn show(visit: Visit) -> Answer {
@@ -42,15 +51,20 @@ pub(super) async fn show(visit: Visit) -> Answer {
     let first = opened.first().ok_or_else(Problem::not_found)?;
 
     let (patient_id, is_document) = (first.patient_id.clone(), first.media_type() == MediaType::Document);
-    let (header, list, of) = if patient_id.is_empty() {
-        (String::new(), "/documentos".to_owned(), Of::DocumentsOfUnitId(first.unit_id.clone()))
+    let (header, patient_name, list, of) = if patient_id.is_empty() {
+        (String::new(), String::new(), "/documentos".to_owned(), Of::DocumentsOfUnitId(first.unit_id.clone()))
     } else {
         let patient = patients::get(&visit, patient_id.clone()).await?;
         let (tab, page, of) = match is_document {
             true => (Tab::Documents, "documentos", Of::DocumentsOfPatientId(patient_id)),
             false => (Tab::Photos, "fotos", Of::ImagesOfPatientId(patient_id)),
         };
-        (Header::new(&visit, &patient, tab).render()?, format!("/{page}?paciente={}", patient.id), of)
+        (
+            Header::new(&visit, &patient, tab).render()?,
+            patient.name.clone(),
+            format!("/{page}?paciente={}", patient.id),
+            of,
+        )
     };
 
     // Only files of that list are shown, so no picture stands under the name of another patient.
@@ -64,10 +78,12 @@ pub(super) async fn show(visit: Visit) -> Answer {
         let stored = opened.iter().find(|image| image.id == file.stored.id)?.clone();
         Some(Shown { stored, ..file })
     };
-    let files: Vec<Shown> = all.into_iter().filter_map(with_remarks).collect();
+    let mut files: Vec<Shown> = all.into_iter().filter_map(with_remarks).collect();
+    // Photographs with a typed date have no order within their day.
+    files.sort_by_key(|file| (visit.zone.day(file.stored.taken_ms), file.stored.kind != "before"));
     if files.len() != opened.len() {
         return Err(Problem::not_found());
     }
     let title = if header.is_empty() { "Unidade" } else { "Pacientes" };
-    visit.page(title, &Viewer { header, list, files, earlier, later })
+    visit.page(title, &Viewer { header, patient_name, list, files, earlier, later })
 }

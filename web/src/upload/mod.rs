@@ -179,7 +179,7 @@ async fn turn(visit: &Visit) -> Result<SemaphorePermit<'_>, Problem> {
     visit.call.app.uploads.storing.acquire().await.map_err(|_| Problem::unavailable())
 }
 
-fn options() -> PutOptions {
+pub(crate) fn options() -> PutOptions {
     PutOptions { patience: PATIENCE, ..PutOptions::default() }
 }
 

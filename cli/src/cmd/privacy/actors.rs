@@ -6,7 +6,7 @@ use crate::failure::Failure;
 use crate::ids;
 use crate::output::{Cell, Column, Table, Tone};
 use plantao_proto::public::v1::{KnownActor, ListActorsRequest};
-use plantao_text::desk::DeskWord;
+use plantao_text::desk::{self as say, DeskWord};
 use plantao_text::{Lang, Word, audit};
 use serde_json::{Value, json};
 
@@ -35,11 +35,17 @@ pub(super) fn value(actor: &KnownActor) -> Value {
     json!({
         "id": ids::text(&actor.id), "program": actor.program, "login": actor.login, "name": actor.name,
         "roles": actor.roles, "units": actor.units, "idle_days": actor.idle_days, "unreviewed": actor.unreviewed,
+        "invited": actor.invited,
     })
 }
 
 pub(super) fn roles(lang: Lang, roles: &[String]) -> String {
     roles.iter().map(|role| audit::told(lang, role)).collect::<Vec<_>>().join(", ")
+}
+
+/// Whom a list leaves out.
+pub(super) fn limits(lang: Lang, is_partial: bool) -> impl Iterator<Item = String> {
+    is_partial.then(|| say::only_own_units(lang)).into_iter().chain([say::unused_certificates(lang)])
 }
 
 pub(super) fn kind(actor: &KnownActor) -> DeskWord {
@@ -57,7 +63,13 @@ pub(super) fn table(lang: Lang, actors: &[KnownActor]) -> Table {
             roles(lang, &actor.roles).into(),
             units.into(),
             actor.idle_days.map(|days| days.to_string()).unwrap_or_default().into(),
-            if actor.unreviewed { toned(DeskWord::Unreviewed.say(lang), Tone::Warn) } else { "".into() },
+            if actor.invited {
+                DeskWord::Invited.say(lang).into()
+            } else if actor.unreviewed {
+                toned(DeskWord::Unreviewed.say(lang), Tone::Warn)
+            } else {
+                "".into()
+            },
             ids::text(&actor.id).into(),
         ]
     };

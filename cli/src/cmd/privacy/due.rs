@@ -24,6 +24,7 @@ fn describe(lang: Lang, duty: &Duty) -> (&'static str, String, String) {
     match duty.kind() {
         DutyKind::IncidentNotices => ("incident_notices", say::duty_notices(lang, number), show),
         DutyKind::IncidentSupplement => ("incident_supplement", say::duty_supplement(lang, number), show),
+        DutyKind::IncidentDeclaration => ("incident_declaration", say::duty_declaration(lang, number), show),
         DutyKind::IncidentClosing => ("incident_closing", say::duty_closing(lang, number), show),
         DutyKind::PatientCopy => ("patient_copy", say::duty_copy(lang, number), "copy list".into()),
         DutyKind::Alerts => ("alerts", say::duty_alerts(lang, count), "alert list".into()),

@@ -170,20 +170,27 @@ pub(super) fn report(lang: Lang, inventory: &GetInventoryResponse, files: &Signe
     let mut classes = Vec::new();
     for facts in &inventory.classes {
         let said = statement.classes.iter().find(|one| one.class == facts.class).cloned().unwrap_or_default();
+        let is_english = lang == Lang::En && !facts.retention_english.is_empty();
+        let retention = if is_english { &facts.retention_english } else { &facts.retention };
         rows.extend([
             row("", class(facts).1, facts.count.to_string().into()),
             row("  ", DeskWord::Purpose, stated(&said.purpose)),
             row("  ", DeskWord::LegalBasis, stated(&said.legal_basis)),
             row("  ", DeskWord::Owner, stated(&said.owner)),
-            row("  ", DeskWord::Retention, facts.retention.as_str().into()),
+            row("  ", DeskWord::Retention, retention.as_str().into()),
             row("  ", DeskWord::Roles, actors::roles(lang, &facts.roles).into()),
         ]);
+        rows.extend(
+            (!facts.term_roles.is_empty())
+                .then(|| row("  ", DeskWord::TermRoles, actors::roles(lang, &facts.term_roles).into())),
+        );
         rows.extend(
             (!facts.programs.is_empty()).then(|| row("  ", DeskWord::Programs, facts.programs.join(", ").into())),
         );
         classes.push(json!({
             "class": class(facts).0, "count": facts.count, "purpose": said.purpose, "legal_basis": said.legal_basis,
             "owner": said.owner, "retention": facts.retention, "roles": facts.roles, "programs": facts.programs,
+            "term_roles": facts.term_roles,
         }));
     }
     for actor in &inventory.actors {
@@ -203,12 +210,12 @@ pub(super) fn report(lang: Lang, inventory: &GetInventoryResponse, files: &Signe
     let lacks = (inventory.missing > 0).then(|| say::statement_lacks(lang, inventory.missing));
     let value = json!({
         "controller": statement.controller, "officer": statement.officer, "processors": statement.processors,
-        "missing": inventory.missing, "classes": classes,
+        "missing": inventory.missing, "classes": classes, "partial": inventory.partial,
         "actors": inventory.actors.iter().map(actors::value).collect::<Vec<_>>(),
         "places": inventory.places.iter().map(residency::value).collect::<Vec<_>>(),
         "computers": computers, "files": files.value(),
     });
-    let footer = lacks.into_iter().chain(files.advice(lang)).collect();
+    let footer = actors::limits(lang, inventory.partial).chain(lacks).chain(files.advice(lang)).collect();
     Report {
         kind: "inventory",
         head: list_head(inventory.as_of.as_ref()),

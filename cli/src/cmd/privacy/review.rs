@@ -101,7 +101,7 @@ pub(super) fn report(reader: &Reader<'_>, answer: &GetAccessReviewResponse, file
     let signed = |review: &AccessReview| {
         say::review_signed(lang, review.number, reader.zone.minute(review.signed_ms, lang), &review.signed_by)
     };
-    let (title, footer) = match &answer.review {
+    let (title, footer): (_, Vec<_>) = match &answer.review {
         Some(review) => {
             let remarks =
                 (!review.remarks.is_empty()).then(|| format!("{}: {}", lang.word(Word::Remarks), review.remarks));
@@ -112,9 +112,11 @@ pub(super) fn report(reader: &Reader<'_>, answer: &GetAccessReviewResponse, file
             (say::review_today(lang), earlier.chain([say::review_next(lang)]).collect())
         }
     };
+    let footer = actors::limits(lang, answer.partial).chain(footer).collect();
     let mut head = list_head(answer.as_of.as_ref());
     head.insert("review".to_owned(), answer.review.as_ref().map(value).into());
     head.insert("reviews".to_owned(), answer.reviews.iter().map(value).collect());
+    head.insert("partial".to_owned(), answer.partial.into());
     head.insert("files".to_owned(), files.value());
     Report {
         kind: "access_review",

@@ -175,6 +175,7 @@ fn incidents(lang: Lang) -> Report {
 fn file(lang: Lang) -> Report {
     let open = open_incident();
     let entry = |step, text: &str| v1::IncidentEntry {
+        done_ms: 0,
         step: Some(step),
         text: text.into(),
         at_ms: MOMENT,
@@ -223,6 +224,7 @@ fn affected(lang: Lang) -> Report {
         name: "Bia Nunes\u{202e}".into(),
         birth_date: "1980-02-29".into(),
         phones: vec!["11 5555-0100".into()],
+        civil_name: "Rui Nunes".into(),
         email: "bia@example.org".into(),
     };
     incident::affected(lang, &[patient])
@@ -292,6 +294,8 @@ fn inventory(lang: Lang) -> Report {
         classes: vec![stated],
     };
     let facts = v1::ClassFacts {
+        term_roles: Vec::new(),
+        retention_english: "20 years after the last record.".into(),
         class,
         count: 51_230,
         retention: "20 anos após o último registro.".into(),
@@ -306,6 +310,7 @@ fn inventory(lang: Lang) -> Report {
         places: places(),
         computers: vec![converted_computer()],
         missing: 3,
+        partial: false,
         report: None,
     };
     inventory::report(lang, &answer, &files("inventory-2026-11-21"))

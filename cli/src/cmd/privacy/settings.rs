@@ -34,7 +34,7 @@ pub(super) struct SettingsArgs {
     /// Raise an alert at this many refused reads in ten minutes
     #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(5..=10_000))]
     refused_reads: Option<u32>,
-    /// A small business has six business days for the notices of an incident, instead of three
+    /// A small business has twice the time to report an incident; high-risk processing excludes this
     #[arg(long, value_name = "ANSWER", value_parser = PossibleValuesParser::new(["yes", "no"]).map(|it| it == "yes"))]
     small_business: Option<bool>,
     /// Add a local holiday: MM-DD or DD/MM for each year, or one date; may be repeated

@@ -8,6 +8,7 @@ use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::when::rfc3339_if_set;
 use plantao_proto::public::v1::{BackupState, Computer, ListComputersResponse, ListSnapshotsResponse};
 use plantao_text::protect::{self as say, ProtectWord};
+use plantao_text::todo::items::old_script;
 use plantao_text::{Lang, Word, size, span};
 use serde_json::{Map, Value, json};
 
@@ -202,6 +203,7 @@ fn state(lang: Lang, computer: &Computer) -> Cell {
     let troubles = [
         (computer.account_expired, ProtectWord::Expired),
         (computer.failed_at_ms != 0, ProtectWord::Failed),
+        (computer.needs_script, ProtectWord::NeedsScript),
         (computer.late, ProtectWord::Late),
     ];
     match troubles.into_iter().find(|(is, _)| *is && computer.state() != BackupState::Removed) {
@@ -219,6 +221,7 @@ fn advice(reader: &Reader<'_>, one: &Computer) -> Vec<String> {
         BackupState::Removed => return vec![say::is_removed(lang, name, time(reader, one.restorable_until_ms))],
         _ if one.account_expired => Some(say::do_renew(lang, name)),
         _ if one.failed_at_ms != 0 => Some(say::do_read_log(lang, name, time(reader, one.failed_at_ms))),
+        _ if one.needs_script => Some(format!("■ {}", old_script(lang, name).replace('\n', " → "))),
         BackupState::OnlyInUnit if one.late || one.time_left_ms.is_none() => {
             Some(say::do_look_at_links(lang, name, waiting))
         }
@@ -258,6 +261,7 @@ fn value(one: &Computer) -> Value {
         "late": one.late,
         "failed_at": rfc3339_if_set(one.failed_at_ms),
         "account_expired": one.account_expired,
+        "needs_script": one.needs_script,
         "quota_bytes": one.quota_bytes,
         "used_bytes": one.used_bytes,
         "deleted_files": one.deleted_files,

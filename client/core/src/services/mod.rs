@@ -29,6 +29,7 @@ mod oversight;
 mod pages;
 mod people;
 mod privacy;
+mod programs;
 mod public;
 mod quorum;
 mod upgrade;

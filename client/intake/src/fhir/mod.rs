@@ -21,7 +21,9 @@ mod people;
 mod record;
 mod reference;
 mod resource;
+mod shapes;
 mod split;
+mod strict;
 #[cfg(test)]
 mod tests;
 mod wording;
@@ -31,6 +33,7 @@ pub use consent::PURPOSE_SYSTEM;
 pub use record::WRITTEN_URL;
 pub use reference::{is_cpf_system, referenced_id};
 pub use resource::is_fhir_id;
+pub use strict::{Checked, Malformed, span_of};
 
 use crate::fault::{Fault, Problem};
 use crate::item::{Entry, Item, Phase, Place, Who};
@@ -223,4 +226,15 @@ pub fn read_resource(mut line: &[u8]) -> Vec<Result<Item, Fault>> {
         ControlFlow::Continue(())
     });
     if result.is_ok() { items } else { vec![Err(Fault::Unreadable)] }
+}
+
+/// What one resource says on its own, and the values that were set aside. The item has no document.
+///
+/// # Errors
+/// Why it is no item.
+pub fn read_alone(resource: &[u8]) -> Result<(Item, Vec<Problem>), Fault> {
+    let piece = split::Piece { bytes: resource, full_url: "", bundle: 0, is_line: true };
+    let mut set_aside = Vec::new();
+    let item = Reader::default().item(&Resource::parse(&piece, 0, None)?, Bytes::new(), &mut set_aside)?;
+    Ok((item, set_aside))
 }

@@ -100,9 +100,9 @@ impl Contents {
         for item in items {
             // A newer node may know a kind that this program would leave out of the copy.
             match item.item.ok_or(Error::Protocol("the copy has an item that needs a newer program"))? {
-                Item::Patient(patient) => self.add_registration(&patient, archive)?,
+                Item::Patient(patient) => self.add_registration(&patient, &item.earlier, archive)?,
                 Item::Access(access) => self.add_access(&access, archive)?,
-                Item::Appointment(booking) => self.add_booking(&booking, archive)?,
+                Item::Appointment(booking) => self.add_booking(&booking, &item.earlier, archive)?,
                 Item::Consent(consent) => self.add_consent(&consent, archive)?,
                 Item::Record(record) => self.add_version(record, archive)?,
                 Item::Image(file) | Item::Document(file) => self.add_file(&file, archive)?,
@@ -140,7 +140,12 @@ impl Contents {
             .ok_or(Error::Protocol("the copy has an item of another patient"))
     }
 
-    fn add_registration(&mut self, patient: &v1::Patient, archive: &mut Archive) -> Result<(), ExportError> {
+    fn add_registration(
+        &mut self,
+        patient: &v1::Patient,
+        earlier: &[v1::EarlierVersion],
+        archive: &mut Archive,
+    ) -> Result<(), ExportError> {
         let (own, unit) = (id(&patient.id)?, self.directory.unit(&patient.unit_id)?);
         if self.group.is_empty() {
             self.group = std::iter::once(&patient.id)
@@ -159,7 +164,7 @@ impl Contents {
         self.summary.registrations += 1;
         Ok(self.registrations.add(
             0,
-            pages::registration(patient, &self.directory.place(unit)),
+            pages::registration(patient, earlier, &self.directory.place(unit)),
             &self.about,
             archive,
         )?)
@@ -172,7 +177,12 @@ impl Contents {
         self.accesses.add(access.entry.as_ref().map_or(0, access::done_ms), html, &self.about, archive)
     }
 
-    fn add_booking(&mut self, booking: &v1::Appointment, archive: &mut Archive) -> Result<(), ExportError> {
+    fn add_booking(
+        &mut self,
+        booking: &v1::Appointment,
+        earlier: &[v1::EarlierVersion],
+        archive: &mut Archive,
+    ) -> Result<(), ExportError> {
         let slot = booking.slot.clone().unwrap_or_default();
         let (unit, practitioner, room) =
             (self.directory.unit(&slot.unit_id)?, id(&slot.practitioner_id)?, id(&slot.room_id)?);
@@ -189,7 +199,12 @@ impl Contents {
         };
         self.lists.add("appointments", fhir::appointment(&id(&booking.id)?.to_string(), &version), archive)?;
         let names = &self.directory;
-        let html = pages::booking(booking, &names.place(unit), names.name(practitioner), names.name(room));
+        let mut html = pages::booking(booking, &names.place(unit), names.name(practitioner), names.name(room));
+        for version in earlier {
+            let then = version.slot.clone().unwrap_or_default();
+            let (practitioner, room) = (names.name(id(&then.practitioner_id)?), names.name(id(&then.room_id)?));
+            html.append(&pages::earlier_booking(version, &names.place(id(&then.unit_id)?), practitioner, room));
+        }
         self.summary.bookings += 1;
         Ok(self.bookings.add(slot.start_ms, html, &self.about, archive)?)
     }

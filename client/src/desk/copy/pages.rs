@@ -18,14 +18,15 @@ const CHART_BYTES_MAX: usize = 32 << 20;
 pub(super) const REGISTRATIONS: Subject = Subject {
     name: "cadastro",
     title: "Cadastro",
-    explanation: "Seus dados pessoais. Se a clínica cadastrou você mais de uma vez, todos os cadastros aparecem.",
+    explanation: "Seus dados pessoais. Se a clínica cadastrou você mais de uma vez, todos os cadastros aparecem, \
+        cada um com até 100 versões anteriores.",
     columns: &[],
     bytes_max: PAGE_BYTES_MAX,
 };
 pub(super) const BOOKINGS: Subject = Subject {
     name: "agendamentos",
     title: "Agendamentos",
-    explanation: "Seus horários em todas as unidades, inclusive os cancelados.",
+    explanation: "Seus horários em todas as unidades, inclusive os cancelados, cada um com até 100 versões anteriores.",
     columns: &["Quando", "Unidade", "Profissional", "Sala", "Serviço", "Situação"],
     bytes_max: PAGE_BYTES_MAX,
 };
@@ -131,18 +132,35 @@ pub(super) fn index(about: &str, (summary, gaps): (&Summary, &[String]), section
     html
 }
 
-pub(super) fn registration(patient: &v1::Patient, place: &Place<'_>) -> Html {
+pub(super) fn registration(patient: &v1::Patient, earlier: &[v1::EarlierVersion], place: &Place<'_>) -> Html {
     let (mut html, who) = (Html::default(), patient.demographics.clone().unwrap_or_default());
     let title =
         if patient.merged_into_id.is_empty() { "Cadastro principal" } else { "Cadastro unificado ao principal" };
-    let phones = who.phones.iter().map(|digits| readable::phone(digits)).collect::<Vec<_>>().join(", ");
-    html.markup("<article>").element("h2", title).fact("Nome: ", &who.name).fact("Nome social: ", who.social_name());
-    html.fact("CPF: ", &readable::cpf(&who.cpf)).fact("Nascimento: ", &readable::day(&who.birth_date));
-    html.fact("Telefones: ", &phones).fact("E-mail: ", &who.email).fact("Unidade: ", place.name);
+    add_person(html.markup("<article>").element("h2", title), &who).fact("Unidade: ", place.name);
     for fact in readable::other_data(&who.document) {
         html.fact(&fact.lead(), &fact.value);
     }
+    for version in earlier {
+        let title = format!("Versão de {}, que foi substituída", moment(version.written_ms, place.zone));
+        let then = version.demographics.clone().unwrap_or_default();
+        add_person(html.markup("<section>").element("h3", &title), &then).markup("</section>");
+    }
     html.markup("</article>\n");
+    html
+}
+
+fn add_person<'a>(html: &'a mut Html, who: &v1::Demographics) -> &'a mut Html {
+    let phones = who.phones.iter().map(|digits| readable::phone(digits)).collect::<Vec<_>>().join(", ");
+    html.fact("Nome: ", &who.name).fact("Nome social: ", who.social_name());
+    html.fact("CPF: ", &readable::cpf(&who.cpf)).fact("Nascimento: ", &readable::day(&who.birth_date));
+    html.fact("Telefones: ", &phones).fact("E-mail: ", &who.email)
+}
+
+pub(super) fn earlier_booking(version: &v1::EarlierVersion, place: &Place<'_>, practitioner: &str, room: &str) -> Html {
+    let (mut html, start_ms) = (Html::default(), version.slot.as_ref().map_or(0, |slot| slot.start_ms));
+    let when = format!("↳ versão anterior: {}", moment(start_ms, place.zone));
+    let state = format!("{}, em {}", readable::booking_state(version.state()), moment(version.written_ms, place.zone));
+    html.row("td", &[when.as_str(), place.name, practitioner, room, &version.service, &state]);
     html
 }
 
@@ -219,6 +237,9 @@ pub(super) fn consent(consent: &v1::Consent, place: &Place<'_>, body: &Html) -> 
     html.markup("<article>")
         .element("h2", &title)
         .fact("Validade: ", if consent.revoked { "revogado" } else { &until });
+    if consent.revoked_ms != 0 {
+        html.fact("Revogado em: ", &moment(consent.revoked_ms, place.zone));
+    }
     html.append(body).markup("</article>\n");
     html
 }

@@ -46,7 +46,7 @@ fn copy_of(items: Vec<Item>) -> Result<BTreeMap<String, String>, ExportError> {
     let (bytes, size) = written(|mut archive| {
         let mut contents = Contents::new(7, AT_MS);
         let unit = v1::NamedEntry { id: wire(2), name: HOSTILE.into(), time_zone: "America/Manaus".into() };
-        let items = items.into_iter().map(|item| v1::CopyItem { item: Some(item) });
+        let items = items.into_iter().map(|item| v1::CopyItem { item: Some(item), earlier: Vec::new() });
         contents.add(vec![unit], items.collect(), &mut archive)?;
         contents.finish(&mut archive)?;
         Ok::<_, ExportError>(archive.finish()?)

@@ -321,6 +321,25 @@ pub(super) fn is_correction(ours: &Persona<'_>, theirs: &Persona<'_>) -> bool {
         && (evidence.birth.is_none() || is_mistyped)
 }
 
+/// What has led from a description to a stored patient.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum SharedKey {
+    /// A family may share it.
+    Cpf,
+    /// The source's own number.
+    Number,
+}
+
+/// Whether an import would take the two for one person without asking anybody.
+pub fn is_same_person(sent: &v1::Demographics, stored: &v1::Patient, key: SharedKey) -> bool {
+    let (ours, theirs) = (Persona::of(sent), Persona::of_stored(stored));
+    let is_repeated = ours.name() == theirs.name() && ours.numbers.birth == 0 && is_correction(&ours, &theirs);
+    match key {
+        SharedKey::Cpf => under_one_cpf(&ours, &theirs) == Agreement::Same,
+        SharedKey::Number => under_one_id(&ours, &theirs) == Agreement::Same || is_repeated,
+    }
+}
+
 pub(super) fn contradict(one: &str, other: &str) -> bool {
     !one.is_empty() && !other.is_empty() && one != other
 }

@@ -85,6 +85,7 @@ use plantao_proto::public::v1::page_service_server::PageServiceServer;
 use plantao_proto::public::v1::patient_service_server::PatientServiceServer;
 use plantao_proto::public::v1::people_service_server::PeopleServiceServer;
 use plantao_proto::public::v1::privacy_service_server::PrivacyServiceServer;
+use plantao_proto::public::v1::program_service_server::ProgramServiceServer;
 use plantao_proto::public::v1::record_service_server::RecordServiceServer;
 use plantao_proto::public::v1::repository_service_server::RepositoryServiceServer;
 use plantao_proto::public::v1::session_service_server::SessionServiceServer;
@@ -244,6 +245,7 @@ impl App {
             .add_service(HistoryServiceServer::new(services.clone()))
             .add_service(ImportServiceServer::new(services.clone()))
             .add_service(BatchServiceServer::new(services.clone()))
+            .add_service(ProgramServiceServer::new(services.clone()))
             .add_service(PrivacyServiceServer::new(services.clone()))
             .add_service(OversightServiceServer::new(OversightServices::new(services.clone(), notices.zone.clone())))
             .add_service(ComputerServiceServer::new(computers))
@@ -367,6 +369,7 @@ impl App {
             channels: self.core.channels.clone(),
             warnings: Arc::new(move || status.current_warnings()),
             health: Arc::new(health),
+            started: std::time::Instant::now(),
             processes: Processes::new(self.requests.clone(), about.pages.clone(), self.restart.clone()),
         };
         let protection = Protection::new(self.requests.clone(), about.clone(), self.prover());

@@ -242,6 +242,20 @@ impl Sources {
         Ok(oldest)
     }
 
+    /// The time up to which each of those copies holds the changes.
+    ///
+    /// # Errors
+    /// A place fails.
+    pub fn last_updates_ms(&self) -> Result<Vec<(CopyId, i64)>, ReadError> {
+        let mut updates = Vec::new();
+        for place in &self.places {
+            let id = self.runtime.block_on(place.copy_id())?.map(|id| CopyId::from_bytes(*id.as_bytes()));
+            let catalogs = self.runtime.block_on(Survey::of(place))?.catalogs;
+            updates.extend(id.zip(catalogs.last().map(|newest| newest.head.until_ms)));
+        }
+        Ok(updates)
+    }
+
     /// Records something that is needed and that no copy has.
     pub fn note_loss(&self, lost: impl IntoIterator<Item = String>) {
         self.findings().lost.extend(lost);

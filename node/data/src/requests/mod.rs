@@ -14,6 +14,7 @@ pub mod outbox;
 pub mod people;
 mod pipeline;
 pub mod privacy;
+pub mod programs;
 mod search;
 pub mod undo;
 

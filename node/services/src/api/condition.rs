@@ -4,12 +4,11 @@ use super::people::convert::may_see_protection;
 use super::{caller, refuse};
 use crate::outages::Outages;
 use crate::pages::Pages;
-use crate::todo::{Todo, for_owner};
+use crate::todo::Todo;
 use plantao_node_data::requests::Error;
 use plantao_node_data::requests::Requests;
 use plantao_node_raft::consensus::DiskFault;
 use plantao_node_store::storage::identity::NodeIdentity;
-use plantao_proto::admin::v1::Urgency;
 use plantao_proto::public::v1::{self, get_condition_response::OtherUnit};
 use std::sync::Arc;
 use tonic::{Request, Response, Status};
@@ -87,18 +86,6 @@ impl v1::condition_service_server::ConditionService for ConditionServices {
             return Err(refuse(Error::Denied));
         }
         let report = self.todo.report(self.todo.protection.recent()).await.map_err(refuse)?;
-        let stopped = report.items.iter().any(|item| item.urgency() == Urgency::Stopped);
-        let todo = report.items.into_iter().map(|item| {
-            let (topic, answer) = for_owner(&item);
-            let advice = if item.accepted_because.is_empty() { item.remedy } else { String::new() };
-            v1::ProtectionLine { topic, answer, detail: item.accepted_because, advice }
-        });
-        let lines = report.lines.into_iter().map(|line| v1::ProtectionLine {
-            topic: line.topic.to_owned(),
-            answer: line.answer,
-            detail: line.detail,
-            advice: line.advice.unwrap_or_default().to_owned(),
-        });
-        Ok(Response::new(v1::GetProtectionResponse { lines: lines.collect(), todo: todo.collect(), stopped }))
+        Ok(Response::new(super::convert_protection::protection(&self.todo, &report).map_err(refuse)?))
     }
 }

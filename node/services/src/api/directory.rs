@@ -20,7 +20,7 @@ writes! {
         &self,
         request: Request<v1::ListUnitsRequest>,
     ) -> Result<Response<v1::ListUnitsResponse>, Status> {
-        let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        let (actor, reading) = self.begin_for_any(&request, request.get_ref().read.as_ref()).await?;
         let (size, token) = convert::page(request.get_ref().page.as_ref()).map_err(refuse)?;
         let after = convert::optional(&token, |t| convert::unit_id("page.token", t)).map_err(refuse)?;
         let found = self.0.units(&actor, after, size).await.map_err(refuse)?;
@@ -35,7 +35,7 @@ writes! {
         &self,
         request: Request<v1::ListPractitionersRequest>,
     ) -> Result<Response<v1::ListPractitionersResponse>, Status> {
-        let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        let (actor, reading) = self.begin_for_any(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
         let (size, token) = convert::page(message.page.as_ref()).map_err(refuse)?;
         let unit = convert::optional(&message.unit_id, |t| convert::unit_id("unit_id", t)).map_err(refuse)?;
@@ -51,7 +51,7 @@ writes! {
         &self,
         request: Request<v1::ListRoomsRequest>,
     ) -> Result<Response<v1::ListRoomsResponse>, Status> {
-        let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        let (actor, reading) = self.begin_for_any(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
         let (size, token) = convert::page(message.page.as_ref()).map_err(refuse)?;
         let unit = convert::optional(&message.unit_id, |t| convert::unit_id("unit_id", t)).map_err(refuse)?;

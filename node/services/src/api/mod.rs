@@ -11,6 +11,7 @@ mod condition;
 mod consents;
 pub mod convert;
 mod convert_lock;
+mod convert_protection;
 mod directory;
 mod door;
 mod files;
@@ -22,6 +23,7 @@ mod oversight;
 mod patients;
 mod people;
 mod privacy;
+mod programs;
 mod records;
 mod repositories;
 
@@ -35,6 +37,7 @@ pub use oversight::OversightServices;
 pub use repositories::RepositoryServices;
 
 use plantao_node_data::requests::Caller;
+use plantao_node_data::requests::caller::Named;
 use plantao_node_data::requests::{Asked, Error, Requests};
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::public::v1;
@@ -63,7 +66,15 @@ impl PublicServices {
 
     /// The same, with the handle that sees the forecast if the call opts in to it.
     async fn open<T>(&self, request: &Request<T>, read: Option<&v1::ReadOptions>) -> Result<(Requests, Asked), Status> {
-        let who = &caller(request)?;
+        self.open_for(&caller(request)?, read).await
+    }
+
+    /// As [`Self::begin`], for a read that a program's token may make too.
+    async fn begin_for_any<T>(&self, request: &Request<T>, read: Option<&v1::ReadOptions>) -> Result<Asked, Status> {
+        self.open_for(&any_caller(request)?, read).await.map(|(_, asked)| asked)
+    }
+
+    async fn open_for(&self, who: &Caller, read: Option<&v1::ReadOptions>) -> Result<(Requests, Asked), Status> {
         let (requests, consistency) = (self.seeing(who, read), convert::consistency(read).map_err(refuse)?);
         let asked = requests.begin(who, consistency).await.map_err(refuse)?;
         Ok((requests, asked))
@@ -76,8 +87,15 @@ impl PublicServices {
     }
 }
 
+/// Refuses a program's token, because most calls know nothing of its narrower reach.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 fn caller<T>(request: &Request<T>) -> Result<Caller, Status> {
+    let who = any_caller(request)?;
+    if matches!(who.person, Some(Named::Program(_))) { Err(refuse(Error::Denied)) } else { Ok(who) }
+}
+
+#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
+fn any_caller<T>(request: &Request<T>) -> Result<Caller, Status> {
     people::convert::caller(peer_identity(request)?, request.metadata()).map_err(refuse)
 }
 
@@ -100,7 +118,7 @@ macro_rules! writes {
                 &self,
                 request: tonic::Request<v1::$request>,
             ) -> Result<tonic::Response<v1::$response>, tonic::Status> {
-                let who = crate::api::caller(&request)?;
+                let who = crate::api::any_caller(&request)?;
                 let message = request.into_inner();
                 let header = convert::header(message.header.as_ref(), self.0.clock().now());
                 let header = header.map_err(crate::api::refuse)?;

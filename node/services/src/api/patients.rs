@@ -27,7 +27,11 @@ writes! {
     ) -> Result<Response<v1::FindPatientsResponse>, Status> {
         let (requests, (actor, reading)) = self.open(&request, request.get_ref().read.as_ref()).await?;
         let search = convert::search(request.get_ref().by.as_ref()).map_err(refuse)?;
-        let found = requests.find_patients(&actor, &search).await.map_err(refuse)?;
+        let found = match request.get_ref().by {
+            Some(v1::find_patients_request::By::Typing(_)) => requests.suggest_patients(&actor, &search).await,
+            _ => requests.find_patients(&actor, &search).await,
+        };
+        let found = found.map_err(refuse)?;
         let (more, approximate) = (found.has_more, found.is_approximate);
         let patients = found.patients.into_iter().map(|open| convert::patient(&requests, open)).collect();
         let as_of = convert::as_of(&reading, requests.node());
@@ -53,7 +57,7 @@ writes! {
         request: Request<v1::ResolvePatientLabelsRequest>,
     ) -> Result<Response<v1::ResolvePatientLabelsResponse>, Status> {
         let labels = convert::labels(&request.get_ref().labels).map_err(refuse)?;
-        let (actor, reading) = self.begin(&request, request.get_ref().read.as_ref()).await?;
+        let (actor, reading) = self.begin_for_any(&request, request.get_ref().read.as_ref()).await?;
         let found = self.0.resolve_patient_labels(&actor, labels).await.map_err(refuse)?;
         let patient_ids = found.iter().map(|id| id.as_bytes().to_vec().into()).collect();
         let as_of = convert::as_of(&reading, self.0.node());

@@ -15,6 +15,7 @@ const ROTATION: u32 = 2355;
 const ERASURE: u32 = 2356;
 const COMPUTER: u32 = 2365;
 const DOOR: u32 = 2378;
+const PROGRAM: u32 = 2379;
 /// A node that joins or catches up must not report old changes as news.
 const RECENT: Duration = Duration::from_secs(3_600);
 const READ_MAX: usize = 100;
@@ -45,6 +46,9 @@ pub(super) fn recent(requests: &Requests) -> BTreeMap<u64, (u32, &'static str)> 
         Sensitive::DoorOpened => (DOOR, "an operator opened the door"),
         Sensitive::DoorClosed => (DOOR, "an operator closed the door"),
         Sensitive::DoorUsed => (DOOR, "the staff of a unit went on through the door"),
+        Sensitive::ProgramProposed => (PROGRAM, "a manager asked for the access of a program"),
+        Sensitive::ProgramConfirmed => (PROGRAM, "the access of a program was confirmed"),
+        Sensitive::ProgramEnded => (PROGRAM, "the access of a program was ended"),
     };
     changes.into_iter().filter(|change| change.at >= since).map(|change| (change.number, told(change.kind))).collect()
 }

@@ -10,6 +10,7 @@ mod attempts;
 mod courier;
 mod of_keeper;
 mod outbox;
+mod reminder;
 mod settings;
 pub(crate) mod smtp;
 mod stalled;
@@ -21,6 +22,7 @@ pub(crate) use outbox::overdue;
 pub use settings::NoticeSettings;
 pub(crate) use troubles::Warnings;
 
+use crate::links;
 use crate::lock::Locks;
 use crate::outages::{Outages, earlier};
 use crate::pages::Pages;
@@ -128,7 +130,10 @@ impl Notices {
             return Ok(());
         }
         let sight = troubles::look(&self.requests, &self.warnings, &self.pages, delivery)?;
-        let open = rows::incidents(view)?.into_iter().filter(|one| one.ended.is_none() && sight.covers(&one.topic));
+        let leads = self.requests.consensus().leads();
+        // A node that has left cannot end its own incidents.
+        let is_ours = |topic: &str| sight.covers(topic) || (leads && self.has_left(topic));
+        let open = rows::incidents(view)?.into_iter().filter(|one| one.ended.is_none() && is_ours(&one.topic));
         let topics: BTreeSet<String> = open.map(|one| one.topic).chain(sight.troubles.keys().cloned()).collect();
         seen.retain(|topic, (is_trouble, _)| {
             topics.contains(topic) && *is_trouble == sight.troubles.contains_key(topic)
@@ -146,7 +151,7 @@ impl Notices {
                 self.queue(last, incident, Some(notice)).await?;
             }
         }
-        if self.requests.consensus().leads() { self.queue_report().await } else { Ok(()) }
+        if leads { self.queue_reminder().await.and(self.queue_report().await) } else { Ok(()) }
     }
 
     /// The next row of a topic and its message, if one is due.
@@ -158,30 +163,46 @@ impl Notices {
         since: ClusterTime,
     ) -> Option<(Incident, Notice)> {
         let turn = trouble.map_or(Turn::Calm { since }, |trouble| Turn::Trouble { title: &trouble.title, since });
-        let incident = Incident::next(topic, last, turn, self.now(), i64::try_from(self.after.as_millis()).ok()?)?;
+        // A node that has left cannot fail again, so the last message does not wait for an hour of calm.
+        let last = last.map(|last| Incident { is_relapse: last.is_relapse && !self.has_left(topic), ..last.clone() });
+        let incident =
+            Incident::next(topic, last.as_ref(), turn, self.now(), i64::try_from(self.after.as_millis()).ok()?)?;
         let moment = wording::moment(&self.zone, since);
         let (subject, body) = match trouble {
             Some(trouble) => {
                 (trouble.title.clone(), trouble.began(&moment) + if incident.is_relapse { say::UNSTABLE } else { "" })
             }
             None if self.has_left(topic) => say::node_left(&incident.title),
-            None => say::ended(&incident.title, &moment, since.millis() - incident.since.millis()),
+            None => match self.still_silent(&incident) {
+                names if names.is_empty() => {
+                    say::ended(&incident.title, &moment, since.millis() - incident.since.millis())
+                }
+                names => say::works_without(&incident.title, &moment, &names.join(", ")),
+            },
         };
         let id = format!("{topic}.{}.{}", incident.since.millis(), if trouble.is_some() { "began" } else { "ended" });
         Some((incident, Notice { id, at: self.now(), subject, body, ..Notice::default() }))
     }
 
-    /// Whether this is the topic of a silent node that is no member any more.
+    /// Whether this topic is about a node that is no member any more.
     fn has_left(&self, topic: &str) -> bool {
-        let node = topic.strip_prefix("silent-").and_then(|number| number.parse().ok());
-        node.is_some_and(|node| self.requests.consensus().member(node).is_none())
+        nodes_of(topic).any(|node| self.requests.consensus().member(node).is_none())
+    }
+
+    /// Of the nodes whose loss cost this one its majority, those that have not come back.
+    fn still_silent(&self, incident: &Incident) -> Vec<String> {
+        let (consensus, status) = (self.requests.consensus(), self.requests.consensus().status());
+        let silent = links::known(consensus, &status).into_iter().filter(|link| links::is_silence(consensus, link));
+        let is_named = |name: &String| {
+            incident.topic.starts_with("alone-") && incident.title.split([' ', ',']).any(|word| word == name)
+        };
+        silent.map(|link| links::name(&status, link.to)).filter(is_named).collect()
     }
 
     async fn queue_report(&self) -> Result<(), Error> {
         let (last, month) = (rows::incident(&**self.requests.state(), REPORT)?, self.month_start(self.now()));
         let notice = match &last {
-            // Leaders in other time zones start the same month some hours apart.
-            Some(last) if last.since > earlier(month, Duration::from_secs(86_400)) => return Ok(()),
+            Some(last) if !self.is_report_due(last) => return Ok(()),
             Some(_) => {
                 let start = self.month_start(earlier(month, Duration::from_secs(1)));
                 let (subject, body) = self.report(Interval { start, end: month }).await?;
@@ -198,6 +219,11 @@ impl Notices {
             is_relapse: false,
         };
         self.queue(last, row, notice).await
+    }
+
+    /// Leaders in other time zones start the same month some hours apart.
+    fn is_report_due(&self, last: &Incident) -> bool {
+        last.since <= earlier(self.month_start(self.now()), Duration::from_secs(86_400))
     }
 
     async fn report(&self, period: Interval) -> Result<(String, String), Error> {
@@ -222,4 +248,15 @@ impl Notices {
     fn now(&self) -> ClusterTime {
         self.requests.consensus().time()
     }
+}
+
+/// The nodes that a topic is about.
+fn nodes_of(topic: &str) -> impl Iterator<Item = u64> {
+    let mut parts = topic.split('-');
+    let count = match parts.next() {
+        Some("link") => 2,
+        Some("silent" | "alone" | "node" | "page") => 1,
+        _ => 0,
+    };
+    parts.take(count).filter_map(|number| number.parse().ok())
 }

@@ -1,9 +1,11 @@
 //! Finds the problems that deserve an e-mail. The leader watches the network, and each node watches itself.
 
 use super::stalled::{DeliveryWatch, Waiting};
+use crate::outages::earlier;
 use crate::pages::{PageState, Pages};
 use crate::warnings::{Kind, Mail, Scope, is_muted, subject};
 use crate::{links, sources, todo, units};
+use plantao_domain::{NodeId, rows};
 use plantao_node_data::requests::{Error, Requests};
 use plantao_node_raft::consensus::Link;
 use plantao_proto::admin::v1::Warning;
@@ -12,6 +14,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
+
+/// An operator starts a node some time after it has joined.
+const FIRST_START_WITHIN: Duration = Duration::from_secs(3_600);
 
 /// This node's warnings, the muted ones too.
 pub(crate) type Warnings = Arc<dyn Fn() -> Vec<Warning> + Send + Sync>;
@@ -58,7 +63,7 @@ pub(super) fn look(
     for warning in warnings() {
         let Warning { code, message, help } = &warning;
         let (topic, node) = match Kind::of(*code) {
-            Kind { mail: Mail::NotSent, .. } => continue,
+            Kind { mail: Mail::NotSent | Mail::Reminded, .. } => continue,
             Kind { scope: Scope::Node, .. } => {
                 (format!("{own}{code}"), status.member(status.node).map(|own| own.member.name.as_str()))
             }
@@ -111,9 +116,15 @@ pub(super) fn look(
         sight.troubles.insert(format!("link-{one}-{other}"), (trouble, link.lasting));
     }
     let spare = topology.spare().unwrap_or(0);
-    let is_silent = |link: &Link| (!link.reachable && !link.cut) || consensus.only_relays(link.to);
-    let silent = links.iter().filter(|link| link.from == status.node && is_silent(link));
+    let silent = links.iter().filter(|link| links::is_silence(consensus, link));
     for (one, lasting) in silent.filter_map(|link| Some((status.member(link.to)?, link.lasting))) {
+        // A replacement has the name of the lost computer, so the end of its wait would read as the return of that one.
+        let joined_at = rows::node(&**requests.state(), NodeId(one.id))?.map(|row| row.joined_at);
+        let has_never_run = !one.voter && one.matched.is_none_or(|index| index == 0);
+        if has_never_run && joined_at > Some(earlier(consensus.time(), FIRST_START_WITHIN)) {
+            sight.muted.push(format!("silent-{}", one.id));
+            continue;
+        }
         let trouble = if one.member.keyed { Trouble::silent_unit } else { Trouble::silent_off_site };
         sight.troubles.insert(format!("silent-{}", one.id), (trouble(&one.member.name, spare), lasting));
     }

@@ -37,6 +37,9 @@ pub(crate) fn written(notice: Notice, zone: &Zone) -> Notice {
         Sensitive::DoorOpened => say::step(say::DOOR_OPENED, &at),
         Sensitive::DoorClosed => say::step(say::DOOR_CLOSED, &at),
         Sensitive::DoorUsed => say::step(say::DOOR_USED, &at),
+        Sensitive::ProgramProposed => say::step(say::PROGRAM_PROPOSED, &at),
+        Sensitive::ProgramConfirmed => say::step(say::PROGRAM_CONFIRMED, &at),
+        Sensitive::ProgramEnded => say::step(say::PROGRAM_ENDED, &at),
     };
     Notice { subject, body, ..notice }
 }

@@ -11,6 +11,7 @@ use plantao_node_store::chunks::zone::Zone;
 
 /// Resolution CD/ANPD 15/2024, art. 6 and 9.
 const NOTICE_BUSINESS_DAYS: usize = 3;
+const DECLARATION_BUSINESS_DAYS: usize = 3;
 const SUPPLEMENT_BUSINESS_DAYS: usize = 20;
 /// LGPD art. 19.
 const COPY_DAYS: i32 = 15;
@@ -21,6 +22,7 @@ const PRACTICE_DAYS: i32 = 183;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum DutyKind {
     IncidentNotices,
+    IncidentDeclaration,
     IncidentSupplement,
     PatientCopy,
     Alerts,
@@ -47,11 +49,17 @@ pub(crate) struct Duty {
 pub(crate) struct Deadlines<'a> {
     zone: &'a Zone,
     pub(crate) settings: Settings,
+    /// Since when the network can record a declaration.
+    declares_since: Option<ClusterTime>,
 }
 
 impl<'a> Deadlines<'a> {
     pub(crate) fn new(view: &dyn View, zone: &'a Zone) -> Result<Self, ViewFault> {
-        Ok(Self { zone, settings: oversight::settings(view)? })
+        Ok(Self {
+            zone,
+            settings: oversight::settings(view)?,
+            declares_since: reached_at(view, oversight::LEVEL_DECLARATIONS)?,
+        })
     }
 
     pub(crate) fn day(&self, time: ClusterTime) -> Date {
@@ -66,7 +74,15 @@ impl<'a> Deadlines<'a> {
 
     pub(crate) fn of_supplement(&self, row: &IncidentRow) -> Option<Date> {
         let told = self.day(row.owes_supplement_since()?);
-        Some(business_days_after(told, SUPPLEMENT_BUSINESS_DAYS, &self.settings.holidays))
+        let days = SUPPLEMENT_BUSINESS_DAYS * if self.settings.is_small_business { 2 } else { 1 };
+        Some(business_days_after(told, days, &self.settings.holidays))
+    }
+
+    /// A file that was closed before the network could record a declaration owes none.
+    pub(crate) fn of_declaration(&self, row: &IncidentRow) -> Option<Date> {
+        let since = self.declares_since?;
+        let is_owed = row.lacks_declaration() && row.decided(Decision::Closed).is_none_or(|at| at >= since);
+        is_owed.then(|| business_days_after(self.of_notices(row), DECLARATION_BUSINESS_DAYS, &self.settings.holidays))
     }
 
     pub(crate) fn of_copy(&self, row: &CopyRow) -> Date {
@@ -87,9 +103,16 @@ pub(crate) fn duties(view: &dyn View, zone: &Zone, now: ClusterTime) -> Result<V
         let (kind, day) = match deadlines.of_supplement(row) {
             _ if row.owes_notices() => (DutyKind::IncidentNotices, Some(deadlines.of_notices(row))),
             Some(day) => (DutyKind::IncidentSupplement, Some(day)),
+            None if deadlines.of_declaration(row).is_some() => continue,
             None => (DutyKind::IncidentClosing, None),
         };
         found.push(Duty { is_practice: row.first.is_practice, ..duty(kind, row.number, day) });
+    }
+    for (row, day) in incidents.iter().filter_map(|row| Some((row, deadlines.of_declaration(row)?))) {
+        found.push(Duty {
+            is_practice: row.first.is_practice,
+            ..duty(DutyKind::IncidentDeclaration, row.number, Some(day))
+        });
     }
     for row in every::<CopyRow>(view)?.iter().filter(|row| row.ended.is_none()) {
         found.push(duty(DutyKind::PatientCopy, row.number, Some(deadlines.of_copy(row))));

@@ -96,7 +96,9 @@ impl Overseer {
             (reading, found) = blocking(move || overseer.read(reading)).await.map_err(|_| Error::Busy)??;
         }
         for one in found {
-            if !oversight::is_raised(self.requests.view(), &one)? {
+            if !oversight::is_raised(self.requests.view(), &one)?
+                || oversight::outgrown(self.requests.view(), &one)?.is_some()
+            {
                 self.note(from, Vec::new(), Some(self.alert(one))).await?;
             }
         }
@@ -200,6 +202,7 @@ fn reminder(duty: &Duty) -> Option<(i64, String)> {
     let (days, what) = match duty.kind {
         DutyKind::IncidentNotices => (1, say::notices_owed(duty.number, duty.is_practice)),
         DutyKind::IncidentSupplement => (1, say::supplement_owed(duty.number, duty.is_practice)),
+        DutyKind::IncidentDeclaration => (1, say::declaration_owed(duty.number, duty.is_practice)),
         DutyKind::PatientCopy if left <= COPY_WARNING_DAYS => (1, say::copy_owed(duty.number)),
         DutyKind::AccessReview => (7, say::REVIEW_OWED.to_owned()),
         DutyKind::Practice => (7, say::PRACTICE_OWED.to_owned()),

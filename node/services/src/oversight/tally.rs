@@ -5,6 +5,7 @@ use super::zone_of;
 use plantao_domain::audit::{Action, AuditEntry, Module, Object};
 use plantao_domain::oversight::{AlertKind, Peak, Settings, Use, peak_before};
 use plantao_domain::people::LOCKOUT_MS;
+use plantao_domain::people::programs::program;
 use plantao_domain::{ActorId, ClusterTime, PatientId, View, ViewFault, rows};
 use plantao_node_store::chunks::zone::Zone;
 use std::collections::{BTreeMap, BTreeSet};
@@ -59,8 +60,12 @@ impl Tally {
             self.visit(actor.id, (through.program, at));
         }
         let is_chart = matches!(entry.module, Module::Records | Module::Images | Module::Documents);
+        // Such a program can list every patient from the internet, so each one counts.
+        let has_secret = || program(limits.view, actor.id).map(|row| row.is_some());
         let series = match (entry.action, entry.object, entry.refusal) {
-            (Action::Read, _, 0) if is_chart && entry.patient.is_some() && actor.through.is_none() => {
+            (Action::Read, _, 0)
+                if entry.patient.is_some() && actor.through.is_none() && (is_chart || has_secret()?) =>
+            {
                 Series(AlertKind::ManyChartsByProgram, Some(actor.id))
             }
             (Action::Read, _, 0) if is_chart && entry.patient.is_some() => {

@@ -13,7 +13,7 @@ use plantao_domain::{ClusterTime, View, ViewFault, layout, lock, rows};
 use plantao_node_data::drill::DRILLS_READ_MAX;
 use plantao_node_data::requests::Error;
 use plantao_text::protection::{ComputerFault, Facts};
-use plantao_text::todo::{MONTHLY, STICK, items as say, renewal_id};
+use plantao_text::todo::{MONTHLY, STICK, items as say};
 
 const OTHER_SECRETS: &str = "other-secrets";
 /// Also the time for which a copy keeps each file.
@@ -31,7 +31,7 @@ pub(super) fn add_proof(list: &mut List, facts: &Facts) {
 pub(super) fn add(list: &mut List, view: &dyn View, now: ClusterTime, facts: &Facts) -> Result<(), Error> {
     let copies = Backup::all(view, now)?;
     add_protection(list, facts);
-    add_computers(list, view, now, facts)?;
+    add_computers(list, facts);
     if rows::mail(view)?.server.is_empty() {
         list.add("mail", Risk, &say::no_mail(list.lang));
     }
@@ -65,21 +65,16 @@ fn add_protection(list: &mut List, facts: &Facts) {
     }
 }
 
-/// A computer with a fault has a warning. Only a new backup shows that its script works again.
-fn add_computers(list: &mut List, view: &dyn View, now: ClusterTime, facts: &Facts) -> Result<(), ViewFault> {
-    let scripts_ended = exposure_ended_at(view)?.max(restored_at(view)?);
-    for computer in facts.computers.iter().filter(|one| matches!(one.fault, None | Some(ComputerFault::Late))) {
+/// The other faults of a computer have warnings.
+fn add_computers(list: &mut List, facts: &Facts) {
+    for computer in &facts.computers {
         let (id, name) = (format!("computer-{}", computer.name), &computer.name);
-        let script_ended = scripts_ended.max(done_at(view, &renewal_id(name))?);
-        match computer.protected_ms_ago {
-            None if computer.fault.is_none() => list.add(id, Soon, &say::never_protected(list.lang, name)),
-            Some(ago) if script_ended.is_some_and(|at| now.millis() - ago < at.millis()) => {
-                list.add(id, Today, &say::old_script(list.lang, name))
-            }
+        match (computer.fault, computer.protected_ms_ago) {
+            (Some(ComputerFault::OldScript), _) => list.add(id, Today, &say::old_script(list.lang, name)),
+            (None, None) => list.add(id, Soon, &say::never_protected(list.lang, name)),
             _ => continue,
         };
     }
-    Ok(())
 }
 
 /// A unit that has left takes the root key with it, until a rotation or the end of its disk.

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! findings: every node's warnings and checks ─► of_nodes ─┐
-//! this node's rows, and the proof of 3-2-1   ─► duties   ─┴► list ─► plantao todo, Proteção, the monthly report
+//! this node's rows, and the proof of 3-2-1   ─► duties   ─┴► list ─► plantao todo, Proteção, reminders, the monthly report
 //!                                          accepted risks ───┴─────► status, doctor and e-mails leave them out
 //! ```
 
@@ -13,24 +13,29 @@ mod of_nodes;
 
 pub(crate) use duties::{has_drill_since, is_done_since};
 pub use findings::Findings;
+pub(crate) use findings::{Answer, Heard};
 pub(crate) use list::for_owner;
+pub(crate) use of_nodes::{NO_LEADER, SEALED};
 
 use crate::outages::Outages;
 use crate::protection::Protection;
-use findings::Heard;
 use list::{Item, List};
 use plantao_domain::todo::remarks;
 use plantao_domain::{Interval, upgrade};
+use plantao_node_data::proof;
 use plantao_node_data::requests::{Error, Requests};
 use plantao_text::Lang;
 use plantao_text::protection::{Facts, Line, left_to_do};
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;
 
 /// An ordinary election is over by then, and is no alarm.
 const ELECTION_TIME_MAX: Duration = Duration::from_secs(5);
 const LOOK_EVERY: Duration = Duration::from_millis(100);
+/// A manager who looks at a failure must not wait long for the node that has failed.
+const PARTIAL_PROOF_TIME_MAX: Duration = Duration::from_secs(4);
 /// An e-mail holds 16 KiB.
 const MAILED_ITEMS_MAX: usize = 20;
 
@@ -44,7 +49,9 @@ pub struct Todo {
 
 /// What the clinic's owner reads, in Portuguese.
 pub(crate) struct OwnersReport {
-    pub(crate) lines: Vec<Line>,
+    pub(crate) facts: Facts,
+    pub(crate) heard: Vec<Heard>,
+    pub(crate) proof: Option<Arc<proof::Report>>,
     pub(crate) items: Vec<Item>,
 }
 
@@ -52,15 +59,19 @@ impl Todo {
     /// For an operator, who must not wait for a proof that a silent node would fail anyway.
     pub(crate) async fn items(&self, lang: Lang) -> Result<Vec<Item>, Error> {
         let heard = self.hear().await;
-        let copies = if heard.iter().all(Heard::has_answered) { self.protection.copies().await } else { None };
-        self.list(lang, &heard, &self.protection.facts(self.protection.recent(), copies)?)
+        let proof = if heard.iter().all(Heard::has_answered) { self.protection.proof().await } else { None };
+        self.list(lang, &heard, &self.protection.facts(self.protection.recent(), proof.as_deref())?)
     }
 
     pub(crate) async fn report(&self, period: Interval) -> Result<OwnersReport, Error> {
-        let (heard, copies) = tokio::join!(self.hear(), self.protection.copies());
-        let (mut facts, accepted) = (self.protection.facts(period, copies)?, accepted_ids(&self.requests));
+        let heard = self.hear().await;
+        let proof = match heard.iter().all(Heard::has_answered) {
+            true => self.protection.proof().await,
+            false => tokio::time::timeout(PARTIAL_PROOF_TIME_MAX, self.protection.proof()).await.ok().flatten(),
+        };
+        let (mut facts, accepted) = (self.protection.facts(period, proof.as_deref())?, accepted_ids(&self.requests));
         facts.hubs.retain(|hub| !accepted.contains(&hub.risk_id()));
-        Ok(OwnersReport { items: self.list(Lang::PtBr, &heard, &facts)?, lines: facts.lines() })
+        Ok(OwnersReport { items: self.list(Lang::PtBr, &heard, &facts)?, facts, heard, proof })
     }
 
     async fn hear(&self) -> Vec<Heard> {
@@ -101,14 +112,13 @@ impl Todo {
 }
 
 impl OwnersReport {
-    pub(crate) fn monthly_lines(mut self) -> Vec<Line> {
+    pub(crate) fn monthly_lines(self) -> Vec<Line> {
         let open = self.items.iter().filter(|item| item.accepted_because.is_empty()).count();
         let told = self.items.iter().take(MAILED_ITEMS_MAX).map(|item| {
             let (heading, what) = list::for_owner(item);
             format!("{heading}: {what:.200}. {}", item.accepted_because)
         });
-        self.lines.insert(0, left_to_do(open, told.collect()));
-        self.lines
+        std::iter::once(left_to_do(open, told.collect())).chain(self.facts.lines()).collect()
     }
 }
 

@@ -8,8 +8,8 @@ use plantao_proto::admin::v1::{Check, CheckVerdict, Warning};
 use plantao_text::todo::{check_id, items as say};
 use plantao_text::{Lang, doctor, faults};
 
-const SEALED: u32 = 2001;
-const NO_LEADER: u32 = 2101;
+pub(crate) const SEALED: u32 = 2001;
+pub(crate) const NO_LEADER: u32 = 2101;
 const MEMBER_SILENT: u32 = 2303;
 const WRITES_STALL: u32 = 2309;
 const HUB_LOST: u32 = 2314;
@@ -39,14 +39,13 @@ pub(super) fn add(list: &mut List, network: &Network, heard: &[Heard]) {
 }
 
 fn add_stoppage(list: &mut List, network: &Network, heard: &[Heard]) {
-    let warns = |one: &Heard, code| one.found().is_some_and(|found| found.warnings.iter().any(|it| it.code == code));
-    let (lang, is_explained) = (list.lang, heard.iter().any(|one| warns(one, HUB_LOST) || warns(one, WRITES_STALL)));
+    let (lang, is_explained) = (list.lang, heard.iter().any(|one| one.warns(HUB_LOST) || one.warns(WRITES_STALL)));
     if network.is_paused {
         list.add("paused", if network.has_majority { Today } else { Stopped }, &say::paused(lang));
     } else if !network.has_majority && !is_explained {
         list.add("no-majority", Stopped, &say::no_majority(lang, &network.asker));
     }
-    let may_open = |one: &Heard| one.is_unit && !matches!(one.answer, Answer::Silent) && !warns(one, SEALED);
+    let may_open = |one: &Heard| one.is_unit && !matches!(one.answer, Answer::Silent) && !one.warns(SEALED);
     if network.has_majority && !heard.iter().any(may_open) {
         list.add("no-unit", Stopped, &say::no_unit(lang));
     }
@@ -58,6 +57,8 @@ fn add_member(list: &mut List, network: &Network, member: &Heard) {
         let text =
             if network.has_majority { say::silent(lang, name) } else { say::silent_without_majority(lang, name) };
         list.add(format!("silent-{}", member.node), Today, &text);
+    } else if matches!(member.answer, Answer::Awaited) {
+        list.add("incomplete", Today, &say::awaited(lang, name));
     } else if member.found().is_none_or(|found| found.unchecked) {
         list.add("incomplete", Today, &say::unheard(lang, name));
     }

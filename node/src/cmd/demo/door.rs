@@ -21,6 +21,9 @@ pub(super) struct Door {
     pub(super) key_pin: String,
     /// `host:port`.
     pub(super) programs: String,
+    pub(super) origin: String,
+    /// The file with the root of its certificate.
+    pub(super) root: std::path::PathBuf,
 }
 
 pub(super) async fn open(network: &LocalNetwork) -> anyhow::Result<Door> {
@@ -43,7 +46,8 @@ pub(super) async fn open(network: &LocalNetwork) -> anyhow::Result<Door> {
         ..Default::default()
     };
     unit.open_door(request).await?;
-    Ok(Door { key_pin: certificate.key_pin()?, programs: format!("{NAME}:{programs_port}") })
+    let (origin, root) = (format!("https://{NAME}:{port}"), std::path::absolute(folder.join("raiz.crt"))?);
+    Ok(Door { origin, root, key_pin: certificate.key_pin()?, programs: format!("{NAME}:{programs_port}") })
 }
 
 /// A program that knows only the door writes on while the unit behind it is killed.

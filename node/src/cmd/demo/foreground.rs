@@ -63,7 +63,11 @@ pub(super) async fn prepare(
     let day = if is_invented { None } else { first_day(&cluster).await };
     let welcome = super::people::invite(network, is_invented).await;
     let door = super::door::open(network).await;
+    let sandbox = welcome.as_ref().ok().and_then(super::people::Welcome::sandbox);
     let pages = super::pages::start(network, day.as_deref(), welcome, teller)?;
+    if let (Some(sandbox), Ok(door), false) = (sandbox, &door, pages.is_empty()) {
+        teller.line(&sandbox.what_to_try(door));
+    }
     let switches = Switches::new(network)?;
     // A kept network of an older format has no door.
     let failover = door.map(|door| super::pages::what_to_try(network, &pages, &door));
@@ -71,6 +75,13 @@ pub(super) async fn prepare(
         .unwrap_or_else(|error| Some(format!("\nA porta não abriu: {error:#}")))
         .iter()
         .for_each(|text| teller.line(text));
+    // Proteção shows its result, and nobody waits for it.
+    if new
+        && is_invented
+        && let Err(error) = super::drill::start(network).await
+    {
+        teller.line(&format!("\nO simulado de recuperação não começou: {error:#}"));
+    }
     teller.line(&what_to_try(network, day.as_deref(), &switches));
     Ok(Stage { switches, pages })
 }

@@ -8,8 +8,10 @@
 mod charts;
 mod cut_off;
 mod damage;
+mod desk;
 mod door;
 mod drill;
+mod fhir;
 mod figures;
 mod foreground;
 mod images;

@@ -1,12 +1,16 @@
 //! The invented people of the demonstration, and what each of them can try.
 
+use super::fhir::Sandbox;
 use super::today::{self, Unit, WAITING};
+use crate::crypto::factors;
 use crate::local_network::LocalNetwork;
 use anyhow::Context as _;
 use plantao_client::identity::{Kind, Scope};
-use plantao_client::services::{Acting, LINEARIZABLE};
+use plantao_client::services::{Acting, LINEARIZABLE, secret};
+use plantao_client::time::unix_ms;
 use plantao_client::{Cluster, ConnectOptions, Id};
 use plantao_proto::public::v1;
+use std::time::SystemTime;
 
 pub(super) const PAGE_IDENTITY: &str = "pagina";
 const PASSWORD: &str = "sexta de plantao";
@@ -17,23 +21,43 @@ const STAFF: [(&str, &str, Kind); 3] = [
     ("helena", "Helena Almeida", Kind::Clinician),
 ];
 
+/// The other roles, in the invented clinic.
+const OFFICE: [(&str, &str, Kind); 5] = [
+    ("marcos", "Marcos Teles", Kind::Finance),
+    ("sonia", "Sônia Campos", Kind::Manager),
+    ("denise", "Denise Alves", Kind::Dpo),
+    ("artur", "Artur Mendes", Kind::Auditor),
+    ("tiago", "Tiago Farias", Kind::Operator),
+];
+/// With a digit, a recovery code of each of them, so that a visitor needs no authenticator app.
+const CODE: &str = "demo-codigo-";
+
 pub(super) struct Welcome {
-    /// The manager gets an invitation, because she needs an authenticator app.
+    /// One manager gets an invitation, which shows how an authenticator app is set up.
     invitation: String,
     /// `None` for an imported clinic.
-    today: Option<anyhow::Result<()>>,
+    today: Option<anyhow::Result<Sandbox>>,
 }
 
 impl Welcome {
+    pub(super) fn sandbox(&self) -> Option<Sandbox> {
+        self.today.as_ref()?.as_ref().ok().cloned()
+    }
+
     pub(super) fn text(&self, address: &str) -> String {
         let tasks = match &self.today {
             None => String::new(),
             Some(Err(error)) => format!("  O dia de hoje ficou incompleto: {error:#}\n"),
-            Some(Ok(())) => format!(
+            Some(Ok(_)) => format!(
                 "    julia    registre uma chegada e desfaça; busque \"santanna\" ou \"bianca\"\n    \
                  eduardo  {WAITING} chegou: veja a alergia, escreva a evolução, compare as fotos\n    \
                  helena   atende em Jardins, onde também há um paciente esperando\n    \
-                 gerente  {WAITING} tem dois cadastros: junte-os\n"
+                 marcos   financeiro: vê a agenda, e nenhum prontuário\n  \
+                 Com a mesma senha e um código de {CODE}1 a {CODE}7, que vale uma vez:\n    \
+                 sonia    gestora: veja Proteção; {WAITING} tem dois cadastros, junte-os\n    \
+                 denise   encarregada de dados: há um alerta, um simulado e um pedido de cópia\n    \
+                 artur    auditor: veja quem acessou o quê\n    \
+                 tiago    TI: confirme convites em Pessoas\n"
             ),
         };
         format!(
@@ -48,13 +72,14 @@ impl Welcome {
 /// Invites the people, or resets them. In the invented clinic they also fill today.
 pub(super) async fn invite(network: &LocalNetwork, is_invented: bool) -> anyhow::Result<Welcome> {
     let (page, manager) = (connect(network, PAGE_IDENTITY, Kind::Web)?, connect(network, "gerencia", Kind::Manager)?);
+    let operator = connect(network, "operador", Kind::Operator)?;
     let read = Some(LINEARIZABLE);
     let known = manager.list_people(v1::ListPeopleRequest { read }).await?.people;
     let units = manager.list_units(v1::ListUnitsRequest { read, page: None }).await?.units;
     let invite = async |login: &str, name: &str, role: Kind| {
         let works_in = |unit: &&v1::Unit| match login {
             "helena" if is_invented => unit.slug == "jardins",
-            _ => role != Kind::Manager,
+            _ => is_staff(role),
         };
         let request = v1::InvitePersonRequest {
             login: login.into(),
@@ -63,23 +88,43 @@ pub(super) async fn invite(network: &LocalNetwork, is_invented: bool) -> anyhow:
             unit_ids: units.iter().filter(works_in).map(|unit| unit.id.clone()).collect(),
             ..Default::default()
         };
-        anyhow::Ok(match known.iter().find(|person| person.login == login) {
-            Some(person) => manager.reset(Id::from_wire(&person.id)?).await?.token,
-            None => manager.invite(request).await?.token,
-        })
+        let invited = match known.iter().find(|person| person.login == login) {
+            Some(person) => manager.reset(Id::from_wire(&person.id)?).await?,
+            None => manager.invite(request).await?,
+        };
+        if invited.person.state() == v1::PersonState::Unconfirmed {
+            let (person_id, change) = (invited.person.id, v1::PersonChange::Confirm.into());
+            operator.manage_person(v1::ManagePersonRequest { person_id, change, ..Default::default() }).await?;
+        }
+        anyhow::Ok(invited.token)
     };
-    for (login, name, role) in STAFF {
-        let token = invite(login, name, role).await?;
-        page.enrol(v1::EnrolRequest { token, password: PASSWORD.into(), ..Default::default() }).await?;
-    }
     let invitation = invite("renata", "Renata Lima", Kind::Manager).await?;
+    for (login, name, role) in STAFF.into_iter().chain(OFFICE.into_iter().filter(|_| is_invented)) {
+        let token = invite(login, name, role).await?;
+        page.enrol(enrolment(token, role)?).await?;
+    }
     let today = if is_invented { Some(Box::pin(work(&page, &manager, &units)).await) } else { None };
     Ok(Welcome { invitation, today })
 }
 
-async fn work(page: &Cluster, manager: &Cluster, units: &[v1::Unit]) -> anyhow::Result<()> {
+const fn is_staff(role: Kind) -> bool {
+    matches!(role, Kind::Reception | Kind::Clinician | Kind::Finance)
+}
+
+fn enrolment(token: String, role: Kind) -> anyhow::Result<v1::EnrolRequest> {
+    let mut request = v1::EnrolRequest { token, password: PASSWORD.into(), ..Default::default() };
+    if !is_staff(role) {
+        request.authenticator_key = secret()?.bytes().take(20).collect();
+        request.code = factors::code(&request.authenticator_key, unix_ms(SystemTime::now()));
+        request.recovery_codes = (0..8).map(|digit| format!("{CODE}{digit}")).collect();
+    }
+    Ok(request)
+}
+
+async fn work(page: &Cluster, manager: &Cluster, units: &[v1::Unit]) -> anyhow::Result<Sandbox> {
     let sign_in = async |login: &str| {
-        let request = v1::SignInRequest { login: login.into(), password: PASSWORD.into(), ..Default::default() };
+        let code = if matches!(login, "denise" | "sonia") { format!("{CODE}0") } else { String::new() };
+        let request = v1::SignInRequest { login: login.into(), code, password: PASSWORD.into(), ..Default::default() };
         let token = page.sign_in(request).await?;
         let session =
             page.get_session(v1::GetSessionRequest { read: Some(LINEARIZABLE), token: token.clone() }).await?;
@@ -97,7 +142,13 @@ async fn work(page: &Cluster, manager: &Cluster, units: &[v1::Unit]) -> anyhow::
             clinician: page.acting_for(&Acting::Session { token: &token, unit: slug })?,
         })
     };
-    today::fill(&open("centro", "eduardo").await?, &open("jardins", "helena").await?).await
+    let centro = open("centro", "eduardo").await?;
+    today::fill(&centro, &open("jardins", "helena").await?).await?;
+    let officer = page.acting_for(&Acting::Session { token: &sign_in("denise").await?.0, unit: "" })?;
+    let curious = page.acting_for(&Acting::Session { token: &reception, unit: "centro" })?;
+    super::desk::fill(&officer, &curious).await?;
+    let manager = page.acting_for(&Acting::Session { token: &sign_in("sonia").await?.0, unit: "" })?;
+    Sandbox::register(&manager, &officer, centro.id).await
 }
 
 fn connect(network: &LocalNetwork, name: &str, kind: Kind) -> anyhow::Result<Cluster> {

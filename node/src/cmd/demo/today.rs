@@ -79,7 +79,7 @@ pub(super) fn practitioner_id(unit: &str, nth: usize) -> Bytes {
     id_for_label(LabelKind::Practitioner, &format!("{unit}-prof-{nth}")).to_wire()
 }
 
-fn patient_id(label: &str) -> Id {
+pub(super) fn patient_id(label: &str) -> Id {
     id_for_label(LabelKind::Patient, &format!("demo-{label}"))
 }
 

@@ -67,6 +67,7 @@ pub(super) const fn state(state: AppointmentState) -> v1::AppointmentState {
 
 pub(super) fn affected(patient: PatientId, person: DemographicsContent) -> v1::AffectedPatient {
     let name = person.called().to_owned();
+    let civil_name = if name == person.name { String::new() } else { person.name.clone() };
     let DemographicsContent { birth_date, phones, email, .. } = person;
-    v1::AffectedPatient { id: id(patient).to_wire(), name, birth_date, phones, email }
+    v1::AffectedPatient { id: id(patient).to_wire(), name, civil_name, birth_date, phones, email }
 }

@@ -91,6 +91,7 @@ impl Later {
         }
         later.ended.extend(privacy::carry_over(restored, &newest, newest_at)?);
         later.ended.extend(computers::carry_over(restored, &newest)?);
+        later.ended.extend(plantao_domain::people::programs::carry_over(restored, &newest)?);
         drop(newest);
         std::fs::remove_dir_all(scratch)?;
         Ok(later)
@@ -116,6 +117,9 @@ impl Later {
         rows.write(changes);
         for (copy, place) in sources.copies()? {
             rows.write(privacy::note_source(&rows, copy, place, at)?);
+        }
+        for (copy, until_ms) in sources.last_updates_ms()? {
+            rows.write(privacy::note_last_update(&rows, copy, ClusterTime::saturating_from_millis(until_ms))?);
         }
         for (copy, from_ms) in sources.oldest_keys_ms()? {
             rows.write(privacy::note_oldest_keys(&rows, copy, ClusterTime::saturating_from_millis(from_ms))?);

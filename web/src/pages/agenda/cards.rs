@@ -10,7 +10,7 @@ use axum::body::Bytes;
 use jiff::civil::Date;
 use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1;
-use plantao_proto::public::v1::AppointmentState::{Booked, Cancelled, NoShow};
+use plantao_proto::public::v1::AppointmentState::{Arrived, Booked, Cancelled, Closed, NoShow};
 use std::collections::BTreeSet;
 use std::ops::Range;
 
@@ -37,6 +37,12 @@ pub(super) struct Card {
     pub(super) is_cancelled: bool,
     pub(super) is_held: bool,
     pub(super) is_provisional: bool,
+    /// The version that the card's button checks in, if it has one.
+    pub(super) check_in: Option<u32>,
+    /// The person attends this patient next.
+    pub(super) is_next: bool,
+    /// The state of a booking that the person attends today.
+    own_state: Option<v1::AppointmentState>,
     professional: Bytes,
     is_of_whole_unit: bool,
 }
@@ -60,7 +66,16 @@ pub(super) fn of(open: v1::OpenAgendaResponse, closures: &BTreeSet<Bytes>, conte
         }
     }
     cards.sort_by_key(|card| card.during.start);
+    if let Some(at) = next(&cards, when::now_ms()) {
+        cards[at].is_next = true;
+    }
     cards
+}
+
+/// The first patient who waits in the clinic, or else the first whose time is not over.
+fn next(cards: &[Card], now_ms: i64) -> Option<usize> {
+    let is_coming = |card: &Card| card.own_state == Some(Booked) && card.during.end > now_ms;
+    cards.iter().position(|card| card.own_state == Some(Arrived)).or_else(|| cards.iter().position(is_coming))
 }
 
 impl Card {
@@ -83,8 +98,19 @@ impl Card {
             state => words::state(state),
         };
         let has_name = !item.patient_name.is_empty();
+        let is_today = has_name && visit.zone.day(slot.start_ms) == visit.zone.today();
+        let own_state = (is_today && visit.attends_for(&slot.practitioner_id)).then(|| booking.state());
+        let is_awaited = is_today && booking.state() == Booked && visit.can_book() && visit.works_at_the_desk();
+        let page = match own_state {
+            Some(Booked | Arrived | Closed) => {
+                format!("/prontuario?paciente={}&agendamento={id}", id_text(&booking.patient_id))
+            }
+            _ => format!("/agendamento?id={id}"),
+        };
         Self {
-            href: if has_name { format!("/agendamento?id={id}&vista={}", view.token()) } else { String::new() },
+            href: if has_name { format!("{page}&vista={}", view.token()) } else { String::new() },
+            check_in: is_awaited.then_some(booking.version),
+            own_state,
             title: if has_name { item.patient_name } else { "Paciente".to_owned() },
             service: item.service.chars().filter_map(visible).collect(),
             phones: item
@@ -133,5 +159,17 @@ impl Card {
             _ => format!("Até {}", day(during.end - 1)),
         };
         Self { id, time, day: day(during.start), during, ..Self::default() }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_next_patient_waits_in_the_clinic_or_is_still_to_come() {
+        let cards = [(None, 9), (Some(Closed), 9), (Some(Booked), 4), (Some(Booked), 9), (Some(Arrived), 12)]
+            .map(|(own_state, end)| Card { own_state, during: 0..end, ..Card::default() });
+        assert_eq!([5, 4, 3].map(|count| next(&cards[..count], 5)), [Some(4), Some(3), None]);
     }
 }

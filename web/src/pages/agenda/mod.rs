@@ -68,6 +68,10 @@ pub(super) async fn show(visit: Visit) -> Answer {
     let fields = &visit.call.fields;
     let day = if fields.has("dia") { fields.parsed("dia")? } else { visit.zone.today() };
     let mut view = View::of_agenda(fields, day);
+    // The menu opens a professional's own day. Every link of the agenda itself has the field `dia`.
+    if visit.is_clinician() && !visit.works_at_the_desk() && fields.find("dia").is_none() && view.only.is_none() {
+        view = view.narrowed(&id_text(&visit.person.practitioner_id));
+    }
     let mut open = open(&visit, view).await?;
     // The banner says that already, and paper has the age of the data.
     open.gaps.retain(|gap| gap.kind() != v1::GapKind::CutOff);
@@ -145,6 +149,15 @@ impl<'a> Agenda<'a> {
         }
     }
 
+    /// The title leaves this year out, and paper outlives it.
+    fn year_for_paper(&self) -> Option<i16> {
+        Some(self.view.first().year()).filter(|year| *year == self.visit.zone.today().year())
+    }
+
+    const fn arrival_step() -> i32 {
+        v1::AppointmentState::Arrived as i32
+    }
+
     fn chosen_id(&self) -> &'a str {
         self.chosen.map_or("", |entry| &entry.id)
     }
@@ -210,6 +223,8 @@ impl<'a> Agenda<'a> {
             (true, card.tone),
             (is_short, "short"),
             (card.is_provisional, "provisional"),
+            (card.check_in.is_some(), "awaited"),
+            (card.is_next, "next"),
             (card.id == self.changed.0, "changed"),
         ];
         marks.iter().filter(|(holds, _)| *holds).map(|(_, class)| *class).collect::<Vec<_>>().join(" ")

@@ -8,10 +8,10 @@ use super::directory::Directory;
 use super::history::{self, History, Line};
 use super::odd_day::{self, OddDay};
 use super::silent_units::{self, Warning};
-use super::{patients, words};
+use super::{patient_visits, patients, words};
 use crate::call::Answer;
 use crate::fields::{Fields, id_text};
-use crate::problem::{Problem, STALE_VERSION};
+use crate::problem::{ID_IN_USE, Problem, STALE_VERSION};
 use crate::visit::Visit;
 use crate::when;
 use askama::Template;
@@ -68,7 +68,7 @@ pub(super) async fn form(mut visit: Visit) -> Answer {
         }
         suggest_booking(found.insert(History::read(&visit, id, LOCAL).await?), &mut visit);
     }
-    let is_new_patient = visit.call.fields.has("salvo");
+    let follows_registration = visit.call.fields.has("salvo");
     suggest_rest(&mut visit)?;
     let day: Date = visit.call.fields.parsed("dia").unwrap_or_else(|_| visit.zone.today());
     let mut directory = Directory::of(&visit).await?;
@@ -78,6 +78,9 @@ pub(super) async fn form(mut visit: Visit) -> Answer {
     let patient_id =
         found.as_ref().map_or_else(|| visit.call.fields.id("paciente"), |one| Ok(one.patient_id.clone()))?;
     let patient = patients::get(&visit, patient_id).await?;
+    // The browser's Back leads here again after the booking.
+    let is_new_patient =
+        follows_registration && patient_visits::in_unit(&visit, &visit.unit, &patient.stored.id).await?.is_empty();
 
     let own_day = found.as_ref().map(|one| visit.zone.day(one.slot().start_ms));
     let is_sent = visit.call.head.method == Method::POST;
@@ -104,12 +107,18 @@ pub(super) async fn form(mut visit: Visit) -> Answer {
     visit.page("Agenda", &page)
 }
 
-pub(super) async fn save(visit: Visit) -> Answer {
+pub(super) async fn save(mut visit: Visit) -> Answer {
     // The buttons about free times only change the form, and so does a warning.
     if visit.call.fields.has("livre") || visit.call.fields.has("consultar") || silent_units::must_ask(&visit).await {
         return form(visit).await;
     }
     match visit.change(write::change(&visit)).await {
+        Err(problem) if problem.code == Some(ID_IN_USE) => {
+            visit.call.fields.remove("novo");
+            let what = "Este agendamento já tinha sido salvo, com outros dados.";
+            let fix = "Para mudá-lo, abra o cartão dele na agenda. Agendar de novo reserva um segundo horário.";
+            form(visit.with(Problem::new(problem.status, what, fix))).await
+        }
         Err(problem) => form(visit.with(problem)).await,
         done => done,
     }
@@ -185,6 +194,10 @@ impl Booking {
 
     const fn is_provisional(&self) -> bool {
         is_provisional(self.now.version)
+    }
+
+    fn has_arrived(&self) -> bool {
+        self.now.state() == Arrived
     }
 
     fn is_booked(&self) -> bool {

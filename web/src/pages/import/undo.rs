@@ -3,6 +3,7 @@
 use super::{TITLE, check_ready, check_role, list, words};
 use crate::call::Answer;
 use crate::fields::id_text;
+use crate::pages::patient_list::PatientList;
 use crate::problem::Problem;
 use crate::visit::Visit;
 use askama::Template;
@@ -10,6 +11,7 @@ use axum::body::Bytes;
 use axum::http::StatusCode;
 use plantao_client::Id;
 use plantao_client::import::{UndoMode, undo_import};
+use plantao_client::services::LOCAL;
 use plantao_proto::public::v1::{self, ItemKind, UndoStep};
 use std::time::Duration;
 
@@ -32,8 +34,10 @@ struct Page<'a> {
 
 struct Line {
     text: String,
-    /// The pages of the first things that stay.
-    links: Vec<String>,
+    /// Caption and address of the first things that stay.
+    links: Vec<(String, String)>,
+    /// How many more there are.
+    unnamed: u64,
 }
 
 pub(crate) async fn show(visit: Visit) -> Answer {
@@ -46,8 +50,8 @@ pub(crate) async fn show(visit: Visit) -> Answer {
         .iter()
         .filter(|count| count.count > 0)
         .partition(|count| matches!(count.step(), UndoStep::Withdrawn | UndoStep::Restored));
-    let lines = |counts: Vec<&v1::UndoCount>| counts.into_iter().map(Line::of).collect();
-    visit.page(TITLE, &Page { visit: &visit, import, steps: lines(steps), left: lines(left) })
+    let (steps, left) = (lines(&visit, steps).await?, lines(&visit, left).await?);
+    visit.page(TITLE, &Page { visit: &visit, import, steps, left })
 }
 
 pub(crate) async fn apply(visit: Visit) -> Answer {
@@ -93,15 +97,38 @@ async fn find(visit: &Visit, id: Id) -> Result<v1::Import, Problem> {
     Err(Problem::not_found())
 }
 
-impl Line {
-    fn of(count: &v1::UndoCount) -> Self {
-        let path = match count.kind() {
-            _ if count.step() == UndoStep::LeftDenied => None,
-            ItemKind::Patient => Some("/paciente"),
-            ItemKind::Appointment => Some("/agendamento"),
-            _ => None,
+async fn lines(visit: &Visit, counts: Vec<&v1::UndoCount>) -> Result<Vec<Line>, Problem> {
+    let mut lines = Vec::new();
+    for count in counts {
+        let mut links = match count.kind() {
+            _ if count.step() == UndoStep::LeftDenied => Vec::new(),
+            ItemKind::Patient => patient_links(visit, &count.ids).await?,
+            ItemKind::Appointment => booking_links(visit, &count.ids).await?,
+            _ => Vec::new(),
         };
-        let links = path.iter().flat_map(|path| count.ids.iter().map(move |id| format!("{path}?id={}", id_text(id))));
-        Self { text: words::undo_count(count), links: links.collect() }
+        links.sort();
+        let unnamed = count.count.saturating_sub(links.len() as u64);
+        lines.push(Line { text: words::undo_count(count), links, unnamed });
     }
+    Ok(lines)
+}
+
+async fn patient_links(visit: &Visit, ids: &[Bytes]) -> Result<Vec<(String, String)>, Problem> {
+    let patients = PatientList::read(visit, ids.iter().cloned().collect()).await?;
+    Ok(ids.iter().map(|id| (patients.name(id), format!("/paciente?id={}", id_text(id)))).collect())
+}
+
+async fn booking_links(visit: &Visit, ids: &[Bytes]) -> Result<Vec<(String, String)>, Problem> {
+    let (cluster, mut bookings) = (visit.in_whole_network()?, Vec::new());
+    for id in ids {
+        let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: false };
+        // One that the person may not read counts among the unnamed.
+        bookings.extend(cluster.get_appointment(request).await.ok().and_then(|found| found.appointment));
+    }
+    let patients = PatientList::read(visit, bookings.iter().map(|one| one.patient_id.clone()).collect()).await?;
+    let link = |booking: v1::Appointment| {
+        let day = visit.zone.date(booking.slot.unwrap_or_default().start_ms);
+        (format!("{}, {day}", patients.name(&booking.patient_id)), format!("/agendamento?id={}", id_text(&booking.id)))
+    };
+    Ok(bookings.into_iter().map(link).collect())
 }

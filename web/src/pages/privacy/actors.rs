@@ -7,22 +7,25 @@ use crate::visit::Visit;
 use askama::Template;
 use plantao_client::services::LOCAL;
 use plantao_proto::public::v1;
+use plantao_text::{Lang, desk as say};
 
-/// A program that was not used for a whole quarter probably needs no access.
+/// Access that was not used for a whole quarter is probably not needed.
 const IDLE_DAYS_MAX: u32 = 91;
 
 #[derive(Template)]
 #[template(path = "privacy/actors.html")]
 pub(super) struct Actors {
     /// Each with its heading.
-    groups: [(String, Vec<Line>); 2],
+    groups: Vec<(String, Vec<Line>)>,
+    pub(super) is_partial: bool,
 }
 
 struct Line {
     name: String,
     about: String,
     /// Word and class.
-    state: Option<(String, &'static str)>,
+    state: (String, &'static str),
+    is_unreviewed: bool,
 }
 
 /// Also the former ones.
@@ -31,33 +34,43 @@ pub(super) async fn all(visit: &Visit) -> Result<Vec<v1::KnownActor>, Problem> {
 }
 
 impl Actors {
-    pub(super) fn new(actors: &[v1::KnownActor]) -> Self {
-        let group = |is_program: bool, one, many| {
-            let lines: Vec<Line> = actors.iter().filter(|actor| actor.program == is_program).map(line).collect();
+    pub(super) fn new(actors: &[v1::KnownActor], is_partial: bool) -> Self {
+        let group = |belongs: fn(&v1::KnownActor) -> bool, one, many| {
+            let lines: Vec<Line> = actors.iter().filter(|actor| belongs(actor)).map(line).collect();
             (words::counted(lines.len(), one, many), lines)
         };
-        Self {
-            groups: [
-                group(false, "pessoa com acesso", "pessoas com acesso"),
-                group(true, "programa ou certificado com acesso", "programas e certificados com acesso"),
-            ],
-        }
+        let mut groups = vec![
+            group(|one| !one.program && !one.invited, "pessoa com acesso", "pessoas com acesso"),
+            group(|one| one.invited, "pessoa convidada, ainda sem acesso", "pessoas convidadas, ainda sem acesso"),
+            group(|one| one.program, "programa ou certificado com acesso", "programas e certificados com acesso"),
+        ];
+        groups.retain(|(_, lines)| !lines.is_empty());
+        Self { groups, is_partial }
     }
 }
 
 fn line(actor: &v1::KnownActor) -> Line {
     let units = if actor.units.is_empty() { "toda a rede".to_owned() } else { actor.units.join(", ") };
     let login = if actor.program { String::new() } else { format!("{} · ", actor.login) };
+    let last = if actor.program { "Último uso" } else { "Última entrada" };
     let state = match actor.idle_days {
-        _ if !actor.program => actor.unreviewed.then(|| ("Revisão trimestral pendente".to_owned(), "warn")),
-        None => Some(("Uso não registrado".to_owned(), "mute")),
-        Some(0) => Some(("Último uso há menos de 1 dia".to_owned(), "booked")),
-        Some(days) => Some((
-            format!("Último uso há {}", words::counted(days as usize, "dia", "dias")),
+        _ if actor.invited => ("Convite não usado".to_owned(), "mute"),
+        None if actor.program => ("Uso não registrado".to_owned(), "mute"),
+        None => ("Nenhuma entrada registrada".to_owned(), "mute"),
+        Some(0) => (format!("{last} há menos de 1 dia"), "booked"),
+        Some(days) => (
+            format!("{last} há {}", words::counted(days as usize, "dia", "dias")),
             if days > IDLE_DAYS_MAX { "warn" } else { "booked" },
-        )),
+        ),
     };
     // An officer who does not recognise the page's own certificate would ask to have it revoked.
     let roles = if actor.roles == ["web"] { "página do próprio Plantão".to_owned() } else { roles(&actor.roles) };
-    Line { name: actor.name.clone(), about: format!("{login}{roles} · {units}"), state }
+    let country =
+        if actor.country.is_empty() { String::new() } else { format!(" · país dos dados: {}", actor.country) };
+    Line {
+        name: actor.name.clone(),
+        about: format!("{login}{roles} · {units}{country}"),
+        state,
+        is_unreviewed: actor.unreviewed,
+    }
 }

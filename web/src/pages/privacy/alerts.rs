@@ -12,6 +12,7 @@ use plantao_proto::public::v1::{self, AlertKind};
 pub(super) const PATH: &str = "/privacidade/alertas";
 /// With those that were reviewed.
 pub(super) const ALL_PATH: &str = "/privacidade/alertas/todos";
+const NAMELESS: &str = "alguém sem nome na rede";
 const LISTED: u32 = 20;
 /// Pages of 100 that are searched for one alert.
 const SEARCHED_PAGES: usize = 20;
@@ -82,7 +83,7 @@ pub(super) async fn find(visit: &Visit, number: u32) -> Result<Option<v1::Alert>
 }
 
 pub(super) fn title(alert: &v1::Alert) -> String {
-    let (who, count) = (if alert.actor.is_empty() { "alguém sem nome na rede" } else { &alert.actor }, alert.count);
+    let (who, count) = (if alert.actor.is_empty() { NAMELESS } else { &alert.actor }, alert.count);
     match alert.kind() {
         AlertKind::ManyCharts => format!("Prontuários de {count} pacientes abertos em uma hora por {who}"),
         AlertKind::Night => format!("Prontuário aberto à noite por {who}"),
@@ -91,6 +92,17 @@ pub(super) fn title(alert: &v1::Alert) -> String {
         AlertKind::RefusedReads => format!("{count} consultas de {who} recusadas em dez minutos"),
         AlertKind::TwoPlaces => format!("Usuário de {who} em uso em dois lugares ao mesmo tempo"),
         AlertKind::Unspecified => format!("Uso fora do comum por {who}"),
+    }
+}
+
+/// Without the count, which may still grow while a title cannot change.
+pub(super) fn incident_title(alert: &v1::Alert) -> String {
+    let who = if alert.actor.is_empty() { NAMELESS } else { &alert.actor };
+    match alert.kind() {
+        AlertKind::ManyCharts => format!("Muitos prontuários abertos por {who}"),
+        AlertKind::FailedSignIns => "Muitas tentativas erradas de entrar".to_owned(),
+        AlertKind::RefusedReads => format!("Muitas consultas de {who} recusadas"),
+        _ => title(alert),
     }
 }
 

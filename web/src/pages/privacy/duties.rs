@@ -21,6 +21,11 @@ pub(super) fn told(zone: &Zone, duty: &v1::Duty) -> Told {
         DutyKind::IncidentSupplement => {
             (incident::href(number), format!("Complementar {file}"), "A ANPD recebeu só a comunicação preliminar")
         }
+        DutyKind::IncidentDeclaration => (
+            incident::href(number),
+            format!("Enviar a declaração d{file}"),
+            "A ANPD precisa saber que os pacientes foram avisados",
+        ),
         DutyKind::IncidentClosing => {
             (incident::href(number), format!("Encerrar {file}"), "Não falta comunicar ninguém")
         }

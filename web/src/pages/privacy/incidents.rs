@@ -50,7 +50,7 @@ pub(super) async fn form(mut visit: Visit) -> Answer {
     }
     if visit.call.fields.has("id") {
         let alert = alerts::find(&visit, visit.call.fields.parsed("id")?).await?.ok_or_else(Problem::not_found)?;
-        visit.call.fields.suggest("titulo", alerts::title(&alert).chars().take(TITLE_MAX).collect::<String>());
+        visit.call.fields.suggest("titulo", alerts::incident_title(&alert).chars().take(TITLE_MAX).collect::<String>());
     }
     visit.call.fields.suggest("quando", visit.zone.field_moment(when::now_ms()));
     visit.call.fields.suggest_new_id()?;
@@ -99,7 +99,9 @@ pub(super) fn state(zone: &Zone, incident: &v1::Incident) -> (String, &'static s
         (word, "bad") => (format!("{verb}: {}", word.to_lowercase()), "bad"),
         (_, tone) => (format!("{verb} até {}", words::day(zone, day)), tone),
     };
-    if incident.closed_ms != 0 {
+    if !incident.declaration_due_day.is_empty() && untold(incident).is_empty() {
+        until("Declarar", &incident.declaration_due_day)
+    } else if incident.closed_ms != 0 {
         ("Encerrado".to_owned(), "good")
     } else if !untold(incident).is_empty() {
         until("Comunicar", &incident.due_day)

@@ -51,7 +51,7 @@ pub(super) async fn show(visit: Visit) -> Answer {
         ],
         places: answer.places.iter().map(|place| countries::line(&visit.zone, place)).collect(),
         computers: answer.computers,
-        actors: Actors::new(&answer.actors),
+        actors: Actors::new(&answer.actors, answer.partial),
         proof: Proof::of(&visit, format!("inventario-{}", visit.zone.today()), answer.report.as_ref()),
         is_officer: acts_as_officer(&visit),
     };
@@ -67,6 +67,11 @@ fn lock_of(computer: &v1::ComputerLock) -> (&'static str, String, String) {
 fn class(statements: &[v1::ClassStatement], known: &v1::ClassFacts) -> Class {
     let stated = statements.iter().find(|one| one.class == known.class).cloned().unwrap_or_default();
     let or_none = |text: String| if text.is_empty() { "Nenhum".to_owned() } else { text };
+    let of_terms = if known.term_roles.is_empty() {
+        String::new()
+    } else {
+        format!(". Só os termos assinados: {}", roles(&known.term_roles))
+    };
     let (name, one, many) = names(known.class());
     Class {
         name,
@@ -75,7 +80,7 @@ fn class(statements: &[v1::ClassStatement], known: &v1::ClassFacts) -> Class {
             ("Finalidade", stated.purpose),
             ("Base legal", stated.legal_basis),
             ("Responsável", stated.owner),
-            ("Perfis que leem", or_none(roles(&known.roles))),
+            ("Perfis que leem", or_none(roles(&known.roles)) + &of_terms),
             ("Programas que leem", or_none(known.programs.join(", "))),
             ("Prazo de guarda", known.retention.clone()),
         ],

@@ -2,8 +2,9 @@
 
 use crate::visit::Visit;
 use askama::Template;
-use data_encoding::BASE64;
+use data_encoding::{BASE64, HEXLOWER};
 use plantao_proto::public::v1;
+use ring::digest::{SHA256, digest};
 
 /// The node signs anew at each call, so the files are part of the page: a signature that came with a second call would
 /// not fit the report of the first.
@@ -14,6 +15,9 @@ pub(super) struct Proof {
     stem: String,
     /// Caption, ending and content in base64.
     files: [(&'static str, &'static str, String); 3],
+    /// These tie a printout to the files.
+    sha256: String,
+    signature: String,
 }
 
 impl Proof {
@@ -23,7 +27,8 @@ impl Proof {
             ("Baixar a assinatura", "sig", BASE64.encode(signature)),
             ("Baixar a chave pública", "pem", BASE64.encode(public_key_pem.as_bytes())),
         ];
-        Self { stem, files }
+        let sha256 = HEXLOWER.encode(digest(&SHA256, json.as_bytes()).as_ref());
+        Self { stem, files, sha256, signature: BASE64.encode(signature) }
     }
 
     /// `None` in a unit that is cut off, whose report may lack something.

@@ -37,7 +37,7 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
     let number = if visit.call.fields.has("id") { visit.call.fields.parsed("id")? } else { 0 };
     let request = v1::GetAccessReviewRequest { read: freshest(&visit), number };
     let answer = visit.cluster.get_access_review(request).await.map_err(problem)?;
-    let actors = Actors::new(&answer.actors);
+    let actors = Actors::new(&answer.actors, answer.partial);
     let Some(review) = answer.review else {
         visit.call.fields.suggest_new_id()?;
         let unreviewed = answer.actors.iter().filter(|one| one.unreviewed).count();

@@ -33,29 +33,25 @@ impl Card {
 
 /// Word, class and advice. A cause with its own remedy explains a late backup.
 fn verdict(computer: &v1::Computer) -> (&'static str, &'static str, String) {
-    let name = &computer.name;
     match computer.state() {
-        BackupState::Removed => {
-            ("Retirado", "mute", format!("Se foi engano, peça à TI: plantao computer undelete {name}"))
+        BackupState::Removed => ("Retirado", "mute", "Se foi engano, avise a TI antes dessa data.".to_owned()),
+        BackupState::NeedsRepair => {
+            ("Precisa de reparo", "bad", "Parte do backup se perdeu. Peça à TI para repará-lo.".to_owned())
         }
-        BackupState::NeedsRepair => (
-            "Precisa de reparo",
-            "bad",
-            format!("Parte do backup se perdeu. Peça à TI para repará-lo: plantao computer repair {name}"),
-        ),
         _ if computer.account_expired => (
             "Conta vencida",
             "bad",
-            format!("Ele não faz backups desde a troca das chaves. Peça à TI: plantao computer renew {name}"),
+            "Ele não faz backups desde a troca das chaves. Peça à TI para renovar a conta.".to_owned(),
         ),
         _ if computer.failed_at_ms != 0 => {
             ("O último backup falhou", "bad", "Peça à TI para ver a causa nesse computador.".to_owned())
         }
-        BackupState::OnlyInUnit if computer.late => (
-            "Atrasado",
-            "warn",
-            "Peça à TI para conferir a internet entre as unidades: plantao computer list".to_owned(),
-        ),
+        _ if computer.needs_script => {
+            ("Falta reconfigurar", "bad", "Peça à TI para instalar nele a nova configuração do backup.".to_owned())
+        }
+        BackupState::OnlyInUnit if computer.late => {
+            ("Atrasado", "warn", "Peça à TI para conferir a internet entre as unidades.".to_owned())
+        }
         _ if computer.late => {
             ("Atrasado", "warn", "Veja se o computador está ligado. Se estiver, avise a TI.".to_owned())
         }
@@ -114,6 +110,7 @@ mod tests {
             (v1::Computer { failed_at_ms: 1, account_expired: true, ..protected() }, "Conta vencida"),
             (v1::Computer { account_expired: true, ..in_state(BackupState::NeedsRepair) }, "Precisa de reparo"),
             (v1::Computer { account_expired: true, ..in_state(BackupState::Removed) }, "Retirado"),
+            (v1::Computer { needs_script: true, ..protected() }, "Falta reconfigurar"),
             (in_state(BackupState::NoBackup), "Ainda sem backup"),
         ] {
             let card = card(&computer);

@@ -53,8 +53,7 @@ fn hexadecimal(id: &[u8]) -> String {
 
 /// What is missing, and what to do.
 fn missing(case: &str) -> String {
-    let (what, fix) = lack(Lang::PtBr, case);
-    format!("Motivo: {what}. Para a TI: {fix}.")
+    format!("Motivo: {}. Fale com a TI.", lack(Lang::PtBr, case).0)
 }
 
 /// `None` if the form is about something else.

@@ -79,7 +79,7 @@ impl Tile {
         match state {
             LockState::Locked => {}
             LockState::OldKeysMayRemain => facts.push("Para resolver, a TI o reinstala em um disco novo.".to_owned()),
-            _ => facts.push("A TI o tranca com plantaod lock. Se ele foi furtado, ligue para ela agora.".to_owned()),
+            _ => facts.push("Peça à TI para trancá-lo. Se ele foi furtado, ligue para ela agora.".to_owned()),
         }
         if has_lock {
             facts.extend(condition(visit, computer));

@@ -1,9 +1,14 @@
-//! *Proteção*: the lines of the monthly report with the problems first, the locks, the door, the clinic's other computers, and the
-//! handovers of their passwords.
+//! *Proteção*: one verdict, the network, what to do, the last 30 days and the copies. Below them are the locks, the door and the
+//! clinic's other computers. The manager reads it, so it names no command.
 
 mod computers;
+mod copies;
+mod days;
 mod door;
 mod locks;
+mod network;
+mod tasks;
+mod verdict;
 
 use super::privacy::{check_tick, problem};
 use crate::call::Answer;
@@ -16,20 +21,28 @@ use computers::Card;
 use plantao_client::identity::Kind;
 use plantao_client::retry::RetryPolicy;
 use plantao_proto::public::v1;
+use plantao_text::protection::duration;
 use std::time::Duration;
 
 /// The node asks every other node for its copies, and one may be silent.
 const PROOF_TIME_MAX: Duration = Duration::from_secs(40);
+/// The lines of the monthly report that no other part of the page shows.
+const CHECKS: [&str; 6] = [
+    verdict::COPIES,
+    "Minutos sem gravar",
+    "Certificados",
+    "Backup dos computadores",
+    "Importação periódica",
+    "Entradas recusadas",
+];
 
 #[derive(Template)]
 #[template(path = "protection.html")]
 struct Protection<'a> {
     visit: &'a Visit,
-    lines: &'a [v1::ProtectionLine],
-    todo: &'a [v1::ProtectionLine],
-    accepted: &'a [v1::ProtectionLine],
-    stopped: bool,
-    problems: usize,
+    report: &'a v1::GetProtectionResponse,
+    verdict: verdict::Verdict,
+    tasks: tasks::Tasks,
     /// The problems first.
     computers: Vec<Card>,
     decides: bool,
@@ -46,37 +59,43 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
         Ok::<_, Problem>((protection, handover_tasks::computers(&visit).await?))
     };
     let (report, locks) = tokio::join!(report, locks::Section::of(&visit));
-    let (v1::GetProtectionResponse { mut lines, todo, stopped }, all) = match report {
+    let (report, all) = match report {
         Ok(report) => report,
         // The theft may have cost the majority, and a block needs none.
         Err(problem) if locks.has_buttons() => return locks.alone(&visit.with(problem), None),
         Err(problem) => return Err(problem),
     };
-    lines.sort_by_key(|line| line.advice.is_empty());
-    // A node of an earlier version has no list.
-    let counts = [&todo, &lines].map(|lines| lines.iter().filter(|line| !line.advice.is_empty()).count());
-    let problems = counts.into_iter().find(|count| *count > 0).unwrap_or(0);
-    let (todo, accepted) = todo.split_at(todo.partition_point(|item| item.detail.is_empty()));
     visit.handover_tasks = handover_tasks::count_among(&visit, &all);
     let mut computers: Vec<Card> = all.iter().map(|one| Card::of(one, unit_name(&visit, one), &visit.zone)).collect();
     computers.sort_by_key(|card| card.advice.is_empty());
     let decides = handover_tasks::decides(&visit);
     let door = door::Section::of(&visit).await;
-    visit.page(
-        "Proteção",
-        &Protection {
-            visit: &visit,
-            lines: &lines,
-            todo,
-            accepted,
-            stopped,
-            problems,
-            computers,
-            decides,
-            locks,
-            door,
-        },
-    )
+    let (report, tasks) = (&report, tasks::Tasks::of(&report));
+    let verdict = verdict::Verdict::of(report, &tasks);
+    visit.page("Proteção", &Protection { visit: &visit, report, verdict, tasks, computers, decides, locks, door })
+}
+
+impl Protection<'_> {
+    /// A node of an earlier version sends nothing to draw, so all of its lines are shown.
+    fn checks(&self) -> Vec<&v1::ProtectionLine> {
+        self.report
+            .lines
+            .iter()
+            .filter(|line| self.report.places.is_empty() || CHECKS.contains(&line.topic.as_str()))
+            .collect()
+    }
+
+    fn an_hour_ago(&self) -> i64 {
+        self.report.now_ms - 3_600_000
+    }
+
+    /// The page on which this person can do a task.
+    fn button(&self, task: &tasks::Task) -> Option<tasks::Button> {
+        let may_act = |address: &str| {
+            address.starts_with("/ajuda") || (self.visit.has_role(Kind::Manager) && self.visit.works_fully())
+        };
+        task.button.filter(|(_, address)| may_act(address))
+    }
 }
 
 pub(super) async fn save(visit: Visit) -> Answer {

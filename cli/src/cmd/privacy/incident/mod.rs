@@ -70,6 +70,9 @@ pub(super) enum IncidentCommand {
         /// What was done; no-notice needs its reason in --text
         #[arg(requires_if("no-notice", "text"))]
         decision: Decision,
+        /// When it was done: a day, a time, or how long ago, such as 2h (default: now)
+        #[arg(long, value_name = "TIME")]
+        at: Option<String>,
     },
     /// Close the file; afterwards it takes only notes
     Close {
@@ -155,6 +158,7 @@ pub(super) struct ScopeArgs {
 #[derive(Clone, Copy, Debug, ValueEnum)]
 pub(super) enum Phase {
     Identification,
+    Assessment,
     Containment,
     Eradication,
     Recovery,
@@ -167,6 +171,7 @@ pub(super) enum Decision {
     AuthorityToldInPart,
     SupplementSent,
     PatientsTold,
+    DeclarationSent,
     NoNotice,
 }
 
@@ -174,12 +179,14 @@ pub(super) enum Decision {
 pub(super) enum Recipient {
     Authority,
     Patients,
+    Declaration,
 }
 
 impl Phase {
     fn step(self) -> Step {
         let phase = match self {
             Self::Identification => IncidentPhase::Identification,
+            Self::Assessment => IncidentPhase::Assessment,
             Self::Containment => IncidentPhase::Containment,
             Self::Eradication => IncidentPhase::Eradication,
             Self::Recovery => IncidentPhase::Recovery,
@@ -196,6 +203,7 @@ impl Decision {
             Self::AuthorityToldInPart => IncidentDecision::AuthorityToldInPart,
             Self::SupplementSent => IncidentDecision::SupplementSent,
             Self::PatientsTold => IncidentDecision::PatientsTold,
+            Self::DeclarationSent => IncidentDecision::DeclarationSent,
             Self::NoNotice => IncidentDecision::NoNotice,
         };
         Step::Decision(decision.into())
@@ -204,6 +212,7 @@ impl Decision {
 
 pub(super) async fn run(command: IncidentCommand, session: &Session) -> Result<Exit, Failure> {
     let cluster = &session.decided_cluster()?;
+    let done_ms = if let IncidentCommand::Decide { at: Some(at), .. } = &command { session.zone.ago(at)? } else { 0 };
     let (action, entry, step) = match command {
         IncidentCommand::List => {
             let (at, incidents) = cluster.incidents().await?;
@@ -223,13 +232,18 @@ pub(super) async fn run(command: IncidentCommand, session: &Session) -> Result<E
         IncidentCommand::Note { entry, phase } => ("incident.note", entry, phase.step()),
         IncidentCommand::Scope { entry, scope } => ("incident.scope", entry, scope.step(cluster, session).await?),
         IncidentCommand::Known { entry, time } => ("incident.known", entry, Step::KnownMs(session.zone.ago(&time)?)),
-        IncidentCommand::Decide { entry, decision } => ("incident.decide", entry, decision.step()),
+        IncidentCommand::Decide { entry, decision, .. } => ("incident.decide", entry, decision.step()),
         IncidentCommand::Close { entry, yes } => {
+            if !yes && session.may_ask() {
+                view::omissions(session.out.lang, &read(entry.number, cluster).await?)
+                    .iter()
+                    .for_each(|line| session.advise(line));
+            }
             session.confirm_text(yes, &say::ask_close(session.out.lang, entry.number))?;
             ("incident.close", entry, Step::Decision(IncidentDecision::Closed.into()))
         }
     };
-    let changed = add(&entry, step, cluster, session).await?;
+    let changed = add(&entry, step, done_ms, cluster, session).await?;
     show_change(action, entry.number, changed, cluster, session).await
 }
 
@@ -247,7 +261,13 @@ async fn open(args: OpenArgs, cluster: &ClusterCalls, session: &Session) -> Resu
 }
 
 /// Returns whether the file has changed.
-async fn add(args: &EntryArgs, step: Step, cluster: &ClusterCalls, session: &Session) -> Result<bool, Failure> {
+async fn add(
+    args: &EntryArgs,
+    step: Step,
+    done_ms: i64,
+    cluster: &ClusterCalls,
+    session: &Session,
+) -> Result<bool, Failure> {
     let text = match args.text.as_deref() {
         Some("-") => input::text(TEXT_BYTES_MAX)?,
         text => text.unwrap_or_default().to_owned(),
@@ -260,7 +280,7 @@ async fn add(args: &EntryArgs, step: Step, cluster: &ClusterCalls, session: &Ses
             header.not_after_ms = header.not_after_ms.max(when::now_ms() + COUNTING_MS);
         }
     }
-    let entry = Some(v1::IncidentEntry { step: Some(step), text, ..v1::IncidentEntry::default() });
+    let entry = Some(v1::IncidentEntry { step: Some(step), text, done_ms, ..v1::IncidentEntry::default() });
     let request =
         v1::AddIncidentEntryRequest { header: None, id: header.request_id.to_wire(), number: args.number, entry };
     Ok(cluster.add_incident_entry(&header, request).await?.changed)
@@ -276,9 +296,10 @@ async fn show_change(
 ) -> Result<Exit, Failure> {
     let (lang, mut next) = (session.out.lang, Vec::new());
     if !session.out.format.is_json()
-        && let Ok(v1::GetIncidentResponse { incident: Some(incident), .. }) = read(number, &cluster.fresh()).await
+        && let Ok(file) = read(number, &cluster.fresh()).await
+        && let Some(incident) = &file.incident
     {
-        next.extend(view::count_line(lang, &incident).into_iter().chain(view::next_steps(lang, &incident)));
+        next.extend(view::count_line(lang, incident).into_iter().chain(view::next_steps(lang, &file)));
     }
     session.list(&Change { action, number: Some(number), changed }.report(lang, next))
 }
@@ -315,12 +336,18 @@ fn draft(
     session: &Session,
 ) -> Result<Exit, Failure> {
     let files = SignedFiles::write(out, &format!("incident-{number}"), file.report.as_ref())?;
-    let both = [
+    let all = [
         (Recipient::Authority, "authority", &file.authority_draft),
         (Recipient::Patients, "patients", &file.patients_draft),
+        (Recipient::Declaration, "declaration", &file.declaration_draft),
     ];
     let mut drafts = Vec::new();
-    for (_, recipient, text) in both.into_iter().filter(|(recipient, ..)| only.is_none_or(|only| only == *recipient)) {
+    for (_, recipient, text) in
+        all.into_iter().filter(|(recipient, _, text)| only.map_or(!text.is_empty(), |only| only == *recipient))
+    {
+        if text.is_empty() {
+            return Err(Failure::NotThere { why: say::next_decide(session.out.lang, number) });
+        }
         // The officer completes a draft by hand, so `.draft` keeps a second run away from the finished notice.
         let path = out.map(|directory| directory.join(format!("incident-{number}-{recipient}.draft.txt")));
         if let Some(path) = &path {

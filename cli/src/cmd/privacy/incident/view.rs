@@ -20,6 +20,7 @@ use serde_json::{Map, Value, json};
 fn phase(wire: i32) -> (&'static str, DeskWord) {
     match IncidentPhase::try_from(wire).unwrap_or_default() {
         IncidentPhase::Identification => ("identification", DeskWord::Identification),
+        IncidentPhase::Assessment => ("assessment", DeskWord::Assessment),
         IncidentPhase::Containment => ("containment", DeskWord::Containment),
         IncidentPhase::Eradication => ("eradication", DeskWord::Eradication),
         IncidentPhase::Recovery => ("recovery", DeskWord::Recovery),
@@ -39,6 +40,7 @@ fn decision(wire: i32) -> (&'static str, DeskWord) {
         IncidentDecision::AuthorityToldInPart => ("authority_told_in_part", DeskWord::AuthorityToldInPart),
         IncidentDecision::SupplementSent => ("supplement_sent", DeskWord::SupplementSent),
         IncidentDecision::PatientsTold => ("patients_told", DeskWord::PatientsTold),
+        IncidentDecision::DeclarationSent => ("declaration_sent", DeskWord::DeclarationSent),
         IncidentDecision::NoNotice => ("no_notice", DeskWord::NoNotice),
         IncidentDecision::Closed => ("closed", DeskWord::Closed),
         IncidentDecision::Unspecified => ("unknown", DeskWord::Unknown),
@@ -94,14 +96,29 @@ fn value(incident: &Incident) -> Value {
         "patients_told_at": rfc3339_if_set(incident.patients_told_ms), "closed_at": rfc3339_if_set(incident.closed_ms),
         "supplement_due_day": if_set(incident.supplement_due_day.as_str()), "no_notice": incident.no_notice,
         "scope": incident.scope.as_ref().map(scope_value), "affected": incident.affected.map(count_value),
+        "declaration_due_day": if_set(incident.declaration_due_day.as_str()), "declared_at": rfc3339_if_set(incident.declared_ms),
         "can_close": incident.can_close, "alert": if_set(incident.alert),
     })
 }
 
-pub(super) fn next_steps(lang: Lang, incident: &Incident) -> Vec<String> {
+/// What the law asks for, and a closed file still takes.
+pub(super) fn omissions(lang: Lang, file: &GetIncidentResponse) -> Vec<String> {
+    let Some(Incident { number, declaration_due_day, .. }) = &file.incident else { return Vec::new() };
+    let declaration =
+        if_set(declaration_due_day.as_str()).map(|due| say::next_declaration(lang, day(lang, due), number));
+    let notes = file
+        .missing
+        .iter()
+        .map(|wire| phase(*wire))
+        .map(|(key, word)| say::record_lacks(lang, word.say(lang), number, key));
+    declaration.into_iter().chain(notes).collect()
+}
+
+pub(super) fn next_steps(lang: Lang, file: &GetIncidentResponse) -> Vec<String> {
+    let (incident, omissions) = (file.incident.clone().unwrap_or_default(), omissions(lang, file));
     let (number, mut lines) = (incident.number, Vec::new());
     if incident.closed_ms != 0 {
-        return lines;
+        return omissions;
     }
     lines.extend(incident.scope.is_none().then(|| say::next_scope(lang, number)));
     if !incident.no_notice && (incident.authority_told_ms == 0 || incident.patients_told_ms == 0) {
@@ -109,7 +126,8 @@ pub(super) fn next_steps(lang: Lang, incident: &Incident) -> Vec<String> {
     }
     let supplement = if_set(incident.supplement_due_day.as_str());
     lines.extend(supplement.map(|due| say::next_supplement(lang, day(lang, due), number)));
-    lines.extend(incident.can_close.then(|| say::next_close(lang, number)));
+    lines.extend((incident.can_close && omissions.is_empty()).then(|| say::next_close(lang, number)));
+    lines.extend(omissions);
     lines.extend(incident.practice.then(|| say::practice_sends_nothing(lang)));
     lines
 }
@@ -148,7 +166,10 @@ fn entry_value(entry: &IncidentEntry) -> Value {
     let mut value = json!({ "at": rfc3339_if_set(entry.at_ms), "by": entry.by, "text": entry.text });
     match &entry.step {
         Some(Step::Phase(wire)) => value["phase"] = phase(*wire).0.into(),
-        Some(Step::Decision(wire)) => value["decision"] = decision(*wire).0.into(),
+        Some(Step::Decision(wire)) => {
+            value["decision"] = decision(*wire).0.into();
+            value["done_at"] = rfc3339_if_set(entry.done_ms).into();
+        }
         Some(Step::KnownMs(ms)) => value["known_at"] = rfc3339_if_set(*ms).into(),
         Some(Step::Scope(scope)) => {
             value["scope"] = scope_value(scope);
@@ -164,6 +185,9 @@ fn entry_lines(reader: &Reader<'_>, entry: &IncidentEntry, known: &[KnownActor])
     let lang = reader.lang;
     let step = match &entry.step {
         Some(Step::Phase(wire)) => phase(*wire).1.say(lang).to_owned(),
+        Some(Step::Decision(wire)) if entry.done_ms != 0 => {
+            format!("{}: {}", decision(*wire).1.say(lang), reader.zone.minute(entry.done_ms, lang))
+        }
         Some(Step::Decision(wire)) => decision(*wire).1.say(lang).to_owned(),
         Some(Step::KnownMs(ms)) => format!("{}: {}", DeskWord::Known.say(lang), reader.zone.minute(*ms, lang)),
         Some(Step::Scope(scope)) => format!("{}: {}", DeskWord::Scope.say(lang), scope_text(reader, scope, known)),
@@ -193,23 +217,26 @@ pub(in crate::cmd::privacy) fn file(
         (DeskWord::AuthorityTold, time(incident.authority_told_ms)),
         (DeskWord::SupplementDue, day(lang, &incident.supplement_due_day)),
         (DeskWord::PatientsTold, time(incident.patients_told_ms)),
+        (DeskWord::DeclarationDue, day(lang, &incident.declaration_due_day)),
+        (DeskWord::DeclarationSent, time(incident.declared_ms)),
     ];
     let given = texts.into_iter().filter(|(_, text)| !text.is_empty());
     let mut fields: Vec<(Word, Cell)> = given.map(|(word, text)| (word.into(), text.into())).collect();
     fields.push((Word::State, state(lang, incident)));
     let history: Vec<String> = file.entries.iter().flat_map(|entry| entry_lines(reader, entry, known)).collect();
-    let advice: Vec<String> = next_steps(lang, incident).into_iter().chain(files.advice(lang)).collect();
+    let advice: Vec<String> = next_steps(lang, file).into_iter().chain(files.advice(lang)).collect();
     let findings = file.theft.iter().flat_map(|theft| theft_view::lines(reader, theft, lost)).collect();
     let theft = file.theft.as_ref().map(|theft| theft_view::value(theft, lost));
     let parts = [findings, history, advice].into_iter().filter(|lines| !lines.is_empty());
     let footer = parts.flat_map(|lines| std::iter::once(String::new()).chain(lines)).collect();
+    let missing = Vec::from_iter(file.missing.iter().map(|wire| phase(*wire).0));
     let entries: Vec<Value> = file.entries.iter().map(entry_value).collect();
     Report {
         kind: "incident",
         head: list_head(file.as_of.as_ref()),
         items: Items::One(
             "file",
-            json!({ "incident": value(incident), "entries": entries, "theft": theft, "files": files.value() }),
+            json!({ "incident": value(incident), "entries": entries, "missing": missing, "theft": theft, "files": files.value() }),
         ),
         table: Table { footer, ..Table::pairs(lang, fields) },
     }
@@ -218,15 +245,18 @@ pub(in crate::cmd::privacy) fn file(
 pub(in crate::cmd::privacy) fn affected(lang: Lang, patients: &[AffectedPatient]) -> Report {
     let row = |patient: &AffectedPatient| {
         let (born, phones) = (birth_date_told(&patient.birth_date, lang), patient.phones.join(", "));
-        [patient.name.clone(), born, phones, patient.email.clone(), ids::text(&patient.id)].map(Cell::from).into()
+        [patient.name.clone(), born, phones, patient.email.clone(), patient.civil_name.clone(), ids::text(&patient.id)]
+            .map(Cell::from)
+            .into()
     };
     let value = |patient: &AffectedPatient| {
         json!({
             "id": ids::text(&patient.id), "name": patient.name, "birth_date": patient.birth_date,
-            "phones": patient.phones, "email": patient.email,
+            "phones": patient.phones, "email": patient.email, "civil_name": if_set(patient.civil_name.as_str()),
         })
     };
-    let mut columns = Vec::from([Word::Name, Word::BirthDate, Word::Phones, Word::Email].map(Column::of));
+    let mut columns =
+        Vec::from([Word::Name, Word::BirthDate, Word::Phones, Word::Email, DeskWord::CivilName.into()].map(Column::of));
     columns.push(Column::of(Word::Id).wide());
     Report {
         kind: "affected_patients",

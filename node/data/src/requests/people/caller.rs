@@ -30,7 +30,13 @@ pub struct Caller {
 #[derive(Clone)]
 pub enum Named {
     Session(Token),
-    Asserted { id: String, kind: Kind, name: String },
+    /// No person: a program that has signed in with its secret.
+    Program(Token),
+    Asserted {
+        id: String,
+        kind: Kind,
+        name: String,
+    },
 }
 
 impl Caller {
@@ -49,6 +55,9 @@ impl Requests {
     /// The actor of a call. A unit that this node does not know may be new, so it catches up once.
     pub fn caller<'a>(&'a self, caller: &'a Caller) -> BoxFuture<'a, Result<Actor, Error>> {
         Box::pin(async move {
+            if let Some(program) = self.calling_program(caller).await? {
+                return Ok(program.actor());
+            }
             // A session may have begun or ended while this unit was cut off.
             let seeing = self.seeing(caller);
             let actor = match seeing.acting(caller) {
@@ -92,6 +101,7 @@ impl Requests {
                 let (row, _) = self.session(token)?;
                 (row.id, row.duties().roles_by_use().first().copied().unwrap_or(row.role), row.units)
             }
+            Named::Program(_) => return Err(Error::Denied),
             Named::Asserted { id, kind, .. } => {
                 let role = role_of(*kind)
                     .filter(|role| *role != Role::Integration && caller.leaf.marks.may_name.contains(kind));

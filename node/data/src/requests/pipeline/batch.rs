@@ -77,6 +77,10 @@ impl Requests {
             let _permit = self.admit()?;
             self.require_majority(caller)?;
             let actor = self.caller(caller).await?;
+            for draft in drafts {
+                let draft = if let BatchDraft::Write(draft) = draft { Some(draft) } else { None };
+                self.check_write_of_program(caller, draft).await?;
+            }
             let tag = self.with_keys(|| tag(self.keyring(), &actor, "WriteBatch", &caller.canonical(canonical)))?;
             let empty = Command::Batch(Batch { grouping, parts: Vec::new() });
             let mut outer = envelope(self.node(), header, tag, actor, empty);

@@ -78,6 +78,7 @@ impl Requests {
         Box::pin(async move {
             let _permit = self.admit()?;
             let actor = self.caller(caller).await?;
+            self.check_write_of_program(caller, Some(&draft)).await?;
             let canonical = caller.canonical(canonical);
             let tag = self.with_keys(|| tag(self.keyring(), &actor, method, &canonical))?;
             match self.send_or_keep(caller, Offer { header, tag, actor, draft }).await {

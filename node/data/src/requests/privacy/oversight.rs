@@ -75,6 +75,12 @@ impl Requests {
                 let roles = duties.roles().into_iter().map(role_name).collect();
                 Known { id: *id, login: profile.login, name: profile.name, roles, units }
             }
+            Grantee::SecretHolder { id, grant, .. } => {
+                let name = self.profile_of(*id)?.unwrap_or_default().login;
+                let unit = grant.unit.map(|unit| rows::unit(self.view(), unit)).transpose()?.flatten();
+                let units = Vec::from_iter(unit.map(|row| row.slug));
+                Known { id: *id, login: name.clone(), name, roles: vec![role_name(grant.role)], units }
+            }
             Grantee::Program { identity, .. } => {
                 let identity: Identity = identity.parse().map_err(|_| Error::Damaged)?;
                 let units = match &identity {

@@ -8,7 +8,7 @@
 
 use super::accesses::{Access, PAGE_MAX, Question};
 use crate::requests::pipeline::read::readable_registrations;
-use crate::requests::{ChartRecord, Error, Gap, ImageContent, OpenPatient, Requests};
+use crate::requests::{ChartRecord, DemographicsContent, Error, Gap, ImageContent, OpenPatient, Requests};
 use futures_util::future::try_join_all;
 use plantao_domain::audit::Object;
 use plantao_domain::outcome::What;
@@ -24,6 +24,10 @@ use plantao_node_store::crypto::Kind;
 const PAGE_ITEMS: usize = 500;
 /// With one more of the largest items, an answer stays below the 4 MiB of a message.
 const PAGE_BYTES: usize = 2 << 20;
+/// Of one registration or booking.
+const EARLIER_MAX: usize = 100;
+/// About the size of one earlier version of a booking.
+const EARLIER_BYTES: usize = 1 << 10;
 const SECTIONS: [Section; 7] = [
     Section::Registrations,
     Section::Accesses,
@@ -79,6 +83,13 @@ pub enum CopyItem {
     File(ImageId, ImageRow, ImageContent),
 }
 
+/// A version that was replaced.
+pub enum Earlier {
+    Registration(ClusterTime, DemographicsContent),
+    /// With its service.
+    Booking(rows::AppointmentVersionRow, String),
+}
+
 impl CopyItem {
     /// What the trail says of its read. Reading the accesses is no read of the chart.
     fn read(&self) -> Option<(Object, Option<PatientId>, u32)> {
@@ -114,6 +125,33 @@ impl Requests {
         let section = from.section + u8::from(after.is_none());
         let next = CopyCursor { section, after: after.unwrap_or_default() };
         Ok((items, (usize::from(section) < SECTIONS.len()).then_some(next)))
+    }
+
+    /// The earlier versions of an item that [`Self::read_copy`] gave, the newest first. Those of a record are items themselves.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub fn earlier_versions(&self, item: &CopyItem) -> Result<Vec<Earlier>, Error> {
+        let (before, mut all) = (|version: u32| (1..version).rev().take(EARLIER_MAX), Vec::new());
+        match item {
+            CopyItem::Patient(open) => {
+                let row = rows::patient(self.view(), open.id)?.ok_or(Error::Erased)?;
+                for version in before(open.version) {
+                    let Some(kept) = rows::patient_version(self.view(), open.id, version)? else { continue };
+                    let content = self.open_patient(open.id, &row, version)?.content;
+                    all.push(Earlier::Registration(kept.at, DemographicsContent { document: Vec::new(), ..content }));
+                }
+            }
+            CopyItem::Booking(id, row, ..) => {
+                for version in before(row.version) {
+                    let Some(kept) = rows::appointment_version(self.view(), *id, version)? else { continue };
+                    let service = self.service_of(*id, row, kept.service.as_ref())?;
+                    all.push(Earlier::Booking(kept, service));
+                }
+            }
+            _ => {}
+        }
+        Ok(all)
     }
 
     /// What the copy may lack, for a caller whom [`Self::read_copy`] has answered.
@@ -202,7 +240,8 @@ impl Requests {
                 let id = AppointmentId::from_bytes(id);
                 let row = rows::appointment(view, id)?.ok_or(Error::Erased)?;
                 let document = self.open_of_patient(row.patient, id.as_bytes(), 1, Kind::Appointment, &row.content)?;
-                let (service, size) = (self.service_of(id, &row, row.service.as_ref())?, document.len());
+                let service = self.service_of(id, &row, row.service.as_ref())?;
+                let size = document.len() + EARLIER_BYTES * EARLIER_MAX.min(row.version as usize);
                 (CopyItem::Booking(id, row, document, service), size)
             }
             Section::Consents => {

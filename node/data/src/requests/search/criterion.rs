@@ -7,6 +7,8 @@ use super::names::{Name, TYPO_LETTERS_MIN};
 use super::table::{Filter, Term};
 use crate::requests::DemographicsContent;
 use crate::requests::clinic::phones::{self, LINE_DIGITS};
+use crate::requests::programs::identifiers;
+use plantao_proto::fhir::{IDENTIFIER_BYTES_MAX, IDENTIFIERS_MAX};
 use zeroize::Zeroizing;
 
 /// Any two ways of writing one telephone number agree in so many last digits, if both have that many.
@@ -21,6 +23,8 @@ struct Fields<'a> {
     phones: &'a str,
     civil_name: &'a str,
     social_name: &'a str,
+    /// The values of the document's identifiers, with a tab after each. The CPF has its token instead.
+    identifiers: &'a str,
     email: &'a str,
 }
 
@@ -28,14 +32,21 @@ impl Traits {
     pub(super) fn of(who: &DemographicsContent) -> Self {
         let [civil, social] = [&*who.name, who.social_name.as_deref().unwrap_or_default()].map(Name::new);
         let (cpf, phones) = (if who.cpf.is_empty() { "" } else { "cpf" }, who.phones.join(" "));
-        let lines = [cpf, &who.birth_date, &phones, civil.as_str(), social.as_str(), &who.email.to_lowercase()];
+        let is_indexed = |value: &String| {
+            *value != who.cpf && value.len() <= IDENTIFIER_BYTES_MAX && !value.contains(char::is_control)
+        };
+        let values = identifiers(&who.document).into_iter().map(|one| one.value).filter(is_indexed);
+        let values: String = values.take(IDENTIFIERS_MAX).map(|value| value + "\t").collect();
+        let lines =
+            [cpf, &who.birth_date, &phones, civil.as_str(), social.as_str(), &values, &who.email.to_lowercase()];
         Self(Zeroizing::new(lines.join("\n").into()))
     }
 
     fn fields(&self) -> Fields<'_> {
-        let mut lines = self.0.splitn(6, '\n');
-        let [cpf, birth_date, phones, civil_name, social_name, email] = [(); 6].map(|()| lines.next().unwrap_or(""));
-        Fields { has_cpf: !cpf.is_empty(), birth_date, phones, civil_name, social_name, email }
+        let mut lines = self.0.splitn(7, '\n');
+        let [cpf, birth_date, phones, civil_name, social_name, identifiers, email] =
+            [(); 7].map(|()| lines.next().unwrap_or(""));
+        Fields { has_cpf: !cpf.is_empty(), birth_date, phones, civil_name, social_name, identifiers, email }
     }
 
     /// Everything that a filter may ask of this patient.
@@ -44,6 +55,7 @@ impl Traits {
         let mut terms = Vec::with_capacity(128);
         terms.extend([fields.birth_date, fields.email].into_iter().flat_map(Term::whole));
         terms.extend(fields.phones().map(last_digits).flat_map(Term::whole));
+        terms.extend(fields.identifiers.split_terminator('\t').flat_map(Term::whole));
         for name in fields.names() {
             terms.extend(Term::pieces(name.letters()));
             for word in name.words() {
@@ -101,6 +113,10 @@ pub(super) enum Criterion {
     WholeName(Name<'static>),
     Phone(String),
     BirthDate(String),
+    /// Both dates count.
+    BornBetween(String, String),
+    /// Its value, whatever the system.
+    Identifier(String),
     /// In lower case.
     Email(String),
     Like(Traits),
@@ -119,6 +135,8 @@ impl Criterion {
             Self::WholeName(typed) => one.names().any(|name| name.is_same(typed)),
             Self::Phone(digits) => one.has_phone(digits),
             Self::BirthDate(date) => one.birth_date == date,
+            Self::BornBetween(first, last) => (first.as_str()..=last.as_str()).contains(&one.birth_date),
+            Self::Identifier(value) => one.identifiers.split_terminator('\t').any(|own| own == value),
             Self::Email(address) => one.email == address,
             Self::Like(other) => one.is_like(&other.fields()),
             Self::All(all) => all.iter().all(|criterion| criterion.fits(traits)),
@@ -134,7 +152,8 @@ impl Criterion {
             Self::Phone(digits) if digits.len() < LAST_DIGITS => Filter::All(Vec::new()),
             // The second is for stored numbers that are too short to have last digits.
             Self::Phone(digits) => Filter::Any(vec![whole(last_digits(digits)), whole(last_digits(""))]),
-            Self::BirthDate(text) | Self::Email(text) => whole(text),
+            Self::BirthDate(text) | Self::Email(text) | Self::Identifier(text) => whole(text),
+            Self::BornBetween(..) => Filter::All(Vec::new()),
             Self::Like(other) => {
                 let first_name = |name: Name<'_>| of_word(name.words().next().unwrap_or_default(), Spelling::Exact);
                 Filter::Any(other.fields().names().map(first_name).collect())

@@ -1,6 +1,7 @@
 //! Finding patients. A CPF has a token in the rows. Everything else uses an index that lives in memory only.
 
 mod criterion;
+mod for_program;
 mod index;
 mod listing;
 mod names;
@@ -20,6 +21,8 @@ use plantao_domain::{Actor, PatientId, rows};
 use plantao_node_store::crypto::SearchTerm;
 
 const FOUND_MAX: usize = 50;
+/// What fits below a search field.
+const SUGGESTED_MAX: usize = 10;
 
 /// The criterion of a patient search.
 pub enum Search {
@@ -53,6 +56,15 @@ pub struct Matches {
 impl Requests {
     /// Each patient found is an audited read.
     pub async fn find_patients(&self, actor: &Actor, search: &Search) -> Result<Matches, Error> {
+        self.open_matches(actor, search, FOUND_MAX).await
+    }
+
+    /// The first few of [`Self::find_patients`], for a person who is still typing.
+    pub async fn suggest_patients(&self, actor: &Actor, search: &Search) -> Result<Matches, Error> {
+        self.open_matches(actor, search, SUGGESTED_MAX).await
+    }
+
+    async fn open_matches(&self, actor: &Actor, search: &Search, most: usize) -> Result<Matches, Error> {
         self.may_read(actor, Module::Patients, None, Object::Many, None).await?;
         let mut is_approximate = false;
         let found = match search {
@@ -80,7 +92,7 @@ impl Requests {
             }
         };
         let (view, mut patients) = (self.view(), Vec::<OpenPatient>::new());
-        for id in found.iter().take(FOUND_MAX) {
+        for id in found.iter().take(most) {
             let main = rows::same_person(view, *id)?.first().copied().unwrap_or(*id);
             // A hidden patient still has tokens, and may be in the index.
             let is_wanted = !is_erased_or_hidden(view, main)? && patients.iter().all(|one| one.id != main);
@@ -90,7 +102,7 @@ impl Requests {
             }
         }
         patients.sort_by_cached_key(|one| fold(one.combined.as_ref().unwrap_or(&one.content).called()));
-        Ok(Matches { patients, has_more: found.len() > FOUND_MAX, is_approximate })
+        Ok(Matches { patients, has_more: found.len() > most, is_approximate })
     }
 
     async fn with_words(&self, words: &str, born: &str, spelling: Spelling) -> Result<Vec<PatientId>, Error> {
@@ -107,7 +119,7 @@ impl Requests {
             Criterion::All(born.into_iter().chain([name]).collect())
         };
         let mut found = self.find(with_date(Criterion::Words(typed(), spelling))).await?;
-        if found.len() <= FOUND_MAX {
+        if found.len() <= SUGGESTED_MAX {
             return Ok(found);
         }
         // An Ana Lima has no further surname that would tell her from all the others.

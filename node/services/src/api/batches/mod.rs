@@ -2,7 +2,7 @@
 
 mod convert_batches;
 
-use super::{PublicServices, caller, convert, refuse};
+use super::{PublicServices, any_caller, convert, refuse};
 use plantao_node_data::requests::BatchDraft;
 use plantao_proto::public::v1;
 use prost::Message as _;
@@ -14,7 +14,7 @@ impl v1::batch_service_server::BatchService for PublicServices {
         &self,
         request: Request<v1::WriteBatchRequest>,
     ) -> Result<Response<v1::WriteBatchResponse>, Status> {
-        let (who, message) = (caller(&request)?, request.get_ref());
+        let (who, message) = (any_caller(&request)?, request.get_ref());
         let header = convert::header(message.header.as_ref(), self.0.clock().now()).map_err(refuse)?;
         let grouping = convert_batches::grouping(message).map_err(refuse)?;
         let draft = |(number, write)| convert_batches::draft(write).map_err(|error| of_write(number, &refuse(error)));

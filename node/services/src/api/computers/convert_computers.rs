@@ -97,7 +97,8 @@ pub(super) async fn list(
     for (row, standing) in computers::standings(requests, requests.computers(&actor).await?)? {
         let time_left_ms = computers::time_left_ms(view, (&row, standing.waiting_bytes), by_links_ms, now)?;
         let unit = units::slug(view, row.unit)?;
-        list.computers.push(v1::Computer { unit, time_left_ms, ..computer(&row, standing, now) });
+        let needs_script = computers::needs_script(view, &row, standing)?;
+        list.computers.push(v1::Computer { unit, needs_script, time_left_ms, ..computer(&row, standing, now) });
     }
     let status = requests.consensus().status();
     for (node, server) in plantao_domain::computers::rows::servers(view)? {

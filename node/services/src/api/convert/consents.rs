@@ -53,6 +53,7 @@ pub(crate) fn consent(requests: &Requests, id: ConsentId, row: &rows::ConsentRow
         purposes: purposes.collect(),
         valid_from_ms: row.valid_from.millis(),
         valid_until_ms: row.valid_until.map_or(0, ClusterTime::millis),
+        revoked_ms: row.revoked_at.map_or(0, ClusterTime::millis),
         revoked: row.revoked_at.is_some(),
         version: requests.shown_version(Object::Consent(id), row.version),
         document: document.into(),

@@ -86,7 +86,7 @@ pub(crate) fn search(by: Option<&v1::find_patients_request::By>) -> Checked<Sear
         Some(By::Cpf(text)) => Ok(Search::Cpf(cpf("by.cpf", text)?)),
         Some(By::Phone(text)) => last_digits(text).map(Search::Phone),
         Some(By::Name(text)) => name_words(text).map(Search::Name),
-        Some(By::Text(text)) => typed_search(text),
+        Some(By::Text(text) | By::Typing(text)) => typed_search(text),
         Some(By::Like(who)) => demographics_content(Some(who)).map(Search::Like),
     }
 }
@@ -133,7 +133,7 @@ fn name_words(text: &str) -> Checked<String> {
 /// A number has at most 15 digits. Before it may come `00` and the code of a carrier.
 const DIALLED_DIGITS_MAX: usize = 19;
 
-fn last_digits(text: &str) -> Checked<String> {
+pub(crate) fn last_digits(text: &str) -> Checked<String> {
     let text = without_carrier_mark(text);
     let digits: String = text.chars().filter(char::is_ascii_digit).take(DIALLED_DIGITS_MAX + 1).collect();
     if (4..=DIALLED_DIGITS_MAX).contains(&digits.len()) && !text.contains(char::is_alphabetic) {

@@ -2,7 +2,7 @@
 
 pub(super) mod convert;
 
-use super::{PublicServices, caller};
+use super::{PublicServices, any_caller};
 use crate::api::convert as common;
 use futures_util::{Stream, StreamExt};
 use plantao_node_base::work;
@@ -33,7 +33,8 @@ impl ImageServices {
     }
 
     async fn actor<T>(&self, request: &Request<T>) -> Result<convert::Actor, Status> {
-        let who = &caller(request)?;
+        let who = &any_caller(request)?;
+        self.images.requests().writing_program(who).await.map_err(refuse_request)?;
         self.images.requests().caller(who).await.map_err(refuse_request)
     }
 }
@@ -69,11 +70,12 @@ impl v1::image_service_server::ImageService for ImageServices {
         &self,
         request: Request<v1::BeginUploadRequest>,
     ) -> Result<Response<v1::BeginUploadResponse>, Status> {
-        let who = caller(&request)?;
+        let who = any_caller(&request)?;
         let message = request.into_inner();
         let now = self.images.requests().clock().now();
         let header = common::header(message.header.as_ref(), now).map_err(refuse_request)?;
         let begin = convert::begin(&message, who.import).map_err(refuse_request)?;
+        self.images.requests().check_upload_of_program(&who, begin.image.patient).await.map_err(refuse_request)?;
         let canonical = message.encode_to_vec();
         let (written, view) = self.images.begin(&who, header, &canonical, begin).await.map_err(refuse)?;
         let upload = view.map(convert::wire_upload);
@@ -128,12 +130,13 @@ impl v1::image_service_server::ImageService for ImageServices {
         &self,
         request: Request<v1::AbandonUploadRequest>,
     ) -> Result<Response<v1::AbandonUploadResponse>, Status> {
-        let who = caller(&request)?;
+        let who = any_caller(&request)?;
         let message = request.into_inner();
         let now = self.images.requests().clock().now();
         let header = common::header(message.header.as_ref(), now).map_err(refuse_request)?;
         let upload = convert::upload(&message.upload_id).map_err(refuse_request)?;
         let canonical = message.encode_to_vec();
+        self.images.requests().writing_program(&who).await.map_err(refuse_request)?;
         let written = self.images.abandon(&who, header, &canonical, upload).await.map_err(refuse)?;
         Ok(Response::new(v1::AbandonUploadResponse { outcome: common::outcome(written) }))
     }
@@ -142,7 +145,7 @@ impl v1::image_service_server::ImageService for ImageServices {
         &self,
         request: Request<Streaming<v1::PutImageRequest>>,
     ) -> Result<Response<v1::PutImageResponse>, Status> {
-        let who = caller(&request)?;
+        let who = any_caller(&request)?;
         let actor = self.actor(&request).await?;
         let mut stream = request.into_inner();
         let Some(v1::PutImageRequest { part: Some(Part::Begin(message)) }) = stream.message().await? else {
@@ -151,6 +154,7 @@ impl v1::image_service_server::ImageService for ImageServices {
         let now = self.images.requests().clock().now();
         let header = common::header(message.header.as_ref(), now).map_err(refuse_request)?;
         let begin = convert::begin(&message, who.import).map_err(refuse_request)?;
+        self.images.requests().check_upload_of_program(&who, begin.image.patient).await.map_err(refuse_request)?;
         let upload = begin.upload;
         let canonical = message.encode_to_vec();
         let (announced, taking) = self.images.begin_ahead(&who, header, &canonical, begin).await;
@@ -212,9 +216,10 @@ impl v1::image_service_server::ImageService for ImageServices {
         request: Request<v1::ReadImageRequest>,
     ) -> Result<Response<Self::ReadImageStream>, Status> {
         use v1::read_image_response::Part;
-        let (requests, (actor, reading)) = self.common.open(&request, request.get_ref().read.as_ref()).await?;
-        let message = request.get_ref();
+        let (who, message) = (any_caller(&request)?, request.get_ref());
+        let (requests, (actor, reading)) = self.common.open_for(&who, message.read.as_ref()).await?;
         let id = convert::image(&message.image_id).map_err(refuse_request)?;
+        requests.check_download_of_program(&who, id).await.map_err(refuse_request)?;
         let variant = convert::variant(message.variant).map_err(refuse_request)?;
         let reader = match message.copy_request {
             0 => self.images.seeing(requests.clone()).read(&actor, id, variant, message.offset, message.length).await,

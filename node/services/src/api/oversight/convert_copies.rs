@@ -8,11 +8,12 @@ use crate::api::images::convert::wire_image;
 use crate::oversight::duties::Deadlines;
 use plantao_domain::access::{Scope, scope};
 use plantao_domain::audit::{Action, Module};
+use plantao_domain::command::Slot;
 use plantao_domain::directory::EntryId;
 use plantao_domain::images::Shelf;
 use plantao_domain::oversight::{self as rules, CopyRow};
 use plantao_domain::{Actor, ClusterTime, Command, Role, rows};
-use plantao_node_data::requests::patient_copy::{CopyCursor, CopyItem};
+use plantao_node_data::requests::patient_copy::{CopyCursor, CopyItem, Earlier};
 use plantao_node_data::requests::{Draft, Requests};
 use plantao_proto::public::v1::{self, copy_item::Item};
 use std::collections::BTreeMap;
@@ -93,7 +94,12 @@ pub(super) async fn page_of_copy(
     };
     let requests = desk.requests();
     let ((found, next), mut names) = (requests.read_copy(actor, request.number, from).await?, BTreeMap::new());
-    for entry in found.iter().flat_map(named_by) {
+    let earlier = found.iter().map(|item| requests.earlier_versions(item)).collect::<Checked<Vec<_>>>()?;
+    let of_earlier = earlier.iter().flatten().flat_map(|version| match version {
+        Earlier::Booking(row, _) => named_by_slot(&row.slot),
+        Earlier::Registration(..) => Vec::new(),
+    });
+    for entry in found.iter().flat_map(named_by).chain(of_earlier) {
         let id = match &entry {
             EntryId::Unit(id) => *id.as_bytes(),
             EntryId::Practitioner(id) => *id.as_bytes(),
@@ -103,10 +109,15 @@ pub(super) async fn page_of_copy(
             unknown.insert(named(requests, entry, &id)?);
         }
     }
-    let item = |item| Ok(v1::CopyItem { item: Some(wire_item(requests, item)?) });
+    let item = |(item, earlier): (_, Vec<_>)| {
+        Ok(v1::CopyItem {
+            item: Some(wire_item(requests, item)?),
+            earlier: earlier.into_iter().map(wire_earlier).collect(),
+        })
+    };
     Ok(v1::ReadCopyResponse {
         as_of: None,
-        items: found.into_iter().map(item).collect::<Checked<_>>()?,
+        items: found.into_iter().zip(earlier).map(item).collect::<Checked<_>>()?,
         next_page_token: next.map(|next| next.token().into()).unwrap_or_default(),
         names: names.into_values().flatten().collect(),
         gaps: crate::api::convert::gaps(requests.gaps_of_copy(request.number)?),
@@ -117,17 +128,15 @@ fn named_by(item: &CopyItem) -> Vec<EntryId> {
     match item {
         CopyItem::Patient(open) => vec![EntryId::Unit(open.unit)],
         CopyItem::Access(access) => Vec::from_iter(access.entry.actor.unit.map(EntryId::Unit)),
-        CopyItem::Booking(_, row, ..) => {
-            vec![
-                EntryId::Unit(row.slot.unit),
-                EntryId::Practitioner(row.slot.practitioner),
-                EntryId::Room(row.slot.room),
-            ]
-        }
+        CopyItem::Booking(_, row, ..) => named_by_slot(&row.slot),
         CopyItem::Consent(_, row, _) => vec![EntryId::Unit(row.unit)],
         CopyItem::Record(record) => vec![EntryId::Unit(record.open.row.unit)],
         CopyItem::File(_, row, _) => vec![EntryId::Unit(row.unit)],
     }
+}
+
+fn named_by_slot(slot: &Slot) -> Vec<EntryId> {
+    vec![EntryId::Unit(slot.unit), EntryId::Practitioner(slot.practitioner), EntryId::Room(slot.room)]
 }
 
 fn named(requests: &Requests, entry: EntryId, id: &[u8; 16]) -> Checked<Option<v1::NamedEntry>> {
@@ -156,4 +165,21 @@ fn wire_item(requests: &Requests, item: CopyItem) -> Checked<Item> {
             if row.shelf() == Shelf::Images { Item::Image(file) } else { Item::Document(file) }
         }
     })
+}
+
+fn wire_earlier(version: Earlier) -> v1::EarlierVersion {
+    match version {
+        Earlier::Registration(at, content) => v1::EarlierVersion {
+            written_ms: at.millis(),
+            demographics: Some(convert::demographics(content)),
+            ..Default::default()
+        },
+        Earlier::Booking(row, service) => v1::EarlierVersion {
+            written_ms: row.at.millis(),
+            demographics: None,
+            slot: Some(convert::wire_slot(&row.slot)),
+            state: convert::appointment_state(row.state).into(),
+            service,
+        },
+    }
 }

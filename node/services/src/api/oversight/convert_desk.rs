@@ -33,8 +33,23 @@ pub(super) fn time_or_now(desk: &Desk, field: &'static str, ms: i64) -> Checked<
     match ms {
         0 => Ok(ClusterTime::MAX),
         _ if ms > desk.requests().consensus().time().millis() + AHEAD_MS_MAX => invalid(field, "lies in the future"),
-        _ => convert::modern_time(field, ms),
+        _ => recent_time(field, ms),
     }
+}
+
+/// A year such as 1926 is a typing error.
+pub(super) fn recent_time(field: &'static str, ms: i64) -> Checked<ClusterTime> {
+    const YEAR_2018_MS: i64 = 1_514_764_800_000;
+    let time = convert::modern_time(field, ms)?;
+    if ms < YEAR_2018_MS { invalid(field, "is before the LGPD: check the year") } else { Ok(time) }
+}
+
+/// The rules refuse all but two capital letters, and know no list.
+pub(in crate::api) fn known_country(code: &str) -> Checked<String> {
+    if code.len() == 2 && code.bytes().all(|letter| letter.is_ascii_uppercase()) && !places::is_country(code) {
+        return invalid("country", "is no country code of ISO 3166, such as BR, US or GB");
+    }
+    line("country", code, 0, 2)
 }
 
 /// The rows of one page that `keeps` accepts, the newest first, and the token of the next page.
@@ -85,6 +100,7 @@ fn duty(duty: &Duty) -> v1::Duty {
     let kind = match duty.kind {
         DutyKind::IncidentNotices => v1::DutyKind::IncidentNotices,
         DutyKind::IncidentSupplement => v1::DutyKind::IncidentSupplement,
+        DutyKind::IncidentDeclaration => v1::DutyKind::IncidentDeclaration,
         DutyKind::IncidentClosing => v1::DutyKind::IncidentClosing,
         DutyKind::PatientCopy => v1::DutyKind::PatientCopy,
         DutyKind::Alerts => v1::DutyKind::Alerts,
@@ -202,7 +218,9 @@ pub(super) fn residences(view: &dyn View) -> Checked<Vec<v1::Residence>> {
 pub(super) async fn basis_draft(_: &Desk, _: &Actor, request: &v1::SetTransferBasisRequest) -> Checked<Draft> {
     let Some(v1::TransferBasis { country, basis }) = &request.basis else { return invalid("basis", "is missing") };
     let basis = line("basis", basis, 0, plantao_domain::bounds::REASON_BYTES_MAX)?;
-    Ok(Draft::Plain(Command::SetTransferBasis(rules::SetBasis { country: line("country", country, 0, 2)?, basis })))
+    // The basis of any code can be removed.
+    let country = if basis.is_empty() { line("country", country, 0, 2) } else { known_country(country) }?;
+    Ok(Draft::Plain(Command::SetTransferBasis(rules::SetBasis { country, basis })))
 }
 
 pub(super) async fn country_draft(_: &Desk, _: &Actor, request: &v1::DeclareCountryRequest) -> Checked<Draft> {
@@ -212,5 +230,5 @@ pub(super) async fn country_draft(_: &Desk, _: &Actor, request: &v1::DeclareCoun
         Some(Place::CopyId(copy)) => Holder::Copy(copy_id("copy_id", copy)?),
         None => return invalid("place", "name a node or a copy"),
     };
-    Ok(Draft::Plain(Command::DeclareCountry(rules::DeclareCountry(holder, line("country", &request.country, 0, 2)?))))
+    Ok(Draft::Plain(Command::DeclareCountry(rules::DeclareCountry(holder, known_country(&request.country)?))))
 }

@@ -1,6 +1,6 @@
 //! Converts the file of an incident, and counts its patients.
 
-use super::convert_desk::{name, page_of, text, time_or_now};
+use super::convert_desk::{name, page_of, recent_time, text, time_or_now};
 use super::{OversightServices as Desk, convert_letters, convert_theft};
 use crate::api::check::line;
 use crate::api::convert::{self, Checked, actor_id, invalid, matter_id, optional, patient_id, wire};
@@ -22,7 +22,8 @@ const READS_REACH_TRAIL: Duration = Duration::from_millis(500);
 const ADULT_AGE: i16 = 18;
 const ELDERLY_AGE: i16 = 60;
 
-const PHASES: [(Phase, IncidentPhase); 5] = [
+const PHASES: [(Phase, IncidentPhase); 6] = [
+    (Phase::Assessment, IncidentPhase::Assessment),
     (Phase::Identification, IncidentPhase::Identification),
     (Phase::Containment, IncidentPhase::Containment),
     (Phase::Eradication, IncidentPhase::Eradication),
@@ -30,7 +31,8 @@ const PHASES: [(Phase, IncidentPhase); 5] = [
     (Phase::Communication, IncidentPhase::Communication),
 ];
 
-const DECISIONS: [(Decision, IncidentDecision); 6] = [
+const DECISIONS: [(Decision, IncidentDecision); 7] = [
+    (Decision::DeclarationSent, IncidentDecision::DeclarationSent),
     (Decision::AuthorityTold, IncidentDecision::AuthorityTold),
     (Decision::AuthorityToldInPart, IncidentDecision::AuthorityToldInPart),
     (Decision::SupplementSent, IncidentDecision::SupplementSent),
@@ -63,7 +65,8 @@ pub(super) async fn open_draft(desk: &Desk, _: &Actor, request: &v1::OpenInciden
 
 pub(super) async fn entry_draft(desk: &Desk, actor: &Actor, request: &v1::AddIncidentEntryRequest) -> Checked<Draft> {
     desk.requests().may_in_privacy(actor, Action::Amend).await?;
-    let (id, Some(v1::IncidentEntry { step: Some(step), text, .. })) = (matter_id("id", &request.id)?, &request.entry)
+    let (id, Some(v1::IncidentEntry { step: Some(step), text, done_ms, .. })) =
+        (matter_id("id", &request.id)?, &request.entry)
     else {
         return invalid("entry.step", "is missing");
     };
@@ -74,6 +77,13 @@ pub(super) async fn entry_draft(desk: &Desk, actor: &Actor, request: &v1::AddInc
     }
     let step = match step {
         incident_entry::Step::Phase(phase) => Step::Note(from_wire(&PHASES, *phase)?),
+        incident_entry::Step::Decision(decision) if *done_ms != 0 => {
+            let (at, known_at) = (time_or_now(desk, "done_ms", *done_ms)?, row_of(desk, request.number)?.known_at);
+            if desk.zone.local(at).date() < desk.zone.local(known_at).date() {
+                return invalid("done_ms", "is before the clinic learnt of the incident");
+            }
+            Step::Decided(from_wire(&DECISIONS, *decision)?, at.max(known_at))
+        }
         incident_entry::Step::Decision(decision) => Step::Decide(from_wire(&DECISIONS, *decision)?),
         incident_entry::Step::KnownMs(ms) => Step::Known(time_or_now(desk, "known_ms", *ms)?),
         incident_entry::Step::Scope(asked) => {
@@ -97,7 +107,7 @@ fn scope(asked: &v1::IncidentScope) -> Checked<Scope> {
         },
         (0, false) => Scope::Lost {
             place: line("lost_place", &asked.lost_place, 1, TITLE_CHARS_MAX)?,
-            until: convert::modern_time("to_ms", asked.to_ms)?,
+            until: recent_time("to_ms", asked.to_ms)?,
             keys_lost: asked.keys_lost,
         },
         _ => return invalid("scope", "must name 1 to 20 people or programs, or else one lost place"),
@@ -156,6 +166,10 @@ pub(super) async fn file(
         theft,
         authority_draft: facts.authority_draft(),
         patients_draft: facts.patients_draft(),
+        declaration_draft: convert_letters::declaration(desk, &facts, &incident, &entries),
+        missing: convert_letters::missing(&incident, &entries).into_iter().map(Into::into).collect(),
+        controller: facts.controller,
+        officer: facts.officer,
         incident: Some(incident),
         entries,
     })
@@ -177,6 +191,8 @@ fn incident(desk: &Desk, row: &IncidentRow) -> Checked<v1::Incident> {
         patients_told_ms: ms(row.decided(Decision::PatientsTold)),
         closed_ms: ms(row.decided(Decision::Closed)),
         supplement_due_day: deadlines.of_supplement(row).map(|day| day.to_string()).unwrap_or_default(),
+        declaration_due_day: deadlines.of_declaration(row).map(|day| day.to_string()).unwrap_or_default(),
+        declared_ms: ms(row.decided(Decision::DeclarationSent)),
         no_notice: row.is_without_notice(),
         scope,
         affected,
@@ -188,7 +204,9 @@ fn incident(desk: &Desk, row: &IncidentRow) -> Checked<v1::Incident> {
 fn entry(desk: &Desk, EntryRow { entry, signed }: &EntryRow) -> Checked<v1::IncidentEntry> {
     let (step, affected) = match &entry.step {
         Step::Note(phase) => (incident_entry::Step::Phase(to_wire(&PHASES, phase)), None),
-        Step::Decide(decision) => (incident_entry::Step::Decision(to_wire(&DECISIONS, decision)), None),
+        Step::Decide(decision) | Step::Decided(decision, _) => {
+            (incident_entry::Step::Decision(to_wire(&DECISIONS, decision)), None)
+        }
         Step::Known(at) => (incident_entry::Step::KnownMs(signed.at.min(*at).millis()), None),
         Step::Scope(scope, counted) => {
             let (scope, affected) = wire_scope(scope, *counted);
@@ -196,7 +214,8 @@ fn entry(desk: &Desk, EntryRow { entry, signed }: &EntryRow) -> Checked<v1::Inci
         }
     };
     let (text, by) = (text(desk, entry.id.as_bytes(), &entry.text)?, name(desk, signed.by)?);
-    Ok(v1::IncidentEntry { step: Some(step), text, at_ms: signed.at.millis(), by, affected })
+    let done_ms = if let Step::Decided(_, at) = entry.step { signed.at.min(at).millis() } else { 0 };
+    Ok(v1::IncidentEntry { step: Some(step), text, done_ms, at_ms: signed.at.millis(), by, affected })
 }
 
 fn wire_scope(scope: &Scope, counted: Affected) -> (v1::IncidentScope, v1::AffectedCount) {
@@ -228,6 +247,7 @@ pub(super) async fn affected(
     let patients = page.into_iter().map(|(id, who)| v1::AffectedPatient {
         id: wire(id.as_bytes()),
         name: who.called().to_owned(),
+        civil_name: if who.called() == who.name { String::new() } else { who.name },
         birth_date: who.birth_date,
         phones: who.phones,
         email: who.email,

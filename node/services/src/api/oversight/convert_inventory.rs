@@ -1,6 +1,6 @@
 //! Converts the inventory and the statistics, both of which count the whole clinic.
 
-use super::convert_access::{actors_json, with_access};
+use super::convert_access::{actors_json, seen_by, with_access};
 use super::convert_desk::residences;
 use super::convert_theft::computers as unit_computers;
 use super::{OversightServices as Desk, moment, word};
@@ -10,10 +10,11 @@ use crate::oversight::statistics::of_year;
 use plantao_client_core::identity::Kind;
 use plantao_domain::access::{Scope, scope};
 use plantao_domain::audit::{Action, Module};
+use plantao_domain::images::is_limited_to_terms;
 use plantao_domain::oversight::{self as rules, SetStatement};
 use plantao_domain::{Actor, Command, computers, rows};
 use plantao_node_data::requests::oversight::Counted;
-use plantao_node_data::requests::{Draft, Error, role_of};
+use plantao_node_data::requests::{Draft, Error, Requests, role_of};
 use plantao_node_store::storage::scan::Counts;
 use plantao_proto::public::v1::{self, DataClass, statistics_cell};
 use plantao_text::oversight as say;
@@ -53,8 +54,20 @@ fn missing(statement: &v1::Statement) -> u32 {
 }
 
 pub(super) fn statement(desk: &Desk) -> Checked<v1::Statement> {
-    let sealed = rules::statement(desk.requests().view())?.map(|row| row.content).unwrap_or_default();
-    let bytes = desk.requests().open_for_desk(STATEMENT, &sealed)?;
+    read_statement(desk.requests())
+}
+
+/// The controller, or else the network's name. A statement that does not open must keep nobody from working.
+pub(in crate::api) fn clinic_name(requests: &Requests) -> Checked<String> {
+    match read_statement(requests) {
+        Ok(stated) if !stated.controller.trim().is_empty() => Ok(stated.controller),
+        _ => super::convert_desk::network_name(requests),
+    }
+}
+
+fn read_statement(requests: &Requests) -> Checked<v1::Statement> {
+    let sealed = rules::statement(requests.view())?.map(|row| row.content).unwrap_or_default();
+    let bytes = requests.open_for_desk(STATEMENT, &sealed)?;
     v1::Statement::decode(bytes.as_slice()).map(whole).map_err(|_| Error::Damaged)
 }
 
@@ -76,14 +89,14 @@ pub(super) async fn inventory(
     if request.only_statement {
         return Ok(v1::GetInventoryResponse { statement: Some(statement), missing, ..Default::default() });
     }
-    let (actors, places) = (with_access(desk)?, residences(desk.requests().view())?);
+    let ((actors, partial), places) = (seen_by(desk, actor, with_access(desk)?)?, residences(desk.requests().view())?);
     let classes = classes(desk, &actors, desk.scan(|desk| Ok(Counts::of(desk.requests().view())?)).await?)?;
     let given = |text: &str| json!(Some(text).filter(|text| !text.trim().is_empty()));
     let class = |(facts, stated): (&v1::ClassFacts, &v1::ClassStatement)| {
         json!({
             "class": word(facts.class().as_str_name(), "DATA_CLASS_"), "count": facts.count, "retention": facts.retention,
             "roles": facts.roles, "programs": facts.programs, "purpose": given(&stated.purpose),
-            "legal_basis": given(&stated.legal_basis), "owner": given(&stated.owner),
+            "legal_basis": given(&stated.legal_basis), "owner": given(&stated.owner), "term_roles": facts.term_roles,
         })
     };
     let place = |one: &v1::Residence| {
@@ -97,7 +110,8 @@ pub(super) async fn inventory(
         |one: &v1::ComputerLock| json!({ "name": one.name, "lock": word(one.state().as_str_name(), "LOCK_STATE_") });
     let report = json!({
         "controller": given(&statement.controller), "officer": given(&statement.officer),
-        "processors": given(&statement.processors), "missing": missing,
+        "processors": given(&statement.processors), "missing": missing, "partial": partial,
+        "limit": plantao_text::desk::unused_certificates(plantao_text::Lang::PtBr),
         "classes": classes.iter().zip(&statement.classes).map(class).collect::<Value>(),
         "actors": actors_json(&actors), "places": places.iter().map(place).collect::<Value>(),
         "computers": computers.iter().map(computer).collect::<Value>(),
@@ -112,6 +126,7 @@ pub(super) async fn inventory(
         missing,
         report,
         computers,
+        partial,
     })
 }
 
@@ -139,7 +154,21 @@ fn classes(desk: &Desk, actors: &[v1::KnownActor], counts: Counts) -> Checked<Ve
         let roles = Vec::from_iter(readers.map(|one| role(one).to_owned()));
         let programs = actors.iter().filter(|one| one.program && one.roles.iter().any(|own| roles.contains(own)));
         let programs = programs.map(|one| one.name.clone()).collect();
-        Ok(v1::ClassFacts { class: class.into(), count, retention: retention.to_owned(), roles, programs })
+        let of_terms = Kind::ALL
+            .into_iter()
+            .filter_map(role_of)
+            .filter(|one| class == DataClass::Files && is_limited_to_terms(*one));
+        let term_roles = of_terms.map(|one| role(one).to_owned()).collect();
+        let retention_english = say::retention_in_english(retention, rows::privacy_head(view)?.chart_years());
+        Ok(v1::ClassFacts {
+            class: class.into(),
+            count,
+            retention: retention.to_owned(),
+            retention_english,
+            roles,
+            term_roles,
+            programs,
+        })
     };
     CLASSES.into_iter().map(facts).collect()
 }

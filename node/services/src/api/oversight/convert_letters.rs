@@ -36,8 +36,38 @@ pub(super) fn facts(desk: &Desk, incident: &v1::Incident, entries: &[v1::Inciden
         affected: incident.affected.map(|count| [count.patients, count.minors, count.elderly, count.without_age]),
         keys_lost: scope.filter(|scope| scope.actor_ids.is_empty()).map(|scope| scope.keys_lost),
         description: notes(&[IncidentPhase::Identification]),
+        assessment: notes(&[IncidentPhase::Assessment]),
         measures: notes(&[IncidentPhase::Containment, IncidentPhase::Eradication, IncidentPhase::Recovery]),
     })
+}
+
+/// Empty until the patients are told.
+pub(super) fn declaration(
+    desk: &Desk,
+    facts: &IncidentFacts,
+    incident: &v1::Incident,
+    entries: &[v1::IncidentEntry],
+) -> String {
+    let told = entries.iter().rfind(|one| one.step == Some(Step::Decision(IncidentDecision::PatientsTold.into())));
+    let Some(told) = told.filter(|_| incident.patients_told_ms != 0) else { return String::new() };
+    let day = desk.zone.local(ClusterTime::saturating_from_millis(incident.patients_told_ms));
+    facts.declaration_draft(&day.strftime("%d/%m/%Y").to_string(), &told.text)
+}
+
+/// The notes that the record lacks (Resolution CD/ANPD 15/2024, art. 10, § 1). The reason for sending no notice is an assessment.
+pub(super) fn missing(incident: &v1::Incident, entries: &[v1::IncidentEntry]) -> Vec<IncidentPhase> {
+    use IncidentPhase::{Assessment, Communication, Containment, Eradication, Identification, Recovery};
+    let has = |phase: IncidentPhase| entries.iter().any(|one| one.step == Some(Step::Phase(phase.into())));
+    let is_needless = |phase| match phase {
+        Assessment => incident.no_notice,
+        Containment => has(Eradication) || has(Recovery),
+        Communication => incident.authority_told_ms == 0 && incident.patients_told_ms == 0,
+        _ => false,
+    };
+    [Identification, Assessment, Containment, Communication]
+        .into_iter()
+        .filter(|one| !has(*one) && !is_needless(*one))
+        .collect()
 }
 
 pub(super) fn report(
@@ -46,7 +76,12 @@ pub(super) fn report(
     incident: &v1::Incident,
     entries: &[v1::IncidentEntry],
 ) -> Checked<Value> {
+    let v1::Statement { controller, officer, .. } = statement(desk)?;
+    let given = |text: &str| json!(Some(text).filter(|text| !text.is_empty()));
+    let missing = missing(incident, entries).into_iter().map(|phase| word(phase.as_str_name(), "INCIDENT_PHASE_"));
     Ok(json!({
+        "controller": given(&controller), "officer": given(&officer), "missing": Vec::from_iter(missing),
+        "declared_at": moment(incident.declared_ms), "declaration_due_day": given(&incident.declaration_due_day),
         "number": incident.number, "title": incident.title, "practice": incident.practice, "alert": row.first.alert,
         "opened_at": moment(row.opened.at.millis()), "opened_by": name(desk, row.opened.by)?,
         "first_known_at": moment(row.first.known_at.min(row.opened.at).millis()), "known_at": moment(incident.known_ms),
@@ -81,5 +116,7 @@ fn entry(desk: &Desk, entry: &v1::IncidentEntry) -> Checked<Value> {
             ("scope", scope)
         }
     };
-    Ok(json!({ "at": moment(entry.at_ms), "by": entry.by, kind: step, "text": entry.text }))
+    Ok(
+        json!({ "at": moment(entry.at_ms), "done_at": moment(entry.done_ms), "by": entry.by, kind: step, "text": entry.text }),
+    )
 }

@@ -8,6 +8,10 @@ mod convert_inventory;
 mod convert_letters;
 mod convert_theft;
 
+pub(super) use convert_inventory::clinic_name;
+
+pub(super) use convert_desk::known_country;
+
 use super::convert::{self, Checked};
 use super::{PublicServices, caller, refuse};
 use plantao_node_base::work::blocking;

@@ -16,7 +16,7 @@ use plantao_node_data::requests::people::{OpenEmergency, Profile};
 use plantao_node_data::requests::sessions::{Attempt, Claim, Enrolment, PasswordChange, Token};
 use plantao_node_data::requests::{Caller, Draft, Error, Requests, Written, role_of};
 use plantao_node_raft::transport::PeerIdentity;
-use plantao_proto::person::{SESSION_KEY, UNIT_KEY, USER_ID_KEY, USER_NAME_KEY, USER_ROLE_KEY};
+use plantao_proto::person::{PROGRAM_KEY, SESSION_KEY, UNIT_KEY, USER_ID_KEY, USER_NAME_KEY, USER_ROLE_KEY};
 use plantao_proto::provisional;
 use plantao_proto::public::v1::{self, PersonChange, PersonState};
 use tonic::metadata::MetadataMap;
@@ -26,6 +26,10 @@ const PASSWORD_CHARS: std::ops::RangeInclusive<usize> = 8..=256;
 /// Refuses a call that names a person incompletely: it must not fall back to the program's own rights.
 pub(in crate::api) fn caller(peer: &PeerIdentity, metadata: &MetadataMap) -> Result<Caller, Error> {
     let text = |key| metadata.get(key).map(|value| value.to_str().unwrap_or("\0"));
+    if let Some(held) = text(PROGRAM_KEY) {
+        let person = Some(Named::Program(token(held)?));
+        return Ok(Caller { leaf: peer.leaf.clone(), person, unit: None, accepts_provisional: false, import: None });
+    }
     let name = metadata
         .get_bin(USER_NAME_KEY)
         .map(|name| String::from_utf8_lossy(&name.to_bytes().unwrap_or_default()).into_owned());
@@ -61,7 +65,7 @@ pub(in crate::api) fn may_see_protection(role: Role) -> bool {
     matches!(role, Role::Manager | Role::Operator | Role::Dpo | Role::Auditor)
 }
 
-fn digest(secret: &str) -> Result<Tag, Error> {
+pub(in crate::api) fn digest(secret: &str) -> Result<Tag, Error> {
     if !(32..=64).contains(&secret.len()) {
         return invalid("secret", "needs 32 to 64 random characters");
     }
@@ -276,6 +280,7 @@ pub(super) fn session(requests: &Requests, text: &str) -> Result<v1::GetSessionR
     Ok(v1::GetSessionResponse {
         units: units.collect::<Result<_, Error>>()?,
         has_second_factor: ticket.has_second_factor,
+        clinic_name: crate::api::oversight::clinic_name(requests)?,
         draft_key: requests.draft_key(row.id)?.to_vec().into(),
         person: Some(person(&row, requests.profile(&row)?, requests)?),
     })

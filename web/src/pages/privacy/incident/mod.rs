@@ -4,7 +4,7 @@ mod words;
 mod write;
 
 use super::proof::Proof;
-use super::words::{day, number};
+use super::words::number;
 use super::{actors, acts_as_officer, alerts, change_as_officer, check_role, export_turn, freshest, incidents};
 use super::{page, problem, spreadsheet};
 use crate::call::Answer;
@@ -16,6 +16,7 @@ use askama::Template;
 use data_encoding::BASE64;
 use plantao_client::desk::{self, theft};
 use plantao_client::identity::Kind;
+use plantao_client::readable::day;
 use plantao_client::services::LOCAL;
 use plantao_proto::public::v1::{self, IncidentDecision};
 use plantao_text::Lang;
@@ -135,6 +136,15 @@ impl File<'_> {
         self.is_officer && self.incident.closed_ms == 0
     }
 
+    fn owes_declaration(&self) -> bool {
+        !self.incident.declaration_due_day.is_empty()
+    }
+
+    /// What the record lacks, each with the phase of its note.
+    fn missing(&self) -> Vec<(&'static str, &'static str)> {
+        self.answer.missing().map(|phase| (words::lack(phase), words::phase(phase))).collect()
+    }
+
     /// Whether this form comes back with a refusal.
     fn was_sent(&self, action: &str) -> bool {
         self.fields.get("acao") == action
@@ -148,6 +158,9 @@ impl File<'_> {
     fn next_step(&self) -> String {
         let incident = &self.incident;
         match incidents::untold(incident) {
+            "" if self.owes_declaration() => {
+                "Falta declarar à ANPD que os pacientes foram avisados, e por quais meios.".to_owned()
+            }
             _ if incident.closed_ms != 0 => "O registro fica guardado, e ainda aceita anotações.".to_owned(),
             _ if incident.scope.is_none() => "O próximo passo é definir quem foi afetado.".to_owned(),
             "" if incident.can_close => "Quando tudo estiver anotado, o encarregado de dados o encerra.".to_owned(),
@@ -161,11 +174,14 @@ impl File<'_> {
         let told = |ms| match ms {
             0 if incident.no_notice => "Dispensada: sem risco relevante".to_owned(),
             0 => "Ainda não".to_owned(),
-            ms => format!("Registrada em {}", zone.moment(ms)),
+            ms => zone.moment(ms),
         };
+        let stated = |text: &str| if text.is_empty() { "Não informado no inventário" } else { text }.to_owned();
         let mut facts = vec![
+            ("Controlador", stated(&self.answer.controller)),
+            ("Encarregado de dados", stated(&self.answer.officer)),
             ("A clínica soube em", zone.moment(incident.known_ms)),
-            ("Prazo para comunicar", day(zone, &incident.due_day)),
+            ("Prazo para comunicar", day(&incident.due_day)),
             match incident.closed_ms {
                 0 => ("Fase", words::phase(incident.phase()).to_owned()),
                 ms => ("Encerrado em", zone.moment(ms)),
@@ -174,7 +190,12 @@ impl File<'_> {
             ("Comunicação aos pacientes", told(incident.patients_told_ms)),
         ];
         if !incident.supplement_due_day.is_empty() {
-            facts.push(("Prazo para complementar", day(zone, &incident.supplement_due_day)));
+            facts.push(("Prazo para complementar", day(&incident.supplement_due_day)));
+        }
+        if self.owes_declaration() {
+            facts.push(("Prazo da declaração à ANPD", day(&incident.declaration_due_day)));
+        } else if incident.declared_ms != 0 {
+            facts.push(("Declaração à ANPD", zone.moment(incident.declared_ms)));
         }
         if incident.alert != 0 {
             facts.push(("Origem", format!("Alerta nº {}", incident.alert)));
@@ -229,6 +250,7 @@ impl File<'_> {
             (IncidentDecision::AuthorityToldInPart, to_authority),
             (IncidentDecision::SupplementSent, !incident.supplement_due_day.is_empty()),
             (IncidentDecision::PatientsTold, to_patients),
+            (IncidentDecision::DeclarationSent, self.owes_declaration()),
             (IncidentDecision::NoNotice, to_authority && to_patients && !incident.no_notice),
         ];
         let choice = |(decision, _): (IncidentDecision, bool)| {
@@ -243,16 +265,18 @@ impl File<'_> {
     }
 
     /// For whom, the file's name, the text, and the text in base64.
-    fn drafts(&self) -> [(&'static str, String, &str, String); 2] {
-        [("a ANPD", "anpd", &self.answer.authority_draft), ("os pacientes", "pacientes", &self.answer.patients_draft)]
+    fn drafts(&self) -> Vec<(&'static str, String, &str, String)> {
+        let all = [
+            ("a ANPD", "anpd", &self.answer.authority_draft),
+            ("os pacientes", "pacientes", &self.answer.patients_draft),
+            ("a declaração", "declaracao", &self.answer.declaration_draft),
+        ];
+        let (written, number) = (all.into_iter().filter(|(.., text)| !text.is_empty()), self.incident.number);
+        written
             .map(|(whom, name, text)| {
-                (
-                    whom,
-                    format!("incidente-{}-{name}.txt", self.incident.number),
-                    text.as_str(),
-                    BASE64.encode(text.as_bytes()),
-                )
+                (whom, format!("incidente-{number}-{name}.txt"), text.as_str(), BASE64.encode(text.as_bytes()))
             })
+            .collect()
     }
 
     fn lines(&self) -> Vec<words::Line<'_>> {

@@ -6,8 +6,9 @@ use crate::when::Zone;
 use plantao_proto::public::v1::incident_entry::Step;
 use plantao_proto::public::v1::{self, IncidentDecision, IncidentPhase};
 
-pub(super) const PHASES: [IncidentPhase; 5] = [
+pub(super) const PHASES: [IncidentPhase; 6] = [
     IncidentPhase::Identification,
+    IncidentPhase::Assessment,
     IncidentPhase::Containment,
     IncidentPhase::Eradication,
     IncidentPhase::Recovery,
@@ -19,7 +20,7 @@ pub(super) struct Line<'a> {
     pub(super) title: &'static str,
     /// "22/12/2026 18:05 · Denise Alves"
     pub(super) origin: String,
-    /// What the entry has set. Empty for a note and a decision.
+    /// What the entry has set. Empty for a note.
     pub(super) value: String,
     pub(super) text: &'a str,
 }
@@ -27,6 +28,7 @@ pub(super) struct Line<'a> {
 pub(super) const fn phase(phase: IncidentPhase) -> &'static str {
     match phase {
         IncidentPhase::Unspecified | IncidentPhase::Identification => "Identificação",
+        IncidentPhase::Assessment => "Avaliação",
         IncidentPhase::Containment => "Contenção",
         IncidentPhase::Eradication => "Erradicação",
         IncidentPhase::Recovery => "Recuperação",
@@ -37,10 +39,21 @@ pub(super) const fn phase(phase: IncidentPhase) -> &'static str {
 pub(super) const fn phase_hint(phase: IncidentPhase) -> &'static str {
     match phase {
         IncidentPhase::Unspecified | IncidentPhase::Identification => "entender o caso",
+        IncidentPhase::Assessment => "riscos e danos",
         IncidentPhase::Containment => "limitar o dano",
         IncidentPhase::Eradication => "remover a causa",
         IncidentPhase::Recovery => "voltar ao normal",
-        IncidentPhase::Communication => "avisar",
+        IncidentPhase::Communication => "texto dos avisos",
+    }
+}
+
+/// What the record lacks without a note in this phase.
+pub(super) const fn lack(phase: IncidentPhase) -> &'static str {
+    match phase {
+        IncidentPhase::Unspecified | IncidentPhase::Identification => "As circunstâncias e os tipos de dados atingidos",
+        IncidentPhase::Assessment => "A avaliação do risco e dos possíveis danos",
+        IncidentPhase::Containment | IncidentPhase::Eradication | IncidentPhase::Recovery => "As medidas tomadas",
+        IncidentPhase::Communication => "A forma e o texto das comunicações enviadas",
     }
 }
 
@@ -50,6 +63,7 @@ pub(super) const fn decision(decision: IncidentDecision) -> &'static str {
         IncidentDecision::AuthorityToldInPart => "A ANPD recebeu uma comunicação preliminar",
         IncidentDecision::SupplementSent => "A ANPD recebeu o complemento",
         IncidentDecision::PatientsTold => "Os pacientes foram avisados",
+        IncidentDecision::DeclarationSent => "A ANPD recebeu a declaração do aviso aos pacientes",
         IncidentDecision::NoNotice => "Não há risco relevante, e ninguém será comunicado",
         IncidentDecision::Closed => "Encerramento",
         IncidentDecision::Unspecified => "Outra decisão",
@@ -80,7 +94,8 @@ pub(super) fn line<'a>(zone: &Zone, actors: &[v1::KnownActor], entry: &'a v1::In
     let (title, value) = match &entry.step {
         Some(Step::Phase(number)) => (phase(IncidentPhase::try_from(*number).unwrap_or_default()), String::new()),
         Some(Step::Decision(number)) => {
-            (decision(IncidentDecision::try_from(*number).unwrap_or_default()), String::new())
+            let done = if entry.done_ms == 0 { String::new() } else { format!("Em {}.", zone.moment(entry.done_ms)) };
+            (decision(IncidentDecision::try_from(*number).unwrap_or_default()), done)
         }
         Some(Step::Scope(set)) => {
             let patients = counted(entry.affected.unwrap_or_default().patients as usize, "paciente", "pacientes");

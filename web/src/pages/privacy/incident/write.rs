@@ -37,7 +37,9 @@ pub(super) async fn add_entry(visit: &Visit) -> Result<String, Problem> {
         _ => return Err(Problem::not_found()),
     };
     let cluster = if matches!(step, Step::Scope(_)) { visit.cluster.patiently() } else { visit.cluster.clone() };
-    let (number, entry) = (fields.parsed("id")?, v1::IncidentEntry { step: Some(step), text, ..Default::default() });
+    let done_ms = if fields.has("feito") { typed_past(visit, "feito")? } else { 0 };
+    let (number, entry) =
+        (fields.parsed("id")?, v1::IncidentEntry { step: Some(step), text, done_ms, ..Default::default() });
     let request = v1::AddIncidentEntryRequest { header: None, id: fields.nth_new_id(nth)?, number, entry: Some(entry) };
     cluster.add_incident_entry(request).await.map_err(problem)?;
     Ok(format!("{}&salvo=1", href(number)))

@@ -1,7 +1,9 @@
-//! Items as FHIR R4 resources that `plantao import` reads, for `plantaod extract` and the patient's copy. Pure.
+//! Items as FHIR R4 resources that `plantao import` reads, for `plantaod extract`, the patient's copy and `/fhir`. Pure.
 //!
 //! A stored document is what its sender wrote on the first day. So where it is a resource, the rows overrule its ids, names,
 //! times and states, and its other fields stay.
+
+pub mod served;
 
 use crate::Id;
 use crate::import::intake::{CONFIRMED_URL, WRITTEN_URL};
@@ -81,6 +83,15 @@ pub fn retired(mut resource: Value, retired_ms: Option<i64>) -> Value {
     resource
 }
 
+/// The given names and the family name of a `HumanName`.
+pub fn name_parts(name: &Value) -> Vec<&str> {
+    name["given"].as_array().into_iter().flatten().chain([&name["family"]]).filter_map(Value::as_str).collect()
+}
+
+fn digits(text: &str) -> String {
+    text.chars().filter(char::is_ascii_digit).collect()
+}
+
 /// `group` has all registrations of this person, the main one first.
 pub fn patient(id: Id, unit: &str, person: &Demographics, group: &[Id]) -> Value {
     let before = Value::from(stored("Patient", &person.document).unwrap_or_default());
@@ -90,6 +101,15 @@ pub fn patient(id: Id, unit: &str, person: &Demographics, group: &[Id]) -> Value
         entries.filter(|entry| entry.is_object() && stays(entry[key].as_str().unwrap_or_default())).cloned().collect()
     };
     let given = |system: &str, value: &str| (!value.is_empty()).then(|| json!({ "system": system, "value": value }));
+    let phone = |number: &String| {
+        let (mut phone, sent) =
+            (given("phone", number)?, kept("telecom", "value", &|sent| digits(sent) == digits(number)));
+        let mut uses = sent.iter().filter_map(|sent| sent["use"].as_str());
+        if let Some(usage) = uses.find(|usage| matches!(*usage, "home" | "work" | "mobile" | "temp")) {
+            phone["use"] = usage.into();
+        }
+        Some(phone)
+    };
 
     let mut other_names = match &person.social_name {
         Some(social) => vec![json!({ "use": "usual", "text": social })],
@@ -97,12 +117,19 @@ pub fn patient(id: Id, unit: &str, person: &Demographics, group: &[Id]) -> Value
     };
     other_names.extend(kept("name", "use", &|usage| matches!(usage, "nickname" | "maiden" | "old")));
     let mut name = json!({ "text": person.name });
+    if let Some(sent) =
+        before["name"].as_array().into_iter().flatten().find(|sent| name_parts(sent).join(" ") == person.name)
+        && sent["given"].is_array()
+        && sent["family"].is_string()
+    {
+        (name["given"], name["family"]) = (sent["given"].clone(), sent["family"].clone());
+    }
     if !other_names.is_empty() {
         name["use"] = "official".into();
     }
     let identifiers = given(CPF_SYSTEM, &person.cpf).into_iter();
     let identifiers = identifiers.chain(kept("identifier", "system", &|system| !is_cpf_system(system)));
-    let telecom = person.phones.iter().filter_map(|phone| given("phone", phone)).chain(given("email", &person.email));
+    let telecom = person.phones.iter().filter_map(phone).chain(given("email", &person.email));
     let telecom =
         telecom.chain(kept("telecom", "system", &|system| matches!(system, "fax" | "pager" | "url" | "other")));
 
@@ -164,6 +191,10 @@ pub fn record(id: &str, row: &Record<'_>, document: &[u8]) -> String {
         // Valid JSON has line breaks between its values only.
         return text.replace(['\n', '\r'], " ");
     }
+    record_as_attachment(id, row, document)
+}
+
+fn record_as_attachment(id: &str, row: &Record<'_>, document: &[u8]) -> String {
     let mut attachment = json!({ "contentType": content_type(document) });
     if !document.is_empty() {
         attachment["data"] = BASE64.encode(document).into();
@@ -171,7 +202,7 @@ pub fn record(id: &str, row: &Record<'_>, document: &[u8]) -> String {
     let fields = json!({
         "status": "current",
         "type": { "text": row.kind },
-        "subject": subject,
+        "subject": reference("Patient", row.patient),
         "date": (row.authored_ms > TIME_MS_MIN).then(|| time(row.authored_ms)),
         "content": [{ "attachment": attachment }],
     });

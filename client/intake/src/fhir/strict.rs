@@ -1,0 +1,230 @@
+//! Strict reading, for `/fhir`. An import forgives wrong shapes, because nobody can mend an old export. A program can be mended, and
+//! must learn that a member would be ignored. This checks shapes and plain codes, not FHIR's invariants or terminologies.
+
+use super::json::{Json, Object};
+use super::resource::{end_of, is_fhir_id, start_of};
+use super::shapes::{self, Member};
+use super::split::compact;
+use crate::item::Moment;
+
+/// Deep questionnaires in a Bundle reach about 20.
+const DEPTH_MAX: usize = 32;
+const VALUES_MAX: usize = 50_000;
+/// Of a name that a refusal repeats.
+const NAME_CHARS_MAX: usize = 64;
+
+/// A resource with the shape of R4. The resources in a Bundle's entries are not checked with it.
+#[derive(Debug)]
+pub struct Checked {
+    /// Its `resourceType`.
+    pub kind: String,
+    /// Without white space.
+    pub json: String,
+}
+
+/// Why a text is no resource. It repeats no value.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Malformed {
+    /// Such as `Patient.name[0].given`. Empty for the whole text.
+    pub path: String,
+    /// Continues a sentence that begins with the path.
+    pub why: String,
+}
+
+impl Malformed {
+    fn within(self, outer: &str) -> Self {
+        Self { path: outer.chars().take(NAME_CHARS_MAX).chain(self.path.chars()).collect(), ..self }
+    }
+}
+
+fn malformed<T>(why: impl Into<String>) -> Result<T, Malformed> {
+    Err(Malformed { path: String::new(), why: why.into() })
+}
+
+impl Checked {
+    /// # Errors
+    /// The first thing that is wrong.
+    pub fn new(bytes: &[u8]) -> Result<Self, Malformed> {
+        let text = str::from_utf8(bytes).or_else(|_| malformed("is not UTF-8"))?.trim_start_matches('\u{feff}');
+        check_extent(text)?;
+        let fields = Object::parse(text).or_else(|_| malformed("is not one JSON object"))?;
+        let Some(members) = members_of_resource(&fields) else {
+            return malformed("has no resourceType that this server stores");
+        };
+        let kind = fields.text("resourceType").into_owned();
+        check_object(&fields, members).map_err(|fault| fault.within(&kind))?;
+        Ok(Self { kind, json: String::from_utf8(compact(text.as_bytes())).or_else(|_| malformed("is not UTF-8"))? })
+    }
+}
+
+fn members_of_resource(fields: &Object<'_>) -> Option<&'static [Member]> {
+    shapes::members(&fields.text("resourceType")).filter(|members| shapes::is_resource(members))
+}
+
+/// Bounds the time and the memory of all later steps.
+fn check_extent(text: &str) -> Result<(), Malformed> {
+    let (mut bytes, mut is_in_string, mut depth, mut values) = (text.bytes(), false, 0_usize, 0);
+    while let Some(byte) = bytes.next() {
+        match byte {
+            b'\\' => _ = bytes.next(),
+            b'"' => is_in_string = !is_in_string,
+            _ if is_in_string => {}
+            b'{' | b'[' if depth == DEPTH_MAX => return malformed(format!("is nested more than {DEPTH_MAX} deep")),
+            b'{' | b'[' => (depth, values) = (depth + 1, values + 1),
+            b'}' | b']' => depth = depth.saturating_sub(1),
+            b',' => values += 1,
+            _ => {}
+        }
+    }
+    if values > VALUES_MAX { malformed(format!("has more than {VALUES_MAX} values")) } else { Ok(()) }
+}
+
+fn check_object(fields: &Object<'_>, members: &[Member]) -> Result<(), Malformed> {
+    let mut seen = Vec::new();
+    for (name, value) in fields.members() {
+        // `_birthDate` holds the extensions of `birthDate`.
+        let extended = name.strip_prefix('_');
+        let known = members.iter().find_map(|member| Some((member, member.type_as(extended.unwrap_or(name))?)));
+        let checked = match known {
+            None => malformed("is no member that this server knows in FHIR R4"),
+            Some((member, _)) if seen.contains(&(member.name, extended.is_some())) => malformed("is given twice"),
+            Some((member, type_name)) => {
+                seen.push((member.name, extended.is_some()));
+                check_member(value, member, extended.map_or(type_name, |_| "Element"))
+            }
+        };
+        checked.map_err(|fault| fault.within(name).within("."))?;
+    }
+    match members.iter().find(|member| member.is_required && !seen.contains(&(member.name, false))) {
+        Some(member) => Err(Malformed { path: format!(".{}", member.name), why: "is required".into() }),
+        None if seen.is_empty() => malformed("is empty"),
+        None => Ok(()),
+    }
+}
+
+fn check_member(value: Json<'_>, member: &Member, type_name: &str) -> Result<(), Malformed> {
+    if !member.is_list {
+        return check_value(value, member, type_name);
+    }
+    let items = value.items();
+    if !value.raw().starts_with('[') || items.is_empty() {
+        return malformed("must be a list with at least one item");
+    }
+    let mut items = items.into_iter().enumerate().filter(|(_, item)| type_name != "Element" || item.raw() != "null");
+    items.try_for_each(|(at, item)| {
+        check_value(item, member, type_name).map_err(|fault| fault.within(&format!("[{at}]")))
+    })
+}
+
+fn check_value(value: Json<'_>, member: &Member, type_name: &str) -> Result<(), Malformed> {
+    if let Some(codes) = type_name.strip_prefix('=') {
+        let (code, mut known) = (value.text(), codes.split('|'));
+        return if known.any(|one| one == code) { Ok(()) } else { malformed(format!("must be one of {codes}")) };
+    }
+    if type_name.starts_with(char::is_lowercase) {
+        return if is_primitive(value, type_name) { Ok(()) } else { malformed(format!("is no valid {type_name}")) };
+    }
+    let fields = Object::parse(value.raw()).or_else(|_| malformed(format!("must be an object of type {type_name}")))?;
+    let members = if member.name == "contained" { members_of_resource(&fields) } else { shapes::members(type_name) };
+    members.map_or(Ok(()), |members| check_object(&fields, members))
+}
+
+fn is_primitive(value: Json<'_>, type_name: &str) -> bool {
+    let (raw, text) = (value.raw(), value.text());
+    match type_name {
+        "boolean" => matches!(raw, "true" | "false"),
+        "decimal" => raw.parse().is_ok_and(f64::is_finite),
+        "integer" => raw.parse::<i32>().is_ok(),
+        "unsignedInt" => raw.parse().is_ok_and(|number: i32| number >= 0),
+        "positiveInt" => raw.parse().is_ok_and(|number: i32| number > 0),
+        _ if !value.is_string() || text.trim().is_empty() => false,
+        "date" => is_date(&text),
+        "instant" => is_instant(&text),
+        "dateTime" => is_date(&text) || is_instant(&text),
+        "time" => is_time(&text),
+        "id" => is_fhir_id(&text),
+        "code" => text.trim() == text,
+        "uri" | "url" | "canonical" | "oid" | "uuid" => !text.contains(char::is_whitespace),
+        "base64Binary" => text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"+/= \r\n".contains(&byte)),
+        _ => !text.bytes().any(|byte| byte < b' ' && !b"\t\r\n".contains(&byte)),
+    }
+}
+
+/// In a pattern, 0 stands for any digit.
+fn has_form(text: &str, pattern: &str) -> bool {
+    text.bytes().map(|byte| if byte.is_ascii_digit() { b'0' } else { byte }).eq(pattern.bytes())
+}
+
+fn is_date(text: &str) -> bool {
+    let completions = [("0000", "-01-01"), ("0000-00", "-01"), ("0000-00-00", "")];
+    completions
+        .iter()
+        .any(|(form, rest)| has_form(text, form) && format!("{text}{rest}").parse::<jiff::civil::Date>().is_ok())
+}
+
+fn is_time(text: &str) -> bool {
+    let (clock, fraction) = text.split_once('.').unwrap_or((text, ""));
+    has_form(clock, "00:00:00")
+        && fraction.bytes().all(|byte| byte.is_ascii_digit())
+        && text.parse::<jiff::civil::Time>().is_ok()
+}
+
+fn is_instant(text: &str) -> bool {
+    let Some((day, rest)) = text.split_once('T') else { return false };
+    let (time, offset) = rest.split_at(rest.find(['Z', '+', '-']).unwrap_or(0));
+    day.len() == 10
+        && is_date(day)
+        && is_time(time)
+        && ["Z", "+00:00", "-00:00"].iter().any(|form| has_form(offset, form))
+}
+
+/// The first moment of a date in a search, and the first after it. A time without an offset is the clinic's.
+#[must_use]
+pub fn span_of(text: &str) -> Option<(Moment, Moment)> {
+    let start = start_of(text)?;
+    if is_date(text) {
+        return Some((start, end_of(text)?));
+    }
+    let precision = jiff::SignedDuration::from_millis(if text.contains('.') { 1 } else { 1_000 });
+    (is_instant(text) || is_instant(&format!("{text}Z"))).then_some((start, crate::values::later(start, precision)?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn refused(members: &str) -> Option<String> {
+        Checked::new(format!(r#"{{"resourceType":"Patient",{members}}}"#).as_bytes()).err().map(|fault| fault.path)
+    }
+
+    #[test]
+    fn a_refusal_names_the_member_that_an_import_would_forgive() {
+        for (members, path) in [
+            (r#""name":{"text":"Ana"}"#, "Patient.name"),
+            (r#""name":[{"given":"Ana"}]"#, "Patient.name[0].given"),
+            (r#""birthdate":"1980-01-02""#, "Patient.birthdate"),
+            (r#""birthDate":"02/01/1980""#, "Patient.birthDate"),
+            (r#""birthDate":"1981-02-29""#, "Patient.birthDate"),
+            (r#""gender":"F""#, "Patient.gender"),
+            (r#""active":null"#, "Patient.active"),
+            (r#""identifier":[{"value":7}]"#, "Patient.identifier[0].value"),
+            (r#""deceasedBoolean":false,"deceasedDateTime":"2020""#, "Patient.deceasedDateTime"),
+            (r#""deceasedDateTime":"2020-01-01T10:00:00""#, "Patient.deceasedDateTime"),
+            (r#""link":[{"type":"refer"}]"#, "Patient.link[0].other"),
+            (r#""modifierExtension":[{"url":"urn:x"}]"#, "Patient.modifierExtension"),
+        ] {
+            assert_eq!(refused(members).as_deref(), Some(path), "{members}");
+        }
+        assert_eq!(
+            refused(r#""_birthDate":{"extension":[{"url":"urn:x","valueDateTime":"1980-01-02T10:00:00.5-03:00"}]}"#),
+            None
+        );
+    }
+
+    #[test]
+    fn brackets_count_only_outside_strings() {
+        let deep = format!("{}{}", "[".repeat(40), "]".repeat(40));
+        assert_eq!(refused(&format!(r#""name":{deep}"#)).as_deref(), Some(""));
+        assert_eq!(refused(&format!(r#""name":[{{"text":"\"{deep}"}}]"#)), None);
+    }
+}

@@ -1,0 +1,69 @@
+//! Programs that sign in with a secret.
+
+use crate::erasure::{clinic_at, done, manager};
+use crate::world::*;
+use plantao_domain::people::programs::ProgramStep::{Confirm, End, NewSecret, Register, Regrant};
+use plantao_domain::people::programs::{
+    Grant, IssueToken, ManageProgram, ProgramRow, ProgramStep, TOKEN_MS, carry_over, program,
+};
+use plantao_domain::{Command, Rejection, Role};
+
+const WIDE: Grant = Grant { role: Role::Integration, unit: None, is_read_only: false };
+const NARROW: Grant = Grant { role: Role::Reception, ..WIDE };
+
+fn step(step: ProgramStep) -> Command {
+    Command::ManageProgram(ManageProgram(person(70), step))
+}
+
+fn sign_in(secret: u8) -> Command {
+    Command::IssueToken(IssueToken { program: person(70), secret: tag(secret), token: tag(9) })
+}
+
+fn row(world: &World) -> ProgramRow {
+    program(&world.rows, person(70)).unwrap().unwrap()
+}
+
+pub(crate) fn samples() -> Vec<Command> {
+    let register = Register { name: sealed("nuvem"), country: "BR".into(), grant: WIDE, secret: tag(1) };
+    vec![step(register), step(Confirm(1)), sign_in(1)]
+}
+
+fn admitted() -> World {
+    let mut world = clinic_at(6);
+    done(&mut world, samples());
+    world
+}
+
+#[test]
+fn only_another_person_who_saw_the_proposal_widens_a_right() {
+    let mut world = admitted();
+    done(&mut world, [step(Regrant(NARROW)), step(Regrant(WIDE))]);
+    assert_eq!(world.send_as(manager(), step(Confirm(4))), rejected(Rejection::NeedsSecondPerson));
+    assert_eq!(world.send(step(Confirm(3))), rejected(Rejection::OtherProposal));
+    for certificate in [Role::Operator, Role::Manager] {
+        world.send_as(who(certificate, None), step(Confirm(4)));
+    }
+    assert_eq!(row(&world).grant, NARROW);
+    done(&mut world, [step(Confirm(4))]);
+    assert_eq!(row(&world).grant, WIDE);
+}
+
+#[test]
+fn a_token_lasts_an_hour_and_a_secret_ninety_idle_days() {
+    let row = row(&admitted());
+    let after = |ms| time(row.used_at.millis() + ms);
+    assert_eq!([TOKEN_MS - 1, TOKEN_MS].map(|ms| row.takes_token(tag(9), after(ms))), [true, false]);
+    assert_eq!([89, 90].map(|days| row.takes_secret(tag(1), after(days * 86_400_000))), [true, false]);
+}
+
+#[test]
+fn a_restore_revives_no_secret_and_no_right() {
+    for steps in [vec![], vec![End], vec![Regrant(NARROW)], vec![NewSecret(tag(2)), Confirm(3)]] {
+        let (mut restored, mut newest) = (admitted(), admitted());
+        done(&mut newest, steps.iter().cloned().map(step));
+        let changes = carry_over(&restored.rows, &newest.rows).unwrap();
+        restored.rows.write(&changes);
+        assert!(row(&restored).tokens.is_empty());
+        assert_eq!(restored.send(sign_in(1)) != rejected(Rejection::SignInRefused), steps.is_empty(), "{steps:?}");
+    }
+}

@@ -1,0 +1,139 @@
+//! The objects that may belong to a selection, in its order. Nothing here opens content or checks a right.
+
+use super::reach::bookings_of;
+use super::selection::{Bookings, Cursor, Type};
+use crate::requests::pipeline::read::{of_person, readable_registrations};
+use crate::requests::privacy::patient_copy::all_pages;
+use plantao_domain::agenda::{Block, blocks};
+use plantao_domain::audit::Object;
+use plantao_domain::command::AppointmentState;
+use plantao_domain::outcome::Resource;
+use plantao_domain::rows::{
+    self, AgendaCursor, AgendaOf, AgendaShow, AppointmentRow, ImageCursor, ImageRow, PAGE_ROWS_MAX, RecordCursor,
+    RecordRow,
+};
+use plantao_domain::view::Order::Ascending;
+use plantao_domain::{AppointmentId, ClusterTime, ImageId, PatientId, RecordId, UnitId, View, ViewFault};
+
+/// Rows that one step of a long list reads.
+pub(super) const STEP: usize = 256;
+
+#[derive(Clone)]
+pub(super) enum Candidate {
+    Object(Object),
+    /// A booking of the caller's unit, which may have moved to another one since.
+    OwnBooking(Object),
+    Block(Resource, Block),
+    /// It only moves the cursor.
+    Passed,
+}
+
+/// A part of a list, and whether it is the last.
+pub(super) struct Step {
+    pub(super) candidates: Vec<(Cursor, Candidate)>,
+    pub(super) is_last: bool,
+}
+
+impl Step {
+    pub(super) fn of(objects: impl IntoIterator<Item = (i64, Object)>, is_last: bool) -> Self {
+        let candidates =
+            objects.into_iter().map(|(rank, object)| (Cursor::of(rank, object), Candidate::Object(object)));
+        Self { candidates: candidates.collect(), is_last }
+    }
+}
+
+pub(super) fn all_patients(view: &dyn View, after: Option<Cursor>) -> Result<Step, ViewFault> {
+    let ids = rows::every_patient(view, after.map(|after| PatientId::from_bytes(after.id)), STEP)?;
+    Ok(Step::of(ids.iter().map(|id| (0, Object::Patient(*id))), ids.len() < STEP))
+}
+
+pub(super) fn bookings(view: &dyn View, asked: &Bookings, after: Option<Cursor>) -> Result<Step, ViewFault> {
+    let after = after.map(|Cursor { rank, id }| AgendaCursor {
+        start: ClusterTime::saturating_from_millis(rank),
+        appointment: AppointmentId::from_bytes(id),
+    });
+    let list = |of| rows::agenda(view, of, asked.start, AgendaShow::All, after, STEP);
+    let place = |(id, row): &(AppointmentId, AppointmentRow)| {
+        Cursor::of(row.slot.interval.start.millis(), Object::Appointment(*id))
+    };
+    let found = match (asked.patient, asked.practitioner.map(AgendaOf::Practitioner).or(asked.room.map(AgendaOf::Room)))
+    {
+        (Some(patient), _) => of_person(view, patient, (Ascending, STEP), |id| list(AgendaOf::Patient(id)), place)?,
+        (None, Some(of)) => list(of)?,
+        (None, None) => Vec::new(),
+    };
+    let has_state = |state| asked.states.is_empty() || asked.states.contains(&state);
+    let fits = |row: &AppointmentRow| {
+        row.slot.interval.start >= asked.start.start
+            && has_state(row.state)
+            && asked.practitioner.is_none_or(|id| id == row.slot.practitioner)
+            && asked.room.is_none_or(|id| id == row.slot.room)
+    };
+    let candidate = |one: &(AppointmentId, AppointmentRow)| {
+        (place(one), if fits(&one.1) { Candidate::Object(Object::Appointment(one.0)) } else { Candidate::Passed })
+    };
+    let (mut candidates, end) = (Vec::from_iter(found.iter().map(candidate)), found.get(STEP - 1).map(place));
+    // A holiday that began last week takes today too, so a block counts for all its length.
+    for resource in resources(asked).filter(|_| asked.patient.is_none() && has_state(AppointmentState::Booked)) {
+        for block in blocks(view, resource, asked.start)? {
+            let place = Cursor::of(block.during.start.millis(), Object::Appointment(block.id));
+            candidates.extend(end.is_none_or(|end| place < end).then_some((place, Candidate::Block(resource, block))));
+        }
+    }
+    Ok(Step { candidates, is_last: end.is_none() })
+}
+
+pub(super) fn resources(asked: &Bookings) -> impl Iterator<Item = Resource> {
+    asked.practitioner.map(Resource::Practitioner).into_iter().chain(asked.room.map(Resource::Room))
+}
+
+/// An object of a chart, with its date and its unit. Registrations have neither.
+pub(super) type Dated = (Option<(ClusterTime, UnitId)>, Object);
+
+/// Of all registrations of a person, withdrawn ones too.
+pub(super) fn chart(view: &dyn View, patient: PatientId, only: Option<Type>) -> Result<Vec<Dated>, ViewFault> {
+    let (wants, mut found) = (|kind| only.is_none_or(|only| only == kind), Vec::new());
+    for id in readable_registrations(view, patient)? {
+        found.extend(wants(Type::Patient).then_some((None, Object::Patient(id))));
+        let mut add = |at, unit, object| found.push((Some((at, unit)), object));
+        if wants(Type::Appointment) {
+            for (id, row) in bookings_of(view, id)? {
+                add(row.slot.interval.start, row.slot.unit, Object::Appointment(id));
+            }
+        }
+        if wants(Type::Consent) {
+            let page = |after| rows::consents_of_patient(view, id, after, PAGE_ROWS_MAX);
+            for (id, row) in all_pages(page, |(id, _)| *id)? {
+                add(row.valid_from, row.unit, Object::Consent(id));
+            }
+        }
+        if wants(Type::Document) {
+            for (id, row) in files_of(view, id)? {
+                add(row.taken_at, row.unit, row.shelf().object(id));
+            }
+        }
+        if matches!(only, None | Some(Type::Document | Type::Record(_))) {
+            for (id, row) in records_of(view, id)? {
+                if !matches!(only, Some(Type::Record(kind)) if kind != row.kind) {
+                    add(row.authored_at, row.unit, Object::Record(id));
+                }
+            }
+        }
+    }
+    Ok(found)
+}
+
+fn records_of(view: &dyn View, patient: PatientId) -> Result<Vec<(RecordId, RecordRow)>, ViewFault> {
+    all_pages(
+        |after| rows::records_of_patient(view, patient, None, Ascending, after, PAGE_ROWS_MAX),
+        |(id, row)| RecordCursor { authored_at: row.authored_at, record: *id },
+    )
+}
+
+fn files_of(view: &dyn View, patient: PatientId) -> Result<Vec<(ImageId, ImageRow)>, ViewFault> {
+    let place = |(id, row): &(ImageId, ImageRow)| ImageCursor { at: row.taken_at, image: *id };
+    let mut files =
+        all_pages(|after| rows::images_of_patient(view, patient, None, Ascending, after, PAGE_ROWS_MAX), place)?;
+    files.extend(all_pages(|after| rows::documents_of_patient(view, patient, Ascending, after, PAGE_ROWS_MAX), place)?);
+    Ok(files)
+}

@@ -1,0 +1,90 @@
+//! Programs that sign in with a secret: their tokens, how far they reach, and what they read (docs/decisions/fhir.md).
+//!
+//! ```text
+//! Selection ─► candidates, in a stable order ─► `reach`: may the program see it? ─► open ─► note each read ─► page
+//! ```
+
+mod candidates;
+mod changes;
+mod document;
+mod reach;
+mod select;
+mod selection;
+mod walk;
+
+pub(in crate::requests) use document::identifiers;
+pub use selection::{Bookings, Chart, Content, Cursor, Extent, Page, Patients, SearchToken, Selected, Selection, Type};
+
+use crate::requests::caller::Named;
+use crate::requests::people::{PROFILE, Profile};
+use crate::requests::sessions::Token;
+use crate::requests::{Caller, Error, Requests};
+use plantao_client_core::words::fold;
+use plantao_domain::audit::{Module, Object};
+use plantao_domain::people::oversees;
+use plantao_domain::people::programs::{IssueToken, ProgramRow, program, programs};
+use plantao_domain::{Actor, ActorId, ClusterTime, Command, Sealed};
+
+pub struct OpenProgram {
+    pub row: ProgramRow,
+    pub name: String,
+    /// The name of the person whose proposal waits.
+    pub proposer: String,
+    pub has_access: bool,
+}
+
+impl Requests {
+    /// The id and the sealed name of the program with this name.
+    pub fn program_named(&self, name: &str) -> Result<(ActorId, Sealed), Error> {
+        let id = self.person_id("program", &fold(name))?;
+        // No note of a program may look like that of a colleague.
+        let profile = Profile { login: name.to_owned(), name: format!("{name} (programa)"), former_names: None };
+        Ok((id, self.seal_person(id, PROFILE, &profile)?))
+    }
+
+    pub async fn programs(&self, actor: &Actor) -> Result<Vec<OpenProgram>, Error> {
+        self.may_read(actor, Module::People, None, Object::Many, None).await?;
+        let (now, mut found) = (self.time_of_day()?, Vec::new());
+        for row in programs(self.view())? {
+            if oversees(self.view(), actor, row.grant.unit.as_slice())? {
+                let name = self.profile_of(row.id)?.unwrap_or_default().login;
+                let proposer = row.proposal.map(|one| self.name_of(one.by.id)).transpose()?.unwrap_or_default();
+                found.push(OpenProgram { has_access: row.has_access(now), row, name, proposer });
+            }
+        }
+        found.sort_by_cached_key(|one| (one.row.is_ended, fold(&one.name)));
+        Ok(found)
+    }
+
+    /// Anybody on the internet can ask, so only the right secret reaches the log.
+    pub async fn issue_token(&self, caller: &Caller, secret: Token, token: Token) -> Result<(), Error> {
+        caller.check_is_page()?;
+        let _permit = self.admit()?;
+        self.program_that(secret.person, &|row, now| row.takes_secret(secret.digest, now)).await?;
+        let issue = IssueToken { program: secret.person, secret: secret.digest, token: token.digest };
+        self.propose_once(self.own_actor(caller), Command::IssueToken(issue)).await?.confirmed().map(drop)
+    }
+
+    /// `None` for a call without a program's token.
+    pub async fn calling_program(&self, caller: &Caller) -> Result<Option<ProgramRow>, Error> {
+        let Some(Named::Program(token)) = &caller.person else { return Ok(None) };
+        caller.check_is_page()?;
+        Box::pin(self.program_that(token.person, &|row, now| row.takes_token(token.digest, now))).await.map(Some)
+    }
+
+    /// Another node may just have confirmed the secret or issued the token, so this one catches up before it refuses.
+    async fn program_that(
+        &self,
+        id: ActorId,
+        fits: &(dyn Fn(&ProgramRow, ClusterTime) -> bool + Sync),
+    ) -> Result<ProgramRow, Error> {
+        let find = || {
+            let now = self.time_of_day()?;
+            program(self.view(), id)?.filter(|row| fits(row, now)).ok_or(Error::NoSession)
+        };
+        match find() {
+            Err(Error::NoSession) => self.catch_up().await.and_then(|_| find()),
+            found => found,
+        }
+    }
+}

@@ -1,0 +1,165 @@
+//! Answers a program's selection. Every object passes the same check and the same opening, however it was found.
+
+use super::candidates;
+use super::changes;
+use super::document::type_of_record;
+use super::reach::{Head, has_known, reaches};
+use super::selection::{Chart, Content, Extent, Page, Patients, Selected, Selection, Type, id_of};
+use super::walk::Walk;
+use crate::requests::{Caller, Error, ImageContent, Requests};
+use futures_util::future::{BoxFuture, try_join_all};
+use plantao_domain::audit::{Module, Object};
+use plantao_domain::outcome::{Resource, What};
+use plantao_domain::{Actor, AppointmentId, ConsentId, ImageId, PatientId, RecordId, UnitId, images, rows};
+use plantao_node_base::work::blocking;
+use plantao_node_store::crypto::Kind;
+
+impl Requests {
+    /// The node has caught up.
+    pub fn select(&self, actor: Actor, selection: Selection, extent: Extent) -> BoxFuture<'_, Result<Page, Error>> {
+        Box::pin(async move {
+            let _permit = self.admit()?;
+            let page = match selection {
+                Selection::One(kind, id) => {
+                    Page { objects: vec![self.select_one(&actor, kind, id).await?], ..Page::default() }
+                }
+                _ => self.select_many(actor, selection, extent).await?,
+            };
+            let reads = page.objects.iter().filter_map(|one| one.read);
+            let notes = reads.map(|(object, patient, version)| self.note(&actor, object, Some(patient), Some(version)));
+            try_join_all(notes.collect::<Vec<_>>()).await?;
+            Ok(page)
+        })
+    }
+
+    async fn select_one(&self, actor: &Actor, kind: Type, id: [u8; 16]) -> Result<Selected, Error> {
+        let (record, file) = (Object::Record(RecordId::from_bytes(id)), ImageId::from_bytes(id));
+        let object = match kind {
+            Type::Patient => Object::Patient(PatientId::from_bytes(id)),
+            Type::Appointment => Object::Appointment(AppointmentId::from_bytes(id)),
+            Type::Consent => Object::Consent(ConsentId::from_bytes(id)),
+            Type::Document => rows::image(self.view(), file)?.map_or(record, |row| row.shelf().object(file)),
+            Type::Record(_) => record,
+        };
+        let (_, what) = kind.area();
+        let found = self.open_selected(object, self.permitted(actor, object, what).await?)?;
+        if found.kind == kind { Ok(found) } else { Err(Error::NotFound(what)) }
+    }
+
+    /// Lets every other caller pass.
+    pub async fn check_download_of_program(&self, caller: &Caller, file: ImageId) -> Result<(), Error> {
+        let Some(program) = self.calling_program(caller).await? else { return Ok(()) };
+        Box::pin(self.permitted(&program.actor(), Object::Image(file), What::Image)).await.map(drop)
+    }
+
+    /// Refuses, and notes the refusal, unless the program may see the object, or learn that it is gone.
+    async fn permitted(&self, actor: &Actor, object: Object, what: What) -> Result<Head, Error> {
+        let view = self.view();
+        let head = Head::of(view, object)?.ok_or(Error::NotFound(what))?;
+        if head.is_in_role(actor)
+            && (reaches(view, actor, head.patient)? || (head.is_gone && has_known(view, actor, head.patient)?))
+        {
+            return Ok(head);
+        }
+        self.note(actor, object, Some(head.patient), None).await.and(Err(Error::Denied))
+    }
+
+    async fn select_many(&self, actor: Actor, selection: Selection, extent: Extent) -> Result<Page, Error> {
+        let mut page = Page { time: rows::trail_head(self.view())?.last_time.unwrap_or_default(), ..Page::default() };
+        let mut indexed = None;
+        match &selection {
+            Selection::Patients(asked) if *asked != Patients::default() => {
+                indexed = Some(self.patients_for_program(asked).await?)
+            }
+            Selection::Chart(Chart { patient, only, .. }) => {
+                self.begin_list_of(&actor, *patient, only.map_or(Module::Records, |kind| kind.area().0)).await?;
+                page.gaps = self.gaps_of_chart(*patient)?;
+            }
+            Selection::Bookings(asked) => {
+                let mut unit = actor.unit;
+                for resource in candidates::resources(asked) {
+                    unit = Some(self.unit_of_resource(resource)?);
+                    self.may_read(&actor, Module::Agenda, unit, Object::Many, None).await?;
+                }
+                if let Some(patient) = asked.patient {
+                    self.begin_list_of(&actor, patient, Module::Agenda).await?;
+                }
+                page.gaps = self.gaps_of_network(unit)?;
+            }
+            Selection::Changes { since: Some(since) } if changes::is_recovered_since(self.view(), *since)? => {
+                return Ok(Page { is_recovered_since: true, ..page });
+            }
+            _ => {}
+        }
+        let walk = Walk::new(self.clone(), actor, selection, indexed, page);
+        blocking(move || walk.run(extent)).await.map_err(|_| Error::Damaged)?
+    }
+
+    /// Even an empty list or a count says something about a patient, so it is a read.
+    async fn begin_list_of(&self, actor: &Actor, patient: PatientId, module: Module) -> Result<(), Error> {
+        let object = if module == Module::Agenda { Object::Patient(patient) } else { Object::Many };
+        self.may_read(actor, module, actor.unit, object, Some(patient)).await?;
+        if self.permitted(actor, Object::Patient(patient), What::Patient).await?.is_gone {
+            return Err(Error::Erased);
+        }
+        self.note(actor, object, Some(patient), Some(0)).await
+    }
+
+    fn unit_of_resource(&self, resource: Resource) -> Result<UnitId, Error> {
+        match resource {
+            Resource::Practitioner(id) => {
+                Ok(rows::practitioner(self.view(), id)?.ok_or(Error::NotFound(What::Practitioner))?.unit)
+            }
+            Resource::Room(id) => Ok(rows::room(self.view(), id)?.ok_or(Error::NotFound(What::Room))?.unit),
+            Resource::Patient(_) => Err(Error::NotFound(What::Unit)),
+        }
+    }
+
+    /// Only an erasure removes the rows of a head.
+    pub(super) fn open_selected(&self, object: Object, head: Head) -> Result<Selected, Error> {
+        let (view, id) = (self.view(), id_of(object));
+        let gone = |kind| Selected { kind, id, changed_at: None, content: Content::Gone, read: None };
+        let (kind, version, changed_at, content) = match object {
+            Object::Patient(_) if head.is_gone => return Ok(gone(Type::Patient)),
+            Object::Patient(id) => {
+                let row = rows::patient(view, id)?.ok_or(Error::Erased)?;
+                let at = rows::patient_version(view, id, row.version)?.ok_or(Error::Erased)?.at;
+                (Type::Patient, row.version, at, Content::Patient(self.open_with_duplicates(id, &row)?))
+            }
+            Object::Appointment(id) => {
+                let row = rows::appointment(view, id)?.ok_or(Error::Erased)?;
+                let document = self.open_of_patient(row.patient, id.as_bytes(), 1, Kind::Appointment, &row.content)?;
+                let service = self.service_of(id, &row, row.service.as_ref())?;
+                (Type::Appointment, row.version, row.changed_at, Content::Booking { row, document, service })
+            }
+            Object::Record(id) => {
+                let row = rows::record(view, id)?.ok_or(Error::Erased)?;
+                let version = row.version;
+                let open = self.open_record(id, row, version)?;
+                (type_of_record(&open.row.kind, &open.document), version, open.written_at, Content::Record(open))
+            }
+            Object::Consent(id) => {
+                let row = rows::consent(view, id)?.ok_or(Error::Erased)?;
+                let at = rows::consent_version(view, id, row.version)?.ok_or(Error::Erased)?.at;
+                (Type::Consent, row.version, at, Content::Consent(row))
+            }
+            Object::Image(id) | Object::Document(id) => {
+                let row = rows::image(view, id)?.ok_or(Error::Erased)?;
+                let content = self.description_if_open(id, &row)?;
+                (Type::Document, 1, row.committed_at, Content::File(row, content))
+            }
+            _ => return Err(Error::Denied),
+        };
+        let read = Some((object, head.patient, version));
+        Ok(if head.is_gone { gone(kind) } else { Selected { kind, id, changed_at: Some(changed_at), content, read } })
+    }
+
+    fn description_if_open(&self, id: ImageId, row: &rows::ImageRow) -> Result<Option<ImageContent>, Error> {
+        if images::read_block(self.view(), row, self.consensus().progress().time)?.is_some() {
+            return Ok(None);
+        }
+        let key = self.key(row.owner())?.ok_or(Error::Erased)?;
+        let sha256 = self.open_image_found(&key, id, row)?.sha256;
+        Ok(Some(ImageContent { sha256, ..self.open_image(&key, row.owner(), id, &row.content)? }))
+    }
+}

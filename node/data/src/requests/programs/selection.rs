@@ -1,0 +1,167 @@
+//! What a program can ask for, and what it gets. `programs.proto` explains the fields.
+
+use crate::requests::{Gap, ImageContent, OpenPatient, OpenRecord};
+use plantao_domain::agenda::Block;
+use plantao_domain::audit::{Module, Object};
+use plantao_domain::command::AppointmentState;
+use plantao_domain::outcome::{Resource, What};
+use plantao_domain::rows::{AppointmentRow, ConsentRow, ImageRow};
+use plantao_domain::{ClusterTime, Interval, PatientId, PractitionerId, RoomId};
+use plantao_proto::fhir::RECORD_TYPES;
+
+#[derive(Clone)]
+pub enum Selection {
+    One(Type, [u8; 16]),
+    Patients(Patients),
+    Bookings(Bookings),
+    Chart(Chart),
+    Changes { since: Option<ClusterTime> },
+}
+
+#[derive(Clone, Default, PartialEq, Eq)]
+pub struct Patients {
+    pub cpf: String,
+    pub identifier: Option<SearchToken>,
+    pub name: String,
+    pub phone: String,
+    pub born: Option<(String, String)>,
+}
+
+#[derive(Clone)]
+pub struct Bookings {
+    pub patient: Option<PatientId>,
+    pub practitioner: Option<PractitionerId>,
+    pub room: Option<RoomId>,
+    pub start: Interval,
+    pub states: Vec<AppointmentState>,
+}
+
+#[derive(Clone)]
+pub struct Chart {
+    pub patient: PatientId,
+    pub only: Option<Type>,
+    pub date: Option<Interval>,
+    pub codes: Vec<SearchToken>,
+    pub categories: Vec<SearchToken>,
+}
+
+/// A code or an identifier that a search asks for.
+#[derive(Clone, PartialEq, Eq)]
+pub struct SearchToken {
+    /// `None`: of any system.
+    pub system: Option<String>,
+    pub value: String,
+}
+
+/// A type of FHIR.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Type {
+    Patient,
+    Appointment,
+    Consent,
+    /// A file, or a record of no other type.
+    Document,
+    Record(&'static str),
+}
+
+impl Type {
+    pub fn named(name: &str) -> Option<Self> {
+        let records = RECORD_TYPES.into_iter().map(|(name, ..)| Self::Record(name));
+        [Self::Patient, Self::Appointment, Self::Consent, Self::Document]
+            .into_iter()
+            .chain(records)
+            .find(|one| one.name() == name)
+    }
+
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Patient => "Patient",
+            Self::Appointment => "Appointment",
+            Self::Consent => "Consent",
+            Self::Document => "DocumentReference",
+            Self::Record(name) => name,
+        }
+    }
+
+    pub(super) const fn area(self) -> (Module, What) {
+        match self {
+            Self::Patient => (Module::Patients, What::Patient),
+            Self::Appointment => (Module::Agenda, What::Appointment),
+            Self::Consent => (Module::Consents, What::Consent),
+            Self::Document => (Module::Documents, What::Image),
+            Self::Record(_) => (Module::Records, What::Record),
+        }
+    }
+}
+
+/// A place in the order of a selection. The rank is a time, a sequence number of the trail, or 0.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Cursor {
+    pub rank: i64,
+    pub id: [u8; 16],
+}
+
+impl Cursor {
+    pub(super) fn of(rank: i64, object: Object) -> Self {
+        Self { rank, id: id_of(object) }
+    }
+}
+
+pub(super) fn id_of(object: Object) -> [u8; 16] {
+    match object {
+        Object::Patient(id) => *id.as_bytes(),
+        Object::Appointment(id) => *id.as_bytes(),
+        Object::Record(id) => *id.as_bytes(),
+        Object::Consent(id) => *id.as_bytes(),
+        Object::Image(id) | Object::Document(id) => *id.as_bytes(),
+        _ => [0; 16],
+    }
+}
+
+#[derive(Clone, Copy)]
+pub enum Extent {
+    Page { after: Option<Cursor>, size: usize },
+    Count,
+}
+
+#[derive(Default)]
+pub struct Page {
+    pub time: ClusterTime,
+    pub objects: Vec<Selected>,
+    pub next: Option<Cursor>,
+    pub total: Option<u32>,
+    pub gaps: Vec<Gap>,
+    pub is_recovered_since: bool,
+    pub has_other_forms: bool,
+}
+
+pub struct Selected {
+    pub kind: Type,
+    pub id: [u8; 16],
+    pub changed_at: Option<ClusterTime>,
+    pub content: Content,
+    /// What the trail says of this read: the object, whose it is, and its version.
+    pub(super) read: Option<(Object, PatientId, u32)>,
+}
+
+pub enum Content {
+    Gone,
+    Patient(OpenPatient),
+    Booking { row: AppointmentRow, document: Vec<u8>, service: String },
+    Block(Resource, Block),
+    Record(OpenRecord),
+    Consent(ConsentRow),
+    File(ImageRow, Option<ImageContent>),
+}
+
+impl Content {
+    /// About how much of an answer it takes.
+    pub(super) fn bytes(&self) -> usize {
+        match self {
+            Self::Patient(open) => open.content.document.len(),
+            Self::Booking { document, .. } | Self::Record(OpenRecord { document, .. }) => document.len(),
+            Self::File(row, _) => row.content.0.len(),
+            Self::Gone | Self::Block(..) | Self::Consent(_) => 0,
+        }
+    }
+}

@@ -1,0 +1,150 @@
+//! Goes through the candidates of one selection until a page is full. It blocks its thread.
+
+use super::candidates::{self, Candidate, Step};
+use super::changes;
+use super::document::has_codes;
+use super::reach::{Head, has_known, reaches};
+use super::selection::{Content, Cursor, Extent, Page, Patients, Selected, Selection, Type};
+use crate::requests::{Error, Gap, Requests};
+use plantao_domain::audit::{Module, Object};
+use plantao_domain::{Actor, ClusterTime, PatientId, UnitId};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Keeps the pages of all programs together small in the memory of `plantao-web`.
+const PAGE_BYTES_MAX: usize = 256 << 10;
+/// Candidates that one page looks at. It then ends early.
+const LOOKED_AT_MAX: usize = 10_000;
+/// Candidates that a count looks at before it gives up.
+const COUNTED_MAX: usize = 100_000;
+
+pub(super) struct Walk {
+    requests: Requests,
+    actor: Actor,
+    selection: Selection,
+    /// The patients whom the search index has found.
+    indexed: Option<Vec<PatientId>>,
+    reached: BTreeMap<PatientId, bool>,
+    listed: BTreeSet<Object>,
+    page: Page,
+}
+
+impl Walk {
+    pub(super) fn new(
+        requests: Requests,
+        actor: Actor,
+        selection: Selection,
+        indexed: Option<Vec<PatientId>>,
+        page: Page,
+    ) -> Self {
+        Self { requests, actor, selection, indexed, reached: BTreeMap::new(), listed: BTreeSet::new(), page }
+    }
+
+    pub(super) fn run(mut self, extent: Extent) -> Result<Page, Error> {
+        let (first, size, mut looks) = match extent {
+            Extent::Page { after, size } => (after, Some(size), LOOKED_AT_MAX),
+            Extent::Count => (None, None, COUNTED_MAX),
+        };
+        let (mut after, mut count, mut bytes) = (first, 0, 0);
+        loop {
+            let Step { mut candidates, is_last } = self.step(after)?;
+            candidates.retain(|(place, _)| after < Some(*place));
+            candidates.sort_by_key(|(place, _)| *place);
+            for (place, candidate) in candidates {
+                let found = match self.select(candidate) {
+                    Err(Error::Erased) => None,
+                    found => found?,
+                };
+                let is_full = size.is_some_and(|size| self.page.objects.len() >= size) || bytes >= PAGE_BYTES_MAX;
+                // Objects of two types may share an id and a date, and a page must not end between them.
+                if (looks == 0 || (is_full && found.is_some())) && after != Some(place) {
+                    return Ok(Page { next: after.filter(|_| size.is_some()), ..self.page });
+                }
+                (after, looks, count) = (Some(place), looks.saturating_sub(1), count + u32::from(found.is_some()));
+                if let Some(found) = found.filter(|_| size.is_some()) {
+                    bytes += found.content.bytes();
+                    self.page.objects.push(found);
+                }
+            }
+            if is_last {
+                return Ok(Page { total: first.is_none().then_some(count), ..self.page });
+            }
+        }
+    }
+
+    fn step(&mut self, after: Option<Cursor>) -> Result<Step, Error> {
+        let view = self.requests.view();
+        Ok(match (&self.selection, self.indexed.take()) {
+            (_, Some(ids)) => Step::of(ids.into_iter().map(|id| (0, Object::Patient(id))), true),
+            (Selection::Patients(_), None) => candidates::all_patients(view, after)?,
+            (Selection::Bookings(asked), _) => candidates::bookings(view, asked, after)?,
+            (Selection::Changes { since }, _) => {
+                changes::step(view, &self.actor, since.unwrap_or(ClusterTime::MIN), after)?
+            }
+            (Selection::Chart(asked), _) => {
+                let all = candidates::chart(view, asked.patient, asked.only)?;
+                let is_elsewhere =
+                    |own: &UnitId| all.iter().any(|(dated, _)| dated.is_some_and(|(_, unit)| unit != *own));
+                if let Some(unit) = self.actor.unit.filter(is_elsewhere) {
+                    self.page.gaps.push(Gap::OwnUnit { unit, name: self.requests.unit_name(unit)? });
+                }
+                let ranked = all.into_iter().filter_map(|(dated, object)| match (dated, asked.date) {
+                    (None, _) => Some((i64::MIN, object)),
+                    (Some((at, _)), Some(date)) if !(date.start..date.end).contains(&at) => None,
+                    (Some((at, _)), _) => Some((at.millis(), object)),
+                });
+                Step::of(ranked, true)
+            }
+            (Selection::One(..), _) => Step::of([], true),
+        })
+    }
+
+    fn select(&mut self, candidate: Candidate) -> Result<Option<Selected>, Error> {
+        let (object, was_own) = match candidate {
+            Candidate::Object(object) => (object, false),
+            Candidate::OwnBooking(object) => (object, true),
+            Candidate::Block(resource, block) => {
+                let (id, content) = (*block.id.as_bytes(), Content::Block(resource, block));
+                return Ok(Some(Selected { kind: Type::Appointment, id, changed_at: None, content, read: None }));
+            }
+            Candidate::Passed => return Ok(None),
+        };
+        let view = self.requests.view();
+        let Some(head) = Head::of(view, object)?.filter(|_| !self.listed.contains(&object)) else { return Ok(None) };
+        let is_reached = match self.reached.get(&head.patient) {
+            Some(known) => *known,
+            None => reaches(view, &self.actor, head.patient)?,
+        };
+        self.reached.insert(head.patient, is_reached);
+        let is_visible = is_reached && head.is_in_role(&self.actor);
+        let is_wanted = match self.selection {
+            Selection::Changes { .. } => {
+                is_visible
+                    || was_own
+                    || (head.module == Module::Patients && has_known(view, &self.actor, head.patient)?)
+            }
+            _ => is_visible && !head.is_gone,
+        };
+        if !is_wanted {
+            return Ok(None);
+        }
+        self.listed.insert(object);
+        let found = self.requests.open_selected(object, Head { is_gone: head.is_gone || !is_visible, ..head })?;
+        Ok(self.fits(&found).then_some(found))
+    }
+
+    /// The part of a selection that needs the content.
+    fn fits(&mut self, found: &Selected) -> bool {
+        match (&self.selection, &found.content) {
+            (Selection::Patients(Patients { cpf, identifier: Some(token), .. }), Content::Patient(open)) => {
+                (!cpf.is_empty() && open.content.cpf == *cpf) || token.identifies(&open.content.document)
+            }
+            (Selection::Chart(asked), Content::Record(open)) => {
+                let is_of_type = asked.only.is_none_or(|only| only == found.kind);
+                // An allergy in free text must not look like no allergy.
+                self.page.has_other_forms |= !is_of_type && found.kind == Type::Document;
+                is_of_type && has_codes(asked, &open.row.kind, &open.document)
+            }
+            _ => true,
+        }
+    }
+}

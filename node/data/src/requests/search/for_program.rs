@@ -1,0 +1,33 @@
+//! A program's search of patients. It forgives no typo, and finds everybody who fits.
+
+use super::criterion::{Criterion, Spelling};
+use super::names::Name;
+use crate::requests::programs::Patients;
+use crate::requests::{Error, Requests};
+use plantao_domain::PatientId;
+
+impl Requests {
+    /// In any order. The caller still compares the system of an identifier.
+    pub(in crate::requests) async fn patients_for_program(&self, asked: &Patients) -> Result<Vec<PatientId>, Error> {
+        if !asked.name.is_empty() && Name::new(&asked.name).words().next().is_none() {
+            return Ok(Vec::new());
+        }
+        let with = |identifier: Option<Criterion>| {
+            let name = (!asked.name.is_empty()).then(|| Criterion::Words(Name::new(&asked.name), Spelling::Exact));
+            let phone = (!asked.phone.is_empty()).then(|| Criterion::Phone(asked.phone.clone()));
+            let born = asked.born.clone().map(|(first, last)| Criterion::BornBetween(first, last));
+            Criterion::All([identifier, name, phone, born].into_iter().flatten().collect())
+        };
+        let mut found = Vec::new();
+        // The index leaves out a value that is the patient's CPF, whatever its system.
+        let cpf = asked.identifier.as_ref().filter(|_| asked.cpf.is_empty()).map_or(&asked.cpf, |token| &token.value);
+        for id in self.with_cpf(cpf)? {
+            found.extend(self.traits_of(id)?.filter(|traits| with(None).fits(traits)).map(|_| id));
+        }
+        if asked.cpf.is_empty() || asked.identifier.is_some() {
+            let identifier = asked.identifier.as_ref().map(|token| Criterion::Identifier(token.value.clone()));
+            found.extend(self.fitting(with(identifier), usize::MAX).await?);
+        }
+        Ok(found)
+    }
+}

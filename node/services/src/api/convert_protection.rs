@@ -1,0 +1,184 @@
+//! What the page *Proteção* draws: the list, the places with their last 30 days, the links and the copies.
+
+use super::convert::Checked;
+use crate::backups::Backup;
+use crate::links;
+use crate::outages::{Condition, earlier};
+use crate::todo::{Answer, Heard, NO_LEADER, OwnersReport, SEALED, Todo, for_owner};
+use plantao_domain::archive::{CopyKind, restored_at};
+use plantao_domain::notices::Outage;
+use plantao_domain::upgrade::{LEVEL_PEOPLE, reached_at};
+use plantao_domain::{ClusterTime, NodeId, rows};
+use plantao_node_data::proof;
+use plantao_node_raft::consensus::Link;
+use plantao_proto::admin::v1::{TodoItem, Urgency};
+use plantao_proto::public::v1::protection_place::{self as place, State};
+use plantao_proto::public::v1::{self, ProtectionUrgency};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+const MISSED_ROTATION: u32 = 2002;
+/// A silence that this node noticed so soon after its own start may be much older.
+const NOTICED_AT_START: Duration = Duration::from_secs(10);
+
+pub(super) fn protection(todo: &Todo, report: &OwnersReport) -> Checked<v1::GetProtectionResponse> {
+    let (consensus, facts) = (todo.requests.consensus(), &report.facts);
+    let (now, known) = (consensus.time(), links::known(consensus, &consensus.status()));
+    let backups = Backup::all(todo.requests.view(), now)?;
+    let lines = facts.lines().into_iter().map(|line| v1::ProtectionLine {
+        topic: line.topic.to_owned(),
+        answer: line.answer,
+        detail: line.detail,
+        advice: line.advice.unwrap_or_default().to_owned(),
+        ..Default::default()
+    });
+    Ok(v1::GetProtectionResponse {
+        lines: lines.collect(),
+        todo: report.items.iter().map(item).collect(),
+        stopped: report.items.iter().any(|item| item.urgency() == Urgency::Stopped),
+        places: places(todo, report, &known, now)?,
+        links: pairs(&known),
+        backups: backups.iter().map(|one| backup(one, &backups)).collect(),
+        drill: facts.drill.map(|drill| v1::ProtectionDrill {
+            ended_ms: now.millis() - drill.ms_ago,
+            restored: drill.has_restored,
+            recent_proof: drill.is_recent_proof(),
+            rto_ms: drill.rto_ms.0,
+            rto_goal_ms: drill.rto_ms.1,
+            rpo_ms: drill.rpo_ms.0,
+            rpo_goal_ms: drill.rpo_ms.1,
+        }),
+        archived_since_ms: facts.archived_ms.map_or(0, |reach| now.millis() - reach),
+        now_ms: now.millis(),
+    })
+}
+
+fn item(item: &TodoItem) -> v1::ProtectionLine {
+    let urgency = match item.urgency() {
+        _ if item.accepted_until_ms != 0 => ProtectionUrgency::Accepted,
+        Urgency::Stopped => ProtectionUrgency::Stopped,
+        Urgency::Today | Urgency::Unspecified => ProtectionUrgency::Today,
+        Urgency::Soon => ProtectionUrgency::Soon,
+        Urgency::Risk => ProtectionUrgency::Risk,
+    };
+    let ((topic, answer), TodoItem { id, code, nodes, remedy, accepted_because: detail, .. }) =
+        (for_owner(item), item.clone());
+    let advice = if detail.is_empty() { remedy } else { String::new() };
+    v1::ProtectionLine { topic, answer, detail, advice, id, code, nodes, urgency: urgency.into() }
+}
+
+fn places(todo: &Todo, report: &OwnersReport, known: &[Link], now: ClusterTime) -> Checked<Vec<v1::ProtectionPlace>> {
+    let (view, consensus, condition) = (todo.requests.view(), todo.requests.consensus(), todo.outages.condition());
+    let (status, policy) = (consensus.status(), todo.requests.lead_policy()?);
+    let (topology, leader) =
+        (links::topology(consensus, &status, known), status.leader.filter(|_| condition.is_confirmed));
+    let has_successor = leader.is_some_and(|leader| topology.survives(leader)) && !policy.is_paused(now);
+    let outages = rows::outages(view, todo.protection.recent().start)?;
+    let measured_since = reached_at(view, LEVEL_PEOPLE)?.unwrap_or(now).max(restored_at(view)?.unwrap_or_default());
+    let place = |heard: &Heard| {
+        let (node, leads) = (NodeId(heard.node), leader == Some(heard.node));
+        let state = state(heard, condition, consensus.stores_nothing(heard.node));
+        let silence = known.iter().find(|link| (link.from, link.to, link.reachable) == (status.node, node.0, false));
+        let is_seen_whole = |link: &&Link| link.lasting + NOTICED_AT_START < todo.findings.started.elapsed();
+        let since = match state {
+            State::Works => None,
+            State::CutOff if node.0 == status.node => condition.confirmed_at,
+            _ => {
+                let told = rows::incident(view, &format!("silent-{}", node.0))?.filter(|row| row.ended.is_none());
+                silence.filter(is_seen_whole).map(|link| earlier(now, link.lasting)).or(told.map(|row| row.since))
+            }
+        };
+        let (own, known_to) = history(outages.iter().filter(|one| one.node == node), state, since, now);
+        let mut holders = report.proof.iter().flat_map(|proof| &proof.holders);
+        Ok(v1::ProtectionPlace {
+            node_id: node.0,
+            name: heard.name.clone(),
+            off_site: !heard.is_unit,
+            state: state.into(),
+            since_ms: since.map_or(0, ClusterTime::millis),
+            leads,
+            can_take_over: has_successor
+                && !leads
+                && heard.is_voter
+                && state == State::Works
+                && !policy.is_drained(node),
+            needed: state == State::Works && !topology.survives(node.0),
+            outages: own,
+            known_from_ms: rows::node(view, node)?.map_or(now, |row| row.joined_at).max(measured_since).millis(),
+            known_to_ms: known_to,
+            copy: holders
+                .find(|one| one.place.node == node && one.answer == proof::Answer::Answered)
+                .map(|one| copy(one, now)),
+        })
+    };
+    report.heard.iter().map(place).collect()
+}
+
+/// A node without a majority cannot tell whether the others have stopped, or only its own line.
+fn state(heard: &Heard, own: Condition, stores_nothing: bool) -> State {
+    match heard.answer {
+        Answer::Silent if own.is_confirmed => State::Silent,
+        Answer::Silent | Answer::Awaited | Answer::Missing => State::Unspecified,
+        Answer::Given(_) if stores_nothing || heard.warns(SEALED) || heard.warns(MISSED_ROTATION) => State::Unfit,
+        Answer::Given(_) if !own.is_confirmed || heard.warns(NO_LEADER) => State::CutOff,
+        Answer::Given(_) => State::Works,
+    }
+}
+
+/// Also gives the time up to which the outages are complete. A node reports an outage only after its end, so a missing node
+/// vouches for nothing after its last report.
+fn history<'a>(
+    reported: impl Iterator<Item = &'a Outage>,
+    state: State,
+    since: Option<ClusterTime>,
+    now: ClusterTime,
+) -> (Vec<place::Outage>, i64) {
+    let outage = |from: ClusterTime, to: ClusterTime| place::Outage { from_ms: from.millis(), to_ms: to.millis() };
+    let mut all = Vec::from_iter(reported.map(|one| outage(one.during.start, one.during.end)));
+    let known_to_ms = match (state, since) {
+        (State::Works, _) => now.millis(),
+        (State::Silent | State::CutOff, Some(since)) => {
+            all.push(outage(since, now));
+            now.millis()
+        }
+        (_, Some(since)) => since.millis(),
+        (_, None) => all.iter().map(|one| one.to_ms).max().unwrap_or(0),
+    };
+    (all, known_to_ms)
+}
+
+fn copy(holder: &proof::HolderReport, now: ClusterTime) -> place::Copy {
+    let unproved = u64::from(holder.challenged.saturating_sub(holder.proved));
+    place::Copy {
+        records_agree: holder.state_agrees,
+        expected_chunks: holder.expected_chunks,
+        missing_chunks: (holder.lost_chunks + holder.awaited_chunks).max(unproved),
+        checked_ms: earlier(now, holder.check_age.max(holder.state_check_age)).millis(),
+    }
+}
+
+/// A link works if no end reports otherwise.
+fn pairs(known: &[Link]) -> Vec<v1::ProtectionLink> {
+    let mut pairs = BTreeMap::new();
+    for link in known {
+        let (one_node_id, other_node_id) = (link.from.min(link.to), link.from.max(link.to));
+        let first = v1::ProtectionLink { one_node_id, other_node_id, works: true, relay_node_id: 0 };
+        let pair = pairs.entry((one_node_id, other_node_id)).or_insert(first);
+        pair.works &= link.reachable;
+        pair.relay_node_id = link.way.relay().unwrap_or(pair.relay_node_id);
+    }
+    pairs.into_values().collect()
+}
+
+fn backup(one: &Backup, all: &[Backup]) -> v1::ProtectionBackup {
+    v1::ProtectionBackup {
+        name: one.row.name().map_or_else(|| one.called(all), str::to_owned),
+        bucket: one.kind() == Some(CopyKind::Bucket),
+        folder: matches!(one.kind(), Some(CopyKind::Folder | CopyKind::Share)),
+        updated_ms: one.row.seen_at.millis(),
+        due_ms: one.due_ms(),
+        failed: one.row.failure.is_some(),
+        plugged_in: one.is_plugged_in(),
+        missing_chunks: one.row.content.missing_chunks,
+    }
+}

@@ -1,0 +1,63 @@
+//! Converts programs and the steps of their management.
+
+pub(super) use plantao_domain::people::programs::{ProgramRow, TOKEN_MS};
+
+use crate::api::check::line;
+use crate::api::convert::{Checked, invalid, optional, role, unit_id, wire};
+use crate::api::oversight::known_country;
+use crate::api::people::convert::digest;
+use plantao_domain::Command;
+use plantao_domain::people::programs::{Grant, ManageProgram, ProgramStep};
+use plantao_node_data::requests::programs::OpenProgram;
+use plantao_node_data::requests::{Draft, Requests, role_of};
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::manage_program_request::Step;
+
+pub(super) fn draft(requests: &Requests, request: &v1::ManageProgramRequest) -> Checked<Draft> {
+    let (id, name) = requests.program_named(&line("name", request.name.trim(), 3, 60)?)?;
+    let step = match &request.step {
+        Some(Step::Register(new)) => {
+            let (grant, secret) = (grant(&new.grant.clone().unwrap_or_default())?, digest(&new.secret)?);
+            ProgramStep::Register { name, country: known_country(&new.country)?, grant, secret }
+        }
+        Some(Step::NewSecret(secret)) => ProgramStep::NewSecret(digest(secret)?),
+        Some(Step::Regrant(asked)) => ProgramStep::Regrant(grant(asked)?),
+        Some(Step::ConfirmVersion(version)) => ProgramStep::Confirm(*version),
+        Some(Step::Decline(true)) => ProgramStep::Decline,
+        Some(Step::End(true)) => ProgramStep::End,
+        _ => return invalid("step", "is missing"),
+    };
+    Ok(Draft::Plain(Command::ManageProgram(ManageProgram(id, step))))
+}
+
+fn grant(asked: &v1::ProgramGrant) -> Checked<Grant> {
+    let Some(role) = asked.role.parse().ok().and_then(role_of) else {
+        return invalid("role", "must be integration or reception");
+    };
+    Ok(Grant { role, unit: optional(&asked.unit_id, |id| unit_id("unit_id", id))?, is_read_only: asked.read_only })
+}
+
+pub(super) fn wire_grant(grant: Grant) -> v1::ProgramGrant {
+    let unit_id = grant.unit.map(|unit| wire(unit.as_bytes())).unwrap_or_default();
+    v1::ProgramGrant { role: role(grant.role).to_owned(), unit_id, read_only: grant.is_read_only }
+}
+
+pub(super) fn program(OpenProgram { row, name, proposer, has_access }: OpenProgram) -> v1::RegisteredProgram {
+    let proposal = row.proposal.map(|proposed| v1::ProgramProposal {
+        grant: Some(wire_grant(proposed.grant)),
+        has_secret: proposed.secret.is_some(),
+        by_id: wire(proposed.by.id.as_bytes()),
+        by_name: proposer,
+    });
+    v1::RegisteredProgram {
+        id: wire(row.id.as_bytes()),
+        version: row.version,
+        name,
+        country: row.country,
+        grant: Some(wire_grant(row.grant)),
+        proposal,
+        has_access,
+        ended: row.is_ended,
+        used_ms: row.used_at.millis(),
+    }
+}

@@ -1,0 +1,117 @@
+//! Converts what a program asks for, and the pages that it gets.
+
+use crate::api::check::{NAME_CHARS_MAX, line};
+use crate::api::convert::{self, Checked, bytes16, invalid, optional, patient_id, wire};
+use crate::api::images::convert::wire_image;
+use plantao_domain::{AppointmentId, ClusterTime, ConsentId, ImageId, Interval};
+use plantao_node_data::requests::Requests;
+use plantao_node_data::requests::programs::{
+    Bookings, Chart, Content, Cursor, Extent, Page, Patients, SearchToken, Selected, Selection, Type,
+};
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::select_request::Selection as Asked;
+
+const TOKENS_MAX: usize = 100;
+
+pub(super) fn selection(request: &v1::SelectRequest) -> Checked<(Selection, Extent)> {
+    let selection = match &request.selection {
+        None => return invalid("selection", "is missing"),
+        Some(Asked::One(one)) => Selection::One(named(&one.r#type)?, bytes16("id", &one.id)?),
+        Some(Asked::Patients(asked)) => Selection::Patients(Patients {
+            cpf: line("cpf", &asked.cpf, 0, 11)?,
+            identifier: tokens(asked.identifier.as_slice())?.pop(),
+            name: line("name", &asked.name, 0, NAME_CHARS_MAX)?,
+            phone: if asked.phone.is_empty() { String::new() } else { convert::last_digits(&asked.phone)? },
+            born: (!asked.born_from.is_empty()).then(|| (asked.born_from.clone(), asked.born_to.clone())),
+        }),
+        Some(Asked::Bookings(asked)) => Selection::Bookings(Bookings {
+            patient: optional(&asked.patient_id, |id| patient_id("patient", id))?,
+            practitioner: optional(&asked.practitioner_id, |id| convert::practitioner_id("practitioner", id))?,
+            room: optional(&asked.room_id, |id| convert::room_id("location", id))?,
+            start: range(asked.start.unwrap_or(v1::TimeRange { from_ms: i64::MIN, to_ms: i64::MAX }))?,
+            states: asked.states.iter().take(TOKENS_MAX).copied().map(convert::state).collect::<Checked<_>>()?,
+        }),
+        Some(Asked::Chart(asked)) => Selection::Chart(Chart {
+            patient: patient_id("patient", &asked.patient_id)?,
+            only: (!asked.r#type.is_empty()).then(|| named(&asked.r#type)).transpose()?,
+            date: asked.date.map(range).transpose()?,
+            codes: tokens(&asked.codes)?,
+            categories: tokens(&asked.categories)?,
+        }),
+        Some(Asked::Changes(asked)) => {
+            Selection::Changes { since: asked.since_ms.map(ClusterTime::saturating_from_millis) }
+        }
+    };
+    let (size, token) = convert::page(request.page.as_ref())?;
+    let extent =
+        if request.only_count { Extent::Count } else { Extent::Page { after: optional(&token, cursor)?, size } };
+    Ok((selection, extent))
+}
+
+fn named(name: &str) -> Checked<Type> {
+    Type::named(name).map_or_else(|| invalid("type", "is none that this node serves"), Ok)
+}
+
+fn range(range: v1::TimeRange) -> Checked<Interval> {
+    let [start, end] = [range.from_ms, range.to_ms].map(ClusterTime::saturating_from_millis);
+    if start < end { Ok(Interval { start, end }) } else { invalid("date", "ends before it begins") }
+}
+
+fn tokens(asked: &[v1::SearchToken]) -> Checked<Vec<SearchToken>> {
+    let token = |one: &v1::SearchToken| {
+        Ok(SearchToken {
+            system: one.system.clone(),
+            value: line("code or identifier", &one.value, 1, NAME_CHARS_MAX)?,
+        })
+    };
+    if asked.len() > TOKENS_MAX { invalid("codes", "are more than 100") } else { asked.iter().map(token).collect() }
+}
+
+fn cursor(token: &[u8]) -> Checked<Cursor> {
+    let parts = token
+        .split_first_chunk()
+        .and_then(|(rank, id)| Some(Cursor { rank: i64::from_be_bytes(*rank), id: id.try_into().ok()? }));
+    parts.map_or_else(|| invalid("page.token", "is not one that was given"), Ok)
+}
+
+pub(super) fn page(requests: &Requests, page: Page) -> Checked<v1::SelectResponse> {
+    Ok(v1::SelectResponse {
+        time_ms: page.time.millis(),
+        objects: page.objects.into_iter().map(|one| selected(requests, one)).collect::<Checked<_>>()?,
+        next_page_token: page
+            .next
+            .map(|next| [&next.rank.to_be_bytes()[..], &next.id].concat().into())
+            .unwrap_or_default(),
+        total: page.total,
+        gaps: convert::gaps(page.gaps),
+        recovered_since: page.is_recovered_since,
+        has_other_forms: page.has_other_forms,
+    })
+}
+
+fn selected(requests: &Requests, Selected { kind, id, changed_at, content, .. }: Selected) -> Checked<v1::Selected> {
+    use v1::selected::Content as Wire;
+    let content = match content {
+        Content::Gone => None,
+        Content::Patient(open) => Some(Wire::Patient(convert::patient(requests, open))),
+        Content::Booking { row, document, service } => {
+            let booking = convert::appointment(requests, AppointmentId::from_bytes(id), &row, document);
+            Some(Wire::Appointment(v1::Appointment { service, ..booking }))
+        }
+        Content::Block(resource, block) => {
+            convert::blocks(vec![(resource, block, String::new())]).pop().map(Wire::Block)
+        }
+        Content::Record(open) => {
+            let head = Some(convert::open_record_head(requests, &open));
+            Some(Wire::Record(v1::ChartRecord { head, document: open.document.into(), ..Default::default() }))
+        }
+        Content::Consent(row) => {
+            Some(Wire::Consent(convert::consent(requests, ConsentId::from_bytes(id), &row, Vec::new())))
+        }
+        Content::File(row, content) => {
+            Some(Wire::File(wire_image(ImageId::from_bytes(id), &row, content.as_ref(), requests.view())?))
+        }
+    };
+    let changed_ms = changed_at.map_or(0, ClusterTime::millis);
+    Ok(v1::Selected { r#type: kind.name().to_owned(), id: wire(&id), changed_ms, content })
+}

@@ -1,0 +1,82 @@
+// The shortest way through a visit, with its clicks counted. Scenes play it on a healthy network, cut off, and through the door.
+
+import assert from "node:assert/strict";
+import { choosePhotos, fill, sees } from "./chromium.js";
+import { until } from "./clinic.js";
+
+/** @typedef {import("./chromium.js").Page} Page */
+
+/** As a click would, with this site as the referrer. @param {Page} page @param {string} path */
+const go = (page, path) => Promise.all([page.waitForEvent("load"), page.evaluate((to) => location.assign(to), path)]);
+/** @param {Page} page @param {string | RegExp} name */
+export const press = (page, name) => page.getByRole("button", { name, exact: true }).click();
+/** @param {Page} page @param {string} name */
+export const openCard = (page, name) => Promise.all([page.waitForEvent("load"), page.locator("#content").getByRole("link", { name }).first().click()]);
+
+/** Starts at today's agenda, and returns how often the page saw the mouse's button. @param {Page} page @param {() => Promise<unknown>} task */
+export async function clicks(page, task) {
+  await page.addInitScript("onpointerdown = () => { sessionStorage.clicks++ }");
+  await go(page, "/agenda");
+  await page.evaluate("sessionStorage.clicks = 0");
+  await task();
+  return Number(await page.evaluate("sessionStorage.clicks"));
+}
+
+/** @param {Page} desk @param {string} time @param {string} typed */
+export async function searchAt(desk, time, typed) {
+  await desk.locator(`.column [value='${time}']`).first().click();
+  await sees(desk, `às ${time}`);
+  await desk.keyboard.type(typed);
+}
+
+/** Reception books a new patient at 16:00 and 17:00, and the professional attends the first. @param {Page} desk @param {Page} room @param {string} name */
+export async function quickVisit(desk, room, name) {
+  const note = `Toxina 50 U em ${name}, lote C1234`;
+  async function book() {
+    await sees(desk, "Novo agendamento");
+    assert.equal(new URL(desk.url()).pathname, "/agenda");
+    await press(desk, /^Agendar/);
+    await sees(desk, `Agendado: ${name}`);
+  }
+  const counted = {
+    register: await clicks(desk, async () => {
+      await searchAt(desk, "16:00", name);
+      await press(desk, "Novo paciente");
+      await press(desk, "Salvar");
+      await book();
+    }),
+    book: await clicks(desk, async () => {
+      await searchAt(desk, "17:00", name.slice(0, 3));
+      await desk.locator("#matches").getByText(name).click();
+      await book();
+    }),
+    checkIn: await clicks(desk, async () => {
+      await desk.getByRole("button", { name: `Chegou? ${name}` }).first().click();
+      await sees(desk, `Chegou: ${name}`);
+    }),
+    move: await clicks(desk, async () => {
+      await openCard(desk, "17:00–17:30");
+      await fill(desk, { hora: "17:30" });
+      await press(desk, /^Remarcar/);
+      await sees(desk, `Remarcado: ${name}`);
+    }),
+    photograph: await clicks(room, async () => {
+      await openCard(room, name);
+      await choosePhotos(room, "Antes", { "face.jpg": await room.screenshot({ type: "jpeg" }) });
+      await room.check("[name=assinado]");
+      await press(room, "Salvar fotos");
+      await sees(room, /Foto (guardada em dois locais|salva só nesta unidade)/);
+    }),
+    finish: await clicks(room, async () => {
+      await openCard(room, name);
+      await fill(room, { texto: note });
+      await press(room, "Salvar e concluir");
+      await sees(room, new RegExp(`Atendido: ${name}.*16:00–16:30. Evolução salva`));
+    }),
+  };
+  assert.deepEqual(counted, { register: 4, book: 3, checkIn: 1, move: 2, photograph: 4, finish: 2 });
+  await room.waitForLoadState();
+  await openCard(room, name);
+  await until(() => room.evaluate("document.querySelector('.thumbnails img').naturalWidth > 0"));
+  assert.deepEqual([await room.locator("article", { hasText: note }).count(), await room.inputValue("[name=texto]")], [1, ""]);
+}

@@ -1,0 +1,47 @@
+//! `/fhir`, as programs meet it. The scenes are in `tests/browser`, and the one with the door runs from `first_day::door`.
+
+use super::pages::play_on;
+use crate::cluster::quorum::commands;
+use crate::first_day::OFFICE;
+use crate::first_day::site::Site;
+use plantao_test_needs::{has_python, has_tools};
+use serde_json::json;
+
+/// The npm packages lie beside that program.
+pub(crate) fn has_clients() -> bool {
+    has_tools("node curl proto-loader-gen-types") && has_python("fhirpy, fhirclient")
+}
+
+#[test]
+fn stock_fhir_clients_work_within_their_rights_and_races_have_one_winner() {
+    if has_clients() {
+        play_on(Site::installed(), "fhir.js", json!({}));
+    }
+}
+
+#[test]
+#[ignore = "tier long"]
+fn fhir_has_half_the_rate_of_grpc_and_copies_a_clinic_in_little_memory() {
+    if has_clients() {
+        play_on(Site::installed(), "fhir_load.js", json!({}));
+    }
+}
+
+#[test]
+#[ignore = "tier long"]
+fn the_sandbox_prints_a_curl_that_works_and_the_first_booking_runs_as_written() {
+    if !has_clients() {
+        return;
+    }
+    let (site, root) = (Site::new(), plantao_tidy::root());
+    let modules = r#""$(dirname "$(command -v proto-loader-gen-types)")/..""#;
+    site.run(OFFICE, &format!("cp '{}'/docs/integrate/* . && ln -s {modules} node_modules", root.display()));
+    let mut demo = site.spawn(OFFICE, "exec plantaod demo --dir demo > >(tee demo.txt)");
+    demo.word_after("Authorization:");
+    let printed = site.until(OFFICE, "grep -A3 'export FHIR=' demo.txt", 0, "Patient");
+    let run = |command: &str| site.run(OFFICE, &format!("export no_proxy='*'\n{printed}\n{command}"));
+    assert!(run("").contains(r#""resourceType":"Patient""#));
+    let mut written = commands(include_str!("../../../docs/integrate/fhir.md"));
+    written.retain(|command| command.contains(" fhir_book."));
+    assert_eq!(run(&written.join(" && ")).matches("booked ").count(), 2, "{written:?}");
+}

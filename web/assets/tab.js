@@ -1,0 +1,107 @@
+// What a tab keeps for a person until the server has confirmed it.
+//
+// An item lives in sessionStorage, encrypted with a key that only that person's pages carry. So it outlives the lock and a
+// restart of the server, and the next person at the computer cannot read it. Each change fires the event `kept`.
+
+/**
+ * @typedef {object} Item
+ * @property {string} address The page that can save it.
+ * @property {[string, string][]} values
+ * @property {{kind: string, about: string, patient: string}} [notice] With it, every page lists the item.
+ * @property {{name: string, key: string}} [file] See held.js.
+ */
+
+const NONCE_BYTES = 12;
+/** A slow disk must not hold up the lock for longer. */
+const WRITING_MS = 5_000;
+/** From a click to the browser's `beforeunload`. */
+const MOVING_MS = 3_000;
+/** Marks an item with a notice, so that a page without its key knows that the tab must stay open. */
+const LISTED = "listed:";
+
+export const { person = "" } = document.body.dataset;
+export const { draftKey = "" } = document.querySelector("main")?.dataset ?? {};
+/** Begins the name of each item of this person. */
+export const OWN = `draft:${person}:`;
+/** Names the item that this person last worked on, until they move on by themselves. */
+export const LAST = `last:${person}`;
+/** @type {Promise<unknown>} */
+let writing = Promise.resolve();
+let movedAt = 0;
+
+/** @param {Uint8Array} bytes @returns {string} */
+export const toHex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+/** @param {string} hex */
+const fromHex = (hex) => Uint8Array.from(hex.match(/../g) ?? [], (pair) => parseInt(pair, 16));
+/** @param {string} hex @returns {Promise<CryptoKey>} */
+const keyOf = (hex) => crypto.subtle.importKey("raw", fromHex(hex), "AES-GCM", false, ["encrypt", "decrypt"]);
+
+/** @param {string} key @param {BufferSource} plain @returns {Promise<Uint8Array>} */
+export async function seal(key, plain) {
+  const iv = crypto.getRandomValues(new Uint8Array(NONCE_BYTES));
+  const body = new Uint8Array(await crypto.subtle.encrypt({ name: "AES-GCM", iv }, await keyOf(key), plain));
+  const sealed = new Uint8Array(NONCE_BYTES + body.length);
+  sealed.set(iv);
+  sealed.set(body, NONCE_BYTES);
+  return sealed;
+}
+
+/** @param {string} key @param {Uint8Array} sealed @returns {Promise<ArrayBuffer>} */
+export async function unseal(key, sealed) {
+  return crypto.subtle.decrypt({ name: "AES-GCM", iv: sealed.slice(0, NONCE_BYTES) }, await keyOf(key), sealed.slice(NONCE_BYTES));
+}
+
+/** Runs writes in order, and says whether this one worked. @param {() => unknown} work @returns {Promise<boolean>} */
+function write(work) {
+  const done = writing.then(work).then(() => dispatchEvent(new Event("kept")), () => false);
+  writing = done;
+  return done;
+}
+
+/** @param {string} name @param {Item} item @param {() => Promise<unknown>} [first] @returns {Promise<boolean>} */
+export const keep = (name, item, first) =>
+  write(async () => {
+    await first?.();
+    sessionStorage.setItem(name, toHex(await seal(draftKey, new TextEncoder().encode(JSON.stringify(item)))));
+    if (item.notice) sessionStorage.setItem(LISTED + name, "");
+  });
+
+/** @param {string} name @returns {Promise<boolean>} */
+export const forget = (name) => write(() => [name, LISTED + name].forEach((key) => sessionStorage.removeItem(key)));
+
+/** @param {string} name @returns {Promise<Item | null>} */
+export async function load(name) {
+  await writing;
+  return unseal(draftKey, fromHex(sessionStorage.getItem(name) ?? "")).then((plain) => JSON.parse(new TextDecoder().decode(plain)), () => null);
+}
+
+/** The names of everybody's items that have a notice. @returns {string[]} */
+export const listed = () => Object.keys(sessionStorage).filter((key) => key.startsWith(LISTED)).map((key) => key.slice(LISTED.length)).sort();
+
+/** Opens another page once all is kept. @param {string} address @param {"assign" | "replace" | "reload"} how @returns {Promise<void>} */
+export async function go(address, how = "assign") {
+  await Promise.race([writing, new Promise((done) => setTimeout(done, WRITING_MS))]);
+  movedAt = Date.now();
+  if (how === "reload") location.reload();
+  else location[how](address);
+}
+
+/**
+ * @template {keyof HTMLElementTagNameMap} Tag
+ * @param {Tag} tag @param {Partial<HTMLElementTagNameMap[Tag]>} properties @param {(Node | string)[]} children
+ */
+export function element(tag, properties, ...children) {
+  const made = Object.assign(document.createElement(tag), properties);
+  made.append(...children);
+  return made;
+}
+
+// The items end with the tab, so closing it asks first. A link or a form of the page loses nothing.
+for (const type of ["click", "submit"]) {
+  addEventListener(type, ({ target, defaultPrevented }) => {
+    if (!defaultPrevented && (type === "submit" || /** @type {Element} */ (target).closest("a[href]:not([target])"))) movedAt = Date.now();
+  });
+}
+addEventListener("beforeunload", (event) => {
+  if (listed().length > 0 && Date.now() - movedAt > MOVING_MS) event.preventDefault();
+});

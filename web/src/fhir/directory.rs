@@ -1,0 +1,77 @@
+//! Units, professionals and rooms. They are few, so the page reads a whole list and filters it.
+
+use super::issue::Issue;
+use super::program::Program;
+use super::query::Query;
+use super::reply::Reply;
+use super::search::Found;
+use crate::fields::id_text;
+use axum::body::Bytes;
+use futures_util::TryStreamExt as _;
+use plantao_client::id::LabelKind;
+use plantao_client::services::LINEARIZABLE;
+use plantao_client::words::fold;
+use plantao_client::{Id, fhir};
+use plantao_proto::public::v1;
+use serde_json::Value;
+
+struct Entry {
+    id: Bytes,
+    unit: Bytes,
+    name: String,
+    resource: String,
+}
+
+impl Entry {
+    fn new(resource: Value, id: Bytes, unit: Bytes, name: &str, retired_ms: i64) -> Self {
+        let resource = fhir::retired(resource, Some(retired_ms).filter(|ms| *ms != 0)).to_string();
+        Self { id, unit, name: fold(name), resource }
+    }
+}
+
+pub(super) async fn read(program: &Program, kind: LabelKind, id: Id) -> Result<Reply, Issue> {
+    let found = all(program, kind).await?.into_iter().find(|one| one.id == id.to_wire());
+    found.map(|one| Reply::of(one.resource)).ok_or_else(Issue::not_found)
+}
+
+/// A program of one unit lists that unit's entries. It can read the others by id, because its bookings may name a guest.
+pub(super) async fn search(program: &Program, name: &str, kind: LabelKind, query: &Query) -> Result<Found, Issue> {
+    let (id, words, page) = (query.id("_id", name, Some(kind))?, fold(&query.text("name")?), query.page()?);
+    let mut found = all(program, kind).await?;
+    found.retain(|one| if id.is_empty() { program.unit().is_none_or(|own| own == one.unit) } else { one.id == id });
+    found.retain(|one| words.split_whitespace().all(|word| one.name.split(' ').any(|part| part.starts_with(word))));
+    let total = u32::try_from(found.len()).ok();
+    found.retain(|one| one.id > page.token);
+    let has_more = found.len() > page.size as usize;
+    found.truncate(page.size as usize);
+    let next = found.last().filter(|_| has_more).map(|last| last.id.clone()).unwrap_or_default();
+    let resources = found.into_iter().map(|one| (format!("{name}/{}", id_text(&one.id)), one.resource)).collect();
+    Ok(Found { resources, next, total, ..Found::default() })
+}
+
+/// By id.
+async fn all(program: &Program, kind: LabelKind) -> Result<Vec<Entry>, Issue> {
+    let (cluster, read) = (&program.cluster, Some(LINEARIZABLE));
+    let unit = |one: v1::Unit| {
+        let resource = fhir::organization(&id_text(&one.id), &one.name, &one.document);
+        Entry::new(resource, one.id.clone(), one.id, &one.name, one.retired_ms)
+    };
+    let room = |one: v1::Room| {
+        let resource = fhir::location(&id_text(&one.id), &id_text(&one.unit_id), &one.name, &one.document);
+        Entry::new(resource, one.id, one.unit_id, &one.name, one.retired_ms)
+    };
+    let practitioner = |one: v1::Practitioner| {
+        let resource = fhir::practitioner(&id_text(&one.id), &one.name, &one.document);
+        Entry::new(resource, one.id, one.unit_id, &one.name, one.retired_ms)
+    };
+    Ok(match kind {
+        LabelKind::Unit => cluster.units(v1::ListUnitsRequest { read, page: None }).map_ok(unit).try_collect().await?,
+        LabelKind::Room => {
+            cluster.rooms(v1::ListRoomsRequest { read, ..Default::default() }).map_ok(room).try_collect().await?
+        }
+        _ => {
+            let request = v1::ListPractitionersRequest { read, ..Default::default() };
+            cluster.practitioners(request).map_ok(practitioner).try_collect().await?
+        }
+    })
+}

@@ -1,0 +1,183 @@
+//! Why a request was not done, as an `OperationOutcome`.
+
+use super::reply::FHIR_JSON;
+use axum::http::{HeaderValue, StatusCode};
+use axum::response::{IntoResponse, Response};
+use plantao_client::Error;
+use plantao_client::images::PutError;
+use plantao_client::import::intake::fhir::Malformed;
+use serde_json::{Value, json};
+
+const CODE_SYSTEM: &str = "urn:plantao:error";
+/// The status of each PLT code that has its own. The first code of a status also stands for this module's refusals.
+const STATUSES: [(u16, &[u32]); 9] = [
+    (401, &[1803]),
+    (403, &[1001]),
+    (404, &[1201]),
+    (409, &[1202, 1204, 1211]),
+    (410, &[1212, 1240, 1241, 1310]),
+    (412, &[1203]),
+    (429, &[2103]),
+    (503, &[2101, 1101, 1103]),
+    (504, &[2104]),
+];
+pub(super) const NOT_ACCEPTED: u32 = 1401;
+
+#[derive(Clone, Debug)]
+pub(super) struct Issue {
+    pub(super) status: u16,
+    /// The number in `PLT-nnnn`.
+    pub(super) code: u32,
+    what: String,
+    fix: String,
+    /// The member that it is about, or empty.
+    path: String,
+}
+
+impl Issue {
+    pub(super) fn new(status: u16, what: impl Into<String>, fix: impl Into<String>) -> Self {
+        let code = STATUSES.iter().find(|(known, _)| *known == status).map_or(NOT_ACCEPTED, |(_, codes)| codes[0]);
+        Self { status, code, what: what.into(), fix: fix.into(), path: String::new() }
+    }
+
+    pub(super) fn coded(self, code: u32) -> Self {
+        Self { code, ..self }
+    }
+
+    pub(super) fn no_token() -> Self {
+        let fix = "get one from /fhir/token, and send it as Authorization: Bearer TOKEN";
+        Self::new(401, "the token is missing, wrong or has ended", fix)
+    }
+
+    pub(super) fn not_found() -> Self {
+        Self::new(404, "there is no such resource", "check the type and the id; /fhir/metadata lists the types")
+    }
+
+    pub(super) fn gone() -> Self {
+        Self::new(410, "this resource was withdrawn or erased", "delete your copy")
+    }
+
+    pub(super) fn busy() -> Self {
+        Self::new(429, "too many requests are under way, and this one was not done", "send at most 16 at a time")
+    }
+
+    pub(super) fn unavailable() -> Self {
+        Self::new(503, "this unit cannot reach a majority of the network, and nothing was done", "repeat the request")
+    }
+
+    pub(super) fn unchangeable(member: &str, fix: &str) -> Self {
+        Self::new(422, format!("an update cannot change {member}"), fix)
+    }
+
+    /// In a write, 404 would say that its address is wrong.
+    pub(super) fn of_reference(self) -> Self {
+        Self { status: if self.status == 404 { 422 } else { self.status }, ..self }
+    }
+
+    pub(super) fn in_entry(self, index: usize) -> Self {
+        Self { what: format!("entry {index}: {}", self.what), path: format!("Bundle.entry[{index}]"), ..self }
+    }
+
+    pub(super) fn outcome(&self) -> Value {
+        let kind = match self.status {
+            401 => "login",
+            403 => "forbidden",
+            404 => "not-found",
+            405 | 406 | 415 | 501 => "not-supported",
+            408 | 504 => "timeout",
+            409 | 412 | 428 => "conflict",
+            410 => "deleted",
+            413 => "too-long",
+            422 => "business-rule",
+            429 => "throttled",
+            503 => "transient",
+            _ => "invalid",
+        };
+        let coding = json!({ "system": CODE_SYSTEM, "code": format!("PLT-{}", self.code) });
+        let mut issue =
+            json!({ "severity": "error", "code": kind, "details": { "coding": [coding], "text": self.what } });
+        if !self.fix.is_empty() {
+            issue["diagnostics"] = self.fix.as_str().into();
+        }
+        if !self.path.is_empty() {
+            issue["expression"] = json!([self.path]);
+        }
+        json!({ "resourceType": "OperationOutcome", "issue": [issue] })
+    }
+}
+
+impl From<Malformed> for Issue {
+    fn from(Malformed { path, why }: Malformed) -> Self {
+        let what = format!("{} {why}", if path.is_empty() { "the resource" } else { &path });
+        Self { path, ..Self::new(400, what, "correct it; FHIR leaves out empty values, and gives each time an offset") }
+    }
+}
+
+impl From<Error> for Issue {
+    fn from(error: Error) -> Self {
+        let (usual, what) = match &error {
+            _ if error.is_unknown_method() => {
+                return Self::new(501, "a node is too old for FHIR", "ask the clinic to upgrade");
+            }
+            Error::Unknown { .. } => return unknown_outcome(),
+            Error::Invalid(answer) if answer.message.contains("too large for one log entry") => {
+                return Self::new(
+                    413,
+                    "the transaction is larger than 64 KiB once it is encrypted",
+                    "split it, or send a batch",
+                );
+            }
+            Error::Refused(refusal) => (422, &refusal.message),
+            Error::Invalid(answer) => (400, &answer.message),
+            Error::Denied(answer) => (403, &answer.message),
+            Error::NotFound(answer) => (404, &answer.message),
+            Error::Unavailable(answer) if answer.code.is_some() => (503, &answer.message),
+            Error::Unavailable(_) | Error::Randomness(_) => return Self::unavailable(),
+            Error::Protocol(_) => return unknown_outcome(),
+        };
+        let Some(code) = error.code() else { return Self::new(usual, what, error.help()) };
+        let status = STATUSES.iter().find(|(_, codes)| codes.contains(&code)).map_or(usual, |(status, _)| *status);
+        let fix = match status {
+            401 => return Self::no_token(),
+            403 => "ask the clinic for this program's role and unit, and whether it may write",
+            404 => "check the id",
+            429 | 503 => "repeat the request",
+            _ if code == plantao_client::error::CODE_SLOT_TAKEN => "choose another time",
+            _ => error.help(),
+        };
+        Self::new(status, what, fix).coded(code)
+    }
+}
+
+fn unknown_outcome() -> Issue {
+    let fix = "repeat a PUT or a conditional create; search before you repeat another POST";
+    Issue::new(504, "no confirmation came, so the write may or may not have been done", fix)
+}
+
+impl From<PutError> for Issue {
+    fn from(error: PutError) -> Self {
+        match error {
+            PutError::Call(error) => Self::from(error).of_reference(),
+            PutError::Waiting { .. } => unknown_outcome(),
+            _ => Self::new(422, error.to_string(), "send the whole file"),
+        }
+    }
+}
+
+impl IntoResponse for Issue {
+    fn into_response(self) -> Response {
+        let status = StatusCode::from_u16(self.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
+        let mut response = (status, [("content-type", FHIR_JSON)], self.outcome().to_string()).into_response();
+        let headers: &[_] = match self.status {
+            401 => &[("www-authenticate", "Bearer")],
+            429 => &[("retry-after", "1")],
+            // The door leads a new connection to another unit.
+            503 | 504 => &[("retry-after", "1"), ("connection", "close")],
+            _ => &[],
+        };
+        for (name, value) in headers {
+            response.headers_mut().insert(*name, HeaderValue::from_static(value));
+        }
+        response
+    }
+}

@@ -1,0 +1,137 @@
+//! The types that `/fhir` serves, and what each of them can do. The routes and `/metadata` both read this.
+
+use plantao_client::id::LabelKind;
+use plantao_proto::fhir::RECORD_TYPES;
+use serde_json::{Value, json};
+
+const OAUTH_ADDRESSES: &str = "http://fhir-registry.smarthealthit.org/StructureDefinition/oauth-uris";
+/// When this statement last changed.
+const DATE: &str = "2026-12-31";
+
+#[derive(Clone, Copy)]
+pub(super) struct Type {
+    pub(super) name: &'static str,
+    pub(super) family: Family,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Family {
+    Patient,
+    Appointment,
+    Consent,
+    Document,
+    Record { has_code: bool, has_category: bool },
+    Directory(LabelKind),
+}
+
+impl Type {
+    fn all() -> impl Iterator<Item = Self> {
+        let own = [
+            ("Patient", Family::Patient),
+            ("Appointment", Family::Appointment),
+            ("Consent", Family::Consent),
+            ("DocumentReference", Family::Document),
+            ("Organization", Family::Directory(LabelKind::Unit)),
+            ("Practitioner", Family::Directory(LabelKind::Practitioner)),
+            ("Location", Family::Directory(LabelKind::Room)),
+        ];
+        let records = RECORD_TYPES.into_iter().map(|(name, code, category)| {
+            (name, Family::Record { has_code: !code.is_empty(), has_category: !category.is_empty() })
+        });
+        own.into_iter().chain(records).map(|(name, family)| Self { name, family })
+    }
+
+    pub(super) fn named(name: &str) -> Option<Self> {
+        Self::all().find(|one| one.name == name)
+    }
+
+    pub(super) const fn is_writable(self) -> bool {
+        !matches!(self.family, Family::Directory(_))
+    }
+
+    /// The parameters of its search.
+    pub(super) fn filters(self) -> Vec<&'static str> {
+        match self.family {
+            Family::Patient => vec!["_id", "identifier", "name", "phone", "birthdate"],
+            Family::Appointment => vec!["_id", "patient", "practitioner", "location", "date", "status"],
+            Family::Consent | Family::Document => vec!["_id", "patient"],
+            Family::Record { has_code, has_category } => {
+                let coded = has_code.then_some("code").into_iter().chain(has_category.then_some("category"));
+                ["_id", "patient", "date"].into_iter().chain(coded).collect()
+            }
+            Family::Directory(_) => vec!["_id", "name"],
+        }
+    }
+
+    const fn limits(self) -> &'static str {
+        match self.family {
+            Family::Patient => "A conditional create names one identifier. Only staff merge patients.",
+            Family::Appointment => {
+                "A search needs patient, practitioner or location. An update changes slot, status and service."
+            }
+            Family::Consent => "A search needs patient. Only plain permissions. An update can only revoke.",
+            Family::Document => {
+                "A search needs patient. One inline file of at most 16 MiB. An update can only withdraw."
+            }
+            Family::Record { .. } => "A search needs patient. At most 48 KiB. entered-in-error withdraws it.",
+            Family::Directory(_) => "Only staff change these.",
+        }
+    }
+
+    fn capability(self) -> Value {
+        let filter = |name| {
+            let kind = match name {
+                "name" => "string",
+                "date" | "birthdate" => "date",
+                "patient" | "practitioner" | "location" => "reference",
+                _ => "token",
+            };
+            json!({ "name": name, "type": kind })
+        };
+        let writes: &[_] = if self.is_writable() { &["create", "update"] } else { &[] };
+        let mut capability = json!({
+            "type": self.name,
+            "documentation": self.limits(),
+            "interaction": interactions(&[&["read", "search-type"], writes].concat()),
+            "versioning": if self.is_writable() { "versioned-update" } else { "no-version" },
+            "readHistory": false,
+            "updateCreate": self.is_writable(),
+            "conditionalCreate": self.family == Family::Patient,
+            "searchParam": Vec::from_iter(self.filters().into_iter().map(filter)),
+        });
+        if self.family == Family::Patient {
+            let definition = "http://hl7.org/fhir/OperationDefinition/Patient-everything";
+            capability["operation"] = json!([{ "name": "everything", "definition": definition }]);
+        }
+        capability
+    }
+}
+
+fn interactions(codes: &[&str]) -> Value {
+    codes.iter().map(|code| json!({ "code": code })).collect()
+}
+
+pub(super) fn statement(base: &str) -> Value {
+    let binary = json!({ "type": "Binary", "interaction": interactions(&["read"]) });
+    let oauth = json!({ "system": "http://terminology.hl7.org/CodeSystem/restful-security-service", "code": "OAuth" });
+    json!({
+        "resourceType": "CapabilityStatement",
+        "status": "active",
+        "date": DATE,
+        "kind": "instance",
+        "implementation": { "description": "Plantão", "url": base },
+        "fhirVersion": "4.0.1",
+        "format": ["json"],
+        "rest": [{
+            "mode": "server",
+            "documentation": "_id stands alone. _history lists each changed resource as it is now, oldest change first.",
+            "security": {
+                "extension": [{ "url": OAUTH_ADDRESSES, "extension": [{ "url": "token", "valueUri": format!("{base}/token") }] }],
+                "service": [{ "coding": [oauth] }],
+                "description": "client_credentials with a client secret. The clinic sets the rights; scopes are ignored.",
+            },
+            "resource": Vec::from_iter(Type::all().map(Type::capability).chain([binary])),
+            "interaction": interactions(&["transaction", "batch", "history-system"]),
+        }],
+    })
+}

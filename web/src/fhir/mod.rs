@@ -1,0 +1,177 @@
+//! FHIR R4 under `/fhir` (docs/decisions/fhir.md). This module only translates: each call carries the program's token, and the node
+//! decides every right. It never accepts provisional work, because a stock client takes every 2xx for final.
+//!
+//! ```text
+//! request ─► access: token, turn ─► body ─► route ─┬► search, directory, binary ─┐
+//!                                     └► bundle ─► └► write ─────────────────────┴► Reply, or an Issue
+//! ```
+
+mod access;
+mod binary;
+mod bundle;
+mod directory;
+mod issue;
+mod metadata;
+mod program;
+mod query;
+mod reply;
+mod route;
+mod search;
+mod token;
+mod write;
+
+pub(crate) use access::Access;
+
+use crate::standing::Standing;
+use crate::{App, guard};
+use axum::Router;
+use axum::body::BodyDataStream;
+use axum::extract::{Request, State};
+use axum::http::request::Parts;
+use axum::http::{HeaderValue, Method};
+use axum::response::{IntoResponse as _, Response};
+use axum::routing::any;
+use futures_util::StreamExt as _;
+use issue::Issue;
+use plantao_client::Cluster;
+use plantao_client::import::intake::fhir::Checked;
+use reply::Reply;
+use route::Interaction;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::timeout;
+
+const PATHS: [&str; 3] = ["/fhir", "/fhir/", "/fhir/{*path}"];
+/// Larger bodies are read one at a time.
+const SMALL_BODY_BYTES_MAX: usize = 256 << 10;
+/// The largest file in Base64, with line breaks.
+const BODY_BYTES_MAX: usize = 23 << 20;
+/// Enough for the largest body at 1 Mbit/s.
+const BODY_TIME_MAX: Duration = Duration::from_secs(200);
+const BODY_PAUSE_MAX: Duration = Duration::from_secs(15);
+/// Most clients read a refusal only after they have sent their whole body.
+const DRAIN_TIME_MAX: Duration = Duration::from_secs(2);
+const HEADERS: [(&str, &str); 3] = [
+    ("cache-control", "no-store"),
+    ("x-content-type-options", "nosniff"),
+    ("content-security-policy", "default-src 'none'; sandbox"),
+];
+
+/// These routes take no cookie, so they need no check of the origin.
+pub(crate) fn routes(app: &Arc<App>) -> Router {
+    PATHS.into_iter().fold(Router::new(), |router, path| router.route(path, any(serve))).with_state(Arc::clone(app))
+}
+
+pub(crate) fn routes_while_locked<S: Clone + Send + Sync + 'static>() -> Router<S> {
+    PATHS.into_iter().fold(Router::new(), |router, path| router.route(path, any(async || Issue::unavailable())))
+}
+
+async fn serve(State(app): State<Arc<App>>, request: Request) -> Response {
+    let (head, body) = request.into_parts();
+    let mut body = body.into_data_stream();
+    let mut response = match Box::pin(answer(&app, &head, &mut body)).await {
+        Ok(response) => response,
+        Err(issue) => {
+            let _ = timeout(DRAIN_TIME_MAX, async { while let Some(Ok(_)) = body.next().await {} }).await;
+            issue.into_response()
+        }
+    };
+    for (name, value) in HEADERS {
+        response.headers_mut().insert(name, HeaderValue::from_static(value));
+    }
+    response
+}
+
+async fn answer(app: &App, head: &Parts, body: &mut BodyDataStream) -> Result<Response, Issue> {
+    let base = format!("https://{}/fhir", guard::authority(&head.uri, &head.headers));
+    let path = head.uri.path().strip_prefix("/fhir").unwrap_or_default().trim_matches('/');
+    match (&head.method, path) {
+        (&Method::GET, "metadata") => return Ok(Reply::of(metadata::statement(&base).to_string()).respond(&base, ())),
+        (&Method::POST, "token") => return token::answer(&app.fhir, &nodes(app)?, head, body).await,
+        _ => {}
+    }
+    let token = credentials(head, "bearer").ok_or_else(Issue::no_token)?;
+    let (program, turn) = app.fhir.admit(&nodes(app)?, token, base).await?;
+    if let (&Method::GET, Some(id)) = (&head.method, path.strip_prefix("Binary/")) {
+        return binary::download(&program, id, head, (turn, app.fhir.downloads.enter().await?)).await;
+    }
+    check_formats(head)?;
+    let mut interaction = Interaction::new(head.method.as_str(), path, head.uri.query().unwrap_or_default())?;
+    interaction.if_match = header(head, "if-match").to_owned();
+    interaction.if_none_exist = header(head, "if-none-exist").to_owned();
+    let mut large = None;
+    if head.method != Method::GET {
+        let mut bytes = Vec::new();
+        interaction.resource = Some(if read_up_to(body, &mut bytes, SMALL_BODY_BYTES_MAX).await? {
+            Checked::new(&bytes)?
+        } else {
+            large = Some(app.fhir.large_bodies.enter().await?);
+            large_resource(head, body, bytes).await?
+        });
+    }
+    let reply = match interaction.resource.take_if(|_| path.is_empty()) {
+        Some(bundle) => Box::pin(bundle::answer(&program, bundle)).await?,
+        None => interaction.answer(&program).await?,
+    };
+    drop(large);
+    Ok(reply.respond(&program.base, turn))
+}
+
+fn nodes(app: &App) -> Result<Cluster, Issue> {
+    let sight = app.sight.borrow();
+    match sight.standing {
+        Standing::Works | Standing::DisksFull => Ok(sight.nodes.spread(sight.best)),
+        Standing::Provisional | Standing::CutOff | Standing::Down => Err(Issue::unavailable()),
+    }
+}
+
+/// Empty if it is absent. An unreadable condition must not count as none, so it is one that fits nothing.
+fn header<'a>(head: &'a Parts, name: &str) -> &'a str {
+    head.headers.get(name).map_or("", |value| str::from_utf8(value.as_bytes()).unwrap_or("unreadable"))
+}
+
+fn credentials<'a>(head: &'a Parts, scheme: &str) -> Option<&'a str> {
+    let (named, credentials) = header(head, "authorization").split_once(' ')?;
+    named.eq_ignore_ascii_case(scheme).then(|| credentials.trim())
+}
+
+fn check_formats(head: &Parts) -> Result<(), Issue> {
+    let (accepted, sent) = (header(head, "accept"), header(head, "content-type").to_ascii_lowercase());
+    if accepted.contains("xml") && !accepted.contains("json") && !accepted.contains('*') {
+        return Err(Issue::new(406, "this server writes only JSON", "accept application/fhir+json"));
+    }
+    let is_plain_json = sent.contains("json") && matches!(header(head, "content-encoding"), "" | "identity");
+    if [Method::POST, Method::PUT].contains(&head.method) && !is_plain_json {
+        return Err(Issue::new(
+            415,
+            "this server reads only uncompressed JSON",
+            "send Content-Type: application/fhir+json",
+        ));
+    }
+    Ok(())
+}
+
+async fn large_resource(head: &Parts, body: &mut BodyDataStream, mut bytes: Vec<u8>) -> Result<Checked, Issue> {
+    let announced = header(head, "content-length").parse().unwrap_or(0);
+    if announced > BODY_BYTES_MAX || !read_up_to(body, &mut bytes, BODY_BYTES_MAX).await? {
+        return Err(Issue::new(
+            413,
+            "the request is larger than 23 MiB",
+            "send files of at most 16 MiB, one in each request",
+        ));
+    }
+    Ok(tokio::task::block_in_place(|| Checked::new(&bytes))?)
+}
+
+/// Whether the body has ended within the limit.
+async fn read_up_to(body: &mut BodyDataStream, bytes: &mut Vec<u8>, limit: usize) -> Result<bool, Issue> {
+    let read = async {
+        while bytes.len() <= limit {
+            let Some(piece) = timeout(BODY_PAUSE_MAX, body.next()).await.ok()? else { return Some(true) };
+            bytes.extend_from_slice(&piece.ok()?);
+        }
+        Some(false)
+    };
+    let incomplete = || Issue::new(408, "the request did not arrive whole, and nothing was done", "send it again");
+    timeout(BODY_TIME_MAX, read).await.ok().flatten().ok_or_else(incomplete)
+}

@@ -1,0 +1,118 @@
+//! The program that sent a request, and the questions that many routes ask in its name.
+
+use super::issue::Issue;
+use axum::body::Bytes;
+use futures_util::TryStreamExt as _;
+use plantao_client::import::Zone;
+use plantao_client::services::{LINEARIZABLE, LOCAL};
+use plantao_client::time::ZONE_DEFAULT;
+use plantao_client::{Cluster, Id};
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::select_request::Selection;
+use plantao_proto::public::v1::selected::Content;
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, PoisonError};
+
+/// The most that a node gives.
+pub(super) const PAGE_MAX: u32 = 500;
+
+pub(super) struct Program {
+    /// Its calls carry the token.
+    pub(super) cluster: Cluster,
+    pub(super) surroundings: Arc<Surroundings>,
+    /// The address of `/fhir`, as this program names it.
+    pub(super) base: String,
+}
+
+/// What the requests of one token share for a few seconds.
+pub(super) struct Surroundings {
+    pub(super) program_id: Bytes,
+    grant: v1::ProgramGrant,
+    zones: Vec<v1::UnitZone>,
+    units_of_rooms: Mutex<HashMap<Bytes, Bytes>>,
+}
+
+impl Surroundings {
+    pub(super) async fn ask(cluster: &Cluster) -> Result<Self, Issue> {
+        let v1::GetGrantResponse { program_id, grant } = cluster.get_grant(v1::GetGrantRequest {}).await?;
+        let listed = cluster.list_units(v1::ListUnitsRequest { read: Some(LOCAL), page: largest_page() }).await?;
+        let zone_of = |unit: v1::Unit| {
+            let set = listed.zones.iter().find(|zone| zone.unit_id == unit.id);
+            v1::UnitZone { name: set.map_or(ZONE_DEFAULT, |zone| &zone.name).to_owned(), unit_id: unit.id }
+        };
+        let zones = listed.units.into_iter().map(zone_of).collect();
+        Ok(Self { program_id, grant: grant.unwrap_or_default(), zones, units_of_rooms: Mutex::default() })
+    }
+}
+
+/// An object as it is now.
+#[derive(Clone)]
+pub(super) struct Stored {
+    pub(super) content: Content,
+    /// 0 if it is not known.
+    pub(super) changed_ms: i64,
+}
+
+fn largest_page() -> Option<v1::Page> {
+    Some(v1::Page { size: PAGE_MAX, token: Bytes::new() })
+}
+
+impl Program {
+    /// `None` for a program of the whole network.
+    pub(super) fn unit(&self) -> Option<Bytes> {
+        Some(self.surroundings.grant.unit_id.clone()).filter(|unit| !unit.is_empty())
+    }
+
+    pub(super) fn zone(&self, unit: &[u8]) -> Zone {
+        let set = self.surroundings.zones.iter().find(|zone| zone.unit_id == unit);
+        set.and_then(|zone| Zone::named(&zone.name)).unwrap_or_default()
+    }
+
+    /// The clock of a search: that of the program's unit, or the one that most units have.
+    pub(super) fn own_zone(&self) -> Zone {
+        let zones = &self.surroundings.zones;
+        let commonest = || zones.iter().max_by_key(|one| zones.iter().filter(|other| other.name == one.name).count());
+        self.zone(&self.unit().or_else(|| Some(commonest()?.unit_id.clone())).unwrap_or_default())
+    }
+
+    /// The first page, for selections that are short.
+    pub(super) async fn select(&self, selection: Selection) -> Result<Vec<v1::Selected>, Issue> {
+        let request = v1::SelectRequest { selection: Some(selection), page: largest_page(), only_count: false };
+        Ok(self.cluster.select(request).await?.objects)
+    }
+
+    pub(super) async fn read(&self, kind: &str, id: Id) -> Result<Stored, Issue> {
+        let one = Selection::One(v1::OneSelection { r#type: kind.to_owned(), id: id.to_wire() });
+        let found = self.select(one).await?.pop().ok_or_else(Issue::not_found)?;
+        Ok(Stored { content: found.content.ok_or_else(Issue::gone)?, changed_ms: found.changed_ms })
+    }
+
+    pub(super) async fn find(&self, kind: &str, id: Id) -> Result<Option<Stored>, Issue> {
+        match self.read(kind, id).await {
+            Err(issue) if issue.status == 404 => Ok(None),
+            found => found.map(Some),
+        }
+    }
+
+    pub(super) async fn unit_of_chart(&self, patient: Id) -> Result<Bytes, Issue> {
+        if let Some(own) = self.unit() {
+            return Ok(own);
+        }
+        let located = self.cluster.locate_chart(v1::LocateChartRequest { patient_id: patient.to_wire() }).await;
+        Ok(located.map_err(|error| Issue::from(error).of_reference())?.unit_id)
+    }
+
+    pub(super) async fn unit_of_room(&self, room: &Bytes) -> Result<Bytes, Issue> {
+        let known = || self.surroundings.units_of_rooms.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(unit) = self.unit().or_else(|| known().get(room).cloned()) {
+            return Ok(unit);
+        }
+        let rooms = self.cluster.rooms(v1::ListRoomsRequest { read: Some(LINEARIZABLE), ..Default::default() });
+        let rooms = rooms.map_ok(|room| (room.id, room.unit_id)).try_collect().await?;
+        *known() = rooms;
+        known()
+            .get(room)
+            .cloned()
+            .ok_or_else(|| Issue::new(422, "the network has no such room", "choose one from /Location"))
+    }
+}

@@ -1,0 +1,205 @@
+//! The parameters of a search. What this server does not understand it refuses, because an ignored filter returns too much.
+
+use super::issue::Issue;
+use super::program::PAGE_MAX;
+use axum::body::Bytes;
+use data_encoding::HEXLOWER;
+use plantao_client::id::{LabelKind, id_of};
+use plantao_client::import::intake::fhir::{referenced_id, span_of};
+use plantao_client::import::intake::values;
+use plantao_client::import::{Zone, is_cpf_system};
+use plantao_client::{Id, time};
+use plantao_proto::public::v1;
+
+const PARAMETERS_MAX: usize = 32;
+const PAGE_DEFAULT: u32 = 100;
+/// `_totalMethod` is how fhirpy asks for a count.
+const PAGING: [&str; 5] = ["_count", "_page", "_summary", "_total", "_totalMethod"];
+
+pub(super) struct Query(Vec<(String, String)>);
+
+fn invalid(name: &str, why: &str, fix: &str) -> Issue {
+    let name: String = name.chars().filter(char::is_ascii_graphic).take(40).collect();
+    Issue::new(400, format!("the parameter {name} {why}"), fix)
+}
+
+impl Query {
+    pub(super) fn parse(text: &str) -> Result<Self, Issue> {
+        let mut pairs = Vec::<(String, String)>::new();
+        for (name, value) in form_urlencoded::parse(text.as_bytes()).into_owned() {
+            let is_repeated = pairs.iter().any(|(known, _)| *known == name) && !name.ends_with("date");
+            match name.as_str() {
+                _ if value.trim().is_empty() => {
+                    return Err(invalid(&name, "is empty", "give it a value, or leave it out"));
+                }
+                _ if is_repeated || pairs.len() == PARAMETERS_MAX => {
+                    return Err(invalid(&name, "comes too often", "give it once"));
+                }
+                "_format" if !value.contains("json") => {
+                    return Err(Issue::new(406, "this server writes only JSON", "leave out _format"));
+                }
+                "_format" | "_pretty" => {}
+                _ => pairs.push((name, value)),
+            }
+        }
+        Ok(Self(pairs))
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub(super) fn allow(&self, names: &[&str]) -> Result<(), Issue> {
+        match self.0.iter().find(|(name, _)| !names.contains(&name.as_str())) {
+            Some((name, _)) if names.is_empty() => Err(invalid(name, "is not supported here", "leave it out")),
+            Some((name, _)) => Err(invalid(name, "is not supported here", &format!("use only {}", names.join(", ")))),
+            None => Ok(()),
+        }
+    }
+
+    pub(super) fn allow_with_paging(&self, filters: &[&str]) -> Result<(), Issue> {
+        self.allow(&[filters, &PAGING].concat())
+    }
+
+    pub(super) fn get(&self, name: &str) -> Option<&str> {
+        self.0.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
+    }
+
+    /// A size of 0 asks only for the total.
+    pub(super) fn page(&self) -> Result<v1::Page, Issue> {
+        let size = match (self.get("_summary"), self.get("_count")) {
+            (Some("count"), _) => 0,
+            (None | Some("false"), None) => PAGE_DEFAULT,
+            (None | Some("false"), Some(count)) => {
+                count.parse().map_err(|_| invalid("_count", "is no count", "give 0 to 500"))?
+            }
+            _ => return Err(invalid("_summary", "can only be count", "leave it out")),
+        };
+        let token = HEXLOWER.decode(self.get("_page").unwrap_or_default().as_bytes());
+        let token = token.map_err(|_| invalid("_page", "is not one that was given", "follow the link next"))?;
+        Ok(v1::Page { size: size.min(PAGE_MAX), token: token.into() })
+    }
+
+    /// This search at another page.
+    pub(super) fn link(&self, address: &str, page: &[u8]) -> String {
+        let mut query = form_urlencoded::Serializer::new(String::new());
+        query.extend_pairs(self.0.iter().filter(|(name, _)| name != "_page"));
+        query.extend_pairs((!page.is_empty()).then(|| ("_page", HEXLOWER.encode(page))));
+        format!("{address}?{}", query.finish()).trim_end_matches('?').to_owned()
+    }
+
+    /// `SYSTEM|VALUE,VALUE`, where a backslash takes the meaning from the next character.
+    pub(super) fn tokens(&self, name: &str) -> Vec<v1::SearchToken> {
+        let Some(mut rest) = self.get(name).map(str::chars) else { return Vec::new() };
+        let (mut all, mut token) = (Vec::new(), v1::SearchToken::default());
+        while let Some(next) = rest.next() {
+            match next {
+                '\\' => token.value.extend(rest.next()),
+                ',' => all.push(std::mem::take(&mut token)),
+                '|' if token.system.is_none() => token.system = Some(std::mem::take(&mut token.value)),
+                _ => token.value.push(next),
+            }
+        }
+        all.push(token);
+        all
+    }
+
+    fn token(&self, name: &str) -> Result<Option<v1::SearchToken>, Issue> {
+        let mut all = self.tokens(name);
+        if all.len() > 1 || all.iter().any(|token| token.value.trim().is_empty()) {
+            return Err(invalid(name, "takes exactly one value", "search for each value by itself"));
+        }
+        Ok(all.pop())
+    }
+
+    /// Empty if it is absent.
+    pub(super) fn text(&self, name: &str) -> Result<String, Issue> {
+        match self.token(name)?.unwrap_or_default() {
+            v1::SearchToken { system: None, value } => Ok(value),
+            _ => Err(invalid(name, "has no system", "leave out the |")),
+        }
+    }
+
+    /// The id in a reference; empty if it is absent. Entries of the directory may be named by their `label`.
+    pub(super) fn id(&self, name: &str, kind: &str, label: Option<LabelKind>) -> Result<Bytes, Issue> {
+        let text = self.text(name)?;
+        match (referenced_id(&text, kind).unwrap_or(&text), label) {
+            ("", _) => Ok(Bytes::new()),
+            (id, Some(label)) => Ok(id_of(label, id).to_wire()),
+            (id, None) => {
+                id.parse().map(Id::to_wire).map_err(|_| invalid(name, "is no id", &format!("give {kind}/UUID")))
+            }
+        }
+    }
+
+    /// The time that fits all values of a parameter.
+    pub(super) fn range(&self, name: &str, zone: &Zone) -> Result<Option<v1::TimeRange>, Issue> {
+        let no_date = || {
+            invalid(name, "is no date", "give 2027-03-01 or 2027-03-01T09:00:00-03:00, perhaps after ge, gt, le or lt")
+        };
+        let mut range = None;
+        for (_, value) in self.0.iter().filter(|(known, _)| known == name) {
+            let (prefix, date) = value.split_at(value.find(|c: char| c.is_ascii_digit()).unwrap_or(0));
+            // An offset's + arrives as a space unless its sender has escaped it.
+            let (start, end) = span_of(&date.replace(' ', "+")).ok_or_else(no_date)?;
+            let (from_ms, to_ms) = match (prefix, zone.instant(start), zone.instant(end)) {
+                ("" | "eq", start, end) => (start, end),
+                ("ge", from, _) | ("gt", _, from) => (from, time::TIME_MS_MAX),
+                ("lt", to, _) | ("le", _, to) => (time::TIME_MS_MIN, to),
+                _ => return Err(no_date()),
+            };
+            let range = range.get_or_insert(v1::TimeRange { from_ms, to_ms });
+            *range = v1::TimeRange { from_ms: from_ms.max(range.from_ms), to_ms: to_ms.min(range.to_ms) };
+        }
+        Ok(range)
+    }
+
+    pub(super) fn patients(&self) -> Result<v1::PatientSelection, Issue> {
+        let mut asked =
+            v1::PatientSelection { name: self.text("name")?, phone: self.text("phone")?, ..Default::default() };
+        if let Some(born) = self.range("birthdate", &Zone::named("UTC").unwrap_or_default())? {
+            let day =
+                |ms| time::format_rfc3339(ms).map_or_else(|| "9999-12-31".into(), |at| at.chars().take(10).collect());
+            (asked.born_from, asked.born_to) = (day(born.from_ms), day(born.to_ms - 1));
+        }
+        if let Some(token) = self.token("identifier")? {
+            let has_all_digits = token.value.bytes().filter(u8::is_ascii_digit).count() == 11;
+            let cpf = values::cpf(&token.value).ok().filter(|cpf| has_all_digits && !cpf.is_empty());
+            match token.system.as_deref().map(is_cpf_system) {
+                Some(true) => {
+                    asked.cpf = cpf.ok_or_else(|| invalid("identifier", "is no valid CPF", "check its 11 digits"))?
+                }
+                Some(false) => asked.identifier = Some(token),
+                None => (asked.cpf, asked.identifier) = (cpf.unwrap_or_default(), Some(token)),
+            }
+        }
+        Ok(asked)
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+
+    #[test]
+    fn dates_narrow_each_other_on_the_clinics_clock() {
+        let range =
+            Query::parse("date=gt2027-02&date=le2027-03-02").unwrap().range("date", &Zone::default()).unwrap().unwrap();
+        let expected =
+            ["2027-03-01T00:00:00-03:00", "2027-03-03T00:00:00-03:00"].map(|at| time::parse_rfc3339(at).unwrap());
+        assert_eq!([range.from_ms, range.to_ms], expected);
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig { rng_seed: proptest::test_runner::RngSeed::Fixed(73), ..ProptestConfig::default() })]
+
+        #[test]
+        fn no_filter_becomes_a_list_of_everybody(text in r"(name|phone|identifier|birthdate)=(ge|cpf|1980|-02|%20|[|,\\ é7]){0,5}") {
+            if let Ok(asked) = Query::parse(&text).and_then(|query| query.patients()) {
+                prop_assert_ne!(asked, v1::PatientSelection::default());
+            }
+        }
+    }
+}

@@ -1,0 +1,91 @@
+//! A successful answer, alone or as an entry of a Bundle. Resources travel as text, so that decimals keep their digits.
+
+use super::program::Stored;
+use axum::body::{Body, Bytes};
+use axum::http::StatusCode;
+use axum::response::{AppendHeaders, IntoResponse as _, Response};
+use futures_util::stream;
+use plantao_client::Id;
+use plantao_client::fhir::served;
+use serde_json::{Value, json};
+use std::convert::Infallible;
+
+pub(super) const FHIR_JSON: &str = "application/fhir+json; charset=utf-8";
+const PIECE_BYTES: usize = 32 << 10;
+
+pub(super) struct Reply {
+    pub(super) status: StatusCode,
+    pub(super) resource: String,
+    /// `TYPE/ID` and the version, if the resource is a stored one.
+    stored: Option<(String, u32)>,
+}
+
+impl Reply {
+    pub(super) const fn of(resource: String) -> Self {
+        Self { status: StatusCode::OK, resource, stored: None }
+    }
+
+    pub(super) fn stored(kind: &str, id: Id, stored: &Stored) -> Self {
+        Self::versioned(kind, id, stored, served::version(&stored.content))
+    }
+
+    pub(super) fn versioned(kind: &str, id: Id, stored: &Stored, version: u32) -> Self {
+        let mut members = served::members(kind, &stored.content);
+        members.stamp(version, stored.changed_ms);
+        Self { stored: Some((format!("{kind}/{id}"), version)), ..Self::of(members.json()) }
+    }
+
+    /// Keeps `turn` until a large answer has left, so that a slow reader cannot pile them up.
+    pub(super) fn respond(self, base: &str, turn: impl Send + 'static) -> Response {
+        let mut headers =
+            vec![("content-type", FHIR_JSON.to_owned()), ("content-length", self.resource.len().to_string())];
+        if let Some((path, version)) = self.stored {
+            headers.extend([("etag", etag(version)), ("location", format!("{base}/{path}/_history/{version}"))]);
+        }
+        let mut rest = Bytes::from(self.resource);
+        let body = if rest.len() <= PIECE_BYTES {
+            Body::from(rest)
+        } else {
+            Body::from_stream(stream::iter(std::iter::from_fn(move || {
+                let _held = &turn;
+                (!rest.is_empty()).then(|| Ok::<_, Infallible>(rest.split_to(PIECE_BYTES.min(rest.len()))))
+            })))
+        };
+        (self.status, AppendHeaders(headers), body).into_response()
+    }
+
+    /// In the answer to a batch or a transaction.
+    pub(super) fn entry(&self) -> String {
+        let mut response = json!({ "status": self.status.to_string() });
+        if let Some((path, version)) = &self.stored {
+            (response["etag"], response["location"]) =
+                (etag(*version).into(), format!("{path}/_history/{version}").into());
+        }
+        entry(&json!({ "response": response }), &self.resource)
+    }
+}
+
+fn etag(version: u32) -> String {
+    format!("W/\"{version}\"")
+}
+
+/// An empty `resource` is left out.
+pub(super) fn entry(members: &Value, resource: &str) -> String {
+    if resource.is_empty() { members.to_string() } else { with_member(members, "resource", resource) }
+}
+
+pub(super) fn bundle(mut members: Value, entries: &[String]) -> Reply {
+    members["resourceType"] = "Bundle".into();
+    Reply::of(if entries.is_empty() {
+        members.to_string()
+    } else {
+        with_member(&members, "entry", &format!("[{}]", entries.join(",")))
+    })
+}
+
+/// `object` has at least one member.
+fn with_member(object: &Value, name: &str, json: &str) -> String {
+    let mut text = object.to_string();
+    text.pop();
+    format!("{text},\"{name}\":{json}}}")
+}

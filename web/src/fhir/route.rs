@@ -1,0 +1,122 @@
+//! What a method and an address ask for, in a request or in an entry of a Bundle.
+
+use super::issue::Issue;
+use super::metadata::{Family, Type};
+use super::program::Program;
+use super::query::Query;
+use super::reply::Reply;
+use super::write::{self, Sent};
+use super::{directory, search};
+use futures_util::future::BoxFuture;
+use plantao_client::Id;
+use plantao_client::fhir::served;
+use plantao_client::id::id_of;
+use plantao_client::import::intake::fhir::Checked;
+
+pub(super) struct Interaction {
+    route: Route,
+    query: Query,
+    pub(super) if_match: String,
+    pub(super) if_none_exist: String,
+    pub(super) resource: Option<Checked>,
+}
+
+#[derive(Clone, Copy)]
+enum Route {
+    /// Clients follow a `Location`, which names a version.
+    Read(Type, Id, Option<u32>),
+    Search(Type),
+    Everything(Id),
+    History,
+    /// Without an id, a POST.
+    Write(Type, Option<Id>),
+    Bundle,
+}
+
+impl Route {
+    fn of(method: &str, path: &str) -> Result<Self, Issue> {
+        let named = |name| Type::named(name).ok_or_else(Issue::not_found);
+        let read = |kind: Type, id: &str, version| match kind.family {
+            Family::Directory(label) => Ok(Self::Read(kind, id_of(label, id), version)),
+            _ => id.parse().map(|id| Self::Read(kind, id, version)).map_err(|_| Issue::not_found()),
+        };
+        match (method, &Vec::from_iter(path.splitn(5, '/'))[..]) {
+            ("GET", ["_history"]) => Ok(Self::History),
+            ("GET", [kind]) => named(kind).map(Self::Search),
+            ("GET", [_, "_history"] | [_, _, "_history"]) => {
+                Err(Issue::new(404, "only the whole server has a history", "ask /fhir/_history"))
+            }
+            ("GET", [kind, id]) => read(named(kind)?, id, None),
+            ("GET", [kind, id, "_history", version]) => read(named(kind)?, id, Some(version.parse().unwrap_or(0))),
+            ("GET", ["Patient", id, "$everything" | "%24everything"]) => {
+                id.parse().map(Self::Everything).map_err(|_| Issue::not_found())
+            }
+            ("GET", _) => Err(Issue::not_found()),
+            ("POST", [""]) => Ok(Self::Bundle),
+            ("POST", [kind]) if *kind != "Binary" && named(kind)?.is_writable() => Ok(Self::Write(named(kind)?, None)),
+            ("PUT", [kind, id]) if *kind != "Binary" && named(kind)?.is_writable() => match id.parse() {
+                Ok(id) => Ok(Self::Write(named(kind)?, Some(id))),
+                Err(_) => Err(Issue::new(400, "the id is no UUID", "put your own number into identifier")),
+            },
+            ("DELETE", _) => Err(Issue::new(
+                405,
+                "programs delete nothing",
+                "update the status to entered-in-error, cancelled or inactive",
+            )),
+            _ => Err(Issue::new(405, "this address does not take this method", "/fhir/metadata lists what works")),
+        }
+    }
+}
+
+impl Interaction {
+    pub(super) fn new(method: &str, path: &str, query: &str) -> Result<Self, Issue> {
+        let (route, query) = (Route::of(method, path)?, Query::parse(query)?);
+        if matches!(route, Route::Read(..) | Route::Bundle) {
+            query.allow(&[])?;
+        }
+        Ok(Self { route, query, if_match: String::new(), if_none_exist: String::new(), resource: None })
+    }
+
+    pub(super) const fn is_write(&self) -> bool {
+        matches!(self.route, Route::Write(..))
+    }
+
+    pub(super) fn answer(self, program: &Program) -> BoxFuture<'_, Result<Reply, Issue>> {
+        Box::pin(async move {
+            match self.route {
+                Route::Read(Type { family: Family::Directory(kind), .. }, id, _) => {
+                    directory::read(program, kind, id).await
+                }
+                Route::Read(kind, id, version) => {
+                    let stored = program.read(kind.name, id).await?;
+                    if version.is_some_and(|version| version != served::version(&stored.content)) {
+                        return Err(Issue::new(404, "programs read only the current version", "leave out /_history"));
+                    }
+                    Ok(Reply::stored(kind.name, id, &stored))
+                }
+                Route::Search(kind) => search::of_type(program, kind, &self.query).await,
+                Route::Everything(patient) => search::everything(program, patient, &self.query).await,
+                Route::History => search::history(program, &self.query).await,
+                Route::Write(..) | Route::Bundle => write::one(program, self.into_write()?).await,
+            }
+        })
+    }
+
+    pub(super) fn into_write(self) -> Result<Sent, Issue> {
+        let (Route::Write(kind, id), Some(resource)) = (self.route, self.resource) else {
+            return Err(Issue::new(
+                400,
+                "this entry does not create or update one resource",
+                "give it a resource; send reads in a batch",
+            ));
+        };
+        // Some clients put the condition into the address, and some repeat the type before it.
+        let condition = if self.if_none_exist.is_empty() {
+            self.query
+        } else {
+            self.query.allow(&[])?;
+            Query::parse(self.if_none_exist.split_once('?').map_or(&self.if_none_exist, |(_, query)| query))?
+        };
+        Sent::new(kind, id, resource, &self.if_match, &condition)
+    }
+}

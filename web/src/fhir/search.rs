@@ -1,0 +1,172 @@
+//! Searches, `$everything` and `_history`: one page of a node's selection as a Bundle.
+
+use super::directory;
+use super::issue::{Issue, NOT_ACCEPTED};
+use super::metadata::{Family, Type};
+use super::program::{Program, Stored};
+use super::query::Query;
+use super::reply::{Reply, bundle, entry};
+use axum::body::Bytes;
+use plantao_client::Id;
+use plantao_client::id::LabelKind;
+use plantao_client::readable::gap_sentences;
+use plantao_client::time::{format_rfc3339, parse_rfc3339};
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::AppointmentState;
+use plantao_proto::public::v1::select_request::Selection;
+use plantao_text::Lang;
+use serde_json::json;
+
+/// Clients take an empty page for the end, so the page skips so many of them.
+const EMPTY_PAGES_MAX: usize = 100;
+
+/// One page of an answer.
+#[derive(Default)]
+pub(super) struct Found {
+    /// `TYPE/ID` and the resource, which is empty if it is gone.
+    pub(super) resources: Vec<(String, String)>,
+    pub(super) next: Bytes,
+    pub(super) total: Option<u32>,
+    pub(super) time: Option<String>,
+    pub(super) warnings: Vec<String>,
+}
+
+pub(super) async fn of_type(program: &Program, kind: Type, query: &Query) -> Result<Reply, Issue> {
+    query.allow_with_paging(&kind.filters())?;
+    let found = match kind.family {
+        Family::Directory(label) => directory::search(program, kind.name, label, query).await?,
+        _ if query.get("_id").is_some() => by_id(program, kind.name, query).await?,
+        Family::Patient => select(program, Selection::Patients(query.patients()?), query).await?,
+        Family::Appointment => select(program, bookings(program, query)?, query).await?,
+        _ => select(program, chart(program, kind.name, query)?, query).await?,
+    };
+    found.searchset(program, kind.name, query)
+}
+
+pub(super) async fn everything(program: &Program, patient: Id, query: &Query) -> Result<Reply, Issue> {
+    query.allow_with_paging(&[])?;
+    let chart = Selection::Chart(v1::ChartSelection { patient_id: patient.to_wire(), ..Default::default() });
+    select(program, chart, query).await?.searchset(program, &format!("Patient/{patient}/$everything"), query)
+}
+
+pub(super) async fn history(program: &Program, query: &Query) -> Result<Reply, Issue> {
+    query.allow_with_paging(&["_since"])?;
+    let since_ms = query.get("_since").map(|since| parse_rfc3339(&since.replace(' ', "+"))).transpose();
+    let since_ms =
+        since_ms.map_err(|_| Issue::new(400, "_since is no instant", "give meta.lastUpdated of your last Bundle"))?;
+    let found = select(program, Selection::Changes(v1::ChangeSelection { since_ms }), query).await?;
+    let entries = found.resources.iter().map(|(path, resource)| {
+        let (method, status) = if resource.is_empty() { ("DELETE", "204") } else { ("PUT", "200") };
+        let (address, request) = (format!("{}/{path}", program.base), json!({ "method": method, "url": path }));
+        entry(&json!({ "fullUrl": address, "request": request, "response": { "status": status } }), resource)
+    });
+    found.bundle("history", &format!("{}/_history", program.base), query, &Vec::from_iter(entries))
+}
+
+fn bookings(program: &Program, query: &Query) -> Result<Selection, Issue> {
+    let state = |token: &v1::SearchToken| match token.value.as_str() {
+        "booked" => Ok(AppointmentState::Booked.into()),
+        "arrived" => Ok(AppointmentState::Arrived.into()),
+        "fulfilled" => Ok(AppointmentState::Closed.into()),
+        "cancelled" => Ok(AppointmentState::Cancelled.into()),
+        "noshow" => Ok(AppointmentState::NoShow.into()),
+        _ => Err(Issue::new(400, "no booking has this status", "use booked, arrived, fulfilled, cancelled or noshow")),
+    };
+    let asked = v1::BookingSelection {
+        patient_id: query.id("patient", "Patient", None)?,
+        practitioner_id: query.id("practitioner", "Practitioner", Some(LabelKind::Practitioner))?,
+        room_id: query.id("location", "Location", Some(LabelKind::Room))?,
+        start: query.range("date", &program.own_zone())?,
+        states: query.tokens("status").iter().map(state).collect::<Result<_, _>>()?,
+    };
+    if asked.patient_id.is_empty() && asked.practitioner_id.is_empty() && asked.room_id.is_empty() {
+        return Err(Issue::new(400, "this search names no agenda", "add patient, practitioner or location"));
+    }
+    Ok(Selection::Bookings(asked))
+}
+
+fn chart(program: &Program, kind: &str, query: &Query) -> Result<Selection, Issue> {
+    query.get("patient").ok_or_else(|| Issue::new(400, "this search names no chart", "add patient=ID"))?;
+    Ok(Selection::Chart(v1::ChartSelection {
+        patient_id: query.id("patient", "Patient", None)?,
+        r#type: kind.to_owned(),
+        date: query.range("date", &program.own_zone())?,
+        codes: query.tokens("code"),
+        categories: query.tokens("category"),
+    }))
+}
+
+async fn by_id(program: &Program, kind: &str, query: &Query) -> Result<Found, Issue> {
+    query.allow_with_paging(&["_id"])?;
+    let one = Selection::One(v1::OneSelection { r#type: kind.to_owned(), id: query.id("_id", kind, None)? });
+    let mut objects =
+        program.select(one).await.or_else(|issue| if issue.status == 404 { Ok(Vec::new()) } else { Err(issue) })?;
+    objects.retain(|one| one.content.is_some());
+    let total = Some(u32::from(!objects.is_empty()));
+    objects.truncate(query.page()?.size as usize);
+    Ok(Found { total, resources: resources(objects), ..Found::default() })
+}
+
+async fn select(program: &Program, selection: Selection, query: &Query) -> Result<Found, Issue> {
+    let v1::Page { size, token } = query.page()?;
+    let ask = |token| {
+        let page = Some(v1::Page { size, token });
+        program.cluster.select(v1::SelectRequest { selection: Some(selection.clone()), page, only_count: size == 0 })
+    };
+    let mut page = ask(token).await?;
+    // A later time would skip what changed behind the cursor meanwhile.
+    let time = format_rfc3339(page.time_ms);
+    for _ in 0..EMPTY_PAGES_MAX {
+        if page.objects.is_empty() && !page.next_page_token.is_empty() {
+            page = ask(page.next_page_token).await?;
+        }
+    }
+    if page.recovered_since {
+        let what = "the network was restored after _since, so some changes may have been undone";
+        return Err(Issue::new(410, what, "copy the clinic again, and compare it with your copy").coded(NOT_ACCEPTED));
+    }
+    if size == 0 && page.total.is_none() {
+        return Err(Issue::new(400, "this search has too many candidates to count", "narrow it, or count its pages"));
+    }
+    let mut warnings = gap_sentences(Lang::En, &page.gaps, &|ms| format_rfc3339(ms).unwrap_or_default());
+    let other_forms = "The chart has more records of this kind that are not FHIR. Search DocumentReference for them.";
+    warnings.extend(page.has_other_forms.then(|| other_forms.to_owned()));
+    Ok(Found { resources: resources(page.objects), next: page.next_page_token, total: page.total, time, warnings })
+}
+
+fn resources(objects: Vec<v1::Selected>) -> Vec<(String, String)> {
+    let resource = |v1::Selected { r#type: kind, id, changed_ms, content }| {
+        let id = Id::from_wire(&id).ok()?;
+        let resource = content.map(|content| Reply::stored(&kind, id, &Stored { content, changed_ms }).resource);
+        Some((format!("{kind}/{id}"), resource.unwrap_or_default()))
+    };
+    objects.into_iter().filter_map(resource).collect()
+}
+
+impl Found {
+    fn searchset(&self, program: &Program, path: &str, query: &Query) -> Result<Reply, Issue> {
+        let mut entries = Vec::from_iter(self.resources.iter().map(|(path, resource)| {
+            entry(&json!({ "fullUrl": format!("{}/{path}", program.base), "search": { "mode": "match" } }), resource)
+        }));
+        if !self.warnings.is_empty() {
+            let warning = |text| json!({ "severity": "warning", "code": "incomplete", "details": { "text": text } });
+            let outcome = json!({ "resourceType": "OperationOutcome", "issue": Vec::from_iter(self.warnings.iter().map(warning)) });
+            entries.push(json!({ "resource": outcome, "search": { "mode": "outcome" } }).to_string());
+        }
+        self.bundle("searchset", &format!("{}/{path}", program.base), query, &entries)
+    }
+
+    fn bundle(&self, kind: &str, address: &str, query: &Query, entries: &[String]) -> Result<Reply, Issue> {
+        let link = |relation, page: &[u8]| json!({ "relation": relation, "url": query.link(address, page) });
+        let mut links = vec![link("self", &query.page()?.token)];
+        links.extend((!self.next.is_empty()).then(|| link("next", &self.next)));
+        let mut members = json!({ "type": kind, "link": links });
+        if let Some(total) = self.total {
+            members["total"] = total.into();
+        }
+        if let Some(time) = &self.time {
+            members["meta"] = json!({ "lastUpdated": time });
+        }
+        Ok(bundle(members, entries))
+    }
+}

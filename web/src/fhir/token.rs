@@ -1,0 +1,67 @@
+//! OAuth's `client_credentials`. Refusals have the form of RFC 6749, which OAuth libraries read.
+
+use super::access::Access;
+use super::issue::Issue;
+use super::{credentials, read_up_to};
+use crate::fields::Fields;
+use axum::body::BodyDataStream;
+use axum::http::StatusCode;
+use axum::http::request::Parts;
+use axum::response::{IntoResponse as _, Response};
+use data_encoding::BASE64;
+use plantao_client::Cluster;
+use plantao_client::services::secret;
+use plantao_proto::public::v1;
+use serde_json::{Value, json};
+
+const FORM_BYTES_MAX: usize = 4 << 10;
+
+pub(super) async fn answer(
+    access: &Access,
+    nodes: &Cluster,
+    head: &Parts,
+    body: &mut BodyDataStream,
+) -> Result<Response, Issue> {
+    let mut form = Vec::new();
+    if !read_up_to(body, &mut form, FORM_BYTES_MAX).await? {
+        return Ok(refusal(StatusCode::BAD_REQUEST, "invalid_request", "the form is larger than 4 KiB"));
+    }
+    let fields = Fields::parse(&form, "");
+    if fields.get("grant_type") != "client_credentials" {
+        return Ok(refusal(
+            StatusCode::BAD_REQUEST,
+            "unsupported_grant_type",
+            "post a form with grant_type=client_credentials",
+        ));
+    }
+    let basic =
+        credentials(head, "basic").and_then(|text| String::from_utf8(BASE64.decode(text.as_bytes()).ok()?).ok());
+    let posted = (fields.get("client_id"), fields.get("client_secret"));
+    let (id, sent) = basic.as_deref().and_then(|pair| pair.split_once(':')).unwrap_or(posted);
+    let token = format!("{id}.{}", secret()?);
+    let _turn = access.strangers.enter().await?;
+    let request = v1::IssueTokenRequest { secret: format!("{id}.{sent}"), token: token.clone() };
+    match nodes.issue_token(request).await.map_err(Issue::from) {
+        Ok(issued) => {
+            let seconds = issued.lifetime_ms / 1_000;
+            Ok(respond(
+                StatusCode::OK,
+                &json!({ "access_token": token, "token_type": "Bearer", "expires_in": seconds }),
+            ))
+        }
+        Err(issue) if issue.status >= 429 => Err(issue),
+        Err(_) => {
+            let why = "the id or the secret is wrong, not yet confirmed, ended, or unused for 90 days; ask the clinic (PLT-1803)";
+            Ok(([("www-authenticate", "Basic")], refusal(StatusCode::UNAUTHORIZED, "invalid_client", why))
+                .into_response())
+        }
+    }
+}
+
+fn refusal(status: StatusCode, error: &str, why: &str) -> Response {
+    respond(status, &json!({ "error": error, "error_description": why }))
+}
+
+fn respond(status: StatusCode, body: &Value) -> Response {
+    (status, [("content-type", "application/json")], body.to_string()).into_response()
+}

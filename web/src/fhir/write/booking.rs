@@ -1,0 +1,167 @@
+//! An `Appointment` as the steps that lead to it: book, move, change the service, confirm, and change the state.
+
+use super::{Change, Planning, REASON, check_same_patient, patient_id};
+use crate::fhir::issue::Issue;
+use plantao_client::fhir::served::{self, Members};
+use plantao_client::id::{LabelKind, id_of};
+use plantao_client::import::booking_state;
+use plantao_client::import::intake::{Booking, CONFIRMED_URL, Mention, Status, values};
+use plantao_client::time::parse_rfc3339;
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::AppointmentState;
+use plantao_proto::public::v1::amend_appointment_request::Amendment;
+use plantao_proto::public::v1::batch_write::Write;
+use plantao_proto::public::v1::selected::Content;
+use serde_json::Value;
+
+/// The members that the rows hold. The others stay as they were booked.
+const IN_ROWS: [&str; 7] = ["meta", "status", "start", "end", "minutesDuration", "participant", "cancelationReason"];
+const REASON_CHARS_MAX: usize = 500;
+
+/// A booking, as the writes so far leave it.
+struct Steps {
+    booking: v1::Appointment,
+    writes: Vec<Write>,
+}
+
+pub(super) async fn change(planning: &Planning<'_>, said: Booking) -> Result<Change, Issue> {
+    let sent = &planning.sent.members;
+    if matches!(sent.get("status").as_str(), Some("proposed" | "pending" | "waitlist" | "entered-in-error")) {
+        return Err(Issue::new(
+            422,
+            "the agenda has no such status",
+            "use booked, arrived, fulfilled, cancelled or noshow",
+        ));
+    }
+    let (patient, slot) =
+        (patient_id(said.patient.as_ref().ok_or_else(other_participants)?)?, slot(planning, &said).await?);
+    let mut steps = match planning.current {
+        Some(Content::Appointment(stored)) => Steps { booking: stored.clone(), writes: Vec::new() },
+        _ => Steps::book(v1::Appointment {
+            id: planning.id.to_wire(),
+            patient_id: patient.to_wire(),
+            slot: Some(slot.clone()),
+            state: AppointmentState::Booked.into(),
+            version: 1,
+            document: planning.document.clone(),
+            service: said.service.clone(),
+            ..Default::default()
+        }),
+    };
+    check_same_patient(&steps.booking.patient_id, patient)?;
+    let (state, is_confirmed, was_confirmed) =
+        (booking_state(said.status), said.status == Status::Confirmed, steps.booking.confirmed);
+    steps.move_to(slot);
+    if said.service != steps.booking.service {
+        steps.amend(Amendment::Service(said.service));
+    }
+    // A promise that was only sent back with a new time was given for the former one.
+    if state == AppointmentState::Booked && is_confirmed != was_confirmed && is_confirmed != steps.booking.confirmed {
+        steps.amend(Amendment::Confirmed(is_confirmed));
+    }
+    if (steps.booking.state(), state) == (AppointmentState::Booked, AppointmentState::Closed) {
+        steps.enter(AppointmentState::Arrived, REASON);
+    }
+    steps.enter(state, sent.get("cancelationReason")["text"].as_str().unwrap_or(REASON));
+    let after = Content::Appointment(steps.booking);
+    if let Some(before) = planning.current {
+        check_other_members(
+            &Members::parse(&planning.document),
+            [before, &after].map(|one| served::members("Appointment", one)),
+        )?;
+    }
+    Ok(Change { writes: steps.writes, after })
+}
+
+fn other_participants() -> Issue {
+    Issue::new(
+        422,
+        "a booking has exactly three participants",
+        "refer to one Patient/ID, one Practitioner/ID and one Location/ID",
+    )
+}
+
+async fn slot(planning: &Planning<'_>, said: &Booking) -> Result<v1::Slot, Issue> {
+    let sent = &planning.sent.members;
+    // A second professional would not be protected against double booking.
+    let (Some(Mention::Id(practitioner)), Some(Mention::Id(room)), Some(3)) =
+        (&said.practitioner, &said.room, sent.get("participant").as_array().map(Vec::len))
+    else {
+        return Err(other_participants());
+    };
+    let [Some(start_ms), Some(end_ms)] = ["start", "end"].map(|name| parse_rfc3339(sent.get(name).as_str()?).ok())
+    else {
+        return Err(Issue::new(422, "the booking lacks its start or its end", "give both"));
+    };
+    let (practitioner_id, room_id) =
+        (id_of(LabelKind::Practitioner, practitioner).to_wire(), id_of(LabelKind::Room, room).to_wire());
+    Ok(v1::Slot { unit_id: planning.program.unit_of_room(&room_id).await?, practitioner_id, room_id, start_ms, end_ms })
+}
+
+/// Each member must be sent as it reads before or after the update. Anything else would be dropped.
+fn check_other_members(sent: &Members, readings: [Members; 2]) -> Result<(), Issue> {
+    let member = |members: &Members, name| match members.get(name) {
+        Value::Array(items) => Vec::from_iter(items.into_iter().filter(|item| item["url"] != CONFIRMED_URL)),
+        Value::Null => Vec::new(),
+        value => vec![value],
+    };
+    // A corrected service is written into both members, and a program may keep only one.
+    let is_service_echo = |name| matches!(name, "description" | "serviceType") && sent.raw(name).is_none();
+    let mut names =
+        sent.names().chain(readings[0].names()).filter(|name| !IN_ROWS.contains(name) && !is_service_echo(*name));
+    match names.find(|name| readings.iter().all(|reading| member(reading, name) != member(sent, name))) {
+        Some(name) => {
+            Err(Issue::unchangeable(name, "change only start, end, participant, status and serviceType.text"))
+        }
+        None => Ok(()),
+    }
+}
+
+impl Steps {
+    fn book(booking: v1::Appointment) -> Self {
+        let v1::Appointment { id: appointment_id, patient_id, slot, document, .. } = booking.clone();
+        let book = v1::BookRequest { appointment_id, patient_id, slot, document, ..Default::default() };
+        Self { booking, writes: vec![Write::Book(book)] }
+    }
+
+    /// The id and the version that the next write names.
+    fn next(&mut self) -> (axum::body::Bytes, u32) {
+        self.booking.version += 1;
+        (self.booking.id.clone(), self.booking.version - 1)
+    }
+
+    fn move_to(&mut self, slot: v1::Slot) {
+        let Some(former) = self.booking.slot.replace(slot.clone()).filter(|former| *former != slot) else { return };
+        self.booking.confirmed &= former.start_ms == slot.start_ms;
+        let (appointment_id, seen_version) = self.next();
+        let request =
+            v1::MoveAppointmentRequest { appointment_id, seen_version, slot: Some(slot), ..Default::default() };
+        self.writes.push(Write::MoveAppointment(request));
+    }
+
+    fn amend(&mut self, amendment: Amendment) {
+        match &amendment {
+            Amendment::Service(service) => self.booking.service.clone_from(service),
+            Amendment::Confirmed(is_confirmed) => self.booking.confirmed = *is_confirmed,
+        }
+        let (appointment_id, seen_version) = self.next();
+        let request =
+            v1::AmendAppointmentRequest { header: None, appointment_id, seen_version, amendment: Some(amendment) };
+        self.writes.push(Write::AmendAppointment(request));
+    }
+
+    fn enter(&mut self, state: AppointmentState, reason: &str) {
+        if self.booking.state() != state {
+            self.booking.set_state(state);
+            let ((appointment_id, seen_version), reason) = (self.next(), values::line(reason, REASON_CHARS_MAX));
+            let request = v1::ChangeAppointmentStateRequest {
+                header: None,
+                appointment_id,
+                seen_version,
+                state: state.into(),
+                reason,
+            };
+            self.writes.push(Write::ChangeAppointmentState(request));
+        }
+    }
+}

@@ -1,0 +1,57 @@
+//! A `Consent` as a permission or its revocation.
+
+use super::{Change, Planning, REASON, check_same_patient, patient_id, sent};
+use crate::fhir::issue::Issue;
+use crate::when;
+use plantao_client::import::intake::{Answer, Consent, Fault};
+use plantao_client::import::wire_purpose;
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::batch_write::Write;
+use plantao_proto::public::v1::selected::Content;
+
+pub(super) async fn change(planning: &Planning<'_>, said: Consent) -> Result<Change, Issue> {
+    let patient = patient_id(&said.patient)?;
+    match (said.answer, planning.current) {
+        (Answer::Given, _) => {}
+        (Answer::Withdrawn | Answer::Doubtful(Fault::EnteredInError), Some(Content::Consent(stored))) => {
+            check_same_patient(&stored.patient_id, patient)?;
+            return Ok(revocation(stored));
+        }
+        (Answer::Withdrawn, _) => {
+            return Err(Issue::new(
+                422,
+                "a new consent must be active",
+                "to revoke one, update it with the status inactive",
+            ));
+        }
+        (Answer::Doubtful(fault), _) => return Err(sent::refusal(422, fault)),
+    }
+    let unit_id = planning.unit_of_chart(patient).await?;
+    let zone = planning.program.zone(&unit_id);
+    let [valid_from_ms, valid_until_ms] =
+        [said.valid_from, said.valid_until].map(|at| at.map_or(0, |at| zone.instant(at)));
+    let grant = v1::GrantConsentRequest {
+        header: None,
+        consent_id: planning.id.to_wire(),
+        patient_id: patient.to_wire(),
+        unit_id,
+        purposes: said.purposes.into_iter().map(|purpose| wire_purpose(purpose).into()).collect(),
+        valid_from_ms,
+        valid_until_ms,
+        document: planning.document.clone(),
+    };
+    let (id, patient_id, purposes) = (planning.id.to_wire(), patient.to_wire(), grant.purposes.clone());
+    let after =
+        Content::Consent(v1::Consent { id, patient_id, purposes, valid_from_ms, valid_until_ms, ..Default::default() });
+    if planning.current.is_some() && !planning.is_stored(&after) {
+        return Err(Issue::unchangeable("what a consent permits", "set it to inactive, and create another"));
+    }
+    Ok(planning.unless_stored(Write::GrantConsent(grant), after))
+}
+
+fn revocation(stored: &v1::Consent) -> Change {
+    let (consent_id, seen_version) = (stored.id.clone(), stored.version);
+    let revoke = v1::RevokeConsentRequest { header: None, consent_id, seen_version, reason: REASON.into() };
+    let after = Content::Consent(v1::Consent { revoked: true, revoked_ms: when::now_ms(), ..stored.clone() });
+    Change { writes: Vec::from_iter((!stored.revoked).then_some(Write::RevokeConsent(revoke))), after }
+}

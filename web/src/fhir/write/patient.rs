@@ -1,0 +1,108 @@
+//! A `Patient` as a registration or its correction.
+
+use super::{Change, Planning};
+use crate::fhir::issue::Issue;
+use axum::body::Bytes;
+use plantao_client::fhir::name_parts;
+use plantao_client::fhir::served::{self, Members};
+use plantao_client::id::{LabelKind, id_of};
+use plantao_client::import::intake::{Mention, Patient};
+use plantao_client::import::is_cpf_system;
+use plantao_client::words::fold;
+use plantao_proto::fhir::{IDENTIFIER_BYTES_MAX, IDENTIFIERS_MAX};
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::batch_write::Write;
+use plantao_proto::public::v1::selected::Content;
+use serde_json::Value;
+
+pub(super) fn change(planning: &Planning<'_>, mut said: Patient) -> Result<Change, Issue> {
+    let no_unit = || Issue::new(422, "the patient has no unit", "let managingOrganization refer to Organization/ID");
+    let (sent, patient_id) = (&planning.sent.members, planning.id.to_wire());
+    check_values(sent, &said)?;
+    check_against(sent, &planning.current.map(|current| served::members("Patient", current)).unwrap_or_default())?;
+    let unit = match said.unit.take() {
+        Some(Mention::Id(unit)) => Some(id_of(LabelKind::Unit, &unit).to_wire()),
+        Some(Mention::Named { .. }) => return Err(no_unit()),
+        None => None,
+    };
+    let mut person = demographics(said, planning.document.clone());
+    let Some(Content::Patient(stored)) = planning.current else {
+        let (unit_id, demographics) = (unit.or(planning.program.unit()).ok_or_else(no_unit)?, Some(person));
+        let after = v1::Patient {
+            id: patient_id.clone(),
+            unit_id: unit_id.clone(),
+            demographics: demographics.clone(),
+            ..Default::default()
+        };
+        let register = v1::RegisterPatientRequest { header: None, patient_id, unit_id, demographics };
+        return Ok(Change { writes: vec![Write::RegisterPatient(register)], after: Content::Patient(after) });
+    };
+    if unit.is_some_and(|unit| unit != stored.unit_id) {
+        return Err(Issue::unchangeable("managingOrganization", "keep it; any unit can book this patient"));
+    }
+    let after = Content::Patient(v1::Patient { demographics: Some(person.clone()), ..stored.clone() });
+    // An absent social name would keep the stored one.
+    person.social_name.get_or_insert_default();
+    let amend =
+        v1::AmendPatientRequest { header: None, patient_id, seen_version: stored.version, demographics: Some(person) };
+    Ok(planning.unless_stored(Write::AmendPatient(amend), after))
+}
+
+pub(super) fn demographics(said: Patient, document: Bytes) -> v1::Demographics {
+    let Patient { name, social_name, cpf, birth_date, phones, email, .. } = said;
+    let social_name = Some(social_name).filter(|name| !name.is_empty());
+    v1::Demographics { name, cpf, phones, email, birth_date, document, social_name }
+}
+
+fn list(members: &Members, name: &str) -> Vec<Value> {
+    if let Value::Array(items) = members.get(name) { items } else { Vec::new() }
+}
+
+/// Refuses what no search would find again.
+fn check_values(sent: &Members, said: &Patient) -> Result<(), Issue> {
+    let identifiers = list(sent, "identifier");
+    let value = |one: &Value| one["value"].as_str().unwrap_or_default().to_owned();
+    if identifiers.len() > IDENTIFIERS_MAX || identifiers.iter().any(|one| value(one).len() > IDENTIFIER_BYTES_MAX) {
+        let what = format!("a patient has at most {IDENTIFIERS_MAX} identifiers of {IDENTIFIER_BYTES_MAX} bytes");
+        return Err(Issue::new(422, what, "put the others into an extension"));
+    }
+    let mut cpfs = identifiers.iter().filter(|one| one["system"].as_str().is_some_and(is_cpf_system));
+    if cpfs.any(|cpf| value(cpf).replace(['.', '-', ' '], "") != said.cpf) {
+        return Err(Issue::new(
+            400,
+            "the patient has two CPFs, or one that is not valid",
+            "send the 11 digits, or no CPF",
+        ));
+    }
+    if sent.get("birthDate").as_str().unwrap_or_default() != said.birth_date {
+        return Err(Issue::new(400, "birthDate is not a whole day of birth", "send YYYY-MM-DD, or leave it out"));
+    }
+    Ok(())
+}
+
+/// Refuses changes that staff would never see.
+fn check_against(sent: &Members, stored: &Members) -> Result<(), Issue> {
+    let (links, names) = (list(stored, "link"), list(stored, "name"));
+    let is_merge = |link: &Value| link["type"] == "replaces" || link["type"] == "replaced-by";
+    if list(sent, "link").iter().any(|link| is_merge(link) && !links.contains(link)) {
+        return Err(Issue::new(
+            422,
+            "a program cannot merge patients",
+            "leave the link out, and ask staff to merge them",
+        ));
+    }
+    let has_stale_text = |name: &Value| {
+        let Some(text) = name["text"].as_str().map(fold) else { return false };
+        let is_kept =
+            names.iter().any(|former| former["text"] == name["text"] && name_parts(former) != name_parts(name));
+        is_kept && !name_parts(name).iter().all(|part| text.contains(&fold(part)))
+    };
+    if list(sent, "name").iter().any(has_stale_text) {
+        return Err(Issue::new(
+            422,
+            "given or family has changed, but text, which staff see, has not",
+            "change or remove name.text",
+        ));
+    }
+    Ok(())
+}

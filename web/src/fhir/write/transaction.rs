@@ -1,0 +1,107 @@
+//! Several resources as one all-or-nothing batch of writes.
+
+use super::condition::Label;
+use super::{Change, EXISTS, Sent, Target, commit};
+use crate::fhir::issue::Issue;
+use crate::fhir::metadata::Family;
+use crate::fhir::program::Program;
+use crate::fhir::reply::Reply;
+use plantao_proto::public::v1::KeptContent;
+use plantao_proto::public::v1::selected::Content;
+use serde_json::json;
+
+/// A resource, after the `fullUrl` by which the others refer to it.
+type Entry = (Option<String>, Sent);
+
+pub(in crate::fhir) async fn transaction(program: &Program, entries: &[Entry]) -> Result<Vec<Reply>, Issue> {
+    match attempt(program, entries).await {
+        Err(issue) if EXISTS.contains(&issue.code) => attempt(program, entries).await,
+        done => done,
+    }
+}
+
+async fn attempt(program: &Program, entries: &[Entry]) -> Result<Vec<Reply>, Issue> {
+    let targets = targets(program, entries).await?;
+    let changes = changes(program, entries, &targets).await?;
+    let (mut owners, mut writes) = (Vec::new(), Vec::new());
+    for (index, change) in &changes {
+        writes.extend_from_slice(&change.writes);
+        owners.resize(writes.len(), *index);
+    }
+    let mut written = commit(program, writes).await.map_err(|(place, issue)| match place {
+        Some(place) => issue.in_entry(owners[place]),
+        None => issue,
+    })?;
+    let mut replies = Vec::new();
+    for (index, Change { writes, after }) in changes {
+        let ((_, sent), target, own) =
+            (&entries[index], &targets[index], Vec::from_iter(written.drain(..writes.len())));
+        let mut reply = target.reply(sent, after, &own);
+        if target.has_lost_race(&own) {
+            if sent.condition.is_none() && own[0].kept_content == KeptContent::Different {
+                let what = "another request took this id at the same moment; the other entries were written";
+                return Err(Issue::new(504, what, "read the resources back").in_entry(index));
+            }
+            reply.status = axum::http::StatusCode::OK;
+        }
+        replies.push((index, reply));
+    }
+    replies.sort_by_key(|(index, _)| *index);
+    Ok(replies.into_iter().map(|(_, reply)| reply).collect())
+}
+
+async fn targets(program: &Program, entries: &[Entry]) -> Result<Vec<Target>, Issue> {
+    let mut targets = Vec::<Target>::new();
+    for (index, (full_url, sent)) in entries.iter().enumerate() {
+        if sent.kind.family == Family::Document {
+            return Err(Issue::new(422, "a transaction takes no files", "send each DocumentReference by itself")
+                .in_entry(index));
+        }
+        let target =
+            Target::of(program, sent, Label::IdentifierAndPerson).await.map_err(|issue| issue.in_entry(index))?;
+        let is_repeated = entries.iter().zip(&targets).any(|((other_url, other), earlier)| {
+            earlier.id == target.id
+                || (full_url.is_some() && other_url == full_url)
+                || (sent.condition.is_some() && other.condition == sent.condition)
+        });
+        if is_repeated {
+            return Err(Issue::new(
+                400,
+                "an earlier entry has the same id, fullUrl or condition",
+                "send each resource once",
+            )
+            .in_entry(index));
+        }
+        targets.push(target);
+    }
+    Ok(targets)
+}
+
+/// In the order of writing, each with the index of its entry. Patients come first, and then the updates, which may free a slot.
+async fn changes(program: &Program, entries: &[Entry], targets: &[Target]) -> Result<Vec<(usize, Change)>, Issue> {
+    let mut order = Vec::from_iter(0..entries.len());
+    order.sort_by_key(|index| (entries[*index].1.kind.family != Family::Patient, targets[*index].stored.is_none()));
+    let (mut changes, mut newcomers) = (Vec::new(), Vec::new());
+    for index in order {
+        let ((_, sent), target) = (&entries[index], &targets[index]);
+        let document = resolved(&sent.document(target.id), entries, targets);
+        let change = target.change(program, sent, document, &newcomers).await.map_err(|issue| issue.in_entry(index))?;
+        if let (None, Content::Patient(patient)) = (&target.stored, &change.after) {
+            newcomers.push(patient.clone());
+        }
+        changes.push((index, change));
+    }
+    Ok(changes)
+}
+
+/// Replaces references to a `fullUrl`. Compact JSON cannot have the marker inside a string, where its quotes would be escaped.
+fn resolved(document: &str, entries: &[Entry], targets: &[Target]) -> String {
+    const MARKER: &str = r#""reference":"#;
+    let replaced = |piece: &str| {
+        let mut values = serde_json::Deserializer::from_str(piece).into_iter::<String>();
+        let address = Some(values.next()?.ok()?);
+        let ((_, sent), target) = entries.iter().zip(targets).find(|((full_url, _), _)| *full_url == address)?;
+        Some(format!("{}{}", json!(format!("{}/{}", sent.kind.name, target.id)), &piece[values.byte_offset()..]))
+    };
+    Vec::from_iter(document.split(MARKER).map(|piece| replaced(piece).unwrap_or_else(|| piece.to_owned()))).join(MARKER)
+}

@@ -1,0 +1,66 @@
+//! The second half of *Salvar e concluir*: the booking that the field `concluir` names becomes *Atendido*.
+
+use super::agenda_view::View;
+use super::{history, patients, words};
+use crate::problem::Problem;
+use crate::receipts::{Receipt, Step, Undo};
+use crate::visit::Visit;
+use plantao_client::services::LOCAL;
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::AppointmentState::{Arrived, Booked, Closed};
+
+/// Returns the address of the agenda. The form's note, if it has one, is saved by now, so no failure here may refuse it.
+pub(super) async fn finish(visit: &Visit) -> Result<String, Problem> {
+    let fields = &visit.call.fields;
+    let receipt = match (close(visit).await, fields.has("texto")) {
+        (Ok(receipt), true) => Receipt { detail: format!("{}. Evolução salva", receipt.detail), ..receipt },
+        (Err(problem), true) => Receipt {
+            deed: "Evolução salva",
+            booking: fields.id("concluir").unwrap_or_default(),
+            detail: "falta concluir o atendimento".to_owned(),
+            caveat: problem.what,
+            ..Receipt::default()
+        },
+        (closed, false) => closed?,
+    };
+    View::of(fields, visit.zone.today()).confirm(visit, receipt)
+}
+
+/// Starts from the booking as it is now: reception may have checked the patient in while the chart was open.
+async fn close(visit: &Visit) -> Result<Receipt, Problem> {
+    let (id, patient) = (visit.call.fields.id("concluir")?, visit.call.fields.id("paciente")?);
+    let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: false };
+    let booking = visit.cluster.get_appointment(request).await?.appointment.unwrap_or_default();
+    // The booking may belong to a registration that was merged into this one.
+    if booking.patient_id != patient && patients::get(visit, booking.patient_id.clone()).await?.stored.id != patient {
+        return Err(Problem::invalid("Este agendamento é de outro paciente."));
+    }
+    let slot = booking.slot.clone().unwrap_or_default();
+    let steps: &[_] = match booking.state() {
+        Closed => &[],
+        _ if visit.zone.day(slot.start_ms) > visit.zone.today() => {
+            return Err(Problem::invalid("O agendamento foi remarcado para outro dia."));
+        }
+        Booked => &[Arrived, Closed],
+        Arrived => &[Closed],
+        state => return Err(Problem::invalid(&format!("O agendamento está como “{}”.", words::state(state).0))),
+    };
+    let mut version = booking.version;
+    for &state in steps {
+        let request = v1::ChangeAppointmentStateRequest {
+            appointment_id: id.clone(),
+            seen_version: version,
+            state: state.into(),
+            ..Default::default()
+        };
+        version = visit.note(visit.cluster.change_appointment_state(request).await?).version;
+    }
+    let back = Step { booking: id.clone(), seen: version, to: booking.version };
+    Ok(Receipt {
+        deed: words::state(Closed).0,
+        booking: id,
+        detail: history::time(visit, &slot),
+        undo: (!steps.is_empty()).then(|| Undo::Bookings(vec![back])),
+        ..Receipt::default()
+    })
+}

@@ -1,0 +1,66 @@
+//! The table *Onde estão as cópias*: one row for each computer, disk and bucket.
+
+use crate::when::{self, Zone};
+use plantao_proto::public::v1::{self, protection_place::State};
+
+/// Class and text.
+type Cell = (&'static str, String);
+
+pub(super) struct Row<'a> {
+    pub(super) name: &'a str,
+    pub(super) kind: &'static str,
+    /// The records, the images, and the last check.
+    pub(super) cells: [Cell; 3],
+}
+
+pub(super) fn rows<'a>(zone: &Zone, report: &'a v1::GetProtectionResponse) -> Vec<Row<'a>> {
+    let backups = report.backups.iter().map(|backup| of_backup(zone, backup, report.now_ms));
+    report.places.iter().map(|place| of_place(zone, place)).chain(backups).collect()
+}
+
+fn of_place<'a>(zone: &Zone, place: &'a v1::ProtectionPlace) -> Row<'a> {
+    let unknown = || ("mute", "sem informação".to_owned());
+    // The proof may be from before the node fell silent.
+    let copy = place.copy.filter(|_| !matches!(place.state(), State::Silent | State::Unspecified));
+    let records = match copy {
+        _ if place.since_ms != 0 && place.state() != State::Unspecified => {
+            ("warn", format!("até {}", zone.short_moment(place.since_ms)))
+        }
+        Some(copy) if copy.records_agree && place.state() == State::Works => ("good", "agora".to_owned()),
+        Some(_) => ("warn", "não conferidos".to_owned()),
+        None => unknown(),
+    };
+    let images = copy.map_or_else(unknown, |copy| match copy.missing_chunks {
+        0 if copy.expected_chunks == 0 => ("good", "nenhuma a guardar".to_owned()),
+        0 => ("good", "completas".to_owned()),
+        missing => {
+            ("warn", format!("faltam {} %", missing.saturating_mul(100).div_ceil(copy.expected_chunks.max(missing))))
+        }
+    });
+    let checked = copy.map_or_else(unknown, |copy| ("", when::ago(copy.checked_ms)));
+    Row {
+        name: &place.name,
+        kind: if place.off_site { "externo" } else { "unidade" },
+        cells: [records, images, checked],
+    }
+}
+
+fn of_backup<'a>(zone: &Zone, backup: &'a v1::ProtectionBackup, now_ms: i64) -> Row<'a> {
+    let (is_late, until) = (now_ms > backup.due_ms, format!("até {}", zone.short_day(backup.updated_ms)));
+    let records = (if is_late { "warn" } else { "good" }, until);
+    let images = if backup.missing_chunks > 0 { ("warn", "incompletas".to_owned()) } else { records.clone() };
+    let next = match backup {
+        v1::ProtectionBackup { failed: true, .. } => ("bad", "o último backup falhou".to_owned()),
+        _ if is_late => ("warn", format!("atrasada desde {}", zone.short_day(backup.due_ms))),
+        v1::ProtectionBackup { plugged_in: true, .. } => ("warn", "continua conectado".to_owned()),
+        _ if backup.bucket || backup.folder => ("", when::ago(backup.updated_ms)),
+        _ => ("booked", format!("conecte até {}", zone.short_day(backup.due_ms))),
+    };
+    let kind = match (backup.bucket, backup.folder) {
+        (true, _) => "nuvem",
+        (_, true) => "pasta",
+        _ => "disco",
+    };
+    let name = backup.name.split_once("://").map_or(backup.name.as_str(), |(_, name)| name);
+    Row { name, kind, cells: [records, images, next] }
+}

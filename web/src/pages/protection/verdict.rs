@@ -1,0 +1,72 @@
+//! The one answer at the top of *Proteção*. Pure.
+
+use super::tasks::Tasks;
+use plantao_proto::public::v1::{self, protection_place::State};
+
+/// The topic of the proof among the lines.
+pub(super) const COPIES: &str = "Cópias (regra 3-2-1)";
+
+pub(super) struct Verdict {
+    pub(super) tone: &'static str,
+    pub(super) title: String,
+    pub(super) reason: &'static str,
+}
+
+impl Verdict {
+    pub(super) fn of(report: &v1::GetProtectionResponse, tasks: &Tasks) -> Self {
+        let is_out =
+            |place: &&v1::ProtectionPlace| matches!(place.state(), State::Silent | State::CutOff | State::Unfit);
+        let out = Vec::from_iter(report.places.iter().filter(is_out).map(|place| place.name.as_str()));
+        let mut faults = report.lines.iter().filter(|line| !line.advice.is_empty());
+        // A node of an earlier version has no list.
+        let count = if report.places.is_empty() { faults.clone().count() } else { tasks.open.len() };
+        let (tone, title, reason) = if report.stopped {
+            (
+                "bad",
+                "O trabalho não está sendo confirmado: ligue para a TI".into(),
+                "“Posso atender?” diz o que a equipe pode fazer enquanto isso.",
+            )
+        } else if !out.is_empty() {
+            let whom = if out.len() > 2 { format!("{} computadores", out.len()) } else { out.join(" e ") };
+            (
+                "warn",
+                format!("A clínica continua trabalhando, sem {whom}"),
+                "Os outros computadores confirmam o trabalho.",
+            )
+        } else if count > 0 {
+            let points = if count == 1 { "ponto pede" } else { "pontos pedem" };
+            ("warn", format!("{count} {points} atenção"), "A clínica pode trabalhar.")
+        } else if faults.any(|line| line.topic == COPIES) {
+            ("warn", "A proteção está incompleta".into(), "Não está provado que tudo tem três cópias.")
+        } else {
+            (
+                "good",
+                "Os dados estão protegidos".into(),
+                "As cópias foram conferidas, e um simulado trouxe os dados de volta.",
+            )
+        };
+        Self { tone, title, reason }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_empty_list_is_no_proof_of_the_copies() {
+        let tone = |state: State, advice: &str| {
+            let topic = plantao_text::protection::Facts::default().lines()[0].topic.to_owned();
+            let report = v1::GetProtectionResponse {
+                places: vec![v1::ProtectionPlace { state: state.into(), ..Default::default() }],
+                lines: vec![v1::ProtectionLine { topic, advice: advice.into(), ..Default::default() }],
+                ..Default::default()
+            };
+            Verdict::of(&report, &Tasks::of(&report)).tone
+        };
+        assert_eq!(
+            [tone(State::Works, ""), tone(State::Works, "falta"), tone(State::Silent, "")],
+            ["good", "warn", "warn"]
+        );
+    }
+}
