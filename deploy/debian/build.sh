@@ -1,5 +1,5 @@
 #!/bin/sh
-# Builds the packages plantaod and plantao into target/debian. Needs `cargo install cargo-deb` and, on Debian, dpkg-dev.
+# Builds the packages plantaod and plantao into target/debian. Needs `cargo install cargo-deb`, Python 3 and, on Debian, dpkg-dev.
 #   deploy/debian/build.sh           for this machine (amd64; arm64 on an arm64 machine)
 #   deploy/debian/build.sh arm64     from amd64: rustup target add aarch64-unknown-linux-gnu; gcc-aarch64-linux-gnu, libc6-dev-arm64-cross
 # What a debugger wants is in packages of its own (PROGRAM-dbgsym): with it a program is six times as large.
@@ -28,6 +28,8 @@ manual=target/manual
 rm -rf "$manual"
 mkdir -p "$manual"
 deploy/debian/documents.sh "$manual/doc"
+cp LICENSE "$manual/doc"
+deploy/licences.py > "$manual/doc/THIRD-PARTY-LICENSES.txt"
 for program in plantao plantaod; do
     tool=$target/dist/$program
     pages=$manual/$program

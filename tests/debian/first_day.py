@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Follows docs/operacao/instalar.md on a clean Debian, from the packages.
 
-    debootstrap --include=systemd-sysv,udev,iproute2,linux-image-cloud-amd64 bookworm ROOT
-    tests/debian/first_day.py ROOT target/debian/plantao_*.deb target/debian/plantaod_*.deb
+    tests/debian/first_day.py ROOT target/publish
 
+ROOT is a folder with Debian, as `on_clean_debian` in .ci/steps makes it.
 Each machine is an overlay of ROOT in namespaces of its own, and each command has a terminal.
 Then QEMU boots one machine twice under systemd, and plugs a backup disk into it.
 Needs root, iproute2 and qemu-system-x86.
@@ -14,7 +14,6 @@ import os
 import pty
 import re
 import select
-import shutil
 import socket
 import subprocess
 import sys
@@ -113,12 +112,17 @@ class Terminal:
         assert os.waitpid(self.pid, 0)[1] == 0, "the command failed"
 
 
-def install(root: Path, debian: Path, packages: list[str]) -> None:
+def install(root: Path, debian: Path, release: Path) -> None:
+    """Makes a machine, whose apt installs both packages from the release's repository."""
     layers = f"lowerdir={debian},upperdir={root}.upper,workdir={root}.work"
     sh(f"mkdir {root} {root}.upper {root}.work; mount -t overlay -o {layers} overlay {root}")
-    for package in packages:
-        shutil.copy(package, root / "tmp")
-    sh(f"mount -t proc proc {root}/proc; chroot {root} sh -c 'dpkg -i /tmp/*.deb; rm /tmp/*'")
+    (root / "etc/apt/sources.list").write_text("deb [signed-by=/mnt/plantao.gpg] file:/mnt ./\n")
+    sh(f"""
+        mount -t proc proc {root}/proc; mount --bind -o ro '{release}' {root}/mnt
+        chroot {root} apt-get -qq update --error-on=any
+        chroot {root} apt-get -qq -o Dpkg::Use-Pty=0 install plantaod plantao
+        umount {root}/mnt
+    """)
 
 
 def connect(root: Path, number: int) -> None:
@@ -134,10 +138,19 @@ def connect(root: Path, number: int) -> None:
     """)
 
 
-def follow(work: Path) -> None:
+def prepare_machines(work: Path, debian: Path, release: Path) -> None:
+    for number, machine in enumerate(MACHINES, 1):
+        install(work / machine, debian, release)
+        connect(work / machine, number)
+    stick = work / "centro/media/autoridade"
+    sh(f"mount -t tmpfs stick {stick}; mount --bind {stick} {work}/escritorio/media/autoridade")
+
+
+def follow(work: Path, page: str) -> str:
+    """Types the commands of a page of the manual, and returns the paper passphrase."""
     paper = invitation = ""
     inviting: list[Terminal] = []
-    steps = re.findall(r"(?m)^(\w+)# (.*)\n((?:(?!\w+# |```).*\n)*)", PAGE.read_text())
+    steps = re.findall(r"(?m)^(\w+)# (.*)\n((?:(?!\w+# |```).*\n)*)", page)
     for machine, command, shown in steps:
         is_join = command.startswith("plantaod join")
         terminal = Terminal(work / machine, invitation if is_join else command)
@@ -155,13 +168,15 @@ def follow(work: Path) -> None:
             inviting.append(terminal)
             continue
         if is_join:
-            terminal.answer("]:", "")
+            if "@wait=" not in invitation:
+                terminal.answer("]:", "")
             if machine != "cofre":
                 terminal.answer("(s/n)", "n")
             inviting[-1].expect(terminal.expect(r"Código (\d{4}-\d{4})"))
             inviting[-1].answer("[s/N]", "s")
             inviting.pop().succeed()
         terminal.succeed()
+    return paper
 
 
 def boot(root: Path, disk: Path) -> str:
@@ -217,26 +232,22 @@ def check_backup(root: Path, disk: Path, paper: str) -> None:
     Terminal(root, f"{extract} && grep -rl 'Unidade Nova' documentos").succeed()
 
 
-def enter_namespaces(script: str) -> tuple[Path, Path, list[str]]:
-    """Runs `script` again in namespaces. There, it returns a folder, ROOT and the packages."""
+def enter_namespaces(script: str) -> tuple[Path, Path, Path]:
+    """Runs `script` again in namespaces. There, it returns a folder, ROOT and the release."""
     if os.getpid() != 1:
         # All mounts, links and processes end with these namespaces.
         alone = "unshare --mount --net --pid --fork --mount-proc --kill-child".split()
         with tempfile.TemporaryDirectory() as directory:
             sys.exit(subprocess.call([*alone, sys.executable, script, directory, *sys.argv[1:]]))
     sh("mount -t tmpfs run /run; ip link add switch up type bridge")
-    return Path(sys.argv[1]), Path(sys.argv[2]).resolve(), sys.argv[3:]
+    return Path(sys.argv[1]), Path(sys.argv[2]).resolve(), Path(sys.argv[3]).resolve()
 
 
 def main() -> None:
-    work, debian, packages = enter_namespaces(__file__)
-    for number, machine in enumerate(MACHINES, 1):
-        install(work / machine, debian, packages)
-        connect(work / machine, number)
-    stick = work / "centro/media/autoridade"
-    sh(f"mount -t tmpfs stick {stick}; mount --bind {stick} {work}/escritorio/media/autoridade")
-    follow(work)
-    install(work / "booted", debian, packages)
+    work, debian, release = enter_namespaces(__file__)
+    prepare_machines(work, debian, release)
+    follow(work, PAGE.read_text())
+    install(work / "booted", debian, release)
     paper = boot(work / "booted", work / "backup.img")
     check_backup(work / "escritorio", work / "backup.img", paper)
     print("the first day works as the page says")

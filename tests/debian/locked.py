@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Installs a locked first machine from the packages in QEMU, and pulls its plug.
 
-    tests/debian/locked.py ROOT target/debian/plantao_*.deb target/debian/plantaod_*.deb
+    tests/debian/locked.py ROOT target/publish
 
 first_day.py says what ROOT is and what this needs. The machine runs systemd. Its router is
 the bridge, and its keeper is an off-site node in namespaces.
@@ -142,12 +142,12 @@ def set_up(machine: Machine, off_site: Path) -> tuple[str, str]:
 
 
 def main() -> None:
-    work, debian, packages = enter_namespaces(__file__)
+    work, debian, release = enter_namespaces(__file__)
     root = work / "centro"
     sh(f"ip link set switch address {ROUTER}; ip address add 10.0.0.254/24 dev switch")
     sh("ip tuntap add line mode tap; ip link set line master switch up")
     for name in ["centro", "cofre"]:
-        install(work / name, debian, packages)
+        install(work / name, debian, release)
     connect(work / "cofre", 3)
     (root / "etc/systemd/system/shell.service").write_text(SHELL)
     sh(f"umount {root}/proc; mkfs.ext4 -q -d {root} {root}.img 4G; mkfs.ext4 -q {root}.stick 16M")
