@@ -5,7 +5,7 @@ import { execSync } from "node:child_process";
 import { randomBytes, randomUUID } from "node:crypto";
 import { fileURLToPath } from "node:url";
 import { Client, origin, seats, until } from "./clinic.js";
-import { Program, denise, renata, times, units } from "./fhir_program.js";
+import { Program, denise, erase, renata, times, units } from "./fhir_program.js";
 import { allergy, booking, bundle, consent, entry, file, note, path, patient, slot, to, valid } from "./fhir_tools.js";
 
 const statuses = async (count, send) => (await Promise.all(Array.from({ length: count }, (_, n) => send(n)))).map(({ status }) => status).sort();
@@ -116,6 +116,17 @@ await reader.get(`Binary/${picture.id}`, 403);
 await app.put({ ...(await app.get(path(picture))), status: "entered-in-error" });
 await app.get(`Binary/${picture.id}`, 410);
 
+// A copy that follows the history loses an erased patient.
+const vera = await app.create(patient("Vera", "Cunha"));
+const cancelled = await app.create({ ...booking(vera, here, 20), status: "cancelled" });
+const copy = await app.copy();
+await erase(vera);
+await until(async () => (await app.send("GET", path(vera))).status === 410);
+await app.put(vera, 410);
+await app.get(path(cancelled), 404);
+await app.follow(copy);
+assert.deepEqual(copy.resources, (await app.copy()).resources);
+
 // Bad input.
 for (const query of ["nome=ana", "name:contains=a", "name=", "_include=Patient:link", "birthdate=ontem", "_page=00"]) await app.get(`Patient?${query}`, 400);
 for (const body of ["", "{", "[".repeat(1e5), { ...ana, name: "Ana" }, { ...ana, birthDate: "1980" }, note(ana, "x")]) await app.expect(400, "POST", "Patient", body);
@@ -125,18 +136,19 @@ await app.expect(413, "POST", "", bundle("transaction", Array(80).fill(entry(not
 await app.expect(405, "DELETE", path(ana));
 
 // A flood slows down only its sender.
-const flood = statuses(250, () => app.send("GET", `${path(ana)}/$everything`));
+const flood = statuses(80, () => app.send("POST", "", bundle("batch", Array(20).fill({ request: { method: "GET", url: path(ana) } }))));
 await eduardo.register("Durante a Enchente");
 await desk.get(path(ana));
 assert.deepEqual([...new Set(await flood)], [200, 429]);
 
 // Reading 200 charts at night raises one alert.
 await denise.post("/privacidade/ajustes", { prontuarios: 50, tentativas: 30, recusas: 100, noite: hour, manha: (hour + 2) % 24 });
+await reader.get(path(dora));
 await times(200, async (n) => reader.send("GET", `${path(JSON.parse((await app.send("POST", "Patient", patient("Paciente", `N${n}`))).text))}/$everything`));
 const alerts = async () => (await denise.get("/privacidade/alertas")).text.split("<article").filter((one) => one.includes("Leitor")).length;
 await until(alerts);
 assert.equal(await alerts(), 1);
-for (const page of ["/privacidade/revisao", "/privacidade/inventario", `/acessos?paciente=${ana.id}&ver=tudo`]) assert.match((await denise.get(page)).text, /Leitor/, page);
+for (const page of ["/privacidade/revisao", "/privacidade/inventario", `/acessos?paciente=${dora.id}&ver=tudo`]) assert.match((await denise.get(page)).text, /Leitor/, page);
 
 // Wider rights and new secrets wait for a second person. The end holds at once.
 await renata.post("/programas", { acao: "alterar", programa: desk.name, perfil: "integration", alcance: units.centro });

@@ -19,7 +19,7 @@ const stored = await medplum.createResource(file(whose, "medplum.pdf", "applicat
 assert.equal(await (await medplum.download(stored.content[0].attachment.url)).text(), "%PDF-1.4 laudo");
 assert.equal(valid(await medplum.searchOne("ClinicalImpression", { patient: whose })).summary, "Escrita na página");
 
-const kit = new (await loadModule("fhir-kit-client")).Client({ baseUrl: FHIR, bearerToken: TOKEN });
+const kit = new (await loadModule("fhir-kit-client/dist/index.js")).Client({ baseUrl: FHIR, bearerToken: TOKEN });
 valid(await kit.transaction({ body: bundle("transaction", ["Ana", "Bia", "Cris"].map((name) => entry(patient(name, "Kit")))) }));
 const first = valid(await kit.search({ resourceType: "Patient", searchParams: { name: "kit", _count: 2 } }));
 const [{ resource: last }] = valid(await kit.nextPage({ bundle: first })).entry;

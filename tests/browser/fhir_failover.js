@@ -3,37 +3,35 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { browser, inspectAll } from "./chromium.js";
-import { Client, origin, seats, succeeds, until, within } from "./clinic.js";
+import { Client, origin, succeeds, until, within } from "./clinic.js";
 import { drop, lead, mend, pullPlug } from "./computer.js";
-import { Program, erase, renata, times, units } from "./fhir_program.js";
-import { allergy, booking, note, path, patient, to } from "./fhir_tools.js";
+import { Program, renata, times, units } from "./fhir_program.js";
+import { allergy, note, path, patient, to } from "./fhir_tools.js";
 
 const cloud = await new Program("Nuvem", new Client("acme", "https://porta.clinica.example", "root.crt")).admit({ alcance: "rede" });
 const local = await new Program("Balcão").admit();
-await until(() => succeeds("grep -rq PLT-2379 ../acme"));
-const [[seat], eduardo] = [seats("centro", []), await renata.invite("eduardo", "Eduardo Rocha", "clinician", "centro")];
+await until(() => succeeds("grep -q 'programa foi confirmado' ../acme/mails"));
+const eduardo = await renata.invite("eduardo", "Eduardo Rocha", "clinician", "centro");
 const register = (name) => cloud.create(patient(name, "Prado", { managingOrganization: to(`Organization/${units.centro}`) }));
-const [ana, double, vera] = [await register("Ana"), await register("Anna"), await register("Vera")];
+const [ana, double] = [await register("Ana"), await register("Anna")];
 const mistake = await cloud.create(note(ana, "No paciente errado"));
 await cloud.create(allergy(double, "Látex"));
-await cloud.put({ ...(await cloud.create(booking(vera, seat, 0))), status: "cancelled" });
 const copies = [await cloud.copy(), await local.copy()];
 
 await renata.post("/juntar", { acao: "juntar", id: ana.id, outro: double.id });
 await cloud.put({ ...mistake, status: "entered-in-error" });
-await erase(vera);
-await until(async () => (await cloud.send("GET", path(vera))).status === 410);
-await cloud.put(vera, 410);
 
 // A unit that is cut off takes its staff's work, and none of a program.
 await lead("jardins");
-drop("centro-router", "forward", "");
+drop("centro", "output", "ip daddr 203.0.113.0/24");
+drop("centro", "input", "ip saddr 203.0.113.0/24");
 await until(async () => (await eduardo.get("/")).text.includes("Pode trabalhar, provisório"));
 await local.create(note(ana, "Nunca gravada"), 503);
 await local.get(path(ana), 503);
 await eduardo.post("/prontuario", { paciente: ana.id, novo: randomUUID(), texto: "Escrita sem internet" });
 const notes = async (program) => (await program.send("GET", `ClinicalImpression?patient=${ana.id}`).catch(() => ({ text: "" }))).text;
-mend("centro-router");
+await until(async () => (await notes(cloud)).includes('"incomplete"'));
+mend("centro");
 for (const [at, program] of [cloud, local].entries()) {
   await until(async () => (await notes(program)).includes("Escrita sem internet"));
   await program.follow(copies[at]);
@@ -65,4 +63,3 @@ await times(ids.length, async (n) => {
 within("the longest PUT", longest, 15_000);
 const stored = (await cloud.all(`ClinicalImpression?patient=${ana.id}`)).filter(({ summary }) => summary.startsWith("Nota"));
 assert.deepEqual(stored.map(({ id, meta }) => `${id} ${meta.versionId}`).sort(), ids.map((id) => `${id} 1`).sort());
-await until(async () => (await notes(cloud)).includes('"incomplete"'));

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import https from "node:https";
-import { json } from "node:stream/consumers";
+import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { origin, run, world } from "./clinic.js";
@@ -24,7 +24,7 @@ const bytes = (id) => Buffer.from(id.replaceAll("-", ""), "hex");
 
 const agent = new https.Agent({ keepAlive: true, ca: app.client.ca });
 const headers = { authorization: `Bearer ${app.token}`, "content-type": "application/fhir+json" };
-const rest = (method, address, body) => new Promise((done) => https.request(`${origin("centro")}/fhir/${address}`, { method, agent, headers }, done).end(body)).then(json);
+const rest = (method, address, body) => new Promise((done) => https.request(`${origin("centro")}/fhir/${address}`, { method, agent, headers }, done).end(body)).then(text).then(JSON.parse);
 
 const ana = await app.create(patient("Ana", "Prado"));
 const [document, ids, resources] = [JSON.stringify(note(ana, "Sem queixas. ".repeat(30))), [], []];

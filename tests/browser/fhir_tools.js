@@ -2,12 +2,13 @@
 
 import assert from "node:assert/strict";
 import { execSync } from "node:child_process";
-import { realpathSync } from "node:fs";
 import { createRequire } from "node:module";
+import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 
-export const load = createRequire(realpathSync(execSync("command -v proto-loader-gen-types", { encoding: "utf8" }).trim()));
-export const loadModule = (name) => import(pathToFileURL(load.resolve(name)).href);
+const modules = resolve(execSync("command -v proto-loader-gen-types", { encoding: "utf8" }), "../..");
+export const load = createRequire(modules);
+export const loadModule = (file) => import(pathToFileURL(resolve(modules, file)).href);
 
 const medplum = load("@medplum/core");
 const second = new (load("fhir").Fhir)();

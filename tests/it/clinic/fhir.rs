@@ -15,7 +15,10 @@ pub(crate) fn has_clients() -> bool {
 #[test]
 fn stock_fhir_clients_work_within_their_rights_and_races_have_one_winner() {
     if has_clients() {
-        play_on(Site::installed(), "fhir.js", json!({}));
+        let mut site = Site::new();
+        site.environment = vec![("PLANTAO_PRIVACY_MINUTE", "1ms".into())];
+        site.follow(include_str!("../../../docs/operacao/instalar.md"));
+        play_on(site, "fhir.js", json!({}));
     }
 }
 

@@ -51,7 +51,7 @@ impl Clinic {
         internet.use_name_server("203.0.113.5");
         let mut site = Site::on(internet);
         site.locked = locked.to_vec();
-        site.environment = vec![("PLANTAO_NOTICES_AFTER", "3s".into()), ("PLANTAO_PRIVACY_MINUTE", "1ms".into())];
+        site.environment = vec![("PLANTAO_NOTICES_AFTER", "3s".into())];
         site.follow(include_str!("../../../docs/operacao/atras-de-nat.md"));
         site.run(
             OFFICE,

@@ -6,7 +6,7 @@ use crate::crypto::factors;
 use crate::local_network::LocalNetwork;
 use anyhow::Context as _;
 use plantao_client::identity::{Kind, Scope};
-use plantao_client::services::{Acting, LINEARIZABLE, secret};
+use plantao_client::services::{Acting, LINEARIZABLE};
 use plantao_client::time::unix_ms;
 use plantao_client::{Cluster, ConnectOptions, Id};
 use plantao_proto::public::v1;
@@ -21,16 +21,18 @@ const STAFF: [(&str, &str, Kind); 3] = [
     ("helena", "Helena Almeida", Kind::Clinician),
 ];
 
-/// The other roles, in the invented clinic.
+/// The other roles, in the invented clinic. The manager comes first, because she confirms the others.
 const OFFICE: [(&str, &str, Kind); 5] = [
-    ("marcos", "Marcos Teles", Kind::Finance),
     ("sonia", "Sônia Campos", Kind::Manager),
+    ("marcos", "Marcos Teles", Kind::Finance),
     ("denise", "Denise Alves", Kind::Dpo),
     ("artur", "Artur Mendes", Kind::Auditor),
     ("tiago", "Tiago Farias", Kind::Operator),
 ];
 /// With a digit, a recovery code of each of them, so that a visitor needs no authenticator app.
 const CODE: &str = "demo-codigo-";
+/// With it, the demonstration signs them in again in a kept network.
+const AUTHENTICATOR_KEY: &[u8; 20] = b"plantao demonstracao";
 
 pub(super) struct Welcome {
     /// One manager gets an invitation, which shows how an authenticator app is set up.
@@ -72,11 +74,10 @@ impl Welcome {
 /// Invites the people, or resets them. In the invented clinic they also fill today.
 pub(super) async fn invite(network: &LocalNetwork, is_invented: bool) -> anyhow::Result<Welcome> {
     let (page, manager) = (connect(network, PAGE_IDENTITY, Kind::Web)?, connect(network, "gerencia", Kind::Manager)?);
-    let operator = connect(network, "operador", Kind::Operator)?;
     let read = Some(LINEARIZABLE);
     let known = manager.list_people(v1::ListPeopleRequest { read }).await?.people;
     let units = manager.list_units(v1::ListUnitsRequest { read, page: None }).await?.units;
-    let invite = async |login: &str, name: &str, role: Kind| {
+    let invite = async |(login, name, role): (&str, &str, Kind), second_person: &Cluster| {
         let works_in = |unit: &&v1::Unit| match login {
             "helena" if is_invented => unit.slug == "jardins",
             _ => is_staff(role),
@@ -94,16 +95,23 @@ pub(super) async fn invite(network: &LocalNetwork, is_invented: bool) -> anyhow:
         };
         if invited.person.state() == v1::PersonState::Unconfirmed {
             let (person_id, change) = (invited.person.id, v1::PersonChange::Confirm.into());
-            operator.manage_person(v1::ManagePersonRequest { person_id, change, ..Default::default() }).await?;
+            second_person.manage_person(v1::ManagePersonRequest { person_id, change, ..Default::default() }).await?;
         }
         anyhow::Ok(invited.token)
     };
-    let invitation = invite("renata", "Renata Lima", Kind::Manager).await?;
-    for (login, name, role) in STAFF.into_iter().chain(OFFICE.into_iter().filter(|_| is_invented)) {
-        let token = invite(login, name, role).await?;
-        page.enrol(enrolment(token, role)?).await?;
+    let mut second_person = connect(network, "operador", Kind::Operator)?;
+    for person @ (login, _, role) in STAFF.into_iter().chain(OFFICE.into_iter().filter(|_| is_invented)) {
+        // Nobody could confirm a reset of the manager.
+        let is_active = |one: &v1::Person| one.login == login && one.state() == v1::PersonState::Active;
+        if role != Kind::Manager || !known.iter().any(is_active) {
+            page.enrol(enrolment(invite(person, &second_person).await?, role)).await?;
+        }
+        if role == Kind::Manager {
+            second_person = sign_in_with_code(&page, login).await?;
+        }
     }
-    let today = if is_invented { Some(Box::pin(work(&page, &manager, &units)).await) } else { None };
+    let invitation = invite(("renata", "Renata Lima", Kind::Manager), &second_person).await?;
+    let today = if is_invented { Some(Box::pin(work(&page, &second_person, &units)).await) } else { None };
     Ok(Welcome { invitation, today })
 }
 
@@ -111,20 +119,31 @@ const fn is_staff(role: Kind) -> bool {
     matches!(role, Kind::Reception | Kind::Clinician | Kind::Finance)
 }
 
-fn enrolment(token: String, role: Kind) -> anyhow::Result<v1::EnrolRequest> {
+fn enrolment(token: String, role: Kind) -> v1::EnrolRequest {
     let mut request = v1::EnrolRequest { token, password: PASSWORD.into(), ..Default::default() };
     if !is_staff(role) {
-        request.authenticator_key = secret()?.bytes().take(20).collect();
+        request.authenticator_key = AUTHENTICATOR_KEY.to_vec().into();
         request.code = factors::code(&request.authenticator_key, unix_ms(SystemTime::now()));
         request.recovery_codes = (0..8).map(|digit| format!("{CODE}{digit}")).collect();
     }
-    Ok(request)
+    request
+}
+
+/// Each code works once, so this tries the first recovery code, and then the authenticator's current and next code.
+async fn sign_in_with_code(page: &Cluster, login: &str) -> anyhow::Result<Cluster> {
+    let with = |code| page.sign_in(v1::SignInRequest { login: login.into(), code, password: PASSWORD.into(), ..Default::default() });
+    let mut token = with(format!("{CODE}0")).await;
+    for ahead_ms in [0, 30_000] {
+        if token.is_err() {
+            token = with(factors::code(AUTHENTICATOR_KEY, unix_ms(SystemTime::now()) + ahead_ms)).await;
+        }
+    }
+    Ok(page.acting_for(&Acting::Session { token: &token?, unit: "" })?)
 }
 
 async fn work(page: &Cluster, manager: &Cluster, units: &[v1::Unit]) -> anyhow::Result<Sandbox> {
     let sign_in = async |login: &str| {
-        let code = if matches!(login, "denise" | "sonia") { format!("{CODE}0") } else { String::new() };
-        let request = v1::SignInRequest { login: login.into(), code, password: PASSWORD.into(), ..Default::default() };
+        let request = v1::SignInRequest { login: login.into(), password: PASSWORD.into(), ..Default::default() };
         let token = page.sign_in(request).await?;
         let session =
             page.get_session(v1::GetSessionRequest { read: Some(LINEARIZABLE), token: token.clone() }).await?;
@@ -144,11 +163,10 @@ async fn work(page: &Cluster, manager: &Cluster, units: &[v1::Unit]) -> anyhow::
     };
     let centro = open("centro", "eduardo").await?;
     today::fill(&centro, &open("jardins", "helena").await?).await?;
-    let officer = page.acting_for(&Acting::Session { token: &sign_in("denise").await?.0, unit: "" })?;
+    let officer = sign_in_with_code(page, "denise").await?;
     let curious = page.acting_for(&Acting::Session { token: &reception, unit: "centro" })?;
     super::desk::fill(&officer, &curious).await?;
-    let manager = page.acting_for(&Acting::Session { token: &sign_in("sonia").await?.0, unit: "" })?;
-    Sandbox::register(&manager, &officer, centro.id).await
+    Sandbox::register(manager, &officer, centro.id).await
 }
 
 fn connect(network: &LocalNetwork, name: &str, kind: Kind) -> anyhow::Result<Cluster> {

@@ -21,7 +21,8 @@ impl Requests {
         let mut found = Vec::new();
         // The index leaves out a value that is the patient's CPF, whatever its system.
         let cpf = asked.identifier.as_ref().filter(|_| asked.cpf.is_empty()).map_or(&asked.cpf, |token| &token.value);
-        for id in self.with_cpf(cpf)? {
+        let is_cpf = cpf.len() == 11 && cpf.bytes().all(|byte| byte.is_ascii_digit());
+        for id in self.with_cpf(if is_cpf { cpf } else { "" })? {
             found.extend(self.traits_of(id)?.filter(|traits| with(None).fits(traits)).map(|_| id));
         }
         if asked.cpf.is_empty() || asked.identifier.is_some() {
