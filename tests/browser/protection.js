@@ -38,7 +38,7 @@ assert.equal(new URL(page.url()).pathname, "/desfazer");
 
 // The leader stops.
 process.kill(world.nodes.centro, "SIGSTOP");
-await says(/A clínica continua trabalhando, sem centro/);
+await says(/A clínica continua trabalhando, sem centro[^]*jardins unidade\s+agora/);
 assert.match(await box("centro"), /Não responde/);
 assert.match(await page.textContent("#network"), /coordena[^]*parar agora, o trabalho deixa de ser confirmado/);
 assert.doesNotMatch(await page.textContent("#network"), /pode assumir/);
@@ -52,6 +52,7 @@ process.kill(world.nodes.cofre, "SIGSTOP");
 await says(/O trabalho não está sendo confirmado/);
 assert.match(await box("jardins"), /Sem a rede/);
 assert.match(await box("cofre"), /Sem informação/);
+assert.doesNotMatch(await page.innerText("#checks"), /Minutos sem gravar/);
 await page.setViewportSize({ width: 390, height: 760 });
 await audit(page, "protecao-sem-maioria");
 

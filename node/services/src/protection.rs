@@ -8,14 +8,14 @@ use plantao_domain::archive::{CopyKind, Verdict};
 use plantao_domain::certificates::Lease;
 use plantao_domain::computers::{ComputerRow, Standing, State as BackupState, rows as computer_rows};
 use plantao_domain::notices::stoppages;
-use plantao_domain::{ClusterTime, Interval, View, rows};
+use plantao_domain::{ClusterTime, Interval, NodeId, View, rows};
 use plantao_node_base::entropy::{SystemEntropy, random};
 use plantao_node_data::archive::State;
 use plantao_node_data::drill::DRILLS_READ_MAX;
 use plantao_node_data::proof::{self, Prover};
 use plantao_node_data::requests::{Error, Requests};
 use plantao_text::protection::{BackupFault, Certificates, Computer, ComputerFault, Copies, Drill, Facts, People};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Mutex;
@@ -103,13 +103,14 @@ impl Protection {
     }
 
     /// `None` if the proof does not finish.
-    pub(crate) async fn proof(&self) -> Option<Arc<proof::Report>> {
+    pub(crate) async fn proof(&self, silent: BTreeSet<NodeId>) -> Option<Arc<proof::Report>> {
         // Held while proving, so that one proof runs at a time.
         let mut proved = self.proved.lock().await;
         if proved.as_ref().is_none_or(|(at, last)| {
-            at.elapsed() > if copies(last).holds { PROOF_AGE_MAX } else { FAILED_PROOF_AGE_MAX }
+            at.elapsed() > if copies(last).holds && silent.is_empty() { PROOF_AGE_MAX } else { FAILED_PROOF_AGE_MAX }
         }) {
-            let proving = self.prover.prove(PROOF, random(&SystemEntropy), false, |_| {});
+            let prover = self.prover.clone().without(silent);
+            let proving = prover.prove(PROOF, random(&SystemEntropy), false, |_| {});
             let report = timeout(PROOF_TIME_MAX, proving).await.ok()?.ok()?;
             *proved = Some((Instant::now(), Arc::new(report)));
         }

@@ -115,6 +115,8 @@ pub struct Prover {
 pub(super) struct ImageProver {
     pub(super) state: Arc<dyn StateStore>,
     pub(super) witness: Arc<dyn CopySource>,
+    /// These nodes count as silent without being asked.
+    pub(super) absent: BTreeSet<NodeId>,
 }
 
 /// A node's report on its chunks, and how it differs from what is expected.
@@ -132,7 +134,14 @@ struct HolderInventory {
 impl Prover {
     /// On the state of this node.
     pub fn new(state: Arc<dyn StateStore>, witness: Arc<dyn CopySource>, evidence: EvidencePeers) -> Self {
-        Self { examiner: ImageProver { state, witness }, evidence }
+        Self { examiner: ImageProver { state, witness, absent: BTreeSet::new() }, evidence }
+    }
+
+    /// A prover whose proofs do not wait for these nodes, and count no copy on them.
+    #[must_use]
+    pub fn without(mut self, absent: BTreeSet<NodeId>) -> Self {
+        self.examiner.absent = absent;
+        self
     }
 
     /// Looks at everything. `seed` is fresh; `told` hears how far it is.
@@ -147,7 +156,7 @@ impl Prover {
         told: impl Fn(Progress) + Clone + Send + Sync + 'static,
     ) -> Result<Report, ProveError> {
         let members = self.evidence.members();
-        let states = self.evidence.compare(&members).await;
+        let states = self.evidence.compare(&(&members - &self.examiner.absent)).await;
         self.examiner.examine(options, seed, (members, states), linearizable, told).await
     }
 
@@ -229,11 +238,12 @@ impl ImageProver {
             .collect();
         let total = nodes.len() as u64;
         let mut asking = JoinSet::new();
-        for node in nodes {
+        for node in &nodes - &self.absent {
             let witness = Arc::clone(&self.witness);
             asking.spawn(async move { (node, witness.held(node).await) });
         }
-        let mut heard = BTreeMap::new();
+        let silent = || HolderInventory { answer: Some(Answer::Silent), ..HolderInventory::default() };
+        let mut heard = BTreeMap::from_iter(nodes.intersection(&self.absent).map(|node| (*node, silent())));
         while let Some(answer) = asking.join_next().await {
             let (node, answer) = answer.map_err(|_| ProveError::CutOff)?;
             let registered = facts.nodes.get(&node).and_then(|known| known.store.as_ref());
@@ -244,7 +254,7 @@ impl ImageProver {
                 (Ok(_), _) | (Err(PeerError::Refused { refusal: Refusal::NoStore, .. }), _) => {
                     HolderInventory { answer: Some(Answer::NoStore), ..HolderInventory::default() }
                 }
-                (Err(_), _) => HolderInventory { answer: Some(Answer::Silent), ..HolderInventory::default() },
+                (Err(_), _) => silent(),
             };
             heard.insert(node, one);
             told(Progress { step: Step::Held, done: heard.len() as u64, total });

@@ -193,7 +193,7 @@ impl World {
             (NodeId(node), told)
         });
         let testimony = Arc::new(Testimony(Mutex::new(told.into_iter().collect())));
-        let examiner = ImageProver { state, witness: testimony.clone() };
+        let examiner = ImageProver { state, witness: testimony.clone(), absent: Default::default() };
         Self { _home: home, examiner, testimony, simulated: false, strays: BTreeSet::new() }
     }
 

@@ -21,7 +21,7 @@ use crate::outages::Outages;
 use crate::protection::Protection;
 use list::{Item, List};
 use plantao_domain::todo::remarks;
-use plantao_domain::{Interval, upgrade};
+use plantao_domain::{Interval, NodeId, upgrade};
 use plantao_node_data::proof;
 use plantao_node_data::requests::{Error, Requests};
 use plantao_text::Lang;
@@ -59,15 +59,18 @@ impl Todo {
     /// For an operator, who must not wait for a proof that a silent node would fail anyway.
     pub(crate) async fn items(&self, lang: Lang) -> Result<Vec<Item>, Error> {
         let heard = self.hear().await;
-        let proof = if heard.iter().all(Heard::has_answered) { self.protection.proof().await } else { None };
+        let proof =
+            if heard.iter().all(Heard::has_answered) { self.protection.proof(BTreeSet::new()).await } else { None };
         self.list(lang, &heard, &self.protection.facts(self.protection.recent(), proof.as_deref())?)
     }
 
     pub(crate) async fn report(&self, period: Interval) -> Result<OwnersReport, Error> {
         let heard = self.hear().await;
+        let silent = heard.iter().filter(|one| matches!(one.answer, Answer::Silent)).map(|one| NodeId(one.node));
+        let proving = self.protection.proof(silent.collect());
         let proof = match heard.iter().all(Heard::has_answered) {
-            true => self.protection.proof().await,
-            false => tokio::time::timeout(PARTIAL_PROOF_TIME_MAX, self.protection.proof()).await.ok().flatten(),
+            true => proving.await,
+            false => tokio::time::timeout(PARTIAL_PROOF_TIME_MAX, proving).await.ok().flatten(),
         };
         let (mut facts, accepted) = (self.protection.facts(period, proof.as_deref())?, accepted_ids(&self.requests));
         facts.hubs.retain(|hub| !accepted.contains(&hub.risk_id()));

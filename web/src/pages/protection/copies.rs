@@ -18,6 +18,11 @@ pub(super) fn rows<'a>(zone: &Zone, report: &'a v1::GetProtectionResponse) -> Ve
     report.places.iter().map(|place| of_place(zone, place)).chain(backups).collect()
 }
 
+/// A bucket takes the place of a disk, and a folder does not.
+pub(super) fn lacks_disk(report: &v1::GetProtectionResponse) -> bool {
+    report.backups.iter().all(|backup| backup.folder)
+}
+
 fn of_place<'a>(zone: &Zone, place: &'a v1::ProtectionPlace) -> Row<'a> {
     let unknown = || ("mute", "sem informação".to_owned());
     // The proof may be from before the node fell silent.

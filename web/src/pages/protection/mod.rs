@@ -26,10 +26,12 @@ use std::time::Duration;
 
 /// The node asks every other node for its copies, and one may be silent.
 const PROOF_TIME_MAX: Duration = Duration::from_secs(40);
+/// This line counts only the stoppages that have ended.
+const STOPPAGES: &str = "Minutos sem gravar";
 /// The lines of the monthly report that no other part of the page shows.
 const CHECKS: [&str; 6] = [
     verdict::COPIES,
-    "Minutos sem gravar",
+    STOPPAGES,
     "Certificados",
     "Backup dos computadores",
     "Importação periódica",
@@ -65,6 +67,8 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
         Err(problem) if locks.has_buttons() => return locks.alone(&visit.with(problem), None),
         Err(problem) => return Err(problem),
     };
+    // The report can take seconds, and the header must not contradict it.
+    visit.call.sight = visit.call.app.sight.borrow().clone();
     visit.handover_tasks = handover_tasks::count_among(&visit, &all);
     let mut computers: Vec<Card> = all.iter().map(|one| Card::of(one, unit_name(&visit, one), &visit.zone)).collect();
     computers.sort_by_key(|card| card.advice.is_empty());
@@ -82,6 +86,7 @@ impl Protection<'_> {
             .lines
             .iter()
             .filter(|line| self.report.places.is_empty() || CHECKS.contains(&line.topic.as_str()))
+            .filter(|line| !(self.report.stopped && line.topic == STOPPAGES))
             .collect()
     }
 

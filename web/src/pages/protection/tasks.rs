@@ -58,8 +58,11 @@ impl Task {
             Urgency::Risk => ("mute", "Combine com a TI se vale a pena resolver.".to_owned()),
             Urgency::Accepted => ("mute", format!("Motivo: {}", item.detail)),
         };
-        let (title, nodes) =
-            if title == AS_LISTED { (item.answer.clone(), Vec::new()) } else { (title.to_owned(), item.nodes.clone()) };
+        let (title, nodes) = if title == AS_LISTED {
+            (item.answer.replace("este nó", "este computador"), Vec::new())
+        } else {
+            (title.to_owned(), item.nodes.clone())
+        };
         Self { tone, urgency: item.topic.clone(), title, nodes, step, button: button(item) }
     }
 }
