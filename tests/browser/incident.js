@@ -261,4 +261,14 @@ assert.match(await text(renata, ""), /Nada espera por você/);
 await go("");
 await sees(officer, "Próximas datas");
 await look(officer, "resumo-depois");
+
+// An invitation is no access yet. A manager of one unit does not see the other's staff, and so cannot sign for them.
+await renata.post("/pessoas", { acao: "convidar", usuario: "artur", nome: "Artur Mendes", perfil: "auditor" }, 200);
+assert.match(await text(denise, "/revisao"), /1 pessoa convidada, ainda sem acesso/);
+const sonia = await renata.invite("sonia", "Sônia Campos", "manager", "centro");
+const partial = await text(sonia, "/revisao");
+assert.match(partial, /deixa de fora.*Júlia Prado/s);
+assert.doesNotMatch(partial, /Paula Nunes|Assinar a revisão/);
+await sonia.post("/privacidade/revisao", { novo: randomUUID(), ciente: 1 }, 403);
+assert.match(await text(denise, "/inventario"), /Só os termos assinados: recepção/);
 await browser.close();

@@ -61,7 +61,7 @@ impl Desk {
         assert!(!self.0.path(FIRST).join("fora").exists());
         self.0.until(FIRST, "plantao backup attach fora --country US", 0, "");
         self.0.until(FIRST, "plantao backup attach gaveta", 0, "");
-        self.refused("plantao privacy residency declare UK --node cofre", 6, "ISO 3166");
+        self.refused("plantao privacy residency basis UK contrato", 2, "ISO 3166");
         let places = self.json(OPERATOR, "residency")["places"].take();
         let state = |name: &str| {
             let mut places = places.as_array().unwrap().iter();
@@ -153,7 +153,7 @@ impl Desk {
         assert_eq!(file["missing"], json!(["identification", "assessment", "communication"]));
         assert!(self.due().contains(&"incident_declaration".to_owned()));
         assert!(self.json(OFFICER, "incident draft 1 declaration").to_string().contains("art. 9º, § 4º"));
-        self.refused(&format!("{OFFICER} privacy incident decide 1 declaration-sent --at 1926-01-05"), 6, "ano");
+        self.refused(&format!("{OFFICER} privacy incident decide 1 declaration-sent --at 1926-01-05"), 2, "ano");
         self.json(OFFICER, "incident decide 1 declaration-sent");
         self.json(OFFICER, "incident note 1 --phase assessment --text 'risco alto'");
         assert_eq!(
