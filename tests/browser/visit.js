@@ -64,15 +64,6 @@ await sees(desk, "A confirmação não chegou");
 assert.equal(await desk.inputValue("[name=servico]"), "Peeling");
 await desk.close();
 
-// Forms that come back through the browser's history say what has happened.
-const [fresh, booking] = [randomUUID(), { novo: randomUUID(), dia: TODAY, hora: "18:00", minutos: 30, ...other }];
-const { location } = await julia.post("/paciente", { novo: fresh, nome: "Olga Reis", dia: TODAY });
-assert.match((await julia.get(location)).text, /Falta agendar/);
-await julia.post(location, booking);
-assert.doesNotMatch((await julia.get(location)).text, /Falta agendar/);
-assert.match((await julia.post(location, { ...booking, hora: "18:30" }, 422)).text, /Este agendamento já tinha sido salvo/);
-assert.match((await julia.post("/paciente", { novo: fresh, nome: "Olga Ramos" }, 422)).text, /Este cadastro já tinha sido salvo.*Olga Reis/s);
-
 // A visit that cannot end keeps its note, and a form that is sent twice does its work once.
 await eduardo.post("/prontuario", { paciente: patients[9], texto: "", concluir: bookings[10] }, 422);
 await julia.post(`/agendamento?id=${bookings[9]}`, { versao: 1, passo: 5 });
@@ -142,3 +133,16 @@ await room.evaluate("void fetch('/trocar', { method: 'POST' })");
 await room.waitForURL(/entrar/);
 assert.equal(await room.locator("main img").count(), 0);
 await browser.close();
+
+// Forms that come back through the browser's history say what has happened. Only an equal one counts as saved.
+const olga = { novo: randomUUID(), nome: "Olga  Reis", telefones: "+55 (11) 95000-0009", email: "Olga@Exemplo.com", dia: TODAY };
+const booking = { novo: randomUUID(), dia: TODAY, hora: "18:00", minutos: 30, servico: "Laser", ...other };
+const { location } = await julia.post("/paciente", olga);
+await julia.post("/paciente", olga);
+assert.match((await julia.get(location)).text, /Falta agendar/);
+for (let times = 0; times < 2; times++) await julia.post(location, booking);
+assert.doesNotMatch((await julia.get(location)).text, /Falta agendar/);
+for (const change of [{ hora: "18:30" }, { servico: "Peeling" }]) {
+  assert.match((await julia.post(location, { ...booking, ...change }, 422)).text, /Este agendamento já tinha sido salvo/);
+}
+assert.match((await julia.post("/paciente", { ...olga, nome: "Inês Ramos" }, 422)).text, /Este cadastro já tinha sido salvo.*Olga +Reis/s);

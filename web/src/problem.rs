@@ -44,6 +44,10 @@ impl Problem {
         Self::new(StatusCode::NOT_FOUND, "Isto não foi encontrado.", "Confira o endereço.")
     }
 
+    pub(crate) fn id_in_use() -> Self {
+        Self { code: Some(ID_IN_USE), ..Self::invalid("Este formulário já foi salvo, com outros dados.") }
+    }
+
     /// The patient is erased, or a doubted erasure hides them.
     pub(crate) fn is_erased(&self) -> bool {
         self.status == StatusCode::GONE

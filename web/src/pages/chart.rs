@@ -242,7 +242,7 @@ async fn add_note(visit: &Visit) -> Result<(), Problem> {
     if is_same_kind && notes::text_of(&first.document) == written {
         return Ok(());
     }
-    Err(Problem { code: Some(ID_IN_USE), ..Problem::invalid("Esta evolução já foi salva.") })
+    Err(Problem::id_in_use())
 }
 
 /// Now, or the earlier time of a note that is copied in from paper.

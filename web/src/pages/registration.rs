@@ -144,9 +144,15 @@ async fn register(visit: &Visit) -> Result<String, Problem> {
     check(&who, &v1::Demographics::default(), visit.zone.today())?;
     let patient_id = fields.id("novo")?;
     let next = patients::href(fields, &id_text(&patient_id)) + "&salvo=1";
-    let unit_id = visit.unit.id.clone();
+    let (unit_id, sent) = (visit.unit.id.clone(), values(&who));
     let request = v1::RegisterPatientRequest { header: None, patient_id, unit_id, demographics: Some(who) };
-    visit.note(visit.cluster.register_patient(request).await?);
+    if !visit.note(visit.cluster.register_patient(request).await?).changed {
+        // The rules cannot read a sealed name, so they would take the next patient on this form for a repetition.
+        visit.catch_up().await;
+        if values(&patients::registration(visit, fields.id("novo")?, 0).await?.own()) != sent {
+            return Err(Problem::id_in_use());
+        }
+    }
     Ok(next)
 }
 

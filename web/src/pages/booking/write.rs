@@ -115,7 +115,10 @@ async fn book(visit: &Visit) -> Result<String, Problem> {
         };
         match visit.cluster.book(request).await {
             Ok(written) => {
-                let Written { version, is_provisional, .. } = visit.note(written);
+                let Written { version, is_provisional, changed, .. } = visit.note(written);
+                if !changed && booked.is_empty() {
+                    check_repetition(visit, &id, &document).await?;
+                }
                 steps.push(Step { booking: id.clone(), seen: if is_provisional { version } else { 1 }, to: 0 });
                 booked.push((id, slot));
             }
@@ -144,6 +147,14 @@ async fn book(visit: &Visit) -> Result<String, Problem> {
         receipt.caveat = format!("Sem agendamento, porque o horário está ocupado: {}.", dates.join(", "));
     }
     View::of(fields, visit.zone.day(first.start_ms)).confirm(visit, receipt)
+}
+
+/// The rules cannot read a sealed service, so they take a form with another one for a repetition.
+async fn check_repetition(visit: &Visit, id: &Bytes, document: &Bytes) -> Result<(), Problem> {
+    visit.catch_up().await;
+    let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: true };
+    let stored = visit.cluster.get_appointment(request).await?.appointment.unwrap_or_default();
+    if stored.document == document { Ok(()) } else { Err(Problem::id_in_use()) }
 }
 
 fn session_days(visit: &Visit) -> Result<Vec<Date>, Problem> {
