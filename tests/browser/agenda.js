@@ -236,7 +236,7 @@ await fill(desk, { nome: "Sofia Teles" });
 await click(desk, "Salvar");
 await sees(desk, "Falta agendar");
 assert(!(await find(desk, "Dados salvos").isVisible()));
-assert.equal(await desk.inputValue("[name=profissional]"), guest.profissional);
+assert.equal(await desk.inputValue("#panel [name=profissional]"), guest.profissional);
 await desk.goto(`${origin("centro")}/agenda?dia=${DAY}&ver=semana&de=${second.profissional}`);
 await inspect(desk, "agenda-semana");
 await desk.locator(`form:has([name=dia][value='${DAY}']) [value='08:00']`).click();

@@ -153,7 +153,7 @@ await click(doctor, "Continuar");
 await confirm(doctor, "Importação concluída em parte");
 await doctor.goto(`${origin("centro")}/prontuario?paciente=${ana}`);
 assert.doesNotMatch(await doctor.innerText("main"), /pode estar incompleto/);
-for (const text of [/Alergia: Dipirona/, "Pele íntegra, sem queixas.", /sem data · Dra. Marta Luz/, /15 mar 2024.* · Dra. Marta Luz/]) await sees(doctor, text);
+for (const text of [/Alergia: Dipirona/, "Pele íntegra, sem queixas.", /sem data · Dra. Marta Luz/, /15\/03\/2024 · Dra. Marta Luz/]) await sees(doctor, text);
 if (process.env.PLANTAO_SCREENSHOTS) await doctor.screenshot({ path: `${process.env.PLANTAO_SCREENSHOTS}/prontuario-importado.png` });
 
 // The columns that have no field of their own outlast a correction. An unknown one shows only in the chart, until a clinician opens it.

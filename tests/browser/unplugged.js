@@ -138,6 +138,7 @@ await room.waitForURL(/\/entrar/);
 await submit(room, "Entrar", { usuario: "eduardo", senha: PASSWORD });
 await sees(room, "Você digitou isto e ainda não salvou");
 assert(!(await find(room, "Dados salvos").isVisible()));
+await click(room, "Descartar…");
 await submit(room, "Descartar");
 
 step("a steady flood from many addresses leaves room");

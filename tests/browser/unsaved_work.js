@@ -78,7 +78,8 @@ await page.locator(".tray canvas").waitFor();
 // Closing the tab asks. The lock does not, and leads back to the chart.
 await page.click("[name=texto]");
 page.removeAllListeners("dialog");
-await Promise.all([page.waitForEvent("dialog").then((dialog) => dialog.dismiss()), page.close({ runBeforeUnload: true })]);
+const tab = await page.context().newCDPSession(page);
+await Promise.all([page.waitForEvent("dialog").then((dialog) => dialog.dismiss()), tab.send("Page.close")]);
 page.on("dialog", () => assert.fail("the lock waited for an answer"));
 await lock();
 page.removeAllListeners("dialog");

@@ -83,6 +83,7 @@ async function take(input) {
     const values = Object.entries({ ...typed, tipo: input.dataset.kind ?? "", agora: String(chosenAt.get(same)) });
     return add({ name: newName(patient), file, values }, false);
   });
+  if (!hasConsent()) field(".waiting").scrollIntoView({ block: "nearest" });
   await Promise.all(photos.map(async (photo) => (photo.isHeld = await hold(photo, notice))));
   if (!hasConsent() && photos.some(({ isHeld }) => !isHeld)) {
     showProblem(form, { what: "O navegador não conseguiu guardar todas as fotos.", fix: "Salve-as antes de sair desta página, e não as apague do aparelho." });
@@ -101,7 +102,8 @@ async function refresh(query) {
   const html = await fetch(page + query, { signal: AbortSignal.timeout(REFRESH_MS) }).then((answer) => answer.text()).catch(() => "");
   const parts = new DOMParser().parseFromString(html, "text/html").querySelectorAll("[data-photos]");
   for (const fresh of parts) {
-    const old = document.getElementById(fresh.id);
+    // The `id` of a form is its field of that name.
+    const old = document.getElementById(fresh.getAttribute("id") ?? "");
     if (!old?.isEqualNode(fresh)) old?.replaceChildren(...fresh.childNodes);
   }
   return parts.length > 0;

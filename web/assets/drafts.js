@@ -5,7 +5,7 @@
 // next patient's form.
 
 import { LAST, OWN, draftKey, element, forget, go, keep, load, person } from "./tab.js";
-import { showUnsaved } from "./unsaved.js";
+import { ask, showUnsaved } from "./unsaved.js";
 
 /** A navigation that begins this soon after a form was sent is the answer to that form. */
 const ANSWER_MS = 1_000;
@@ -78,7 +78,8 @@ function restore(form, { values }) {
       field.closest("details")?.setAttribute("open", "");
     }
   }
-  const discard = element("button", { type: "button", onclick: () => forget(nameOf(form)).then(() => go("", "reload")) }, "Descartar");
+  const onclick = () => ask("Descartar sem salvar?", [], "Descartar", () => forget(nameOf(form)).then(() => go("", "reload")));
+  const discard = element("button", { type: "button", onclick }, "Descartar…");
   form.prepend(element("p", { className: "note warn recovered", role: "status" }, element("strong", {}, "Você digitou isto e ainda não salvou."), discard));
   form.firstElementChild?.scrollIntoView({ block: "nearest" });
 }

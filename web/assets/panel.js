@@ -33,7 +33,9 @@ function show(page, address) {
   bar.querySelector("a")?.setAttribute("href", page.getElementById("help")?.getAttribute("href") ?? "");
   problem.replaceChildren(...page.querySelectorAll("main > .note.bad:not([hidden])"));
   content.replaceChildren(...fresh.children);
-  /** @type {HTMLElement | null} */ (content.querySelector("[autofocus]") ?? content.querySelector("input:not([type=hidden])"))?.focus();
+  // In the booking's first field, a stray key would change the day.
+  content.querySelector("h1")?.setAttribute("tabindex", "-1");
+  /** @type {HTMLElement | null} */ (content.querySelector("[autofocus], [name=nome]") ?? content.querySelector("h1"))?.focus();
   panel.scrollTo(0, 0);
 }
 

@@ -176,7 +176,7 @@ pub(super) async fn grant(
 }
 
 /// Stores scans or photographs of a signed term.
-pub(super) async fn attach(visit: &Visit, consent: Id, terms: &[&Received]) -> Result<(), Problem> {
+pub(super) async fn attach(visit: &Visit, consent: Id, terms: &[&Received], date_ms: i64) -> Result<(), Problem> {
     for term in terms {
         let document = NewDocument {
             id: term.id(visit, &format!("{KIND_OF_TERM} {consent}")).await?,
@@ -184,7 +184,7 @@ pub(super) async fn attach(visit: &Visit, consent: Id, terms: &[&Received]) -> R
             unit_id: files::own_unit(visit)?,
             consent_id: Some(consent),
             kind: KIND_OF_TERM.to_owned(),
-            date_ms: visit.call.fields.parsed("agora")?,
+            date_ms,
             name: term.name.clone(),
             remarks: String::new(),
         };
@@ -237,7 +237,7 @@ async fn store(visit: &Visit, sent: &Files) -> Result<String, Problem> {
     let fields = &visit.call.fields;
     let (consent, done) =
         if fields.has("id") { (fields.parsed("id")?, "documento") } else { (take(visit).await?, "termo") };
-    attach(visit, consent, &sent.of("arquivo")).await?;
+    attach(visit, consent, &sent.of("arquivo"), visit.call.fields.parsed("agora")?).await?;
     Ok(format!("/termos?paciente={}&feito={done}", fields.parsed::<Id>("paciente")?))
 }
 

@@ -10,7 +10,7 @@ use crate::upload::{self, Files, Upload};
 use crate::visit::Visit;
 use crate::when;
 use askama::Template;
-use jiff::civil::Date;
+use jiff::civil::{Date, Time};
 use plantao_client::Id;
 use plantao_client::images::{NewImage, upload_id};
 use plantao_proto::public::v1::{MediaType, Purpose, list_files_request::Of};
@@ -149,7 +149,9 @@ async fn store(visit: &Visit, sent: &Files) -> Result<String, Problem> {
             });
         }
     };
-    consents::attach(visit, consent_id, &sent.of("termo")).await?;
+    // After a refused photograph the term comes again with the next, so it cannot take a photograph's time.
+    let signed_ms = visit.zone.instant(visit.zone.today(), Time::midnight())?;
+    consents::attach(visit, consent_id, &sent.of("termo"), signed_ms).await?;
     for photo in &photos {
         let taken_ms = match typed_ms {
             Some(typed_ms) => typed_ms,
