@@ -134,7 +134,7 @@ export async function portrait(page, spots) {
     oval("#cf9f80", 600, 880, 52, 26, 1);
     oval("#b5706a", 600, 1020, 105, 42, 1);
     for (let n = 0; n < count; n++) {
-      const reach = 20 + ((n * 37) % 75);
+      const reach = 105 * Math.sqrt(n / count);
       oval("#96604455", (n % 2 ? 410 : 790) + reach * Math.cos(n * 2.4), 850 + reach * Math.sin(n * 2.4), 6 + (n % 9), 6 + (n % 7));
     }
     return canvas.toDataURL("image/jpeg");

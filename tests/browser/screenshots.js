@@ -230,7 +230,7 @@ await choosePhotos(desk, "Antes", { "antes.jpg": await portrait(desk, 70) });
 await choosePhotos(desk, "Depois", { "depois.jpg": await portrait(desk, 8) });
 await desk.check("[name=assinado]");
 await click(desk, "Salvar fotos");
-await picture(desk, "prontuario", SIZES.list, ["2 fotos guardadas", "Nova evolução", "Alergia: Dipirona", "Salvar e concluir", "Corrigir"]);
+await picture(desk, "prontuario", SIZES.list, ["2 fotos guardadas", "Comparar", "Nova evolução", "Alergia: Dipirona", "Salvar e concluir", "Corrigir"]);
 await desk.goto(agenda);
 await picture(desk, "nao-salvo", SIZES.agendaTop, ["1 evolução não salva", "Descartar…"]);
 await find(desk, "1 evolução não salva").click();
@@ -306,12 +306,14 @@ run(world.mend);
 await sees(desk, "Pendências · 1");
 await desk.goto(`${centro}/pendencias`);
 await picture(desk, "pendencias", SIZES.list, ["2 de 3 alterações foram confirmadas", "Dois pacientes no mesmo horário", "Outro horário…", "Descartar…"]);
+await desk.getByRole("button", { name: /\d\d:\d\d/ }).first().click();
+await sees(desk, "Pendência resolvida");
 
 // The leader stops, and another node takes over.
 await until(() => succeeds("plantao switchover --to centro --reason manual --yes"));
 process.kill(world.nodes.centro, "SIGSTOP");
 await until(async () => (await afar.goto(`${origin("jardins")}/protecao?unidade=jardins`)) && find(afar, "A clínica continua trabalhando").isVisible());
-await picture(afar, "protecao-falha", SIZES.list, ["Não responde", "coordena"]);
+await picture(afar, "protecao-falha", { ...SIZES.list, height: 840 }, ["Não responde", "coordena"]);
 
 // All nodes stop, and then the page. The demo would restart a node that is killed, but not one that is frozen.
 for (const node of ["jardins", "cofre"]) process.kill(world.nodes[node], "SIGSTOP");
