@@ -20,22 +20,22 @@ fn harmful_rules(rules: &str, prefix: &str) -> Vec<BucketWarning> {
     let mut warnings = Vec::new();
     for (nth, body) in xml::elements(rules, "Rule").enumerate() {
         // No file of a copy has a tag. A limit on the size may match any of them.
-        if xml::text(body, "Status").as_deref() != Some("Enabled") || xml::text(body, "Key").is_some() {
+        if xml::text(&body, "Status").as_deref() != Some("Enabled") || xml::text(&body, "Key").is_some() {
             continue;
         }
-        let rule = || xml::label(body, "ID").map_or_else(|| format!("#{}", nth + 1), |id| format!("\"{id}\""));
-        let filter = xml::text(body, "Prefix").unwrap_or_default();
+        let rule = || xml::label(&body, "ID").map_or_else(|| format!("#{}", nth + 1), |id| format!("\"{id}\""));
+        let filter = xml::text(&body, "Prefix").unwrap_or_default();
         let covers = |folder: &str| folder.starts_with(&filter) || filter.starts_with(folder);
-        let expires = xml::elements(body, "Expiration")
-            .any(|when| xml::number(when, "Days").is_some_and(|days| days > 0) || xml::text(when, "Date").is_some());
+        let expires = xml::elements(&body, "Expiration")
+            .any(|when| xml::number(&when, "Days").is_some_and(|days| days > 0) || xml::text(&when, "Date").is_some());
         if expires && (covers(&archive) || covers(&images)) {
             warnings.push(BucketWarning::RuleExpiresFiles { rule: rule() });
         }
-        let Some(noncurrent) = xml::elements(body, "NoncurrentVersionExpiration").next() else { continue };
+        let Some(noncurrent) = xml::elements(&body, "NoncurrentVersionExpiration").next() else { continue };
         if covers(&images) {
             warnings.push(BucketWarning::RuleExpiresImages { rule: rule(), prefix: archive.clone() });
         }
-        if covers(&archive) && xml::number(noncurrent, "NoncurrentDays").unwrap_or(0) < KEPT_DAYS_MIN {
+        if covers(&archive) && xml::number(&noncurrent, "NoncurrentDays").unwrap_or(0) < KEPT_DAYS_MIN {
             warnings.push(BucketWarning::RuleExpiresEarly { rule: rule() });
         }
     }

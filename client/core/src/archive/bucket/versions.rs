@@ -157,17 +157,17 @@ fn read_page(page: &str, prefix: &str, found: &mut BTreeMap<String, History>) {
         Some((path, parse_rfc3339(&xml::text(element, "LastModified")?).ok()?))
     };
     for element in xml::elements(page, "Version") {
-        let (Some((path, written_ms)), Some(id)) = (path_and_time(element), xml::text(element, "VersionId")) else {
+        let (Some((path, written_ms)), Some(id)) = (path_and_time(&element), xml::text(&element, "VersionId")) else {
             continue;
         };
-        let bytes = xml::text(element, "Size").and_then(|size| size.parse().ok()).unwrap_or(0);
+        let bytes = xml::text(&element, "Size").and_then(|size| size.parse().ok()).unwrap_or(0);
         found.entry(path).or_default().versions.push(Version { id, entry: Entry { bytes, written_ms } });
     }
     for element in xml::elements(page, "DeleteMarker") {
-        let Some((path, deleted_ms)) = path_and_time(element) else { continue };
+        let Some((path, deleted_ms)) = path_and_time(&element) else { continue };
         let history = found.entry(path).or_default();
         history.deleted_ms = Some(history.deleted_ms.map_or(deleted_ms, |first| first.min(deleted_ms)));
-        history.is_hidden |= xml::text(element, "IsLatest").as_deref() == Some("true");
+        history.is_hidden |= xml::text(&element, "IsLatest").as_deref() == Some("true");
     }
 }
 

@@ -1,25 +1,31 @@
-//! Reads the XML that S3 answers with. No element that is read here has attributes or contains one of its own name.
+//! Picks elements out of the XML that S3 answers with.
 
-/// The content of each element of this name, at any depth.
-pub(super) fn elements<'a>(mut xml: &'a str, name: &str) -> impl Iterator<Item = &'a str> + use<'a> {
-    let (open, close) = (format!("<{name}>"), format!("</{name}>"));
+use quick_xml::escape::unescape;
+use quick_xml::events::Event;
+use std::borrow::Cow;
+
+/// The content of each element of this name, at any depth. `xml` may be a fragment, or a message that quotes an answer.
+pub(super) fn elements<'a>(xml: &'a str, name: &'a str) -> impl Iterator<Item = Cow<'a, str>> {
+    let mut reader = quick_xml::Reader::from_str(xml);
+    let config = reader.config_mut();
+    (config.allow_dangling_amp, config.allow_unmatched_ends, config.check_end_names) = (true, true, false);
     std::iter::from_fn(move || {
-        let (content, rest) = xml.split_once(&open)?.1.split_once(&close)?;
-        xml = rest;
-        Some(content)
+        loop {
+            match reader.read_event().ok()? {
+                Event::Start(start) if start.local_name().as_ref() == name => {
+                    return Some(reader.read_text(start.name()).ok()?.into_inner());
+                }
+                Event::Eof => return None,
+                _ => {}
+            }
+        }
     })
 }
 
 /// The text of the first element of this name.
 pub(super) fn text(xml: &str, name: &str) -> Option<String> {
-    let mut pieces = elements(xml, name).next()?.split('&');
-    let mut text = pieces.next()?.to_owned();
-    for piece in pieces {
-        let (entity, rest) = piece.split_once(';')?;
-        text.push(character(entity)?);
-        text.push_str(rest);
-    }
-    Some(text)
+    let content = elements(xml, name).next()?;
+    unescape(&content).ok().map(Cow::into_owned)
 }
 
 /// The same as a number.
@@ -34,23 +40,16 @@ pub(super) fn label(xml: &str, name: &str) -> Option<String> {
     (!label.is_empty()).then_some(label)
 }
 
-fn character(entity: &str) -> Option<char> {
-    match entity {
-        "amp" => Some('&'),
-        "lt" => Some('<'),
-        "gt" => Some('>'),
-        "quot" => Some('"'),
-        "apos" => Some('\''),
-        _ => char::from_u32(match entity.strip_prefix("#x") {
-            Some(digits) => u32::from_str_radix(digits, 16).ok()?,
-            None => entity.strip_prefix('#')?.parse().ok()?,
-        }),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_element_is_found_with_attributes_and_inside_a_message() {
+        let message =
+            r#"GET /?a=1&b=2 failed: <?xml version="1.0"?><Error><Code xmlns="s3">AccessDenied</Code></Error>"#;
+        assert_eq!(label(message, "Code").as_deref(), Some("AccessDenied"));
+    }
 
     #[test]
     fn elements_are_found_by_their_whole_name_and_entities_are_read() {
