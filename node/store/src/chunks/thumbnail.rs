@@ -328,28 +328,14 @@ impl Small {
     }
 }
 
-/// Tag 0x0112 of the first directory of an EXIF block, with or without its `Exif` head. Total over any bytes.
-fn exif_orientation(exif: &[u8]) -> Option<u8> {
-    let tiff = exif.strip_prefix(b"Exif\0\0").unwrap_or(exif);
-    let is_little = match tiff.get(..4)? {
-        b"II*\0" => true,
-        b"MM\0*" => false,
-        _ => return None,
-    };
-    let u16_at = |at: usize| {
-        let bytes: [u8; 2] = *tiff.get(at..)?.first_chunk()?;
-        Some(if is_little { u16::from_le_bytes(bytes) } else { u16::from_be_bytes(bytes) })
-    };
-    let bytes: [u8; 4] = *tiff.get(4..)?.first_chunk()?;
-    let directory = if is_little { u32::from_le_bytes(bytes) } else { u32::from_be_bytes(bytes) };
-    let directory = usize::try_from(directory).ok()?;
-    for entry in 0..usize::from(u16_at(directory)?) {
-        let at = directory.checked_add(2 + entry * 12)?;
-        if u16_at(at)? == 0x0112 {
-            return u8::try_from(u16_at(at + 8)?).ok().filter(|value| (1..=8).contains(value));
-        }
-    }
-    None
+/// The orientation in an EXIF block, with or without its `Exif` head.
+fn exif_orientation(block: &[u8]) -> Option<u8> {
+    let tiff = block.strip_prefix(b"Exif\0\0").unwrap_or(block);
+    // Many cameras write some other field wrongly.
+    let read = exif::Reader::new().continue_on_error(true).read_raw(tiff.to_vec());
+    let fields = read.or_else(|failure| failure.distill_partial_result(|_| ())).ok()?;
+    let value = fields.get_field(exif::Tag::Orientation, exif::In::PRIMARY)?.value.get_uint(0)?;
+    u8::try_from(value).ok().filter(|value| (1..=8).contains(value))
 }
 
 #[cfg(test)]
