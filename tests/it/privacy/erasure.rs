@@ -146,6 +146,8 @@ impl Trial {
             let software = self.world().through(unit);
             for patient in &self.erased {
                 assert_eq!(code(read_name(&software, *patient).await), 1212);
+                let images = wire::ListImagesRequest { patient_id: patient.to_wire(), ..Default::default() };
+                assert_eq!(code(software.list_images(images).await), 1212);
             }
             assert_eq!(self.found_by_name(unit).await, 0);
             for visit in &self.visits {

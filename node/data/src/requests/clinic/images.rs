@@ -171,6 +171,7 @@ impl Requests {
         let unit = rows::patient(self.view(), patient)?.map(|row| row.unit);
         self.may_read(actor, Module::Images, unit, Object::Patient(patient), Some(patient)).await?;
         unit.ok_or(Error::NotFound(What::Patient))?;
+        self.check_not_erased(patient)?;
         let list = |id| rows::images_of_patient(self.view(), id, None, order, after, limit);
         Ok(crate::requests::pipeline::read::of_person(self.view(), patient, (order, limit), list, |(id, row)| {
             (row.taken_at, *id)
