@@ -14,6 +14,8 @@ use serde_json::{Value, json};
 
 /// What stands for the patient or the status in a slot that nobody has.
 const FREE: [&str; 7] = ["livre", "vago", "disponivel", "horario livre", "horario vago", "free", "available"];
+/// How a cell in the column of blocks begins that denies one.
+const UNBLOCKED: [&str; 9] = ["nao", "n", "sem", "nenhum", "null", "normal", "aberto", "liberado", "desbloqueado"];
 /// How the patient or the status of a block begins.
 const BLOCKS: &str =
     "bloqueio bloqueado bloqueada almoco intervalo reuniao feriado ferias folga indisponivel blocked lunch";
@@ -33,7 +35,8 @@ pub(super) fn read(fields: &mut Fields) -> Result<(), Problem> {
     if FREE.contains(&name_words.as_str()) || (who.is_none() && FREE.contains(&status_words.as_str())) {
         return Ok(());
     }
-    let is_marked = take_flag(fields, Detail::Plain) || names_block(&status_words) || names_block(&name_words);
+    let (is_flagged, reason) = take_flag(fields, Detail::Plain);
+    let is_marked = is_flagged || names_block(&status_words) || names_block(&name_words);
     let mut service = event.as_ref().map_or_else(|| take_service(fields), |event| event.service.clone());
     if let Some(named) = who.take_if(|_| is_marked).filter(|_| service.is_empty() && names_block(&name_words)) {
         service = tidy(&named.name, SERVICE_CHARS_MAX);
@@ -49,12 +52,15 @@ pub(super) fn read(fields: &mut Fields) -> Result<(), Problem> {
     if status == Status::Cancelled {
         fields.doubt.take_if(|doubt| doubt.fault == Fault::MayBeCancelled);
     }
-    let is_all_day = take_flag(fields, Detail::AllDay) && who.is_none();
+    let is_all_day = take_flag(fields, Detail::AllDay).0 && who.is_none();
     let (start, end) = times::take_interval(fields, is_all_day)?;
     match &mut who {
         Some(who) if who.phone.is_empty() => who.phone = take_first_phone(fields),
         None if service.is_empty() => service = fields.take_line(Meaning::Remarks, SERVICE_CHARS_MAX),
         _ => {}
+    }
+    if who.is_none() && service.is_empty() {
+        service = reason;
     }
     // A sheet may list every hour, and leave the free ones empty.
     if who.is_none() && service.is_empty() && !is_marked && !is_all_day {
@@ -127,13 +133,18 @@ fn names_block(words: &str) -> bool {
     BLOCKS.split(' ').any(|word| Some(word) == first)
 }
 
-fn take_flag(fields: &mut Fields, detail: Detail) -> bool {
-    let Some(field) = fields.take_exactly(Meaning::Block, detail) else { return false };
-    cells::flag(&field.text).unwrap_or_else(|| {
-        let is_block = names_block(&key(&field.text));
-        fields.keep(field);
-        is_block
-    })
+/// Whether the cell says yes, and the reason that it gives in place of a yes or a no.
+fn take_flag(fields: &mut Fields, detail: Detail) -> (bool, String) {
+    let Some(field) = fields.take_exactly(Meaning::Block, detail) else { return (false, String::new()) };
+    if let Some(flag) = cells::flag(&field.text) {
+        return (flag, String::new());
+    }
+    let words = key(&field.text);
+    let is_free = FREE.contains(&words.as_str()) || UNBLOCKED.contains(&words.split(' ').next().unwrap_or_default());
+    let is_reason = !is_free && words.contains(char::is_alphabetic);
+    let reason = if is_reason { tidy(&field.text, SERVICE_CHARS_MAX) } else { String::new() };
+    fields.keep(field);
+    (names_block(&words), reason)
 }
 
 /// The cells stay in the document, with any further numbers.

@@ -196,6 +196,15 @@ fn a_slot_without_a_patient_is_a_block_and_a_free_one_is_nothing() {
 }
 
 #[test]
+fn a_reason_in_the_column_of_blocks_blocks_the_slot() {
+    let rows =
+        ["Ana;", ";Congresso", ";Almoço", ";não", ";Sem bloqueio", ";-"].map(|row| format!("15/01/2027;12:00;{row}\n"));
+    let summary = read(&format!("Data;Hora;Paciente;Bloqueio\n{}", rows.concat())).summary();
+    let starts: Vec<_> = summary.iter().filter_map(|entry| entry.split(',').next()).collect();
+    assert_eq!(starts, ["2 Ana", "3 block Congresso", "4 block Almoço"]);
+}
+
+#[test]
 fn iclinics_tables_go_in() {
     let agenda = r#"pk,patient_id,patient_name,physician_id,date,status,arrival_time,start_time,end_time,description,all_day,event_blocked_scheduling,eventprocedure_pack
 7,1,Ana,10,2027-01-15,na,14:10,14:30:00,15:00:00,Retorno,,,"json::[{""name"": ""Toxina""}]"
