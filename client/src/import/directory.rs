@@ -68,12 +68,25 @@ pub(super) struct Directory {
     pub(super) codes: HashMap<Id, String>,
     /// Professionals of the files whose id is somebody else's in the network, by that id.
     pub(super) displaced: HashMap<String, Id>,
+    /// Locations of the files whose id is that of another unit's room. Their bookings must not go to that unit.
+    pub(super) foreign_rooms: HashSet<String>,
 }
 
 /// More names than this are no clinic's units or rooms.
 pub(super) const REMEMBERED_MAX: usize = 10_000;
 
 impl Directory {
+    /// Notes a location that the files put into `unit`, if the network has its id in another one.
+    fn note_if_foreign(&mut self, room: &Room, unit: Id) {
+        // A location that names no unit of ours may be the known room, so only another name tells the two apart.
+        let names_unit = room.unit.as_ref().is_some_and(|unit| self.unit_meant(unit).is_some());
+        let is_other =
+            |known: &Listed| known.unit != unit && (names_unit || known.names().all(|name| name != room.name));
+        if self.rooms.get(&id_of(LabelKind::Room, &room.id)).is_some_and(is_other) {
+            self.foreign_rooms.insert(room.id.clone());
+        }
+    }
+
     pub(super) fn list(&mut self, kind: EntryKind) -> &mut BTreeMap<Id, Listed> {
         match kind {
             EntryKind::Practitioner => &mut self.practitioners,
@@ -234,6 +247,9 @@ impl Run<'_> {
                     continue;
                 }
                 self.ledger.pass_over(place);
+                if let Some(unit) = self.directory.chosen {
+                    self.directory.note_if_foreign(&room, unit);
+                }
                 if self.directory.spare_rooms.len() < REMEMBERED_MAX {
                     self.directory.spare_rooms.insert(room.id.clone(), room);
                 }
@@ -244,6 +260,7 @@ impl Run<'_> {
 
     async fn room(&mut self, place: Place, room: Room) -> Outcome {
         let (id, unit) = (id_of(LabelKind::Room, &room.id), self.unit_of(place, room.unit.as_ref())?);
+        self.directory.note_if_foreign(&room, unit);
         self.enter(place, EntryKind::Room, id, Listed::new(unit, label(room.id), room.name, room.document)).await
     }
 
@@ -330,5 +347,27 @@ fn slug(unit: &Unit, id: Id) -> String {
     match made.trim_end_matches('-') {
         "" => format!("u-{}", &id.to_string()[..8]),
         made => made.to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_location_with_the_id_of_another_units_room_is_foreign() {
+        let [centro, jardins] = ["centro", "jardins"].map(|label| id_of(LabelKind::Unit, label));
+        let is_foreign = |(id, name, unit): (&str, &str, Id)| {
+            let mut directory = Directory::default();
+            directory
+                .rooms
+                .insert(id_of(LabelKind::Room, "1"), Listed::new(centro, "1".into(), "Laser".into(), Bytes::new()));
+            let room =
+                Room { id: id.into(), name: name.into(), unit: None, is_declared: false, document: Bytes::new() };
+            directory.note_if_foreign(&room, unit);
+            directory.foreign_rooms.contains(id)
+        };
+        let rooms = [("1", "Sala", jardins), ("1", "Sala", centro), ("1", "Laser", jardins), ("2", "Sala", jardins)];
+        assert_eq!(rooms.map(is_foreign), [true, false, false, false]);
     }
 }

@@ -102,6 +102,9 @@ impl Run<'_> {
         if let Some(Mention::Id(text)) = &booking.room
             && let Some(room) = directory.rooms.get(&id_of(LabelKind::Room, text))
         {
+            if directory.foreign_rooms.contains(text) {
+                return Err(Fault::UnknownReference { field: "room" });
+            }
             return Ok(Some(room.unit));
         }
         if booking.unit.is_some() {
