@@ -14,7 +14,15 @@ pub(super) struct Name<'a>(Cow<'a, str>);
 impl<'a> Name<'a> {
     pub(super) fn new(text: &str) -> Self {
         let is_gap = |c: char| c.is_whitespace() || "'’‘ʼ`´-‐‑–—.,".contains(c);
-        Self(fold(text).split(is_gap).filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ").into())
+        Self(
+            fold(text)
+                .split(is_gap)
+                .filter(|word| !word.is_empty())
+                .map(written_out)
+                .collect::<Vec<_>>()
+                .join(" ")
+                .into(),
+        )
     }
 
     /// "Joana de Ávila" becomes "Joana Ávila".
@@ -71,6 +79,14 @@ impl<'a> Name<'a> {
     }
 }
 
+fn written_out(word: &str) -> &str {
+    match word {
+        "mª" => "maria",
+        "jr" => "junior",
+        other => other,
+    }
+}
+
 fn letters(name: &str) -> impl DoubleEndedIterator<Item = char> {
     name.chars().filter(|c| *c != ' ')
 }
@@ -100,6 +116,8 @@ mod tests {
     fn every_spelling_finds_every_other() {
         for spellings in [
             &["D'Ávila", "D’Ávila", "D´Avila", "davila", "D Avila"][..],
+            &["Júnior", "Jr.", "JR"],
+            &["Maria", "Mª"],
             &["Sant'Anna", "Santanna", "Sant Anna"],
             &["Villas-Boas", "Villas Boas", "villasboas", "Villas–Bôas"],
         ] {
