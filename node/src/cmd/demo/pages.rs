@@ -82,6 +82,8 @@ pub(super) fn start(
             .arg("--identity")
             .arg(network.context(PAGE_IDENTITY).cert);
         command.args(["--node", &node.public(), "--node", &other_node, "--http", http, "--https", https]);
+        // A node passes on no address with `localhost`, and `plantao person reset` would then guess the port of its link.
+        command.args(["--host", "127.0.0.1,localhost"]);
         command.args(["--other-page", &format!("http://{}", addresses[next].0)]);
         // The page would make the same certificates itself, a moment later.
         let key_pin = BrowserCertificates::open(&node.directory().join("web"), &[], SystemTime::now())?.key_pin()?;
