@@ -35,6 +35,7 @@ pub enum Search {
     /// Words of the civil or the social name, in any order.
     Name(String),
     /// Words as in [`Search::Name`], in which a typo or a "de" is forgiven if nobody has them, and a birth date. Either may be empty.
+    /// The date may lack its century.
     Typed { words: String, birth_date: String },
     /// Eight digits that may be either.
     BirthDateOrPhone { birth_date: String, digits: String },
@@ -115,7 +116,7 @@ impl Requests {
             return Ok(Vec::new());
         }
         let with_date = |name| {
-            let born = (!born.is_empty()).then(|| Criterion::BirthDate(born.to_owned()));
+            let born = (!born.is_empty()).then(|| born_on(born));
             Criterion::All(born.into_iter().chain([name]).collect())
         };
         let mut found = self.find(with_date(Criterion::Words(typed(), spelling))).await?;
@@ -140,4 +141,9 @@ impl Requests {
     async fn find(&self, criterion: Criterion) -> Result<Vec<PatientId>, Error> {
         self.fitting(criterion, FOUND_MAX + 1).await
     }
+}
+
+fn born_on(date: &str) -> Criterion {
+    let centuries: &[&str] = if date.len() == "85-03-14".len() { &["19", "20"] } else { &[""] };
+    Criterion::Any(centuries.iter().map(|century| Criterion::BirthDate(format!("{century}{date}"))).collect())
 }

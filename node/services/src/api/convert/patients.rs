@@ -116,10 +116,15 @@ fn typed_search(text: &str) -> Checked<Search> {
     })
 }
 
-/// `12/4/1990`, `12.04.1990` or `1990-04-12`, as it is stored.
+/// `12/4/1990`, `12.04.1990` or `1990-04-12`, as it is stored. `12/4/90` stays without its century.
 fn typed_date(word: &str) -> Option<String> {
     let [first, month, last] = word.splitn(4, ['/', '-', '.']).collect::<Vec<_>>()[..] else { return None };
     let (year, day) = if first.len() == 4 { (first, last) } else { (last, first) };
+    // With other separators, it may be the end of a telephone number.
+    if year.len() == 2 && word.contains('/') {
+        let whole = date("by.text", &format!("20{year}-{month:0>2}-{day:0>2}")).ok()?;
+        return whole.strip_prefix("20").map(str::to_owned);
+    }
     date("by.text", &format!("{year}-{month:0>2}-{day:0>2}")).ok()
 }
 
@@ -165,6 +170,8 @@ mod tests {
         };
         for (text, expected) in [
             ("12/4/1990", "name  born 1990-04-12"),
+            ("12/4/90", "name  born 90-04-12"),
+            ("12-04-90", "phone"),
             ("1990-04-12", "name  born 1990-04-12"),
             ("maria 12.04.1990", "name maria born 1990-04-12"),
             ("d'ávila", "name d'ávila born "),
