@@ -102,6 +102,9 @@ const block = { novo: randomUUID(), de: seat.profissional, dia: DAY, hora: "17:0
 assert.match((await julia.post("/bloqueio", block, 503)).text, /precisa de internet/);
 const taken = { novo: randomUUID(), paciente: ana, dia: DAY, hora: "15:30", minutos: 30, ...seat };
 assert.match((await julia.post("/agendamento", taken, 409)).text, /já tem neste horário: Caio Almeida/);
+const repeated = { novo: caio, nome: "Caio Almeida", telefones: "11 95000-0000" };
+await julia.post("/paciente", repeated);
+assert.match((await julia.post("/paciente", { ...repeated, nome: "Inês Ramos" }, 422)).text, /Este cadastro já tinha sido salvo/);
 assert.match((await julia.get("/mudancas?dia=2020-01-01")).text, /Esta lista está incompleta/);
 await second.emulateMedia({ media: "print" });
 assert.equal((await second.innerText(".day")).match(/a confirmar/g).length, 3, "paper marks each booking");
