@@ -57,6 +57,8 @@ const weighed = await app.expect(201, "POST", "Observation", weight);
 assert.match((await app.send("GET", path(weighed))).text, /61\.50/);
 for (const [filter, count] of Object.entries({ "code=http://loinc.org|29463-7": 1, "code=urn:x|29463-7": 0, "date=2026-03-01": 1, "date=gt2026-03-01": 0 }))
   assert.equal((await app.ids(`Observation?patient=${ana.id}&${filter}`)).length, count, filter);
+assert.equal((await app.get(`AllergyIntolerance?patient=${ana.id}&category=medication`)).entry[0].search.mode, "outcome", "words may hide one");
+await app.put({ ...(await app.create(note(ana, "Sem data"))), date: "2025-05-05" }, 422);
 
 // Races have one winner.
 const [numbered, condition] = [{ identifier: [{ system: "urn:vendor", value: "7" }] }, { "if-none-exist": "identifier=urn:vendor|7" }];
@@ -77,7 +79,7 @@ assert.deepEqual((await app.expect(409, "POST", "", firstVisit(0))).issue[0].exp
 assert.deepEqual(await app.ids("Patient?name=dora"), []);
 const dora = (await app.expect(200, "POST", "", firstVisit(1))).entry[2].resource;
 assert.equal((await app.ids(`${path(dora)}/$everything?_count=1`)).length, 3);
-await app.put({ ...visit, comment: "outro" }, 422);
+for (const dropped of [{ comment: "outro" }, { minutesDuration: 60 }]) await app.put({ ...visit, ...dropped }, 422);
 await app.put({ ...visit, ...slot(1), status: "arrived" }, 409);
 const moved = await app.put({ ...visit, ...slot(2), serviceType: [{ text: "Laser" }], status: "cancelled" });
 assert.deepEqual({ ...(await app.get(path(visit))), meta: { versionId: "4" } }, moved);

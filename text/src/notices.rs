@@ -134,7 +134,7 @@ impl Trouble {
         Self {
             title: format!("{name} tem pendências a resolver"),
             can_work:
-                "Sim. Mas parte do que foi feito sem internet não entrou, e um paciente pode estar contando com um \
+                "Sim. Mas parte do que foi feito sem internet pode não ter entrado, e um paciente pode estar contando com um \
                        horário que não tem."
                     .to_owned(),
             what_to_do: format!(
@@ -300,7 +300,7 @@ pub const KEYS_ROTATED: Step = [
     "as chaves foram trocadas",
     "Todas as pessoas precisam entrar de novo. Os discos de backup ainda abrem só com a senha de papel antiga.",
     "Conecte cada disco de backup, e guarde a senha antiga até a TI dizer que ela pode ser destruída. \
-     A gerência envia novos convites a quem a página Pessoas indicar.",
+     Se a página Pessoas indicar alguém, a gerência envia um novo convite.",
 ];
 /// An operator asked for the passwords of a computer's backups.
 pub const HANDOVER_ASKED: Step = [

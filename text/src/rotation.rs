@@ -12,6 +12,9 @@ crate::sentences::sentences! {
     own_roots() = "O contexto deste computador já tem o novo ca.crt.", "This computer's context has the new ca.crt already.";
     own_renewed() = "O certificado deste computador foi renovado.", "This computer's certificate is renewed.";
     left(names) = "Ainda na raiz antiga: {names}.", "Still under the old root: {names}.";
+    root_unchanged() =
+        "A raiz NÃO mudou agora: a última troca já tinha terminado. Para trocar de novo: plantao pki rotate-ca start",
+        "The root did NOT change now: the last change had already finished. To change it again: plantao pki rotate-ca start";
     copy_stick() =
         "Copie o pendrive de novo para o pendrive reserva: a rede recusa a cópia antiga.",
         "Copy the stick to your spare stick again: the network refuses the old copy.";

@@ -22,6 +22,9 @@ pub(crate) struct MonthlyArgs {
     /// Also replay each copy as a restore would. Needs the paper, and plantaod on this computer
     #[arg(long)]
     ask_paper: bool,
+    /// File with the paper passphrase: also replay the copy as a restore would. Needs plantaod on this computer
+    #[arg(long, value_name = "FILE", conflicts_with = "ask_paper")]
+    recovery_file: Option<String>,
     /// Accept a plain folder on this computer's own disk where a disk is expected
     #[arg(long)]
     folder: bool,
@@ -60,6 +63,7 @@ pub(crate) async fn run(args: MonthlyArgs, session: &Session) -> Result<Exit, Fa
         let attach = ["backup", "attach", place].into_iter().chain(args.folder.then_some("--folder"));
         if routine.take(&Vec::from_iter(attach)).await == Exit::Done {
             let verify = ["backup", "verify", place].into_iter().chain(args.ask_paper.then_some("--ask-paper"));
+            let verify = verify.chain(args.recovery_file.iter().flat_map(|file| ["--recovery-file", file]));
             routine.take(&Vec::from_iter(verify)).await;
         }
     }

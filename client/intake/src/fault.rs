@@ -342,7 +342,7 @@ impl Fault {
             Self::SecondNote => (9331, "let a clinician decide in the chart, and export the number of each note"),
             Self::SeriesInPart => (9332, "compare the series with the agenda, and correct it by hand"),
             Self::OpenLine => (9333, "export again; if the row is whole, repeat with --trust-export"),
-            Self::Denied => (9268, "let somebody import it who has the right; charts need a clinician or the role integration: plantao pki issue --name importacao --role integration --out ."),
+            Self::Denied => (9268, "let somebody import it who has the right; charts need a clinician or the role integration: plantao pki issue --name importacao --role integration --out . && plantao --cert importacao.crt --key importacao.key import …"),
         }
     }
 }

@@ -133,7 +133,13 @@ fn patient(stored: &v1::Patient) -> Members {
     let group = Vec::from_iter(group.filter_map(|wire| Id::from_wire(wire).ok()));
     let mut patient = super::patient(id(&stored.id), &id(&stored.unit_id).to_string(), &person, &group);
     let sent = Members::parse(&person.document);
+    if let Some(names) = patient["name"].as_array_mut().filter(|_| person.social_name().is_empty()) {
+        names.retain(|name| name["use"] != "usual");
+    }
     if let Ok((Item::Patient(said), set_aside)) = read_alone(&person.document) {
+        if let Some(contacts) = patient.get_mut("telecom").and_then(Value::as_array_mut) {
+            complete_contacts(contacts, &sent.get("telecom"), &said.email);
+        }
         let numbers = |phones: &[String]| Vec::from_iter(phones.iter().map(|phone| digits(phone)));
         let agreements = [
             ("name", said.name == person.name && said.social_name == person.social_name()),
@@ -156,6 +162,26 @@ fn patient(stored: &v1::Patient) -> Members {
         (cpf["system"], cpf["value"]) = (CPF_SYSTEM.into(), person.cpf.as_str().into());
     }
     sent.updated(&patient)
+}
+
+/// Gives the contacts of the rows their sender's form, and adds those that staff never saw: former ones, and further addresses.
+fn complete_contacts(contacts: &mut Vec<Value>, sent: &Value, first_email: &str) {
+    let text = |contact: &Value| contact["value"].as_str().unwrap_or_default().to_owned();
+    let key = |contact: &Value| match contact["system"].as_str()? {
+        "phone" | "sms" => Some(digits(&text(contact))),
+        "email" => Some(text(contact)),
+        _ => None,
+    };
+    let has_email = contacts.iter().any(|contact| contact["system"] == "email");
+    for one in sent.as_array().into_iter().flatten().filter(|one| key(one).is_some()) {
+        match contacts.iter_mut().find(|contact| key(contact) == key(one)) {
+            Some(same) if one["use"] != "old" && one["period"]["end"].is_null() => same.clone_from(one),
+            None if one["use"] == "old" || (has_email && one["system"] == "email" && text(one) != first_email) => {
+                contacts.push(one.clone())
+            }
+            _ => {}
+        }
+    }
 }
 
 fn appointment(stored: &v1::Appointment) -> Members {
@@ -227,7 +253,7 @@ mod tests {
     fn the_senders_text_stays_until_staff_correct_it() {
         let document = r#"{"resourceType":"Patient","name":[{"given":["Ana"],"family":"Prado"}],
             "identifier":[{"system":"cpf","value":"529.982.247-25"}],"extension":[{"url":"urn:altura","valueDecimal":1.60}],
-            "telecom":[{"system":"phone","value":"(11) 91234-5678","use":"mobile"}]}"#;
+            "telecom":[{"system":"phone","value":"(11) 91234-5678","use":"mobile"},{"system":"phone","value":"33334444","use":"old"}]}"#;
         let served = |name: &str, email: &str| {
             let person = v1::Demographics {
                 name: name.into(),
@@ -244,6 +270,14 @@ mod tests {
         assert_eq!(first.get("identifier"), json!([{ "system": CPF_SYSTEM, "value": "52998224725" }]));
         assert_eq!(corrected.get("name"), json!([{ "text": "Ana Lima" }]));
         assert_eq!(corrected.get("telecom")[0]["use"], "mobile");
-        assert!(corrected.json().contains("1.60"));
+        assert!(["1.60", "(11) 91234-5678", "33334444"].iter().all(|kept| corrected.json().contains(kept)));
+    }
+
+    #[test]
+    fn a_social_name_that_staff_have_removed_stays_away() {
+        let document =
+            r#"{"resourceType":"Patient","name":[{"use":"official","text":"Rita"},{"use":"usual","text":"Ricardo"}]}"#;
+        let person = v1::Demographics { name: "Rita".into(), document: document.into(), ..Default::default() };
+        assert!(!patient(&v1::Patient { demographics: Some(person), ..Default::default() }).json().contains("Ricardo"));
     }
 }

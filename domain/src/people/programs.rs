@@ -157,13 +157,11 @@ pub fn programs(view: &dyn View) -> Result<Vec<ProgramRow>, ViewFault> {
     all(view, KeyRange::with_start(key(prefix::PROGRAM, &[])), Order::Ascending, PROGRAMS_MAX)
 }
 
-/// Keeps a restore to an earlier time from bringing back a secret or a right that the `newest` rows have taken away.
-pub fn carry_over(restored: &dyn View, newest: &dyn View) -> Result<Changes, ViewFault> {
+/// For a restore. A backup does not know which secrets leaked and were ended after it was made.
+pub fn without_secrets(restored: &dyn View) -> Result<Changes, ViewFault> {
     let mut changes = Changes::new();
     for then in programs(restored)? {
-        let Some(last) = program(newest, then.id)? else { continue };
-        let secret = then.secret.filter(|_| last.secret == then.secret && last.grant.covers(then.grant));
-        let row = ProgramRow { secret, proposal: None, tokens: Vec::new(), is_ended: last.is_ended, ..then };
+        let row = ProgramRow { secret: None, proposal: None, tokens: Vec::new(), ..then };
         put(&mut changes, program_key(row.id), &row);
     }
     Ok(changes)

@@ -101,6 +101,9 @@ pub(super) fn note_later(edit: &mut Edit<'_>, newest: &dyn View, at: ClusterTime
     Ok(())
 }
 
+/// Ends the place of a copy that stands for a computer from before a restore.
+pub const FORMER_COMPUTER: &str = " (computador anterior, former computer)";
+
 fn id_of_computer(node: NodeId, row: &NodeRow) -> CopyId {
     let mut id = [0; 16];
     let mut hasher = blake3::Hasher::new();
@@ -117,7 +120,7 @@ fn note_computer(
     at: ClusterTime,
 ) -> Result<(), ViewFault> {
     let content = CopyContent {
-        place: format!("{} (computador anterior, former computer)", row.description.name),
+        place: format!("{}{FORMER_COMPUTER}", row.description.name),
         period: Interval { start: row.joined_at, end: at },
         bytes: 0,
         missing_chunks: 0,

@@ -27,7 +27,7 @@ pub(crate) use rights::scope;
 pub use declare::{DeclareDestroyed, DeclareStolen};
 pub use erase::{Erase, Release, Sweep};
 pub use holds::{LiftHold, SetHold, first_lifter};
-pub use left_behind::{note_last_update, note_oldest_keys, note_source, replace_computer};
+pub use left_behind::{FORMER_COMPUTER, note_last_update, note_oldest_keys, note_source, replace_computer};
 pub use list::{LISTED_MAX, Listed, LoadList, SignList, holders, is_changed_since};
 pub use request::{Cancel, Confirm, PATIENTS_MAX, Request, WAIT_DAYS};
 pub use restore::{carry_over, erase_listed, hide, stop_waiting};

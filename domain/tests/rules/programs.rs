@@ -2,9 +2,9 @@
 
 use crate::erasure::{clinic_at, done, manager};
 use crate::world::*;
-use plantao_domain::people::programs::ProgramStep::{Confirm, End, NewSecret, Register, Regrant};
+use plantao_domain::people::programs::ProgramStep::{Confirm, NewSecret, Register, Regrant};
 use plantao_domain::people::programs::{
-    Grant, IssueToken, ManageProgram, ProgramRow, ProgramStep, TOKEN_MS, carry_over, program,
+    Grant, IssueToken, ManageProgram, ProgramRow, ProgramStep, TOKEN_MS, program, without_secrets,
 };
 use plantao_domain::{Command, Rejection, Role};
 
@@ -57,13 +57,11 @@ fn a_token_lasts_an_hour_and_a_secret_ninety_idle_days() {
 }
 
 #[test]
-fn a_restore_revives_no_secret_and_no_right() {
-    for steps in [vec![], vec![End], vec![Regrant(NARROW)], vec![NewSecret(tag(2)), Confirm(3)]] {
-        let (mut restored, mut newest) = (admitted(), admitted());
-        done(&mut newest, steps.iter().cloned().map(step));
-        let changes = carry_over(&restored.rows, &newest.rows).unwrap();
-        restored.rows.write(&changes);
-        assert!(row(&restored).tokens.is_empty());
-        assert_eq!(restored.send(sign_in(1)) != rejected(Rejection::SignInRefused), steps.is_empty(), "{steps:?}");
-    }
+fn after_a_restore_a_program_needs_a_new_secret() {
+    let mut world = admitted();
+    let changes = without_secrets(&world.rows).unwrap();
+    world.rows.write(&changes);
+    assert!(row(&world).tokens.is_empty());
+    assert_eq!(world.send(sign_in(1)), rejected(Rejection::SignInRefused));
+    done(&mut world, [step(NewSecret(tag(2))), step(Confirm(3)), sign_in(2)]);
 }

@@ -1,8 +1,9 @@
 //! What each warning means for people: how urgent it is, whom it concerns, and whether it is worth an e-mail. `status`, `todo`,
 //! *Proteção* and the e-mails all judge by this table.
 
+use plantao_proto::admin::v1::TodoItem;
 use plantao_proto::admin::v1::Urgency::{self, Risk, Soon, Stopped, Today};
-use plantao_proto::admin::v1::Warning;
+pub(crate) use plantao_proto::admin::v1::Warning;
 use std::collections::BTreeSet;
 
 /// The remedy of a warning that another one explains. Nobody is shown it, and no e-mail says that it has ended.
@@ -88,6 +89,15 @@ pub(crate) fn is_muted(warning: &Warning, node: u64, accepted: &BTreeSet<String>
 /// Tells two full disks apart, but not the same forgotten disk on two days.
 pub(crate) fn subject(message: &str) -> u32 {
     crc32fast::hash(message.split(' ').filter(|word| word.parse::<u64>().is_err()).collect::<String>().as_bytes())
+}
+
+/// A known risk waits for the monthly report, and a passing state needs no e-mail.
+pub(crate) fn needs_reminder(item: &TodoItem) -> bool {
+    let is_told = match item.code {
+        0 => item.id.starts_with("silent-") || ["emergencies", "incomplete"].contains(&item.id.as_str()),
+        code => Kind::of(code).mail != Mail::Reminded,
+    };
+    !is_told && item.accepted_until_ms == 0 && matches!(item.urgency(), Today | Soon)
 }
 
 #[cfg(test)]

@@ -13,6 +13,7 @@ pub(crate) fn has_clients() -> bool {
 }
 
 #[test]
+#[ignore = "tier long"]
 fn stock_fhir_clients_work_within_their_rights_and_races_have_one_winner() {
     if has_clients() {
         let mut site = Site::new();
@@ -39,7 +40,8 @@ fn the_sandbox_prints_a_curl_that_works_and_the_first_booking_runs_as_written() 
     let (site, root) = (Site::new(), plantao_tidy::root());
     let modules = r#""$(dirname "$(command -v proto-loader-gen-types)")/..""#;
     site.run(OFFICE, &format!("cp '{}'/docs/integrate/* . && ln -s {modules} node_modules", root.display()));
-    let mut demo = site.spawn(OFFICE, "exec plantaod demo --dir demo > >(tee demo.txt)");
+    // The demo stops its pages when this test closes its input, also after a failure.
+    let mut demo = site.spawn(OFFICE, "{ plantaod demo --dir demo & cat; kill -INT $!; } | tee demo.txt");
     demo.word_after("Authorization:");
     let printed = site.until(OFFICE, "grep -A3 'export FHIR=' demo.txt", 0, "Patient");
     let run = |command: &str| site.run(OFFICE, &format!("export no_proxy='*'\n{printed}\n{command}"));
@@ -47,4 +49,5 @@ fn the_sandbox_prints_a_curl_that_works_and_the_first_booking_runs_as_written() 
     let mut written = commands(include_str!("../../../docs/integrate/fhir.md"));
     written.retain(|command| command.contains(" fhir_book."));
     assert_eq!(run(&written.join(" && ")).matches("booked ").count(), 2, "{written:?}");
+    demo.succeed();
 }

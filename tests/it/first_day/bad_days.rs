@@ -104,6 +104,7 @@ fn computers_of_one_host_name_get_two_identities(site: &Site) {
 }
 
 fn the_pages_follow_the_root(site: &mut Site) {
+    site.until(OFFICE, "plantao pki rotate-ca finish --yes", 6, "rotate-ca start");
     let software = program(site, "software", "--role integration");
     assert!(!site.run(OFFICE, "plantao pki rotate-ca start --yes").contains("Atenção"));
     site.run(OFFICE, "plantao pki rotate-ca switch --yes");

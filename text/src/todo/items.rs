@@ -73,9 +73,9 @@ crate::sentences::sentences! {
          mount an external disk, run plantao backup attach /media/backup, and unplug it";
     never_protected(name) =
         "o computador {name} ainda não tem um backup protegido\n\
-         execute nele o script de backup; veja a situação em plantao computer list",
+         instale e execute nele o script de backup; veja a situação em plantao computer list",
         "the computer {name} has no protected backup yet\n\
-         run its backup script there; plantao computer list shows its state";
+         install and run its backup script there; plantao computer list shows its state";
     no_drill() =
         "nenhum simulado recente provou que os dados voltam\n\
          plantao drill run network-loss",
@@ -119,9 +119,16 @@ crate::sentences::sentences! {
         "the former computer of {name} (node {node}) has left the network, and had the root key that is still in use\n\
          if it was stolen or is missing: plantao keys rotate; if its disk is wiped or destroyed: plantao erasure destroyed \
          --node {node}";
+    computer_before_restore(name, copy) =
+        "o computador de {name} anterior à restauração pode ter a chave raiz que a rede ainda usa\n\
+         se ele foi furtado ou sumiu: plantao keys rotate; se o disco foi apagado ou destruído: plantao erasure destroyed \
+         --copy {copy}",
+        "the computer that {name} had before the restore may have the root key that is still in use\n\
+         if it was stolen or is missing: plantao keys rotate; if its disk is wiped or destroyed: plantao erasure destroyed \
+         --copy {copy}";
     stolen_unit(name, node) =
-        "o computador furtado de {name} (nó {node}) tinha a chave raiz que a rede ainda usa\nplantao keys rotate",
-        "the stolen computer of {name} (node {node}) had the root key that is still in use\nplantao keys rotate";
+        "o computador furtado de {name} (nó {node}) tinha a chave raiz que a rede ainda usa\nplantao keys rotate, sem --not-exposed",
+        "the stolen computer of {name} (node {node}) had the root key that is still in use\nplantao keys rotate, without --not-exposed";
     unless_unopened() =
         "; ele estava trancado, então basta conferir em plantao lock status que ninguém o abriu, se o cartão está seguro",
         "; it was locked, so if its card is safe, it is enough that plantao lock status shows that nobody opened it";

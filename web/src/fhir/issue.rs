@@ -12,7 +12,7 @@ const CODE_SYSTEM: &str = "urn:plantao:error";
 /// The status of each PLT code that has its own. The first code of a status also stands for this module's refusals.
 const STATUSES: [(u16, &[u32]); 9] = [
     (401, &[1803]),
-    (403, &[1001]),
+    (403, &[DENIED]),
     (404, &[1201]),
     (409, &[1202, 1204, 1211]),
     (410, &[1212, 1240, 1241, 1310]),
@@ -21,6 +21,7 @@ const STATUSES: [(u16, &[u32]); 9] = [
     (503, &[2101, 1101, 1103]),
     (504, &[2104]),
 ];
+const DENIED: u32 = 1001;
 pub(super) const NOT_ACCEPTED: u32 = 1401;
 
 #[derive(Clone, Debug)]
@@ -139,7 +140,7 @@ impl From<Error> for Issue {
         let status = STATUSES.iter().find(|(_, codes)| codes.contains(&code)).map_or(usual, |(status, _)| *status);
         let fix = match status {
             401 => return Self::no_token(),
-            403 => "ask the clinic for this program's role and unit, and whether it may write",
+            403 if code == DENIED => "ask the clinic for this program's role and unit, and whether it may write",
             404 => "check the id",
             429 | 503 => "repeat the request",
             _ if code == plantao_client::error::CODE_SLOT_TAKEN => "choose another time",

@@ -129,7 +129,8 @@ async fn select(program: &Program, selection: Selection, query: &Query) -> Resul
         return Err(Issue::new(400, "this search has too many candidates to count", "narrow it, or count its pages"));
     }
     let mut warnings = gap_sentences(Lang::En, &page.gaps, &|ms| format_rfc3339(ms).unwrap_or_default());
-    let other_forms = "The chart has more records of this kind that are not FHIR. Search DocumentReference for them.";
+    let other_forms = "The chart has more records of this kind in free text. \
+        Search without code and category, and also search DocumentReference.";
     warnings.extend(page.has_other_forms.then(|| other_forms.to_owned()));
     Ok(Found { resources: resources(page.objects), next: page.next_page_token, total: page.total, time, warnings })
 }

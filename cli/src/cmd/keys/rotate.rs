@@ -9,7 +9,7 @@ use super::stick::{self, Papers};
 use super::view::{self, short_id};
 use super::{cancel, is_before_switch, keys, status};
 use crate::cluster::ClusterCalls;
-use crate::cmd::protect;
+use crate::cmd::{protect, todo};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::input;
@@ -142,6 +142,13 @@ impl Run<'_> {
         let computers: Vec<String> = protect::in_use(self.cluster).await?.into_iter().map(|one| one.name).collect();
         if !computers.is_empty() && !args.not_exposed {
             session.advise(&plantao_text::protect::rotation_stops(lang, computers.join(", ")));
+        }
+        if args.not_exposed {
+            // A computer that has left with the root key speaks against this choice.
+            let items = todo::Collector::find(session).await?.items(lang).await.unwrap_or_default();
+            for item in items.iter().filter(|item| item.id.starts_with("removed-")) {
+                session.advise(&format!("{}: {}", item.what, item.remedy));
+            }
         }
         session.confirm_text(args.yes, &say::ask_begin(lang, session.admin()?.1))?;
         let units = Units::of(found, session);

@@ -26,6 +26,9 @@ use serde_json::{Map, json};
 use std::collections::BTreeSet;
 use std::time::SystemTime;
 
+const NOT_BEGUN: &str =
+    "every node has a certificate under the root that signs: begin with plantao pki rotate-ca start";
+
 /// The steps.
 #[derive(Debug, Subcommand)]
 pub(crate) enum RotateCommand {
@@ -95,8 +98,7 @@ async fn switch(args: &StepArgs, session: &Session) -> Result<Exit, Failure> {
         warn_of_pages(session, &nodes, &authority, &root).await?;
     }
     if old.is_empty() && authority.next_root().is_none() && !is_begun {
-        let why = "every node has a certificate under the root that signs: begin with plantao pki rotate-ca start";
-        return Err(Failure::NotThisStep { why: why.to_owned() });
+        return Err(Failure::NotThisStep { why: NOT_BEGUN.to_owned() });
     }
     let others = left(session, &nodes, &authority, &root).await?.len();
     let names = old.iter().map(|one| one.status.node_name.clone()).collect();
@@ -137,6 +139,11 @@ async fn finish(args: &FinishArgs, session: &Session) -> Result<Exit, Failure> {
         let why = format!("{name} shows a certificate under an old root: plantao pki rotate-ca switch");
         return Err(Failure::NotThisStep { why });
     }
+    let has_old_root = plantao_client::pki::roots_in(authority.roots_pem().as_bytes())?.len() > 1
+        || nodes.seen.iter().any(|one| one.certificate.trusted_roots.len() > 1);
+    if !has_old_root && authority.list()?.iter().all(|record| record.root == Some(root.to_string())) {
+        return Err(Failure::NotThisStep { why: NOT_BEGUN.to_owned() });
+    }
     let left = left(session, &nodes, &authority, &root).await?;
     let others = left.len();
     if others > 0 && !args.leave_behind {
@@ -149,7 +156,9 @@ async fn finish(args: &FinishArgs, session: &Session) -> Result<Exit, Failure> {
     }
     trusted_here(session, &root)?;
     name_left(session, &left);
-    session.out.note(&Say::Certificates(CertificateSay::Finishes { others }));
+    if has_old_root {
+        session.out.note(&Say::Certificates(CertificateSay::Finishes { others }));
+    }
     session.confirm(args.step.yes, &Say::Ask { label: nodes.label.clone() })?;
     authority.retire_old_roots()?;
     let mut done = nodes.push_roots(&authority).await;
@@ -159,6 +168,10 @@ async fn finish(args: &FinishArgs, session: &Session) -> Result<Exit, Failure> {
     let exit = report(session, "rotation", head("finish", &root), &done)?;
     take_roots(session, &authority)?;
     revoke_old(session, &authority).await?;
+    if !has_old_root {
+        session.advise(&say::root_unchanged(session.out.lang));
+        return Ok(exit);
+    }
     let bundle = authority.directory().join("ca.crt").display().to_string();
     session.out.note(&Say::Certificates(CertificateSay::Finished { bundle }));
     session.out.remark(&say::copy_stick(session.out.lang));

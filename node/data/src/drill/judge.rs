@@ -27,6 +27,9 @@ pub(super) fn measures(live: &dyn View, found: &Findings, watch: &Stopwatch) -> 
     if entry.is_none_or(|(_, entry)| digest::of_bytes(&codec::encode_row(&entry)) != restored_digest) {
         return Err(DrillError::Failed("the restored audit trail differs from that of the network".to_owned()));
     }
+    if rows::awaits_images(live)? && found.counts.images > 0 && found.images.count == 0 {
+        return Err(DrillError::Failed("the images of the last restore are still on the backup".to_owned()));
+    }
     // In this order: whatever the counts include is in the trail.
     let (counts, missed) = (Counts::of(live)?, first_changes(live, found.last_index)?);
     // An erasure that came during the drill, or whose rows are still being deleted, changes the counts by itself.

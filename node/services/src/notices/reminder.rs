@@ -4,12 +4,11 @@
 
 use super::{Notices, REPORT};
 use crate::todo::for_owner;
-use crate::warnings::{Kind, Mail};
+use crate::warnings::needs_reminder;
 use plantao_client_core::archive::DAY_MS;
 use plantao_domain::notices::{Incident, Notice};
 use plantao_domain::{ClusterTime, rows};
 use plantao_node_data::requests::Error;
-use plantao_proto::admin::v1::{TodoItem, Urgency};
 use plantao_text::{Lang, notices as say};
 
 /// In its row, `since` is the last reading, `title` has the ids of that reading, and `ended` is the last e-mail.
@@ -42,15 +41,6 @@ impl Notices {
         }
         self.queue(Some(last), row, notice).await
     }
-}
-
-/// A known risk waits for the monthly report, and a passing state needs no e-mail.
-fn needs_reminder(item: &TodoItem) -> bool {
-    let is_told = match item.code {
-        0 => item.id.starts_with("silent-") || ["emergencies", "incomplete"].contains(&item.id.as_str()),
-        code => Kind::of(code).mail != Mail::Reminded,
-    };
-    !is_told && item.accepted_until_ms == 0 && matches!(item.urgency(), Urgency::Today | Urgency::Soon)
 }
 
 fn is_due(last: &Incident, ids: &str, now: ClusterTime) -> bool {

@@ -3,12 +3,12 @@
 use super::stalled::{DeliveryWatch, Waiting};
 use crate::outages::earlier;
 use crate::pages::{PageState, Pages};
+use crate::warnings::Warning;
 use crate::warnings::{Kind, Mail, Scope, is_muted, subject};
 use crate::{links, sources, todo, units};
 use plantao_domain::{NodeId, rows};
 use plantao_node_data::requests::{Error, Requests};
 use plantao_node_raft::consensus::Link;
-use plantao_proto::admin::v1::Warning;
 use plantao_text::notices::Trouble;
 use std::collections::BTreeMap;
 use std::sync::Arc;

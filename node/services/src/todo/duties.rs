@@ -5,8 +5,8 @@ use super::list::Urgency::{Risk, Soon, Today};
 use crate::backups::Backup;
 use crate::privacy::{PlaceState, Report, exposure_ended_at, rotated_at};
 use plantao_client_core::archive::DAY_MS;
-use plantao_domain::archive::{Verdict, restored_at};
-use plantao_domain::privacy::{Holder, Stage as ErasureStage};
+use plantao_domain::archive::{CopyKind, Verdict, restored_at};
+use plantao_domain::privacy::{FORMER_COMPUTER, Holder, Stage as ErasureStage};
 use plantao_domain::todo::done_at;
 use plantao_domain::upgrade::{LEVEL_UPKEEP, reached_at};
 use plantao_domain::{ClusterTime, View, ViewFault, layout, lock, rows};
@@ -30,7 +30,7 @@ pub(super) fn add_proof(list: &mut List, facts: &Facts) {
 
 pub(super) fn add(list: &mut List, view: &dyn View, now: ClusterTime, facts: &Facts) -> Result<(), Error> {
     let copies = Backup::all(view, now)?;
-    add_protection(list, facts);
+    add_protection(list, facts, &copies);
     add_computers(list, facts);
     if rows::mail(view)?.server.is_empty() {
         list.add("mail", Risk, &say::no_mail(list.lang));
@@ -43,10 +43,11 @@ pub(super) fn add(list: &mut List, view: &dyn View, now: ClusterTime, facts: &Fa
     Ok(add_erasures(list, view, now, &copies)?)
 }
 
-fn add_protection(list: &mut List, facts: &Facts) {
+fn add_protection(list: &mut List, facts: &Facts, copies: &[Backup]) {
     let lang = list.lang;
-    // A copy with a fault has a warning, and so has a disk that stays plugged in.
-    if facts.attached_ms_ago.is_none() && facts.backup_faults.is_empty() && !facts.has_plugged_disk {
+    // A bucket with a fault has a warning, and so has a disk that stays plugged in.
+    let has_bucket = copies.iter().any(|copy| copy.kind() == Some(CopyKind::Bucket));
+    if facts.attached_ms_ago.is_none() && !has_bucket && !facts.has_plugged_disk {
         list.add("backup", Today, &say::no_backup(lang));
     }
     if facts.drill.is_none_or(|drill| drill.has_restored && !drill.is_recent_proof()) {
@@ -94,6 +95,19 @@ fn add_removed_units(list: &mut List, view: &dyn View, since: ClusterTime) -> Re
                 if is_stolen { say::stolen_unit(lang, name, node) } else { say::removed_unit(lang, name, node) };
             text.extend(was_locked.then(|| say::unless_unopened(lang)));
             list.add(id, Today, &text).may_tick = was_locked;
+        }
+    }
+    // A restore gives the number of a node to a new computer, and tracks the former one as a copy.
+    for (copy, row) in rows::forgotten_copies(view)?.into_iter().filter(|(_, row)| row.seen_at > since) {
+        let holder = Holder::Copy(copy);
+        if let Some(name) = row.content.place.strip_suffix(FORMER_COMPUTER)
+            && (rows::stolen_at(view, holder)?.is_some() || rows::destroyed_at(view, holder)?.is_none())
+        {
+            list.add(
+                format!("removed-{:.8}", copy.to_string()),
+                Today,
+                &say::computer_before_restore(lang, name, copy),
+            );
         }
     }
     Ok(())

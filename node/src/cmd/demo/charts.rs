@@ -102,7 +102,15 @@ async fn illustrate(unit: &Unit, patient_id: Id) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn add(unit: &Unit, patient: Id, days: i64, resource: Value) -> anyhow::Result<Id> {
+async fn add(unit: &Unit, patient: Id, days: i64, mut resource: Value) -> anyhow::Result<Id> {
+    let dates = [
+        ("ClinicalImpression", "date"),
+        ("AllergyIntolerance", "recordedDate"),
+        ("MedicationStatement", "dateAsserted"),
+    ];
+    if let Some((_, member)) = dates.into_iter().find(|(kind, _)| resource["resourceType"] == *kind) {
+        resource[member] = plantao_client::time::format_rfc3339(days_ago(days)).into();
+    }
     let id = Id::random()?;
     let request = v1::AddRecordRequest {
         header: None,

@@ -131,7 +131,9 @@ fn enrolment(token: String, role: Kind) -> v1::EnrolRequest {
 
 /// Each code works once, so this tries the first recovery code, and then the authenticator's current and next code.
 async fn sign_in_with_code(page: &Cluster, login: &str) -> anyhow::Result<Cluster> {
-    let with = |code| page.sign_in(v1::SignInRequest { login: login.into(), code, password: PASSWORD.into(), ..Default::default() });
+    let with = |code| {
+        page.sign_in(v1::SignInRequest { login: login.into(), code, password: PASSWORD.into(), ..Default::default() })
+    };
     let mut token = with(format!("{CODE}0")).await;
     for ahead_ms in [0, 30_000] {
         if token.is_err() {

@@ -91,7 +91,6 @@ impl Later {
         }
         later.ended.extend(privacy::carry_over(restored, &newest, newest_at)?);
         later.ended.extend(computers::carry_over(restored, &newest)?);
-        later.ended.extend(plantao_domain::people::programs::carry_over(restored, &newest)?);
         drop(newest);
         std::fs::remove_dir_all(scratch)?;
         Ok(later)
@@ -172,6 +171,7 @@ pub(super) fn begin(
     let cluster = rows::cluster(&state)?.context("the archive holds no network")?;
     let mut rows = Overlay::new(state);
     rows.write(later.ended);
+    rows.write(plantao_domain::people::programs::without_secrets(&rows)?);
     rows.write(privacy::replace_computer(&rows, node, at)?);
     rows.write(prepare_restore(
         &state,

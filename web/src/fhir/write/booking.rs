@@ -51,6 +51,21 @@ pub(super) async fn change(planning: &Planning<'_>, said: Booking) -> Result<Cha
     check_same_patient(&steps.booking.patient_id, patient)?;
     let (state, is_confirmed, was_confirmed) =
         (booking_state(said.status), said.status == Status::Confirmed, steps.booking.confirmed);
+    // A program that changes the end may send the former length back.
+    let minutes = |slot: &v1::Slot| (slot.end_ms - slot.start_ms) / 60_000;
+    let lengths = [Some(&slot), steps.booking.slot.as_ref()].map(|slot| slot.map(minutes));
+    if sent.get("minutesDuration").as_i64().is_some_and(|length| !lengths.contains(&Some(length))) {
+        return Err(Issue::new(422, "minutesDuration disagrees with start and end", "change end as well"));
+    }
+    let has_declined =
+        sent.get("participant").as_array().is_some_and(|all| all.iter().any(|one| one["status"] == "declined"));
+    if has_declined && state == AppointmentState::Booked {
+        return Err(Issue::new(
+            422,
+            "a participant has declined, but the slot stays taken",
+            "set the status to cancelled",
+        ));
+    }
     steps.move_to(slot);
     if said.service != steps.booking.service {
         steps.amend(Amendment::Service(said.service));
@@ -105,8 +120,12 @@ fn check_other_members(sent: &Members, readings: [Members; 2]) -> Result<(), Iss
         Value::Null => Vec::new(),
         value => vec![value],
     };
-    // A corrected service is written into both members, and a program may keep only one.
-    let is_service_echo = |name| matches!(name, "description" | "serviceType") && sent.raw(name).is_none();
+    // A corrected service replaces both of its members, with their codes.
+    let [before, after] = readings.each_ref().map(|reading| reading.get("serviceType"));
+    let is_service_echo = |name| match name {
+        "serviceType" => before != after || sent.raw(name).is_none(),
+        _ => name == "description" && sent.raw(name).is_none(),
+    };
     let mut names =
         sent.names().chain(readings[0].names()).filter(|name| !IN_ROWS.contains(name) && !is_service_echo(*name));
     match names.find(|name| readings.iter().all(|reading| member(reading, name) != member(sent, name))) {

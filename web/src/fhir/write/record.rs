@@ -19,9 +19,9 @@ pub(super) async fn change(planning: &Planning<'_>, said: Record) -> Result<Chan
     }
     // The date of the first version orders the chart for good.
     let zone = planning.program.zone(&head.unit_id);
-    if let Ok((Item::Record(Record { authored: Some(first), .. }), _)) = read_alone(&stored.document)
-        && said.authored.is_some_and(|date| zone.instant(date) != zone.instant(first))
-    {
+    let is_kept =
+        matches!(read_alone(&stored.document), Ok((Item::Record(first), _)) if first.authored == said.authored);
+    if !is_kept && said.authored.is_some_and(|date| zone.instant(date) != head.authored_ms) {
         return Err(Issue::unchangeable("the date of a record", "set it to entered-in-error, and create another"));
     }
     let amend = v1::AmendRecordRequest {

@@ -3,8 +3,8 @@
 use crate::visit::Visit;
 use askama::Template;
 use data_encoding::{BASE64, HEXLOWER};
+use plantao_client::images::sha256_of;
 use plantao_proto::public::v1;
-use ring::digest::{SHA256, digest};
 
 /// The node signs anew at each call, so the files are part of the page: a signature that came with a second call would
 /// not fit the report of the first.
@@ -27,7 +27,7 @@ impl Proof {
             ("Baixar a assinatura", "sig", BASE64.encode(signature)),
             ("Baixar a chave pública", "pem", BASE64.encode(public_key_pem.as_bytes())),
         ];
-        let sha256 = HEXLOWER.encode(digest(&SHA256, json.as_bytes()).as_ref());
+        let sha256 = HEXLOWER.encode(&sha256_of(json.as_bytes()));
         Self { stem, files, sha256, signature: BASE64.encode(signature) }
     }
 

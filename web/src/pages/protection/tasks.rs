@@ -112,9 +112,10 @@ fn of_id(id: &str) -> Words {
         ("stick" | "other" | "paper", _) => {
             ("Faltam passos da troca de chaves", "Guarde a senha de papel antiga até a TI terminar.")
         }
-        ("removed", _) => {
-            ("Um computador que saiu da rede ainda pode abrir os dados", "Diga à TI se ele foi furtado ou destruído.")
-        }
+        ("removed", _) => (
+            "Um computador que saiu da rede ainda pode abrir os dados",
+            "Se ele foi furtado, a TI precisa trocar as chaves. Se foi destruído, diga isso a ela.",
+        ),
         ("erasure", _) => ("Uma cópia antiga ainda tem dados de pacientes eliminados", "Peça à TI para limpá-la."),
         ("d01", _) => ("O relógio de um computador está errado", TELL_IT),
         ("d02" | "d03", _) => ("O disco de um computador está ficando cheio", TELL_IT),

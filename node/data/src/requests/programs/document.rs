@@ -1,9 +1,19 @@
 //! The little that a node reads in a stored document, so that it can filter before it audits. Any other shape says nothing.
 
 use super::selection::{Chart, SearchToken, Type};
-use plantao_proto::fhir::RECORD_TYPES;
+use plantao_proto::fhir::{IDENTIFIER_BYTES_MAX, IDENTIFIERS_MAX, RECORD_TYPES};
 use serde::Deserialize;
 use serde_json::Value;
+
+impl Type {
+    pub fn named(name: &str) -> Option<Self> {
+        let records = RECORD_TYPES.into_iter().map(|(name, ..)| Self::Record(name));
+        [Self::Patient, Self::Appointment, Self::Consent, Self::Document]
+            .into_iter()
+            .chain(records)
+            .find(|one| one.name() == name)
+    }
+}
 
 impl SearchToken {
     fn is(&self, system: &str, value: &str) -> bool {
@@ -28,18 +38,25 @@ impl SearchToken {
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub(in crate::requests) struct Identifier {
+struct Identifier {
     system: String,
-    pub(in crate::requests) value: String,
+    value: String,
 }
 
 /// Those of a patient's document.
-pub(in crate::requests) fn identifiers(document: &[u8]) -> Vec<Identifier> {
+fn identifiers(document: &[u8]) -> Vec<Identifier> {
     #[derive(Deserialize)]
     struct Patient {
         identifier: Vec<Identifier>,
     }
     serde_json::from_slice(document).map(|patient: Patient| patient.identifier).unwrap_or_default()
+}
+
+/// The values by which a search finds a patient, besides the CPF.
+pub(in crate::requests) fn indexed_identifiers(document: &[u8], cpf: &str) -> impl Iterator<Item = String> {
+    let is_indexed =
+        move |value: &String| value != cpf && value.len() <= IDENTIFIER_BYTES_MAX && !value.contains(char::is_control);
+    identifiers(document).into_iter().map(|one| one.value).filter(is_indexed).take(IDENTIFIERS_MAX)
 }
 
 pub(super) fn type_of_record(kind: &str, document: &[u8]) -> Type {
@@ -52,17 +69,26 @@ pub(super) fn type_of_record(kind: &str, document: &[u8]) -> Type {
     Type::named(kind).filter(|named| matches!(named, Type::Record(_)) && is_resource()).unwrap_or(Type::Document)
 }
 
-pub(super) fn has_codes(asked: &Chart, kind: &str, document: &[u8]) -> bool {
+/// `None` if the record has only words, or nothing, where the search compares codes.
+pub(super) fn has_codes(asked: &Chart, kind: &str, document: &[u8]) -> Option<bool> {
     if asked.codes.is_empty() && asked.categories.is_empty() {
-        return true;
+        return Some(true);
     }
-    let Some((_, code, category)) = RECORD_TYPES.into_iter().find(|(name, ..)| *name == kind) else { return false };
-    let resource: Value = serde_json::from_slice(document).unwrap_or_default();
+    let (_, code, category) = RECORD_TYPES.into_iter().find(|(name, ..)| *name == kind)?;
+    let resource: Value = serde_json::from_slice(document).ok()?;
     let reactions = resource["reaction"].as_array().into_iter().flatten();
     // R4 also finds an allergy by the substance of a reaction.
     let codes = Vec::from_iter(reactions.map(|reaction| &reaction["substance"]).chain([&resource[code]]));
     let has = |tokens: &[SearchToken], members: &[&Value]| {
-        tokens.is_empty() || tokens.iter().any(|token| members.iter().any(|member| token.is_in(member)))
+        let fits = tokens.is_empty() || tokens.iter().any(|token| members.iter().any(|member| token.is_in(member)));
+        (fits || members.iter().any(|member| is_coded(member))).then_some(fits)
     };
-    has(&asked.codes, &codes) && has(&asked.categories, &[&resource[category]])
+    match [has(&asked.codes, &codes), has(&asked.categories, &[&resource[category]])] {
+        [Some(false), _] | [_, Some(false)] => Some(false),
+        [one, other] => one.and(other),
+    }
+}
+
+fn is_coded(member: &Value) -> bool {
+    member.is_string() || member.get("coding").is_some() || member.get(0).is_some_and(is_coded)
 }

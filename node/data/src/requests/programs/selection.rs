@@ -7,7 +7,6 @@ use plantao_domain::command::AppointmentState;
 use plantao_domain::outcome::{Resource, What};
 use plantao_domain::rows::{AppointmentRow, ConsentRow, ImageRow};
 use plantao_domain::{ClusterTime, Interval, PatientId, PractitionerId, RoomId};
-use plantao_proto::fhir::RECORD_TYPES;
 
 #[derive(Clone)]
 pub enum Selection {
@@ -65,14 +64,6 @@ pub enum Type {
 }
 
 impl Type {
-    pub fn named(name: &str) -> Option<Self> {
-        let records = RECORD_TYPES.into_iter().map(|(name, ..)| Self::Record(name));
-        [Self::Patient, Self::Appointment, Self::Consent, Self::Document]
-            .into_iter()
-            .chain(records)
-            .find(|one| one.name() == name)
-    }
-
     pub const fn name(self) -> &'static str {
         match self {
             Self::Patient => "Patient",

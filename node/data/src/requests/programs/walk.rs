@@ -140,9 +140,10 @@ impl Walk {
             }
             (Selection::Chart(asked), Content::Record(open)) => {
                 let is_of_type = asked.only.is_none_or(|only| only == found.kind);
+                let fits = if is_of_type { has_codes(asked, &open.row.kind, &open.document) } else { Some(false) };
                 // An allergy in free text must not look like no allergy.
-                self.page.has_other_forms |= !is_of_type && found.kind == Type::Document;
-                is_of_type && has_codes(asked, &open.row.kind, &open.document)
+                self.page.has_other_forms |= fits.is_none() || (!is_of_type && found.kind == Type::Document);
+                fits == Some(true)
             }
             _ => true,
         }

@@ -7,8 +7,7 @@ use super::names::{Name, TYPO_LETTERS_MIN};
 use super::table::{Filter, Term};
 use crate::requests::DemographicsContent;
 use crate::requests::clinic::phones::{self, LINE_DIGITS};
-use crate::requests::programs::identifiers;
-use plantao_proto::fhir::{IDENTIFIER_BYTES_MAX, IDENTIFIERS_MAX};
+use crate::requests::programs::indexed_identifiers;
 use zeroize::Zeroizing;
 
 /// Any two ways of writing one telephone number agree in so many last digits, if both have that many.
@@ -32,11 +31,7 @@ impl Traits {
     pub(super) fn of(who: &DemographicsContent) -> Self {
         let [civil, social] = [&*who.name, who.social_name.as_deref().unwrap_or_default()].map(Name::new);
         let (cpf, phones) = (if who.cpf.is_empty() { "" } else { "cpf" }, who.phones.join(" "));
-        let is_indexed = |value: &String| {
-            *value != who.cpf && value.len() <= IDENTIFIER_BYTES_MAX && !value.contains(char::is_control)
-        };
-        let values = identifiers(&who.document).into_iter().map(|one| one.value).filter(is_indexed);
-        let values: String = values.take(IDENTIFIERS_MAX).map(|value| value + "\t").collect();
+        let values: String = indexed_identifiers(&who.document, &who.cpf).map(|value| value + "\t").collect();
         let lines =
             [cpf, &who.birth_date, &phones, civil.as_str(), social.as_str(), &values, &who.email.to_lowercase()];
         Self(Zeroizing::new(lines.join("\n").into()))
