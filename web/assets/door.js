@@ -268,7 +268,7 @@ async function deliver(event, ask) {
 /** @param {Request} request @param {Ask} ask @param {boolean} mayBeDone @returns {Promise<Response>} */
 async function giveUp(request, { isOurs }, mayBeDone) {
   const isNavigation = request.mode === "navigate";
-  await tell(isNavigation ? { refusal, outcome: mayBeDone ? "unknown" : "unsent" } : { refusal });
+  await tell(isNavigation ? { refusal, outcome: mayBeDone ? "unknown" : "unsent", from: request.referrer } : { refusal });
   if (!isNavigation) return Response.error();
   // After 204, a tab keeps the page that it has.
   if (isOurs && (await worker.clients.matchAll()).length > 0) return new Response(null, { status: 204 });

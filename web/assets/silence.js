@@ -147,6 +147,7 @@ addEventListener("submit", (event) => {
 
 navigator.serviceWorker?.addEventListener("message", ({ data }) => {
   refusal = data.refusal ?? "";
-  if (data.outcome) report(data.outcome);
+  // Every tab hears this, and another tab's request may still succeed.
+  if (data.outcome && (!data.from || data.from === location.href.split("#")[0])) report(data.outcome);
 });
 navigator.serviceWorker?.startMessages();
