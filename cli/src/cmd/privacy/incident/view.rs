@@ -245,7 +245,7 @@ pub(in crate::cmd::privacy) fn file(
 pub(in crate::cmd::privacy) fn affected(lang: Lang, patients: &[AffectedPatient]) -> Report {
     let row = |patient: &AffectedPatient| {
         let (born, phones) = (birth_date_told(&patient.birth_date, lang), patient.phones.join(", "));
-        [patient.name.clone(), born, phones, patient.email.clone(), patient.civil_name.clone(), ids::text(&patient.id)]
+        [patient.name.clone(), born, phones, patient.email.clone(), ids::text(&patient.id), patient.civil_name.clone()]
             .map(Cell::from)
             .into()
     };
@@ -255,9 +255,9 @@ pub(in crate::cmd::privacy) fn affected(lang: Lang, patients: &[AffectedPatient]
             "phones": patient.phones, "email": patient.email, "civil_name": if_set(patient.civil_name.as_str()),
         })
     };
-    let mut columns =
-        Vec::from([Word::Name, Word::BirthDate, Word::Phones, Word::Email, DeskWord::CivilName.into()].map(Column::of));
-    columns.push(Column::of(Word::Id).wide());
+    let mut columns = Vec::from([Word::Name, Word::BirthDate, Word::Phones, Word::Email].map(Column::of));
+    // Released scripts find the id in the fifth column.
+    columns.extend([Column::of(Word::Id).wide(), Column::of(DeskWord::CivilName.into())]);
     Report {
         kind: "affected_patients",
         head: Map::new(),
