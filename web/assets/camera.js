@@ -21,6 +21,8 @@ const waiting = new Set();
 /** When each file was first chosen. With the same time, choosing it again stores nothing twice. @type {Map<string, number>} */
 const chosenAt = new Map();
 let isSending = false;
+/** The signed term is held as one more photograph, under its own name. */
+let termName = newName(`${patient}-termo`);
 
 /** @param {string} selector @returns {HTMLInputElement} */
 const field = (selector) => /** @type {HTMLInputElement} */ (form.querySelector(selector));
@@ -36,11 +38,26 @@ function showCount() {
 }
 
 /** @param {Waiting} photo @returns {Promise<void>} */
-function remove(photo) {
+async function remove(photo) {
   waiting.delete(photo);
   photo.tile.remove();
   showCount();
-  return release(photo.name);
+  await Promise.all([release(photo.name), waiting.size === 0 && release(termName)]);
+}
+
+/** @returns {Promise<unknown>} */
+function holdTerm() {
+  const [file] = field("[name=termo]").files ?? [];
+  const ticked = ["assinado", "finalidade"].filter((name) => field(`[name=${name}]`).checked);
+  return file ? hold({ name: termName, file, values: ticked.map((name) => [name, "1"]) }, notice) : release(termName);
+}
+
+/** @param {import("./held.js").Photo} term @returns {void} */
+function restoreTerm({ file, values }) {
+  const chosen = new DataTransfer();
+  if (file.size > 0) chosen.items.add(file);
+  field("[name=termo]").files = chosen.files;
+  for (const [name] of values) field(`[name=${name}]`).checked = true;
 }
 
 /** A canvas needs no exception from the content security policy. @param {Waiting} photo @returns {Promise<void>} */
@@ -145,6 +162,7 @@ async function send() {
 form.addEventListener("change", ({ target }) => {
   const input = /** @type {HTMLInputElement} */ (target);
   if (input.dataset.kind) take(input);
+  else if (input.closest("#photos-consent")) holdTerm();
   else if (["data", "observacao"].includes(input.name) && !isSending) {
     for (const photo of waiting) {
       photo.values = [...new Map(photo.values).set(input.name, input.value)];
@@ -169,4 +187,8 @@ form.addEventListener("submit", (event) => {
 addEventListener("beforeunload", (event) => {
   if (form.isConnected && [...waiting].some(({ isHeld }) => !isHeld)) event.preventDefault();
 });
+for (const term of await held(`${patient}-termo`)) {
+  termName = term.name;
+  if (!hasConsent()) restoreTerm(term);
+}
 await proceed((await held(patient)).map((photo) => add(photo, true)));

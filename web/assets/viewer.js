@@ -63,7 +63,7 @@ const ACTIONS = {
   fit: () => magnify(0),
   side: () => compare("side"),
   slide: () => compare("slide"),
-  full: () => (document.fullscreenElement ? document.exitFullscreen() : box.requestFullscreen()),
+  full: () => (document.fullscreenElement ? document.exitFullscreen() : box.requestFullscreen().catch(() => {})),
 };
 for (const [name, action] of Object.entries(ACTIONS)) button(name)?.addEventListener("click", action);
 slider?.addEventListener("input", showCut);
