@@ -32,7 +32,7 @@ def shipped_crates() -> list[dict[str, Any]]:
     # `metadata` alone would include the crates that only tests use.
     tree = cargo(f"tree {PROGRAMS} --edges normal --prefix none")
     shipped = set(re.findall(r"(?m)^(\S+) v(\S+)", tree))
-    known = json.loads(cargo("metadata --format-version 1 --all-features"))["packages"]
+    known = json.loads(cargo("metadata --format-version 1"))["packages"]
     crates = {(crate["name"], crate["version"]): crate for crate in known}
     return [crates[key] for key in sorted(shipped) if crates[key]["source"]]
 
