@@ -67,9 +67,14 @@ fn is_cut_after(site: &mut Site, mut writes: u32) -> bool {
         writes -= u32::from(std::mem::replace(&mut last, now) != now);
         std::thread::sleep(Duration::from_micros(200));
     }
-    site.note_processes("manaus", &command.kill());
+    let said = command.kill();
+    site.note_processes("manaus", &said);
     if writes == 0 {
         site.cut_power("manaus");
+    } else if said.contains("só o cartão o abre") {
+        // The last cut came before a keeper had its secret. systemd would have started the node, which sends it.
+        site.start("manaus");
+        site.until("manaus", LOCK, 0, "quem o abre");
     }
     writes == 0
 }
