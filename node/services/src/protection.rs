@@ -144,7 +144,7 @@ fn copies(report: &proof::Report) -> Copies {
     Copies {
         holds: report.verdict() != proof::Verdict::DoesNotHold,
         is_simulated: report.verdict() == proof::Verdict::HoldsSimulated,
-        nodes: report.holders.iter().map(|one| (one.name.clone(), one.answer == proof::Answer::Answered)).collect(),
+        nodes: report.holders.iter().map(|one| (one.name.clone(), one.answer != proof::Answer::Silent)).collect(),
     }
 }
 

@@ -8,7 +8,7 @@ use plantao_client_core::archive::DAY_MS;
 use plantao_domain::archive::{CopyKind, Verdict, restored_at};
 use plantao_domain::privacy::{FORMER_COMPUTER, Holder, Stage as ErasureStage};
 use plantao_domain::todo::done_at;
-use plantao_domain::upgrade::{LEVEL_UPKEEP, reached_at};
+use plantao_domain::upgrade::{self, LEVEL_HISTORIES, LEVEL_UPKEEP, reached_at};
 use plantao_domain::{ClusterTime, View, ViewFault, layout, lock, rows};
 use plantao_node_data::drill::DRILLS_READ_MAX;
 use plantao_node_data::requests::Error;
@@ -37,7 +37,10 @@ pub(super) fn add(list: &mut List, view: &dyn View, now: ClusterTime, facts: &Fa
     }
     if let Some(since) = reached_at(view, LEVEL_UPKEEP)? {
         add_unseen_steps(list, view, since, now)?;
-        add_removed_units(list, view, since)?;
+    }
+    // Below this level, neither a rotation nor a declaration can end the item.
+    if upgrade::level(view)? >= LEVEL_HISTORIES {
+        add_removed_units(list, view)?;
     }
     add_rotation(list, view, &copies)?;
     Ok(add_erasures(list, view, now, &copies)?)
@@ -79,8 +82,8 @@ fn add_computers(list: &mut List, facts: &Facts) {
 }
 
 /// A unit that has left takes the root key with it, until a rotation or the end of its disk.
-fn add_removed_units(list: &mut List, view: &dyn View, since: ClusterTime) -> Result<(), ViewFault> {
-    let (lang, since) = (list.lang, exposure_ended_at(view)?.unwrap_or(since).max(since));
+fn add_removed_units(list: &mut List, view: &dyn View) -> Result<(), ViewFault> {
+    let (lang, since) = (list.lang, exposure_ended_at(view)?.unwrap_or(ClusterTime::MIN));
     for (node, row) in rows::every_node(view)?.into_iter().filter(|(_, row)| row.description.keyed) {
         let (id, name, holder) = (format!("removed-{node}"), &row.description.name, Holder::Node(node));
         let Some(left_at) = rows::standing(view, node)?.map(|row| row.changed_at).filter(|at| *at > since) else {
