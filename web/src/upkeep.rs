@@ -30,13 +30,19 @@ pub(crate) async fn report_until_restart(app: &App) {
         let Ok(answer) = node.report_process(report).await else { continue };
         (delivered, obstacle) = (if answer.needs_log { Vec::new() } else { log }, String::new());
         if answer.restart {
-            obstacle = match program::rehearse().await {
-                Ok(()) if app.imports.is_working() => "the page is working on an import".to_owned(),
-                Ok(()) => return timeout(DRAIN_TIME_MAX, transport::posts_answered()).await.unwrap_or_default(),
-                Err(why) => why,
-            };
+            match prepare_restart(app).await {
+                Ok(()) => return,
+                Err(why) => obstacle = why,
+            }
         }
     }
+}
+
+async fn prepare_restart(app: &App) -> Result<(), String> {
+    program::rehearse().await?;
+    // One of these forms may start an import, so the check comes last.
+    let _ = timeout(DRAIN_TIME_MAX, transport::posts_answered()).await;
+    if app.imports.is_working() { Err("the page is working on an import".to_owned()) } else { Ok(()) }
 }
 
 /// `--check`: the steps of a start that need no port.

@@ -23,7 +23,9 @@ const LOOK_EVERY: Duration = Duration::from_millis(300);
 /// How long the others may take to find each other again after the previous step.
 const SETTLE_TIME_MAX: Duration = Duration::from_secs(20);
 /// A program that fails right after its start must not reach the next node.
-const STAYS_UP: Duration = Duration::from_secs(3);
+const NODE_STAYS_UP: Duration = Duration::from_secs(3);
+/// Its node takes a page for running until ten seconds after its last report.
+const PAGE_STAYS_UP: Duration = Duration::from_secs(13);
 
 #[derive(Debug, Args)]
 pub(crate) struct RestartArgs {
@@ -119,6 +121,10 @@ impl Step<'_> {
         self.process.page.is_empty()
     }
 
+    fn stays_up(&self) -> Duration {
+        if self.is_node() { NODE_STAYS_UP } else { PAGE_STAYS_UP }
+    }
+
     fn label(&self, lang: Lang) -> String {
         self.machine.label(&self.process, lang)
     }
@@ -170,13 +176,20 @@ impl Run<'_> {
                 match step.machine.node(self.lang)?.restart_process(RestartProcessRequest { run }).await {
                     Ok(answer) if answer.obstacle.is_empty() => return Ok(self.return_of(step, run).await),
                     Ok(answer) => return Ok(self.refusal(step, &answer.obstacle)),
-                    // The order or its answer was lost.
-                    Err(Error::Unavailable(_)) => sleep(LOOK_EVERY).await,
+                    // The order or its answer was lost. Another voter may fail before the line returns.
+                    Err(Error::Unavailable(_)) => self.wait_until_ready(step).await,
                     Err(error) => return Err(Failure::from(error)),
                 }
             }
         };
-        timeout(Duration::from_secs(self.args.wait), restarting).await.unwrap_or(Ok(Outcome::Missing))
+        timeout(Duration::from_secs(self.args.wait) + step.stays_up(), restarting).await.unwrap_or(Ok(Outcome::Missing))
+    }
+
+    async fn wait_until_ready(&self, step: &Step<'_>) {
+        sleep(LOOK_EVERY).await;
+        while self.ready_run(step).await.is_err() {
+            sleep(LOOK_EVERY).await;
+        }
     }
 
     /// The run to end, or why this is not the moment.
@@ -211,7 +224,7 @@ impl Run<'_> {
                 Some(process) if process.run != ended && self.works(step).await => {
                     let since =
                         working.filter(|(run, _)| *run == process.run).map_or_else(Instant::now, |(_, since)| since);
-                    if since.elapsed() >= STAYS_UP {
+                    if since.elapsed() >= step.stays_up() {
                         return Outcome::Back(process.version);
                     }
                     working = Some((process.run, since));

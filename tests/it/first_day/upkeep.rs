@@ -34,13 +34,16 @@ fn the_office_upgrades_units_behind_nat_under_load_and_stops_at_a_broken_program
     a_relay_that_has_just_started_calls_no_unit_silent(&mut site);
     a_dead_page_stops_the_restart(&site);
 
-    install_script(&site, "echo sem biblioteca >&2; exit 127");
+    install_script(&site, "plantaod", "echo sem biblioteca >&2; exit 127");
     assert_eq!(restart(&site, "", 6), ["refused", "untouched", "untouched", "untouched", "untouched"]);
     // This one passes its rehearsal, and then ends.
-    install_script(&site, "exit 0");
+    install_script(&site, "plantaod", "exit 0");
     assert_eq!(restart(&site, "jardins --wait 10", 10), ["missing", "untouched"]);
     install_packages(&site);
     assert_eq!(restart(&site, "centro", 6), ["refused", "untouched"], "it would cost the majority");
+    // This page reports once, and then ends.
+    install_script(&site, "plantao-web", &format!(r#"exec timeout 2.5 {} "$@""#, page_program()));
+    assert_eq!(restart(&site, "centro --page --wait 5", 10), ["missing"]);
     site.until(OFFICE, "plantao todo --check", 4, "jardins não responde");
     site.until(OFFICE, "rm -f parte.json; plantao support --to parte.json", 3, "jardins/logs");
     site.run(OFFICE, "plantao member remove jardins --reason furto --confirm jardins --allow-fewer-voters");
@@ -162,6 +165,6 @@ fn install_packages(site: &Site) {
     }
 }
 
-fn install_script(site: &Site, script: &str) {
-    site.run(OFFICE, &format!("printf '#!/bin/sh\\n{script}\\n' >new && chmod +x new && mv new ../plantaod"));
+fn install_script(site: &Site, name: &str, script: &str) {
+    site.run(OFFICE, &format!("printf '#!/bin/sh\\n{script}\\n' >new && chmod +x new && mv new ../{name}"));
 }
