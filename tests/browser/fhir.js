@@ -118,6 +118,21 @@ await reader.get(`Binary/${picture.id}`, 403);
 await app.put({ ...(await app.get(path(picture))), status: "entered-in-error" });
 await app.get(`Binary/${picture.id}`, 410);
 
+// An imported column may be clinical, so reception neither reads nor deletes it. A count of one patient is a read.
+const column = (title, value) => ({ url: "urn:plantao:column", extension: [{ url: "title", valueString: title }, { url: "value", valueString: value }] });
+const [hidden, shown] = [column("Obs", "usa isotretinoína"), column("Profissão", "bancária")];
+const ivo = await app.create(patient("Ivo", "Leme", { extension: [hidden, shown] }));
+const ivosVisit = await app.create({ ...booking(ivo, here, 30), extension: [hidden] });
+const readsByDesk = async () => (await denise.get(`/acessos?paciente=${ivo.id}&ver=tudo`)).text.split("Recepção (programa)").length - 1;
+assert.equal(await readsByDesk(), 0);
+const counted = await desk.get("Patient?name=leme&_count=0");
+assert.deepEqual([counted.total, counted.entry], [1, undefined]);
+await until(readsByDesk);
+assert.deepEqual((await desk.put({ ...(await desk.get(path(ivo))), gender: "male" })).extension, [shown]);
+assert.equal((await desk.put({ ...(await desk.get(path(ivosVisit))), ...slot(31) })).extension, undefined);
+for (const one of [ivo, ivosVisit]) assert.deepEqual((await app.get(path(one))).extension, one.extension);
+assert.doesNotMatch((await desk.send("GET", "_history?_count=500")).text, /isotretino/);
+
 // A copy that follows the history loses an erased patient.
 const vera = await app.create(patient("Vera", "Cunha"));
 const cancelled = await app.create({ ...booking(vera, here, 20), status: "cancelled" });

@@ -5,7 +5,7 @@ use super::{Booking, Consent, Record, digits, reference, resource, time};
 use crate::import::intake::Item;
 use crate::import::intake::fhir::read_alone;
 use crate::import::is_cpf_system;
-use crate::{Id, images};
+use crate::{Id, images, readable};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::selected::Content;
 use serde_json::value::{RawValue, to_raw_value};
@@ -75,6 +75,36 @@ impl Members {
         serde_json::to_string(&self.0).unwrap_or_default()
     }
 
+    /// Removes the imported columns that reception may not read.
+    pub fn hide_columns(&mut self) {
+        let (hidden, shown): (Vec<_>, _) = self.extensions().into_iter().partition(|one| may_be_clinical(one));
+        if !hidden.is_empty() {
+            self.set_extensions(&shown);
+        }
+    }
+
+    /// Puts back what [`Self::hide_columns`] removes from `stored`, so that an update does not delete it unseen.
+    pub fn keep_hidden_columns(&mut self, stored: &Self) {
+        let parsed = |one: &RawValue| serde_json::from_str::<Value>(one.get()).ok();
+        let mut own = self.extensions();
+        for (place, column) in stored.extensions().into_iter().enumerate().filter(|(_, one)| may_be_clinical(one)) {
+            if own.iter().all(|one| parsed(one) != parsed(&column)) {
+                own.insert(place.min(own.len()), column);
+            }
+        }
+        self.set_extensions(&own);
+    }
+
+    fn extensions(&self) -> Vec<Box<RawValue>> {
+        self.raw("extension").and_then(|raw| serde_json::from_str(raw).ok()).unwrap_or_default()
+    }
+
+    fn set_extensions(&mut self, extensions: &[Box<RawValue>]) {
+        self.0.remove("extension");
+        let raw = to_raw_value(extensions).ok().filter(|_| !extensions.is_empty());
+        self.0.extend(raw.map(|raw| ("extension".to_owned(), raw)));
+    }
+
     /// The members of `resource`, in the text of these where both say the same.
     fn updated(mut self, resource: &Value) -> Self {
         self.0.retain(|name, _| resource.get(name).is_some());
@@ -85,6 +115,10 @@ impl Members {
         }
         self
     }
+}
+
+fn may_be_clinical(extension: &RawValue) -> bool {
+    serde_json::from_str(extension.get()).is_ok_and(|extension| readable::may_be_clinical(&extension))
 }
 
 /// 0 for a block, which has none.

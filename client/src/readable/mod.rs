@@ -9,7 +9,8 @@ mod tests;
 mod words;
 
 pub use gaps::gap_sentences;
-pub use patient::{column_key, other_data};
+pub(crate) use patient::may_be_clinical;
+pub use patient::{column_key, is_plain_column, other_data};
 pub use record::{Fact, File, Summary, as_text};
 
 use jiff::Timestamp;

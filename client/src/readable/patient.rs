@@ -1,6 +1,7 @@
 //! What a patient's document says besides the fields of the registration: sex, address, and the columns that an import kept.
 
 use super::{Fact, joined, visible, words};
+use crate::import::intake::{is_administrative, values};
 use serde_json::Value;
 
 /// The extension in which an import keeps a column, with the parts `title` and `value`.
@@ -18,6 +19,16 @@ pub fn other_data(document: &[u8]) -> Vec<Fact> {
     let columns = columns.map(|column| (part(column, "title"), part(column, "value").to_owned()));
     let facts = sex.into_iter().chain(addresses).chain(columns).filter(|(_, value)| !value.is_empty());
     facts.map(|(label, value)| Fact { label: label.chars().filter_map(visible).collect(), value }).collect()
+}
+
+/// Whether reception may read a column that nobody has judged. An allergy stays out of its sight, whichever column has it.
+pub fn is_plain_column(title: &str, value: &str) -> bool {
+    is_administrative(title) && !values::may_name_allergy(title, value)
+}
+
+/// Whether an extension is a kept column that reception may not read.
+pub(crate) fn may_be_clinical(extension: &Value) -> bool {
+    extension["url"] == COLUMN_URL && !is_plain_column(part(extension, "title"), part(extension, "value"))
 }
 
 /// How the network knows the title of a kept column. A report has only the beginning of a long one.

@@ -63,6 +63,10 @@ impl Program {
         Some(self.surroundings.grant.unit_id.clone()).filter(|unit| !unit.is_empty())
     }
 
+    pub(super) fn reads_charts(&self) -> bool {
+        self.surroundings.grant.role == "integration"
+    }
+
     pub(super) fn zone(&self, unit: &[u8]) -> Zone {
         let set = self.surroundings.zones.iter().find(|zone| zone.unit_id == unit);
         set.and_then(|zone| Zone::named(&zone.name)).unwrap_or_default()

@@ -1,6 +1,6 @@
 //! A successful answer, alone or as an entry of a Bundle. Resources travel as text, so that decimals keep their digits.
 
-use super::program::Stored;
+use super::program::{Program, Stored};
 use axum::body::{Body, Bytes};
 use axum::http::StatusCode;
 use axum::response::{AppendHeaders, IntoResponse as _, Response};
@@ -25,12 +25,15 @@ impl Reply {
         Self { status: StatusCode::OK, resource, stored: None }
     }
 
-    pub(super) fn stored(kind: &str, id: Id, stored: &Stored) -> Self {
-        Self::versioned(kind, id, stored, served::version(&stored.content))
+    pub(super) fn stored(program: &Program, kind: &str, id: Id, stored: &Stored) -> Self {
+        Self::versioned(program, kind, id, stored, served::version(&stored.content))
     }
 
-    pub(super) fn versioned(kind: &str, id: Id, stored: &Stored, version: u32) -> Self {
+    pub(super) fn versioned(program: &Program, kind: &str, id: Id, stored: &Stored, version: u32) -> Self {
         let mut members = served::members(kind, &stored.content);
+        if !program.reads_charts() {
+            members.hide_columns();
+        }
         members.stamp(version, stored.changed_ms);
         Self { stored: Some((format!("{kind}/{id}"), version)), ..Self::of(members.json()) }
     }

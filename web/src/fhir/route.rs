@@ -92,7 +92,7 @@ impl Interaction {
                     if version.is_some_and(|version| version != served::version(&stored.content)) {
                         return Err(Issue::new(404, "programs read only the current version", "leave out /_history"));
                     }
-                    Ok(Reply::stored(kind.name, id, &stored))
+                    Ok(Reply::stored(program, kind.name, id, &stored))
                 }
                 Route::Search(kind) => search::of_type(program, kind, &self.query).await,
                 Route::Everything(patient) => search::everything(program, patient, &self.query).await,

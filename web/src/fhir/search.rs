@@ -104,7 +104,7 @@ async fn by_id(program: &Program, kind: &str, query: &Query) -> Result<Found, Is
     objects.retain(|one| one.content.is_some());
     let total = Some(u32::from(!objects.is_empty()));
     objects.truncate(query.page()?.size as usize);
-    Ok(Found { total, resources: resources(objects), ..Found::default() })
+    Ok(Found { total, resources: resources(program, objects), ..Found::default() })
 }
 
 async fn select(program: &Program, selection: Selection, query: &Query) -> Result<Found, Issue> {
@@ -132,13 +132,20 @@ async fn select(program: &Program, selection: Selection, query: &Query) -> Resul
     let other_forms = "The chart has more records of this kind in free text. \
         Search without code and category, and also search DocumentReference.";
     warnings.extend(page.has_other_forms.then(|| other_forms.to_owned()));
-    Ok(Found { resources: resources(page.objects), next: page.next_page_token, total: page.total, time, warnings })
+    Ok(Found {
+        resources: resources(program, page.objects),
+        next: page.next_page_token,
+        total: page.total,
+        time,
+        warnings,
+    })
 }
 
-fn resources(objects: Vec<v1::Selected>) -> Vec<(String, String)> {
+fn resources(program: &Program, objects: Vec<v1::Selected>) -> Vec<(String, String)> {
     let resource = |v1::Selected { r#type: kind, id, changed_ms, content }| {
         let id = Id::from_wire(&id).ok()?;
-        let resource = content.map(|content| Reply::stored(&kind, id, &Stored { content, changed_ms }).resource);
+        let resource =
+            content.map(|content| Reply::stored(program, &kind, id, &Stored { content, changed_ms }).resource);
         Some((format!("{kind}/{id}"), resource.unwrap_or_default()))
     };
     objects.into_iter().filter_map(resource).collect()

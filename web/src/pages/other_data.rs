@@ -8,7 +8,7 @@ use crate::problem::Problem;
 use crate::visit::Visit;
 use askama::Template;
 use plantao_client::Id;
-use plantao_client::import::intake::{is_administrative, values};
+use plantao_client::import::intake::values;
 use plantao_client::readable::{self, Fact};
 use plantao_client::services::LOCAL;
 use plantao_proto::public::v1;
@@ -70,9 +70,8 @@ impl InChart {
     }
 }
 
-/// An allergy stays out of reception's sight, whichever column it was typed into.
 fn is_plain(fact: &Fact) -> bool {
-    is_administrative(&fact.label) && !values::may_name_allergy(&fact.label, &fact.value)
+    readable::is_plain_column(&fact.label, &fact.value)
 }
 
 fn is_open(fact: &Fact, open: &[String]) -> bool {

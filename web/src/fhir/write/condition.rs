@@ -50,8 +50,15 @@ pub(super) async fn target(
         }
         let labels = [format!("fhir#{}#{holder}", HEXLOWER.encode(&digest[..16]))];
         let id = program.cluster.patient_ids(&labels, LINEARIZABLE).await?.pop().ok_or_else(Issue::unavailable)?;
-        if program.find("Patient", id).await?.is_none() {
-            return Ok(Target { id, stored: None });
+        match program.find("Patient", id).await {
+            Ok(None) => return Ok(Target { id, stored: None }),
+            Ok(Some(_)) => {}
+            // A program that sends all its patients again must not bring an erased one back.
+            Err(issue) if issue.status == 410 => {
+                let fix = "delete your copy; if the person has returned, register them with a PUT and a new UUID";
+                return Err(Issue::new(410, "the patient who had this identifier was erased", fix));
+            }
+            Err(issue) => return Err(issue),
         }
     }
     Err(Issue::new(422, "too many patients have had this identifier", "create this one with a PUT"))

@@ -60,7 +60,7 @@ pub(super) async fn write(program: &Program, mut sent: Sent) -> Result<Reply, Is
         }
         _ => return Err(Issue::unchangeable("a file", "set it to entered-in-error, and create another")),
     };
-    Ok(target.reply(&sent, Content::File(after), &[]))
+    Ok(target.reply(program, &sent, Content::File(after), &[]))
 }
 
 fn is_same(one: &v1::Image, other: &v1::Image) -> bool {

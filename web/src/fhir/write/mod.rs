@@ -25,7 +25,7 @@ use crate::when;
 use axum::body::Bytes;
 use axum::http::StatusCode;
 use futures_util::future::BoxFuture;
-use plantao_client::fhir::served;
+use plantao_client::fhir::served::{self, Members};
 use plantao_client::import::intake::{Item, Who};
 use plantao_client::{Error, Id, Written};
 use plantao_proto::public::v1;
@@ -78,7 +78,7 @@ async fn attempt(program: &Program, sent: &Sent) -> Result<Reply, Issue> {
     if target.has_lost_race(&written) {
         return Err(Issue::new(409, "another resource has this id", "choose a new UUID"));
     }
-    Ok(target.reply(sent, after, &written))
+    Ok(target.reply(program, sent, after, &written))
 }
 
 /// All or nothing. A refusal comes with the place of its write, if it has one.
@@ -116,7 +116,7 @@ impl Target {
         &'a self,
         program: &'a Program,
         sent: &'a Sent,
-        document: String,
+        mut document: String,
         newcomers: &'a [v1::Patient],
     ) -> BoxFuture<'a, Result<Change, Issue>> {
         Box::pin(async move {
@@ -126,6 +126,11 @@ impl Target {
                 return Ok(unchanged(found));
             }
             sent.check_version(current)?;
+            if let Some(current) = current.filter(|_| !program.reads_charts()) {
+                let mut members = Members::parse(document.as_bytes());
+                members.keep_hidden_columns(&served::members(sent.kind.name, current));
+                document = members.json();
+            }
             let planning = Planning { program, sent, id: self.id, current, document: document.into(), newcomers };
             let change = match sent::item(&planning.document)? {
                 Item::Patient(said) => patient::change(&planning, said)?,
@@ -147,10 +152,11 @@ impl Target {
     }
 
     /// It is made from what was sent. Reading it back would cost a second call and an entry of the trail.
-    fn reply(&self, sent: &Sent, after: Content, written: &[Written]) -> Reply {
+    fn reply(&self, program: &Program, sent: &Sent, after: Content, written: &[Written]) -> Reply {
         let version = written.last().map_or(served::version(&after), |last| last.version);
         let changed_ms = self.stored.as_ref().filter(|_| written.is_empty()).map_or(0, |stored| stored.changed_ms);
-        let mut reply = Reply::versioned(sent.kind.name, self.id, &Stored { content: after, changed_ms }, version);
+        let mut reply =
+            Reply::versioned(program, sent.kind.name, self.id, &Stored { content: after, changed_ms }, version);
         if self.stored.is_none() {
             reply.status = StatusCode::CREATED;
         }

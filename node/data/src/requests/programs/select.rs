@@ -19,7 +19,7 @@ impl Requests {
     pub fn select(&self, actor: Actor, selection: Selection, extent: Extent) -> BoxFuture<'_, Result<Page, Error>> {
         Box::pin(async move {
             let _permit = self.admit()?;
-            let page = match selection {
+            let mut page = match selection {
                 Selection::One(kind, id) => {
                     Page { objects: vec![self.select_one(&actor, kind, id).await?], ..Page::default() }
                 }
@@ -28,6 +28,9 @@ impl Requests {
             let reads = page.objects.iter().filter_map(|one| one.read);
             let notes = reads.map(|(object, patient, version)| self.note(&actor, object, Some(patient), Some(version)));
             try_join_all(notes.collect::<Vec<_>>()).await?;
+            if matches!(extent, Extent::Count) {
+                page.objects.clear();
+            }
             Ok(page)
         })
     }

@@ -16,6 +16,8 @@ const PAGE_BYTES_MAX: usize = 256 << 10;
 const LOOKED_AT_MAX: usize = 10_000;
 /// Candidates that a count looks at before it gives up.
 const COUNTED_MAX: usize = 100_000;
+/// A count this small tells who is a patient, as that of a CPF does. So it keeps its patients, for the trail.
+const TELLING_COUNT_MAX: u32 = 10;
 
 pub(super) struct Walk {
     requests: Requests,
@@ -60,9 +62,14 @@ impl Walk {
                     return Ok(Page { next: after.filter(|_| size.is_some()), ..self.page });
                 }
                 (after, looks, count) = (Some(place), looks.saturating_sub(1), count + u32::from(found.is_some()));
-                if let Some(found) = found.filter(|_| size.is_some()) {
-                    bytes += found.content.bytes();
-                    self.page.objects.push(found);
+                match found {
+                    Some(found) if size.is_some() => {
+                        bytes += found.content.bytes();
+                        self.page.objects.push(found);
+                    }
+                    Some(_) if count > TELLING_COUNT_MAX => self.page.objects.clear(),
+                    Some(found) if found.kind == Type::Patient => self.page.objects.push(found),
+                    _ => {}
                 }
             }
             if is_last {
