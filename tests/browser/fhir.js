@@ -120,7 +120,7 @@ await app.get(`Binary/${picture.id}`, 410);
 
 // An imported column may be clinical, so reception neither reads nor deletes it. A count of one patient is a read.
 const column = (title, value) => ({ url: "urn:plantao:column", extension: [{ url: "title", valueString: title }, { url: "value", valueString: value }] });
-const [hidden, shown] = [column("Obs", "usa isotretinoína"), column("Profissão", "bancária")];
+const [hidden, shown] = [column("Obs", "usa isotretinoína"), column("Convênio", "Particular")];
 const ivo = await app.create(patient("Ivo", "Leme", { extension: [hidden, shown] }));
 const ivosVisit = await app.create({ ...booking(ivo, here, 30), extension: [hidden] });
 const readsByDesk = async () => (await denise.get(`/acessos?paciente=${ivo.id}&ver=tudo`)).text.split("Recepção (programa)").length - 1;

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { browser, choosePhotos, click, fill, find, inspectAll, portrait, sees, signIn, submit } from "./chromium.js";
-import { Client, PASSWORD, TODAY, managersLink, origin, seats, software, until } from "./clinic.js";
+import { Client, PASSWORD, TODAY, managersLink, origin, run, seats, software, until } from "./clinic.js";
 import { openCard, press, searchAt } from "./quick_visit.js";
 
 const [NAME, NOTE] = ["Zuleica Brandão", "Toxina 50 U, lote C1234"];
@@ -125,6 +125,25 @@ await visit("/agenda");
 await press(page, "Descartar…");
 await press(page, "Descartar");
 await until(async () => (await page.innerText("#unsaved")) === "");
+
+// A note, a photograph and its term follow a merge. The term arrives although a colleague has recorded the consent meanwhile.
+const [main, duplicate] = [await renata.register("Teresa Viana"), await renata.register("Tereza Viana")];
+await visit(`/prontuario?paciente=${duplicate}`);
+await fill(page, { texto: "Antes da fusão" });
+await choosePhotos(page, "Antes", { "fusao.jpg": before });
+await page.locator(".tray canvas").waitFor();
+await page.setInputFiles("[name=termo]", { name: "fusao.pdf", mimeType: "application/pdf", buffer: Buffer.from("%PDF-1.4 fusão") });
+await lock();
+await renata.post("/juntar", { acao: "juntar", id: main, outro: duplicate });
+run("echo termo >termo.txt");
+software(`consent grant --patient ${main} --unit centro --purpose clinical-images --from 2020-01-01 --document termo.txt`);
+await until(async () => (await eduardo.get(`/termos?paciente=${main}`)).text.includes("01/01/2020"));
+await enter("eduardo");
+await sees(page, "Foto guardada em dois locais");
+await submit(page, "Salvar");
+assert.match((await eduardo.get(`/prontuario?paciente=${main}`)).text, /Antes da fusão/);
+assert.match((await eduardo.get(`/termos?paciente=${main}`)).text, /fusao\.pdf/);
+assert.equal(software(`image list --patient ${main}`).images.length, 1);
 
 // A registration in the agenda's panel returns after the lock, and still leads to its time.
 await searchAt(page, "11:00", "Otávio");

@@ -23,6 +23,8 @@ const chosenAt = new Map();
 let isSending = false;
 /** The signed term is held as one more photograph, under its own name. */
 let termName = newName(`${patient}-termo`);
+/** It waits until a photograph has taken it to the server, also when its field has gone. @type {File | undefined} */
+let term;
 
 /** @param {string} selector @returns {HTMLInputElement} */
 const field = (selector) => /** @type {HTMLInputElement} */ (form.querySelector(selector));
@@ -42,22 +44,44 @@ async function remove(photo) {
   waiting.delete(photo);
   photo.tile.remove();
   showCount();
-  await Promise.all([release(photo.name), waiting.size === 0 && release(termName)]);
+  await Promise.all([release(photo.name), waiting.size === 0 && dropTerm()]);
 }
+
+/** @returns {Promise<void>} */
+function dropTerm() {
+  term = undefined;
+  showTerm();
+  return release(termName);
+}
+
+/** Once there is a consent, the form has no field for the term. @returns {void} */
+function showTerm() {
+  form.querySelector(".tray .term")?.remove();
+  if (!term || !hasConsent()) return;
+  const tile = element("li", { className: "term" }, element("span", { className: "blank" }, term.name), "Termo assinado");
+  tile.append(discardButton(term.name, "Descartar este termo?", dropTerm));
+  field(".tray").append(tile);
+}
+
+/** @param {string} name @param {string} question @param {() => void} discard @returns {HTMLElement} */
+const discardButton = (name, question, discard) =>
+  element("button", { type: "button", ariaLabel: `Descartar ${name}`, onclick: () => ask(question, [], "Descartar", discard) }, "✕");
 
 /** @returns {Promise<unknown>} */
 function holdTerm() {
-  const [file] = field("[name=termo]").files ?? [];
+  [term] = field("[name=termo]").files ?? [];
   const ticked = ["assinado", "finalidade"].filter((name) => field(`[name=${name}]`).checked);
-  return file ? hold({ name: termName, file, values: ticked.map((name) => [name, "1"]) }, notice) : release(termName);
+  return term ? hold({ name: termName, file: term, values: ticked.map((name) => [name, "1"]) }, notice) : release(termName);
 }
 
-/** @param {import("./held.js").Photo} term @returns {void} */
-function restoreTerm({ file, values }) {
+/** @param {import("./held.js").Photo} signed @returns {void} */
+function restoreTerm({ name, file, values }) {
+  [termName, term] = [name, file.size > 0 ? file : undefined];
+  if (hasConsent()) return showTerm();
   const chosen = new DataTransfer();
-  if (file.size > 0) chosen.items.add(file);
+  if (term) chosen.items.add(term);
   field("[name=termo]").files = chosen.files;
-  for (const [name] of values) field(`[name=${name}]`).checked = true;
+  for (const [box] of values) field(`[name=${box}]`).checked = true;
 }
 
 /** A canvas needs no exception from the content security policy. @param {Waiting} photo @returns {Promise<void>} */
@@ -73,8 +97,7 @@ async function preview({ file, tile }) {
 function add(taken, isHeld) {
   const photo = { ...taken, isHeld, tile: element("li", {}) };
   const caption = field(`[data-kind=${new Map(taken.values).get("tipo")}]`).parentElement?.textContent?.trim() ?? "";
-  const onclick = () => ask("Descartar esta foto?", [], "Descartar", () => remove(photo));
-  const discard = element("button", { type: "button", ariaLabel: `Descartar ${taken.file.name}`, onclick }, "✕");
+  const discard = discardButton(taken.file.name, "Descartar esta foto?", () => remove(photo));
   photo.tile.append(element("span", { className: "blank" }, taken.file.size ? taken.file.name : "Foto ilegível"), caption, discard);
   field(".tray").append(photo.tile);
   waiting.add(photo);
@@ -131,6 +154,7 @@ async function send() {
   if (isSending || waiting.size === 0) return;
   isSending = true;
   const [tried, body] = [new Set(), new FormData(form)];
+  if (term) body.set("termo", term);
   let [next, saved] = ["", 0];
   /** @type {import("./upload.js").Answer | undefined} */
   let problem;
@@ -148,13 +172,14 @@ async function send() {
       saved++;
       // The consent and its signed term have gone with the first photograph.
       for (const name of ["assinado", "termo"]) body.delete(name);
-      await remove(photo);
+      await Promise.all([dropTerm(), remove(photo)]);
     }
     // After a refusal too, because the consent may have been revoked.
     const isFresh = await refresh(new URL(next.replace("quantos=1", `quantos=${saved}`) || form.action, location.href).search);
     if (!isFresh) problem ??= { what: "O envio terminou, mas a página não se atualizou.", fix: "Confira em Fotos antes de apagar algo do aparelho." };
   });
   isSending = false;
+  showTerm();
   if (problem) showProblem(form, problem);
   if (hasConsent() && [...waiting].some((photo) => !tried.has(photo))) send();
 }
@@ -187,8 +212,5 @@ form.addEventListener("submit", (event) => {
 addEventListener("beforeunload", (event) => {
   if (form.isConnected && [...waiting].some(({ isHeld }) => !isHeld)) event.preventDefault();
 });
-for (const term of await held(`${patient}-termo`)) {
-  termName = term.name;
-  if (!hasConsent()) restoreTerm(term);
-}
+(await held(`${patient}-termo`)).forEach(restoreTerm);
 await proceed((await held(patient)).map((photo) => add(photo, true)));
