@@ -58,6 +58,10 @@ assert.match((await app.send("GET", path(weighed))).text, /61\.50/);
 for (const [filter, count] of Object.entries({ "code=http://loinc.org|29463-7": 1, "code=urn:x|29463-7": 0, "date=2026-03-01": 1, "date=gt2026-03-01": 0 }))
   assert.equal((await app.ids(`Observation?patient=${ana.id}&${filter}`)).length, count, filter);
 assert.equal((await app.get(`AllergyIntolerance?patient=${ana.id}&category=medication`)).entry[0].search.mode, "outcome", "words may hide one");
+for (const time of [{ effectivePeriod: { start: "2018-01-01", end: "2019-06-01" } }, { effectivePeriod: { start: "2017" } }, { effectiveDateTime: "2019" }])
+  await app.create({ resourceType: "MedicationStatement", status: "active", subject: to(ana), medicationCodeableConcept: { text: "Ácido" }, ...time });
+for (const [filter, count] of Object.entries({ "date=2019-06-01": 3, "date=ge2019-06-02": 2, "date=2020": 1, "date=lt2017": 0 }))
+  assert.equal((await app.ids(`MedicationStatement?patient=${ana.id}&${filter}`)).length, count, filter);
 await app.put({ ...(await app.create(note(ana, "Sem data"))), date: "2025-05-05" }, 422);
 
 // Races have one winner.
@@ -68,6 +72,7 @@ const [bruno, ...doubles] = await app.all("Patient?identifier=7");
 assert.deepEqual(doubles, []);
 assert.deepEqual(await statuses(20, (n) => app.send("PUT", path(bruno), { ...bruno, address: [{ text: `Rua ${n}` }] })), [200, ...Array(19).fill(412)]);
 await app.put({ ...bruno, meta: undefined }, 428);
+await app.put({ ...ana, ...patient("Bruno", "Reis", { birthDate: "1950-01-01" }), identifier: undefined }, 409);
 await app.put({ ...weighed, subject: to(bruno) }, 422);
 
 // The agenda holds, also in a transaction.

@@ -62,7 +62,7 @@ pub use bookings::state as booking_state;
 pub use carried::{Carried, CarriedRecord, content_digest, label_by_content, possible_labels};
 pub use conflicting::{ConflictReport, submit_conflicting, submit_conflicting_of};
 pub use consents::wire as wire_purpose;
-pub use identity::{SharedKey, is_same_person};
+pub use identity::{SharedKey, is_other_person, is_same_person};
 pub use intake::{Fault, LINE_BYTES_MAX, PURPOSE_SYSTEM, Phase, guard_cell, is_cpf_system, is_fhir_id};
 pub use plantao_client_core::essence::essence;
 pub use plantao_client_intake as intake;

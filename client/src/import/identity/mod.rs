@@ -340,6 +340,15 @@ pub fn is_same_person(sent: &v1::Demographics, stored: &v1::Patient, key: Shared
     }
 }
 
+/// Whether `sent` is no correction of `stored`, but somebody else: the name differs, and so does the birth date or the CPF.
+pub fn is_other_person(sent: &v1::Demographics, stored: &v1::Patient) -> bool {
+    let (ours, theirs) = (Persona::of(sent), Persona::of_stored(stored));
+    let evidence = ours.against(&theirs);
+    evidence.name == Some(Likeness::Differs)
+        && [evidence.birth, evidence.cpf].contains(&Some(false))
+        && under_one_id(&ours, &theirs) == Agreement::Other
+}
+
 pub(super) fn contradict(one: &str, other: &str) -> bool {
     !one.is_empty() && !other.is_empty() && one != other
 }

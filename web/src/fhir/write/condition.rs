@@ -1,6 +1,6 @@
 //! The conditional create of a patient: it finds the one who has an identifier, or derives the id that racing requests share.
 
-use super::{Sent, Target, patient, sent};
+use super::{NOT_ONE_PERSON, Sent, Target, patient, sent};
 use crate::fhir::issue::Issue;
 use crate::fhir::program::{Program, Stored};
 use data_encoding::HEXLOWER;
@@ -17,7 +17,6 @@ use serde_json::{Value, json};
 
 /// How many patients may have had one identifier, one after another.
 const HOLDERS_MAX: u32 = 8;
-const NOT_ONE_PERSON: u32 = 1213;
 
 /// What the id of a new patient follows from.
 #[derive(Clone, Copy, PartialEq, Eq)]

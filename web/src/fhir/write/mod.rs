@@ -38,6 +38,7 @@ const REASON: &str = "Alterado pelo programa, via FHIR";
 const EXISTS: [u32; 2] = [1202, 1211];
 /// Another write of the batch was refused.
 const DEPENDS: u32 = 1104;
+const NOT_ONE_PERSON: u32 = 1213;
 
 struct Target {
     id: Id,

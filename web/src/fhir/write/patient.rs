@@ -1,13 +1,13 @@
 //! A `Patient` as a registration or its correction.
 
-use super::{Change, Planning};
+use super::{Change, NOT_ONE_PERSON, Planning};
 use crate::fhir::issue::Issue;
 use axum::body::Bytes;
 use plantao_client::fhir::name_parts;
 use plantao_client::fhir::served::{self, Members};
 use plantao_client::id::{LabelKind, id_of};
 use plantao_client::import::intake::{Mention, Patient};
-use plantao_client::import::is_cpf_system;
+use plantao_client::import::{is_cpf_system, is_other_person};
 use plantao_client::words::fold;
 use plantao_proto::fhir::{IDENTIFIER_BYTES_MAX, IDENTIFIERS_MAX};
 use plantao_proto::public::v1;
@@ -39,6 +39,10 @@ pub(super) fn change(planning: &Planning<'_>, mut said: Patient) -> Result<Chang
     };
     if unit.is_some_and(|unit| unit != stored.unit_id) {
         return Err(Issue::unchangeable("managingOrganization", "keep it; any unit can book this patient"));
+    }
+    if is_other_person(&person, stored) {
+        let what = "this id is another person's: the name differs, and so does the birth date or the CPF";
+        return Err(Issue::new(409, what, "check the id; staff can make such a correction").coded(NOT_ONE_PERSON));
     }
     let after = Content::Patient(v1::Patient { demographics: Some(person.clone()), ..stored.clone() });
     // An absent social name would keep the stored one.

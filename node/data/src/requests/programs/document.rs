@@ -1,6 +1,8 @@
 //! The little that a node reads in a stored document, so that it can filter before it audits. Any other shape says nothing.
 
 use super::selection::{Chart, SearchToken, Type};
+use plantao_client_core::time::{format_rfc3339, parse_rfc3339};
+use plantao_domain::ClusterTime;
 use plantao_proto::fhir::{IDENTIFIER_BYTES_MAX, IDENTIFIERS_MAX, RECORD_TYPES};
 use serde::Deserialize;
 use serde_json::Value;
@@ -87,6 +89,24 @@ pub(super) fn has_codes(asked: &Chart, kind: &str, document: &[u8]) -> Option<bo
         [Some(false), _] | [_, Some(false)] => Some(false),
         [one, other] => one.and(other),
     }
+}
+
+/// Whether the time of a record that began earlier reaches `from`: a period, or a whole day, month or year.
+pub(super) fn lasts_until(document: &[u8], from: ClusterTime) -> bool {
+    let resource: Value = serde_json::from_slice(document).unwrap_or_default();
+    let day = format_rfc3339(from.millis()).unwrap_or_default();
+    let reaches = |end: &str| match parse_rfc3339(end) {
+        Ok(ms) => ms >= from.millis(),
+        Err(_) => day.get(..end.len()).is_some_and(|part| part <= end),
+    };
+    let names = ["effective", "performed", "occurrence", "onset"]
+        .map(|stem| [format!("{stem}Period"), format!("{stem}DateTime")]);
+    names.as_flattened().iter().map(|name| &resource[name]).chain([&resource["period"]]).any(|time| match time {
+        Value::String(date) => reaches(date),
+        // A period without an end goes on.
+        Value::Object(_) => time["end"].as_str().is_none_or(reaches),
+        _ => false,
+    })
 }
 
 fn is_coded(member: &Value) -> bool {

@@ -2,7 +2,7 @@
 
 use super::candidates::{self, Candidate, Step};
 use super::changes;
-use super::document::has_codes;
+use super::document::{has_codes, lasts_until};
 use super::reach::{Head, has_known, reaches};
 use super::selection::{Content, Cursor, Extent, Page, Patients, Selected, Selection, Type};
 use crate::requests::{Error, Gap, Requests};
@@ -96,7 +96,9 @@ impl Walk {
                 }
                 let ranked = all.into_iter().filter_map(|(dated, object)| match (dated, asked.date) {
                     (None, _) => Some((i64::MIN, object)),
-                    (Some((at, _)), Some(date)) if !(date.start..date.end).contains(&at) => None,
+                    (Some((at, _)), Some(date)) if at >= date.end => None,
+                    // Only its document says how long a record lasts.
+                    (Some((at, _)), Some(date)) if at < date.start && !matches!(object, Object::Record(_)) => None,
                     (Some((at, _)), _) => Some((at.millis(), object)),
                 });
                 Step::of(ranked, true)
@@ -146,6 +148,10 @@ impl Walk {
                 (!cpf.is_empty() && open.content.cpf == *cpf) || token.identifies(&open.content.document)
             }
             (Selection::Chart(asked), Content::Record(open)) => {
+                let is_over = |from| open.row.authored_at < from && !lasts_until(&open.document, from);
+                if asked.date.is_some_and(|date| is_over(date.start)) {
+                    return false;
+                }
                 let is_of_type = asked.only.is_none_or(|only| only == found.kind);
                 let fits = if is_of_type { has_codes(asked, &open.row.kind, &open.document) } else { Some(false) };
                 // An allergy in free text must not look like no allergy.
