@@ -49,10 +49,13 @@ pub struct Grant {
 }
 
 impl Grant {
-    fn covers(self, other: Self) -> bool {
-        (self.role == other.role || self.role == Role::Integration)
-            && (self.unit.is_none() || self.unit == other.unit)
-            && (!self.is_read_only || other.is_read_only)
+    /// Without the rights that `other` takes away. Of two different units, its own stays.
+    fn narrowed_by(self, other: Self) -> Self {
+        Self {
+            role: if self.role == Role::Integration { other.role } else { self.role },
+            unit: self.unit.or(other.unit),
+            is_read_only: self.is_read_only || other.is_read_only,
+        }
     }
 }
 
@@ -190,7 +193,7 @@ pub enum ProgramStep {
     /// The former secret works until this one is confirmed.
     #[n(1)]
     NewSecret(#[n(0)] Tag),
-    /// A narrower grant holds at once.
+    /// What it takes away ends at once, and what it adds waits for a second person.
     #[n(2)]
     Regrant(#[n(0)] Grant),
     /// Agrees to the proposal of this version.
@@ -283,10 +286,10 @@ impl ManageProgram {
             (ProgramStep::NewSecret(secret), Some(row)) => {
                 ProgramRow { proposal: propose(row.grant, Some(secret)), ..row }
             }
-            (ProgramStep::Regrant(grant), Some(row)) if row.grant.covers(grant) => {
-                ProgramRow { grant, proposal: None, ..row }
+            (ProgramStep::Regrant(asked), Some(row)) => {
+                let grant = row.grant.narrowed_by(asked);
+                ProgramRow { grant, proposal: propose(asked, None).filter(|_| grant != asked), ..row }
             }
-            (ProgramStep::Regrant(grant), Some(row)) => ProgramRow { proposal: propose(grant, None), ..row },
             (ProgramStep::Confirm(seen_version), Some(row)) => row.confirmed(case, seen_version)?,
             (ProgramStep::Decline, Some(row)) => ProgramRow { proposal: None, ..row },
             (ProgramStep::End, Some(row)) => {

@@ -49,6 +49,15 @@ fn only_another_person_who_saw_the_proposal_widens_a_right() {
 }
 
 #[test]
+fn what_a_change_takes_away_ends_before_the_rest_is_confirmed() {
+    let mut world = admitted();
+    done(&mut world, [step(Regrant(Grant { is_read_only: true, ..WIDE })), step(Regrant(NARROW))]);
+    assert_eq!(row(&world).grant, Grant { is_read_only: true, ..NARROW });
+    done(&mut world, [step(Confirm(4))]);
+    assert_eq!(row(&world).grant, NARROW);
+}
+
+#[test]
 fn a_token_lasts_an_hour_and_a_secret_ninety_idle_days() {
     let row = row(&admitted());
     let after = |ms| time(row.used_at.millis() + ms);
