@@ -163,7 +163,10 @@ pub(super) fn set_up_clinic(site: &Site) -> String {
     site.run(OFFICE, "plantao unit add centro --name Centro && plantao room add sala --unit centro --name Sala");
     site.run(OFFICE, "plantao practitioner add prof --unit centro --name 'Eduardo Rocha'");
     let in_the_office = program(site, "software", "--role integration");
-    site.run(OFFICE, &format!("{in_the_office} patient register --unit centro --id ana --name 'Ana Prado'"));
+    site.run(
+        OFFICE,
+        &format!("{in_the_office} patient register --unit centro --id ana --name 'Ana Prado' --cpf 529.982.247-25"),
+    );
     let files = site.path(OFFICE).display().to_string();
     let identity =
         format!("--cluster estetica-sul --ca {files}/ca.crt --cert {files}/software.crt --key {files}/software.key");

@@ -73,7 +73,7 @@ pub(super) fn the_office_reads_the_list_and_the_logs(site: &Site) {
     let file = fs::read_to_string(site.path(OFFICE).join("suporte.json")).unwrap();
     assert_eq!(file.matches("node started").count(), 3);
     let paper = fs::read_to_string(site.path("papel.txt")).unwrap();
-    for secret in ["Ana Prado", "Eduardo", "PRIVATE KEY", paper.trim()] {
+    for secret in ["Ana Prado", "Eduardo", "52998224725", "529.982", "PRIVATE KEY", paper.trim()] {
         assert!(!file.contains(secret), "{secret}");
     }
     site.run(OFFICE, "plantao todo reopen d12-hub");
