@@ -143,6 +143,9 @@ pub(crate) async fn everything_burns_and_returns_to_before_the_attack(clinic: &m
     let request = wire::ListConsentsRequest { read: Some(LINEARIZABLE), patient_id: patient.to_wire(), page: None };
     let consents: Vec<_> = world.through("jardins").consents(request).try_collect().await.unwrap();
     assert!(consents.len() == 1 && consents[0].revoked, "{consents:?}");
+    let list = clinic.json(0, "plantao todo");
+    let lost = list["items"].as_array().unwrap().iter().filter(|it| it["id"].as_str().unwrap().starts_with("removed-"));
+    assert_eq!(lost.count(), 2, "both former units had the root key: {list}");
     clinic.add_records(20).await;
 }
 

@@ -114,11 +114,11 @@ crate::sentences::sentences! {
          plug it in, run plantao keys rotate, and answer no when it offers another rotation";
     removed_unit(name, node) =
         "o antigo computador de {name} (nó {node}) saiu da rede e tinha a chave raiz que ela ainda usa\n\
-         se ele foi furtado ou sumiu: plantao keys rotate; se o disco foi apagado ou destruído: plantao erasure destroyed \
-         --node {node}",
+         se ele foi furtado ou sumiu: plantao keys rotate, sem --not-exposed; se o disco foi apagado ou destruído: \
+         plantao erasure destroyed --node {node}",
         "the former computer of {name} (node {node}) has left the network, and had the root key that is still in use\n\
-         if it was stolen or is missing: plantao keys rotate; if its disk is wiped or destroyed: plantao erasure destroyed \
-         --node {node}";
+         if it was stolen or is missing: plantao keys rotate, without --not-exposed; if its disk is wiped or destroyed: \
+         plantao erasure destroyed --node {node}";
     computer_before_restore(name, copy) =
         "o computador de {name} anterior à restauração pode ter a chave raiz que a rede ainda usa\n\
          se ele foi furtado ou sumiu: plantao keys rotate; se o disco foi apagado ou destruído: plantao erasure destroyed \

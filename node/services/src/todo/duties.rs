@@ -9,7 +9,7 @@ use plantao_domain::archive::{CopyKind, Verdict, restored_at};
 use plantao_domain::privacy::{FORMER_COMPUTER, Holder, Stage as ErasureStage};
 use plantao_domain::todo::done_at;
 use plantao_domain::upgrade::{self, LEVEL_HISTORIES, LEVEL_UPKEEP, reached_at};
-use plantao_domain::{ClusterTime, View, ViewFault, layout, lock, rows};
+use plantao_domain::{ClusterTime, NodeId, View, ViewFault, lock, rows};
 use plantao_node_data::drill::DRILLS_READ_MAX;
 use plantao_node_data::requests::Error;
 use plantao_text::protection::{ComputerFault, Facts};
@@ -86,14 +86,12 @@ fn add_removed_units(list: &mut List, view: &dyn View) -> Result<(), ViewFault> 
     let (lang, since) = (list.lang, exposure_ended_at(view)?.unwrap_or(ClusterTime::MIN));
     for (node, row) in rows::every_node(view)?.into_iter().filter(|(_, row)| row.description.keyed) {
         let (id, name, holder) = (format!("removed-{node}"), &row.description.name, Holder::Node(node));
-        let Some(left_at) = rows::standing(view, node)?.map(|row| row.changed_at).filter(|at| *at > since) else {
-            continue;
-        };
+        let Some(left_at) = left_at(view, node)?.filter(|at| *at > since) else { continue };
         let is_stolen = rows::stolen_at(view, holder)?.is_some();
         let was_locked = lock::rows::lock(view, node)?.is_some_and(|row| !row.lock.may_hold_old_keys);
         let is_settled = (!is_stolen && rows::destroyed_at(view, holder)?.is_some())
             || (was_locked && is_done_since(view, &id, left_at)?);
-        if layout::is_removed(view, node)? && !is_settled {
+        if !is_settled {
             let mut text =
                 if is_stolen { say::stolen_unit(lang, name, node) } else { say::removed_unit(lang, name, node) };
             text.extend(was_locked.then(|| say::unless_unopened(lang)));
@@ -114,6 +112,14 @@ fn add_removed_units(list: &mut List, view: &dyn View) -> Result<(), ViewFault> 
         }
     }
     Ok(())
+}
+
+/// When an operator removed the node, or a restore or a quorum recovery went on without it.
+fn left_at(view: &dyn View, node: NodeId) -> Result<Option<ClusterTime>, ViewFault> {
+    let removal = rows::standing(view, node)?.filter(|row| row.standing == rows::Standing::Removed);
+    let recoveries = rows::cluster(view)?.and_then(|cluster| cluster.recoveries).unwrap_or_default();
+    let recovery = recoveries.iter().find(|row| node < row.next_node && !row.recovery.kept.contains(&node));
+    Ok(removal.map(|row| row.changed_at).into_iter().chain(recovery.map(|row| row.at)).min())
 }
 
 /// These happen on the operator's computer, or at a provider. Nobody could tick them off before `since`.
