@@ -53,6 +53,9 @@ crate::sentences::sentences! {
     applicant(name, address, code) =
         "{name} respondeu de {address} com o código {code}.", "{name} answered from {address} with the code {code}.";
     ask_code() = "O novo computador mostra o mesmo código? [s/N]", "Does the new machine show the same code? [y/N]";
+    script_sends_code() =
+        "Sem terminal, nem s nem --yes confirmam: envie pela entrada padrão o código que o novo computador mostra.",
+        "Without a terminal, neither y nor --yes confirms: write the code that the new machine shows to standard input.";
     joined(name, network) = "{name} entrou na rede {network}.", "{name} has joined the network {network}.";
     waiting_for_start(name) = "Aguardando {name} iniciar…", "Waiting for {name} to start…";
     catching_up(name, entries) =

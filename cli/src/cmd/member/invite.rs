@@ -208,7 +208,10 @@ impl Inviting<'_> {
             .map_err(|_| Failure::Interrupted)??;
         if typed == code || (input::interactive() && input::is_yes(&typed)) {
             Ok(applicant)
+        } else if input::interactive() {
+            Err(Failure::Declined)
         } else {
+            self.session.advise(&say::script_sends_code(lang));
             Err(Failure::Declined)
         }
     }

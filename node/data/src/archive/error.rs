@@ -73,7 +73,7 @@ pub enum ReadError {
     },
     /// Files are damaged in every copy.
     #[error(
-        "no copy has a good version of:\n  {}\nAdd another copy with --from, or continue without them with --accept-loss",
+        "no copy has a good version of:\n  {}\nIf a line names another paper, use that one. Otherwise add another copy with --from, or continue without them with --accept-loss",
         .0.join("\n  ")
     )]
     Loss(Vec<String>),

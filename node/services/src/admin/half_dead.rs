@@ -51,7 +51,7 @@ pub(super) fn warnings(requests: &Requests, status: &Status, warn: &mut dyn FnMu
     }
     if let Some(hub) = consensus.reachability().lost_relay().filter(|_| status.leader.is_none()) {
         let help = format!(
-            "bring it back; if it is lost, plantaod relay on a new public machine replaces node {hub}; do not use quorum recover"
+            "check this unit's internet, then bring it back; if it is lost, plantaod relay on a new public machine replaces node {hub}; do not use quorum recover"
         );
         warn(
             2314,
