@@ -2,6 +2,7 @@
 // search, perhaps a registration, and the booking. A link or a form with `data-scripted` opens it.
 
 import { element, go } from "./tab.js";
+import { ask } from "./unsaved.js";
 
 const PAGES = ["/pacientes", "/paciente", "/agendamento"];
 /** Longer than a failover, and than the worker's search for another unit. */
@@ -78,7 +79,16 @@ document.addEventListener("submit", (event) => {
   if (form.method === "get") open(event, `${new URL(form.action).pathname}?${fields}`);
   else open(event, event.submitter?.getAttribute("formaction") ?? form.dataset.page ?? "", fields);
 });
-bar.querySelector("button")?.addEventListener("click", () => panel.close());
+/** A half-typed registration is not given up by one key. @param {Event} event @returns {void} */
+function close(event) {
+  event.preventDefault();
+  if (content.querySelector("[data-draft=paciente][data-typed]")) ask("Fechar sem cadastrar?", [], "Fechar", () => panel.close());
+  else panel.close();
+}
+
+content.addEventListener("input", ({ target }) => /** @type {Element} */ (target).closest("form")?.toggleAttribute("data-typed", true));
+bar.querySelector("button")?.addEventListener("click", close);
+panel.addEventListener("cancel", close);
 panel.addEventListener("close", () => {
   asking?.abort();
   endDrafts();

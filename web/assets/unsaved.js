@@ -19,8 +19,11 @@ let waiting;
 let isAnswered = false;
 
 /** @param {Group} group @returns {HTMLElement} */
-const linkTo = ({ kind, about, address, names }) =>
-  element("a", { href: address }, `${names.length} ${KINDS[kind][names.length > 1 ? 1 : 0]}: `, element("bdi", {}, about));
+function linkTo({ kind, about, address, names }) {
+  // camera.js holds a signed term beside its photographs.
+  const count = names.filter((name) => !name.includes("-termo:")).length || 1;
+  return element("a", { href: address }, `${count} ${KINDS[kind][count > 1 ? 1 : 0]}: `, element("bdi", {}, about));
+}
 
 /** @returns {Promise<Group[]>} */
 async function read() {
@@ -56,7 +59,8 @@ function row(group) {
     const drop = group.kind === "photo" ? (await import("./held.js")).release : forget;
     for (const name of group.names) drop(name);
   });
-  return element("p", { className: "note warn recovered" }, linkTo(group), element("button", { type: "button", onclick }, "Descartar…"));
+  const hint = group.kind === "photo" ? [element("span", {}, "O envio só continua na página do paciente.")] : [];
+  return element("p", { className: "note warn recovered" }, linkTo(group), ...hint, element("button", { type: "button", onclick }, "Descartar…"));
 }
 
 /** What this button would leave unsaved. `data-finishes` names the patient of a visit. @param {HTMLElement} button @returns {Group[]} */

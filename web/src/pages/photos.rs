@@ -14,7 +14,7 @@ use jiff::civil::{Date, Time};
 use plantao_client::Id;
 use plantao_client::images::{NewImage, upload_id};
 use plantao_proto::public::v1::{MediaType, Purpose, list_files_request::Of};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Key and caption.
 const KINDS: [(&str, &str); 3] = [("before", "Antes"), ("after", "Depois"), ("exam", "Exame")];
@@ -69,7 +69,7 @@ impl Gallery<'_> {
         let group = |(day, files): (Date, _)| {
             let services = self.services.iter().filter(|(of, _)| *of == day).map(|(_, service)| service.as_str());
             let title = format!("{} de {}", when::spoken(day), day.year());
-            Group { title, services: history::joined(&services.collect::<Vec<_>>()), files }
+            Group { title, services: history::joined(&Vec::from_iter(BTreeSet::from_iter(services))), files }
         };
         days.into_iter().rev().map(group).collect()
     }

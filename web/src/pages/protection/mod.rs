@@ -74,7 +74,7 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
     computers.sort_by_key(|card| card.advice.is_empty());
     let decides = handover_tasks::decides(&visit);
     let door = door::Section::of(&visit).await;
-    let (report, tasks) = (&report, tasks::Tasks::of(&report));
+    let (report, tasks) = (&report, tasks::Tasks::of(&report, visit.call.sight.standing));
     let verdict = verdict::Verdict::of(report, &tasks);
     visit.page("Proteção", &Protection { visit: &visit, report, verdict, tasks, computers, decides, locks, door })
 }

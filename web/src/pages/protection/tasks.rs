@@ -1,5 +1,6 @@
 //! The list of `plantao todo` in the manager's words. Pure.
 
+use crate::standing::Standing;
 use plantao_proto::public::v1::{self, ProtectionUrgency as Urgency};
 
 /// Caption and address.
@@ -7,6 +8,7 @@ pub(super) type Button = (&'static str, &'static str);
 /// Title and next step. [`AS_LISTED`] takes the title of the list, where that is plain already.
 type Words = (&'static str, &'static str);
 
+const HUB_LOST: u32 = 2314;
 const AS_LISTED: &str = "";
 const TELL_IT: &str = "Avise a TI.";
 const CALL_IT: &str = "Ligue para a TI agora.";
@@ -30,11 +32,12 @@ pub(super) struct Task {
 
 impl Tasks {
     /// Items that the manager could not tell apart become one task.
-    pub(super) fn of(report: &v1::GetProtectionResponse) -> Self {
+    pub(super) fn of(report: &v1::GetProtectionResponse, standing: Standing) -> Self {
         let mut tasks = Self::default();
         for item in &report.todo {
             let is_risk = matches!(item.urgency(), Urgency::Risk | Urgency::Accepted);
             let (list, task) = (if is_risk { &mut tasks.risks } else { &mut tasks.open }, Task::of(item));
+            let task = if standing == Standing::Provisional { task.without_internet(item) } else { task };
             match list.iter_mut().find(|known| (&known.title, &known.step) == (&task.title, &task.step)) {
                 Some(known) => {
                     known.nodes.extend(task.nodes);
@@ -64,6 +67,22 @@ impl Task {
             (title.to_owned(), item.nodes.clone())
         };
         Self { tone, urgency: item.topic.clone(), title, nodes, step, button: button(item) }
+    }
+
+    /// Staff go on, and the fault is most likely in this unit's own line.
+    fn without_internet(self, item: &v1::ProtectionLine) -> Self {
+        if item.id == "no-majority" || item.code == HUB_LOST {
+            let step = "Confira a internet desta unidade e ligue para a TI. A equipe continua, em modo provisório.";
+            Self { urgency: "Agora".into(), step: step.into(), ..self }
+        } else if item.id.starts_with("silent-") {
+            Self {
+                step: "Se a internet daqui funciona, confira a energia e a internet de lá.".into(),
+                button: None,
+                ..self
+            }
+        } else {
+            self
+        }
     }
 }
 

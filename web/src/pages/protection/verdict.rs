@@ -52,6 +52,7 @@ impl Verdict {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::standing::Standing;
 
     #[test]
     fn an_empty_list_is_no_proof_of_the_copies() {
@@ -62,7 +63,7 @@ mod tests {
                 lines: vec![v1::ProtectionLine { topic, advice: advice.into(), ..Default::default() }],
                 ..Default::default()
             };
-            Verdict::of(&report, &Tasks::of(&report)).tone
+            Verdict::of(&report, &Tasks::of(&report, Standing::Works)).tone
         };
         assert_eq!(
             [tone(State::Works, ""), tone(State::Works, "falta"), tone(State::Silent, "")],
