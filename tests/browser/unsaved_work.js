@@ -128,6 +128,7 @@ await until(async () => (await page.innerText("#unsaved")) === "");
 
 // A note, a photograph and its term follow a merge. The term arrives although a colleague has recorded the consent meanwhile.
 const [main, duplicate] = [await renata.register("Teresa Viana"), await renata.register("Tereza Viana")];
+await renata.book(duplicate, seats("centro", [])[0], "14:00", { dia: TODAY });
 await visit(`/prontuario?paciente=${duplicate}`);
 await fill(page, { texto: "Antes da fusão" });
 await choosePhotos(page, "Antes", { "fusao.jpg": before });
@@ -146,6 +147,7 @@ assert.match((await eduardo.get(`/termos?paciente=${main}`)).text, /fusao\.pdf/)
 assert.equal(software(`image list --patient ${main}`).images.length, 1);
 
 // A registration in the agenda's panel returns after the lock, and still leads to its time.
+await visit("/agenda");
 await searchAt(page, "11:00", "Otávio");
 await press(page, "Novo paciente");
 await fill(page, { nome: "Otávio Pela Metade" });
