@@ -207,13 +207,12 @@ impl Inviting<'_> {
             .await
             .map_err(|_| Failure::Interrupted)??;
         if typed == code || (input::interactive() && input::is_yes(&typed)) {
-            Ok(applicant)
-        } else if input::interactive() {
-            Err(Failure::Declined)
-        } else {
-            self.session.advise(&say::script_sends_code(lang));
-            Err(Failure::Declined)
+            return Ok(applicant);
         }
+        if !input::interactive() {
+            self.session.advise(&say::script_sends_code(lang));
+        }
+        Err(Failure::Declined)
     }
 
     async fn token(&self) -> Result<String, Failure> {
