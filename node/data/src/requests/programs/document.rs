@@ -2,7 +2,6 @@
 
 use super::selection::{Chart, SearchToken, Type};
 use plantao_client_core::time::{format_rfc3339, parse_rfc3339};
-use plantao_domain::ClusterTime;
 use plantao_proto::fhir::{IDENTIFIER_BYTES_MAX, IDENTIFIERS_MAX, RECORD_TYPES};
 use serde::Deserialize;
 use serde_json::Value;
@@ -91,12 +90,12 @@ pub(super) fn has_codes(asked: &Chart, kind: &str, document: &[u8]) -> Option<bo
     }
 }
 
-/// Whether the time of a record that began earlier reaches `from`: a period, or a whole day, month or year.
-pub(super) fn lasts_until(document: &[u8], from: ClusterTime) -> bool {
+/// Whether the time of a record that began earlier reaches `from_ms`: a period, or a whole day, month or year.
+pub(super) fn lasts_until(document: &[u8], from_ms: i64) -> bool {
     let resource: Value = serde_json::from_slice(document).unwrap_or_default();
-    let day = format_rfc3339(from.millis()).unwrap_or_default();
+    let day = format_rfc3339(from_ms).unwrap_or_default();
     let reaches = |end: &str| match parse_rfc3339(end) {
-        Ok(ms) => ms >= from.millis(),
+        Ok(ms) => ms >= from_ms,
         Err(_) => day.get(..end.len()).is_some_and(|part| part <= end),
     };
     let names = ["effective", "performed", "occurrence", "onset"]

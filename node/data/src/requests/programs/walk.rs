@@ -148,7 +148,8 @@ impl Walk {
                 (!cpf.is_empty() && open.content.cpf == *cpf) || token.identifies(&open.content.document)
             }
             (Selection::Chart(asked), Content::Record(open)) => {
-                let is_over = |from| open.row.authored_at < from && !lasts_until(&open.document, from);
+                let is_over =
+                    |from: ClusterTime| open.row.authored_at < from && !lasts_until(&open.document, from.millis());
                 if asked.date.is_some_and(|date| is_over(date.start)) {
                     return false;
                 }
