@@ -141,7 +141,7 @@ pub(crate) enum Command {
     /// How long patients' data is kept, and legal holds
     #[command(subcommand)]
     Retention(cmd::retention::RetentionCommand),
-    /// Erasures of patients: their state, their proof and the erasure list
+    /// Follow the erasures that the officer requests on the page Privacidade
     #[command(subcommand)]
     Erasure(cmd::erasure::ErasureCommand),
     /// The network's keys and the paper passphrase

@@ -235,6 +235,9 @@ pub(crate) fn say(say: &Say) -> String {
         Say::NodeSilent { node, why } => {
             format!("■ {node}: does not answer ({why}) → look at that computer and its link: systemctl status plantaod")
         }
+        Say::NodeUnreached { node, why } => format!(
+            "▲ {node}: does not answer this computer ({why}), but answers the other nodes → plantao context show; plantao doctor"
+        ),
         Say::NodeBehind { node, entries } => format!("▲ {node}: {entries} entries behind → plantao status -W"),
         Say::LinkCut(link) => {
             let (pair, test) = link.told("leader");

@@ -103,8 +103,8 @@ crate::sentences::sentences! {
         "A eliminação {number} espera o trabalho provisório destas unidades: {units}.",
         "Erasure {number} waits for the provisional work of these units: {units}.";
     list_unchecked() =
-        "A rede foi restaurada. O encarregado deve carregar a lista de eliminações mais recente: plantao erasure load-list ARQUIVO",
-        "The network was restored. The officer must load the newest erasure list: plantao erasure load-list FILE";
+        "A rede foi restaurada. O encarregado deve carregar a lista de eliminações mais recente, na página Privacidade.",
+        "The network was restored. The officer must load the newest erasure list, on the page Privacidade.";
     complete(number) =
         "A eliminação {number} está completa: nenhum nó e nenhuma cópia conhecida tem as chaves dos pacientes.",
         "Erasure {number} is complete: no node and no known copy has the patients' keys.";
@@ -121,6 +121,12 @@ crate::sentences::sentences! {
     copy_waits(name) =
         "Uma cópia guarda cada arquivo por 30 dias, e só conectar um disco não apaga nenhum. Atualize {name} agora e de novo após 31 dias: plantao backup attach DIR",
         "A copy keeps each file for 30 days, and plugging a disk in removes none. Update {name} now, and again after 31 days: plantao backup attach DIR";
+    copy_updated(name, at) =
+        "{name} foi atualizado em {at}, mas uma cópia guarda cada arquivo por 30 dias. Quando plantao todo pedir, repita: plantao backup attach DIR",
+        "{name} was updated at {at}, but a copy keeps each file for 30 days. When plantao todo asks for it, repeat: plantao backup attach DIR";
+    restored(at) =
+        "A rede foi restaurada em {at}. Este relatório não conhece discos nem computadores que entraram em uso depois do backup restaurado.",
+        "The network was restored at {at}. This report knows no disk or computer that came into use after the restored backup.";
     unused_waits(name, command) =
         "{name} saiu de uso. Se foi furtado ou perdido, use plantao erasure stolen. Senão, destrua ou apague seus dados e declare isso: {command}",
         "{name} is out of use. If it was stolen or lost, use plantao erasure stolen. Otherwise destroy or wipe it, and declare that: {command}";

@@ -11,16 +11,20 @@ pub fn lost(lang: Lang, number: u64) -> String {
 crate::sentences::sentences! {
     replace(number) =
         "  Se ele se perdeu de vez: aponte o nome dele para um computador público novo, execute plantao pki issue --node {number} \
-         --days 3 --out ponte, copie a pasta para lá e execute lá plantaod relay ponte/node-{number}.crt --host NOME",
+         --days 3 --out ponte, copie a pasta para lá e execute lá plantaod relay ponte/node-{number}.crt --host NOME\n  Se as unidades \
+         o conhecem pelo IP e o novo tem outro, ponha search_addresses = \"NOVO_IP:7402\" na seção [node] do plantaod.toml de \
+         cada unidade e reinicie o nó dela",
         "  If it is lost for good: point its name at a new public machine, run plantao pki issue --node {number} --days 3 --out \
-         relay, copy that folder there, and run there plantaod relay relay/node-{number}.crt --host NAME";
+         relay, copy that folder there, and run there plantaod relay relay/node-{number}.crt --host NAME\n  If the units know \
+         it by its IP address and the new machine has another, put search_addresses = \"NEW_IP:7402\" into the section [node] \
+         of each unit's plantaod.toml, and restart its node";
     relaying(number, address) =
         "Este computador faz a ponte no lugar do nó {number}, em {address}. Ele não vota nem guarda dados. Deixe-o ligado.",
         "This machine relays in place of node {number}, at {address}. It has no vote and stores nothing. Leave it running.";
     nobody_calls(number) =
-        "Nenhuma unidade está chamando. Confira se o nome do computador perdido aponta para este, se a porta está aberta no firewall \
+        "Nenhuma unidade está chamando. Confira se o nome do computador perdido aponta para este (ou o search_addresses de cada unidade), se a porta está aberta no firewall \
          e se {number} é o número dele.",
-        "No unit is calling. Check that the lost machine's name points at this one, that the firewall lets the port through, and \
+        "No unit is calling. Check that the lost machine's name (or each unit's search_addresses) points at this one, that the firewall lets the port through, and \
          that {number} is its number.";
     relayed(nodes, number) =
         "Nós ligados a este computador: {nodes}. Quando plantao status mostrar um líder, execute no seu computador, com o nome do computador perdido:\n    \

@@ -85,6 +85,9 @@ crate::sentences::sentences! {
     leased() =
         "Não precisa de renovação: vale enquanto for usado ao menos a cada 90 dias.",
         "It needs no renewal: it works as long as it is used at least every 90 days.";
+    how_to_use(files) =
+        "Para usá-lo com esta ferramenta, acrescente a um comando: --cert {files}.crt --key {files}.key",
+        "To use it with this tool, add to a command: --cert {files}.crt --key {files}.key";
     not_recorded() =
         "Atenção: a rede não registrou este certificado. Ele funciona, mas para revogá-lo acrescente --dir e --push a plantao pki revoke.",
         "Warning: the network has not recorded this certificate. It works, but to revoke it, add --dir and --push to plantao pki revoke.";

@@ -9,8 +9,8 @@ crate::sentences::sentences! {
         "▲ Only the computer of {name} will hold the new key. If it is lost before {absent} returns, no unit opens a patient \
          until somebody types the new paper passphrase at one of them (plantaod unseal). Keep the paper within reach.";
     units_get_key() =
-        "Estas unidades vão receber a nova chave raiz. Se alguma foi roubada, pare e remova-a antes: plantao member remove NOME",
-        "These units will get the new root key. If one was stolen, stop and remove it first: plantao member remove NAME";
+        "Estas unidades vão receber a nova chave raiz. Se alguma foi roubada, pare e remova-a antes: plantao member remove NOME --reason furto",
+        "These units will get the new root key. If one was stolen, stop and remove it first: plantao member remove NAME --reason theft";
     ask_begin(label) =
         "Trocar as chaves e a senha de papel de {label}? Todas as pessoas terão de entrar de novo na página. [s/N]",
         "Change the keys and the paper passphrase of {label}? Everybody will have to sign in to the page again. [y/N]";
@@ -88,9 +88,9 @@ crate::sentences::sentences! {
         "- Check the stick: repeat the same plantao keys rotate, without beginning another rotation. It must say that the \
          stick opens with the new paper.";
     assumed_no_exposure() =
-        "Nesta troca nada vazou, e por isso autenticadores e contas continuam valendo. Depois de um furto, faça outra, sem \
+        "Esta troca mudou só o papel, e por isso autenticadores e contas continuam valendo. Depois de um furto, faça outra, sem \
          --not-exposed.",
-        "This rotation follows no exposure, so authenticators and accounts stay valid. After a theft, make another one without \
+        "This rotation has changed only the paper, so authenticators and accounts stay valid. After a theft, make another one without \
          --not-exposed.";
     only_paper_under_way() =
         "a troca em andamento muda só o papel; para continuá-la, repita com --not-exposed; se algo vazou, execute antes plantao \

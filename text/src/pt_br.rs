@@ -252,6 +252,10 @@ pub(crate) fn say(say: &Say) -> String {
         }
         Say::NodeSilent { node, why } if why.is_empty() => format!("■ {node} não responde → {LOOK_AT_NODE}"),
         Say::NodeSilent { node, why } => format!("■ {node} não responde ({}) → {LOOK_AT_NODE}", portuguese(why)),
+        Say::NodeUnreached { node, why } => format!(
+            "▲ {node} não responde a este computador ({}), mas responde aos outros nós → plantao context show; plantao doctor",
+            portuguese(why)
+        ),
         Say::NodeBehind { node, entries } => {
             let entries = count(*entries, "alteração", "alterações");
             format!("▲ {node} está {entries} atrás dos outros → acompanhe: plantao status -W")

@@ -95,6 +95,10 @@ pub enum Say {
         node: String,
         why: String,
     },
+    NodeUnreached {
+        node: String,
+        why: String,
+    },
     NodeBehind {
         node: String,
         entries: u64,

@@ -408,9 +408,10 @@ impl Status {
         warnings.extend(self.cut_links(moment));
         for node in &self.nodes {
             let name = node.name();
-            if !node.alive || node.silence.is_some() {
-                let why = node.silence.clone().unwrap_or_default();
-                warnings.push(Say::NodeSilent { node: name.clone(), why });
+            match (node.alive, node.silence.clone()) {
+                (false, why) => warnings.push(Say::NodeSilent { node: name.clone(), why: why.unwrap_or_default() }),
+                (true, Some(why)) => warnings.push(Say::NodeUnreached { node: name.clone(), why }),
+                (true, None) => {}
             }
             if let Some(entries) = node.lag.filter(|lag| *lag > BEHIND_ENTRIES) {
                 warnings.push(Say::NodeBehind { node: name.clone(), entries });

@@ -26,7 +26,7 @@ pub(crate) struct TodoArgs {
     /// Also show the accepted risks
     #[arg(long)]
     all: bool,
-    /// Exit 4 when something is left to do, 5 when work has stopped
+    /// Exit 4 when something is left to do, 5 when work has stopped or is only provisional
     #[arg(long)]
     check: bool,
 }
@@ -46,7 +46,7 @@ enum TodoCommand {
         /// The item, as the list names it
         id: String,
     },
-    /// Put an accepted risk back on the list
+    /// Put an accepted risk or a ticked step back on the list
     Reopen {
         /// The item, as the list names it
         id: String,
@@ -58,7 +58,13 @@ pub(crate) async fn run(args: TodoArgs, session: &Session) -> Result<Exit, Failu
     let lang = if session.out.format.is_json() { Lang::En } else { session.out.lang };
     let mut items = collector.items(lang).await?;
     if let Some(command) = args.command {
-        collector.node.settle_todo(request(command, &items, lang)?).await.map_err(Failure::of_order)?;
+        let request = request(command, &items, lang)?;
+        let answer = collector.node.settle_todo(request.clone()).await.map_err(Failure::of_order)?;
+        match request.decision {
+            None if !answer.was_decided => return Err(Failure::NotThere { why: say::not_decided(lang, request.id) }),
+            Some(Decision::Done(_)) => session.advise(&say::ticked(session.out.lang, request.id)),
+            _ => {}
+        }
         items = collector.items(lang).await?;
     }
     match session.out.format {
@@ -67,7 +73,7 @@ pub(crate) async fn run(args: TodoArgs, session: &Session) -> Result<Exit, Failu
     }
     Ok(match items.first().filter(|item| args.check && !is_accepted(item)).map(TodoItem::urgency) {
         None => Exit::Done,
-        Some(Urgency::Stopped) => Exit::NoLeader,
+        Some(Urgency::Stopped | Urgency::Unconfirmed) => Exit::NoLeader,
         Some(_) => Exit::Degraded,
     })
 }
@@ -123,17 +129,17 @@ fn request(command: TodoCommand, items: &[TodoItem], lang: Lang) -> Result<Settl
         TodoCommand::Accept { reason, .. } if ["MOTIVO", "WHY"].contains(&reason.as_str()) => {
             return Err(Failure::BadValue { field: "--reason", why: say::placeholder(lang) });
         }
-        TodoCommand::Accept { id, reason } => (id, Some(Decision::AcceptBecause(reason))),
-        TodoCommand::Done { id } => (id, Some(Decision::Done(StepDone {}))),
-        TodoCommand::Reopen { id } => (id, None),
+        TodoCommand::Accept { id, reason } => (id, Decision::AcceptBecause(reason)),
+        TodoCommand::Done { id } => (id, Decision::Done(StepDone {})),
+        // A ticked step is on no list, so only the node knows it.
+        TodoCommand::Reopen { id } => return Ok(SettleTodoRequest { id: id.to_lowercase(), decision: None }),
     };
     let item = items.iter().find(|item| item.id.eq_ignore_ascii_case(&id));
     let item = item.ok_or_else(|| Failure::NotThere { why: say::not_listed(lang, &id) })?;
     let why = match decision {
-        Some(Decision::AcceptBecause(_)) if !item.may_accept => say::not_acceptable(lang, id),
-        Some(Decision::Done(_)) if !item.may_tick => say::ticks_itself(lang, id),
-        None if !is_accepted(item) => say::not_accepted(lang, id),
-        _ => return Ok(SettleTodoRequest { id: item.id.clone(), decision }),
+        Decision::AcceptBecause(_) if !item.may_accept => say::not_acceptable(lang, id),
+        Decision::Done(_) if !item.may_tick => say::ticks_itself(lang, id),
+        _ => return Ok(SettleTodoRequest { id: item.id.clone(), decision: Some(decision) }),
     };
     Err(Failure::BadValue { field: "ID", why })
 }
@@ -147,6 +153,7 @@ fn urgency(item: &TodoItem, lang: Lang) -> (&'static str, char, String) {
     match item.urgency() {
         _ if is_accepted(item) => ("accepted", '✓', say::accepted(lang)),
         Urgency::Stopped => ("stopped", '■', say::stopped(lang)),
+        Urgency::Unconfirmed => ("unconfirmed", '■', say::unconfirmed(lang)),
         Urgency::Today | Urgency::Unspecified => ("today", '▲', say::today(lang)),
         Urgency::Soon => ("soon", '○', say::soon(lang)),
         Urgency::Risk => ("risk", '◇', say::risk(lang)),

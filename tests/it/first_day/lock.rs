@@ -14,6 +14,7 @@ use plantao_node::lock::BoxState;
 use plantao_test_needs::{has, has_python, skip};
 use prost::Message as _;
 use std::fs;
+use tokio::runtime::Runtime;
 
 const UNITS: [&str; 2] = ["centro", "jardins"];
 const ALL: [&str; 3] = ["centro", "jardins", "cofre"];
@@ -95,7 +96,9 @@ fn a_locked_unit_returns_after_a_power_cut_and_opens_for_no_thief() {
     assert_eq!(private.lines().count(), 3);
     site.run(".", &format!("! grep -rlF '{}' centro cofre && ! find centro/keys -type f | grep .", private.trim()));
 
-    rotate_keys(&mut site);
+    let (runtime, people) = hire_people(&mut site);
+    runtime.block_on(rotate_keys(&site, &people, "--not-exposed"));
+    site.run(OFFICE, "! plantao todo | grep -e PLT-2353 -e other-secrets");
     restart(&mut site, &["centro", "cofre"]);
     wait_for_box(&site, "centro", None);
     assert!(type_card(&site, "centro").contains("Este é o cartão"));
@@ -113,23 +116,33 @@ fn a_locked_unit_returns_after_a_power_cut_and_opens_for_no_thief() {
     site.until(OFFICE, REMOVE, 0, "não foi aberto");
     restart(&mut site, &["jardins"]);
     wait_for_box(&site, "jardins", Some("removed"));
+
+    site.until(OFFICE, "plantao lock status", 0, "não foi aberto");
+    runtime.block_on(rotate_keys(&site, &people, ""));
+    site.until(OFFICE, "plantao todo", 0, "PLT-2353");
+    site.run(OFFICE, "! plantao lock status | grep 'foi aberto' && plantao lock status --since 1s | grep 'foi aberto'");
+    site.run(OFFICE, "plantao todo done other-secrets && ! plantao todo | grep other-secrets");
+    site.run(OFFICE, "plantao todo reopen other-secrets | grep 'todo done other-secrets'");
+    site.until(OFFICE, "plantao todo reopen other-secrets", 7, "nem um passo");
 }
 
 const REMOVE: &str = "plantao member remove jardins --reason furto --confirm jardins --allow-fewer-voters";
 
-fn rotate_keys(site: &mut Site) {
+fn hire_people(site: &mut Site) -> (Runtime, People) {
     // Renata never opened her invitation, and the only manager needs no confirmation.
     site.run(OFFICE, "plantao person end renata --yes");
     program(site, "gerencia", "--role manager");
-    tokio::runtime::Runtime::new().unwrap().block_on(async {
-        let people = People::hire(client(site, "centro/web", "web"), &client(site, OFFICE, "gerencia")).await;
-        let mut rotating = site.spawn(
-            OFFICE,
-            "plantao keys rotate --recovery-file papel.txt --new-recovery-file nova.txt --yes && cp nova.txt papel.txt",
-        );
-        people.confirm_rotation().await;
-        rotating.succeed();
-    });
+    let runtime = Runtime::new().unwrap();
+    let people = runtime
+        .block_on(async { People::hire(client(site, "centro/web", "web"), &client(site, OFFICE, "gerencia")).await });
+    (runtime, people)
+}
+
+async fn rotate_keys(site: &Site, people: &People, flags: &str) {
+    let rotate = format!("plantao keys rotate --recovery-file papel.txt --new-recovery-file nova.txt --yes {flags}");
+    let mut rotating = site.spawn(OFFICE, &format!("{rotate} && mv nova.txt papel.txt"));
+    people.confirm_rotation().await;
+    rotating.succeed();
 }
 
 /// Calls every method at every port of a keeper, with the one key that the stolen disk yields.
@@ -145,7 +158,7 @@ fn the_readable_key_may_only_ask(site: &mut Site) {
         }
     }
     let (keeper, mut answers) = (site.address("cofre"), Vec::new());
-    tokio::runtime::Runtime::new().unwrap().block_on(async {
+    Runtime::new().unwrap().block_on(async {
         for port in 7400..=7402 {
             let target = Target { address: format!("{keeper}:{port}"), expected: ExpectedServer::AnyNode };
             for method in &methods {

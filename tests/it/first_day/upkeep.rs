@@ -50,7 +50,7 @@ fn the_office_upgrades_units_behind_nat_under_load_and_stops_at_a_broken_program
     site.until(OFFICE, "plantao todo", 0, "tinha a chave raiz");
     site.run(OFFICE, "plantao erasure destroyed --node 3 --yes && ! plantao todo | grep 'tinha a chave raiz'");
     site.stop("centro", Signal::KILL);
-    site.until(OFFICE, "plantao todo --check", 5, "O TRABALHO PAROU");
+    site.until(OFFICE, "plantao todo --check", 5, "NADA É CONFIRMADO");
 }
 
 /// For a network that [`set_up_clinic`] has filled.

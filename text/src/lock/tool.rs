@@ -55,8 +55,8 @@ crate::sentences::sentences! {
         "Os guardiões não conhecem o roteador de {name}, por isso não percebem se ele for levado para outro lugar.",
         "The keepers do not know the router of {name}, so they cannot tell if it is taken elsewhere.";
     not_opened(name, since) =
-        "{name}: não foi aberto pela rede desde {since}. Até essa hora, estava aberto.",
-        "{name}: not opened by the network since {since}. It was open until then.";
+        "{name}: não foi aberto pela rede desde {since}. Estava aberto até essa hora, ou até um minuto depois.",
+        "{name}: not opened by the network since {since}. It was open until then, or up to a minute longer.";
     never_opened(name) = "{name}: não foi aberto pela rede.", "{name}: not opened by the network.";
     last_opening(opening) = "Última vez: {opening}.", "Last time: {opening}.";
     by_keeper(at, address) = "aberto em {at}, do endereço {address}", "opened at {at} from {address}";
@@ -67,6 +67,9 @@ crate::sentences::sentences! {
     opened(name, opening) =
         "{name}: {opening}. Se já tinha sido furtado, considere que o ladrão leu todos os dados.",
         "{name}: {opening}. If it was stolen by then, assume that the thief has read all data.";
+    name_the_time() =
+        "Pode ter sido só uma falta de energia antes do furto. Informe quando a equipe o viu por último: plantao lock status --since 'AAAA-MM-DD HH:MM'",
+        "That may have been a power cut before the theft. Give the time at which staff last saw it: plantao lock status --since 'YYYY-MM-DD HH:MM'";
     unknown(name, keepers) =
         "{name}: não se sabe se foi aberto, porque falta a resposta de {keepers}. Veja depois: plantao lock status",
         "{name}: unknown, because {keepers} does not answer. Look again later: plantao lock status";

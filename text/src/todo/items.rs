@@ -3,9 +3,9 @@
 
 crate::sentences::sentences! {
     no_majority(node) =
-        "{node} não alcança a maioria dos nós: por ele nada é confirmado, e só há trabalho provisório\n\
+        "{node} não alcança a maioria dos nós: por ele nada é confirmado, e uma unidade isolada só pode trabalhar em modo provisório\n\
          confira a internet de {node} e ligue os computadores que não respondem; se eles se perderam de vez: plantao quorum show",
-        "{node} reaches no majority: nothing is confirmed through it, and work is only provisional\n\
+        "{node} reaches no majority: nothing is confirmed through it, and a unit that is cut off can only work provisionally\n\
          check the internet line of {node}, and start the computers that do not answer; if they are lost for good: plantao \
          quorum show";
     paused() =
@@ -61,6 +61,13 @@ crate::sentences::sentences! {
          veja o que falta: plantao compliance 321",
         "it is not proved that everything has three copies on two media, one of them off-site\n\
          see what is missing: plantao compliance 321";
+    no_directory() =
+        "a rede ainda não tem unidades cadastradas, e por isso não aceita pacientes nem importações\n\
+         cadastre cada uma com o nome do computador dela, como em: plantao unit add centro --name 'Unidade Centro'; \
+         depois: plantao room add, plantao practitioner add e plantao person invite",
+        "the network has no units yet, so it takes neither patients nor imports\n\
+         register each under the name of its computer, as in: plantao unit add centro --name 'Unidade Centro'; then: \
+         plantao room add, plantao practitioner add and plantao person invite";
     no_mail() =
         "ninguém recebe e-mail quando algo falha\n\
          plantao notice set --help",
@@ -107,6 +114,22 @@ crate::sentences::sentences! {
         "emergency accesses that wait for a review: {count}\n\
          a manager reads the reasons on the page Pessoas";
 
+    staff_would_stop(lack) =
+        "se o computador de uma unidade parar, a equipe dela não continua: {lack}",
+        "if a unit's computer stops, its staff cannot go on: {lack}";
+
+    new_certificates() =
+        "depois de plantaod setup --restore, nenhum certificado antigo vale: os programas e os navegadores da clínica precisam de novos\n\
+         veja os antigos em plantao pki list, e emita outro para cada programa: plantao pki issue --name NOME --role integration \
+         --out PASTA; em cada navegador, instale a nova raiz da página da unidade",
+        "after plantaod setup --restore, no earlier certificate is valid: the clinic's programs and browsers need new ones\n\
+         see the earlier ones in plantao pki list, and issue a new one for each program: plantao pki issue --name NAME --role \
+         integration --out DIR; install the new root of the unit's page in each browser";
+    cancelled_erasure(number) =
+        "a restauração cancelou a eliminação {number}, e os pacientes dela continuam na rede\n\
+         avise o encarregado de dados, que a pede de novo na página Privacidade; só se ele desistir, dê o passo como feito",
+        "the restore has cancelled erasure {number}, and its patients are still in the network\n\
+         tell the data protection officer, who requests it again on the page Privacidade; tick the step off only if they decide against it";
     stick() =
         "o pendrive da autoridade certificadora pode depender do papel antigo\n\
          conecte-o, execute plantao keys rotate e responda não quando ele oferecer outra troca",

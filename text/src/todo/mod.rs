@@ -21,6 +21,7 @@ pub fn check_id(check: &str, case: &str) -> String {
 
 crate::sentences::sentences! {
     stopped() = "O TRABALHO PAROU", "WORK HAS STOPPED";
+    unconfirmed() = "NADA É CONFIRMADO", "NOTHING IS CONFIRMED";
     today() = "Hoje", "Today";
     soon() = "Nos próximos dias", "In the next days";
     risk() = "Risco conhecido", "Known risk";
@@ -53,9 +54,10 @@ crate::sentences::sentences! {
     ticks_itself(id) =
         "{id} sai da lista sozinho quando a causa acaba; plantao todo diz como resolver",
         "{id} leaves the list by itself when its cause ends; plantao todo gives its remedy";
-    not_accepted(id) =
-        "{id} não está entre os riscos aceitos; veja plantao todo --all",
-        "{id} is not among the accepted risks; see plantao todo --all";
+    not_decided(id) =
+        "{id} não é um risco aceito nem um passo dado como feito; veja plantao todo --all",
+        "{id} is neither an accepted risk nor a ticked step; see plantao todo --all";
+    ticked(id) = "Feito. Para desfazer: plantao todo reopen {id}", "Done. To undo this: plantao todo reopen {id}";
 
     step_passed() = "em ordem", "in order";
     step_failed() = "FALHOU", "FAILED";

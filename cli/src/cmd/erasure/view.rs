@@ -173,7 +173,7 @@ pub(super) fn report(reader: &Reader<'_>, signed: &GetErasureReportResponse, fil
         "places": signed.places.iter().map(place).collect::<Vec<_>>(),
         "files": files.map(written),
     });
-    let footer = next_steps(lang, signed).into_iter().chain(files.map(|files| verify_with(lang, files))).collect();
+    let footer = next_steps(reader, signed).into_iter().chain(files.map(|files| verify_with(lang, files))).collect();
     Report {
         kind: "erasure_report",
         head: list_head(signed.as_of.as_ref()),
@@ -182,7 +182,8 @@ pub(super) fn report(reader: &Reader<'_>, signed: &GetErasureReportResponse, fil
     }
 }
 
-fn next_steps(lang: Lang, signed: &GetErasureReportResponse) -> Vec<String> {
+fn next_steps(reader: &Reader<'_>, signed: &GetErasureReportResponse) -> Vec<String> {
+    let lang = reader.lang;
     let Erasure { number, sources, .. } = signed.erasure.clone().unwrap_or_default();
     let stolen = Vec::from_iter(signed.places.iter().filter(|place| place.state() == PlaceState::Stolen).map(label));
     let mut lines = vec![match signed.complete {
@@ -194,6 +195,9 @@ fn next_steps(lang: Lang, signed: &GetErasureReportResponse) -> Vec<String> {
         let is_node = place.kind() == PlaceKind::Node;
         lines.push(match (place.in_use, is_node) {
             (true, true) => say::node_waits(lang, &place.name),
+            (true, false) if place.updated_ms != 0 => {
+                say::copy_updated(lang, label(place), reader.time(place.updated_ms))
+            }
             (true, false) => say::copy_waits(lang, label(place)),
             (false, _) => {
                 let flag = if is_node { "--node" } else { "--copy" };
@@ -201,6 +205,7 @@ fn next_steps(lang: Lang, signed: &GetErasureReportResponse) -> Vec<String> {
             }
         });
     }
+    lines.extend((signed.restored_ms != 0).then(|| say::restored(lang, reader.time(signed.restored_ms))));
     lines.extend((signed.pending_items > 0).then(|| say::pending_items(lang, signed.pending_items)));
     let name = |source: String| if source.is_empty() { say::unnamed_source(lang) } else { source };
     let sources: Vec<String> = sources.into_iter().map(name).collect();

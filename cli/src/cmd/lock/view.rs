@@ -20,11 +20,13 @@ impl<'a> View<'a> {
         Self { lang: session.out.lang, zone: &session.zone }
     }
 
-    /// A computer in good order gets a verdict only if the reader has named the time of a theft.
+    /// A computer in good order, or one whose theft is dealt with, gets a verdict only if the reader has named the time of a theft.
     pub(super) fn list(&self, computers: &[ComputerLock], since_ms: Option<i64>) -> Report {
         let (lang, mut footer) = (self.lang, Vec::new());
         for computer in computers.iter().filter(|computer| is_locked(computer)) {
-            if since_ms.is_some() || condition(computer).0 != LockWord::Running {
+            if since_ms.is_some() {
+                footer.extend(self.verdict_since(computer));
+            } else if condition(computer).0 != LockWord::Running && !computer.keys_replaced {
                 footer.extend(self.verdict(computer));
             }
             match computer {
@@ -76,8 +78,15 @@ impl<'a> View<'a> {
         }
     }
 
-    /// Whether the computer was opened again, and the caveat if its disk may open without the network.
+    /// Without the time of the theft, an ordinary power cut before it counts as an opening.
     pub(super) fn verdict(&self, computer: &ComputerLock) -> Vec<String> {
+        let mut lines = self.verdict_since(computer);
+        lines.extend((computer.verdict() == LockVerdict::Opened).then(|| say::name_the_time(self.lang)));
+        lines
+    }
+
+    /// Whether the computer was opened again, and the caveat if its disk may open without the network.
+    fn verdict_since(&self, computer: &ComputerLock) -> Vec<String> {
         let (lang, last_open) = (self.lang, self.zone.second(computer.last_open_ms, self.lang));
         // Its successor may have the same name.
         let name = match computer.is_removed {
@@ -183,6 +192,7 @@ pub(super) fn json(computer: &ComputerLock) -> Value {
         "name": computer.name,
         "state": state_key(computer.state()),
         "removed": computer.is_removed,
+        "keys_replaced": computer.keys_replaced,
         "running": is_locked(computer).then_some(computer.is_running),
         "blocked": computer.is_blocked,
         "moved": computer.has_moved,

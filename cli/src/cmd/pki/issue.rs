@@ -86,7 +86,11 @@ pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<(), Failu
     if args.whom.node.is_some() && args.host.is_empty() {
         session.out.remark(&install::without_host(lang));
     }
-    session.out.report(&issued_view(lang, &session.zone, &leaf.write()?))
+    session.out.report(&issued_view(lang, &session.zone, &leaf.write()?))?;
+    if args.whom.name.is_some() && args.request.is_none() {
+        session.advise(&install::how_to_use(lang, args.out.join(file.as_str()).display()));
+    }
+    Ok(())
 }
 
 /// Tells the network of a certificate that needs no lease, so that `pki list`, `pki revoke` and histories know its name.

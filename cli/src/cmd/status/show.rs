@@ -50,7 +50,8 @@ impl Status {
         let source = self.view_told();
         let lead = self.lead_told(&|at| view.zone.minute(at, view.lang));
         let said = std::iter::once(&situation).chain(&source).chain(&copies).chain(&lead).chain(&warnings);
-        let staff = self.door.iter().flat_map(|door| door::staff_lines(door, view.lang));
+        let staff =
+            self.door.iter().filter(|door| !door.risk_accepted).flat_map(|door| door::staff_lines(door, view.lang));
         let locks = lock::states_line(self.nodes.iter().map(|node| &node.member), view.lang);
         let footer =
             said.map(|say| view.lang.say(say)).chain(self.hubs_told(view.lang)).chain(staff).chain(locks).collect();

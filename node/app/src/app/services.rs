@@ -373,7 +373,7 @@ impl App {
             processes: Processes::new(self.requests.clone(), about.pages.clone(), self.restart.clone()),
         };
         let protection = Protection::new(self.requests.clone(), about.clone(), self.prover());
-        Todo { requests: self.requests.clone(), protection, outages, findings }
+        Todo { requests: self.requests.clone(), protection, outages, findings, door: about.door.clone() }
     }
 
     /// Begins to watch what happens here, and gives what tells of it.

@@ -71,9 +71,9 @@ pub enum ReadError {
         /// What there is.
         periods: Vec<Period>,
     },
-    /// Files are damaged in every copy.
+    /// Files are damaged in every copy, or need a newer paper.
     #[error(
-        "no copy has a good version of:\n  {}\nIf a line names another paper, use that one. Otherwise add another copy with --from, or continue without them with --accept-loss",
+        "no copy gives these parts:\n  {}\nIf a line names another paper, use that one. Otherwise add another copy with --from, or continue without them with --accept-loss",
         .0.join("\n  ")
     )]
     Loss(Vec<String>),

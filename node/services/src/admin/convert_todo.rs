@@ -4,7 +4,7 @@ use super::convert::order;
 use crate::api::convert::status;
 use crate::todo::Todo;
 use plantao_domain::Command;
-use plantao_domain::todo::{Decision, SettleTodo};
+use plantao_domain::todo::{Decision, SettleTodo, remark};
 use plantao_proto::admin::v1::{self, settle_todo_request as asked};
 use plantao_text::Lang;
 use tonic::{Request, Response, Status};
@@ -24,10 +24,11 @@ impl v1::todo_service_server::TodoService for Todo {
             asked::Decision::AcceptBecause(reason) => Decision::Accepted(reason),
             asked::Decision::Done(_) => Decision::Done,
         });
+        let former = remark(self.requests.view(), &request.get_ref().id).map_err(|fault| status(&fault.into()))?;
         order(&self.requests, &request, |asked| Ok(Command::SettleTodo(SettleTodo { id: asked.id.clone(), decision })))
             .await?;
         // The caller reads the list next.
         let _ = self.requests.up_to_date().await;
-        Ok(Response::new(v1::SettleTodoResponse {}))
+        Ok(Response::new(v1::SettleTodoResponse { was_decided: former.is_some() }))
     }
 }

@@ -3,6 +3,7 @@
 use super::people::convert::may_see_protection;
 use super::{caller, refuse};
 use crate::lock::{EventKind, Locks, Survey, Verdict};
+use crate::privacy::{exposure_ended_at, left_at};
 use plantao_domain::{Actor, NodeId, Role};
 use plantao_node_data::requests::{Caller, Error};
 use plantao_node_raft::consensus::is_removed;
@@ -66,11 +67,14 @@ fn state(locks: &Locks, unit: NodeId) -> Result<v1::LockState, Error> {
 }
 
 fn computer(locks: &Locks, unit: NodeId, survey: Option<Survey>) -> Result<v1::ComputerLock, Error> {
+    let view = locks.requests().view();
+    let (left, rotated) = (left_at(view, unit)?, exposure_ended_at(view)?);
     let plain = v1::ComputerLock {
         node_id: unit.0,
         name: locks.name_of(unit),
         state: state(locks, unit)?.into(),
-        is_removed: is_removed(&**locks.requests().state(), unit.0),
+        is_removed: is_removed(view, unit.0),
+        keys_replaced: left.is_some() && left <= rotated,
         ..v1::ComputerLock::default()
     };
     let Some(Survey { orders, is_running, has_router, keepers, verdict, last_open_ms, events, .. }) = survey else {

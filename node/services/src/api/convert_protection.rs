@@ -35,7 +35,7 @@ pub(super) fn protection(todo: &Todo, report: &OwnersReport) -> Checked<v1::GetP
     Ok(v1::GetProtectionResponse {
         lines: lines.collect(),
         todo: report.items.iter().map(item).collect(),
-        stopped: report.items.iter().any(|item| item.urgency() == Urgency::Stopped),
+        stopped: report.items.iter().any(|item| matches!(item.urgency(), Urgency::Stopped | Urgency::Unconfirmed)),
         places: places(todo, report, &known, now)?,
         links: pairs(&known),
         backups: backups.iter().map(|one| backup(one, &backups)).collect(),
@@ -56,7 +56,7 @@ pub(super) fn protection(todo: &Todo, report: &OwnersReport) -> Checked<v1::GetP
 fn item(item: &TodoItem) -> v1::ProtectionLine {
     let urgency = match item.urgency() {
         _ if item.accepted_until_ms != 0 => ProtectionUrgency::Accepted,
-        Urgency::Stopped => ProtectionUrgency::Stopped,
+        Urgency::Stopped | Urgency::Unconfirmed => ProtectionUrgency::Stopped,
         Urgency::Today | Urgency::Unspecified => ProtectionUrgency::Today,
         Urgency::Soon => ProtectionUrgency::Soon,
         Urgency::Risk => ProtectionUrgency::Risk,

@@ -49,7 +49,7 @@ impl Locks {
                     2381,
                     format!("the network refuses to open the locked computer of {name}"),
                     &format!(
-                        "if it is in its unit: plantao lock allow {name}; if it was stolen: plantao member remove {name}"
+                        "if it is in its unit: plantao lock allow {name}; if it was stolen: plantao member remove {name} --reason theft"
                     ),
                 );
             }

@@ -17,7 +17,7 @@ pub use settings::PrivacySettings;
 pub use steward::Steward;
 
 use plantao_domain::upgrade::{LEVEL_HISTORIES, reached_at};
-use plantao_domain::{ActorId, ClusterTime, Role, View, ViewFault, rotation, rows};
+use plantao_domain::{ActorId, ClusterTime, NodeId, Role, View, ViewFault, rotation, rows};
 use plantao_node_base::config::address::is_loopback;
 use plantao_node_data::requests::Requests;
 
@@ -60,6 +60,14 @@ pub(crate) fn rotated_at(view: &dyn View, epoch: u32) -> Result<Option<ClusterTi
 /// The time of the last rotation that followed an exposure or a loss.
 pub(crate) fn exposure_ended_at(view: &dyn View) -> Result<Option<ClusterTime>, ViewFault> {
     rotated_at(view, rows::safe_since(view, rows::cluster(view)?.map_or(0, |row| row.epoch))?)
+}
+
+/// When an operator removed the node, or a restore or a quorum recovery went on without it.
+pub(crate) fn left_at(view: &dyn View, node: NodeId) -> Result<Option<ClusterTime>, ViewFault> {
+    let removal = rows::standing(view, node)?.filter(|row| row.standing == rows::Standing::Removed);
+    let recoveries = rows::cluster(view)?.and_then(|cluster| cluster.recoveries).unwrap_or_default();
+    let recovery = recoveries.iter().find(|row| node < row.next_node && !row.recovery.kept.contains(&node));
+    Ok(removal.map(|row| row.changed_at).into_iter().chain(recovery.map(|row| row.at)).min())
 }
 
 /// The people whose authenticator is older than the last rotation.

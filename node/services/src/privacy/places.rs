@@ -28,6 +28,8 @@ pub(crate) struct Place {
     pub(crate) is_in_use: bool,
     pub(crate) state: PlaceState,
     pub(crate) chunks_left: u64,
+    /// The last update of a copy, if that came after the erasure.
+    pub(crate) updated_at: Option<ClusterTime>,
 }
 
 /// The state of an erasure that was carried out.
@@ -37,6 +39,8 @@ pub(crate) struct Report {
     pub(crate) places: Vec<Place>,
     /// Work for its patients that was delivered afterwards.
     pub(crate) pending_items: u32,
+    /// A restore after the erasure, which forgot the places that were first used after its backup.
+    pub(crate) restored_at: Option<ClusterTime>,
 }
 
 impl Report {
@@ -57,7 +61,16 @@ impl Report {
             let state = state(holder, is_in_use, number.filter(|number| purged.number >= *number).map(|_| purged.at))?;
             let chunks_left = chunks.get(&node).copied().unwrap_or(0);
             let (label, name) = (format!("{} ({node})", row.description.name), row.description.name);
-            places.push(Place { holder, name, label, is_bucket: false, is_in_use, state, chunks_left });
+            places.push(Place {
+                holder,
+                name,
+                label,
+                is_bucket: false,
+                is_in_use,
+                state,
+                chunks_left,
+                updated_at: None,
+            });
         }
         let forgotten = rows::forgotten_copies(view)?.into_iter().map(|(id, row)| (id, (row, false)));
         let copies = forgotten.chain(rows::archive_copies(view)?.into_iter().map(|(id, row)| (id, (row, true))));
@@ -75,9 +88,11 @@ impl Report {
                 is_in_use,
                 state,
                 chunks_left: 0,
+                updated_at: Some(row.seen_at).filter(|at| *at > erased_at),
             });
         }
-        Ok(Some(Self { pending_items: pending_items(view, &patients)?, erasure, erased_at, places }))
+        let restored_at = restored_at(view)?.filter(|at| *at >= erased_at);
+        Ok(Some(Self { pending_items: pending_items(view, &patients)?, erasure, erased_at, places, restored_at }))
     }
 
     pub(crate) fn is_complete(&self) -> bool {
@@ -136,6 +151,7 @@ impl Report {
             "places": places.collect::<Vec<_>>(),
             "sources_to_clean": erasure.sources,
             "pending_items": self.pending_items,
+            "restored_at": self.restored_at.and_then(time),
             "complete": self.is_complete(),
         });
         let report = format!("{report:#}\n");

@@ -3,18 +3,22 @@
 use super::list::List;
 use super::list::Urgency::{Risk, Soon, Today};
 use crate::backups::Backup;
-use crate::privacy::{PlaceState, Report, exposure_ended_at, rotated_at};
+use crate::door::{Lack, Readiness};
+use crate::privacy::{PlaceState, Report, exposure_ended_at, left_at, rotated_at};
 use plantao_client_core::archive::DAY_MS;
 use plantao_domain::archive::{CopyKind, Verdict, restored_at};
-use plantao_domain::privacy::{FORMER_COMPUTER, Holder, Stage as ErasureStage};
+use plantao_domain::privacy::{FORMER_COMPUTER, Holder, Interruption, Stage as ErasureStage};
 use plantao_domain::todo::done_at;
 use plantao_domain::upgrade::{self, LEVEL_HISTORIES, LEVEL_UPKEEP, reached_at};
-use plantao_domain::{ClusterTime, NodeId, View, ViewFault, lock, rows};
+use plantao_domain::{ClusterTime, View, ViewFault, lock, rows};
 use plantao_node_data::drill::DRILLS_READ_MAX;
 use plantao_node_data::requests::Error;
 use plantao_text::protection::{ComputerFault, Facts};
 use plantao_text::todo::{MONTHLY, STICK, items as say};
+use std::collections::BTreeSet;
 
+pub(crate) const DOOR_CLOSED: &str = "door-closed";
+const NEW_CERTIFICATES: &str = "new-certificates";
 const OTHER_SECRETS: &str = "other-secrets";
 /// Also the time for which a copy keeps each file.
 const MONTH_MS: i64 = 31 * DAY_MS;
@@ -32,11 +36,15 @@ pub(super) fn add(list: &mut List, view: &dyn View, now: ClusterTime, facts: &Fa
     let copies = Backup::all(view, now)?;
     add_protection(list, facts, &copies);
     add_computers(list, facts);
+    if rows::units(view, None, 1)?.is_empty() {
+        list.add("units", Soon, &say::no_directory(list.lang));
+    }
     if rows::mail(view)?.server.is_empty() {
         list.add("mail", Risk, &say::no_mail(list.lang));
     }
     if let Some(since) = reached_at(view, LEVEL_UPKEEP)? {
         add_unseen_steps(list, view, since, now)?;
+        add_restore(list, view, since)?;
     }
     // Below this level, neither a rotation nor a declaration can end the item.
     if upgrade::level(view)? >= LEVEL_HISTORIES {
@@ -44,6 +52,17 @@ pub(super) fn add(list: &mut List, view: &dyn View, now: ClusterTime, facts: &Fa
     }
     add_rotation(list, view, &copies)?;
     Ok(add_erasures(list, view, now, &copies)?)
+}
+
+/// Whatever else is missing has a warning, or ends by itself.
+pub(super) fn add_door(list: &mut List, units: &[Readiness]) {
+    for unit in units {
+        let Some(lack @ (Lack::Door | Lack::Browser)) = unit.lack else { continue };
+        let (what, remedy) = plantao_text::door::lack(list.lang, lack.case());
+        let what = say::staff_would_stop(list.lang, what);
+        let item = list.add_parts(format!("door-{}", lack.case()), Risk, &what, remedy);
+        item.nodes.extend((lack == Lack::Browser).then(|| unit.name.clone()));
+    }
 }
 
 fn add_protection(list: &mut List, facts: &Facts, copies: &[Backup]) {
@@ -114,14 +133,6 @@ fn add_removed_units(list: &mut List, view: &dyn View) -> Result<(), ViewFault> 
     Ok(())
 }
 
-/// When an operator removed the node, or a restore or a quorum recovery went on without it.
-fn left_at(view: &dyn View, node: NodeId) -> Result<Option<ClusterTime>, ViewFault> {
-    let removal = rows::standing(view, node)?.filter(|row| row.standing == rows::Standing::Removed);
-    let recoveries = rows::cluster(view)?.and_then(|cluster| cluster.recoveries).unwrap_or_default();
-    let recovery = recoveries.iter().find(|row| node < row.next_node && !row.recovery.kept.contains(&node));
-    Ok(removal.map(|row| row.changed_at).into_iter().chain(recovery.map(|row| row.at)).min())
-}
-
 /// These happen on the operator's computer, or at a provider. Nobody could tick them off before `since`.
 fn add_unseen_steps(list: &mut List, view: &dyn View, since: ClusterTime, now: ClusterTime) -> Result<(), ViewFault> {
     let (Some(network), lang) = (rows::cluster(view)?, list.lang) else { return Ok(()) };
@@ -139,6 +150,28 @@ fn add_unseen_steps(list: &mut List, view: &dyn View, since: ClusterTime, now: C
         && !is_done_since(view, OTHER_SECRETS, at)?
     {
         list.add(OTHER_SECRETS, Today, &say::other_secrets(lang)).may_tick = true;
+    }
+    Ok(())
+}
+
+/// What a restore or a quorum recovery has ended, and only a person can begin again.
+fn add_restore(list: &mut List, view: &dyn View, since: ClusterTime) -> Result<(), ViewFault> {
+    if let Some(at) = restored_at(view)?
+        && at >= since
+        && !is_done_since(view, NEW_CERTIFICATES, at)?
+    {
+        list.add(NEW_CERTIFICATES, Today, &say::new_certificates(list.lang)).may_tick = true;
+    }
+    let mut requested_later = BTreeSet::new();
+    for row in rows::erasures(view, None, ERASURES_READ_MAX)? {
+        let (id, patients) = (format!("cancelled-{}", row.number), row.patients.iter().map(|one| one.patient));
+        if let ErasureStage::Cancelled(at, Interruption::Restore) = row.stage
+            && patients.clone().any(|patient| !requested_later.contains(&patient))
+            && !is_done_since(view, &id, at)?
+        {
+            list.add(id, Soon, &say::cancelled_erasure(list.lang, row.number)).may_tick = true;
+        }
+        requested_later.extend(patients);
     }
     Ok(())
 }

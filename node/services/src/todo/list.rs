@@ -54,6 +54,7 @@ pub(crate) fn for_owner(item: &Item) -> (String, String) {
     let heading = match item.urgency() {
         _ if item.accepted_until_ms != 0 => say::accepted,
         Urgency::Stopped => say::stopped,
+        Urgency::Unconfirmed => say::unconfirmed,
         Urgency::Today | Urgency::Unspecified => say::today,
         Urgency::Soon => say::soon,
         Urgency::Risk => say::risk,

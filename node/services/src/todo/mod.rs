@@ -11,18 +11,21 @@ mod findings;
 mod list;
 mod of_nodes;
 
-pub(crate) use duties::{has_drill_since, is_done_since};
+pub(crate) use duties::{DOOR_CLOSED, has_drill_since, is_done_since};
 pub use findings::Findings;
 pub(crate) use findings::{Answer, Heard};
 pub(crate) use list::for_owner;
 pub(crate) use of_nodes::{NO_LEADER, SEALED};
 
+use crate::door::Door;
 use crate::outages::Outages;
 use crate::protection::Protection;
 use list::{Item, List};
 use plantao_domain::todo::remarks;
-use plantao_domain::{Interval, NodeId, upgrade};
+use plantao_domain::upgrade::{self, LEVEL_UPKEEP};
+use plantao_domain::{Interval, NodeId};
 use plantao_node_data::proof;
+use plantao_node_data::requests::outbox::State;
 use plantao_node_data::requests::{Error, Requests};
 use plantao_text::Lang;
 use plantao_text::protection::{Facts, Line, left_to_do};
@@ -45,6 +48,7 @@ pub struct Todo {
     pub protection: Protection,
     pub outages: Outages,
     pub findings: Findings,
+    pub door: Door,
 }
 
 /// What the clinic's owner reads, in Portuguese.
@@ -94,9 +98,12 @@ impl Todo {
     fn list(&self, lang: Lang, heard: &[Heard], facts: &Facts) -> Result<Vec<Item>, Error> {
         let (view, consensus) = (&**self.requests.state(), self.requests.consensus());
         let (now, mut list) = (consensus.time(), List::new(lang));
+        let is_unit = heard.iter().any(|one| one.node == consensus.node() && one.is_unit);
+        let takes_work = matches!(self.requests.outbox_report()?.state, State::Ready | State::Accepting);
         let network = of_nodes::Network {
             asker: crate::links::name(&consensus.status(), consensus.node()),
             has_majority: self.outages.condition().is_confirmed,
+            refuses_provisional_work: is_unit && !takes_work,
             is_paused: self.requests.lead_policy()?.is_paused(now),
             level: upgrade::level(view)?,
         };
@@ -105,6 +112,9 @@ impl Todo {
             duties::add_proof(&mut list, facts);
         }
         duties::add(&mut list, view, now, facts)?;
+        if network.level >= LEVEL_UPKEEP {
+            duties::add_door(&mut list, &self.door.readiness()?);
+        }
         for remark in remarks(view)? {
             if let Some((reason, until)) = remark.acceptance(now) {
                 list.accept(&remark.id, reason, until.millis());

@@ -3,7 +3,7 @@
 use super::findings::{Answer, Heard, has_several_roots};
 use super::list::List;
 use crate::warnings::{self, EXPLAINED, Kind, Scope};
-use plantao_proto::admin::v1::Urgency::{self, Risk, Soon, Stopped, Today};
+use plantao_proto::admin::v1::Urgency::{self, Risk, Soon, Stopped, Today, Unconfirmed};
 use plantao_proto::admin::v1::{Check, CheckVerdict, Warning};
 use plantao_text::todo::{check_id, items as say};
 use plantao_text::{Lang, doctor, faults};
@@ -18,8 +18,16 @@ const HUB_LOST: u32 = 2314;
 pub(super) struct Network {
     pub(super) asker: String,
     pub(super) has_majority: bool,
+    /// It is a unit, and its staff can save nothing without a majority.
+    pub(super) refuses_provisional_work: bool,
     pub(super) is_paused: bool,
     pub(super) level: u32,
+}
+
+impl Network {
+    const fn urgency_without_majority(&self) -> Urgency {
+        if self.refuses_provisional_work { Stopped } else { Unconfirmed }
+    }
 }
 
 pub(super) fn add(list: &mut List, network: &Network, heard: &[Heard]) {
@@ -40,10 +48,11 @@ pub(super) fn add(list: &mut List, network: &Network, heard: &[Heard]) {
 
 fn add_stoppage(list: &mut List, network: &Network, heard: &[Heard]) {
     let (lang, is_explained) = (list.lang, heard.iter().any(|one| one.warns(HUB_LOST) || one.warns(WRITES_STALL)));
+    let urgency = if network.has_majority { Today } else { network.urgency_without_majority() };
     if network.is_paused {
-        list.add("paused", if network.has_majority { Today } else { Stopped }, &say::paused(lang));
+        list.add("paused", urgency, &say::paused(lang));
     } else if !network.has_majority && !is_explained {
-        list.add("no-majority", Stopped, &say::no_majority(lang, &network.asker));
+        list.add("no-majority", urgency, &say::no_majority(lang, &network.asker));
     }
     let may_open = |one: &Heard| one.is_unit && !matches!(one.answer, Answer::Silent) && !one.warns(SEALED);
     if network.has_majority && !heard.iter().any(may_open) {
@@ -87,7 +96,7 @@ fn add_warning(list: &mut List, network: &Network, member: &Heard, warning: &War
     if is_told || help == EXPLAINED || (scope == Scope::Network && list.has(&id)) {
         return;
     }
-    let urgency = if *code == HUB_LOST && !network.has_majority { Stopped } else { urgency };
+    let urgency = if *code == HUB_LOST && !network.has_majority { network.urgency_without_majority() } else { urgency };
     let (what, remedy) = (faults::what(list.lang, *code, message), faults::help(list.lang, *code, help));
     let item = list.add_parts(id, urgency, &what, &remedy);
     item.code = *code;
@@ -116,8 +125,12 @@ mod tests {
     use super::*;
     use plantao_proto::peer::v1::GetFindingsResponse;
 
+    fn network(has_majority: bool) -> Network {
+        Network { asker: "1".into(), has_majority, refuses_provisional_work: false, is_paused: false, level: 6 }
+    }
+
     /// Two units and the off-site node, which leads. Each has these warnings, or is silent.
-    fn listed(has_majority: bool, codes: [Option<&[u32]>; 3]) -> Vec<(String, Urgency)> {
+    fn listed(network: &Network, codes: [Option<&[u32]>; 3]) -> Vec<(String, Urgency)> {
         let warning = |code: &u32| Warning { code: *code, message: String::new(), help: "mend it".into() };
         let heard = (1..).zip(codes).map(|(node, codes)| {
             let found = |warnings| GetFindingsResponse { warnings, leads: node == 3, ..Default::default() };
@@ -125,28 +138,34 @@ mod tests {
                 codes.map_or(Answer::Silent, |codes| Answer::Given(found(codes.iter().map(warning).collect())));
             Heard { node, name: node.to_string(), is_unit: node < 3, is_voter: true, answer }
         });
-        let (mut list, network) =
-            (List::new(Lang::En), Network { asker: "1".into(), has_majority, is_paused: false, level: 6 });
-        add(&mut list, &network, &Vec::from_iter(heard));
+        let mut list = List::new(Lang::En);
+        add(&mut list, network, &Vec::from_iter(heard));
         list.sorted().into_iter().map(|item| (item.id.clone(), item.urgency())).collect()
     }
 
     #[test]
     fn one_sealed_unit_stops_the_work_only_when_the_other_is_gone() {
-        assert_eq!(listed(true, [Some(&[]), Some(&[SEALED]), Some(&[])]), [("2001-2".into(), Today)]);
-        assert_eq!(listed(true, [None, Some(&[SEALED]), Some(&[2353])])[0], ("no-unit".into(), Stopped));
+        assert_eq!(listed(&network(true), [Some(&[]), Some(&[SEALED]), Some(&[])]), [("2001-2".into(), Today)]);
+        assert_eq!(listed(&network(true), [None, Some(&[SEALED]), Some(&[2353])])[0], ("no-unit".into(), Stopped));
     }
 
     #[test]
     fn a_lost_hub_replaces_the_advice_for_a_lost_majority() {
-        let stops =
-            |codes| Vec::from_iter(listed(false, [Some(codes), None, None]).into_iter().filter(|it| it.1 == Stopped));
-        assert_eq!(stops(&[NO_LEADER]), [("no-majority".into(), Stopped)]);
-        assert_eq!(stops(&[NO_LEADER, HUB_LOST]), [("2314-0000".into(), Stopped)]);
+        let urgent = |codes| {
+            Vec::from_iter(listed(&network(false), [Some(codes), None, None]).into_iter().filter(|it| it.1 < Today))
+        };
+        assert_eq!(urgent(&[NO_LEADER]), [("no-majority".into(), Unconfirmed)]);
+        assert_eq!(urgent(&[NO_LEADER, HUB_LOST]), [("2314-0000".into(), Unconfirmed)]);
+    }
+
+    #[test]
+    fn work_has_stopped_in_a_cut_off_unit_that_takes_no_provisional_work() {
+        let network = Network { refuses_provisional_work: true, ..network(false) };
+        assert_eq!(listed(&network, [Some(&[NO_LEADER]), None, None])[0], ("no-majority".into(), Stopped));
     }
 
     #[test]
     fn what_every_node_says_of_one_disk_is_one_item() {
-        assert_eq!(listed(true, [Some(&[2306]); 3]).len(), 1);
+        assert_eq!(listed(&network(true), [Some(&[2306]); 3]).len(), 1);
     }
 }

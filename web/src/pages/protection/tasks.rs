@@ -73,7 +73,7 @@ impl Task {
     fn without_internet(self, item: &v1::ProtectionLine) -> Self {
         if item.id == "no-majority" || item.code == HUB_LOST {
             let step = "Confira a internet desta unidade e ligue para a TI. A equipe continua, em modo provisório.";
-            Self { urgency: "Agora".into(), step: step.into(), ..self }
+            Self { step: step.into(), ..self }
         } else if item.id.starts_with("silent-") {
             Self {
                 step: "Se a internet daqui funciona, confira a energia e a internet de lá.".into(),
@@ -118,6 +118,7 @@ fn of_id(id: &str) -> Words {
         ("voters", _) => ("Se um computador parar, nenhum outro assume", "Peça à TI uma rede de três computadores."),
         ("restart" | "upgrade", _) => ("Falta concluir uma atualização do Plantão", TELL_IT),
         ("copies", _) => ("Nem tudo tem três cópias conferidas", TELL_IT),
+        ("units", _) => ("Falta cadastrar as unidades", TELL_IT),
         ("mail", _) => (AS_LISTED, "Dê à TI os endereços que devem ser avisados."),
         ("backup", _) => ("Falta um backup desconectado da rede", "Peça à TI para preparar um disco de backup."),
         ("drill", _) => ("Falta um simulado de recuperação recente e dentro da meta", "Peça um à TI."),
@@ -135,6 +136,9 @@ fn of_id(id: &str) -> Words {
             "Um computador que saiu da rede ainda pode abrir os dados",
             "Se ele foi furtado, a TI precisa trocar as chaves. Se foi destruído, diga isso a ela.",
         ),
+        ("door", _) => ("Se o computador de uma unidade parar, a equipe dela não continua", TELL_IT),
+        ("new", _) => ("Faltam certificados novos depois da restauração", TELL_IT),
+        ("cancelled", _) => (AS_LISTED, "Avise o encarregado de dados, que precisa pedi-la de novo."),
         ("erasure", _) => ("Uma cópia antiga ainda tem dados de pacientes eliminados", "Peça à TI para limpá-la."),
         ("d01", _) => ("O relógio de um computador está errado", TELL_IT),
         ("d02" | "d03", _) => ("O disco de um computador está ficando cheio", TELL_IT),

@@ -1,6 +1,7 @@
 //! Converts an operator's order for the door, and the door as `status` shows it.
 
 use crate::door::{Door, Lack, Readiness, Source, Wish};
+use crate::todo::{DOOR_CLOSED, accepted_ids};
 use plantao_domain::door::Ports;
 use plantao_node_data::requests::Error;
 use plantao_proto::admin::v1;
@@ -55,9 +56,13 @@ pub(in crate::admin) fn door(door: &Door) -> Result<v1::Door, Error> {
         browsers: u32::try_from(unit.browsers).unwrap_or(u32::MAX),
     };
     let units = door.readiness()?.into_iter().map(unit).collect();
-    let Some(row) = door.row()? else { return Ok(v1::Door { units, ..Default::default() }) };
+    let is_accepted = accepted_ids(door.requests()).contains(DOOR_CLOSED);
+    let Some(row) = door.row()? else {
+        return Ok(v1::Door { units, risk_accepted: is_accepted, ..Default::default() });
+    };
     Ok(v1::Door {
         open: row.is_open,
+        risk_accepted: is_accepted && !row.is_open,
         port: row.ports.pages.into(),
         programs_port: row.ports.programs.into(),
         certificate_not_after_ms: row.validity.map_or(0, |(_, end)| end.millis()),

@@ -119,6 +119,7 @@ pub(super) async fn report(
         places: report.places.iter().map(place).collect(),
         pending_items: report.pending_items,
         complete: report.is_complete(),
+        restored_ms: report.restored_at.map_or(0, |at| at.millis()),
         report: json,
         signature: signature.into(),
         public_key_pem: key.pem(),
@@ -274,6 +275,7 @@ fn place(place: &Place) -> v1::ErasurePlace {
     };
     v1::ErasurePlace {
         kind: kind.into(),
+        updated_ms: place.updated_at.map_or(0, |at| at.millis()),
         node_id,
         copy_id,
         name: place.name.clone(),
