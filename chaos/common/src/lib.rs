@@ -3,6 +3,7 @@
 #![allow(missing_docs, reason = "a comment that only repeats a name is left out")]
 
 pub mod aftermath;
+pub mod clocks;
 pub mod desk;
 pub mod disks;
 pub mod ground;

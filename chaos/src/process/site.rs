@@ -7,6 +7,7 @@ use crate::faults::Kind;
 use crate::relay::Relay;
 use crate::rot;
 use anyhow::{Context, bail};
+use plantao_chaos_common::clocks;
 use plantao_chaos_common::disks::{self, LossyDisk};
 use plantao_chaos_common::ground::Standing;
 use plantao_chaos_common::seed::Chance;
@@ -36,11 +37,6 @@ const SETTINGS: [&str; 4] = [
 const BALLAST: &str = "ballast";
 /// How long a sync of a healthy disk takes, as `chaos-disk` is told: a power cut has to find some under way.
 pub(crate) const HEALTHY: &str = "sync-ms 0 3";
-/// Where Debian keeps it.
-const FAKETIME: &[&str] = &[
-    "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1",
-    "/usr/lib/aarch64-linux-gnu/faketime/libfaketimeMT.so.1",
-];
 
 /// Kinds that need nothing.
 const ANYWHERE: &[Kind] = &[
@@ -81,7 +77,7 @@ impl Means {
             run.status().is_ok_and(|status| status.success())
         };
         let is_root = rustix::process::geteuid().is_root();
-        let clock = FAKETIME.iter().map(Path::new).find(|path| path.is_file()).map(Path::to_owned);
+        let clock = clocks::library().map(Path::to_owned);
         if layout == Layout::Nat && !(is_root && runs("nft") && runs("conntrack")) {
             bail!("--layout nat needs root, nft and conntrack (Debian's nftables and conntrack)");
         }
@@ -215,7 +211,7 @@ impl Site {
             words.extend(SETTINGS.map(str::to_owned));
             let clock = means.clock.as_ref().map(|library| {
                 let file = site.network.directory().join(format!("clock-{at}"));
-                words.extend(clock_words(library, &file));
+                words.extend(clocks::words(library, &file));
                 file
             });
             site.clocks.push(clock);
@@ -302,27 +298,8 @@ impl Site {
     /// So far ahead is the clock of a node from now on; its process sees it within a second.
     pub(crate) fn set_clock(&self, at: usize, offset_ms: i64) -> anyhow::Result<()> {
         let file = self.clocks.get(at).and_then(Option::as_ref).context("no clock")?;
-        let sign = if offset_ms < 0 { '-' } else { '+' };
-        let (seconds, millis) = (offset_ms.unsigned_abs() / 1_000, offset_ms.unsigned_abs() % 1_000);
-        let temporary = file.with_extension("new");
-        fs::write(&temporary, format!("{sign}{seconds}.{millis:03}\n"))?;
-        fs::rename(&temporary, file).with_context(|| format!("cannot write {}", file.display()))
+        clocks::set(file, offset_ms)
     }
-}
-
-/// What makes a program see the time in `file`. Timers go on by the steady clock, as on a computer whose wall clock is wrong.
-fn clock_words(library: &Path, file: &Path) -> Vec<String> {
-    let set = |name: &str, value: &str| format!("{name}={value}");
-    [
-        "env".to_owned(),
-        set("LD_PRELOAD", &library.to_string_lossy()),
-        set("FAKETIME_TIMESTAMP_FILE", &file.to_string_lossy()),
-        set("FAKETIME_CACHE_DURATION", "1"),
-        set("FAKETIME_DONT_FAKE_MONOTONIC", "1"),
-        set("DONT_FAKE_MONOTONIC", "1"),
-        set("NO_FAKE_STAT", "1"),
-    ]
-    .into()
 }
 
 /// A disk in memory, so that one can be full.

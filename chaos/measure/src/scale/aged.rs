@@ -1,7 +1,7 @@
 //! A network that staff have filled visit by visit, with a tenth of the visits and with all of them. Unlike an import, this has
 //! random ids, changes and audited reads.
 
-use super::{clinic, discard, mebibytes, network, settle};
+use super::{clinic, discard, mebibytes, months, network, settle};
 use anyhow::ensure;
 use futures_util::future::try_join_all;
 use plantao_chaos_common::desk::Desk;
@@ -17,6 +17,8 @@ use tokio::time::sleep;
 
 const DESKS: u32 = 20;
 const VISITS_OF_PATIENT: u32 = 10;
+/// The visits stand for ten years.
+const DAYS: u32 = 3_650;
 /// A chart has 4.5 notes on average, so a visit has about 20 audited reads.
 const OPENINGS: usize = 4;
 const NOTE_BYTES: usize = 700;
@@ -25,14 +27,21 @@ const REST: Duration = Duration::from_secs(45);
 const SNAPSHOT_TIME_MAX: Duration = Duration::from_secs(600);
 
 pub(super) async fn measure(standing: &Standing, visits: u32) -> anyhow::Result<Value> {
-    let mut rows = Vec::new();
-    for visits in [visits / 10, visits] {
-        rows.push(Box::pin(after(standing, visits)).await?);
-    }
-    Ok(rows.into())
+    let (small, tenth) = Box::pin(after(standing, visits / 10)).await?;
+    discard(small).await?;
+    let (mut large, mut all) = Box::pin(after(standing, visits)).await?;
+    let day = async |desk: Desk| {
+        for _ in 0..visits.div_ceil(DAYS) {
+            desk.visit(OPENINGS, NOTE_BYTES).await?;
+        }
+        Ok(())
+    };
+    all["four_weeks"] = Box::pin(months::pass(&mut large, day)).await?;
+    discard(large).await?;
+    Ok(json!([tenth, all]))
 }
 
-async fn after(standing: &Standing, visits: u32) -> anyhow::Result<Value> {
+async fn after(standing: &Standing, visits: u32) -> anyhow::Result<(LocalNetwork, Value)> {
     let ((mut network, _), began) = (network(standing, "aged").await?, Instant::now());
     let patients = visits / VISITS_OF_PATIENT;
     try_join_all((0..DESKS).map(|desk| work(&network, (desk..patients).step_by(DESKS as usize)))).await?;
@@ -65,8 +74,7 @@ async fn after(standing: &Standing, visits: u32) -> anyhow::Result<Value> {
         nodes.insert(node.name().to_owned(), json!({ "bytes_of_visit": of_visit, "memory_mebibytes": memory >> 20 }));
     }
     say(&format!("  all nodes restart: {restart:.1} s"));
-    discard(network).await?;
-    Ok(json!({ "visits": visits, "nodes": nodes, "restart_seconds": restart }))
+    Ok((network, json!({ "visits": visits, "nodes": nodes, "restart_seconds": restart })))
 }
 
 async fn work(network: &LocalNetwork, patients: impl Iterator<Item = u32>) -> anyhow::Result<()> {

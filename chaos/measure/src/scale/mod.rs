@@ -3,13 +3,14 @@
 //! ```text
 //! import   beside PostgreSQL: time, disk, bookings meanwhile      search   a tenth of the patients, and all of them
 //! recover  all nodes restart; from a disk to the first booking    etcd     `chaos compare`      units   the leader's uplink
-//! aged     disk and memory after visits as staff make them
+//! aged     disk, memory and a bucket's upload after visits as staff make them
 //! ```
 //! It judges no figure, because they depend on the machine. `docs/performance.md` has them.
 
 mod aged;
 mod clinic;
 mod import;
+mod months;
 mod postgres;
 mod recover;
 mod search;

@@ -1,0 +1,37 @@
+//! Gives a program a wall clock of its own, through libfaketime.
+
+use anyhow::Context as _;
+use std::fs;
+use std::path::Path;
+
+/// Where Debian keeps it.
+const LIBRARIES: [&str; 2] =
+    ["/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1", "/usr/lib/aarch64-linux-gnu/faketime/libfaketimeMT.so.1"];
+
+pub fn library() -> Option<&'static Path> {
+    LIBRARIES.into_iter().map(Path::new).find(|path| path.is_file())
+}
+
+/// What makes a program see the time in `file`. Timers go on by the steady clock, as on a computer whose wall clock is wrong.
+pub fn words(library: &Path, file: &Path) -> Vec<String> {
+    let set = |name: &str, value: &str| format!("{name}={value}");
+    [
+        "env".to_owned(),
+        set("LD_PRELOAD", &library.to_string_lossy()),
+        set("FAKETIME_TIMESTAMP_FILE", &file.to_string_lossy()),
+        set("FAKETIME_CACHE_DURATION", "1"),
+        set("FAKETIME_DONT_FAKE_MONOTONIC", "1"),
+        set("DONT_FAKE_MONOTONIC", "1"),
+        set("NO_FAKE_STAT", "1"),
+    ]
+    .into()
+}
+
+/// A running program follows within a second.
+pub fn set(file: &Path, offset_ms: i64) -> anyhow::Result<()> {
+    let sign = if offset_ms < 0 { '-' } else { '+' };
+    let (seconds, millis) = (offset_ms.unsigned_abs() / 1_000, offset_ms.unsigned_abs() % 1_000);
+    let temporary = file.with_extension("new");
+    fs::write(&temporary, format!("{sign}{seconds}.{millis:03}\n"))?;
+    fs::rename(&temporary, file).with_context(|| format!("cannot write {}", file.display()))
+}

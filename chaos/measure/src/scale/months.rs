@@ -1,0 +1,83 @@
+//! Three months pass over an aged network, a day with each restart. The last four weeks give a unit's disk and a bucket's upload.
+
+use super::{mebibytes, settle};
+use anyhow::{Context as _, ensure};
+use plantao_chaos_common::clocks;
+use plantao_chaos_common::desk::Desk;
+use plantao_chaos_common::ground::say;
+use plantao_client::ConnectOptions;
+use plantao_node_local::local_network::LocalNetwork;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+use tokio::time::sleep;
+
+const DAY_MS: i64 = 86_400_000;
+/// The entries that filled the network have left the archive by then.
+const DAYS_BEFORE: i64 = 60;
+/// From one of the archive's snapshots to the next.
+const DAYS_MEASURED: i64 = 28;
+/// Longer than the archive's interval.
+const QUIET: Duration = Duration::from_millis(1_500);
+const ARCHIVING_MAX: Duration = Duration::from_secs(600);
+
+/// The bytes of each file.
+type Files = BTreeMap<PathBuf, u64>;
+
+/// `work` is that of one day.
+pub(super) async fn pass(
+    network: &mut LocalNetwork,
+    work: impl AsyncFn(Desk) -> anyhow::Result<()>,
+) -> anyhow::Result<Value> {
+    let library = clocks::library().context("the months need Debian's libfaketime")?;
+    let (clock, unit) = (network.directory().join("clock"), network.nodes()[0].data_dir().to_owned());
+    for at in 0..network.nodes().len() {
+        network.start_through(at, clocks::words(library, &clock))?;
+    }
+    // Raft's snapshots come at their usual distance again, and a drill would leave a second copy for a while.
+    network.set(vec!["archive.interval=\"1s\"".to_owned(), "drills.monthly=false".to_owned()]);
+    let (mut known, mut uploaded_bytes, mut disk) = (Files::new(), 0, 0.0);
+    for day in 1..=DAYS_BEFORE + DAYS_MEASURED {
+        // A running network follows no jump of its clocks.
+        network.stop_all().await?;
+        clocks::set(&clock, day * DAY_MS)?;
+        network.start_all().await?;
+        work(Desk::open(network.connect(&ConnectOptions::default())?).await?).await?;
+        settle(network).await?;
+        let files = archived(&unit.join("archive"), &known).await?;
+        if day > DAYS_BEFORE {
+            uploaded_bytes += files.iter().filter(|(path, _)| !known.contains_key(*path)).map(|it| it.1).sum::<u64>();
+            disk += mebibytes(&unit) / DAYS_MEASURED as f64;
+        }
+        known = files;
+    }
+    let upload = uploaded_bytes as f64 / f64::from(1 << 20);
+    say(&format!(
+        "  in four weeks, the archive gets {upload:.0} MiB of new files, and a unit's disk holds {disk:.0} MiB"
+    ));
+    Ok(json!({ "upload_mebibytes": upload, "disk_mebibytes": disk }))
+}
+
+/// Waits until the archive has changed, and then rests.
+async fn archived(archive: &Path, before: &Files) -> anyhow::Result<Files> {
+    let (began, mut last) = (Instant::now(), before.clone());
+    loop {
+        sleep(QUIET).await;
+        let now = files(archive);
+        if now == last && now != *before {
+            return Ok(now);
+        }
+        ensure!(began.elapsed() < ARCHIVING_MAX, "the archive does not come to rest");
+        last = now;
+    }
+}
+
+fn files(directory: &Path) -> Files {
+    let entries = std::fs::read_dir(directory).into_iter().flatten().flatten();
+    let of = |entry: std::fs::DirEntry| match entry.metadata() {
+        Ok(found) if found.is_file() => Files::from([(entry.path(), found.len())]),
+        _ => files(&entry.path()),
+    };
+    entries.flat_map(of).collect()
+}
