@@ -2,6 +2,7 @@
 
 mod follow;
 mod known_nodes;
+mod moved_hub;
 
 use crate::failure::{Failure, chain};
 use crate::options::Global;
@@ -9,6 +10,7 @@ use plantao_client::config::{Context, Contexts, Error};
 use std::path::PathBuf;
 
 pub(crate) use follow::follow_members;
+pub(crate) use moved_hub::follow_moved_hub;
 
 /// What the command line, the environment and the contexts file say together.
 #[derive(Clone, Debug)]

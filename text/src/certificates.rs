@@ -64,7 +64,7 @@ impl CertificateSay {
                 nodes.join(", ")
             ),
             Self::Switched { others } => format!(
-                "Certificados de pessoas e programas que falta renovar: {others} (plantao pki renew --now --out DIR NOME). \
+                "Certificados de pessoas e programas que falta renovar: {others} (plantao pki renew --now --out DIR NOME, com o nome do arquivo, sem .crt). \
                  Depois → plantao \
                  pki rotate-ca finish"
             ),
@@ -102,7 +102,7 @@ impl CertificateSay {
                 nodes.join(", ")
             ),
             Self::Switched { others } => format!(
-                "{others} certificate(s) of people and programs are still to be renewed (plantao pki renew --now --out DIR NAME); \
+                "{others} certificate(s) of people and programs are still to be renewed (plantao pki renew --now --out DIR NAME, with the file's name without .crt); \
                  then → \
                  plantao pki rotate-ca finish"
             ),

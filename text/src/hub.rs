@@ -13,11 +13,11 @@ crate::sentences::sentences! {
         "  Se ele se perdeu de vez: aponte o nome dele para um computador público novo, execute plantao pki issue --node {number} \
          --days 3 --out ponte, copie a pasta para lá e execute lá plantaod relay ponte/node-{number}.crt --host NOME\n  Se as unidades \
          o conhecem pelo IP e o novo tem outro, ponha search_addresses = \"NOVO_IP:7402\" na seção [node] do plantaod.toml de \
-         cada unidade e reinicie o nó dela",
+         cada unidade, reinicie o nó dela e execute aqui: plantao context setup NOVO_IP",
         "  If it is lost for good: point its name at a new public machine, run plantao pki issue --node {number} --days 3 --out \
          relay, copy that folder there, and run there plantaod relay relay/node-{number}.crt --host NAME\n  If the units know \
          it by its IP address and the new machine has another, put search_addresses = \"NEW_IP:7402\" into the section [node] \
-         of each unit's plantaod.toml, and restart its node";
+         of each unit's plantaod.toml, restart its node, and run here: plantao context setup NEW_IP";
     relaying(number, address) =
         "Este computador faz a ponte no lugar do nó {number}, em {address}. Ele não vota nem guarda dados. Deixe-o ligado.",
         "This machine relays in place of node {number}, at {address}. It has no vote and stores nothing. Leave it running.";
@@ -28,11 +28,11 @@ crate::sentences::sentences! {
          that {number} is its number.";
     relayed(nodes, number) =
         "Nós ligados a este computador: {nodes}. Quando plantao status mostrar um líder, execute no seu computador, com o nome do computador perdido:\n    \
-         plantao member replace NOME --invite --reason perdido\nDepois cole aqui a linha que ele mostrar. Se não houver líder em um \
-         minuto, confira se {number} é o número do computador perdido.",
+         plantao member replace NOME --invite --reason perdido\nDepois cole aqui a linha que ele mostrar. Se este computador tem outro endereço \
+         que o perdido, execute lá antes: plantao context setup ENDEREÇO. Se não houver líder em um minuto, confira se {number} é o número do computador perdido.",
         "Nodes that are connected here: {nodes}. When plantao status shows a leader, run on your own computer, with the name of the lost machine:\n    \
-         plantao member replace NAME --invite --reason lost\nThen paste here the line that it prints. If there is no leader within a \
-         minute, check that {number} is the lost machine's number.";
+         plantao member replace NAME --invite --reason lost\nThen paste here the line that it prints. If this machine has another \
+         address than the lost one, first run there: plantao context setup ADDRESS. If there is no leader within a minute, check that {number} is the lost machine's number.";
     no_invitation() =
         "Isso não é um convite. Cole a linha inteira que plantao member replace mostrou.",
         "That is no invitation. Paste the whole line that plantao member replace printed.";

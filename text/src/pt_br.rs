@@ -223,7 +223,7 @@ pub(crate) fn say(say: &Say) -> String {
                 Some(0) if *voters < 3 => "nenhum computador pode falhar".to_owned(),
                 Some(0) => "se mais um parar, nada é gravado".to_owned(),
                 Some(spare) => format!("a rede suporta a perda de mais {spare}"),
-                None => "falta a maioria, e nada é gravado".to_owned(),
+                None => "falta a maioria, e nada é confirmado".to_owned(),
             };
             format!(
                 "Situação: {} · {alive} de {} {answer}; {spare}",
@@ -273,7 +273,7 @@ pub(crate) fn say(say: &Say) -> String {
         }
         Say::Electing => "▲ Elegendo líder: as gravações continuam em alguns segundos, e nada se perde.".to_owned(),
         Say::NoLeader => {
-            "■ Nenhum nó lidera: nada é gravado → ligue os nós que estão parados; para consultar enquanto isso: \
+            "■ Nenhum nó lidera: nada é confirmado → ligue os nós que estão parados; para consultar enquanto isso: \
                           --stale"
                 .to_owned()
         }

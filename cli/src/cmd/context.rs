@@ -3,8 +3,7 @@
 use crate::access::{check_is_boxed, computer_name};
 use crate::authority::AuthorityArgs;
 use crate::cause::try_port;
-use crate::context::follow_members;
-use crate::context::{file_failure, path};
+use crate::context::{file_failure, follow_members, follow_moved_hub, path};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::failure::chain;
@@ -15,7 +14,8 @@ use clap::{Args, Subcommand};
 use plantao_client::config::Ports;
 use plantao_client::config::{Context, Contexts};
 use plantao_client::identity::Slug;
-use plantao_client::pki::{AccessError, OperatorAccess, SubjectName};
+use plantao_client::pki::{AccessError, Authority, OperatorAccess, SubjectName};
+use plantao_client::transport::CredentialsPaths;
 use plantao_text::install;
 use plantao_text::{Lang, Say, Word};
 use serde_json::{Map, Value, json};
@@ -132,16 +132,35 @@ pub(crate) async fn run(command: ContextCommand, session: &Session) -> Result<Ex
 async fn setup(args: SetupArgs, contexts: &Path, session: &Session) -> Result<Exit, Failure> {
     let (authority, lang) = (args.authority.open(session)?, session.out.lang);
     let node = Ports { host: args.host.to_string(), first: args.port };
-    let directory = contexts.with_file_name(authority.cluster().as_str());
-    let name = match args.name {
-        Some(name) => name,
-        None => computer_name(&authority, &directory)?,
-    };
-    check_is_boxed(&directory, &name)?;
-    if try_port(&node.admin(), PORT_TIME_MAX).await.is_err() {
-        session.out.remark(&install::port_silent(lang, node.admin()));
+    let is_silent = try_port(&node.admin(), PORT_TIME_MAX).await.is_err();
+    let only_relays = is_silent && try_port(&node.peer(), PORT_TIME_MAX).await.is_ok();
+    if !only_relays
+        || follow_moved_hub(&node, authority.cluster().as_str(), contexts, &session.options()).await.is_none()
+    {
+        if is_silent {
+            session.out.remark(&install::port_silent(lang, node.admin()));
+        }
+        let directory = contexts.with_file_name(authority.cluster().as_str());
+        let name = args.name.map_or_else(|| computer_name(&authority, &directory), Ok)?;
+        check_is_boxed(&directory, &name)?;
+        // A wrong address must not cost the access that this computer has.
+        let CredentialsPaths { certificate, key, roots } = CredentialsPaths::in_directory(&directory, name.as_str());
+        let before = [contexts.to_owned(), certificate, key, roots].map(|file| (std::fs::read(&file), file));
+        let access = OperatorAccess { name, node, contexts, options: session.options() };
+        grant(&access, &authority, session).await.inspect_err(|_| {
+            for (bytes, file) in before {
+                let _ = bytes.and_then(|bytes| std::fs::write(file, bytes));
+            }
+        })?;
     }
-    match (OperatorAccess { name: name.clone(), node, contexts, options: session.options() }).grant(&authority).await {
+    session.out.remark(&install::access_ready(lang, authority.cluster()));
+    let saved = Contexts::load(contexts).map_err(|error| file_failure(&error))?;
+    if session.out.format.is_json() { session.list(&list_view(&saved)) } else { Ok(Exit::Done) }
+}
+
+async fn grant(access: &OperatorAccess<'_>, authority: &Authority, session: &Session) -> Result<(), Failure> {
+    let lang = session.out.lang;
+    match access.grant(authority).await {
         Ok(_) => {}
         Err(AccessError::NotAdmitted(error)) => {
             // Without a majority the node still answers, and the operator needs this access most.
@@ -151,10 +170,8 @@ async fn setup(args: SetupArgs, contexts: &Path, session: &Session) -> Result<Ex
         Err(error) => return Err(Failure::Authority { why: chain(&error) }),
     }
     follow_members(&session.global).await;
-    session.out.remark(&install::access_named(lang, name));
-    session.out.remark(&install::access_ready(lang, authority.cluster()));
-    let saved = Contexts::load(contexts).map_err(|error| file_failure(&error))?;
-    if session.out.format.is_json() { session.list(&list_view(&saved)) } else { Ok(Exit::Done) }
+    session.out.remark(&install::access_named(lang, &access.name));
+    Ok(())
 }
 
 fn made(args: AddArgs, global: &Global) -> Result<Context, Failure> {

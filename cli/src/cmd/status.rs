@@ -220,13 +220,17 @@ impl Status {
                     (link.from_node_id, link.to_node_id) == (source.node_id, member.node_id)
                         && (link.reachable || link.relay_node_id != 0)
                 });
+                // A stand-in greets under the number of the lost hub.
+                let is_stood_in = source.warnings.iter().any(|warning| {
+                    warning.code == HUB_LOST && warning.message.ends_with(&format!(" in place of {}", member.name))
+                });
                 let has = match &own {
                     Some(own) => Some(own.applied_index),
                     None => (member.matched_index != 0).then_some(member.matched_index),
                 };
                 Node {
                     lag: leading.and(has).map(|has| last_log_index.saturating_sub(has)),
-                    alive: own.is_some() || (leading.is_some() && heard) || (trusts_links && greeted),
+                    alive: own.is_some() || (leading.is_some() && heard) || (trusts_links && greeted && !is_stood_in),
                     silence: None,
                     member: Member {
                         behind_ms: lag::behind_ms(member, has.unwrap_or(0), last_log_index),

@@ -1,7 +1,6 @@
 //! Locked units lose their power and are stolen. `tests/debian/locked.py` adds systemd, a real router and the raw disk.
 
-use super::internet::{Internet, PRIVATE};
-use super::nat::{MANUAL, both_work, set_up_clinic};
+use super::nat::{MANUAL, both_work, set_up_clinic, with_spare_hub};
 use super::site::{Site, eventually};
 use super::{OFFICE, program};
 use crate::cluster::machine::{FAKETIME, has_faketime};
@@ -11,7 +10,7 @@ use plantao_client::lock::{KeyFolder, Request};
 use plantao_client::transport::{ChannelOptions, ExpectedServer, Target, TimeFloor, channel};
 use plantao_node::health::{plain_swap, plain_swap_at_boot};
 use plantao_node::lock::BoxState;
-use plantao_test_needs::{has, has_python, skip};
+use plantao_test_needs::{has, has_python};
 use prost::Message as _;
 use std::fs;
 use tokio::runtime::Runtime;
@@ -57,16 +56,7 @@ fn install(mut site: Site, page: &str) -> Site {
 }
 
 fn behind_nat() -> Option<Site> {
-    let Some(mut internet) = Internet::new() else {
-        skip("it needs root, iproute2, nftables and conntrack");
-        return None;
-    };
-    internet.public("cofre", 3);
-    internet.public("cofre2", 4);
-    internet.behind_nat("centro", 11, PRIVATE);
-    internet.behind_nat("jardins", 12, PRIVATE);
-    internet.behind_nat(OFFICE, 20, "192.168.0.20");
-    can_lock().then(|| Site::on(internet))
+    with_spare_hub().filter(|_| can_lock())
 }
 
 /// For the processes that start from now on.

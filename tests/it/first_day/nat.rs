@@ -59,18 +59,23 @@ fn units_behind_separate_cgnats_are_installed_and_get_through_every_failure() {
     a_disk_brings_all_back(&mut site);
 }
 
-#[test]
-fn a_new_public_computer_replaces_a_lost_hub_and_nobody_visits_a_unit() {
-    if !has_python("socketserver") {
-        return;
-    }
-    let Some(mut internet) = Internet::new() else { return skip("it needs root, iproute2, nftables and conntrack") };
+/// Both units and the office are behind NAT, and `cofre2` is a spare public computer.
+pub(super) fn with_spare_hub() -> Option<Site> {
+    let Some(mut internet) = Internet::new() else {
+        skip("it needs root, iproute2, nftables and conntrack");
+        return None;
+    };
     internet.public("cofre", 3);
     internet.public("cofre2", 4);
     internet.behind_nat("centro", 11, PRIVATE);
     internet.behind_nat("jardins", 12, PRIVATE);
     internet.behind_nat(OFFICE, 20, "192.168.0.20");
-    let mut site = Site::on(internet);
+    Some(Site::on(internet))
+}
+
+#[test]
+fn a_new_public_computer_replaces_a_lost_hub_and_nobody_visits_a_unit() {
+    let Some(mut site) = with_spare_hub().filter(|_| has_python("socketserver")) else { return };
     site.environment = vec![("PLANTAO_NOTICES_AFTER", "3s".into())];
     site.follow(MANUAL);
     let software = set_up_clinic(&site);
@@ -103,18 +108,58 @@ fn a_new_public_computer_replaces_a_lost_hub_and_nobody_visits_a_unit() {
     mails(&site, "voltou a funcionar, ainda sem cofre");
     mails(&site, "] cofre não responde");
 
-    let mut inviting = site.spawn(OFFICE, "plantao member replace cofre --invite --reason perdido --confirm cofre");
-    relaying.answer(&format!("plantaod join {}", inviting.word_after("plantaod join")));
-    inviting.answer(&relaying.word_after("Código"));
-    site.adopt("cofre2", &mut relaying);
-    relaying.succeed();
-    inviting.succeed();
+    replace_hub(&mut site, &mut relaying);
     both_work(&site, &software, ["centro", "jardins"], 10);
     site.until(OFFICE, "plantao status --check", 0, "só se alcançam por meio de cofre");
     site.until(OFFICE, "plantao digest", 0, "");
     site.run("jardins", &format!("{software} agenda get v8-0 && {software} agenda get v9-0"));
     let all = mails(&site, "Computador retirado da rede: cofre não responde");
     assert!(!all.contains("Resolvido: cofre"), "the lost computer never came back: {all}");
+}
+
+#[test]
+#[ignore = "tier long"]
+fn the_office_follows_a_lost_hub_to_a_new_address() {
+    let Some(mut site) = with_spare_hub() else { return };
+    site.follow(MANUAL);
+    let software = set_up_clinic(&site);
+    site.run("centro", "plantao status");
+    site.stop("cofre", Signal::KILL);
+    site.run(OFFICE, "plantao pki issue --node 2 --days 3 --out ponte && mkdir ../cofre2 && mv ponte ../cofre2");
+
+    let set_up = "plantao context setup 203.0.113.4 --dir /media/autoridade --timeout 3";
+    site.run(OFFICE, &format!("cat contexts.toml estetica-sul/* >before && ! {set_up}"));
+    site.run(OFFICE, "cat contexts.toml estetica-sul/* | cmp - before");
+
+    let mut relaying = site.spawn("cofre2", "exec plantaod relay ponte/node-2.crt --host 203.0.113.4");
+    for unit in ["centro", "jardins"] {
+        site.stop(unit, Signal::TERM);
+        site.run(unit, r#"sed -i '/^\[node]/a search_addresses = "203.0.113.4:7402"' plantaod.toml"#);
+        site.start(unit);
+    }
+    both_work(&site, &software, ["centro", "jardins"], 9);
+    site.run(OFFICE, set_up);
+    site.until(OFFICE, "plantao todo", 0, "conclua a substituição");
+    for leader in ["centro", "jardins"] {
+        site.until(
+            OFFICE,
+            &format!("plantao switchover --to {leader} --reason teste --yes; plantao status | grep '{leader} *Líder'"),
+            0,
+            "",
+        );
+        site.until("centro", "plantao status", 0, "2 de 3");
+    }
+    replace_hub(&mut site, &mut relaying);
+    site.until(OFFICE, "plantao status --check", 0, "3 de 3");
+}
+
+fn replace_hub(site: &mut Site, relaying: &mut Running) {
+    let mut inviting = site.spawn(OFFICE, "plantao member replace cofre --invite --reason perdido --confirm cofre");
+    relaying.answer(&format!("plantaod join {}", inviting.word_after("plantaod join")));
+    inviting.answer(&relaying.word_after("Código"));
+    site.adopt("cofre2", relaying);
+    relaying.succeed();
+    inviting.succeed();
 }
 
 #[test]

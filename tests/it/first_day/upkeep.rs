@@ -26,6 +26,7 @@ fn the_office_upgrades_units_behind_nat_under_load_and_stops_at_a_broken_program
     site.locked = vec!["jardins"];
     install_packages(&site);
     site.follow(MANUAL);
+    site.until(OFFICE, "plantao todo", 0, "plantao unit add");
     let software = set_up_clinic(&site);
     both_work(&site, &software, ["centro", "jardins"], 8);
 
@@ -66,6 +67,9 @@ pub(super) fn the_office_reads_the_list_and_the_logs(site: &Site) {
     site.run(OFFICE, "plantao todo accept d12-hub --reason 'decisão de Ana Prado'");
     assert_eq!(urgency("d12-hub"), "accepted");
     site.run(OFFICE, "! (plantao status; plantao doctor) | grep 'só se alcançam'");
+    assert_eq!([urgency("door-closed"), urgency("units")], ["risk", ""]);
+    site.run(OFFICE, "plantao status | grep 'door open' && plantao todo accept door-closed --reason 'sem nome de DNS'");
+    site.run(OFFICE, "! plantao status | grep 'door open' && plantao todo reopen door-closed");
 
     assert!(site.run(OFFICE, "plantao logs jardins -n 1000").contains("node started"));
     assert!(document(site, "plantao logs jardins --page", 0).to_string().contains("ready http="));

@@ -5,6 +5,7 @@ mod copy;
 mod desk;
 mod desk_commands;
 mod erasure;
+mod interrupted;
 mod missed_rotation;
 mod released;
 pub(crate) mod rotation;

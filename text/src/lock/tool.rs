@@ -71,8 +71,8 @@ crate::sentences::sentences! {
         "Pode ter sido só uma falta de energia antes do furto. Informe quando a equipe o viu por último: plantao lock status --since 'AAAA-MM-DD HH:MM'",
         "That may have been a power cut before the theft. Give the time at which staff last saw it: plantao lock status --since 'YYYY-MM-DD HH:MM'";
     unknown(name, keepers) =
-        "{name}: não se sabe se foi aberto, porque falta a resposta de {keepers}. Veja depois: plantao lock status",
-        "{name}: unknown, because {keepers} does not answer. Look again later: plantao lock status";
+        "{name}: não se sabe se foi aberto, porque falta a resposta de {keepers}. Veja depois em plantao lock status; se esse guardião se perdeu, não há como saber",
+        "{name}: unknown, because {keepers} does not answer. Look again later with plantao lock status; if that keeper is lost, nobody can tell";
     some_keeper() = "um guardião", "a keeper";
     still_open(name) =
         "{name} está funcionando, com as chaves na memória. O bloqueio só impede a próxima abertura; se foi furtado, remova o nó agora.",

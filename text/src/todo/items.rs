@@ -80,9 +80,9 @@ crate::sentences::sentences! {
          mount an external disk, run plantao backup attach /media/backup, and unplug it";
     never_protected(name) =
         "o computador {name} ainda não tem um backup protegido\n\
-         instale e execute nele o script de backup; veja a situação em plantao computer list",
+         plantao computer list diz o que falta: um gestor libera as senhas, e você instala e executa o script",
         "the computer {name} has no protected backup yet\n\
-         install and run its backup script there; plantao computer list shows its state";
+         plantao computer list says what is missing: a manager releases the passwords, and you install and run the script";
     no_drill() =
         "nenhum simulado recente provou que os dados voltam\n\
          plantao drill run network-loss",
@@ -125,6 +125,11 @@ crate::sentences::sentences! {
         "after plantaod setup --restore, no earlier certificate is valid: the clinic's programs and browsers need new ones\n\
          see the earlier ones in plantao pki list, and issue a new one for each program: plantao pki issue --name NAME --role \
          integration --out DIR; install the new root of the unit's page in each browser";
+    former_keys() =
+        "se a clínica trocou as chaves depois do backup restaurado, a rede voltou às chaves e ao papel antigos\n\
+         nesse caso: plantao keys rotate; dê o passo como feito só se o papel que você usou é o mais recente",
+        "if the clinic changed its keys after the restored backup, the network has the former keys and paper again\n\
+         in that case: plantao keys rotate; tick the step off only if the paper that you used is the newest";
     cancelled_erasure(number) =
         "a restauração cancelou a eliminação {number}, e os pacientes dela continuam na rede\n\
          avise o encarregado de dados, que a pede de novo na página Privacidade; só se ele desistir, dê o passo como feito",

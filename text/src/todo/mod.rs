@@ -55,8 +55,8 @@ crate::sentences::sentences! {
         "{id} sai da lista sozinho quando a causa acaba; plantao todo diz como resolver",
         "{id} leaves the list by itself when its cause ends; plantao todo gives its remedy";
     not_decided(id) =
-        "{id} não é um risco aceito nem um passo dado como feito; veja plantao todo --all",
-        "{id} is neither an accepted risk nor a ticked step; see plantao todo --all";
+        "{id} não é um risco aceito nem um passo dado como feito; plantao todo --all mostra os riscos aceitos",
+        "{id} is neither an accepted risk nor a ticked step; plantao todo --all shows the accepted risks";
     ticked(id) = "Feito. Para desfazer: plantao todo reopen {id}", "Done. To undo this: plantao todo reopen {id}";
 
     step_passed() = "em ordem", "in order";

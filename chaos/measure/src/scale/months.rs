@@ -36,7 +36,7 @@ pub(super) async fn pass(
         network.start_through(at, clocks::words(library, &clock))?;
     }
     // Raft's snapshots come at their usual distance again, and a drill would leave a second copy for a while.
-    network.set(vec!["archive.interval=\"1s\"".to_owned(), "drills.monthly=false".to_owned()]);
+    network.set(vec!["archive.interval=1s".to_owned(), "drills.monthly=false".to_owned()]);
     let (mut known, mut uploaded_bytes, mut disk) = (Files::new(), 0, 0.0);
     for day in 1..=DAYS_BEFORE + DAYS_MEASURED {
         // A running network follows no jump of its clocks.

@@ -191,6 +191,14 @@ fn check_tells_good_from_degraded_from_lost() {
 }
 
 #[test]
+fn a_node_that_the_leader_hears_is_not_called_silent() {
+    let mut asked = healthy();
+    asked[2].answer = Err("timed out".into());
+    let told = Status::merge(&asked).unwrap().warnings(&|_| String::new());
+    assert!(matches!(&told[..], [Say::NodeUnreached { .. }]), "{told:?}");
+}
+
+#[test]
 fn a_cut_link_is_tested_towards_the_end_that_can_be_called() {
     let mut asked = cut();
     let links = asked.iter_mut().flat_map(|one| &mut one.answer.as_mut().unwrap().links);

@@ -18,6 +18,7 @@ use plantao_text::todo::{MONTHLY, STICK, items as say};
 use std::collections::BTreeSet;
 
 pub(crate) const DOOR_CLOSED: &str = "door-closed";
+const FORMER_KEYS: &str = "former-keys";
 const NEW_CERTIFICATES: &str = "new-certificates";
 const OTHER_SECRETS: &str = "other-secrets";
 /// Also the time for which a copy keeps each file.
@@ -113,8 +114,10 @@ fn add_removed_units(list: &mut List, view: &dyn View) -> Result<(), ViewFault> 
         if !is_settled {
             let mut text =
                 if is_stolen { say::stolen_unit(lang, name, node) } else { say::removed_unit(lang, name, node) };
-            text.extend(was_locked.then(|| say::unless_unopened(lang)));
-            list.add(id, Today, &text).may_tick = was_locked;
+            // The keepers' notes of its openings are in no backup.
+            let has_verdict = was_locked && restored_at(view)? < Some(left_at);
+            text.extend(has_verdict.then(|| say::unless_unopened(lang)));
+            list.add(id, Today, &text).may_tick = has_verdict;
         }
     }
     // A restore gives the number of a node to a new computer, and tracks the former one as a copy.
@@ -156,11 +159,13 @@ fn add_unseen_steps(list: &mut List, view: &dyn View, since: ClusterTime, now: C
 
 /// What a restore or a quorum recovery has ended, and only a person can begin again.
 fn add_restore(list: &mut List, view: &dyn View, since: ClusterTime) -> Result<(), ViewFault> {
-    if let Some(at) = restored_at(view)?
-        && at >= since
-        && !is_done_since(view, NEW_CERTIFICATES, at)?
-    {
-        list.add(NEW_CERTIFICATES, Today, &say::new_certificates(list.lang)).may_tick = true;
+    if let Some(at) = restored_at(view)?.filter(|at| *at >= since) {
+        if !is_done_since(view, NEW_CERTIFICATES, at)? {
+            list.add(NEW_CERTIFICATES, Today, &say::new_certificates(list.lang)).may_tick = true;
+        }
+        if exposure_ended_at(view)? < Some(at) && !is_done_since(view, FORMER_KEYS, at)? {
+            list.add(FORMER_KEYS, Today, &say::former_keys(list.lang)).may_tick = true;
+        }
     }
     let mut requested_later = BTreeSet::new();
     for row in rows::erasures(view, None, ERASURES_READ_MAX)? {

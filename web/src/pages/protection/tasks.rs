@@ -138,6 +138,7 @@ fn of_id(id: &str) -> Words {
         ),
         ("door", _) => ("Se o computador de uma unidade parar, a equipe dela não continua", TELL_IT),
         ("new", _) => ("Faltam certificados novos depois da restauração", TELL_IT),
+        ("former", _) => ("A restauração pode ter trazido de volta chaves antigas", TELL_IT),
         ("cancelled", _) => (AS_LISTED, "Avise o encarregado de dados, que precisa pedi-la de novo."),
         ("erasure", _) => ("Uma cópia antiga ainda tem dados de pacientes eliminados", "Peça à TI para limpá-la."),
         ("d01", _) => ("O relógio de um computador está errado", TELL_IT),

@@ -1,0 +1,23 @@
+//! Leads a context to a hub's new address, where only a stand-in answers yet. That has no ports for the tool, but it relays.
+
+use super::known_nodes;
+use plantao_client::config::{Contexts, Ports};
+use plantao_client::{Cluster, ConnectOptions};
+use std::path::Path;
+
+/// Saves `hub` as the address of the one member that can be called, if the units answer through it. Otherwise nothing changes.
+pub(crate) async fn follow_moved_hub(hub: &Ports, name: &str, path: &Path, options: &ConnectOptions) -> Option<()> {
+    let mut contexts = Contexts::load(path).ok()?;
+    let mut context = known_nodes::complete(contexts.get(Some(name), path).ok()?.1, name, path);
+    let mut callable = context.nodes.iter_mut().filter(|node| !node.behind_nat);
+    let (Some(lost), None) = (callable.next(), callable.next()) else { return None };
+    lost.endpoint = hub.public();
+    context.endpoints = context.nodes.iter().map(|node| node.endpoint.clone()).collect();
+    context.admin_endpoints = context.nodes.iter().filter_map(|node| Some(node.ports()?.admin())).collect();
+    Cluster::open(&context, options).ok()?.certificates().await.ok()?;
+
+    let kept = contexts.contexts.get_mut(name)?;
+    (kept.endpoints, kept.admin_endpoints) = (context.endpoints, context.admin_endpoints);
+    known_nodes::save(context.nodes, name, path).ok()?;
+    contexts.save(path).ok()
+}

@@ -1,0 +1,28 @@
+//! A restore cancels the erasures that wait, and `plantao todo` says so until the officer has requested them again.
+
+use super::{People, charts};
+use crate::archive::Clinic;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_list_names_an_erasure_that_a_restore_has_cancelled() {
+    let mut clinic = Clinic::start(&[]).await;
+    let (people, patients) = (People::of(&clinic.world).await, charts::register(&clinic.world, 2).await);
+    let cancelled = format!("cancelled-{}", people.begin_erasure(&patients).await);
+    clinic.world.network.digests_agree().await;
+    clinic.output(0, "plantao backup attach disco --node centro");
+    assert!(!is_listed(&clinic, "new-certificates"));
+
+    clinic.world.network.kill_all().await;
+    clinic.output(0, &format!("rm -r centro/data && {}", clinic.restore("centro/data", "--from disco")));
+    clinic.world.network.run_node("centro").await;
+    assert!(is_listed(&clinic, "new-certificates") && is_listed(&clinic, "former-keys"));
+    for patient in patients {
+        assert!(is_listed(&clinic, &cancelled));
+        people.begin_erasure(&[patient]).await;
+    }
+    assert!(!is_listed(&clinic, &cancelled));
+}
+
+fn is_listed(clinic: &Clinic, id: &str) -> bool {
+    clinic.json(0, "plantao todo")["items"].as_array().unwrap().iter().any(|item| item["id"] == id)
+}
