@@ -5,12 +5,15 @@ use anyhow::{Context as _, ensure};
 use plantao_chaos_common::clocks;
 use plantao_chaos_common::desk::Desk;
 use plantao_chaos_common::ground::say;
-use plantao_client::ConnectOptions;
+use plantao_client::transport::{ClientTls, Credentials, CredentialsPaths, TimeFloor};
+use plantao_client::{Cluster, ConnectOptions};
+use plantao_node::storage::fs::DataDir;
 use plantao_node_local::local_network::LocalNetwork;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::sync::Arc;
+use std::time::{Duration, Instant, SystemTime};
 use tokio::time::sleep;
 
 const DAY_MS: i64 = 86_400_000;
@@ -43,20 +46,32 @@ pub(super) async fn pass(
         network.stop_all().await?;
         clocks::set(&clock, day * DAY_MS)?;
         network.start_all().await?;
-        work(Desk::open(network.connect(&ConnectOptions::default())?).await?).await?;
+        work(Desk::open(connect_on(day, network)?).await?).await?;
         settle(network).await?;
         let files = archived(&unit.join("archive"), &known).await?;
         if day > DAYS_BEFORE {
             uploaded_bytes += files.iter().filter(|(path, _)| !known.contains_key(*path)).map(|it| it.1).sum::<u64>();
-            disk += mebibytes(&unit) / DAYS_MEASURED as f64;
+            let data = DataDir::new(&unit);
+            let growing = [data.state(), data.snapshots(), unit.join("archive")];
+            disk += growing.iter().map(|part| mebibytes(part)).sum::<f64>() / DAYS_MEASURED as f64;
         }
         known = files;
     }
     let upload = uploaded_bytes as f64 / f64::from(1 << 20);
     say(&format!(
-        "  in four weeks, the archive gets {upload:.0} MiB of new files, and a unit's disk holds {disk:.0} MiB"
+        "  in four weeks, the archive gets {upload:.0} MiB of new files, and a unit has {disk:.0} MiB of rows, snapshots and archive"
     ));
     Ok(json!({ "upload_mebibytes": upload, "disk_mebibytes": disk }))
+}
+
+/// A client that dates its requests by that day.
+fn connect_on(day: i64, network: &LocalNetwork) -> anyhow::Result<Cluster> {
+    let (context, options, floor) = (network.context("sistema"), ConnectOptions::default(), TimeFloor::default());
+    floor.set(Some(SystemTime::now() + Duration::from_millis((day * DAY_MS).unsigned_abs())));
+    let paths = CredentialsPaths { certificate: context.cert, key: context.key, roots: context.ca };
+    let tls =
+        ClientTls::new(Arc::new(Credentials::load(&paths, SystemTime::now())?), options.versions).with_floor(floor);
+    Ok(Cluster::with_tls(&tls, &context.endpoints, &tls, &[], &options)?)
 }
 
 /// Waits until the archive has changed, and then rests.
