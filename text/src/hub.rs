@@ -29,10 +29,10 @@ crate::sentences::sentences! {
     relayed(nodes, number) =
         "Nós ligados a este computador: {nodes}. Quando plantao status mostrar um líder, execute no seu computador, com o nome do computador perdido:\n    \
          plantao member replace NOME --invite --reason perdido\nDepois cole aqui a linha que ele mostrar. Se este computador tem outro endereço \
-         que o perdido, execute lá antes: plantao context setup ENDEREÇO. Se não houver líder em um minuto, confira se {number} é o número do computador perdido.",
+         que o perdido, execute lá antes: plantao context setup ENDEREÇO. Se não houver líder em um minuto, confira se todas as unidades aparecem aqui e se {number} é o número do computador perdido.",
         "Nodes that are connected here: {nodes}. When plantao status shows a leader, run on your own computer, with the name of the lost machine:\n    \
          plantao member replace NAME --invite --reason lost\nThen paste here the line that it prints. If this machine has another \
-         address than the lost one, first run there: plantao context setup ADDRESS. If there is no leader within a minute, check that {number} is the lost machine's number.";
+         address than the lost one, first run there: plantao context setup ADDRESS. If there is no leader within a minute, check that all units are listed here and that {number} is the lost machine's number.";
     no_invitation() =
         "Isso não é um convite. Cole a linha inteira que plantao member replace mostrou.",
         "That is no invitation. Paste the whole line that plantao member replace printed.";

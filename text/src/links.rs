@@ -48,9 +48,9 @@ crate::sentences::sentences! {
          units, or add a second machine with a public address";
     out_of_sight() =
         "▲ Nenhum computador com endereço público responde, e sem ele as unidades atrás de NAT não aparecem aqui: elas podem estar \
-         funcionando → recupere primeiro o computador público, e não use plantao quorum recover",
+         funcionando → confira a internet daqui; se ela funciona, recupere primeiro o computador público, e não use plantao quorum recover",
         "▲ No machine with a public address answers, and without one the units behind NAT cannot be seen from here: they may be \
-         running → bring the public machine back first, and do not use plantao quorum recover";
+         running → check the internet line here; if it works, bring the public machine back first, and do not use plantao quorum recover";
     hub_during_cut(name) =
         "▲ Enquanto isso, o tráfego passa por {name}: se ele também parar, unidades passam ao modo provisório.",
         "▲ Meanwhile the traffic goes through {name}: if it stops too, units can only work provisionally.";

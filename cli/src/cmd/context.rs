@@ -21,9 +21,12 @@ use plantao_text::{Lang, Say, Word};
 use serde_json::{Map, Value, json};
 use std::path::Path;
 use std::path::PathBuf;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
 
 /// An open port accepts a connection within this time, even if one packet is lost.
-const PORT_TIME_MAX: std::time::Duration = std::time::Duration::from_secs(3);
+const PORT_TIME_MAX: Duration = Duration::from_secs(3);
+const RETRY_PAUSE: Duration = Duration::from_millis(500);
 
 /// Networks that this tool knows.
 #[derive(Debug, Subcommand)]
@@ -132,18 +135,11 @@ pub(crate) async fn run(command: ContextCommand, session: &Session) -> Result<Ex
 async fn setup(args: SetupArgs, contexts: &Path, session: &Session) -> Result<Exit, Failure> {
     let (authority, lang) = (args.authority.open(session)?, session.out.lang);
     let node = Ports { host: args.host.to_string(), first: args.port };
-    let is_silent = try_port(&node.admin(), PORT_TIME_MAX).await.is_err();
-    let only_relays = is_silent && try_port(&node.peer(), PORT_TIME_MAX).await.is_ok();
-    if !only_relays
-        || follow_moved_hub(&node, authority.cluster().as_str(), contexts, &session.options()).await.is_none()
-    {
-        if is_silent {
-            session.out.remark(&install::port_silent(lang, node.admin()));
-        }
+    if reach(&node, authority.cluster(), contexts, session).await? == Reached::Node {
         let directory = contexts.with_file_name(authority.cluster().as_str());
         let name = args.name.map_or_else(|| computer_name(&authority, &directory), Ok)?;
         check_is_boxed(&directory, &name)?;
-        // A wrong address must not cost the access that this computer has.
+        // The address of another network must not cost the access that this computer has.
         let CredentialsPaths { certificate, key, roots } = CredentialsPaths::in_directory(&directory, name.as_str());
         let before = [contexts.to_owned(), certificate, key, roots].map(|file| (std::fs::read(&file), file));
         let access = OperatorAccess { name, node, contexts, options: session.options() };
@@ -156,6 +152,35 @@ async fn setup(args: SetupArgs, contexts: &Path, session: &Session) -> Result<Ex
     session.out.remark(&install::access_ready(lang, authority.cluster()));
     let saved = Contexts::load(contexts).map_err(|error| file_failure(&error))?;
     if session.out.format.is_json() { session.list(&list_view(&saved)) } else { Ok(Exit::Done) }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Reached {
+    Node,
+    /// The context that this computer has leads through it now.
+    StandIn,
+}
+
+/// Nothing is written until somebody answers, so an operator who gives up keeps their access.
+async fn reach(node: &Ports, network: &Slug, contexts: &Path, session: &Session) -> Result<Reached, Failure> {
+    let (lang, until, mut told) = (session.out.lang, Instant::now() + session.patience(), String::new());
+    loop {
+        let Err(why) = try_port(&node.admin(), PORT_TIME_MAX).await else { return Ok(Reached::Node) };
+        let only_relays = try_port(&node.peer(), PORT_TIME_MAX).await.is_ok();
+        if only_relays && follow_moved_hub(node, network.as_str(), contexts, &session.options()).await.is_some() {
+            return Ok(Reached::StandIn);
+        }
+        let obstacle =
+            if only_relays { install::only_relay(lang, &node.host) } else { install::port_silent(lang, node.admin()) };
+        if obstacle != told {
+            session.out.remark(&obstacle);
+            told = obstacle;
+        }
+        if Instant::now() >= until {
+            return Err(Failure::Connect { why: format!("{}: {why}", node.admin()) });
+        }
+        sleep(RETRY_PAUSE).await;
+    }
 }
 
 async fn grant(access: &OperatorAccess<'_>, authority: &Authority, session: &Session) -> Result<(), Failure> {

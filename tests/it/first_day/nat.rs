@@ -128,10 +128,11 @@ fn the_office_follows_a_lost_hub_to_a_new_address() {
     site.run(OFFICE, "plantao pki issue --node 2 --days 3 --out ponte && mkdir ../cofre2 && mv ponte ../cofre2");
 
     let set_up = "plantao context setup 203.0.113.4 --dir /media/autoridade --timeout 3";
-    site.run(OFFICE, &format!("cat contexts.toml estetica-sul/* >before && ! {set_up}"));
+    site.run(OFFICE, &format!("cat contexts.toml estetica-sul/* >before && ! {set_up} && ! timeout 6 {set_up}0"));
     site.run(OFFICE, "cat contexts.toml estetica-sul/* | cmp - before");
 
     let mut relaying = site.spawn("cofre2", "exec plantaod relay ponte/node-2.crt --host 203.0.113.4");
+    site.until(OFFICE, set_up, 12, "search_addresses");
     for unit in ["centro", "jardins"] {
         site.stop(unit, Signal::TERM);
         site.run(unit, r#"sed -i '/^\[node]/a search_addresses = "203.0.113.4:7402"' plantaod.toml"#);
