@@ -1,7 +1,7 @@
 //! A network that staff have filled visit by visit, with a tenth of the visits and with all of them. Unlike an import, this has
 //! random ids, changes and audited reads.
 
-use super::{clinic, discard, mebibytes, months, network, settle};
+use super::{clinic, discard, mebibytes, network, settle, weeks};
 use anyhow::ensure;
 use futures_util::future::try_join_all;
 use plantao_chaos_common::desk::Desk;
@@ -36,7 +36,7 @@ pub(super) async fn measure(standing: &Standing, visits: u32) -> anyhow::Result<
         }
         Ok(())
     };
-    all["four_weeks"] = Box::pin(months::pass(&mut large, day)).await?;
+    all["four_weeks"] = Box::pin(weeks::pass(&mut large, day)).await?;
     discard(large).await?;
     Ok(json!([tenth, all]))
 }

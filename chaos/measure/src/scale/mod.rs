@@ -10,10 +10,10 @@
 mod aged;
 mod clinic;
 mod import;
-mod months;
 mod postgres;
 mod recover;
 mod search;
+mod weeks;
 
 use anyhow::{Context as _, ensure};
 use plantao_chaos_common::ground::{self, CommandRun, Ground, Standing, beside, say, until_signal};

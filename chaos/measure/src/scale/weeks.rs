@@ -1,4 +1,4 @@
-//! Three months pass over an aged network, a day with each restart. The last four weeks give a unit's disk and a bucket's upload.
+//! Four weeks pass over an aged network, a day with each restart. They give a bucket's upload, and a unit's disk.
 
 use super::{mebibytes, settle};
 use anyhow::{Context as _, ensure};
@@ -17,10 +17,8 @@ use std::time::{Duration, Instant, SystemTime};
 use tokio::time::sleep;
 
 const DAY_MS: i64 = 86_400_000;
-/// The entries that filled the network have left the archive by then.
-const DAYS_BEFORE: i64 = 60;
-/// From one of the archive's snapshots to the next.
-const DAYS_MEASURED: i64 = 28;
+/// From one of the archive's snapshots to the next, and less than the life of the network's certificates.
+const DAYS: i64 = 28;
 /// Longer than the archive's interval.
 const QUIET: Duration = Duration::from_millis(1_500);
 const ARCHIVING_MAX: Duration = Duration::from_secs(600);
@@ -33,34 +31,34 @@ pub(super) async fn pass(
     network: &mut LocalNetwork,
     work: impl AsyncFn(Desk) -> anyhow::Result<()>,
 ) -> anyhow::Result<Value> {
-    let library = clocks::library().context("the months need Debian's libfaketime")?;
+    let library = clocks::library().context("the four weeks need Debian's libfaketime")?;
     let (clock, unit) = (network.directory().join("clock"), network.nodes()[0].data_dir().to_owned());
     for at in 0..network.nodes().len() {
         network.start_through(at, clocks::words(library, &clock))?;
     }
     // Raft's snapshots come at their usual distance again, and a drill would leave a second copy for a while.
     network.set(vec!["archive.interval=1s".to_owned(), "drills.monthly=false".to_owned()]);
-    let (mut known, mut uploaded_bytes, mut disk) = (Files::new(), 0, 0.0);
-    for day in 1..=DAYS_BEFORE + DAYS_MEASURED {
+    let archive = unit.join("archive");
+    let (mut known, mut uploaded_bytes) = (files(&archive), 0);
+    // A network of ten years has long dropped the entries that filled it.
+    let is_entries = |path: &Path| path.parent().is_some_and(|folder| folder.ends_with("log"));
+    let filling = Vec::from_iter(known.keys().filter(|path| is_entries(path)).cloned());
+    for day in 1..=DAYS {
         // A running network follows no jump of its clocks.
         network.stop_all().await?;
         clocks::set(&clock, day * DAY_MS)?;
         network.start_all().await?;
         work(Desk::open(connect_on(day, network)?).await?).await?;
         settle(network).await?;
-        let files = archived(&unit.join("archive"), &known).await?;
-        if day > DAYS_BEFORE {
-            uploaded_bytes += files.iter().filter(|(path, _)| !known.contains_key(*path)).map(|it| it.1).sum::<u64>();
-            let data = DataDir::new(&unit);
-            let growing = [data.state(), data.snapshots(), unit.join("archive")];
-            disk += growing.iter().map(|part| mebibytes(part)).sum::<f64>() / DAYS_MEASURED as f64;
-        }
+        let files = archived(&archive, &known).await?;
+        uploaded_bytes += files.iter().filter(|(path, _)| !known.contains_key(*path)).map(|it| it.1).sum::<u64>();
         known = files;
     }
-    let upload = uploaded_bytes as f64 / f64::from(1 << 20);
-    say(&format!(
-        "  in four weeks, the archive gets {upload:.0} MiB of new files, and a unit has {disk:.0} MiB of rows, snapshots and archive"
-    ));
+    let (data, upload) = (DataDir::new(&unit), uploaded_bytes as f64 / f64::from(1 << 20));
+    let disk = [data.state(), data.snapshots(), archive].iter().map(|part| mebibytes(part)).sum::<f64>()
+        - filling.iter().map(|path| mebibytes(path)).sum::<f64>();
+    say(&format!("  in four weeks, the archive gets {upload:.1} MiB of new files"));
+    say(&format!("  a unit then has {disk:.0} MiB of rows, snapshots and archive"));
     Ok(json!({ "upload_mebibytes": upload, "disk_mebibytes": disk }))
 }
 
