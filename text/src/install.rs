@@ -72,9 +72,11 @@ crate::sentences::sentences! {
         "Nobody answers at {address}: check the address, and open the ports 7400 to 7402 in that machine's firewall. Still trying…";
     only_relay(host) =
         "Em {host} só a porta dos nós atende, e nenhuma unidade respondeu por ela. Se lá roda o plantaod relay, confira o \
-         search_addresses de cada unidade; senão, libere as portas 7400 e 7401. Ainda tentando…",
+         search_addresses de cada unidade; um computador que nunca usou context setup não conhece as unidades, então faça a \
+         substituição no computador de uma delas. Se lá roda um nó, libere as portas 7400 e 7401. Ainda tentando…",
         "Only the port for nodes answers at {host}, and no unit has answered through it. If plantaod relay runs there, check \
-         each unit's search_addresses; otherwise open the ports 7400 and 7401. Still trying…";
+         each unit's search_addresses; a computer that never used context setup does not know the units, so do the \
+         replacement on a unit's computer. If a node runs there, open the ports 7400 and 7401. Still trying…";
     access_ready(network) = "Acesso à rede {network} pronto → plantao status", "Access to {network} is ready → plantao status";
     access_named(name) =
         "O certificado deste computador se chama operator/{name}. Se o computador se perder: plantao pki revoke operator/{name}",

@@ -129,6 +129,12 @@ pub(crate) fn nobody_answers(asked: &[Asked], session: &Session) -> Failure {
     Failure::Connect { why: asked.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default() }
 }
 
+/// Whether a computer that only relays greets under the number of this lost hub.
+fn has_stand_in(answer: &GetStatusResponse, member: &Member) -> bool {
+    let ending = format!(" in place of {}", member.name);
+    answer.warnings.iter().any(|warning| warning.code == HUB_LOST && warning.message.ends_with(&ending))
+}
+
 /// What all answers say together.
 #[derive(Debug)]
 pub(crate) struct Status {
@@ -220,10 +226,7 @@ impl Status {
                     (link.from_node_id, link.to_node_id) == (source.node_id, member.node_id)
                         && (link.reachable || link.relay_node_id != 0)
                 });
-                // A stand-in greets under the number of the lost hub.
-                let is_stood_in = source.warnings.iter().any(|warning| {
-                    warning.code == HUB_LOST && warning.message.ends_with(&format!(" in place of {}", member.name))
-                });
+                let is_stood_in = has_stand_in(source, member);
                 let has = match &own {
                     Some(own) => Some(own.applied_index),
                     None => (member.matched_index != 0).then_some(member.matched_index),
@@ -412,7 +415,10 @@ impl Status {
         warnings.extend(self.cut_links(moment));
         for node in &self.nodes {
             let name = node.name();
+            let mut answers = self.nodes.iter().filter_map(|one| one.own.as_ref());
             match (node.alive, node.silence.clone()) {
+                // Its warning has the remedy.
+                _ if self.leader.is_some() && answers.any(|answer| has_stand_in(answer, &node.member)) => {}
                 (false, why) => warnings.push(Say::NodeSilent { node: name.clone(), why: why.unwrap_or_default() }),
                 (true, Some(why)) => warnings.push(Say::NodeUnreached { node: name.clone(), why }),
                 (true, None) => {}
