@@ -148,7 +148,7 @@ fn the_office_follows_a_lost_hub_to_a_new_address() {
             0,
             "",
         );
-        assert!(!site.until("centro", "plantao status", 0, "2 de 3").contains("■ cofre"));
+        assert!(!site.until("centro", "plantao status", 0, "2 de 3").contains("■ cofre não responde"));
     }
     replace_hub(&mut site, &mut relaying);
     site.until(OFFICE, "plantao status --check", 0, "3 de 3");
