@@ -1,6 +1,7 @@
 //! Leads a context to a hub's new address, where only a stand-in answers yet. That has no ports for the tool, but it relays.
 
 use super::known_nodes;
+use futures_util::future::join_all;
 use plantao_client::config::{Contexts, Ports};
 use plantao_client::{Cluster, ConnectOptions};
 use std::path::Path;
@@ -14,7 +15,12 @@ pub(crate) async fn follow_moved_hub(hub: &Ports, name: &str, path: &Path, optio
     lost.endpoint = hub.public();
     context.endpoints = context.nodes.iter().map(|node| node.endpoint.clone()).collect();
     context.admin_endpoints = context.nodes.iter().filter_map(|node| Some(node.ports()?.admin())).collect();
-    Cluster::open(&context, options).ok()?.certificates().await.ok()?;
+    let cluster = Cluster::open(&context, options).ok()?;
+    let answers = join_all(cluster.admin_nodes().iter().map(|node| node.get_status())).await;
+    // One unit may be this very computer, which answers without any relay.
+    if answers.iter().flatten().count() < 2 {
+        return None;
+    }
 
     let kept = contexts.contexts.get_mut(name)?;
     (kept.endpoints, kept.admin_endpoints) = (context.endpoints, context.admin_endpoints);

@@ -133,6 +133,7 @@ fn the_office_follows_a_lost_hub_to_a_new_address() {
 
     let mut relaying = site.spawn("cofre2", "exec plantaod relay ponte/node-2.crt --host 203.0.113.4");
     site.until(OFFICE, set_up, 12, "search_addresses");
+    site.run("centro", &format!("! {set_up}"));
     for unit in ["centro", "jardins"] {
         site.stop(unit, Signal::TERM);
         site.run(unit, r#"sed -i '/^\[node]/a search_addresses = "203.0.113.4:7402"' plantaod.toml"#);
