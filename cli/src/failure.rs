@@ -42,8 +42,8 @@ pub(crate) enum Failure {
     /// A confirmation is needed and there is nobody to ask.
     #[error("this needs a confirmation, and there is no terminal to ask on")]
     NeedsConfirmation {
-        /// The flag to add.
-        flag: &'static str,
+        /// The flag to add, with its value if that is known.
+        flag: String,
     },
     /// What moves the lead is told to whoever reads the history.
     #[error("a reason is needed")]

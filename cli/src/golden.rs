@@ -285,7 +285,7 @@ fn failures_are_told_as_in_their_file() {
     };
     let failures = [
         Failure::NoContext { missing: "--cluster" },
-        Failure::NeedsConfirmation { flag: "--yes" },
+        Failure::NeedsConfirmation { flag: "--yes".into() },
         Failure::Rejected(Box::new(refusal(1204))),
         Failure::Rejected(Box::new(refusal(8999))),
         unknown(MOMENT - 100 * 365 * 86_400_000),

@@ -4,6 +4,7 @@
 use crate::cause::LateNodes;
 use crate::cluster::{ClusterCalls, Header};
 use crate::context;
+use crate::escape::shell_word;
 use crate::exit::Exit;
 use crate::failure::{Failure, chain};
 use crate::ids;
@@ -275,7 +276,7 @@ impl Session {
             return Ok(());
         }
         if !self.may_ask() {
-            return Err(Failure::NeedsConfirmation { flag: "--yes" });
+            return Err(Failure::NeedsConfirmation { flag: "--yes".into() });
         }
         if input::ask(question)? { Ok(()) } else { Err(Failure::Declined) }
     }
@@ -285,7 +286,7 @@ impl Session {
         let typed = match given {
             Some(given) => given.to_owned(),
             None if !self.may_ask() => {
-                return Err(Failure::NeedsConfirmation { flag: "--confirm" });
+                return Err(Failure::NeedsConfirmation { flag: format!("--confirm {}", shell_word(name)) });
             }
             None => {
                 let question = Say::TypeName { of, name: name.to_owned(), label: label.to_owned() };

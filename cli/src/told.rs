@@ -65,7 +65,7 @@ impl Told {
                 (what, now) = (format!("{what}: {country}"), plantao_text::desk::record_basis(lang, country));
             }
             Failure::NoClinician { login } => why = Some(login.clone()),
-            Failure::NeedsConfirmation { flag } => now = lang.say(&Say::AddFlag { flag }),
+            Failure::NeedsConfirmation { flag } => now = lang.say(&Say::AddFlag { flag: flag.clone() }),
             Failure::BadValue { field, why: clause } => {
                 what = format!("{what}: {field}");
                 why = Some(clause.clone());

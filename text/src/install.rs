@@ -99,8 +99,8 @@ crate::sentences::sentences! {
         "Atenção: a rede não registrou este certificado. Ele funciona, mas para revogá-lo acrescente --dir e --push a plantao pki revoke.",
         "Warning: the network has not recorded this certificate. It works, but to revoke it, add --dir and --push to plantao pki revoke.";
     without_host() =
-        "Atenção: sem --host, programas em Python ou Node.js recusam este nó.",
-        "Warning: without --host, Python and Node.js programs refuse this node.";
+        "Atenção: sem --host, programas em Python ou Node.js recusam este nó. Para plantaod relay, isso não importa.",
+        "Warning: without --host, Python and Node.js programs refuse this node. That does not matter for plantaod relay.";
     lease_valid() = "válido", "valid";
     lease_left(days) = "válido; sem uso, mais {days} dias", "valid; {days} more days without use";
     lease_lapsed() = "suspenso por falta de uso", "lapsed for lack of use";

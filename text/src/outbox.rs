@@ -209,6 +209,9 @@ crate::sentences::sentences! {
     lost_period(from, to) =
         "O trabalho provisório de {from} a {to} pode ter se perdido. Se o disco ou o espelho existe: plantao outbox import DIRETÓRIO",
         "Provisional work from {from} to {to} may be lost. If the disk or its mirror exists: plantao outbox import DIR";
+    how_to_close_loss(id) =
+        "Senão, peça à unidade que lance de novo o que fez nesse período, e encerre o item: plantao pending discard {id}",
+        "Otherwise ask the unit to enter its work of that period again, and close the item: plantao pending discard {id}";
     to_review() =
         "Estes itens entraram, mas o autor já tinha perdido o acesso, ou usava um certificado de antes de uma restauração. \
          Confira-os na trilha de auditoria.",

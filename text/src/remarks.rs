@@ -1,6 +1,12 @@
 //! Single sentences of commands: while they wait, or beside their result.
 
 crate::sentences::sentences! {
+    too_few_nodes() =
+        "A regra precisa de três nós, um deles externo → plantao member add --help",
+        "The rule needs three nodes, one of them off-site → plantao member add --help";
+    too_few_copies() =
+        "Cópias novas levam algum tempo → repita em alguns minutos; se continuar, confira as colunas de mídia e de nó externo, e veja plantao todo",
+        "New copies take some time → repeat in a few minutes; if it lasts, check the columns of media and off-site nodes, and see plantao todo";
     still_trying(code, what, advice) = "Ainda tentando (PLT-{code}): {what} → {advice}", "Still trying (PLT-{code}): {what} → {advice}";
     probable_duplicate(name, new, known) =
         "Atenção: talvez seja a mesma pessoa que {name}. Se for: plantao patient merge {new} --into {known}",

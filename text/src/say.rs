@@ -223,7 +223,7 @@ pub enum Say {
         setting: &'static str,
     },
     AddFlag {
-        flag: &'static str,
+        flag: String,
     },
     HowToCheck {
         request_id: String,

@@ -14,7 +14,7 @@ use plantao_client::pki::ReportKey;
 use plantao_proto::admin::v1::{
     FindingKind, HolderAnswer, Proof, ProofFinding, ProofHolder, ProofProgress, ProofStep, ProveRequest, Verdict,
 };
-use plantao_text::{Finding, Lang, ProvedKind, Say, Word, size};
+use plantao_text::{Finding, Lang, ProvedKind, Say, Word, remarks, size};
 use serde_json::{Map, Value, json};
 use std::path::{Path, PathBuf};
 
@@ -305,6 +305,10 @@ fn view(proof: &Proof, lang: Lang) -> Report {
     }
     if proof.findings_total > told {
         footer.push(lang.say(&Say::MoreFindings { count: proof.findings_total - told }));
+    }
+    if proof.verdict() == Verdict::DoesNotHold && proof.findings.is_empty() {
+        let has_nodes = proof.holders.len() >= 3 && proof.holders.iter().any(|holder| holder.off_site);
+        footer.push(if has_nodes { remarks::too_few_copies(lang) } else { remarks::too_few_nodes(lang) });
     }
     footer.push(format!("3-2-1: {}", lang.word(word)));
     Report {

@@ -162,7 +162,7 @@ fn mail(args: SetArgs, session: &Session) -> Result<Mail, Failure> {
         (_, Some(file)) => read(file)?,
         (None, None) => String::new(),
         _ if session.may_ask() => input::secret(&remarks::ask_smtp_password(session.out.lang))?,
-        _ => return Err(Failure::NeedsConfirmation { flag: "--password-file" }),
+        _ => return Err(Failure::NeedsConfirmation { flag: "--password-file".into() }),
     };
     let security =
         args.security.and_then(|name| MailSecurity::from_str_name(&format!("MAIL_SECURITY_{}", name.to_uppercase())));

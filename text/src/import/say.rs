@@ -107,6 +107,11 @@ crate::sentences::sentences! {
         "▲ Simulação: nada foi gravado. Itens a gravar: {changes}; problemas: {count} → corrija-os, ou repita sem --dry-run para importar o resto",
         "▲ Dry run: nothing was written. Items to write: {changes}; problems: {count} → correct them, or repeat without --dry-run to import the rest";
     dry_run() = "Simulação: nada foi gravado.", "Dry run: nothing was written.";
+    denied(why) =
+        "A importação parou: {why} → importe com o perfil integration: plantao pki issue --name importacao --role integration \
+         --out . && plantao --cert importacao.crt --key importacao.key import …",
+        "Import stopped: {why} → import with the role integration: plantao pki issue --name importacao --role integration \
+         --out . && plantao --cert importacao.crt --key importacao.key import …";
 
     unnamed_source() = "(sem nome)", "(no name)";
     source_on_time(name, every, last) =

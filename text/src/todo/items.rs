@@ -78,6 +78,13 @@ crate::sentences::sentences! {
          monte um disco externo, execute plantao backup attach /media/backup e desconecte-o",
         "no backup is out of the reach of ransomware; a folder or a disk that stays plugged in does not count\n\
          mount an external disk, run plantao backup attach /media/backup, and unplug it";
+    no_backup_since_restore() =
+        "a rede restaurada ainda não tem um backup fora do alcance de um ransomware\n\
+         guarde como está o disco do qual você restaurou; monte um disco vazio, execute plantao backup attach /media/backup e \
+         desconecte-o",
+        "the restored network has no backup out of the reach of ransomware yet\n\
+         keep the disk that you restored from as it is; mount an empty disk, run plantao backup attach /media/backup, and \
+         unplug it";
     never_protected(name) =
         "o computador {name} ainda não tem um backup protegido\n\
          plantao computer list diz o que falta: um gestor libera as senhas, e você instala e executa o script",

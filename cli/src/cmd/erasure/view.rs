@@ -300,9 +300,10 @@ pub(crate) mod samples {
             ErasurePlace { node_id: 1, state, since_ms: MOMENT, ..place(PlaceKind::Node, "centro", true) },
             ErasurePlace { node_id: 2, ..place(PlaceKind::Node, "jardins", false) },
             ErasurePlace { copy_id: id(5), ..place(PlaceKind::Disk, "/media/backup", true) },
+            ErasurePlace { copy_id: id(6), updated_ms: MOMENT, ..place(PlaceKind::Disk, "/media/segundo", true) },
         ];
-        let signed =
-            GetErasureReportResponse { as_of: Some(at()), erasure: Some(erased()), places, ..Default::default() };
+        let (as_of, erasure) = (Some(at()), Some(erased()));
+        let signed = GetErasureReportResponse { as_of, erasure, places, restored_ms: MOMENT, ..Default::default() };
         let files = ["", ".sig", ".pub"].map(|ending| format!("provas/erasure-1.json{ending}"));
         report(&Reader { lang, zone: &zone() }, &signed, Some(&files))
     }

@@ -52,8 +52,10 @@ pub(super) fn list(lang: Lang, zone: &Zone, items: &[PendingSummary]) -> Report 
         Column::number(OutboxWord::Node.into()).wide(),
     ];
     let lost = items.iter().filter(|item| item.topic == "lost");
-    let footer =
-        lost.map(|item| format!("{}: {}", item.unit, lost_period(lang, zone, item.made_ms, item.last_made_ms)));
+    let footer = lost.flat_map(|item| {
+        let period = lost_period(lang, zone, item.made_ms, item.last_made_ms);
+        [format!("{}: {period}", item.unit), format!("  {}", say::how_to_close_loss(lang, ids::text(&item.id)))]
+    });
     Report {
         kind: "pending_list",
         head: Map::new(),

@@ -35,7 +35,8 @@ pub(super) fn add_proof(list: &mut List, facts: &Facts) {
 
 pub(super) fn add(list: &mut List, view: &dyn View, now: ClusterTime, facts: &Facts) -> Result<(), Error> {
     let copies = Backup::all(view, now)?;
-    add_protection(list, facts, &copies);
+    add_backup(list, facts, &copies, restored_at(view)?);
+    add_protection(list, facts);
     add_computers(list, facts);
     if rows::units(view, None, 1)?.is_empty() {
         list.add("units", Soon, &say::no_directory(list.lang));
@@ -66,13 +67,17 @@ pub(super) fn add_door(list: &mut List, units: &[Readiness]) {
     }
 }
 
-fn add_protection(list: &mut List, facts: &Facts, copies: &[Backup]) {
-    let lang = list.lang;
+fn add_backup(list: &mut List, facts: &Facts, copies: &[Backup], restored_at: Option<ClusterTime>) {
     // A bucket with a fault has a warning, and so has a disk that stays plugged in.
     let has_bucket = copies.iter().any(|copy| copy.kind() == Some(CopyKind::Bucket));
     if facts.attached_ms_ago.is_none() && !has_bucket && !facts.has_plugged_disk {
-        list.add("backup", Today, &say::no_backup(lang));
+        let text = if restored_at.is_some() { say::no_backup_since_restore } else { say::no_backup };
+        list.add("backup", Today, &text(list.lang));
     }
+}
+
+fn add_protection(list: &mut List, facts: &Facts) {
+    let lang = list.lang;
     if facts.drill.is_none_or(|drill| drill.has_restored && !drill.is_recent_proof()) {
         list.add("drill", Soon, &say::no_drill(lang));
     } else if facts.drill.is_some_and(|drill| drill.has_restored && drill.rto_ms.0 > drill.rto_ms.1) {

@@ -18,6 +18,8 @@ use plantao_text::{Lang, Say, codes};
 const EXAMPLES: usize = 5;
 const PROOF_ISSUES_SHOWN: usize = 20;
 const ERASED_SHOWN: usize = 20;
+/// Repeating the import with the same certificate would end the same way.
+const ROLE_DENIED: u32 = 1001;
 
 /// What became of an import.
 pub(super) struct Outcome<'a> {
@@ -140,7 +142,8 @@ impl Outcome<'_> {
         if let Some(why) = &report.stopped {
             let known = report.stopped_code.and_then(codes::find);
             let why = known.map_or_else(|| why.clone(), |code| format!("{} (PLT-{:04})", code.what(lang), code.number));
-            lines.push(lang.say(&Say::ImportStopped { why }));
+            let is_denied = report.stopped_code == Some(ROLE_DENIED);
+            lines.push(if is_denied { say::denied(lang, why) } else { lang.say(&Say::ImportStopped { why }) });
             lines.extend(report.is_dry_run.then(|| say::dry_run(lang)));
         } else {
             lines.push(self.verdict());
