@@ -152,7 +152,10 @@ async fn a_copy_has_a_name_an_outbox_is_named_and_an_accepted_loss_fails_no_late
     clinic.world.network.run_node("centro").await;
     clinic.world.network.leader().await;
     let pending = text(&clinic.desk.run(&clinic.world, "plantao pending --lang en"));
-    assert!(pending.lines().any(|line| line.contains("possible loss") && line.contains("centro")), "{pending}");
+    let period =
+        |unit: &str| pending.lines().find_map(|line| line.strip_prefix(&format!("{unit}: Provisional work from")));
+    assert!(period("centro").is_some(), "{pending}");
+    assert_eq!(period("jardins"), period("centro"), "each unit's period begins where the backup ends: {pending}");
     clinic.output(0, "plantao backup attach novo --folder");
     clinic.says(0, "plantaod verify --from novo --recovery-file papel.txt", "loss was accepted earlier");
     clinic.says(0, "plantaod extract --from novo --recovery-file papel.txt --out tudo", "loss was accepted earlier");

@@ -4,6 +4,7 @@
 //! last heard ─────────── silent: it may take provisional work ─────────── removed, replaced, or left out by a recovery
 //! ```
 //! Every node with the root key watches, since the leader may be the off-site node. The log takes one item for each node.
+//! A restore opens these items itself.
 
 use crate::links;
 use crate::outages::earlier;

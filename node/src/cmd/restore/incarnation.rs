@@ -9,7 +9,7 @@ use crate::cmd::archived::Progress;
 use crate::cmd::init::first_node;
 use crate::config::Config;
 use crate::consensus::offline;
-use crate::requests::outbox::lost_with_former_computer;
+use crate::requests::outbox::lost_before_restore;
 use crate::requests::{node_actor, node_envelope};
 use crate::storage::identity::NodeIdentity;
 use crate::storage::scan::scan;
@@ -160,12 +160,9 @@ pub(super) fn begin(
         dropped_voters: voters.map(|(id, _)| id).collect(),
         reason: tag_of_restore(replayed.known_index, crate::entropy::random(&*platform.entropy)),
     };
-    // A lone voter always has its majority, and takes no provisional work.
-    let was_one_of_several = !recovery.dropped_voters.is_empty() && !layout::is_removed(&state, node)?;
-    let silence = Interval { start: replayed.time, end: at };
-    let may_have_outbox = was_one_of_several && level(&state)? >= LEVEL_HISTORIES && silence.start < silence.end;
-    let unit = rows::home_unit(&state, node)?.filter(|_| may_have_outbox);
-    let lost_outbox = unit.map(|unit| lost_with_former_computer(node, unit, silence));
+    let gap = Interval { start: replayed.time, end: at };
+    let has_outboxes = level(&state)? >= LEVEL_HISTORIES;
+    let lost_outboxes = if has_outboxes { lost_before_restore(&state, node, gap)? } else { Vec::new() };
     let us = node_actor(&Identity::Node { cluster: identity.cluster_name.parse()?, id: node.0 });
     let (member, description) = first_node(config);
     let cluster = rows::cluster(&state)?.context("the archive holds no network")?;
@@ -186,7 +183,7 @@ pub(super) fn begin(
     let revocations = later.revocations.len() as u64;
     let mut applied =
         EntryId { term: replayed.last.term + 1, node: node.0, ..state.meta().applied.unwrap_or_default() };
-    let ours = [Command::NoteRecovery { recovery }].into_iter().chain(lost_outbox);
+    let ours = [Command::NoteRecovery { recovery }].into_iter().chain(lost_outboxes);
     for (actor, command) in ours.map(|command| (us, command)).chain(later.revocations) {
         applied.index += 1;
         let envelope = Envelope { proposed_at: at, ..node_envelope(node, actor, command, at, &*platform.entropy) };

@@ -40,7 +40,7 @@ pub use report::{Listed, Report, RequestState, Round, State};
 pub use resolve::Resolution;
 pub use settings::{OutboxSettings, PROVISIONAL_SPAN_MAX};
 pub use shape::Action;
-pub use verdict::lost_with_former_computer;
+pub use verdict::lost_before_restore;
 
 pub(super) use accept::{Offer, Taken};
 pub(super) use entry::step_binding;

@@ -11,9 +11,10 @@ use plantao_domain::agenda::Amendment;
 use plantao_domain::audit::Object;
 use plantao_domain::command::{AppointmentState, KeyOwner, Tag};
 use plantao_domain::imports::is_erased_or_hidden;
+use plantao_domain::layout::{self, Standing};
 use plantao_domain::provisional::{Held, NoteDelivery, Origin, Verdict, has_lost_access};
 use plantao_domain::rows::{self, Fate};
-use plantao_domain::{Command, Interval, NodeId, Rejection, RequestId, UnitId};
+use plantao_domain::{Command, Interval, NodeId, Rejection, RequestId, UnitId, View, ViewFault};
 use std::borrow::Cow;
 
 impl Requests {
@@ -177,11 +178,31 @@ impl Requests {
     }
 }
 
-/// The item about the outbox of the computer whose number a restore gives to a new one. That node never leaves the network, so
-/// nothing else would note it.
-pub fn lost_with_former_computer(node: NodeId, unit: UnitId, period: Interval) -> Command {
-    let request = derived_request("lost computer", &[&node.0.to_be_bytes(), &period.end.millis().to_be_bytes()]);
-    Command::NoteDelivery(loss((request, Object::Node(node)), unit, period))
+/// The items about what each unit may have done in the `gap` between a backup and its restore onto the node `restored`.
+/// Only the restore knows where the backup ends, so the running network cannot note them later.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn lost_before_restore(view: &dyn View, restored: NodeId, gap: Interval) -> Result<Vec<Command>, ViewFault> {
+    let (standings, mut items) = (layout::standings(view)?, Vec::new());
+    let is_lone_voter = |node| !standings.iter().any(|(id, standing)| *standing == Standing::Voter && *id != node);
+    for (&node, _) in standings.iter().filter(|(_, standing)| **standing != Standing::Removed) {
+        // A lone voter always has its majority, and takes no provisional work.
+        let Some(unit) = rows::home_unit(view, node)?.filter(|_| !is_lone_voter(node)) else { continue };
+        // A unit that was already silent at the backup has worked alone for longer. Only a network with e-mail has this row.
+        let silence = rows::incident(view, &format!("silent-{}", node.0))?.filter(|one| one.ended.is_none());
+        let period = Interval { start: silence.map_or(gap.start, |one| one.since.min(gap.start)), ..gap };
+        // The restored node keeps its number, and may be lost again.
+        let request = if node == restored {
+            derived_request("lost computer", &[&node.0.to_be_bytes(), &gap.end.millis().to_be_bytes()])
+        } else {
+            lost_node_id(node)
+        };
+        if period.start < period.end {
+            items.push(Command::NoteDelivery(loss((request, Object::Node(node)), unit, period)));
+        }
+    }
+    Ok(items)
 }
 
 fn loss((request, object): (RequestId, Object), unit: UnitId, period: Interval) -> NoteDelivery {
