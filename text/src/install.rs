@@ -2,6 +2,9 @@
 
 crate::sentences::sentences! {
     ask_network() = "Nome da rede", "Name of the network";
+    ask_former_network() =
+        "Nome que a rede tinha (plantao backup verify o mostra)",
+        "Name that the network had (plantao backup verify shows it)";
     ask_name() = "Nome deste computador (o nome curto da unidade)", "Name of this machine (its unit's short name)";
     ask_address() = "Endereço pelo qual as outras unidades o alcançam", "Address at which other units reach it";
     ask_medium() = "Pendrive para a autoridade certificadora", "USB stick for the certificate authority";

@@ -114,7 +114,9 @@ impl Trouble {
                 "Sim, em modo provisório, onde a página diz PODE TRABALHAR. Onde ela não salva, anote em papel. Se a falha é só na \
                  conexão de {sender}, as outras unidades trabalham normalmente. Nenhum dado se perdeu."
             ),
-            what_to_do: format!("Peça à TI para pôr {hub} de volta no ar. Ela começa por: plantao status"),
+            what_to_do: format!(
+                "Peça à TI para conferir a internet de {sender} e se {hub} está no ar. Ela começa por: plantao status"
+            ),
         }
     }
 

@@ -50,6 +50,13 @@ crate::sentences::sentences! {
         "Se a unidade abre a página por outro endereço, troque só o começo do link, até a porta.",
         "If the unit opens its page at another address, change only the start of the link, up to the port.";
     needs_second() = "Antes, outra pessoa precisa confirmar, na página Pessoas.", "First a second person must confirm, on the page Pessoas.";
+    nobody_confirms(login, others) =
+        "Nenhum gestor ou encarregado de dados pode entrar para confirmar. Um gestor único dispensa confirmação, então encerre \
+         o acesso dos outros ({others}) com plantao person end LOGIN, e repita: plantao person reset {login}\n\
+         Depois, plantao person reset LOGIN traz cada um de volta.",
+        "No manager or data protection officer can sign in to confirm. A sole manager needs no confirmation, so end the access \
+         of the others ({others}) with plantao person end LOGIN, and repeat: plantao person reset {login}\n\
+         Afterwards, plantao person reset LOGIN brings each of them back.";
     end_person(name) = "Encerrar o acesso de {name}? [s/N]", "End the access of {name}? [y/N]";
     named_then(name, then) = "{name} (na época, {then})", "{name} (then {then})";
     former_names(login, names) =

@@ -58,9 +58,9 @@ crate::sentences::sentences! {
          add another computer: plantao member add --help";
     copies() =
         "não está provado que tudo tem três cópias, em duas mídias, uma delas externa\n\
-         veja o que falta: plantao compliance 321",
+         depois de um backup ou de um nó novo, espere alguns minutos; se continuar, veja o que falta: plantao compliance 321",
         "it is not proved that everything has three copies on two media, one of them off-site\n\
-         see what is missing: plantao compliance 321";
+         after a backup or a new node, wait a few minutes; if it lasts, see what is missing: plantao compliance 321";
     no_directory() =
         "a rede ainda não tem unidades cadastradas, e por isso não aceita pacientes nem importações\n\
          cadastre cada uma com o nome do computador dela, como em: plantao unit add centro --name 'Unidade Centro'; \
@@ -128,10 +128,10 @@ crate::sentences::sentences! {
     new_certificates() =
         "depois de plantaod setup --restore, nenhum certificado antigo vale: os programas e os navegadores da clínica precisam de novos\n\
          veja os antigos em plantao pki list, e emita outro para cada programa: plantao pki issue --name NOME --role integration \
-         --out PASTA; em cada navegador, instale a nova raiz da página da unidade",
+         --out PASTA_NOVA; em cada navegador, instale a nova raiz da página da unidade",
         "after plantaod setup --restore, no earlier certificate is valid: the clinic's programs and browsers need new ones\n\
          see the earlier ones in plantao pki list, and issue a new one for each program: plantao pki issue --name NAME --role \
-         integration --out DIR; install the new root of the unit's page in each browser";
+         integration --out NEW_DIR; install the new root of the unit's page in each browser";
     former_keys() =
         "se a clínica trocou as chaves depois do backup restaurado, a rede voltou às chaves e ao papel antigos\n\
          nesse caso: plantao keys rotate; dê o passo como feito só se o papel que você usou é o mais recente",
@@ -179,10 +179,10 @@ crate::sentences::sentences! {
          install its new script there, and run it; if you have made none yet: plantao computer renew {name}";
     other_secrets() =
         "a troca de chaves não muda a raiz dos certificados, a senha do e-mail nem as chaves dos buckets\n\
-         plantao pki rotate-ca start, depois switch e finish; troque a senha e as chaves nos provedores, e informe a \
+         plantao pki rotate-ca start, depois switch e finish, renovando no caminho os certificados de programas e operadores; troque a senha e as chaves nos provedores, e informe a \
          senha com plantao notice set",
         "a key rotation does not change the root of the certificates, the mail password or the keys of buckets\n\
-         plantao pki rotate-ca start, then switch and finish; change the password and the keys at their providers, and \
+         plantao pki rotate-ca start, then switch and finish, and renew the certificates of programs and operators on the way; change the password and the keys at their providers, and \
          enter the password with plantao notice set";
     former_paper(copy, place) =
         "a cópia {copy} ainda depende de um papel antigo\n\

@@ -45,7 +45,7 @@ pub(crate) struct AddArgs {
     /// For an off-site node: it never holds the root key
     #[arg(long)]
     off_site: bool,
-    /// The node gets a vote once it has caught up; without this it only replicates
+    /// For a token, without NAME: the node gets a vote once it has caught up; without this it only replicates
     #[arg(long)]
     voter: bool,
     /// Hours until it expires

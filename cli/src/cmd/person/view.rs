@@ -26,6 +26,9 @@ pub(super) async fn report(
         pages.sort_by_key(|page| !units.contains(&page.node));
         let address = pages.first().map_or("", |page| page.address.as_str());
         footer = words.invitation(person, link.insert(format!("https://{address}/convite/{token}")), &pages);
+        if person.state() == PersonState::Unconfirmed {
+            footer.extend(way_without_second(words.lang, person, &super::people(calls).await.unwrap_or_default()));
+        }
     }
     footer.extend(people.iter().filter_map(|one| words.proposal(one)));
     let columns = [Word::Name, Word::Identity, Word::AccessRole, Word::Unit, Word::State].map(Column::of).into();
@@ -100,6 +103,41 @@ impl Words {
     }
 }
 
+/// When all managers are reset, as after the restore of an old backup, each waits for another.
+fn way_without_second(lang: Lang, person: &Person, all: &[Person]) -> Option<String> {
+    let has_role = |one: &Person, role: &str| roles_of(one).iter().any(|has| has == role);
+    let others = all.iter().filter(|one| one.id != person.id && one.state() != PersonState::Ended);
+    let (waiting, able): (Vec<_>, Vec<_>) = others.partition(|one| one.state() == PersonState::Unconfirmed);
+    let managers = Vec::from_iter(waiting.iter().filter(|one| has_role(one, "manager")).map(|one| one.login.as_str()));
+    let has_second = able.iter().any(|one| has_role(one, "manager") || has_role(one, "dpo"));
+    let is_stuck = has_role(person, "manager") && !has_second && !managers.is_empty();
+    is_stuck.then(|| remarks::nobody_confirms(lang, &person.login, managers.join(", ")))
+}
+
 fn state(person: &Person) -> String {
     person.state().as_str_name().trim_start_matches("PERSON_STATE_").to_lowercase()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn managers_who_all_wait_for_each_other_learn_the_way_out() {
+        let person = |login: &str, role: &str, state: PersonState| Person {
+            id: login.to_owned().into(),
+            login: login.into(),
+            role: role.into(),
+            state: state.into(),
+            ..Person::default()
+        };
+        let renata = person("renata", "manager", PersonState::Unconfirmed);
+        let way = |others: &[Person]| way_without_second(Lang::En, &renata, &[others, &[renata.clone()]].concat());
+        let waiting = person("dora", "manager", PersonState::Unconfirmed);
+        let (gone, desk) =
+            (person("ana", "manager", PersonState::Ended), person("bia", "reception", PersonState::Active));
+        assert!(way(&[waiting.clone(), gone, desk]).is_some_and(|way| way.contains("others (dora)")));
+        assert_eq!(way(&[waiting, person("caio", "dpo", PersonState::Active)]), None);
+        assert_eq!(way(&[person("dora", "manager", PersonState::Invited)]), None);
+    }
 }

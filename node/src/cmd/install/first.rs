@@ -95,8 +95,9 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
         Some(Unfinished::Join) => bail!("this machine has an unfinished installation: repeat `plantaod join`"),
         None => {}
     }
-    let network =
-        console.ask(("--network", arguments.network.clone()), &say::ask_network(lang), Some("clinica".into()))?;
+    let archive = arguments.archive();
+    let question = if archive.is_some() { say::ask_former_network(lang) } else { say::ask_network(lang) };
+    let network = console.ask(("--network", arguments.network.clone()), &question, Some("clinica".into()))?;
     let name = console.ask(("--name", arguments.name.clone()), &say::ask_name(lang), defaults::host_name())?;
     let ports = machine.ask_address()?;
     let medium = console.ask(
@@ -119,7 +120,6 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
 
     machine.ask_lock(Purpose::Unit, LEVEL_NEWEST, arguments.recovery_file.as_deref())?;
 
-    let archive = arguments.archive();
     let phrase = match &archive {
         Some(archive) => archive.paper()?,
         None => RecoveryPhrase::generate(&SystemEntropy),

@@ -47,7 +47,7 @@ impl RepositoryError {
         match self {
             Self::Storage(error) => error.help(),
             Self::Refused(rejection) => rejection.help(),
-            Self::WrongPassword => "print the computer's script again with `plantao computer add`, and install it",
+            Self::WrongPassword => "make a new script with `plantao computer renew NAME`, and install it",
             Self::OtherRepository => "use the address that `plantao computer add` printed for this computer",
             Self::OtherDigest => "run the backup again; if this repeats, test the computer's memory",
             Self::NoSuchFile => "if restic deleted it, bring it back with `plantao computer undelete`",
