@@ -124,10 +124,19 @@ await submit(manager, "Salvar");
 await sees(manager, "Telefones para “(11) 3000-4000”");
 await submit(manager, "Salvar");
 assert.deepEqual([await manager.inputValue("[name=cpf]"), await manager.inputValue("[name=telefones]")], ["", "(11) 3000-4000"]);
+await eduardo.post(`/prontuario?paciente=${twin}`, { novo: randomUUID(), texto: "Escrito para a outra Bianca" });
 await click(manager, "Separar…");
 await sees(manager, "São duas pessoas?");
 await submit(manager, "Separar os cadastros");
 assert(!(await find(manager, "97777-0001").isVisible()));
+
+// What was written meanwhile may be in the wrong chart. Each chart says so until a professional writes in it again.
+const MIXED = /juntado por engano ao de outra pessoa/;
+await julia.book(twin, here, "10:30");
+for (const id of [bianca, twin]) assert.match(await read(eduardo, `/prontuario?paciente=${id}`), MIXED);
+await eduardo.post(chart, { novo: randomUUID(), texto: "Prontuário conferido" });
+assert.doesNotMatch(await read(eduardo, chart), MIXED);
+assert.match(await read(eduardo, `/prontuario?paciente=${twin}`), MIXED);
 
 // Typing keeps a page unlocked. After the lock and a restart of the server, the text returns to its author alone.
 const IDLE_SECONDS = 5;

@@ -25,6 +25,9 @@ crate::sentences::sentences! {
     own_unit(unit) =
         "Seu acesso vale só para {unit}. O que foi feito nas outras unidades não aparece aqui.",
         "Your access ends at {unit}. What was done in other units does not show here.";
+    separated(since) =
+        "Este cadastro foi juntado por engano ao de outra pessoa em {since}. O que foi gravado até a separação pode estar no prontuário errado.",
+        "This registration was merged with another person's by mistake at {since}. What was saved until the separation may be in the wrong chart.";
     unknown() =
         "A rede informa que pode faltar algo aqui.",
         "The network says that something may be missing here.";

@@ -14,6 +14,7 @@ pub fn gap_sentences(lang: Lang, all: &[Gap], moment: &dyn Fn(i64) -> String) ->
         GapKind::Pending => gaps::pending(lang),
         GapKind::SameCpf => gaps::same_cpf(lang),
         GapKind::OwnUnit => gaps::own_unit(lang, &gap.unit_name),
+        GapKind::Separated => gaps::separated(lang, moment(gap.since_ms)),
         GapKind::Unspecified => gaps::unknown(lang),
     };
     all.iter().map(sentence).collect()

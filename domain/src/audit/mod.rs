@@ -12,6 +12,7 @@ mod opened;
 mod rights;
 pub(crate) mod rows;
 mod run;
+mod separation;
 
 pub(crate) use chain::Trail;
 pub(crate) use commands::NoteReads;
@@ -22,3 +23,4 @@ pub use chain::{ChainFault, entry_digest, verify_chain};
 pub use commands::{READS_MAX, ReadNote};
 pub use opened::{OPENED_MS_MAX, agendas_showing};
 pub use run::AuditRun;
+pub use separation::mixed_since;

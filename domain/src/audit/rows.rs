@@ -240,6 +240,21 @@ pub fn audit_of_patient(
     found.iter().map(|(mark, _)| marked_entry(view, mark)).collect()
 }
 
+/// As [`audit_of_patient`], but the newest first, and before `before`.
+pub(super) fn latest_audit_of_patient(
+    view: &dyn View,
+    patient: PatientId,
+    before: Option<AuditPlace>,
+    limit: usize,
+) -> Result<Vec<(AuditPlace, AuditEntry)>, ViewFault> {
+    let mut range = KeyRange::with_start(key(prefix::AUDIT_BY_PATIENT, &[patient.as_bytes()]));
+    if let Some(before) = before {
+        range = range.before(audit_by_patient_key(patient, before));
+    }
+    let found = view.range(&range.from, &range.to, Order::Descending, limit.min(PAGE_ROWS_MAX))?;
+    found.iter().map(|(mark, _)| marked_entry(view, mark)).collect()
+}
+
 /// Which entries a scan keeps; `None` keeps all.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub struct AuditFilter {

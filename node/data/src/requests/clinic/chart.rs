@@ -72,7 +72,7 @@ impl Requests {
         let page = page.into_iter().map(|(id, row)| self.open_current(id, row)).collect::<Result<Vec<_>, _>>()?;
 
         let (mut held, undecided) = (self.held_in_chart(patient)?, self.undecided(patient)?);
-        let (gaps, held_count) = (self.gaps_with(&held, &undecided)?, held.len());
+        let (gaps, held_count) = (self.gaps_with(patient, &held, &undecided)?, held.len());
         held.retain(|(_, row)| actor.through.is_some() || actor.unit.is_none_or(|own| own == row.unit));
         let held = self.open_held(held, pinned_kinds)?;
 

@@ -2,6 +2,7 @@
 
 use crate::requests::outbox::Undecided;
 use crate::requests::{Error, Requests};
+use plantao_domain::audit::mixed_since;
 use plantao_domain::rows::{self, HeldKey, HeldReason, HeldRow};
 use plantao_domain::{ClusterTime, NodeId, PatientId, UnitId};
 use std::collections::BTreeSet;
@@ -17,6 +18,7 @@ pub enum Gap {
     Pending,
     SameCpf,
     OwnUnit { unit: UnitId, name: String },
+    Separated { since: ClusterTime },
 }
 
 impl Requests {
@@ -25,10 +27,15 @@ impl Requests {
     /// # Errors
     /// The rows cannot be read.
     pub fn gaps_of_chart(&self, patient: PatientId) -> Result<Vec<Gap>, Error> {
-        self.gaps_with(&self.held_in_chart(patient)?, &self.undecided(patient)?)
+        self.gaps_with(patient, &self.held_in_chart(patient)?, &self.undecided(patient)?)
     }
 
-    pub(super) fn gaps_with(&self, held: &[(HeldKey, HeldRow)], undecided: &Undecided) -> Result<Vec<Gap>, Error> {
+    pub(super) fn gaps_with(
+        &self,
+        patient: PatientId,
+        held: &[(HeldKey, HeldRow)],
+        undecided: &Undecided,
+    ) -> Result<Vec<Gap>, Error> {
         let awaits_clinician = |(_, row): &(HeldKey, HeldRow)| row.reason == HeldReason::Clinician;
         let own = [
             (held.iter().any(|item| !awaits_clinician(item)), Gap::HeldImport),
@@ -38,6 +45,7 @@ impl Requests {
         ];
         let mut gaps = self.gaps_of_network(None)?;
         gaps.extend(own.into_iter().filter_map(|(is_so, gap)| is_so.then_some(gap)));
+        gaps.extend(mixed_since(self.view(), patient)?.map(|since| Gap::Separated { since }));
         Ok(gaps)
     }
 

@@ -24,6 +24,7 @@ pub(crate) fn gaps(gaps: Vec<Gap>) -> Vec<v1::Gap> {
         }
         Gap::Undelivered { unit, name } => of_unit(v1::GapKind::Undelivered, unit, name),
         Gap::CutOff { since } => v1::Gap { since_ms: since.millis(), ..plain(v1::GapKind::CutOff) },
+        Gap::Separated { since } => v1::Gap { since_ms: since.millis(), ..plain(v1::GapKind::Separated) },
         Gap::HeldImport => plain(v1::GapKind::HeldImport),
         Gap::AwaitsClinician => plain(v1::GapKind::AwaitsClinician),
         Gap::Pending => plain(v1::GapKind::Pending),
