@@ -14,7 +14,7 @@ fn change(index: u64, version: u32) -> Event {
 async fn a_watch_resumes_in_the_middle_of_an_entry_and_ends_when_compacted() {
     let (network, clinic) = (Network::new(), Clinic::default());
     let address = network.serve(1, &clinic).await;
-    let started = |from_index| Event::Started(Started { from_index, incarnation: 1 });
+    let started = |from_index| Event::Started(Started { from_index, incarnation: 1, recovered_ms: 0 });
     clinic.0.lock().unwrap().streams = [
         vec![started(4), change(4, 1), change(6, 1)],
         vec![started(6), change(6, 1), change(6, 2), Event::Progress(Progress { index: 8 })],

@@ -61,6 +61,8 @@ struct Place {
     started: bool,
     /// Of the log that the indexes are of; 0: a node of an earlier version did not say.
     incarnation: u32,
+    /// Tells two restores from one backup apart; 0: there was none, or the node did not say.
+    recovered_ms: i64,
 }
 
 impl Place {
@@ -74,9 +76,11 @@ impl Place {
     fn accept(&mut self, event: Event) -> Option<Result<WatchEvent, WatchError>> {
         match event {
             Event::Started(start) => {
-                let before = self.incarnation;
-                self.incarnation = before.max(start.incarnation);
-                if before != 0 && start.incarnation > before {
+                let is_later_incarnation = self.incarnation != 0 && start.incarnation > self.incarnation;
+                let is_later_restore = self.recovered_ms != 0 && start.recovered_ms > self.recovered_ms;
+                self.incarnation = self.incarnation.max(start.incarnation);
+                self.recovered_ms = self.recovered_ms.max(start.recovered_ms);
+                if is_later_incarnation || is_later_restore {
                     // A recovered quorum went on without the last entries: their indexes mean others now.
                     return Some(Err(WatchError::Compacted { list_from_index: start.from_index }));
                 }
@@ -227,7 +231,7 @@ mod tests {
     #[test]
     fn a_resumed_watch_neither_loses_nor_repeats() {
         let mut place = Place::default();
-        place.accept(Event::Started(Started { from_index: 5, incarnation: 1 }));
+        place.accept(Event::Started(Started { from_index: 5, incarnation: 1, recovered_ms: 0 }));
         assert_eq!(told(&mut place, change(5, 1)), Some((5, 1)));
         assert_eq!(told(&mut place, change(7, 1)), Some((7, 1)));
         assert_eq!(told(&mut place, change(7, 2)), Some((7, 2)));
@@ -235,7 +239,7 @@ mod tests {
             assert_eq!(place.next, 7);
             place.resume();
             assert!(matches!(
-                place.accept(Event::Started(Started { from_index: 7, incarnation: 1 })),
+                place.accept(Event::Started(Started { from_index: 7, incarnation: 1, recovered_ms: 0 })),
                 Some(Ok(WatchEvent::Resumed { from_index: 7 }))
             ));
             assert_eq!(told(&mut place, change(7, 1)), None);
@@ -250,7 +254,7 @@ mod tests {
 
     #[test]
     fn a_watch_does_not_go_on_in_another_log() {
-        let started = |incarnation| Event::Started(Started { from_index: 7, incarnation });
+        let started = |incarnation| Event::Started(Started { from_index: 7, incarnation, recovered_ms: 0 });
         let mut place = Place::default();
         assert!(matches!(place.accept(started(1)), Some(Ok(WatchEvent::Started { .. }))));
         // A node of an earlier version says nothing of it.
@@ -258,12 +262,16 @@ mod tests {
             assert!(matches!(place.accept(started(same)), Some(Ok(WatchEvent::Resumed { .. }))));
         }
         assert!(matches!(place.accept(started(2)), Some(Err(WatchError::Compacted { list_from_index: 7 }))));
+
+        let restored = |recovered_ms| Event::Started(Started { from_index: 7, incarnation: 2, recovered_ms });
+        assert!(matches!(place.accept(restored(10)), Some(Ok(WatchEvent::Resumed { .. }))));
+        assert!(matches!(place.accept(restored(20)), Some(Err(WatchError::Compacted { .. }))), "the same backup again");
     }
 
     #[test]
     fn a_connection_lost_while_it_repeats_still_skips_all_that_was_told() {
         let mut place = Place::default();
-        place.accept(Event::Started(Started { from_index: 7, incarnation: 1 }));
+        place.accept(Event::Started(Started { from_index: 7, incarnation: 1, recovered_ms: 0 }));
         assert_eq!(told(&mut place, change(7, 1)), Some((7, 1)));
         assert_eq!(told(&mut place, change(7, 2)), Some((7, 2)));
         place.resume();

@@ -61,8 +61,9 @@ impl Watcher {
     async fn run(mut self, from_index: u64) {
         let mut progress = self.requests.consensus().watch_progress();
         let mut has_begun = self.has_begun(from_index).await;
-        let incarnation = self.requests.incarnation();
-        if has_begun != Some(false) && !self.send(Event::Started(Started { from_index, incarnation })).await {
+        let (incarnation, recovered_at) = self.requests.incarnation();
+        let started = Started { from_index, incarnation, recovered_ms: recovered_at.map_or(0, |at| at.millis()) };
+        if has_begun != Some(false) && !self.send(Event::Started(started)).await {
             return;
         }
         loop {

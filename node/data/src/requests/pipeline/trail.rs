@@ -5,7 +5,7 @@ use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, AuditEntry, Module, Object, verify_chain};
 use plantao_domain::planted::{Bug, planted};
 use plantao_domain::rows::{self, AuditFrom};
-use plantao_domain::{Actor, ActorId, PatientId, UnitId, View, ViewFault};
+use plantao_domain::{Actor, ActorId, ClusterTime, PatientId, UnitId, View, ViewFault};
 use std::sync::Arc;
 
 /// Entries that one call looks at, at most: a filter that keeps little ends a page early.
@@ -120,10 +120,10 @@ impl Requests {
         }
     }
 
-    /// How often the network was recovered from a lost majority, from 1 on; 0 while the rows cannot be read.
-    pub fn incarnation(&self) -> u32 {
-        let cluster = rows::cluster(&**self.state()).ok().flatten();
-        cluster.map_or(0, |cluster| cluster.incarnation())
+    /// How often the network was recovered or restored, from 1 on, and when last. 0 while the rows cannot be read.
+    pub fn incarnation(&self) -> (u32, Option<ClusterTime>) {
+        let Ok(Some(cluster)) = rows::cluster(&**self.state()) else { return (0, None) };
+        (cluster.incarnation(), cluster.recoveries.iter().flatten().last().map(|recovery| recovery.at))
     }
 
     /// Whether the log has come so far that `from_index` can be its next entry. A leader is asked where this node's own rows do not
