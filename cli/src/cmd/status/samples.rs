@@ -24,6 +24,7 @@ fn member(node_id: u64, name: &str, site: &str, role: NodeRole) -> Member {
         disk_fails: false,
         is_locked: name != "cofre",
         may_hold_old_keys: name == "jardins",
+        has_stand_in: false,
     }
 }
 

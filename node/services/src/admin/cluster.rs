@@ -238,6 +238,7 @@ impl v1::cluster_service_server::ClusterService for AdminServices {
                 disk_fails,
                 is_locked,
                 may_hold_old_keys,
+                has_stand_in: self.requests.consensus().only_relays(member.id),
                 ..convert::member(member, described, status.leader, behind)
             }
         });

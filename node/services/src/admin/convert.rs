@@ -109,6 +109,7 @@ pub(crate) fn member(
         disk_fails: false,
         is_locked: false,
         may_hold_old_keys: false,
+        has_stand_in: false,
     }
 }
 
