@@ -12,6 +12,8 @@ pub use plantao_proto::refusal::{CODE_KEY, HELP_KEY, NOT_DONE, OUTCOME_KEY};
 
 /// The number of "came too late", the one rejection that says nothing about an earlier try.
 pub(crate) const CODE_EXPIRED: u32 = 1101;
+/// The request names an object that the network does not have.
+pub(crate) const CODE_NO_SUCH_OBJECT: u32 = 1201;
 /// The number of "the time limit is too far ahead".
 pub(crate) const CODE_LIFETIME_TOO_LONG: u32 = 1103;
 /// The number of "the slot is taken".

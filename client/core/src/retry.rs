@@ -65,14 +65,16 @@ pub(crate) struct Answered<T> {
     pub(crate) attempts: u32,
     /// Whether an earlier try may have been done.
     pub(crate) doubtful: bool,
+    /// Whether such a try may wait in a node's outbox.
+    pub(crate) may_wait: bool,
     /// `host:port`.
     pub(crate) endpoint: String,
 }
 
 impl<T> Answered<T> {
     pub(crate) fn map<U>(self, change: impl FnOnce(T) -> U) -> Answered<U> {
-        let Self { message, attempts, doubtful, endpoint } = self;
-        Answered { message: change(message), attempts, doubtful, endpoint }
+        let Self { message, attempts, doubtful, may_wait, endpoint } = self;
+        Answered { message: change(message), attempts, doubtful, may_wait, endpoint }
     }
 }
 
@@ -189,7 +191,8 @@ impl<'a> Tries<'a> {
 
     fn answered<T>(&self, message: T) -> Answered<T> {
         let endpoint = self.cluster.endpoint(self.at).address().to_owned();
-        Answered { message, attempts: self.attempts, doubtful: self.doubtful, endpoint }
+        let may_wait = self.doubtful && self.cluster.accepts_provisional();
+        Answered { message, attempts: self.attempts, doubtful: self.doubtful, may_wait, endpoint }
     }
 
     /// Returns the pause before the next try, or the error that ends the call.

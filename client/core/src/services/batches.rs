@@ -25,14 +25,14 @@ impl Cluster {
                 message.set_timeout(timeout);
                 async move { BatchServiceClient::new(channel).write_batch(message).await }
             };
-            let Answered { message, attempts, doubtful, endpoint } =
+            let Answered { message, attempts, doubtful, may_wait, endpoint } =
                 retry::call(self, Intent::Write { request_id }, until, call).await?;
             if message.outcomes.len() != request.writes.len() {
                 return Err(Error::Protocol("another number of outcomes than writes"));
             }
             let answer = |outcome| {
                 let answered =
-                    Answered { message: (Some(outcome), ()), attempts, doubtful, endpoint: endpoint.clone() };
+                    Answered { message: (Some(outcome), ()), attempts, doubtful, may_wait, endpoint: endpoint.clone() };
                 decided(request_id, answered).map(|(written, ())| written)
             };
             let answers = Vec::from_iter(message.outcomes.into_iter().map(answer));

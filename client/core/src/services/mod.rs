@@ -44,7 +44,7 @@ pub use people::{Acting, Amended, Invited, are_staff, roles_of, secret};
 pub use watch::{WatchError, WatchEvent};
 
 use crate::connect::Cluster;
-use crate::error::{Answer, CODE_EXPIRED, Error, Held, Refusal};
+use crate::error::{Answer, CODE_EXPIRED, CODE_NO_SUCH_OBJECT, Error, Held, Refusal};
 use crate::id::Id;
 use crate::retry::{self, Answered, Intent, WRITE_LIFETIME_MAX};
 use plantao_proto::public::v1;
@@ -174,10 +174,12 @@ pub(crate) fn timed<M>(message: M, timeout: Duration) -> Request<M> {
 fn decided<T>(request_id: Id, answered: Answered<(Option<v1::WriteOutcome>, T)>) -> Result<(Written, T), Error> {
     let (outcome, told) = answered.message;
     // "Too late" says that this try came too late; an earlier one may have been in time, and what became of it
-    // is kept only until then. A node that is cut off does not know what became of it either.
+    // is kept only until then. A node that is cut off does not know what became of it either. And an object that
+    // this node lacks may wait in another node's outbox, with the earlier try behind it.
     match written(outcome, request_id, answered.attempts) {
         Err(Error::Refused(refusal))
-            if (refusal.code == CODE_EXPIRED || refusal.is_provisional) && answered.doubtful =>
+            if ((refusal.code == CODE_EXPIRED || refusal.is_provisional) && answered.doubtful)
+                || (refusal.code == CODE_NO_SUCH_OBJECT && answered.may_wait) =>
         {
             let last = Answer {
                 grpc: Code::Ok,
@@ -239,5 +241,23 @@ pub(crate) fn written(outcome: Option<v1::WriteOutcome>, request_id: Id, attempt
         v1::write_outcome::Outcome::Rejection(rejection) => {
             Err(Error::Refused(Box::new(Refusal::from_wire(rejection, index, request_id))))
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_missing_object_decides_nothing_while_an_earlier_try_may_wait_in_an_outbox() {
+        let refused = |code, may_wait| {
+            let rejection = v1::write_outcome::Outcome::Rejection(v1::Rejection { code, ..Default::default() });
+            let message = (Some(v1::WriteOutcome { outcome: Some(rejection), ..Default::default() }), ());
+            let answered = Answered { message, attempts: 2, doubtful: true, may_wait, endpoint: String::new() };
+            decided(Id::from_bytes([1; 16]), answered)
+        };
+        assert!(matches!(refused(CODE_NO_SUCH_OBJECT, true), Err(Error::Unknown { .. })));
+        assert!(matches!(refused(CODE_NO_SUCH_OBJECT, false), Err(Error::Refused(_))));
+        assert!(matches!(refused(1202, true), Err(Error::Refused(_))));
     }
 }
