@@ -186,6 +186,8 @@ pub(super) async fn corrections_on_both_sides_are_applied_or_discarded(world: &m
         assert!(!chart(world, patients[nth]).await.has_pending);
         assert_eq!(record(&centro, &notes[nth]).await.unwrap().document, format!("texto de {side}"));
     }
+    let reason = record(&centro, &notes[0]).await.unwrap().reason;
+    assert!(reason.ends_with("fez sem internet (correção)"), "the text is not the decider's: {reason}");
     assert_nothing_pending(world).await;
 }
 

@@ -71,7 +71,7 @@ impl Requests {
     ) -> Result<(), Error> {
         let steps = rows::pending_steps(self.view(), item.id)?;
         let steps: Vec<Entry> = steps.iter().map(|step| self.open_step(step)).collect::<Result<_, _>>()?;
-        for (number, mut draft) in (0_u32..).zip(self.drafts_of(item, &steps, resolution)?) {
+        for (number, mut draft) in (0_u32..).zip(self.drafts_of(item, &steps, actor, resolution)?) {
             if self.holds_already(&draft)? {
                 continue;
             }
@@ -86,7 +86,13 @@ impl Requests {
         Ok(())
     }
 
-    fn drafts_of(&self, item: &PendingRow, steps: &[Entry], resolution: Resolution) -> Result<Vec<Draft>, Error> {
+    fn drafts_of(
+        &self,
+        item: &PendingRow,
+        steps: &[Entry],
+        decider: Actor,
+        resolution: Resolution,
+    ) -> Result<Vec<Draft>, Error> {
         let refused = |rejection| Error::Rejected(rejection, self.consensus().progress().index);
         if item.topic != Topic::Booking && (resolution.slot.is_some() || resolution.encaixe_reason.is_some()) {
             return Err(Error::Invalid { field: "slot", why: "is given, and this item is no booking" });
@@ -117,7 +123,9 @@ impl Requests {
             _ => {
                 let is_created = steps.first().and_then(Entry::draft).is_some_and(Draft::is_creation);
                 let is_taken = is_created && item.code == Rejection::Exists { what: What::Record }.code();
-                let drafts = steps.iter().filter_map(Entry::draft).cloned();
+                let names = self.author_names(steps.iter().map(|step| step.actor.id))?;
+                let other = |id| (id != decider.id).then(|| names.get(&id).map_or("outra pessoa", String::as_str));
+                let drafts = steps.iter().filter_map(|step| Some(naming(step.draft()?.clone(), other(step.actor.id))));
                 let mut drafts: Vec<Draft> =
                     drafts.map(|draft| if is_taken { beside_the_other(item, draft) } else { draft }).collect();
                 drafts.extend(return_to_chart(&drafts));
@@ -125,6 +133,16 @@ impl Requests {
             }
         }
     }
+}
+
+/// The chart shows the person who decides as the author of the new version, so its reason must say who wrote it.
+fn naming(mut draft: Draft, author: Option<&str>) -> Draft {
+    if let (Draft::AmendRecord { reason, .. } | Draft::WithdrawRecord { reason, .. }, Some(author)) =
+        (&mut draft, author)
+    {
+        *reason = format!("aceitou o que {author} fez sem internet ({reason})");
+    }
+    draft
 }
 
 /// A text that a person chose must be seen, also if the other side has withdrawn its record. If not, this holds already.
