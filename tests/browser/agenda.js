@@ -175,6 +175,8 @@ assert.deepEqual([stored(joaos).state, stored(since).state], ["booked", "cancell
 const moved = await julia.book(helena, second, "07:00", { dia: later(DAY, 2) });
 await julia.post(`/agendamento?id=${moved}`, { versao: 1, ...second, dia: later(DAY, 3), hora: "07:00", minutos: 30 });
 assert.match(await read(`/desfazer?dia=${later(DAY, 2)}`), /Helena Dias · Foi para outro dia/);
+await julia.post(`/agendamento?id=${moved}`, { versao: 2, ...second, dia: later(DAY, 3), hora: "07:30", minutos: 30 });
+assert.match(await read(`/desfazer?dia=${later(DAY, 2)}`), /Foi para outro dia.*Helena Dias · remarcou/, "the first of two wrong changes is listed too");
 
 // The professional's own encaixe opens the chart once reception checks the patient in.
 const walkIn = await julia.register("Otávio Brandão");

@@ -56,6 +56,12 @@ impl History {
         since_arrival.last().map(|version| version.at_ms).filter(|_| self.now.state() == Arrived)
     }
 
+    /// The changes before the last one, back to this time, each with its words.
+    pub(super) fn earlier_deeds(&self, since_ms: i64) -> impl Iterator<Item = (&v1::AppointmentVersion, &'static str)> {
+        let recent = self.earlier.iter().enumerate().take_while(move |(_, version)| version.at_ms >= since_ms);
+        recent.map(|(at, version)| (version, deed(version, self.earlier.get(at + 1))))
+    }
+
     pub(super) fn lines(&self, visit: &Visit, directory: &Directory) -> Vec<Line> {
         let now = summary(visit, directory, &self.now);
         let lines = self.versions().enumerate().map(|(at, version)| {

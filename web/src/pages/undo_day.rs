@@ -17,6 +17,7 @@ use jiff::civil::Date;
 use plantao_client::services::{LOCAL, RestorePlan};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::RestoreAction;
+use std::cmp::Reverse;
 
 /// Most mistakes are noticed within the hour, so the page opens with that plan.
 const LOOK_BACK_MINUTES: i64 = 60;
@@ -36,7 +37,7 @@ struct Page<'a> {
     latest: Vec<Latest>,
 }
 
-/// The last change of one booking.
+/// A change of one booking.
 struct Latest {
     text: String,
     /// The instant before it.
@@ -151,8 +152,10 @@ async fn latest(visit: &Visit, day: Date) -> Result<Vec<Latest>, Problem> {
     let lasts: Vec<(v1::Change, String)> = lasts.filter(|(last, _)| last.object_kind == "appointment").collect();
     let here = |last: &v1::Change| bookings.iter().find(|booking| booking.id == last.object_id);
     // A booking that seems to have vanished was usually moved to another day.
-    let elsewhere = lasts.iter().map(|(last, _)| last).filter(|last| last.version > 1 && here(last).is_none());
-    let histories = histories_of(visit, &elsewhere.take(LATEST_MAX).cloned().collect::<Vec<_>>()).await?;
+    let changed = || lasts.iter().map(|(last, _)| last).filter(|last| last.version > 1);
+    let elsewhere = changed().filter(|last| here(last).is_none()).take(LATEST_MAX);
+    let wanted = elsewhere.chain(changed().filter(|last| here(last).is_some()).take(LATEST_MAX));
+    let histories = histories_of(visit, &wanted.cloned().collect::<Vec<_>>()).await?;
     let has_left = |last: &v1::Change| {
         histories
             .get(&last.object_id)
@@ -165,11 +168,20 @@ async fn latest(visit: &Visit, day: Date) -> Result<Vec<Latest>, Problem> {
     let of_day: Vec<_> = of_day.take(LATEST_MAX).collect();
     let patient_ids = of_day.iter().map(|(last, ..)| last.patient_id.clone()).collect();
     let patients = PatientList::read(visit, patient_ids).await?;
-    let latest = of_day.iter().map(|(last, author, state)| {
-        let (moment, patient) = (visit.zone.short_moment(last.at_ms), patients.name(&last.patient_id));
-        Latest { text: history::joined(&[&moment, &patient, state, author]), before_ms: last.at_ms - 1 }
-    });
-    Ok(latest.collect())
+    let mut latest = Vec::new();
+    for (last, author, state) in of_day {
+        let patient = patients.name(&last.patient_id);
+        let line = |at_ms, what, author| Latest {
+            text: history::joined(&[&visit.zone.short_moment(at_ms), &patient, what, author]),
+            before_ms: at_ms - 1,
+        };
+        latest.push(line(last.at_ms, state, author));
+        // The first of two wrong changes is the one to go back to.
+        let earlier = histories.get(&last.object_id).into_iter().flat_map(|found| found.earlier_deeds(since_ms));
+        latest.extend(earlier.map(|(version, deed)| line(version.at_ms, deed, history::author(version))));
+    }
+    latest.sort_by_key(|one| Reverse(one.before_ms));
+    Ok(latest)
 }
 
 async fn ask_plan(visit: &Visit, day: Date, at_ms: i64) -> Result<RestorePlan, Problem> {
