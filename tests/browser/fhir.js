@@ -63,6 +63,9 @@ for (const time of [{ effectivePeriod: { start: "2018-01-01", end: "2019-06-01" 
 for (const [filter, count] of Object.entries({ "date=2019-06-01": 3, "date=ge2019-06-02": 2, "date=2020": 1, "date=lt2017": 0 }))
   assert.equal((await app.ids(`MedicationStatement?patient=${ana.id}&${filter}`)).length, count, filter);
 await app.put({ ...(await app.create(note(ana, "Sem data"))), date: "2025-05-05" }, 422);
+const accented = await app.get(path(await app.create(note(ana, "Evolução"))));
+const escaped = JSON.stringify(accented).replace("ç", "\\u00e7");
+assert.equal((await app.expect(200, "PUT", path(accented), escaped)).meta.versionId, "1", "another spelling of the JSON is no correction");
 
 // Races have one winner.
 const [numbered, condition] = [{ identifier: [{ system: "urn:vendor", value: "7" }] }, { "if-none-exist": "identifier=urn:vendor|7" }];

@@ -173,10 +173,14 @@ impl Planning<'_> {
         }
     }
 
-    /// Whether a program would read `after` exactly as it reads the stored resource.
+    /// Whether a program would read `after` as it reads the stored resource. Libraries escape and order JSON as they like.
     fn is_stored(&self, after: &Content) -> bool {
         let text = |content| served::members(self.sent.kind.name, content).json();
-        self.current.is_some_and(|current| text(current) == text(after))
+        let value = |text: &str| serde_json::from_str::<serde_json::Value>(text).ok();
+        self.current.map(text).is_some_and(|stored| {
+            let sent = text(after);
+            stored == sent || value(&stored).is_some_and(|stored| Some(stored) == value(&sent))
+        })
     }
 
     fn unless_stored(&self, write: Write, after: Content) -> Change {
