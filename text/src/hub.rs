@@ -18,6 +18,9 @@ crate::sentences::sentences! {
          relay, copy that folder there, and run there plantaod relay relay/node-{number}.crt --host NAME\n  If the units know \
          it by its IP address and the new machine has another, put search_addresses = \"NEW_IP:7402\" into the section [node] \
          of each unit's plantaod.toml, restart its node, and run here: plantao context setup NEW_IP";
+    all_lost() =
+        "  Se todos os computadores se perderam, restaure de um disco de backup: plantaod setup --restore, como na página Todos os computadores se perderam",
+        "  If every computer is lost, restore from a backup disk: plantaod setup --restore, as on the page Every computer is lost";
     relaying(number, address) =
         "Este computador faz a ponte no lugar do nó {number}, em {address}. Ele não vota nem guarda dados. Deixe-o ligado.",
         "This machine relays in place of node {number}, at {address}. It has no vote and stores nothing. Leave it running.";

@@ -405,7 +405,7 @@ pub fn step([what, meaning, advice]: Step, at: &str) -> (String, String) {
 #[must_use]
 pub fn ended(title: &str, at: &str, lasted_ms: i64) -> (String, String) {
     let body = format!(
-        "O que aconteceu\nO problema “{title}” terminou em {at}, depois de {}.\n\n\
+        "O que aconteceu\nO problema “{title}” terminou. A rede constatou isso em {at}, {} depois do início dele.\n\n\
          A clínica pode trabalhar?\nSim, se não houver outro aviso em aberto.\n\n\
          O que fazer\nSe algo foi anotado em papel, passe para o sistema.\n",
         duration(lasted_ms)

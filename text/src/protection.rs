@@ -12,6 +12,7 @@ const OVERDUE_MS: i64 = 35 * DAY_MS;
 const STOPPED_MS_MAX: i64 = 15 * 60_000;
 /// More names would not fit on a card of the page.
 const COMPUTERS_NAMED_MAX: usize = 5;
+const RESTORED: &str = "A rede foi restaurada, e não conhece as paradas entre o backup e a restauração.";
 
 #[derive(Clone, Debug, Default)]
 pub struct Facts {
@@ -30,6 +31,8 @@ pub struct Facts {
     pub backup_faults: Vec<(String, BackupFault)>,
     pub drill: Option<Drill>,
     pub stoppages_ms: Vec<i64>,
+    /// A restore during or after the period has forgotten the stoppages since its backup.
+    pub is_restored: bool,
     pub certificates: Certificates,
     /// `None` in a network without people.
     pub people: Option<People>,
@@ -268,13 +271,7 @@ impl Facts {
                 restored.map(|drill| drill.rto_ms),
                 "Use um disco ou computador mais rápido.",
             ),
-            line(
-                "Minutos sem gravar",
-                if self.stoppages_ms.is_empty() { "Nenhum".into() } else { duration(self.stoppages_ms.iter().sum()) },
-                format!("{} de toda a rede no período.", count(self.stoppages_ms.len() as u64, "parada", "paradas")),
-                (self.stoppages_ms.iter().sum::<i64>() > STOPPED_MS_MAX)
-                    .then_some("Passou de 15 minutos. Pergunte à TI qual foi a causa, e como evitá-la."),
-            ),
+            self.stoppages(),
             line(
                 "Certificados",
                 if ending == 0 { "Em dia".into() } else { format!("{ending} no fim da validade") },
@@ -285,6 +282,19 @@ impl Facts {
         let lines = lines.into_iter().chain(self.faulty_backups()).chain(self.hubs.iter().map(depends_on));
         let lines = lines.chain(self.other_computers()).chain(self.regular_imports());
         lines.chain(self.people.into_iter().flat_map(People::lines)).collect()
+    }
+
+    fn stoppages(&self) -> Line {
+        let total_ms: i64 = self.stoppages_ms.iter().sum();
+        let known = count(self.stoppages_ms.len() as u64, "parada", "paradas");
+        let (answer, detail) = match (self.is_restored, total_ms) {
+            (true, 0) => ("Sem informação".into(), RESTORED.into()),
+            (true, _) => (format!("Pelo menos {}", duration(total_ms)), RESTORED.into()),
+            (false, 0) => ("Nenhum".into(), format!("{known} de toda a rede no período.")),
+            (false, _) => (duration(total_ms), format!("{known} de toda a rede no período.")),
+        };
+        let advice = "Passou de 15 minutos. Pergunte à TI qual foi a causa, e como evitá-la.";
+        line("Minutos sem gravar", answer, detail, (total_ms > STOPPED_MS_MAX).then_some(advice))
     }
 
     fn other_computers(&self) -> Option<Line> {
@@ -466,6 +476,7 @@ mod tests {
                 .collect::<Vec<_>>()
         };
         assert_eq!(in_order(&Facts::default()), ["Nenhum", "Em dia"]);
+        assert_eq!(in_order(&Facts { is_restored: true, ..Facts::default() }), ["Sem informação", "Em dia"]);
         assert_eq!(in_order(&Facts { stoppages_ms: vec![600_000; 2], ..Facts::default() }), ["Em dia"]);
         let drill = Some(Drill {
             ms_ago: 40 * DAY_MS,

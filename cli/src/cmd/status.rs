@@ -125,14 +125,13 @@ pub(crate) async fn run(args: StatusArgs, session: &Session) -> Result<Exit, Fai
 pub(crate) fn nobody_answers(asked: &[Asked], session: &Session) -> Failure {
     if let Some(hub) = crate::context::resolve(&session.global).ok().and_then(|it| pairs::only_hub(&it.context.nodes)) {
         plantao_text::hub::lost(session.out.lang, hub).lines().for_each(|line| session.out.line(line));
+        session.out.line(&plantao_text::hub::all_lost(session.out.lang));
     }
     Failure::Connect { why: asked.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default() }
 }
 
-/// Whether a computer that only relays greets under the number of this lost hub.
 fn has_stand_in(answer: &GetStatusResponse, member: &Member) -> bool {
-    let ending = format!(" in place of {}", member.name);
-    answer.warnings.iter().any(|warning| warning.code == HUB_LOST && warning.message.ends_with(&ending))
+    answer.members.iter().any(|seen| seen.node_id == member.node_id && seen.has_stand_in)
 }
 
 /// What all answers say together.

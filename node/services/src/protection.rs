@@ -86,6 +86,7 @@ impl Protection {
             backup_faults: backups.iter().filter_map(|one| Some((one.called(&backups), fault(one)?))).collect(),
             drill: last_drill(view, now)?,
             stoppages_ms: within.filter(|length| *length > 0).collect(),
+            is_restored: restored_at.is_some_and(|at| at > period.start),
             certificates: self.certificates(view, now)?,
             sources: sources::regular(&self.requests)?,
             left_out: sources::left_out(&self.requests)?,

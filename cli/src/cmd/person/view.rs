@@ -27,7 +27,8 @@ pub(super) async fn report(
         let address = pages.first().map_or("", |page| page.address.as_str());
         footer = words.invitation(person, link.insert(format!("https://{address}/convite/{token}")), &pages);
         if person.state() == PersonState::Unconfirmed {
-            footer.extend(way_without_second(words.lang, person, &super::people(calls).await.unwrap_or_default()));
+            let way = way_without_second(words.lang, person, &super::people(calls).await.unwrap_or_default());
+            footer.extend(way.unwrap_or_default().lines().map(str::to_owned));
         }
     }
     footer.extend(people.iter().filter_map(|one| words.proposal(one)));
