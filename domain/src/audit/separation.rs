@@ -1,9 +1,10 @@
 //! Finds a wrong merge that may have left something in the other person's chart.
 //!
 //! ```text
-//! merge ──── staff write into the one chart ──── separation ──── both charts warn ──── a professional writes again
+//! merge ──── staff change the one chart ──── separation ──── both charts warn ──── a professional writes again
 //! ```
-//! The trail has all four, so no row is needed.
+//! The trail has all four, so no row is needed. A unit that is cut off still shows the one chart, and delivers its changes
+//! after the separation.
 
 use super::rows::{AuditPlace, latest_audit_of_patient};
 use crate::id::PatientId;
@@ -17,9 +18,18 @@ use crate::view::{View, ViewFault};
 const ENTRIES_READ_MAX: usize = 1_000;
 /// Most searches end at the last visit.
 const PAGE_ENTRIES: usize = 50;
+/// By default, a unit takes provisional work for 72 hours.
+const UNHEARD_MS_MAX: i64 = 72 * 3_600_000;
 
-/// The start of a merge that was undone after staff had written into the joint chart. It counts until a professional, who has
-/// seen the warning, adds a record to this chart.
+/// The end of a merge of `pair`.
+struct Separation {
+    pair: [PatientId; 2],
+    place: AuditPlace,
+    at: ClusterTime,
+}
+
+/// The start of a merge that was undone after staff had changed the joint chart. It counts until a professional, who has seen
+/// the warning, adds a record to this chart.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -29,60 +39,81 @@ pub fn mixed_since(view: &dyn View, patient: PatientId) -> Result<Option<Cluster
     }
     let (group, mut separations, mut reviewed) = (same_person(view, patient)?, Vec::new(), None);
     for &id in &group {
-        let review = search_back(view, id, None, &mut |place, entry| {
+        let mut review = None;
+        walk_back(view, id, &mut |place, entry| {
             if let (Action::Separate, Object::Patient(other)) = (entry.action, entry.object)
                 && !group.contains(&other)
             {
-                separations.push((place, id, other));
+                separations.push(Separation { pair: [id, other], place, at: entry.at });
             }
-            is_staff_write(entry) && (entry.module, entry.actor.role) == (Module::Records, Role::Clinician)
+            review = review.or(is_review(entry).then_some((place, entry.at)));
+            review.is_none_or(|(_, reviewed_at)| is_soon_after(reviewed_at, entry.at))
         })?;
         reviewed = reviewed.max(review.map(|(place, _)| place));
     }
     let mut starts = Vec::new();
-    for (end, one, other) in separations.into_iter().filter(|(place, ..)| Some(*place) > reviewed) {
-        starts.extend(written_since_merge(view, one, other, end)?);
-        starts.extend(written_since_merge(view, other, one, end)?);
+    for separation in &separations {
+        let [one, other] = separation.pair;
+        for pair in [(one, other), (other, one)] {
+            let mixed = separation.mixed(view, pair)?;
+            starts.extend(mixed.filter(|(_, warns_from)| Some(*warns_from) > reviewed).map(|(start, _)| start));
+        }
     }
     Ok(starts.into_iter().min())
 }
 
-/// The time of the merge, if staff wrote to `patient` between it and `end`.
-fn written_since_merge(
-    view: &dyn View,
-    patient: PatientId,
-    other: PatientId,
-    end: AuditPlace,
-) -> Result<Option<ClusterTime>, ViewFault> {
-    let mut first_write = None;
-    let merge = search_back(view, patient, Some(end), &mut |_, entry| {
-        first_write = is_staff_write(entry).then_some(entry.at).or(first_write);
-        (entry.action, entry.object) == (Action::Merge, Object::Patient(other))
-    })?;
-    Ok(first_write.map(|written_at| merge.map_or(written_at, |(_, merged_at)| merged_at)))
+impl Separation {
+    /// If staff changed the chart of `patient` as a joint one: the time of the merge, and the place from which the trail tells it.
+    fn mixed(
+        &self,
+        view: &dyn View,
+        (patient, other): (PatientId, PatientId),
+    ) -> Result<Option<(ClusterTime, AuditPlace)>, ViewFault> {
+        let (mut start, mut last_change) = (self.at, None);
+        walk_back(view, patient, &mut |place, entry| {
+            let is_unaware = place < self.place || entry.made_at.is_some_and(|made| is_soon_after(made, self.at));
+            last_change = last_change.or((is_unaware && is_staff_change(entry)).then_some(place));
+            start = start.min(entry.at);
+            place > self.place || (entry.action, entry.object) != (Action::Merge, Object::Patient(other))
+        })?;
+        Ok(last_change.map(|place| (start, place.max(self.place))))
+    }
 }
 
-/// A program names the registration that it means. Only the page writes to the main one for both.
-fn is_staff_write(entry: &AuditEntry) -> bool {
-    matches!((entry.module, entry.action), (Module::Records, Action::Create) | (_, Action::Commit))
-        && entry.actor.through.is_some()
+fn is_soon_after(later: ClusterTime, earlier: ClusterTime) -> bool {
+    later.millis() - earlier.millis() <= UNHEARD_MS_MAX
 }
 
-/// Shows `is_wanted` what was done about a patient, the newest first, and stops at the first entry that it wants.
-fn search_back(
+/// A program names the registration that it means. Only the page takes both for one.
+fn is_staff_change(entry: &AuditEntry) -> bool {
+    let is_change = match entry.action {
+        Action::Create | Action::Amend => entry.module == Module::Records,
+        Action::Commit | Action::Withdraw => true,
+        _ => false,
+    };
+    is_change && entry.actor.through.is_some()
+}
+
+/// A professional in a unit that was cut off may not have seen the warning.
+fn is_review(entry: &AuditEntry) -> bool {
+    let is_new_record = (entry.module, entry.action) == (Module::Records, Action::Create);
+    is_new_record && entry.actor.role == Role::Clinician && entry.actor.through.is_some() && entry.made_at.is_none()
+}
+
+/// Shows `goes_on` what was done about a patient, the newest first, until it answers no.
+fn walk_back(
     view: &dyn View,
     patient: PatientId,
-    mut before: Option<AuditPlace>,
-    is_wanted: &mut dyn FnMut(AuditPlace, &AuditEntry) -> bool,
-) -> Result<Option<(AuditPlace, ClusterTime)>, ViewFault> {
+    goes_on: &mut dyn FnMut(AuditPlace, &AuditEntry) -> bool,
+) -> Result<(), ViewFault> {
+    let mut before = None;
     for _ in 0..ENTRIES_READ_MAX / PAGE_ENTRIES {
         let page = latest_audit_of_patient(view, patient, before, PAGE_ENTRIES)?;
-        if let Some((place, entry)) = page.iter().find(|(place, entry)| entry.refusal == 0 && is_wanted(*place, entry))
-        {
-            return Ok(Some((*place, entry.at)));
+        let is_whole = page.iter().all(|(place, entry)| entry.refusal != 0 || goes_on(*place, entry));
+        before = page.last().map(|(place, _)| *place).filter(|_| is_whole);
+        if before.is_none() {
+            break;
         }
-        let Some((place, _)) = page.last() else { break };
-        before = Some(*place);
     }
-    Ok(None)
+    Ok(())
 }

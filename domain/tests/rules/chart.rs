@@ -1,4 +1,4 @@
-//! What format level 5 adds to charts: withdrawn records, and one CPF in merged registrations.
+//! Charts from format level 5 on: withdrawn records, one CPF in merged registrations, and the warning after a wrong merge.
 
 use crate::world::*;
 use plantao_domain::bounds::NO_TOKEN;
@@ -74,4 +74,37 @@ fn a_cpf_is_shared_only_within_one_person() {
     ] {
         assert_eq!(code(world.send(command.clone())), expected, "{command:?}");
     }
+}
+
+#[test]
+fn both_charts_warn_after_a_wrong_merge_until_a_professional_has_seen_that() {
+    let doctor = signed_in(9, Role::Clinician);
+    let merge = |undo| Command::MergePatients(patients::Merge { duplicate: patient(8), main: patient(7), undo });
+    let offline = |n: u8, whom| (Some(doctor), from_outbox(900 + u64::from(n), add_record(n, whom, 1)));
+    let (note, separate) = (|n, whom| (Some(doctor), add_record(n, whom, 1)), || (None, merge(true)));
+    let warns_after = |steps: &[(Option<Actor>, Command)]| {
+        let mut world = World::begun_at(5);
+        for command in [register_patient(7, 1, vec![]), register_patient(8, 1, vec![]), add_record(1, 7, 1)] {
+            world.send(command);
+        }
+        world.send(crate::upkeep::invite(9, &[Role::Clinician], &[1]));
+        world.send(merge(false));
+        let merged_at = time(world.now);
+        for (actor, command) in steps {
+            let actor = actor.unwrap_or_else(|| entitled(command));
+            assert_eq!(code(world.send_as(actor, command.clone())), 0, "{command:?}");
+        }
+        let since = [7, 8].map(|n| audit::mixed_since(&world.rows, patient(n)).unwrap());
+        assert!(since.iter().flatten().all(|since| *since == merged_at), "{since:?}");
+        since.map(|since| since.is_some())
+    };
+    assert_eq!(warns_after(&[separate()]), [false, false]);
+    assert_eq!(warns_after(&[note(2, 7)]), [false, false]);
+    assert_eq!(warns_after(&[note(2, 7), separate()]), [true, true]);
+    assert_eq!(warns_after(&[(Some(doctor), withdraw(1, "denies it", false)), separate()]), [true, true]);
+    assert_eq!(warns_after(&[note(2, 7), separate(), note(3, 7)]), [false, true]);
+    assert_eq!(warns_after(&[note(2, 7), separate(), (None, merge(false))]), [false, false]);
+    assert_eq!(warns_after(&[separate(), note(2, 7)]), [false, false]);
+    assert_eq!(warns_after(&[separate(), note(2, 8), offline(3, 7)]), [true, true], "a cut-off unit saw one chart");
+    assert_eq!(warns_after(&[note(2, 7), separate(), offline(3, 7)]), [true, true], "and did not see the warning");
 }
