@@ -50,11 +50,11 @@ static LACKS: &[(&str, [(&str, &str); 2])] = &[
         "no-page",
         [
             (
-                "a página dessa unidade parou ou está sem contato com a rede, e os navegadores conhecidos dela podem usar a porta",
+                "a página dessa unidade parou ou está sem contato com a rede",
                 "se não é um ensaio, veja no computador dela o motivo: journalctl -u plantao-web",
             ),
             (
-                "that unit's page has stopped or has no contact with the network, and its known browsers may use the door",
+                "that unit's page has stopped or has no contact with the network",
                 "unless this is a rehearsal, see why on its computer: journalctl -u plantao-web",
             ),
         ],
