@@ -9,7 +9,7 @@ use crate::machine_keys::{MachineKeys, warn_of_own};
 use crate::output::{Items, Report, Table};
 use crate::session::Session;
 use clap::Args;
-use plantao_client::Cluster;
+use plantao_client::{AdminNode, Cluster, Error};
 use plantao_proto::admin::v1::{
     ChangeMembersRequest, ChangeMembersResponse, GetMembersResponse, MemberChange, NodeStanding, Standing,
 };
@@ -22,6 +22,10 @@ use tokio::time::{Instant, sleep};
 
 /// Between two looks at what is done.
 const PAUSE: Duration = Duration::from_millis(300);
+/// The node has done nothing.
+const NOT_LEADER: u32 = 2101;
+/// Several elections with the slow timers.
+const HANDOVER_TIME_MAX: Duration = Duration::from_secs(10);
 
 /// One node and a reason.
 #[derive(Debug, Args)]
@@ -130,8 +134,7 @@ pub(super) async fn forecast(
     request: &ChangeMembersRequest,
 ) -> Result<ChangeMembersResponse, Failure> {
     let (leader, _) = cluster.leader().await.ok_or(Failure::NoLeader)?;
-    let trial = ChangeMembersRequest { dry_run: true, ..request.clone() };
-    let would = leader.change_members(trial).await.map_err(Failure::of_order)?;
+    let would = send(cluster, leader, ChangeMembersRequest { dry_run: true, ..request.clone() }).await?;
     let removed = request.changes.iter().filter(|change| change.to() == Standing::Removed);
     let hubs = hubs(cluster, &removed.map(|change| change.node_id).collect::<Vec<_>>()).await;
     let may_lose = if hubs.iter().any(|hub| hub.strands.is_none()) { 0 } else { would.may_lose };
@@ -159,12 +162,29 @@ pub(super) async fn decide(
 ) -> Result<Exit, Failure> {
     let (leader, status) = cluster.leader().await.ok_or(Failure::NoLeader)?;
     let locks = Leaving::block(session, &status.members, &keys.node_ids()).await;
-    let decided = locks.settle(session, leader.change_members(request).await.map_err(Failure::of_order)).await?;
+    let decided = locks.settle(session, send(cluster, leader, request).await).await?;
     session.out.note(&Say::Members(MembersSay::Accepted { version: decided.layout_version }));
     let members = follow(cluster, session, decided.layout_version).await.inspect_err(|_| keys.advise(session))?;
     keys.revoke(session).await?;
     session.out.report(&locks.added_to(session, done(session, &decided, &members)))?;
     Ok(Exit::Done)
+}
+
+/// After a failure, the lead often moves twice: to any voter, and then to a preferred one. The request follows it.
+pub(super) async fn send(
+    cluster: &Cluster,
+    mut leader: AdminNode,
+    request: ChangeMembersRequest,
+) -> Result<ChangeMembersResponse, Failure> {
+    let deadline = Instant::now() + HANDOVER_TIME_MAX;
+    loop {
+        match leader.change_members(request.clone()).await {
+            Err(Error::Unavailable(answer)) if answer.code == Some(NOT_LEADER) && Instant::now() < deadline => {}
+            answer => return answer.map_err(Failure::of_order),
+        }
+        sleep(PAUSE).await;
+        leader = cluster.leader().await.map_or(leader, |(next, _)| next);
+    }
 }
 
 /// Waits until a leader knows this version and has no step left.

@@ -247,7 +247,7 @@ impl Inviting<'_> {
         }
         let request =
             v1::ChangeMembersRequest { changes, reason: format!("member add {}", self.name), ..Default::default() };
-        leader.change_members(request).await.map_err(Failure::of_order)?;
+        super::change::send(&self.cluster, leader, request).await?;
         Ok(self.caught_up(node).await?.1)
     }
 
