@@ -151,7 +151,9 @@ impl Notices {
                 self.queue(last, incident, Some(notice)).await?;
             }
         }
-        if leads { self.queue_reminder().await.and(self.queue_report().await) } else { Ok(()) }
+        // After a start, the first majority would report the slowest node as missing.
+        let is_settled = leads && condition.lasting >= self.after;
+        if is_settled { self.queue_reminder().await.and(self.queue_report().await) } else { Ok(()) }
     }
 
     /// The next row of a topic and its message, if one is due.

@@ -25,7 +25,7 @@ impl Notices {
         let Some(last) = rows::incident(view, TOPIC)? else { return self.queue(None, row, None).await };
         // The monthly report has the whole list, and counts as a reminder.
         let is_reported = rows::incident(view, REPORT)?.is_some_and(|report| self.is_report_due(&report));
-        let is_time = now.millis() - last.since.millis() >= DAY_MS && self.outages.condition().lasting >= self.after;
+        let is_time = now.millis() - last.since.millis() >= DAY_MS;
         if !is_time && !is_reported {
             return Ok(());
         }
