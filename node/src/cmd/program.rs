@@ -123,13 +123,20 @@ fn async_threads() -> usize {
 
 /// How long the end of the program waits for work that nobody waits for any more.
 const LEFT_OVER_TIME_MAX: Duration = Duration::from_secs(5);
+/// The pool wakes its idle threads in turn. With its default of 10 s, a few tasks a second keep all threads of a burst alive, and
+/// their memory too.
+const IDLE_THREAD_TIME_MAX: Duration = Duration::from_secs(1);
 
 /// Does what the command line says.
 pub fn main() -> ExitCode {
     let arguments: Arguments = super::help::parse();
     let console = arguments.console();
     let report = |error: &anyhow::Error| report(error, &arguments.command, console);
-    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(async_threads()).enable_all().build();
+    let runtime = tokio::runtime::Builder::new_multi_thread()
+        .worker_threads(async_threads())
+        .thread_keep_alive(IDLE_THREAD_TIME_MAX)
+        .enable_all()
+        .build();
     let runtime = match runtime {
         Ok(runtime) => runtime,
         Err(error) => return report(&anyhow::Error::new(error).context("the runtime does not start")),
