@@ -113,8 +113,12 @@ impl ArchiveSay<'_> {
     pub fn say(self, lang: Lang) -> String {
         let (pt_br, en) = match self {
             Self::Gap { node, from, to } => (
-                format!("O backup de {node} tem uma lacuna de {from} a {to}. Para esse intervalo, use o de outro nó."),
-                format!("The archive of {node} has a gap from {from} to {to}. Use another node's for that time."),
+                format!(
+                    "O backup de {node} tem uma lacuna de {from} a {to}. Esses horários só voltam de outro nó ou de um disco que os tenha."
+                ),
+                format!(
+                    "The archive of {node} has a gap from {from} to {to}. Only another node or a disk that has that time can restore it."
+                ),
             ),
             Self::ImageBacklog { node, bytes, ms } => {
                 let (bytes, left) =
