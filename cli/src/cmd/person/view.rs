@@ -133,7 +133,9 @@ mod tests {
             ..Person::default()
         };
         let renata = person("renata", "manager", PersonState::Unconfirmed);
-        let way = |others: &[Person]| way_without_second(Lang::En, &renata, &[others, &[renata.clone()]].concat());
+        let way = |others: &[Person]| {
+            way_without_second(Lang::En, &renata, &[others, std::slice::from_ref(&renata)].concat())
+        };
         let waiting = person("dora", "manager", PersonState::Unconfirmed);
         let (gone, desk) =
             (person("ana", "manager", PersonState::Ended), person("bia", "reception", PersonState::Active));
