@@ -113,7 +113,8 @@ pub(super) fn look(
             links.iter().find(is_lost).map(|own| name(own.to)).as_deref(),
             &Vec::from_iter(topology.hubs().iter().map(|hub| name(hub.node))),
         );
-        sight.troubles.insert(format!("link-{one}-{other}"), (trouble, link.lasting));
+        // A node that returns reaches its peers one by one, so the age of this link's silence says nothing of the link.
+        sight.troubles.insert(format!("link-{one}-{other}"), (trouble, Duration::ZERO));
     }
     let spare = topology.spare().unwrap_or(0);
     let silent = links.iter().filter(|link| links::is_silence(consensus, link));
