@@ -26,8 +26,8 @@ crate::sentences::sentences! {
         "Seu acesso vale só para {unit}. O que foi feito nas outras unidades não aparece aqui.",
         "Your access ends at {unit}. What was done in other units does not show here.";
     separated(since) =
-        "Este cadastro foi juntado por engano ao de outra pessoa em {since}. O que foi gravado até a separação pode estar no prontuário errado.",
-        "This registration was merged with another person's by mistake at {since}. What was saved until the separation may be in the wrong chart.";
+        "Este cadastro esteve juntado por engano ao de outra pessoa. O que foi gravado desde {since} pode estar no prontuário errado.",
+        "This registration was merged with another person's by mistake. What was saved since {since} may be in the wrong chart.";
     unknown() =
         "A rede informa que pode faltar algo aqui.",
         "The network says that something may be missing here.";

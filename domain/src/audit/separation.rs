@@ -6,7 +6,7 @@
 //! The trail has all four, so no row is needed. A unit that is cut off still shows the one chart, and delivers its changes
 //! after the separation.
 
-use super::rows::{AuditPlace, latest_audit_of_patient};
+use super::rows::{AuditPlace, audit_of_patient, latest_audit_of_patient};
 use crate::id::PatientId;
 use crate::patients::rows::{same_person, same_person_key};
 use crate::terms::Role;
@@ -29,7 +29,7 @@ struct Separation {
 }
 
 /// The start of a merge that was undone after staff had changed the joint chart. It counts until a professional, who has seen
-/// the warning, adds a record to this chart.
+/// the warning, adds a record to this chart. If the trail is too long to tell, the chart warns from its beginning on.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -40,7 +40,7 @@ pub fn mixed_since(view: &dyn View, patient: PatientId) -> Result<Option<Cluster
     let (group, mut separations, mut reviewed) = (same_person(view, patient)?, Vec::new(), None);
     for &id in &group {
         let mut review = None;
-        walk_back(view, id, &mut |place, entry| {
+        let is_told = walk_back(view, id, &mut |place, entry| {
             if let (Action::Separate, Object::Patient(other)) = (entry.action, entry.object)
                 && !group.contains(&other)
             {
@@ -49,6 +49,10 @@ pub fn mixed_since(view: &dyn View, patient: PatientId) -> Result<Option<Cluster
             review = review.or(is_review(entry).then_some((place, entry.at)));
             review.is_none_or(|(_, reviewed_at)| is_soon_after(reviewed_at, entry.at))
         })?;
+        // A registration that has the row and stands alone was separated at some time.
+        if !is_told && review.is_none() && group.len() == 1 {
+            return first_time(view, patient);
+        }
         reviewed = reviewed.max(review.map(|(place, _)| place));
     }
     let mut starts = Vec::new();
@@ -70,14 +74,21 @@ impl Separation {
         (patient, other): (PatientId, PatientId),
     ) -> Result<Option<(ClusterTime, AuditPlace)>, ViewFault> {
         let (mut start, mut last_change) = (self.at, None);
-        walk_back(view, patient, &mut |place, entry| {
+        let is_told = walk_back(view, patient, &mut |place, entry| {
             let is_unaware = place < self.place || entry.made_at.is_some_and(|made| is_soon_after(made, self.at));
             last_change = last_change.or((is_unaware && is_staff_change(entry)).then_some(place));
             start = start.min(entry.at);
             place > self.place || (entry.action, entry.object) != (Action::Merge, Object::Patient(other))
         })?;
+        if !is_told {
+            (start, last_change) = (first_time(view, patient)?.unwrap_or(start), last_change.or(Some(self.place)));
+        }
         Ok(last_change.map(|place| (start, place.max(self.place))))
     }
+}
+
+fn first_time(view: &dyn View, patient: PatientId) -> Result<Option<ClusterTime>, ViewFault> {
+    Ok(audit_of_patient(view, patient, None, 1)?.first().map(|(_, entry)| entry.at))
 }
 
 fn is_soon_after(later: ClusterTime, earlier: ClusterTime) -> bool {
@@ -100,20 +111,20 @@ fn is_review(entry: &AuditEntry) -> bool {
     is_new_record && entry.actor.role == Role::Clinician && entry.actor.through.is_some() && entry.made_at.is_none()
 }
 
-/// Shows `goes_on` what was done about a patient, the newest first, until it answers no.
+/// Shows `goes_on` what was done about a patient, the newest first, until it answers no. False if the bound came first.
 fn walk_back(
     view: &dyn View,
     patient: PatientId,
     goes_on: &mut dyn FnMut(AuditPlace, &AuditEntry) -> bool,
-) -> Result<(), ViewFault> {
+) -> Result<bool, ViewFault> {
     let mut before = None;
     for _ in 0..ENTRIES_READ_MAX / PAGE_ENTRIES {
         let page = latest_audit_of_patient(view, patient, before, PAGE_ENTRIES)?;
         let is_whole = page.iter().all(|(place, entry)| entry.refusal != 0 || goes_on(*place, entry));
         before = page.last().map(|(place, _)| *place).filter(|_| is_whole);
         if before.is_none() {
-            break;
+            return Ok(true);
         }
     }
-    Ok(())
+    Ok(false)
 }

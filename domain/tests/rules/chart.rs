@@ -108,3 +108,24 @@ fn both_charts_warn_after_a_wrong_merge_until_a_professional_has_seen_that() {
     assert_eq!(warns_after(&[separate(), note(2, 8), offline(3, 7)]), [true, true], "a cut-off unit saw one chart");
     assert_eq!(warns_after(&[note(2, 7), separate(), offline(3, 7)]), [true, true], "and did not see the warning");
 }
+
+#[test]
+fn a_long_trail_does_not_end_the_warning_of_a_wrong_merge() {
+    let doctor = signed_in(9, Role::Clinician);
+    let merge = |undo| Command::MergePatients(patients::Merge { duplicate: patient(8), main: patient(7), undo });
+    let mut world = World::begun_at(5);
+    for command in [register_patient(7, 1, vec![]), register_patient(8, 1, vec![]), add_record(1, 7, 1), merge(false)] {
+        world.send(command);
+    }
+    world.send(crate::upkeep::invite(9, &[Role::Clinician], &[1]));
+    world.send_as(doctor, add_record(2, 7, 1));
+    world.send(merge(true));
+    for sequence in 1..=1_100 {
+        let reads = vec![command::ReadNote { patient: Some(patient(7)), ..note(sequence) }];
+        assert_eq!(code(world.send(Command::NoteReads { node: NodeId(1), journal: journal(1), reads })), 0);
+    }
+    let warns = |world: &World| [7, 8].map(|n| audit::mixed_since(&world.rows, patient(n)).unwrap().is_some());
+    assert_eq!(warns(&world), [true, true]);
+    world.send_as(doctor, add_record(3, 7, 1));
+    assert_eq!(warns(&world), [false, true]);
+}
