@@ -46,7 +46,10 @@ DROPS = {
 }
 KILLS = ["kill", "kill-all"]
 OTHER_FAULTS = [*DROPS, "pause", "nat-flush", "switchover"]
-# From the third fifth of the run to the last. Caches still fill, and thread pools vary.
+# The engine's caches and memtables take over 70 MiB when full. A clinic's load would fill them
+# during the whole run, and look like a leak. So one large import fills them after the last kill.
+PATIENTS_IMPORTED, PATIENTS_TO_FILL = 200, 20_000
+# From the third fifth of the run to the last. Memtables come and go, and thread pools vary.
 GROWTH_MAX = {"memory_mib": 32, "files": 16, "threads": 8}
 # The promises of chaos/README.md and docs/operations/archive.md.
 MEMORY_MIB_MAX = 512
@@ -170,7 +173,7 @@ class Soak:
         }
         self.pages = {f"{unit}-page": site.processes(unit)["plantao-web"] for unit in UNITS}
         self.samples: dict[tuple[str, str], list[tuple[float, int]]] = defaultdict(list)
-        self.exports, self.export = 0, list[str]()
+        self.exports, self.export, self.is_filled = 0, list[str](), False
         self.began = time.monotonic()
 
     def progress(self) -> float:
@@ -199,7 +202,10 @@ class Soak:
     def import_patients(self) -> bool:
         """Repeats an interrupted import, as the manual says, or else begins the next one."""
         if not self.export:
-            self.exports, self.export = self.exports + 1, [new_name() for _ in range(200)]
+            fills = not self.is_filled and self.progress() > 0.22
+            patients = PATIENTS_TO_FILL if fills else PATIENTS_IMPORTED
+            self.exports, self.export = self.exports + 1, [new_name() for _ in range(patients)]
+            self.is_filled |= fills
         rows = (f"{self.exports}-{nth};{name};25/01/1981\n" for nth, name in enumerate(self.export))
         (self.site.office / "pacientes.csv").write_text("Código;Nome;Nascimento\n" + "".join(rows))
         tool = "plantao --cert desk.crt --key desk.key"
