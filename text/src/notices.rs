@@ -1,6 +1,6 @@
 //! E-mails for the clinic's owner: what happened, whether the clinic can work, what to do, whom to call.
 
-use crate::protection::{Line, duration};
+use crate::protection::{Line, UNKNOWN, duration};
 use crate::{Lang, faults};
 
 /// Something that a person should act on.
@@ -455,6 +455,7 @@ pub fn report(month: &str, lines: &[Line]) -> (String, String) {
     let told = lines.iter().map(|Line { topic, answer, detail, advice, items }| {
         let items = String::from_iter(items.iter().map(|item| format!("  - {item}\n")));
         match advice {
+            None if answer == UNKNOWN => format!("– {topic}: {answer}. {detail}\n{items}"),
             None => format!("✓ {topic}: {answer}. {detail}\n{items}"),
             Some(advice) => format!("! {topic}: {answer}. {detail}\n{items}  {advice}\n"),
         }

@@ -12,6 +12,8 @@ const OVERDUE_MS: i64 = 35 * DAY_MS;
 const STOPPED_MS_MAX: i64 = 15 * 60_000;
 /// More names would not fit on a card of the page.
 const COMPUTERS_NAMED_MAX: usize = 5;
+/// The answer of a line that is neither in order nor at fault, unless it has advice.
+pub const UNKNOWN: &str = "Sem informação";
 const RESTORED: &str = "A rede foi restaurada, e não conhece as paradas entre o backup e a restauração.";
 
 #[derive(Clone, Debug, Default)]
@@ -288,7 +290,7 @@ impl Facts {
         let total_ms: i64 = self.stoppages_ms.iter().sum();
         let known = count(self.stoppages_ms.len() as u64, "parada", "paradas");
         let (answer, detail) = match (self.is_restored, total_ms) {
-            (true, 0) => ("Sem informação".into(), RESTORED.into()),
+            (true, 0) => (UNKNOWN.into(), RESTORED.into()),
             (true, _) => (format!("Pelo menos {}", duration(total_ms)), RESTORED.into()),
             (false, 0) => ("Nenhum".into(), format!("{known} de toda a rede no período.")),
             (false, _) => (duration(total_ms), format!("{known} de toda a rede no período.")),
@@ -371,7 +373,7 @@ impl Facts {
     fn copies(&self) -> Line {
         let (topic, advice) = ("Cópias (regra 3-2-1)", "Peça à TI para ver o que falta: plantao compliance 321");
         let Some(Copies { holds, is_simulated, nodes }) = &self.copies else {
-            return line(topic, "Sem informação", "", Some(advice));
+            return line(topic, UNKNOWN, "", Some(advice));
         };
         let names: Vec<String> = nodes
             .iter()
@@ -476,7 +478,9 @@ mod tests {
                 .collect::<Vec<_>>()
         };
         assert_eq!(in_order(&Facts::default()), ["Nenhum", "Em dia"]);
-        assert_eq!(in_order(&Facts { is_restored: true, ..Facts::default() }), ["Sem informação", "Em dia"]);
+        let restored = Facts { is_restored: true, ..Facts::default() };
+        assert_eq!(in_order(&restored), [UNKNOWN, "Em dia"]);
+        assert!(crate::notices::report("maio", &restored.lines()).1.contains("– Minutos sem gravar: Sem informação"));
         assert_eq!(in_order(&Facts { stoppages_ms: vec![600_000; 2], ..Facts::default() }), ["Em dia"]);
         let drill = Some(Drill {
             ms_ago: 40 * DAY_MS,
