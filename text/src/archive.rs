@@ -81,6 +81,7 @@ impl ArchiveWord {
 #[expect(missing_docs, reason = "the names say it")]
 pub enum ArchiveSay<'a> {
     Gap { node: &'a str, from: &'a str, to: &'a str },
+    GapHeldBy { node: &'a str, from: &'a str, to: &'a str, other: &'a str },
     ImageBacklog { node: &'a str, bytes: u64, ms: Option<u64> },
     NoCopies,
     Preparing { node: &'a str },
@@ -118,6 +119,14 @@ impl ArchiveSay<'_> {
                 ),
                 format!(
                     "The archive of {node} has a gap from {from} to {to}. Only another node or a disk that has that time can restore it."
+                ),
+            ),
+            Self::GapHeldBy { node, from, to, other } => (
+                format!(
+                    "O backup de {node} tem uma lacuna de {from} a {to}. Não há o que fazer: o de {other} tem esses horários."
+                ),
+                format!(
+                    "The archive of {node} has a gap from {from} to {to}. You need do nothing: that of {other} has this time."
                 ),
             ),
             Self::ImageBacklog { node, bytes, ms } => {

@@ -198,7 +198,9 @@ impl Check<'_> {
             _ => ArchiveSay::Intact { files: *files }.say(lang),
         });
         if let Some(holding) = holding.filter(|_| is_whole && !matches!(self.depth, Depth::ReplayFailed(_))) {
-            let is_continuous = holding.gaps.is_empty() && !matches!(self.depth, Depth::Names);
+            // The wait for a restore is no gap, but it separates two periods.
+            let is_whole_time = holding.gaps.is_empty() && holding.periods.len() == 1;
+            let is_continuous = is_whole_time && !matches!(self.depth, Depth::Names);
             lines.extend(is_continuous.then(|| HistorySay::Continuous.say(lang)));
             let time = holding.periods.last().map(|last| reader.time(last.to_ms));
             lines.extend(time.map(|time| HistorySay::Gives { time: &time }.say(lang)));

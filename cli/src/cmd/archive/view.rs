@@ -67,7 +67,7 @@ impl<'a> Reader<'a> {
                 "image_backlog_bytes": node.image_backlog_bytes, "image_backlog_ms": node.image_backlog_ms,
                 "offline": false, "automatic": false, "failure_code": null, "name": null, "paper": null,
             }));
-            footer.extend(self.remarks(node));
+            footer.extend(self.remarks(node, nodes));
         }
         for address in silent {
             let state = Cell { text: self.lang.word(Word::StateSilent).to_owned(), tone: Tone::Bad };
@@ -114,11 +114,19 @@ impl<'a> Reader<'a> {
         [place.into(), id.into(), state].into_iter().chain(figures.map(Cell::from)).collect()
     }
 
-    fn remarks(&self, of: &GetArchiveResponse) -> Vec<String> {
+    fn remarks(&self, of: &GetArchiveResponse, all: &[&GetArchiveResponse]) -> Vec<String> {
         let (node, bytes, ms) =
             (of.node_name.as_str(), of.image_backlog_bytes, Some(of.image_backlog_ms).filter(|ms| *ms > 0));
-        let gaps = of.periods.windows(2).map(|pair| {
-            ArchiveSay::Gap { node, from: &self.time(pair[0].to_ms), to: &self.time(pair[1].from_ms) }.say(self.lang)
+        let gaps = of.periods.windows(2).filter_map(|pair| {
+            let (from_ms, to_ms) = (pair[0].to_ms, pair[1].from_ms);
+            let (from, to) = (&self.time(from_ms), &self.time(to_ms));
+            let covers = |period: &ArchivePeriod| period.from_ms <= from_ms && to_ms <= period.to_ms;
+            let said = match all.iter().find(|other| other.periods.iter().any(covers)) {
+                Some(other) => ArchiveSay::GapHeldBy { node, from, to, other: &other.node_name },
+                None => ArchiveSay::Gap { node, from, to },
+            };
+            // A restore goes to a whole second, so it cannot miss a shorter time.
+            (from != to).then(|| said.say(self.lang))
         });
         gaps.chain((bytes > 0).then(|| ArchiveSay::ImageBacklog { node, bytes, ms }.say(self.lang))).collect()
     }
@@ -267,7 +275,7 @@ pub(super) fn periods(periods: &[ArchivePeriod]) -> Vec<Value> {
 
 #[cfg(test)]
 pub(crate) mod samples {
-    //! One node with a gap, one that is paused, one that is silent, and a disk that was forgotten in its drawer.
+    //! One node with two gaps, one that is paused and holds one of them, one that is silent, and a disk that was forgotten in its drawer.
 
     use super::*;
     use crate::cmd::archive::holding::Holding;
@@ -307,8 +315,8 @@ pub(crate) mod samples {
             copies: vec![disk(40)],
             ..Default::default()
         };
-        let centro = node(1, "centro", ArchiveState::Running, vec![days_ago(33, 9), days_ago(8, 0)]);
-        let cofre = node(3, "cofre\u{1b}[2J", ArchiveState::Paused, vec![days_ago(33, 1)]);
+        let centro = node(1, "centro", ArchiveState::Running, vec![days_ago(33, 30), days_ago(29, 9), days_ago(8, 0)]);
+        let cofre = node(3, "cofre\u{1b}[2J", ArchiveState::Paused, vec![days_ago(20, 1)]);
         let cofre = GetArchiveResponse { image_backlog_bytes: 200_000_000, image_backlog_ms: 1_600_000, ..cofre };
         Reader { lang, zone: &zone() }.status(&[&centro, &cofre], &["10.0.0.2:7401".to_owned()])
     }
