@@ -50,6 +50,9 @@ crate::sentences::sentences! {
         "Se a unidade abre a página por outro endereço, troque só o começo do link, até a porta.",
         "If the unit opens its page at another address, change only the start of the link, up to the port.";
     needs_second() = "Antes, outra pessoa precisa confirmar, na página Pessoas.", "First a second person must confirm, on the page Pessoas.";
+    reset_the_others() =
+        "Se nenhum outro gestor consegue entrar, use plantao person reset em cada um. O último comando mostra a saída.",
+        "If no other manager can sign in, run plantao person reset for each. The last command shows the way out.";
     nobody_confirms(login, others) =
         "Nenhum gestor ou encarregado de dados pode entrar para confirmar. Um gestor único dispensa confirmação, então encerre \
          o acesso dos outros ({others}) com plantao person end LOGIN, e repita: plantao person reset {login}\n\

@@ -12,6 +12,11 @@ crate::sentences::sentences! {
     own_roots() = "O contexto deste computador já tem o novo ca.crt.", "This computer's context has the new ca.crt already.";
     own_renewed() = "O certificado deste computador foi renovado.", "This computer's certificate is renewed.";
     left(names) = "Ainda na raiz antiga: {names}.", "Still under the old root: {names}.";
+    operators_left() =
+        "Cada operator/NOME é o acesso de outro computador. Para renová-lo, execute nele, com o pendrive e o papel: \
+         plantao context setup ENDEREÇO_DE_UM_NÓ\nSe ninguém mais usa o comando plantao nele: plantao pki revoke operator/NOME",
+        "Each operator/NAME is the access of another computer. To renew it, run this there, with the stick and the paper: \
+         plantao context setup ADDRESS_OF_A_NODE\nIf nobody uses the plantao command there any more: plantao pki revoke operator/NAME";
     root_unchanged() =
         "A raiz NÃO mudou agora: a última troca já tinha terminado. Para trocar de novo: plantao pki rotate-ca start",
         "The root did NOT change now: the last change had already finished. To change it again: plantao pki rotate-ca start";
