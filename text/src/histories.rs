@@ -63,8 +63,8 @@ impl HistorySay<'_> {
                 "In which did the clinic work? Type its id".into(),
             ),
             Self::Others => (
-                "O backup também tem estes históricos, que só são restaurados com --history ID:".into(),
-                "The archive also holds these histories, which a restore gives only with --history ID:".into(),
+                "O backup também tem estes históricos. Cada um só é restaurado com --history ID e com o papel que valia no fim dele:".into(),
+                "The archive also holds these histories. To restore one, you need --history ID and the paper that was valid at its end:".into(),
             ),
             Self::Restored { began, before: Some(before) } => (
                 format!(

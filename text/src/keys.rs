@@ -140,6 +140,6 @@ crate::sentences::sentences! {
         "Guarde o papel antigo por enquanto. Veja em plantao keys status quando os backups não precisarem mais dele.",
         "Keep the former paper for now. plantao keys status says when the backups no longer need it.";
     destroy_former() =
-        "Nenhum backup em uso precisa do papel antigo. Destrua-o só quando o pendrive e a reserva dele abrirem com o novo, e se você não guardou um disco antigo.",
-        "No backup in use needs the former paper. Once the stick and its spare open with the new one, destroy the old paper, unless you keep an old disk.";
+        "Nenhum backup em uso precisa do papel antigo. Destrua-o só quando o pendrive e a reserva dele abrirem com o novo, e se você não guardou um disco antigo nem um histórico anterior a uma restauração.",
+        "No backup in use needs the former paper. Once the stick and its spare open with the new one, destroy the old paper, unless you keep an old disk or a history from before a restore.";
 }

@@ -61,7 +61,9 @@ pub enum ReadError {
     #[error("the archive holds several histories of this network: choose one with --history ID")]
     Forked(Vec<History>),
     /// The chosen history is not among these.
-    #[error("this id names none of the histories of the archive, or several: choose one with --history ID")]
+    #[error(
+        "this id names none of the histories that this paper opens, or several: choose one with --history ID, or use its paper"
+    )]
     NoSuchHistory(Vec<History>),
     /// The time is before the archive, in a gap, or after its end.
     #[error("the archive does not hold {}: it holds {}. Choose such a time, or add another copy with --from", time(*at_ms), list(periods))]

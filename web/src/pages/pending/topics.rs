@@ -231,7 +231,8 @@ pub(super) fn lost(case: &Case<'_>) -> Card {
         subtitle: period(case),
         advice:
             "O computador da unidade foi trocado, ou um arquivo dele se danificou. Pergunte à TI se o disco foi salvo, \
-                 e confira com a equipe a agenda e os prontuários desse período."
+                 e confira com a equipe a agenda e os prontuários desse período. Se a rede foi restaurada de um backup, \
+                 falta também o que foi feito com internet depois dele."
                 .to_owned(),
         apply: Some((APPLY, "Marcar como conferido")),
         ..Card::default()

@@ -184,7 +184,7 @@ const fn of_code(code: u32) -> Words {
         2347 | 2348 => ("Uma importação periódica está atrasada ou incompleta", TELL_IT),
         2350 => ("Há uma troca de chaves em andamento", "Confira com a TI se o pedido é dela."),
         2351 => ("A senha de papel não é conferida há mais de um ano", "Confira-a junto com a TI."),
-        2352 => ("Falta conferir a lista de eliminações", "O encarregado de dados a recebeu por e-mail."),
+        2352 => ("Falta conferir a lista de eliminações", "Se houve eliminações, ela chegou por e-mail."),
         2353 => ("Há pessoas que precisam de um novo convite", "O aplicativo delas é anterior à troca de chaves."),
         2360..=2364 => (AS_LISTED, TELL_IT),
         2376 => ("Há navegadores suspensos", "Confirme os que continuam na clínica."),
