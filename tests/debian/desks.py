@@ -5,6 +5,7 @@ The desks call through the manual's example client, docs/integrate/network.py.
 
 import os
 import re
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from hashlib import sha256
 from pathlib import Path
@@ -50,11 +51,16 @@ class Ledger:
 
     def check_node(self, node: Network) -> None:
         lost, listing = set(self.names), patients.ListPatientsRequest()
+
+        def name_of(key: bytes) -> str:
+            asked = patients.GetPatientRequest(patient_id=key)
+            return str(node.call(Patients, "GetPatient", asked).patient.demographics.name)
+
         while True:
             page = node.call(Patients, "ListPatients", listing)
-            for listed in page.patients:
-                asked = patients.GetPatientRequest(patient_id=listed.id)
-                lost.discard(node.call(Patients, "GetPatient", asked).patient.demographics.name)
+            # Each read waits for its entry in the audit trail to reach the disk.
+            with ThreadPoolExecutor(16) as readers:
+                lost.difference_update(readers.map(name_of, (one.id for one in page.patients)))
             if not page.next_page_token:
                 break
             listing.page.token = page.next_page_token
