@@ -128,8 +128,10 @@ crate::sentences::sentences! {
         "- Estes nós ainda têm as chaves antigas em seus arquivos, e as apagam sozinhos quando estão ligados: {nodes}.",
         "- These nodes still have the former keys in their files, and remove them by themselves when they run: {nodes}.";
     attach_outdated(copies) =
-        "- Estas cópias ainda dependem de um papel antigo: {copies}. Atualize cada uma: plantao backup attach DIR",
-        "- These copies still need the former paper: {copies}. Update each of them: plantao backup attach DIR";
+        "- Estas cópias ainda dependem de um papel antigo: {copies}. Atualize cada uma: plantao backup attach DIR. \
+         Depois de uma restauração, só o disco sabe qual é o papel: plantao backup verify DIR",
+        "- These copies still need the former paper: {copies}. Update each of them: plantao backup attach DIR. \
+         After a restore, only the disk knows which paper that is: plantao backup verify DIR";
     attach_one() =
         "- Faça um backup com as novas chaves: plantao backup attach DIR",
         "- Make a backup with the new keys: plantao backup attach DIR";

@@ -177,7 +177,7 @@ impl People {
             ),
             waiting("Acessos de emergência", self.emergencies, "Leia os motivos na página Pessoas."),
             waiting(
-                "Revisão trimestral dos acessos",
+                "Acessos a manter ou encerrar",
                 self.reviews_due,
                 "Mantenha ou encerre cada acesso na página Pessoas.",
             ),

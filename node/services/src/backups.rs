@@ -1,7 +1,7 @@
 //! Judges the copies of the archive: which are offline, and which need attention. `status`, e-mail and the page share this.
 
 use plantao_client_core::archive::{DAY_MS, names_a_bucket};
-use plantao_domain::archive::{CopyKind, CopyRow};
+use plantao_domain::archive::{CopyKind, CopyRow, restored_at};
 use plantao_domain::{ClusterTime, CopyId, NodeId, View, rows};
 use plantao_node_data::requests::Error;
 
@@ -19,12 +19,19 @@ pub(crate) struct Backup {
     pub(crate) row: CopyRow,
     now: ClusterTime,
     incarnation: u32,
+    /// The row came from a backup, so the copy may have been updated later, also for another paper.
+    pub(crate) predates_restore: bool,
 }
 
 impl Backup {
     pub(crate) fn all(view: &dyn View, now: ClusterTime) -> Result<Vec<Self>, Error> {
         let incarnation = rows::cluster(view)?.map_or(0, |row| row.incarnation());
-        Ok(rows::archive_copies(view)?.into_iter().map(|(id, row)| Self { id, row, now, incarnation }).collect())
+        let restored_at = restored_at(view)?;
+        let copy = |(id, row): (CopyId, CopyRow)| {
+            let predates_restore = Some(row.seen_at) < restored_at;
+            Self { id, row, now, incarnation, predates_restore }
+        };
+        Ok(rows::archive_copies(view)?.into_iter().map(copy).collect())
     }
 
     /// Below format level 5 a row has no kind, and the tool marks a folder by ending its place with `/.`.
@@ -104,7 +111,7 @@ mod tests {
         let period = Interval { start: hour(0), end: hour(100) };
         let mut row = CopyRow::new(CopyContent { place: place.into(), period, bytes: 1, missing_chunks: 0 }, hour(100));
         change(&mut row);
-        Backup { id: CopyId::from_bytes([1; 16]), row, now: hour(now), incarnation: 1 }
+        Backup { id: CopyId::from_bytes([1; 16]), row, now: hour(now), incarnation: 1, predates_restore: false }
     }
 
     #[test]

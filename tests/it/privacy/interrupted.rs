@@ -1,7 +1,9 @@
-//! A restore cancels the erasures that wait, and `plantao todo` says so until the officer has requested them again.
+//! A restore or the reset of an approver cancels the erasures that wait, and `plantao todo` says so until the officer has requested them again.
 
 use super::{People, charts};
 use crate::archive::Clinic;
+use plantao_client::Id;
+use plantao_proto::public::v1::ListPeopleRequest;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_list_names_an_erasure_that_a_restore_has_cancelled() {
@@ -21,6 +23,20 @@ async fn the_list_names_an_erasure_that_a_restore_has_cancelled() {
         people.begin_erasure(&[patient]).await;
     }
     assert!(!is_listed(&clinic, &cancelled));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_list_names_an_erasure_that_the_reset_of_an_approver_has_cancelled() {
+    let clinic = Clinic::start(&[]).await;
+    let (people, patients) = (People::of(&clinic.world).await, charts::register(&clinic.world, 1).await);
+    let cancelled = format!("cancelled-{}", people.begin_erasure(&patients).await);
+    assert!(!is_listed(&clinic, &cancelled));
+    let manager = people.manager().await;
+    let listed = manager.list_people(ListPeopleRequest::default()).await.unwrap().people;
+    let officer = listed.iter().find(|person| person.role == "dpo").unwrap();
+    manager.reset(Id::from_wire(&officer.id).unwrap()).await.unwrap();
+    clinic.world.network.digests_agree().await;
+    assert!(is_listed(&clinic, &cancelled));
 }
 
 fn is_listed(clinic: &Clinic, id: &str) -> bool {

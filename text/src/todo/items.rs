@@ -137,10 +137,12 @@ crate::sentences::sentences! {
          nesse caso: plantao keys rotate; dê o passo como feito só se o papel que você usou é o mais recente",
         "if the clinic changed its keys after the restored backup, the network has the former keys and paper again\n\
          in that case: plantao keys rotate; tick the step off only if the paper that you used is the newest";
-    cancelled_erasure(number) =
-        "a restauração cancelou a eliminação {number}, e os pacientes dela continuam na rede\n\
+    by_restore() = "a restauração", "the restore";
+    by_changed_access() = "uma mudança no acesso de quem aprovou", "a change in an approver's access";
+    cancelled_erasure(cause, number) =
+        "{cause} cancelou a eliminação {number}, e os pacientes dela continuam na rede\n\
          avise o encarregado de dados, que a pede de novo na página Privacidade; só se ele desistir, dê o passo como feito",
-        "the restore has cancelled erasure {number}, and its patients are still in the network\n\
+        "{cause} has cancelled erasure {number}, and its patients are still in the network\n\
          tell the data protection officer, who requests it again on the page Privacidade; tick the step off only if they decide against it";
     stick() =
         "o pendrive da autoridade certificadora pode depender do papel antigo\n\
@@ -189,6 +191,11 @@ crate::sentences::sentences! {
          guarde aquele papel até atualizá-la: plantao backup attach {place}",
         "the copy {copy} still needs a former paper\n\
          keep that paper until you have updated the copy: plantao backup attach {place}";
+    unknown_paper(copy, place) =
+        "a rede restaurada não sabe de que papel a cópia {copy} depende\n\
+         guarde todos os papéis; veja qual é com plantao backup verify {place}, e atualize-a: plantao backup attach {place}",
+        "the restored network does not know which paper the copy {copy} needs\n\
+         keep all papers; see which it is with plantao backup verify {place}, and update the copy: plantao backup attach {place}";
     drill_after_rotation() =
         "nenhum simulado provou que o backup abre com as chaves novas\n\
          plantao drill run network-loss",

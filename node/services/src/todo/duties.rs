@@ -47,6 +47,7 @@ pub(super) fn add(list: &mut List, view: &dyn View, now: ClusterTime, facts: &Fa
     if let Some(since) = reached_at(view, LEVEL_UPKEEP)? {
         add_unseen_steps(list, view, since, now)?;
         add_restore(list, view, since)?;
+        add_cancelled_erasures(list, view)?;
     }
     // Below this level, neither a rotation nor a declaration can end the item.
     if upgrade::level(view)? >= LEVEL_HISTORIES {
@@ -172,14 +173,20 @@ fn add_restore(list: &mut List, view: &dyn View, since: ClusterTime) -> Result<(
             list.add(FORMER_KEYS, Today, &say::former_keys(list.lang)).may_tick = true;
         }
     }
+    Ok(())
+}
+
+/// Nobody has decided against these erasures, so a patient's request is still open.
+fn add_cancelled_erasures(list: &mut List, view: &dyn View) -> Result<(), ViewFault> {
     let mut requested_later = BTreeSet::new();
     for row in rows::erasures(view, None, ERASURES_READ_MAX)? {
         let (id, patients) = (format!("cancelled-{}", row.number), row.patients.iter().map(|one| one.patient));
-        if let ErasureStage::Cancelled(at, Interruption::Restore) = row.stage
+        if let ErasureStage::Cancelled(at, cause @ (Interruption::Restore | Interruption::AccessChanged)) = row.stage
             && patients.clone().any(|patient| !requested_later.contains(&patient))
             && !is_done_since(view, &id, at)?
         {
-            list.add(id, Soon, &say::cancelled_erasure(list.lang, row.number)).may_tick = true;
+            let cause = if cause == Interruption::Restore { say::by_restore } else { say::by_changed_access };
+            list.add(id, Soon, &say::cancelled_erasure(list.lang, cause(list.lang), row.number)).may_tick = true;
         }
         requested_later.extend(patients);
     }
@@ -189,7 +196,8 @@ fn add_restore(list: &mut List, view: &dyn View, since: ClusterTime) -> Result<(
 fn add_rotation(list: &mut List, view: &dyn View, copies: &[Backup]) -> Result<(), ViewFault> {
     let Some(at) = rotated_at(view, rows::cluster(view)?.map_or(0, |row| row.epoch))? else { return Ok(()) };
     for copy in copies.iter().filter(|copy| copy.row.content.period.end < at) {
-        let text = say::former_paper(list.lang, copy.called(copies), quoted(copy.place()));
+        let text = if copy.predates_restore { say::unknown_paper } else { say::former_paper };
+        let text = text(list.lang, copy.called(copies), quoted(copy.place()));
         list.add(format!("paper-{:.8}", copy.id.to_string()), Soon, &text);
     }
     if !list.has("drill") && !has_drill_since(view, at)? {

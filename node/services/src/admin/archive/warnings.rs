@@ -65,6 +65,12 @@ fn warn_of_copy(copy: &Backup, place: &str, warn: &mut dyn FnMut(u32, String, &s
     if copy.is_overdue() && copy.kind() == Some(CopyKind::Bucket) {
         let message = format!("the bucket {place} was last updated {} hours ago", copy.age_ms() / HOUR_MS);
         warn(2337, message, remedy("check the timer that runs plantao backup attach for it each day"));
+    } else if copy.is_overdue() && copy.predates_restore {
+        let days = copy.age_ms() / DAY_MS;
+        let message = format!("the restored network knows of no update of the copy {place} in {days} days");
+        let help =
+            "it may hold newer data: check it with plantao backup verify DIR, then run plantao backup attach DIR";
+        warn(2334, message, remedy(help));
     } else if copy.is_overdue() {
         let message = format!("the copy {place} was last attached {} days ago", copy.age_ms() / DAY_MS);
         warn(
