@@ -207,8 +207,8 @@ crate::sentences::sentences! {
     see_item() = "Para ver os dois lados: plantao pending show ID", "To see both sides: plantao pending show ID";
     blocked() = "um bloqueio da agenda", "a block in the agenda";
     lost_period(from, to) =
-        "O trabalho provisório de {from} a {to} pode ter se perdido. Se o disco ou o espelho existe: plantao outbox import DIRETÓRIO",
-        "Provisional work from {from} to {to} may be lost. If the disk or its mirror exists: plantao outbox import DIR";
+        "O trabalho de {from} a {to} pode ter se perdido. Se o disco ou o espelho existe: plantao outbox import DIRETÓRIO",
+        "Work from {from} to {to} may be lost. If the disk or its mirror exists: plantao outbox import DIR";
     how_to_close_loss(id) =
         "Senão, peça à unidade que lance de novo o que fez nesse período, e encerre o item: plantao pending discard {id}",
         "Otherwise ask the unit to enter its work of that period again, and close the item: plantao pending discard {id}";
