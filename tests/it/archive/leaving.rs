@@ -152,8 +152,7 @@ async fn a_copy_has_a_name_an_outbox_is_named_and_an_accepted_loss_fails_no_late
     clinic.world.network.run_node("centro").await;
     clinic.world.network.leader().await;
     let pending = text(&clinic.desk.run(&clinic.world, "plantao pending --lang en"));
-    let period =
-        |unit: &str| pending.lines().find_map(|line| line.strip_prefix(&format!("{unit}: Work from")));
+    let period = |unit: &str| pending.lines().find_map(|line| line.strip_prefix(&format!("{unit}: Work from")));
     assert!(period("centro").is_some(), "{pending}");
     assert_eq!(period("jardins"), period("centro"), "each unit's period begins where the backup ends: {pending}");
     clinic.output(0, "plantao backup attach novo --folder");

@@ -179,8 +179,9 @@ impl Site {
         if let Some(internet) = &self.internet {
             shell.args(["netns", "exec", &internet.namespace(machine), "bash"]);
         }
+        // Under libfaketime no program may share the shell's semaphore, which the end of any subshell removes.
         let child = shell
-            .args(["-c", &self.local(line)])
+            .args(["-c", &format!("unset FAKETIME_SHARED; {}", self.local(line))])
             .current_dir(&home)
             .env("PATH", format!("{}:{}", self.directory.path().display(), std::env::var("PATH").unwrap()))
             .env("PLANTAO_TRIAL", &home)
@@ -291,8 +292,7 @@ impl Site {
     }
 
     fn in_background(&self, machine: &str, line: &str) -> i32 {
-        // Under libfaketime the node must not share the shell's semaphore: the shell ends and removes it while the node opens it.
-        self.run(machine, &format!("unset FAKETIME_SHARED; {line} 2>&1 & echo $!")).trim().parse().unwrap()
+        self.run(machine, &format!("{line} 2>&1 & echo $!")).trim().parse().unwrap()
     }
 
     pub(crate) fn signal(&self, machine: &str, signal: Signal) {
