@@ -16,6 +16,8 @@ export const openCard = (page, name) => Promise.all([page.waitForEvent("load"), 
 /** Starts at today's agenda, and returns how often the page saw the mouse's button. @param {Page} page @param {() => Promise<unknown>} task */
 export async function clicks(page, task) {
   await page.addInitScript("onpointerdown = () => { sessionStorage.clicks++ }");
+  // The last task ends when its text shows. That page's late `load` must not pass for the next one's.
+  await page.waitForLoadState();
   await go(page, "/agenda");
   await page.evaluate("sessionStorage.clicks = 0");
   await task();
