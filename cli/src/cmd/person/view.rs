@@ -113,7 +113,10 @@ fn way_without_second(lang: Lang, person: &Person, all: &[Person]) -> Option<Str
     let has_second = able.iter().any(|one| has_role(one, "manager") || has_role(one, "dpo"));
     let way = match has_second {
         // The network cannot know that their passwords and authenticators are lost too.
-        true => able.iter().any(|one| has_role(one, "manager")).then(|| remarks::reset_the_others(lang)),
+        true => able
+            .iter()
+            .any(|one| has_role(one, "manager") && one.state() != PersonState::Invited)
+            .then(|| remarks::reset_the_others(lang)),
         false => (!managers.is_empty()).then(|| remarks::nobody_confirms(lang, &person.login, managers.join(", "))),
     };
     way.filter(|_| has_role(person, "manager"))
@@ -145,6 +148,7 @@ mod tests {
             (person("ana", "manager", PersonState::Ended), person("bia", "reception", PersonState::Active));
         assert!(way(&[waiting.clone(), gone, desk]).is_some_and(|way| way.contains("others (dora)")));
         assert_eq!(way(&[waiting, person("caio", "dpo", PersonState::Active)]), None);
+        assert_eq!(way(&[person("dora", "manager", PersonState::Invited)]), None);
         assert_eq!(way(&[person("dora", "manager", PersonState::Active)]), Some(remarks::reset_the_others(Lang::En)));
     }
 }

@@ -147,7 +147,7 @@ async fn finish(args: &FinishArgs, session: &Session) -> Result<Exit, Failure> {
     let left = left(session, &nodes, &authority, &root).await?;
     let others = left.len();
     if others > 0 && !args.leave_behind {
-        name_left(session, &left);
+        explain_operators(session, &left);
         let names = left.join(", ");
         let why = format!(
             "{others} certificates of people and programs are under an old root ({names}): renew or revoke them, or add \
@@ -290,6 +290,10 @@ fn name_left(session: &Session, left: &[String]) {
     if !left.is_empty() {
         session.out.remark(&say::left(session.out.lang, left.join(", ")));
     }
+    explain_operators(session, left);
+}
+
+fn explain_operators(session: &Session, left: &[String]) {
     if left.iter().any(|name| short(name).starts_with("operator/")) {
         say::operators_left(session.out.lang).lines().for_each(|line| session.out.remark(line));
     }
