@@ -19,6 +19,7 @@ use super::intake::{Fault, Place};
 use super::labels::{derived, is_uuid, sha256};
 use super::ledger::{Change, Outcome, Trouble};
 use super::network::{CODE_EXISTS, Network, check_whole, id_from};
+use super::own::Line;
 use super::{Decision, HeldPatient};
 use crate::error::Error;
 use crate::id::Id;
@@ -70,6 +71,8 @@ pub(super) struct Arrival {
     pub(super) lookalike: Option<Box<v1::Patient>>,
     /// The registration that their data goes to, once that is certain.
     pub(super) chart: Option<Id>,
+    /// The registration under the source's UUID, if the chart is another one of the same person.
+    pub(super) first: Option<Id>,
 }
 
 impl Arrival {
@@ -89,6 +92,7 @@ impl Arrival {
             number: Number::Plain,
             lookalike: None,
             chart: None,
+            first: None,
         }
     }
 
@@ -106,12 +110,25 @@ impl Arrival {
     pub(super) async fn settle(mut self, network: &Network, finding: v1::ItemFinding) -> (Self, Outcome) {
         let outcome = self.place_in(network, finding.clone()).await;
         if let Some(chart) = self.chart
-            && let Err(trouble) = Box::pin(network.note_label(&finding, chart)).await
+            && let Err(trouble) = Box::pin(self.link(network, &finding, chart)).await
         {
             self.chart = None;
             return (self, Err(trouble));
         }
         (self, outcome)
+    }
+
+    async fn link(&mut self, network: &Network, finding: &v1::ItemFinding, chart: Id) -> Result<(), Trouble> {
+        network.note_label(finding, chart).await?;
+        let id = id_from(&finding.id)?;
+        if id != chart && finding.exists && !finding.is_erased && is_uuid(&self.named) {
+            let is_same = match self.decision {
+                Some(decision) => decision == Decision::SamePerson,
+                None => network.main_registration(id).await? == network.main_registration(chart).await?,
+            };
+            self.first = is_same.then_some(id);
+        }
+        Ok(())
     }
 
     async fn place_in(&mut self, network: &Network, mut finding: v1::ItemFinding) -> Outcome {
@@ -186,11 +203,12 @@ impl Arrival {
         let stored = network.patient(id, 0).await?;
         let theirs = stored.demographics.clone().unwrap_or_default();
         let (persona, known) = (Persona::of(&self.who), Persona::of(&theirs));
-        let mut agreement = identity::under_one_id(&persona, &known);
+        let under_id = if is_uuid(&self.named) { identity::under_one_uuid } else { identity::under_one_id };
+        let mut agreement = under_id(&persona, &known);
         // Somebody may have corrected name and birth date since the chart was begun with this line.
         if agreement != Agreement::Same && stored.version > 1 && !identity::contradict(&self.who.cpf, &theirs.cpf) {
             let first = network.patient(id, 1).await?.demographics.unwrap_or_default();
-            if identity::under_one_id(&persona, &Persona::of(&first)) == Agreement::Same {
+            if under_id(&persona, &Persona::of(&first)) == Agreement::Same {
                 agreement = Agreement::Same;
             }
         }
@@ -320,7 +338,9 @@ impl Arrival {
         let fields = self.differences(&stored);
         let stored_document = stored.demographics.as_ref().map_or(&[][..], |theirs| &theirs.document);
         // A column that a person has explained is no longer only kept. That must not look like a change in the source.
-        if fields.is_empty() || (!network.options.is_update && keeps_less(&self.who.document, stored_document)) {
+        let is_explained = !network.options.is_update && keeps_less(&self.who.document, stored_document);
+        let is_own = || Line::of(&self.who.document, &stored.id).is_some_and(|line| line.is_patient(&stored));
+        if fields.is_empty() || is_explained || is_own() {
             return Ok(Change::Unchanged);
         }
         network.check_update(finding, fields)?;

@@ -260,11 +260,13 @@ impl Run<'_> {
     ) -> Result<v1::ItemFinding, Trouble> {
         let (file, content) = (&upload.file, &upload.content);
         let owner = upload.patient.unwrap_or(upload.unit);
-        let by_content = super::label_by_content(&super::content_digest(owner, &content.sha256));
+        let first_owner = self.decisions.first_registration(owner);
+        let label = |owner| super::label_by_content(&super::content_digest(owner, &content.sha256));
+        let by_content = label(owner);
         // The standard layout vouches for everything that its ids are made of.
         let is_described = file.date.is_some() && file.bytes.is_some() && file.sha256.is_some() && kind == Kind::Image;
         let first = match (file.id.is_empty(), is_described) {
-            _ if self.known_by_content.contains(&upload.id) => self.network.secret_id(by_content.clone()).await?,
+            _ if self.known_by_content.contains(&upload.id) => self.network.secret_id(label(first_owner)).await?,
             (false, _) => upload.id,
             (true, false) => self.network.secret_id(by_content.clone()).await?,
             (true, true) => {
@@ -281,7 +283,9 @@ impl Run<'_> {
         };
         let mut finding = self.network.compare_one(query(first.to_wire())).await?;
         // A file that another network has withdrawn has neither a version nor a patient.
-        if finding.version != 0 && finding.patient_id != upload.patient.map(Id::to_wire).unwrap_or_default() {
+        let is_owners = finding.patient_id == upload.patient.map(Id::to_wire).unwrap_or_default()
+            || (finding.is_same && finding.patient_id == first_owner.to_wire());
+        if finding.version != 0 && !is_owners {
             finding = self.network.compare_one(query(self.network.secret_id(by_content).await?.to_wire())).await?;
         }
         // The chart may have it already from the page, from `image put`, or from a table.

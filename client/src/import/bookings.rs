@@ -90,8 +90,9 @@ impl Run<'_> {
         let mut agenda = Agenda::default();
         let mut batches = self.begin(Phase::Appointments);
         while let Some(items) = self.next(&mut batches).await? {
-            let candidates = self.booking_candidates(&mut agenda, items).await?;
-            let mut wanted = self.identify(candidates).await?;
+            let mut candidates = self.booking_candidates(&mut agenda, items).await?;
+            let findings = self.findings(&mut candidates).await?;
+            let mut wanted = self.identify(candidates, findings).await?;
             for one in &mut wanted {
                 if let Err(trouble) = self.cancel_displaced(&mut agenda, one).await {
                     self.ledger.remark(one.place, trouble);

@@ -25,11 +25,18 @@ pub(super) struct Decisions {
     known: HashMap<String, Option<Chart>>,
     /// The keys of the caller's decisions that have met no patient yet.
     pub(super) unused: BTreeSet<String>,
+    /// For a second registration, the one that has the source's UUID and is the same person.
+    pub(super) firsts: HashMap<Id, Id>,
 }
 
 impl Decisions {
     pub(super) fn of(options: &ImportOptions) -> Self {
-        Self { known: HashMap::new(), unused: options.decisions.keys().cloned().collect() }
+        Self { known: HashMap::new(), unused: options.decisions.keys().cloned().collect(), firsts: HashMap::new() }
+    }
+
+    /// Where the items of this patient are that the network and the source share.
+    pub(super) fn first_registration(&self, patient: Id) -> Id {
+        self.firsts.get(&patient).copied().unwrap_or(patient)
     }
 }
 

@@ -5,6 +5,7 @@ use super::intake::values::key;
 use super::intake::{Fault, Item, Mention, Phase, Place, Practitioner, Room, Unit};
 use super::labels::is_uuid;
 use super::ledger::{Change, Kind, Outcome, Trouble};
+use super::own;
 use super::places::bare;
 use super::run::{Batches, Halt, Run};
 use super::{ImportError, Zone};
@@ -76,6 +77,12 @@ pub(super) struct Directory {
 pub(super) const REMEMBERED_MAX: usize = 10_000;
 
 impl Directory {
+    /// An extract names a unit by its slug, also one that a program registered under an id of its own.
+    fn own_unit(&self, unit: &Unit) -> Option<Id> {
+        let known = self.units.get(self.unit_labels.get(&unit.id)?)?;
+        (unit.is_declared && known.names().any(|name| name == unit.name)).then_some(known.unit)
+    }
+
     /// Notes a location that the files put into `unit`, if the network has its id in another one.
     fn note_if_foreign(&mut self, room: &Room, unit: Id) {
         // A location that names no unit of ours may be the known room, so only another name tells the two apart.
@@ -148,7 +155,7 @@ impl Run<'_> {
         while let Some(items) = self.next(&mut batches).await? {
             for (place, item) in items {
                 let Item::Unit(unit) = item else { continue };
-                let id = id_of(LabelKind::Unit, &unit.id);
+                let id = self.directory.own_unit(&unit).unwrap_or_else(|| id_of(LabelKind::Unit, &unit.id));
                 let is_wanted = self.network.options.unit.is_none() && self.directory.of_patients.contains(&unit.id);
                 if !(unit.is_declared || is_wanted || self.directory.units.contains_key(&id)) {
                     self.ledger.pass_over(place);
@@ -281,7 +288,10 @@ impl Run<'_> {
         }
         if theirs.names().any(|name| name == ours.name) {
             // Only a name can be corrected, so an update has nothing to say about the rest.
-            let is_same = is_update || theirs.document.is_empty() || theirs.document == ours.document;
+            let is_same = is_update
+                || theirs.document.is_empty()
+                || theirs.document == ours.document
+                || own::is_entry(kind, &ours, &theirs.document);
             return if is_same { Ok(Change::Unchanged) } else { Err(Trouble::Different(vec!["other data"])) };
         }
         if !is_update || (kind == EntryKind::Practitioner && theirs.is_other_person(&ours.name)) {

@@ -125,11 +125,19 @@ impl<T> Candidate<T> {
 }
 
 impl Run<'_> {
-    /// Counts the candidates that need nothing further, such as repetitions.
-    pub(super) async fn identify<T>(&mut self, mut candidates: Vec<Candidate<T>>) -> Result<Vec<Identified<T>>, Halt> {
-        let network = self.network;
+    /// What the network has under the ids that the source gives.
+    pub(super) async fn findings<T>(&self, candidates: &mut [Candidate<T>]) -> Result<Vec<v1::ItemFinding>, Halt> {
         candidates.iter_mut().for_each(|one| one.query.id = one.id.to_wire());
-        let findings = network.compare(candidates.iter().map(|one| one.query.clone()).collect()).await?;
+        Ok(self.network.compare(candidates.iter().map(|one| one.query.clone()).collect()).await?)
+    }
+
+    /// Counts the candidates that need nothing further, such as repetitions.
+    pub(super) async fn identify<T>(
+        &mut self,
+        candidates: Vec<Candidate<T>>,
+        findings: Vec<v1::ItemFinding>,
+    ) -> Result<Vec<Identified<T>>, Halt> {
+        let network = self.network;
         let mut seconds = Vec::new();
         for (one, first) in candidates.iter().zip(&findings) {
             seconds.push((first.exists && !first.is_same).then(|| one.second_query()));
@@ -140,11 +148,17 @@ impl Run<'_> {
             let second = asked.and_then(|_| of_seconds.next());
             // What another network has withdrawn has no version, and neither a kind nor a patient.
             let is_other_kind = first.version != 0 && first.record_kind != one.record_kind;
-            let is_other_patient = first.version != 0 && first.patient_id != one.chart.patient.to_wire();
+            let is_in_first_chart = first.patient_id == self.decisions.first_registration(one.chart.patient).to_wire()
+                && !second.as_ref().is_some_and(|second| second.exists);
+            let is_other_patient =
+                first.version != 0 && first.patient_id != one.chart.patient.to_wire() && !is_in_first_chart;
             let is_claimed = self.claims.claimed.get(&one.id).is_some_and(|earlier| one.differs_from(earlier));
             // The table that has the first id may be missing tonight.
             let has_second = second.as_ref().is_some_and(|second| second.exists && second.is_same);
             if !(is_other_kind || is_other_patient || has_second || (is_claimed && !first.is_same)) {
+                if let Some(booking) = one.query.booking.as_mut().filter(|_| is_in_first_chart) {
+                    booking.patient_id = first.patient_id.clone();
+                }
                 identified.extend(self.settle(one, first, None)?);
                 continue;
             }

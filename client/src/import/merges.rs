@@ -8,7 +8,6 @@ use super::intake::{Fault, Patient, Place};
 use super::ledger::Trouble;
 use super::roster::Standing;
 use super::run::Run;
-use crate::id::Id;
 use plantao_proto::public::v1;
 use serde::Deserialize;
 use std::collections::{BTreeMap, HashSet};
@@ -108,14 +107,11 @@ impl Run<'_> {
             let (duplicate_id, main_id) = (duplicate_id.to_wire(), main_id.to_wire());
             let request = v1::MergePatientsRequest { header: None, duplicate_id, main_id, undo: false };
             self.network.write(|cluster| cluster.merge_patients(request)).await?;
-        } else if self.main_in_network(duplicate_id).await? != self.main_in_network(main_id).await? {
+        } else if self.network.main_registration(duplicate_id).await? != self.network.main_registration(main_id).await?
+        {
             return Err(Fault::KeptApart.into());
         }
         Ok(())
-    }
-
-    async fn main_in_network(&self, id: Id) -> Result<Id, Trouble> {
-        Ok(Id::from_wire(&self.network.patient(id, 0).await?.merged_into_id).unwrap_or(id))
     }
 }
 

@@ -40,6 +40,7 @@ mod names;
 mod network;
 mod newcomers;
 mod overlaps;
+mod own;
 mod pace;
 mod patients;
 mod places;

@@ -250,6 +250,10 @@ impl Network {
         Ok(patient.ok_or(Error::Protocol("the patient is missing in the answer"))?)
     }
 
+    pub(super) async fn main_registration(&self, id: Id) -> Result<Id, Trouble> {
+        Ok(Id::from_wire(&self.patient(id, 0).await?.merged_into_id).unwrap_or(id))
+    }
+
     /// Whether an item that differs from the source's may be replaced.
     pub(super) fn check_update(&self, finding: &v1::ItemFinding, fields: Vec<&'static str>) -> Result<(), Trouble> {
         if !self.options.is_update {

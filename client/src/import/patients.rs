@@ -143,7 +143,8 @@ impl Run<'_> {
     }
 
     async fn arrived(&mut self, arrival: Arrival, outcome: Outcome) {
-        let Arrival { place, label, unit, chart, is_cpf_set_aside, who, number, .. } = arrival;
+        let Arrival { place, label, unit, chart, first, is_cpf_set_aside, who, number, .. } = arrival;
+        self.decisions.firsts.extend(chart.zip(first));
         if let Some(patient) = chart {
             self.roster.settle(&label, Standing::Accepted(Chart { patient, unit }));
             if is_cpf_set_aside && !self.merges.is_replaced(&label) {

@@ -13,6 +13,7 @@ use super::intake::{self, Doubt, Fault, Item, Phase, Place, Who};
 use super::labels::{derived, sha256, short};
 use super::ledger::{Change, Kind, Outcome, Trouble};
 use super::network::{Network, concurrently, id_from, shown};
+use super::own::Line;
 use super::record::Record;
 use super::roster::Chart;
 use super::run::{Doubted, Halt, Run};
@@ -70,9 +71,13 @@ impl Run<'_> {
 
     /// Gives back the records without an id that are new, unless they are one of the chart's others of the same time.
     async fn take_up_entries(&mut self, items: Vec<Doubted>) -> Result<Vec<Identified<Entry>>, Halt> {
-        let candidates = self.chart_candidates(items).await?;
+        let mut candidates = self.chart_candidates(items).await?;
+        let mut findings = self.findings(&mut candidates).await?;
+        let differing = candidates.iter_mut().zip(&mut findings).filter(|(_, it)| it.version != 0 && !it.is_same);
+        let jobs = differing.map(|(one, finding)| recognise(self.network, one, finding).boxed()).collect();
+        concurrently(jobs, ITEMS_AT_ONCE).await;
         let (waiting, ready) =
-            self.identify(candidates).await?.into_iter().partition(|one| !one.finding.alike.is_empty());
+            self.identify(candidates, findings).await?.into_iter().partition(|one| !one.finding.alike.is_empty());
         self.write_entries(ready).await?;
         Ok(waiting)
     }
@@ -280,6 +285,26 @@ impl Run<'_> {
         };
         let (digest, item) = (short(&[&query.sha256]), Entry { chart, doubt, content });
         Some(Candidate { place, kind, id, has_own_id, chart, record_kind, content: digest, query, item })
+    }
+}
+
+/// An entry that the network itself has written out goes on as the stored one. If that cannot be read, the entry differs.
+async fn recognise(network: &Network, one: &mut Candidate<Entry>, finding: &mut v1::ItemFinding) {
+    let document = match &mut one.item.content {
+        Content::Record { request, .. } => &mut request.document,
+        Content::Consent(stated) => &mut stated.request.document,
+    };
+    let Some(line) = Line::of(document, &finding.id) else { return };
+    let stored = match one.kind {
+        Kind::Consent => line.consent(network, finding).await,
+        _ => line.record(network, finding).await,
+    };
+    if line.wraps(&finding.record_kind) {
+        one.record_kind.clone_from(&finding.record_kind);
+    }
+    if let Ok(Some(stored)) = stored {
+        (one.query.sha256, finding.is_same) = (sha256(&stored), true);
+        *document = stored;
     }
 }
 

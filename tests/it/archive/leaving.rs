@@ -1,16 +1,17 @@
 //! What a copy lacks is named, and a clinic leaves with everything.
 
 use super::Clinic;
-use crate::support::world::PROGRAM;
+use crate::clinic::undo::amend;
+use crate::support::world::{PEOPLE, PROGRAM, id};
 use plantao_client::id::{LabelKind, id_for_label};
-use plantao_client::import::{ImportOptions, ImportReport, Importer};
+use plantao_client::import::{Decision, ImportOptions, ImportReport, Importer};
 use plantao_client::{Cluster, Id};
 use plantao_node::local_network::NodeSpec;
 use plantao_proto::public::v1::{self, find_patients_request::By};
 use plantao_tests::network::{Network, text};
 use plantao_tests::wait::until;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 const EXPORT: [(&str, &str); 5] = [
     ("atendimentos.csv", "Código;Código do paciente;Data;Evolução\n9;1042;22/02/2024;De mais outra\n"),
@@ -94,10 +95,9 @@ async fn the_night_changes_nothing(software: &Cluster, export: &Path) {
     assert!(report.issues.iter().all(|issue| issue.code == Some(9320)), "{report:#?}");
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_second_network_takes_an_extract_and_the_next_night_changes_nothing() {
-    let mut first = Clinic::start(&[]).await;
-    let (export, extract, software) = (first.path("antigo"), first.path("saida"), first.world.through("centro"));
+/// Gives the folder of the export, and what its import has reported.
+async fn import_the_old_program(clinic: &Clinic) -> (PathBuf, ImportReport) {
+    let (export, software) = (clinic.path("antigo"), clinic.world.through("centro"));
     // As `plantao unit add` makes it: the ids of the import's own rooms derive from the unit's.
     let id = id_for_label(LabelKind::Unit, "sul").to_wire();
     let unit = Some(v1::Unit { id, slug: "sul".into(), name: "Sul".into(), ..Default::default() });
@@ -105,6 +105,61 @@ async fn a_second_network_takes_an_extract_and_the_next_night_changes_nothing() 
     fs::create_dir_all(export.join("1042 Helena Quaresma")).unwrap();
     EXPORT.iter().for_each(|(file, content)| fs::write(export.join(file), content).unwrap());
     let report = import(&software, &export, Some("antigo")).await;
+    (export, report)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_network_recognises_its_own_extract_and_takes_only_what_it_lacks() {
+    let clinic = Clinic::start(&[]).await;
+    let (extract, software, only_named) = (clinic.path("saida"), clinic.world.through("centro"), id());
+    let (export, _) = import_the_old_program(&clinic).await;
+    let practitioner = r#"{"resourceType":"Practitioner","id":"7","name":[{"given":["Rui"],"family":"Prado"}]}"#;
+    fs::write(export.join("rui.json"), practitioner).unwrap();
+    assert_eq!(import(&software, &export, Some("antigo")).await.practitioners.new, 1);
+    let request = v1::RegisterPatientRequest {
+        header: None,
+        patient_id: only_named.to_wire(),
+        unit_id: clinic.world.centro.unit.to_wire(),
+        demographics: Some(v1::Demographics { name: "Iara Sem Dados".into(), ..Default::default() }),
+    };
+    software.register_patient(request).await.unwrap();
+    for document in ["{\n  \"resourceType\": \"Observation\",\n  \"valueDecimal\": 1.50\n}\n", "%PDF-1.4 exame"] {
+        let (kind, document) = ("Observation".into(), document.into());
+        software
+            .add_record(v1::AddRecordRequest { kind, document, ..clinic.world.record(id(), only_named) })
+            .await
+            .unwrap();
+    }
+    clinic.output(0, "plantao backup attach disco --folder");
+    clinic.output(0, "plantaod extract --from disco --recovery-file papel.txt --out saida");
+    amend(&software, clinic.record).await;
+    let added = |report: &ImportReport| (report.changes(), report.issues.len());
+
+    let report = import(&software, &extract, None).await;
+    assert_eq!(added(&report), (0, 0), "{report:#?}");
+
+    // In the other history, one patient had another name and birth date, and one more note.
+    let note = format!(
+        r#"{{"resourceType":"Observation","id":"{}","subject":{{"reference":"Patient/{}"}}}}"#,
+        id(),
+        clinic.world.patients[0]
+    );
+    clinic.output(0, &format!("echo '{note}' >>saida/records.ndjson"));
+    clinic.output(0, &format!("sed -i 's/{}/Outra Pessoa/' saida/patients.ndjson", PEOPLE[0].0));
+    let held = import(&software, &extract, None).await.held;
+    let decisions = [(held[0].key.clone(), Decision::SamePerson)].into();
+    let importer = Importer::new(&software).with(ImportOptions { decisions, ..Default::default() });
+    let report = importer.run(&extract, &|_| {}).await.unwrap();
+    assert_eq!((added(&report), report.patients.new, report.records.new), ((2, 0), 1, 1), "{report:#?}");
+    let report = import(&software, &extract, None).await;
+    assert_eq!(added(&report), (0, 0), "{report:#?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_second_network_takes_an_extract_and_the_next_night_changes_nothing() {
+    let mut first = Clinic::start(&[]).await;
+    let (extract, software) = (first.path("saida"), first.world.through("centro"));
+    let (export, report) = import_the_old_program(&first).await;
     assert_eq!((report.patients.new, report.records.new, report.documents.new), (2, 3, 1), "{report:#?}");
     withdraw_the_later_notes_and_the_file(&software).await;
     let zone = v1::UnitZone { unit_id: first.world.centro.unit.to_wire(), name: "America/Sao_Paulo".into() };

@@ -7,7 +7,7 @@
 //! |---|---|
 //! | a number or a CPF leads to this patient: is the item theirs? | [`weigh`], then [`is_rival`] |
 //! | a name fits these patients: whose is the item? | [`choose`] |
-//! | a row of patients meets a stored one: are they one person? | [`under_one_id`], [`under_one_cpf`], [`is_correction`] |
+//! | a row of patients meets a stored one: are they one person? | [`under_one_id`], [`under_one_uuid`], [`under_one_cpf`], [`is_correction`] |
 
 use super::Person;
 use super::intake::{Patient, Who};
@@ -291,6 +291,16 @@ pub(super) fn under_one_id(ours: &Persona<'_>, theirs: &Persona<'_>) -> Agreemen
         (false, false) => Agreement::Other,
         (true, false) | (false, true) if evidence.cpf == Some(false) => Agreement::Other,
         _ => Agreement::Perhaps,
+    }
+}
+
+/// As [`under_one_id`]. No second program counts in UUIDs, so the same whole name is enough if nothing else disagrees.
+pub(super) fn under_one_uuid(ours: &Persona<'_>, theirs: &Persona<'_>) -> Agreement {
+    let evidence = ours.against(theirs);
+    let is_namesake = evidence.name == Some(Likeness::Equal) && ours.name().contains(' ');
+    match is_namesake && !evidence.contradicts() && evidence.phone != Some(false) {
+        true => Agreement::Same,
+        false => under_one_id(ours, theirs),
     }
 }
 

@@ -1,0 +1,104 @@
+//! Recognises the network's own items in FHIR that it has written out, such as the extract of another of its histories.
+//!
+//! [`crate::fhir`] rewrites each document on the way out, so its digest is not the stored one's. Such a line has the item's own
+//! id, and it is that item if the stored one is written out in the same way.
+
+use super::directory::Listed;
+use super::intake::WRITTEN_URL;
+use super::intake::fhir::referenced_id;
+use super::ledger::Trouble;
+use super::network::{Network, id_from};
+use crate::fhir;
+use crate::id::Id;
+use bytes::Bytes;
+use plantao_proto::public::v1::{self, EntryKind};
+use serde_json::Value;
+
+/// Versions of a record that are tried, the newest first.
+const VERSIONS_MAX: usize = 16;
+
+/// Whether `ours` is a unit, a professional or a room with this stored document.
+pub(super) fn is_entry(kind: EntryKind, ours: &Listed, stored: &[u8]) -> bool {
+    let Ok(line) = serde_json::from_slice::<Value>(&ours.document) else { return false };
+    let id = line["id"].as_str().unwrap_or_default();
+    let unit = line["managingOrganization"]["reference"].as_str().and_then(|it| referenced_id(it, "Organization"));
+    let resource = match kind {
+        EntryKind::Practitioner => fhir::practitioner(id, &ours.name, stored),
+        EntryKind::Room => fhir::location(id, unit.unwrap_or_default(), &ours.name, stored),
+        EntryKind::Unit | EntryKind::Unspecified => fhir::organization(id, &ours.name, stored),
+    };
+    [None, Some(0)].into_iter().any(|retired_ms| fhir::retired(resource.clone(), retired_ms) == line)
+}
+
+/// A resource whose id is the UUID of a stored item.
+pub(super) struct Line {
+    id: String,
+    text: Bytes,
+    resource: Value,
+}
+
+impl Line {
+    pub(super) fn of(document: &Bytes, stored_id: &[u8]) -> Option<Self> {
+        let resource: Value = serde_json::from_slice(document).ok()?;
+        let id = Id::from_wire(stored_id).ok()?.to_string();
+        (resource["id"] == id).then(|| Self { id, text: document.clone(), resource })
+    }
+
+    /// A record that is no resource is written out as an attachment, which names its kind.
+    pub(super) fn wraps(&self, kind: &str) -> bool {
+        self.resource["resourceType"] == "DocumentReference" && self.resource["type"]["text"] == kind
+    }
+
+    /// The unit and the merges do not count, because the stored document does not have them.
+    pub(super) fn is_patient(self, stored: &v1::Patient) -> bool {
+        let (Ok(id), Some(who)) = (Id::from_wire(&stored.id), &stored.demographics) else { return false };
+        let is_linked = self.resource.get("link").is_some();
+        let [ours, theirs] = [self.resource, fhir::patient(id, "", who, &[])].map(|mut resource| {
+            if let Some(fields) = resource.as_object_mut() {
+                fields.retain(|name, _| {
+                    !matches!((name.as_str(), is_linked), ("managingOrganization" | "link", _) | ("active", true))
+                });
+            }
+            resource
+        });
+        ours == theirs
+    }
+
+    /// The stored document of the record that this line shows. Staff may have amended it since the line was written out.
+    pub(super) async fn record(&self, network: &Network, finding: &v1::ItemFinding) -> Result<Option<Bytes>, Trouble> {
+        let (patient, authored_ms) = (id_from(&finding.patient_id)?, finding.authored_ms);
+        let row = fhir::Record { patient, kind: &finding.record_kind, authored_ms };
+        let versions = if finding.is_changed_by_staff { VERSIONS_MAX } else { 1 };
+        for version in (1..=finding.version).rev().take(versions) {
+            let request = v1::GetRecordRequest { read: Some(network.read), record_id: finding.id.clone(), version };
+            let document = network.ask(network.cluster.get_record(request)).await?.document;
+            let mut line = fhir::record(&self.id, &row, &document);
+            if let Some(unit) = self.written("unit") {
+                line = fhir::written(line, authored_ms, unit, self.written("by"));
+            }
+            if line.as_bytes().trim_ascii() == self.text.trim_ascii() {
+                return Ok(Some(document));
+            }
+        }
+        Ok(None)
+    }
+
+    /// The stored document of the consent that this line shows. Its revocation here is no difference: nothing grants it again.
+    pub(super) async fn consent(&self, network: &Network, finding: &v1::ItemFinding) -> Result<Option<Bytes>, Trouble> {
+        let request = v1::GetConsentRequest { read: Some(network.read), consent_id: finding.id.clone() };
+        let stored = network.ask(network.cluster.get_consent(request)).await?.consent.unwrap_or_default();
+        let row = fhir::Consent {
+            patient: id_from(&finding.patient_id)?,
+            purposes: &Vec::from_iter(stored.purposes()),
+            from_ms: stored.valid_from_ms,
+            end_ms: Some(stored.valid_until_ms).filter(|until| *until != 0),
+            is_revoked: false,
+        };
+        Ok((fhir::consent(&self.id, &row) == self.resource).then_some(stored.document))
+    }
+
+    fn written(&self, part: &str) -> Option<&str> {
+        let written = self.resource["extension"].as_array()?.iter().find(|one| one["url"] == WRITTEN_URL)?;
+        written["extension"].as_array()?.iter().find(|one| one["url"] == part)?["valueString"].as_str()
+    }
+}
