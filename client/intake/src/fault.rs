@@ -122,7 +122,7 @@ pub enum Fault {
     NoUnit,
     #[error("the booking overlaps another booking of this source")]
     Overlap,
-    #[error("the source changed this, and so did staff in Plantão; their version stays")]
+    #[error("this was changed in Plantão, and the source has another version; the one in Plantão stays")]
     ChangedByStaff,
     #[error("the source has withdrawn or limited this consent, but in the network it is still valid")]
     ConsentStaysValid,

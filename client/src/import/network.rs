@@ -48,6 +48,8 @@ pub(super) type Lost = (String, Option<u32>);
 pub(super) struct Network {
     pub(super) options: ImportOptions,
     pub(super) can: Abilities,
+    /// The files are the output of `plantaod extract`.
+    pub(super) is_extract: bool,
     /// For reads.
     pub(super) cluster: Cluster,
     pub(super) read: v1::ReadOptions,
@@ -92,6 +94,7 @@ impl Network {
             gatherer: can.keeps_imports.then(|| Gatherer::start(writer.clone())),
             calls: Semaphore::new(CONCURRENCY),
             can,
+            is_extract: false,
             cluster: cluster.clone(),
             read,
             writer,
@@ -226,6 +229,10 @@ impl Network {
         }
         if findings.len() != queries.len() {
             return Err(Error::Protocol("another number of findings than items"));
+        }
+        // An extract may be older than what a nightly import has changed here.
+        for finding in findings.iter_mut().filter(|_| self.is_extract) {
+            finding.is_changed_by_staff |= finding.version > 1 && !finding.is_of_source;
         }
         Ok(findings)
     }

@@ -11,6 +11,7 @@ use super::network::{Network, id_from};
 use crate::fhir;
 use crate::id::Id;
 use bytes::Bytes;
+use data_encoding::BASE64;
 use plantao_proto::public::v1::{self, EntryKind};
 use serde_json::Value;
 
@@ -44,9 +45,11 @@ impl Line {
         (resource["id"] == id).then(|| Self { id, text: document.clone(), resource })
     }
 
-    /// A record that is no resource is written out as an attachment, which names its kind.
-    pub(super) fn wraps(&self, kind: &str) -> bool {
-        self.resource["resourceType"] == "DocumentReference" && self.resource["type"]["text"] == kind
+    /// The bytes of a record of this kind that is no resource, and was therefore written out as an attachment.
+    pub(super) fn unwrapped(&self, kind: &str) -> Option<Bytes> {
+        let is_wrapper = self.resource["resourceType"] == "DocumentReference" && self.resource["type"]["text"] == kind;
+        let data = self.resource["content"][0]["attachment"]["data"].as_str().filter(|_| is_wrapper)?;
+        BASE64.decode(data.as_bytes()).ok().map(Bytes::from)
     }
 
     /// The unit and the merges do not count, because the stored document does not have them.

@@ -299,12 +299,12 @@ async fn recognise(network: &Network, one: &mut Candidate<Entry>, finding: &mut 
         Kind::Consent => line.consent(network, finding).await,
         _ => line.record(network, finding).await,
     };
-    if line.wraps(&finding.record_kind) {
+    let stored = stored.ok().flatten();
+    finding.is_same = stored.is_some();
+    if let Some(own) = stored.or_else(|| line.unwrapped(&finding.record_kind)) {
         one.record_kind.clone_from(&finding.record_kind);
-    }
-    if let Ok(Some(stored)) = stored {
-        (one.query.sha256, finding.is_same) = (sha256(&stored), true);
-        *document = stored;
+        one.query.sha256 = sha256(&own);
+        *document = own;
     }
 }
 

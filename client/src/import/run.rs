@@ -101,9 +101,9 @@ pub(super) async fn import(
         }
     };
     check_options(&network)?;
+    network.is_extract = export.carried().is_some();
     // Bookings that overlapped in another network were allowed to.
-    network.options.allows_encaixes |=
-        export.carried().is_some() && network.can.keeps_imports && network.can.may_encaixe;
+    network.options.allows_encaixes |= network.is_extract && network.can.keeps_imports && network.can.may_encaixe;
     let mut run = Run::new(&network, export, ledger);
     if let Err(halt) = Box::pin(run.phases()).await {
         run.halt(halt)?;

@@ -138,21 +138,36 @@ async fn a_network_recognises_its_own_extract_and_takes_only_what_it_lacks() {
     let report = import(&software, &extract, None).await;
     assert_eq!(added(&report), (0, 0), "{report:#?}");
 
-    // In the other history, one patient had another name and birth date, and one more note.
+    // In the other history, two patients had other names, and one of them one more note.
     let note = format!(
         r#"{{"resourceType":"Observation","id":"{}","subject":{{"reference":"Patient/{}"}}}}"#,
         id(),
         clinic.world.patients[0]
     );
     clinic.output(0, &format!("echo '{note}' >>saida/records.ndjson"));
-    clinic.output(0, &format!("sed -i 's/{}/Outra Pessoa/' saida/patients.ndjson", PEOPLE[0].0));
+    clinic.output(0, &format!("sed -i 's/{}/Outra Pessoa/; s/Iara Sem/Bia Com/' saida/patients.ndjson", PEOPLE[0].0));
     let held = import(&software, &extract, None).await.held;
-    let decisions = [(held[0].key.clone(), Decision::SamePerson)].into();
+    let chart = || software.open_chart(v1::OpenChartRequest { patient_id: only_named.to_wire(), ..Default::default() });
+    assert_ne!(chart().await.unwrap().held, [], "the chart may be incomplete");
+    let decisions = held.into_iter().map(|held| (held.key, Decision::SamePerson)).collect();
     let importer = Importer::new(&software).with(ImportOptions { decisions, ..Default::default() });
     let report = importer.run(&extract, &|_| {}).await.unwrap();
-    assert_eq!((added(&report), report.patients.new, report.records.new), ((2, 0), 1, 1), "{report:#?}");
+    assert_eq!((added(&report), report.patients.new, report.records.new), ((3, 0), 2, 1), "{report:#?}");
+    assert_eq!(chart().await.unwrap().held, []);
     let report = import(&software, &extract, None).await;
     assert_eq!(added(&report), (0, 0), "{report:#?}");
+
+    // The other history corrected a record that is no resource. Here, a later night has changed a booking.
+    let [old, new] = ["%PDF-1.4 exame", "%PDF-1.4 certo"].map(|text| format!("$(printf %s '{text}' | base64)"));
+    clinic.output(0, &format!("sed -i \"s|{old}|{new}|\" saida/records.ndjson"));
+    fs::write(export.join("agenda.csv"), EXPORT[3].1.replace("Confirmado", "Faltou")).unwrap();
+    assert_eq!(import(&software, &export, Some("antigo")).await.appointments.updated, 1);
+    let importer = Importer::new(&software).with(ImportOptions { is_update: true, ..Default::default() });
+    for corrected in [1, 0] {
+        let report = importer.run(&extract, &|_| {}).await.unwrap();
+        assert_eq!((added(&report), report.records.updated), ((corrected, 1), corrected), "{report:#?}");
+        assert_eq!(report.issues[0].code, Some(9264));
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -56,7 +56,7 @@ impl Item {
                 "Termos ou arquivos deste paciente só entram se um profissional de saúde enviar o mesmo arquivo em Importar."
             }
             _ => {
-                "Uma planilha cita este paciente em linhas que não entraram. Quem importa vê quais são ao repetir a importação."
+                "Um arquivo importado cita este paciente em linhas que não entraram. Quem importa vê quais são ao repetir a importação."
             }
         };
         let zone = places.zone(&item.unit_id);

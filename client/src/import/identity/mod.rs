@@ -294,14 +294,13 @@ pub(super) fn under_one_id(ours: &Persona<'_>, theirs: &Persona<'_>) -> Agreemen
     }
 }
 
-/// As [`under_one_id`]. No second program counts in UUIDs, so the same whole name is enough if nothing else disagrees.
+/// As [`under_one_id`]. No second program counts in UUIDs, so the id itself speaks for one person, and the same whole name is
+/// enough if nothing else disagrees.
 pub(super) fn under_one_uuid(ours: &Persona<'_>, theirs: &Persona<'_>) -> Agreement {
     let evidence = ours.against(theirs);
     let is_namesake = evidence.name == Some(Likeness::Equal) && ours.name().contains(' ');
-    match is_namesake && !evidence.contradicts() && evidence.phone != Some(false) {
-        true => Agreement::Same,
-        false => under_one_id(ours, theirs),
-    }
+    let is_uncontested = is_namesake && !evidence.contradicts() && evidence.phone != Some(false);
+    if is_uncontested || under_one_id(ours, theirs) == Agreement::Same { Agreement::Same } else { Agreement::Perhaps }
 }
 
 /// Of two patients with the same CPF and different ids. Twins share a birth date, and a son may have his father's name.
