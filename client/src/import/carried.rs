@@ -1,7 +1,8 @@
 //! What a clinic takes from one network to the next besides its items (docs/decisions/leaving.md). `plantaod extract` writes these
-//! lines, and an import of its output reads them twice.
+//! lines, and an import of its output reads them in stages.
 //!
 //! ```text
+//! the first line:        which network it is of
 //! before the patients:   zones, erased labels, what is remembered of each source
 //! after all items:       origins, notes of labels, blocks, held items
 //! ```
@@ -9,9 +10,10 @@
 use super::Zone;
 use super::blocks::Block;
 use super::intake::values::key;
-use super::intake::{Fault, Interrupted, Place};
+use super::intake::{Export, Fault, Interrupted, Place};
 use super::labels::{derived, digest, of_digest};
 use super::ledger::Trouble;
+use super::network::Network;
 use super::run::{Halt, Run};
 use super::strangers::patient_query;
 use crate::id::{Id, LabelKind, id_of};
@@ -25,11 +27,16 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use tokio::sync::mpsc;
 
+/// The label whose secret id tells one network from all others, and is the same in all its histories.
+pub const NETWORK_LABEL: &str = "network#";
+
 /// One line. An id is a UUID, and a unit is named as in `organizations.ndjson`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(tag = "line", rename_all = "snake_case")]
 #[expect(missing_docs, reason = "docs/formats.md explains the fields")]
 pub enum Carried {
+    /// The id of [`NETWORK_LABEL`] in the network that was extracted.
+    Network { id: String },
     /// The time zone of a unit.
     Zone { unit: String, zone: String },
     /// No import may register the patient with this label.
@@ -102,9 +109,11 @@ pub(super) enum Stage {
 impl Carried {
     const fn stage(&self) -> Stage {
         match self {
-            Self::Zone { .. } | Self::Erased { .. } | Self::Source { .. } | Self::FileByContent { .. } => {
-                Stage::BeforePatients
-            }
+            Self::Network { .. }
+            | Self::Zone { .. }
+            | Self::Erased { .. }
+            | Self::Source { .. }
+            | Self::FileByContent { .. } => Stage::BeforePatients,
             Self::Origin { .. } | Self::Gone { .. } | Self::Noted { .. } | Self::Block { .. } | Self::Held { .. } => {
                 Stage::AfterItems
             }
@@ -128,6 +137,21 @@ fn origin(kind: &str, item: &str, source: String, brought: &[String]) -> Result<
     let brought = brought.iter().map(|digest| HEXLOWER.decode(digest.as_bytes()).map(Bytes::from));
     let brought = brought.collect::<Result<_, _>>().map_err(|_| Fault::Damaged)?;
     Ok(v1::ItemOrigin { kind: kind.into(), id: id(item)?.to_wire(), source, brought, ..Default::default() })
+}
+
+/// Whether the export is an extract of this network. Without an answer it counts as one, because that replaces nothing.
+pub(super) async fn is_of(network: &Network, export: &Arc<Export>) -> bool {
+    let export = Arc::clone(export);
+    let first_line = tokio::task::spawn_blocking(move || {
+        let mut first = None;
+        let mut read = |_, line: &[u8]| {
+            first = serde_json::from_slice(line).ok();
+            ControlFlow::Break(())
+        };
+        export.lines(export.carried()?, &mut read).ok().and(first)
+    });
+    let Ok(Some(Carried::Network { id })) = first_line.await else { return false };
+    network.secret_id(NETWORK_LABEL.to_owned()).await.ok().is_none_or(|own| own.to_string() == id)
 }
 
 impl Run<'_> {
@@ -180,6 +204,7 @@ impl Run<'_> {
     async fn take_along(&mut self, place: Place, carried: Carried, gathered: &mut Gathered) -> Result<(), Trouble> {
         let network = self.network;
         match carried {
+            Carried::Network { .. } => {}
             Carried::Zone { unit, zone: name } => {
                 let (unit, zone) = (self.unit_carried(&unit)?, Zone::named(&name).ok_or(Fault::Damaged)?);
                 if self.directory.zones.insert(unit, zone).is_none() {

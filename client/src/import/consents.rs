@@ -162,7 +162,7 @@ impl Stated {
             stored.iter().filter(|one| !one.revoked && (is_own(one) || self.refuses(one))).collect();
         if contested.is_empty() {
             // An earlier night has reported it.
-            let is_repeated = was_noted && (network.options.is_update || network.is_extract);
+            let is_repeated = was_noted && (network.options.is_update || network.is_own_extract);
             let is_known = stored.iter().any(is_own) || (is_repeated && !self.may_limit(&stored));
             return if is_known { Ok(Change::Unchanged) } else { Err(fault.into()) };
         }

@@ -60,7 +60,7 @@ mod verify;
 mod zone;
 
 pub use bookings::state as booking_state;
-pub use carried::{Carried, CarriedRecord, content_digest, label_by_content, possible_labels};
+pub use carried::{Carried, CarriedRecord, NETWORK_LABEL, content_digest, label_by_content, possible_labels};
 pub use conflicting::{ConflictReport, submit_conflicting, submit_conflicting_of};
 pub use consents::wire as wire_purpose;
 pub use identity::{SharedKey, is_other_person, is_same_person};

@@ -48,8 +48,8 @@ pub(super) type Lost = (String, Option<u32>);
 pub(super) struct Network {
     pub(super) options: ImportOptions,
     pub(super) can: Abilities,
-    /// The files are the output of `plantaod extract`.
-    pub(super) is_extract: bool,
+    /// The files are what `plantaod extract` wrote of this network, maybe of another of its histories.
+    pub(super) is_own_extract: bool,
     /// For reads.
     pub(super) cluster: Cluster,
     pub(super) read: v1::ReadOptions,
@@ -94,7 +94,7 @@ impl Network {
             gatherer: can.keeps_imports.then(|| Gatherer::start(writer.clone())),
             calls: Semaphore::new(CONCURRENCY),
             can,
-            is_extract: false,
+            is_own_extract: false,
             cluster: cluster.clone(),
             read,
             writer,
@@ -230,10 +230,8 @@ impl Network {
         if findings.len() != queries.len() {
             return Err(Error::Protocol("another number of findings than items"));
         }
-        // An extract may be older than what a nightly import has changed here.
-        for finding in findings.iter_mut().filter(|_| self.is_extract) {
-            finding.is_changed_by_staff |= finding.version > 1 && !finding.is_of_source;
-        }
+        // Nothing says which of two histories has the newer version, so the one here stays.
+        findings.iter_mut().for_each(|finding| finding.is_changed_by_staff |= self.is_own_extract && finding.exists);
         Ok(findings)
     }
 
@@ -263,7 +261,7 @@ impl Network {
 
     /// Whether an item that differs from the source's may be replaced.
     pub(super) fn check_update(&self, finding: &v1::ItemFinding, fields: Vec<&'static str>) -> Result<(), Trouble> {
-        if !self.options.is_update {
+        if !self.options.is_update && !self.is_own_extract {
             Err(Trouble::Different(fields))
         } else if finding.is_changed_by_staff {
             Err(Trouble::About(Fault::ChangedByStaff, shown(&finding.id)))

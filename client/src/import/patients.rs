@@ -170,7 +170,8 @@ impl Run<'_> {
         }
         if matches!(outcome, Ok(Change::New)) {
             self.merges.note_new(&label);
-            let is_asked = self.network.options.is_dry_run || self.network.options.is_update || self.network.is_extract;
+            let is_asked =
+                self.network.options.is_dry_run || self.network.options.is_update || self.network.is_own_extract;
             if is_asked && self.expected.is_none() && self.ledger.report.patients.new < ISSUES_MAX as u64 {
                 self.look_for_duplicate(place, who, chart).await;
             }
@@ -179,7 +180,7 @@ impl Run<'_> {
     }
 
     /// The search reads every name of the network, so a plain import, which follows a dry run, does not repeat it.
-    /// That of an extract does, because staff register again whom a restore has lost. Its failure stops nothing.
+    /// That of the network's own extract does, because staff register again whom a restore has lost. Its failure stops nothing.
     async fn look_for_duplicate(&mut self, place: Place, who: v1::Demographics, own: Option<Id>) {
         let like = v1::Demographics { document: bytes::Bytes::new(), ..who };
         let by = Some(v1::find_patients_request::By::Like(like));

@@ -1,6 +1,6 @@
 //! One import from its first call to its report: the order of the phases, and the batches in which files are read.
 
-use super::carried::Stage;
+use super::carried::{self, Stage};
 use super::charts::SeenPhones;
 use super::consents::Objections;
 use super::decisions::Decisions;
@@ -101,9 +101,10 @@ pub(super) async fn import(
         }
     };
     check_options(&network)?;
-    network.is_extract = export.carried().is_some();
+    network.is_own_extract = Box::pin(carried::is_of(&network, &export)).await;
     // Bookings that overlapped in another network were allowed to.
-    network.options.allows_encaixes |= network.is_extract && network.can.keeps_imports && network.can.may_encaixe;
+    network.options.allows_encaixes |=
+        export.carried().is_some() && network.can.keeps_imports && network.can.may_encaixe;
     let mut run = Run::new(&network, export, ledger);
     if let Err(halt) = Box::pin(run.phases()).await {
         run.halt(halt)?;

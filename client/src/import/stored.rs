@@ -27,7 +27,7 @@ impl Run<'_> {
     /// Lists what the network has of an item that stays out with this trouble. A question that fails only shortens the list.
     pub(super) async fn probe(&mut self, place: Place, item: &Item, trouble: &Trouble) {
         let (fault, mut suspects) = match trouble {
-            _ if !self.network.options.is_dry_run || self.expected.is_some() || self.network.is_extract => return,
+            _ if !self.network.options.is_dry_run || self.expected.is_some() || self.network.is_own_extract => return,
             _ if self.ledger.report.stored_in_doubt.len() >= ISSUES_MAX => return,
             Trouble::Unsure(unsure) => (unsure.fault, unsure.suspects.clone()),
             Trouble::Problem(problem) if problem.fault.is_held_back() || problem.fault.is_question() => {

@@ -163,11 +163,9 @@ async fn a_network_recognises_its_own_extract_and_takes_only_what_it_lacks() {
     fs::write(export.join("agenda.csv"), EXPORT[3].1.replace("Confirmado", "Faltou")).unwrap();
     assert_eq!(import(&software, &export, Some("antigo")).await.appointments.updated, 1);
     let importer = Importer::new(&software).with(ImportOptions { is_update: true, ..Default::default() });
-    for corrected in [1, 0] {
-        let report = importer.run(&extract, &|_| {}).await.unwrap();
-        assert_eq!((added(&report), report.records.updated), ((corrected, 1), corrected), "{report:#?}");
-        assert_eq!(report.issues[0].code, Some(9264));
-    }
+    let report = importer.run(&extract, &|_| {}).await.unwrap();
+    assert_eq!(added(&report), (0, 2), "{report:#?}");
+    assert!(report.issues.iter().all(|issue| issue.code == Some(9264)), "{report:#?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -18,7 +18,7 @@ use minicbor::Decode;
 use plantao_client::fhir;
 use plantao_client::id::{LabelKind, id_for_label};
 use plantao_client::import::essence;
-use plantao_client::import::{Carried, is_fhir_id};
+use plantao_client::import::{Carried, NETWORK_LABEL, is_fhir_id};
 use plantao_client::time::TIME_MS_MIN;
 use plantao_domain::command::{AppointmentState, Sealed, Slot};
 use plantao_domain::imports::Subject;
@@ -129,6 +129,7 @@ impl<'a> Walk<'a> {
     }
 
     pub(super) fn run(mut self) -> Result<Found> {
+        self.carry(&Carried::Network { id: uuid(self.plain.secret_id(NETWORK_LABEL)?) })?;
         self.each(prefix::UNIT, Self::unit)?;
         self.each(prefix::PRACTITIONER, Self::practitioner)?;
         self.each(prefix::ROOM, Self::room)?;
