@@ -162,10 +162,11 @@ async fn a_network_recognises_its_own_extract_and_takes_only_what_it_lacks() {
     clinic.output(0, &format!("sed -i \"s|{old}|{new}|\" saida/records.ndjson"));
     fs::write(export.join("agenda.csv"), EXPORT[3].1.replace("Confirmado", "Faltou")).unwrap();
     assert_eq!(import(&software, &export, Some("antigo")).await.appointments.updated, 1);
-    let importer = Importer::new(&software).with(ImportOptions { is_update: true, ..Default::default() });
-    let report = importer.run(&extract, &|_| {}).await.unwrap();
+    let report = import(&software, &extract, Some("antigo")).await;
     assert_eq!(added(&report), (0, 2), "{report:#?}");
     assert!(report.issues.iter().all(|issue| issue.code == Some(9264)), "{report:#?}");
+    fs::write(export.join("agenda.csv"), EXPORT[3].1).unwrap();
+    assert_eq!(import(&software, &export, Some("antigo")).await.appointments.updated, 1, "the night still decides");
 }
 
 #[tokio::test(flavor = "multi_thread")]
