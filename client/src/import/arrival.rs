@@ -339,7 +339,7 @@ impl Arrival {
         let stored_document = stored.demographics.as_ref().map_or(&[][..], |theirs| &theirs.document);
         // A column that a person has explained is no longer only kept. That must not look like a change in the source.
         let is_explained = !network.options.is_update && keeps_less(&self.who.document, stored_document);
-        let is_own = || Line::of(&self.who.document, &stored.id).is_some_and(|line| line.is_patient(&stored));
+        let is_own = || Line::of(&self.who.document, &stored.id).is_some_and(|line| line.shows_patient(&stored));
         if fields.is_empty() || is_explained || is_own() {
             return Ok(Change::Unchanged);
         }

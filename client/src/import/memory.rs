@@ -212,7 +212,7 @@ impl Run<'_> {
                 report.issue_count.saturating_sub(report.awaiting_clinician + u64::from(memory.stopped_tables));
             let shortfall = match options.every {
                 Some(every) if every.is_zero() => Some(v1::Shortfall::default()),
-                None if !options.is_update => None,
+                None if !options.is_update || network.is_own_extract => None,
                 _ => Some(v1::Shortfall { problems, stopped_tables: memory.stopped_tables }),
             };
             request.shortfall = shortfall.filter(|it| *it != memory.stored.shortfall.unwrap_or_default());

@@ -53,7 +53,7 @@ impl Line {
     }
 
     /// The unit and the merges do not count, because the stored document does not have them.
-    pub(super) fn is_patient(self, stored: &v1::Patient) -> bool {
+    pub(super) fn shows_patient(self, stored: &v1::Patient) -> bool {
         let (Ok(id), Some(who)) = (Id::from_wire(&stored.id), &stored.demographics) else { return false };
         let is_linked = self.resource.get("link").is_some();
         let [ours, theirs] = [self.resource, fhir::patient(id, "", who, &[])].map(|mut resource| {

@@ -165,6 +165,9 @@ async fn a_network_recognises_its_own_extract_and_takes_only_what_it_lacks() {
     let report = import(&software, &extract, Some("antigo")).await;
     assert_eq!(added(&report), (0, 2), "{report:#?}");
     assert!(report.issues.iter().all(|issue| issue.code == Some(9264)), "{report:#?}");
+    let request = v1::GetSourceRequest { name: "outro-historico".into(), ..Default::default() };
+    let shortfall = software.get_source(request).await.unwrap().shortfall;
+    assert_eq!(shortfall.unwrap_or_default(), v1::Shortfall::default(), "no night has failed");
     fs::write(export.join("agenda.csv"), EXPORT[3].1).unwrap();
     assert_eq!(import(&software, &export, Some("antigo")).await.appointments.updated, 1, "the night still decides");
 }
