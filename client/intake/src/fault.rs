@@ -200,6 +200,10 @@ pub enum Fault {
     SeriesInPart,
     #[error("the last row has no line end, as it used to have, so the export may have broken off in it")]
     OpenLine,
+    #[error("the other history has withdrawn this record or file, but this network still shows it")]
+    WithdrawnElsewhere,
+    #[error("the other history has erased this patient, but this network still shows them")]
+    ErasedElsewhere,
 }
 
 impl Fault {
@@ -342,6 +346,8 @@ impl Fault {
             Self::SecondNote => (9331, "let a clinician decide in the chart, and export the number of each note"),
             Self::SeriesInPart => (9332, "compare the series with the agenda, and correct it by hand"),
             Self::OpenLine => (9333, "export again; if the row is whole, repeat with --trust-export"),
+            Self::WithdrawnElsewhere => (9334, "look up its id in index.ndjson or withdrawn.csv, which give the patient and the reason, and withdraw it here too"),
+            Self::ErasedElsewhere => (9335, "let the data protection officer load the newest erasure list, or request the erasure again"),
             Self::Denied => (9268, "let somebody import it who has the right; charts need a clinician or the role integration: plantao pki issue --name importacao --role integration --out . && plantao --cert importacao.crt --key importacao.key import …"),
         }
     }

@@ -4,7 +4,7 @@
 //! ```text
 //! the first line:        which network it is of
 //! before the patients:   zones, erased labels, what is remembered of each source
-//! after all items:       origins, notes of labels, blocks, held items
+//! after all items:       origins, withdrawn items, notes of labels, blocks, held items
 //! ```
 
 use super::Zone;
@@ -14,6 +14,7 @@ use super::intake::{Export, Fault, Interrupted, Place};
 use super::labels::{derived, digest, of_digest};
 use super::ledger::Trouble;
 use super::network::Network;
+use super::removed::Removed;
 use super::run::{Halt, Run};
 use super::strangers::patient_query;
 use crate::id::{Id, LabelKind, id_of};
@@ -56,6 +57,8 @@ pub enum Carried {
     },
     /// Staff have withdrawn it, or an import has taken it back. An id `by_content` derives from the last digest.
     Gone { kind: String, id: String, source: String, brought: Vec<String>, by_content: bool, is_superseded: bool },
+    /// A record or a file that is out of its chart, whoever wrote it.
+    Withdrawn { kind: String, id: String },
     /// The data of a label goes to this registration.
     Noted { label: String, patient: String },
     /// Time without a patient.
@@ -114,9 +117,12 @@ impl Carried {
             | Self::Erased { .. }
             | Self::Source { .. }
             | Self::FileByContent { .. } => Stage::BeforePatients,
-            Self::Origin { .. } | Self::Gone { .. } | Self::Noted { .. } | Self::Block { .. } | Self::Held { .. } => {
-                Stage::AfterItems
-            }
+            Self::Origin { .. }
+            | Self::Gone { .. }
+            | Self::Withdrawn { .. }
+            | Self::Noted { .. }
+            | Self::Block { .. }
+            | Self::Held { .. } => Stage::AfterItems,
         }
     }
 }
@@ -171,8 +177,12 @@ impl Run<'_> {
             })
         });
         let (mut gathered, mut place) = (Gathered::default(), Place { part, line: 0 });
+        let mut removed = Removed::default();
         while let Some((line, carried)) = lines.recv().await {
             place.line = line;
+            if let Some(carried) = carried.as_ref().filter(|_| self.network.is_own_extract) {
+                removed.add(place, carried);
+            }
             let outcome = match carried {
                 Some(carried) => Box::pin(self.take_along(place, carried, &mut gathered)).await,
                 None => Err(Fault::Damaged.into()),
@@ -183,6 +193,7 @@ impl Run<'_> {
             }
         }
         reader.await.unwrap_or(Err(Interrupted { part, fault: Fault::Damaged })).map_err(Halt::Interrupted)?;
+        Box::pin(self.list_removed(removed)).await?;
         self.send_origins(place, &mut gathered).await;
         Box::pin(self.blocks(gathered.blocks)).await
     }
@@ -204,7 +215,7 @@ impl Run<'_> {
     async fn take_along(&mut self, place: Place, carried: Carried, gathered: &mut Gathered) -> Result<(), Trouble> {
         let network = self.network;
         match carried {
-            Carried::Network { .. } => {}
+            Carried::Network { .. } | Carried::Withdrawn { .. } => {}
             Carried::Zone { unit, zone: name } => {
                 let (unit, zone) = (self.unit_carried(&unit)?, Zone::named(&name).ok_or(Fault::Damaged)?);
                 if self.directory.zones.insert(unit, zone).is_none() {

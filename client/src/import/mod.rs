@@ -48,6 +48,7 @@ mod possible_names;
 mod record;
 mod records;
 mod released;
+mod removed;
 mod report;
 mod roster;
 mod run;

@@ -98,6 +98,8 @@ impl IssueKind {
             | Fault::OtherRecord
             | Fault::SecondNote
             | Fault::Vanished
+            | Fault::WithdrawnElsewhere
+            | Fault::ErasedElsewhere
             | Fault::KeptApart => Self::Different,
             Fault::ConsentRefused
             | Fault::ConsentUnclear

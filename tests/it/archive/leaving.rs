@@ -173,6 +173,40 @@ async fn a_network_recognises_its_own_extract_and_takes_only_what_it_lacks() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_import_lists_what_only_the_other_history_has_withdrawn_or_erased() {
+    let clinic = Clinic::start(&[]).await;
+    let (extract, software) = (clinic.path("saida"), clinic.world.through("centro"));
+    let set_withdrawn = |seen_version, undo| {
+        let (record_id, reason) = (clinic.record.to_wire(), "paciente errada".to_owned());
+        software.withdraw_record(v1::WithdrawRecordRequest { header: None, record_id, seen_version, reason, undo })
+    };
+    import_the_old_program(&clinic).await;
+    withdraw_the_later_notes_and_the_file(&software).await;
+    set_withdrawn(1, false).await.unwrap();
+    clinic.output(0, "plantao backup attach disco --folder");
+    clinic.output(0, "plantaod extract --from disco --recovery-file papel.txt --out saida");
+    clinic.says(0, "grep '\"withdrawn\"' saida/carried.ndjson", "\"document\"");
+    let listed = || async {
+        let report = import(&software, &extract, None).await;
+        Vec::from_iter(report.issues.into_iter().map(|issue| (issue.code.unwrap(), issue.other.unwrap())))
+    };
+    assert_eq!(listed().await, [], "both histories have withdrawn them");
+
+    set_withdrawn(2, true).await.unwrap();
+    let [patient, record, image] = [clinic.world.patients[1], clinic.record, clinic.image.0].map(|id| id.to_string());
+    for line in [
+        format!(r#"{{"line":"withdrawn","kind":"document","id":"{image}"}}"#),
+        format!(r#"{{"line":"erased","label":"{patient}"}}"#),
+        format!(r#"{{"line":"erased","label":"{}"}}"#, id()),
+    ] {
+        clinic.output(0, &format!("echo '{line}' >>saida/carried.ndjson"));
+    }
+    for _ in 0..2 {
+        assert_eq!(listed().await, [(9335, patient.clone()), (9334, record.clone()), (9334, image.clone())]);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_second_network_takes_an_extract_and_the_next_night_changes_nothing() {
     let mut first = Clinic::start(&[]).await;
     let (extract, software) = (first.path("saida"), first.world.through("centro"));

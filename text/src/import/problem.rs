@@ -251,7 +251,7 @@ mod tests {
     fn the_page_never_advises_an_option_or_a_command() {
         // The later ones are about options that only the tool has.
         let of_imports =
-            codes::all().filter(|code| matches!(code.number, 9071..=9079 | 9126 | 9127 | 9201..=9305 | 9320..=9333));
+            codes::all().filter(|code| matches!(code.number, 9071..=9079 | 9126 | 9127 | 9201..=9305 | 9320..=9335));
         for code in of_imports {
             let remedy = remedy(Medium::Page, code.number).unwrap_or("--");
             assert!(!remedy.contains("--") && !remedy.contains("plantao "), "PLT-{}: {remedy}", code.number);

@@ -1,4 +1,5 @@
-//! Writes out which imported items are out of use, so that the next network's imports neither bring them back nor double them.
+//! Writes out which items are out of use. The next network's imports then neither bring them back nor double them, and another
+//! history of this network can list them.
 
 use super::carried::{hexadecimal, kind};
 use super::{Walk, uuid};
@@ -19,6 +20,7 @@ impl Walk<'_> {
         patient: PatientId,
         brought: &[[u8; 32]],
     ) -> Result<()> {
+        self.withdrawn(subject)?;
         let Some(mark) = self.withdrawn_by_staff(subject)? else { return Ok(()) };
         self.gone(subject, &mark, brought)?;
         let Some(essence) = self.brought(subject, &mark, brought)?.pop() else { return Ok(()) };
@@ -29,7 +31,12 @@ impl Walk<'_> {
     }
 
     pub(super) fn withdrawn_file(&mut self, subject: Subject, brought: &[[u8; 32]]) -> Result<()> {
+        self.withdrawn(subject)?;
         self.withdrawn_by_staff(subject)?.map_or(Ok(()), |mark| self.gone(subject, &mark, brought))
+    }
+
+    fn withdrawn(&mut self, subject: Subject) -> Result<()> {
+        self.carry(&Carried::Withdrawn { kind: kind(subject).to_owned(), id: uuid(subject.id()) })
     }
 
     /// The mark of a withdrawn item, unless its source took it back and may bring it again.
