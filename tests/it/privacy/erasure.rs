@@ -8,9 +8,11 @@ use crate::clinic::undo::now;
 use crate::cut_off::report;
 use crate::support::gallery;
 use crate::support::world::{World, code, id};
+use plantao_client::archive::{ErasedKey, ErasureList};
 use plantao_client::services::LOCAL;
-use plantao_client::time::parse_rfc3339;
+use plantao_client::time::{parse_rfc3339, unix_ms};
 use plantao_client::{Cluster, Id};
+use plantao_node::crypto::archive_seal::ArchiveKeys;
 use plantao_proto::public::v1::{self as wire, ErasureStage, PlaceState};
 use plantao_test_needs::{has_python, has_tools};
 use plantao_tests::benchmark::{size, within};
@@ -18,7 +20,7 @@ use plantao_tests::wait::until;
 use std::collections::BTreeSet;
 use std::fs;
 use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 const ERASED: usize = 10;
 /// Writes the one attachment in the mailbox to `anexo.txt`, and fails without one.
@@ -53,7 +55,9 @@ async fn erased_patients_leave_every_file_and_never_return() {
     trial.a_disk_is_clean_after_a_month_and_a_second_attachment(erasure.number).await;
     trial.no_restore_revives_anybody();
     trial.an_older_disk_needs_the_list(erasure.ended_ms);
+    trial.a_network_that_was_never_restored_only_hides().await;
     trial.a_network_from_an_older_disk_asks_for_the_list().await;
+    trial.an_erasure_after_the_restore_spares_new_data().await;
 }
 
 impl Trial {
@@ -322,7 +326,7 @@ impl Trial {
         assert_eq!((forged.verified, forged.patients as usize), (false, ERASED));
         assert_eq!(code(read_name(&software, self.others[0]).await), 1212);
         let own = officer.get_erasure_list(Default::default()).await.unwrap().list;
-        let reach_ms = |text: &[u8]| plantao_client::archive::ErasureList::parse(text).unwrap().until_ms;
+        let reach_ms = |text: &[u8]| ErasureList::parse(text).unwrap().until_ms;
         assert!(reach_ms(own.as_bytes()) < reach_ms(&fs::read(self.clinic.path("lista.txt")).unwrap()));
         for person in [&officer, &self.people.manager().await] {
             person
@@ -349,6 +353,30 @@ impl Trial {
         self.clinic.output(0, "plantao backup attach gaveta --node centro");
         let (said, keys) = self.restore(&format!("--from gaveta --at {}", self.before));
         assert!(keys == 0 && said["incarnation"] == 3, "{keys}: {said}");
+    }
+
+    /// Loads the list that another history would sign if it erased these patients now. Gives how many it erased and hid.
+    async fn load_from_another_history(&self, patients: &[Id]) -> (u32, u32) {
+        let opened = Opened::new(&self.clinic.path("gaveta"), &self.clinic.path("papel.txt"));
+        let mut list = ErasureList::parse(&fs::read(self.clinic.path("lista.txt")).unwrap()).unwrap();
+        list.until_ms = unix_ms(SystemTime::now());
+        let erased = |patient: &Id| ErasedKey { key: *opened.key_of(*patient).id().as_bytes(), at_ms: list.until_ms };
+        list.keys = patients.iter().map(erased).collect();
+        list.keys.sort_by_key(|one| one.key);
+        list.signature = ArchiveKeys::of(&opened.root, opened.cluster).signer().sign(list.signed_text().as_bytes());
+        let request = wire::LoadErasureListRequest { list: list.text().into() };
+        let loaded = self.people.officer().await.load_erasure_list(request).await.unwrap();
+        assert!(loaded.verified);
+        (loaded.patients, loaded.hidden)
+    }
+
+    async fn a_network_that_was_never_restored_only_hides(&self) {
+        assert_eq!(self.load_from_another_history(&self.others[1..2]).await, (0, 1));
+    }
+
+    async fn an_erasure_after_the_restore_spares_new_data(&self) {
+        self.world().through("centro").add_record(self.world().record(id(), self.others[2])).await.unwrap();
+        assert_eq!(self.load_from_another_history(&self.others[2..4]).await, (1, 1));
     }
 
     async fn wait_for_warning(&self, is_wanted: bool) {

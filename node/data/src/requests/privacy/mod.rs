@@ -206,7 +206,7 @@ impl Requests {
     async fn hide_changed(&self, actor: Actor, lines: Vec<Listed>, loaded: &mut Loaded) -> Result<Vec<Listed>, Error> {
         let state = self.state().clone();
         let judging = blocking(move || {
-            let judge = |line| privacy::is_changed_since(&*state, &line).map(|is_changed| (line, is_changed));
+            let judge = |line| may_be_changed(&*state, &line).map(|is_changed| (line, is_changed));
             lines.into_iter().map(judge).collect::<Result<Vec<_>, _>>()
         });
         let mut others = Vec::new();
@@ -230,6 +230,16 @@ impl Requests {
         self.drop_erased_names().await;
         self.keyring().forget_data_keys();
         self.install_keys()
+    }
+}
+
+/// As [`privacy::is_changed_since`], which takes an erasure to be older than a restore. One that is not comes from a history that
+/// ran beside this one, and nothing says where the two parted. The rule stays as it is, because logs hold what it has accepted.
+fn may_be_changed(view: &dyn View, line: &Listed) -> Result<bool, ViewFault> {
+    match rows::cluster(view)?.and_then(|cluster| cluster.recoveries).unwrap_or_default().last() {
+        Some(last) if last.at >= line.at => privacy::is_changed_since(view, line),
+        Some(_) => privacy::is_changed_since(view, &Listed { at: ClusterTime::MIN, ..*line }),
+        None => line.patient.map_or(Ok(false), |patient| Ok(!rows::is_erased(view, patient)?)),
     }
 }
 
