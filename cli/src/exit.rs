@@ -121,7 +121,7 @@ impl Exit {
             2360..=2364 => Self::Degraded,
             9150 => Self::GoalNotMet,
             9125 => Self::Usage,
-            9126 | 9127 | 9201..=9299 | 9320..=9335 => Self::Partial,
+            9126 | 9127 | 9201..=9299 | 9320..=9337 => Self::Partial,
             9303 => Self::NotFound,
             9304 => Self::Denied,
             9305 => Self::Refused,

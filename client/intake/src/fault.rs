@@ -204,6 +204,10 @@ pub enum Fault {
     WithdrawnElsewhere,
     #[error("the other history has erased this patient, but this network still shows them")]
     ErasedElsewhere,
+    #[error("the other history has undone this import, but this network still shows what it brought")]
+    UndoneElsewhere,
+    #[error("this network has withdrawn this record or file, but the other history shows it; it stays withdrawn")]
+    WithdrawnHere,
 }
 
 impl Fault {
@@ -348,6 +352,8 @@ impl Fault {
             Self::OpenLine => (9333, "export again; if the row is whole, repeat with --trust-export"),
             Self::WithdrawnElsewhere => (9334, "look up its id in index.ndjson or withdrawn.csv, which give the patient and the reason, and withdraw it here too"),
             Self::ErasedElsewhere => (9335, "let the data protection officer load the newest erasure list, or request the erasure again"),
+            Self::UndoneElsewhere => (9336, "undo it here too with plantao import undo ID, before you withdraw anything by hand"),
+            Self::WithdrawnHere => (9337, "nothing, unless staff brought it back there on purpose; then undo the withdrawal here too"),
             Self::Denied => (9268, "let somebody import it who has the right; charts need a clinician or the role integration: plantao pki issue --name importacao --role integration --out . && plantao --cert importacao.crt --key importacao.key import …"),
         }
     }

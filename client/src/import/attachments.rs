@@ -179,6 +179,7 @@ impl Run<'_> {
                 false => self.holds.pass(marker),
             }
         }
+        self.network.check_not_withdrawn_here(&finding)?;
         match finding {
             _ if finding.is_denied => return Err(Fault::Denied.into()),
             _ if finding.exists && finding.is_same => return Ok(None),

@@ -4,7 +4,7 @@
 //! ```text
 //! the first line:        which network it is of
 //! before the patients:   zones, erased labels, what is remembered of each source
-//! after all items:       origins, withdrawn items, notes of labels, blocks, held items
+//! after all items:       origins, what is withdrawn or undone, notes of labels, blocks, held items
 //! ```
 
 use super::Zone;
@@ -59,6 +59,8 @@ pub enum Carried {
     Gone { kind: String, id: String, source: String, brought: Vec<String>, by_content: bool, is_superseded: bool },
     /// A record or a file that is out of its chart, whoever wrote it.
     Withdrawn { kind: String, id: String },
+    /// An import that was undone.
+    Undone { id: String },
     /// The data of a label goes to this registration.
     Noted { label: String, patient: String },
     /// Time without a patient.
@@ -120,6 +122,7 @@ impl Carried {
             Self::Origin { .. }
             | Self::Gone { .. }
             | Self::Withdrawn { .. }
+            | Self::Undone { .. }
             | Self::Noted { .. }
             | Self::Block { .. }
             | Self::Held { .. } => Stage::AfterItems,
@@ -215,7 +218,7 @@ impl Run<'_> {
     async fn take_along(&mut self, place: Place, carried: Carried, gathered: &mut Gathered) -> Result<(), Trouble> {
         let network = self.network;
         match carried {
-            Carried::Network { .. } | Carried::Withdrawn { .. } => {}
+            Carried::Network { .. } | Carried::Withdrawn { .. } | Carried::Undone { .. } => {}
             Carried::Zone { unit, zone: name } => {
                 let (unit, zone) = (self.unit_carried(&unit)?, Zone::named(&name).ok_or(Fault::Damaged)?);
                 if self.directory.zones.insert(unit, zone).is_none() {

@@ -34,10 +34,7 @@ impl Record<'_> {
         }
         // The source took it back once, and has it again.
         let is_revived = finding.is_withdrawn && !finding.is_changed_by_staff;
-        // Nothing says whether it was withdrawn here after the extract, or brought back there.
-        if self.network.is_own_extract && finding.is_withdrawn && finding.is_changed_by_staff && finding.version != 0 {
-            return Err(Trouble::About(Fault::ChangedByStaff, shown(&finding.id)));
-        }
+        self.network.check_not_withdrawn_here(finding)?;
         if finding.is_same && !is_revived {
             return Ok(Change::Unchanged);
         }

@@ -1,45 +1,67 @@
-//! What another history of the network has withdrawn or erased, and this one still shows. The import only lists it, because a
-//! person here may have decided otherwise since.
+//! What only one of two histories of the network has withdrawn, erased or undone. The import lists it and changes nothing, because
+//! a person may have decided otherwise since.
 
 use super::carried::Carried;
 use super::intake::{Fault, Place};
 use super::ledger::Trouble;
-use super::network::shown;
+use super::network::{Network, id_from, shown};
+use super::report::RefusedRow;
 use super::run::Run;
 use crate::error::Error;
 use crate::id::Id;
 use plantao_proto::public::v1::{self, ItemKind};
-use std::collections::HashSet;
+use std::collections::HashMap;
 
+/// What the other history has taken out of use.
 #[derive(Default)]
 pub(super) struct Removed {
-    /// Several lines can name one item.
-    seen: HashSet<Id>,
-    queries: Vec<(Place, v1::ItemQuery)>,
+    items: Vec<(Place, v1::ItemQuery)>,
+    imports: HashMap<Id, Place>,
 }
 
 impl Removed {
     pub(super) fn add(&mut self, place: Place, line: &Carried) {
         let (kind, id) = match line {
+            Carried::Undone { id } => return self.imports.extend(id.parse().ok().map(|id| (id, place))),
             Carried::Erased { label } => (ItemKind::Patient, label),
-            Carried::Withdrawn { kind, id } | Carried::Gone { kind, id, .. } => match kind.as_str() {
-                "record" => (ItemKind::Record, id),
-                "document" => (ItemKind::Document, id),
-                _ => return,
-            },
+            Carried::Withdrawn { kind, id } if kind == "record" => (ItemKind::Record, id),
+            Carried::Withdrawn { id, .. } => (ItemKind::Document, id),
             _ => return,
         };
-        if let Some(id) = id.parse().ok().filter(|id| self.seen.insert(*id)) {
-            self.queries.push((place, v1::ItemQuery { kind: kind.into(), id: id.to_wire(), ..Default::default() }));
+        if let Ok(id) = id.parse::<Id>() {
+            self.items.push((place, v1::ItemQuery { kind: kind.into(), id: id.to_wire(), ..Default::default() }));
         }
     }
 }
 
+impl Network {
+    /// For a record or a file that the export shows. Nothing says whether it was withdrawn here later, or brought back there.
+    pub(super) fn check_not_withdrawn_here(&self, finding: &v1::ItemFinding) -> Result<(), Trouble> {
+        if self.is_own_extract && finding.is_withdrawn && finding.version != 0 {
+            return Err(Trouble::About(Fault::WithdrawnHere, shown(&finding.id)));
+        }
+        Ok(())
+    }
+}
+
 impl Run<'_> {
-    pub(super) async fn list_removed(&mut self, removed: Removed) -> Result<(), Error> {
-        let (places, queries): (Vec<Place>, Vec<v1::ItemQuery>) = removed.queries.into_iter().unzip();
-        let findings = self.network.compare(queries.clone()).await?;
-        for ((place, query), here) in places.into_iter().zip(queries).zip(findings) {
+    pub(super) async fn list_removed(&mut self, Removed { items, mut imports }: Removed) -> Result<(), Error> {
+        let (network, mut page) = (self.network, v1::Page::default());
+        while !imports.is_empty() {
+            let request = v1::ListImportsRequest { read: Some(network.read), page: Some(page.clone()) };
+            let here = network.cluster.list_imports(request).await?;
+            for import in here.imports {
+                if let Some(place) = imports.remove(&id_from(&import.id)?).filter(|_| import.undone_ms == 0) {
+                    self.list(place, Fault::UndoneElsewhere, &import.id);
+                }
+            }
+            if here.next_page_token.is_empty() {
+                break;
+            }
+            page.token = here.next_page_token;
+        }
+        let findings = network.compare(items.iter().map(|(_, query)| query.clone()).collect()).await?;
+        for ((place, query), here) in items.into_iter().zip(findings) {
             // Under another id is the successor of an item that an import has taken back here too.
             let is_shown = here.exists && here.id == query.id && !here.is_withdrawn && !here.is_erased;
             let fault = match query.kind() {
@@ -48,8 +70,13 @@ impl Run<'_> {
                 ItemKind::Patient => Fault::ErasedElsewhere,
                 _ => Fault::WithdrawnElsewhere,
             };
-            self.ledger.remark(place, Trouble::About(fault, shown(&query.id)));
+            self.list(place, fault, &query.id);
         }
         Ok(())
+    }
+
+    fn list(&mut self, place: Place, fault: Fault, id: &[u8]) {
+        self.ledger.report.refused_rows.push(RefusedRow { place, column: None, code: fault.code() });
+        self.ledger.remark(place, Trouble::About(fault, shown(id)));
     }
 }

@@ -100,6 +100,8 @@ impl IssueKind {
             | Fault::Vanished
             | Fault::WithdrawnElsewhere
             | Fault::ErasedElsewhere
+            | Fault::UndoneElsewhere
+            | Fault::WithdrawnHere
             | Fault::KeptApart => Self::Different,
             Fault::ConsentRefused
             | Fault::ConsentUnclear

@@ -34,6 +34,7 @@ use tokio::sync::mpsc;
 /// Files at a time. A batch is waited for as a whole, and its progress is reported at its end.
 const FILES_IN_BATCH: usize = 16;
 /// The source of the network's own extract. Under the name of a nightly source, its origins would be noted for that source's items.
+/// Nobody expects it again.
 const OWN_SOURCE: &str = "outro-historico";
 
 /// Why the remaining phases do not run.
@@ -105,7 +106,7 @@ pub(super) async fn import(
     check_options(&network)?;
     network.is_own_extract = Box::pin(carried::is_of(&network, &export)).await;
     if network.is_own_extract {
-        network.options.source = Some(OWN_SOURCE.to_owned());
+        (network.options.source, network.options.every) = (Some(OWN_SOURCE.to_owned()), None);
     }
     // Bookings that overlapped in another network were allowed to.
     network.options.allows_encaixes |=

@@ -4,7 +4,7 @@ use super::Clinic;
 use crate::clinic::undo::amend;
 use crate::support::world::{PEOPLE, PROGRAM, id};
 use plantao_client::id::{LabelKind, id_for_label};
-use plantao_client::import::{Decision, ImportOptions, ImportReport, Importer};
+use plantao_client::import::{Decision, ImportOptions, ImportReport, Importer, UndoMode, undo_import};
 use plantao_client::{Cluster, Id};
 use plantao_node::local_network::NodeSpec;
 use plantao_proto::public::v1::{self, find_patients_request::By};
@@ -12,6 +12,7 @@ use plantao_tests::network::{Network, text};
 use plantao_tests::wait::until;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 const EXPORT: [(&str, &str); 5] = [
     ("atendimentos.csv", "Código;Código do paciente;Data;Evolução\n9;1042;22/02/2024;De mais outra\n"),
@@ -173,21 +174,30 @@ async fn a_network_recognises_its_own_extract_and_takes_only_what_it_lacks() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_import_lists_what_only_the_other_history_has_withdrawn_or_erased() {
+async fn an_import_lists_what_only_the_other_history_has_withdrawn_erased_or_undone() {
     let clinic = Clinic::start(&[]).await;
     let (extract, software) = (clinic.path("saida"), clinic.world.through("centro"));
     let set_withdrawn = |seen_version, undo| {
         let (record_id, reason) = (clinic.record.to_wire(), "paciente errada".to_owned());
         software.withdraw_record(v1::WithdrawRecordRequest { header: None, record_id, seen_version, reason, undo })
     };
-    import_the_old_program(&clinic).await;
+    let (export, report) = import_the_old_program(&clinic).await;
+    let (old_program, by_mistake) = (report.id.unwrap().to_string(), export.join("engano.csv"));
+    fs::write(&by_mistake, "Código;Nome;Nascimento\n1;Eva Engano;01/02/1990\n").unwrap();
+    let undone = import(&software, &by_mistake, Some("engano")).await.id.unwrap();
+    undo_import(&software, undone, UndoMode::Apply, &|_| {}).await.unwrap();
     withdraw_the_later_notes_and_the_file(&software).await;
     set_withdrawn(1, false).await.unwrap();
     clinic.output(0, "plantao backup attach disco --folder");
     clinic.output(0, "plantaod extract --from disco --recovery-file papel.txt --out saida");
     clinic.says(0, "grep '\"withdrawn\"' saida/carried.ndjson", "\"document\"");
+    clinic.says(0, "grep '\"undone\"' saida/carried.ndjson", &undone.to_string());
     let listed = || async {
-        let report = import(&software, &extract, None).await;
+        let every = Some(Duration::from_secs(86_400));
+        let importer =
+            Importer::new(&software).with(ImportOptions { every, source: Some("antigo".into()), ..Default::default() });
+        let report = importer.run(&extract, &|_| {}).await.unwrap();
+        assert_eq!(report.refused_rows.len(), report.issues.len(), "--refused lists them all");
         Vec::from_iter(report.issues.into_iter().map(|issue| (issue.code.unwrap(), issue.other.unwrap())))
     };
     assert_eq!(listed().await, [], "both histories have withdrawn them");
@@ -196,14 +206,19 @@ async fn an_import_lists_what_only_the_other_history_has_withdrawn_or_erased() {
     let [patient, record, image] = [clinic.world.patients[1], clinic.record, clinic.image.0].map(|id| id.to_string());
     for line in [
         format!(r#"{{"line":"withdrawn","kind":"document","id":"{image}"}}"#),
+        format!(r#"{{"line":"undone","id":"{old_program}"}}"#),
         format!(r#"{{"line":"erased","label":"{patient}"}}"#),
         format!(r#"{{"line":"erased","label":"{}"}}"#, id()),
     ] {
         clinic.output(0, &format!("echo '{line}' >>saida/carried.ndjson"));
     }
-    for _ in 0..2 {
-        assert_eq!(listed().await, [(9335, patient.clone()), (9334, record.clone()), (9334, image.clone())]);
-    }
+    let only_there = [(9335, patient), (9336, old_program), (9334, record), (9334, image.clone())];
+    assert_eq!(listed().await, only_there);
+
+    let (file_id, reason) = (clinic.image.0.to_wire(), "tremida".to_owned());
+    software.withdraw_file(v1::WithdrawFileRequest { header: None, file_id, reason }).await.unwrap();
+    assert_eq!(listed().await, [&only_there[..1], &[(9337, image)], &only_there[1..3]].concat());
+    assert_eq!(software.list_imports(Default::default()).await.unwrap().sources, [], "nobody expects it again");
 }
 
 #[tokio::test(flavor = "multi_thread")]

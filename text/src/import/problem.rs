@@ -63,6 +63,7 @@ const PAGE_REMEDIES: &[(u32, &str)] = &[
     (9329, "escolha, em Opções, cancelar ou manter os agendamentos que faltam"),
     (9330, "conserte a exportação; se a tabela acabou de vez, marque “Conferi este arquivo”"),
     (9333, "exporte de novo; se a linha está inteira, marque “Conferi este arquivo”"),
+    (9336, "desfaça-a aqui também, em Importar, antes de retirar qualquer coisa à mão"),
 ];
 
 /// Code, Portuguese and English, for refusals of the network whose own remedy is meant for another command.
@@ -251,7 +252,7 @@ mod tests {
     fn the_page_never_advises_an_option_or_a_command() {
         // The later ones are about options that only the tool has.
         let of_imports =
-            codes::all().filter(|code| matches!(code.number, 9071..=9079 | 9126 | 9127 | 9201..=9305 | 9320..=9335));
+            codes::all().filter(|code| matches!(code.number, 9071..=9079 | 9126 | 9127 | 9201..=9305 | 9320..=9337));
         for code in of_imports {
             let remedy = remedy(Medium::Page, code.number).unwrap_or("--");
             assert!(!remedy.contains("--") && !remedy.contains("plantao "), "PLT-{}: {remedy}", code.number);

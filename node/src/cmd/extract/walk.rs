@@ -142,6 +142,7 @@ impl<'a> Walk<'a> {
         self.found.counts.records = self.each(prefix::RECORD, Self::record)?;
         self.found.counts.images = self.each(prefix::IMAGE, Self::file)? - self.found.incomplete_images.len() as u64;
         self.marks_without_items()?;
+        self.undone_imports()?;
         self.found.pending_items = self.each(prefix::PENDING, Self::pending)?;
         self.found.trail_entries = self.trail()?;
         self.out.finish()?;

@@ -9,7 +9,7 @@ use anyhow::Result;
 use data_encoding::HEXLOWER;
 use plantao_client::import::{Carried, label_by_content};
 use plantao_domain::imports::{Detail, Subject, current_subject};
-use plantao_domain::rows::{self, ImportMark, prefix};
+use plantao_domain::rows::{self, ImportMark, ImportRow, prefix};
 use plantao_domain::{AppointmentId, ConsentId, ImageId, PatientId, RecordId, agenda};
 
 impl Walk<'_> {
@@ -43,6 +43,15 @@ impl Walk<'_> {
     fn withdrawn_by_staff(&self, subject: Subject) -> Result<Option<ImportMark>> {
         let now = self.imported(subject)?.map(|(now, _)| now);
         Ok(now.filter(|now| now.is_changed_by_staff() && !now.mark.is_superseded).map(|now| now.mark))
+    }
+
+    pub(super) fn undone_imports(&mut self) -> Result<()> {
+        for row in scan::<ImportRow>(self.plain.view(), prefix::IMPORT) {
+            if let (id, ImportRow { undone_at: Some(_), .. }) = row? {
+                self.carry(&Carried::Undone { id: uuid(id) })?;
+            }
+        }
+        Ok(())
     }
 
     /// What only a mark shows: a superseded id, a block that staff removed, and what an earlier network had withdrawn.
