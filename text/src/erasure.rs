@@ -57,7 +57,7 @@ impl ErasureWord {
             Self::Expired => ("prazo vencido", "term is over"),
             Self::Requested => ("pedido do paciente", "patient's request"),
             Self::Listed => ("lista de eliminações", "erasure list"),
-            Self::Doubted => ("lista não verificada", "unverified list"),
+            Self::Doubted => ("lista em dúvida", "list in doubt"),
             Self::AwaitsOfficer => ("aguarda o encarregado", "awaits the officer"),
             Self::AwaitsManager => ("aguarda um gestor", "awaits a manager"),
             Self::Waiting => ("aguardando", "waiting"),
@@ -151,8 +151,8 @@ crate::sentences::sentences! {
         "A rede não pôde verificar a lista. Os pacientes dela ficam ocultos até duas pessoas decidirem na página /privacidade.",
         "The network could not verify the list. Its patients stay hidden until two people decide on the page /privacidade.";
     changed_since_restore(count) =
-        "Cadastros com dados novos ou com bloqueio legal desde a restauração: {count}. Eles não foram eliminados, e ficam ocultos até duas pessoas decidirem na página /privacidade.",
-        "Registrations with new data or a legal hold since the restore: {count}. They were not erased, and stay hidden until two people decide on the page /privacidade.";
+        "Cadastros que podem ter dados novos ou um bloqueio legal: {count}. Eles não foram eliminados, e ficam ocultos até duas pessoas decidirem na página /privacidade.",
+        "Registrations that may have new data or a legal hold: {count}. They were not erased, and stay hidden until two people decide on the page /privacidade.";
     ask_destroyed(name) =
         "Você declara que os dados de {name} não existem mais? Os relatórios de eliminação vão afirmar isso. [s/N]",
         "Do you declare that the data of {name} no longer exists? The erasure reports will state that. [y/N]";

@@ -1,7 +1,7 @@
 //! *Eliminações*: the list of all erasures, and one erasure with its confirmation and its cancellation.
 
 use super::staff::Staff;
-use super::{NOT_THIS_STEP, asked_page, change, check_role, check_tick, expired, page, problem, words};
+use super::{NOT_THIS_STEP, asked_page, change, check_role, check_tick, expired, page, patient, problem, words};
 use crate::call::Answer;
 use crate::fields::id_text;
 use crate::pages::patient_list::PatientList;
@@ -41,6 +41,8 @@ struct Line {
     name: String,
     about: String,
     term: String,
+    /// Known only in a doubted erasure. A hold cancels any other.
+    is_held: bool,
 }
 
 pub(super) fn href(number: u32) -> String {
@@ -115,9 +117,12 @@ async fn lines(visit: &Visit, erasure: &v1::Erasure) -> Result<Vec<Line>, Proble
             None if !is_open(erasure) => "Paciente eliminado ou oculto".clone_into(&mut name),
             _ => {}
         }
-        Line { id, name, about, term: words::last_entry(&visit.zone, one.has_chart, one.last_entry_ms) }
+        Line { id, name, about, term: words::last_entry(&visit.zone, one.has_chart, one.last_entry_ms), is_held: false }
     };
     let mut lines: Vec<Line> = erasure.patients.iter().map(line).collect();
+    for (line, one) in lines.iter_mut().zip(&erasure.patients).filter(|_| is_doubted(erasure)) {
+        line.is_held = !patient::retention(visit, one.patient_id.clone()).await?.holds.is_empty();
+    }
     lines.sort_by_cached_key(|line| plantao_client::words::fold(&line.name));
     Ok(lines)
 }
@@ -145,11 +150,11 @@ async fn write(visit: &Visit) -> Result<String, Problem> {
     Ok(href(number))
 }
 
-impl Detail<'_> {
-    fn is_doubted(&self) -> bool {
-        self.erasure.basis() == ErasureBasis::Doubted && is_open(self.erasure)
-    }
+fn is_doubted(erasure: &v1::Erasure) -> bool {
+    erasure.basis() == ErasureBasis::Doubted && is_open(erasure)
+}
 
+impl Detail<'_> {
     fn takes_up(&self) -> bool {
         self.visit.works_fully()
             && self.visit.has_role(Kind::Dpo)

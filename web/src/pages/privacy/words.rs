@@ -66,7 +66,7 @@ pub(super) const fn basis(basis: ErasureBasis) -> &'static str {
         ErasureBasis::Expired => "Fim do prazo de guarda",
         ErasureBasis::Request => "Pedido do paciente (LGPD, art. 18)",
         ErasureBasis::Listed => "Consta da lista de eliminações assinada pela rede",
-        ErasureBasis::Doubted => "Consta de uma lista de eliminações que a rede não conseguiu verificar",
+        ErasureBasis::Doubted => "Consta de uma lista de eliminações, mas há dúvida",
         ErasureBasis::Unspecified => "Outro motivo",
     }
 }

@@ -70,7 +70,7 @@ pub enum Error {
     #[error("this node finds no copy of the archive to restore from")]
     NoCopy,
     /// The patient is erased or hidden, or a restore has lost their key.
-    #[error("this patient was erased, or their key is gone, so the content cannot be opened")]
+    #[error("this patient was erased or is hidden, or their key is gone, so the content cannot be opened")]
     Erased,
     /// A typing error, or another paper.
     #[error("this is not the paper passphrase that was asked for")]
