@@ -8,6 +8,7 @@ use crate::pages::patient_list::PatientList;
 use crate::privacy_tasks::{erasure_awaits, is_open};
 use crate::problem::Problem;
 use crate::visit::Visit;
+use crate::when;
 use askama::Template;
 use data_encoding::HEXLOWER;
 use futures_util::TryStreamExt as _;
@@ -41,8 +42,10 @@ struct Line {
     name: String,
     about: String,
     term: String,
-    /// Known only in a doubted erasure. A hold cancels any other.
+    /// This and the next are known only in a doubted erasure. No other can have them.
     is_held: bool,
+    /// The end of a chart's term, if that is still to come.
+    keep_until_ms: Option<i64>,
 }
 
 pub(super) fn href(number: u32) -> String {
@@ -117,11 +120,14 @@ async fn lines(visit: &Visit, erasure: &v1::Erasure) -> Result<Vec<Line>, Proble
             None if !is_open(erasure) => "Paciente eliminado ou oculto".clone_into(&mut name),
             _ => {}
         }
-        Line { id, name, about, term: words::last_entry(&visit.zone, one.has_chart, one.last_entry_ms), is_held: false }
+        let term = words::last_entry(&visit.zone, one.has_chart, one.last_entry_ms);
+        Line { id, name, about, term, is_held: false, keep_until_ms: None }
     };
     let mut lines: Vec<Line> = erasure.patients.iter().map(line).collect();
     for (line, one) in lines.iter_mut().zip(&erasure.patients).filter(|_| is_doubted(erasure)) {
-        line.is_held = !patient::retention(visit, one.patient_id.clone()).await?.holds.is_empty();
+        let term = patient::retention(visit, one.patient_id.clone()).await?.retention.unwrap_or_default();
+        line.is_held = term.on_hold;
+        line.keep_until_ms = Some(term.until_ms).filter(|until_ms| term.has_chart && *until_ms > when::now_ms());
     }
     lines.sort_by_cached_key(|line| plantao_client::words::fold(&line.name));
     Ok(lines)
@@ -155,6 +161,10 @@ fn is_doubted(erasure: &v1::Erasure) -> bool {
 }
 
 impl Detail<'_> {
+    fn is_held(&self) -> bool {
+        self.lines.iter().any(|line| line.is_held)
+    }
+
     fn takes_up(&self) -> bool {
         self.visit.works_fully()
             && self.visit.has_role(Kind::Dpo)
