@@ -26,6 +26,8 @@ const SETTLE_TIME_MAX: Duration = Duration::from_secs(20);
 const NODE_STAYS_UP: Duration = Duration::from_secs(3);
 /// Its node takes a page for running until ten seconds after its last report.
 const PAGE_STAYS_UP: Duration = Duration::from_secs(13);
+/// A page tells its node once a second whether a new program is installed. A script may have installed one just now.
+const PAGES_REPORT_WITHIN: Duration = Duration::from_secs(3);
 
 #[derive(Debug, Args)]
 pub(crate) struct RestartArgs {
@@ -81,6 +83,9 @@ struct Run<'a> {
 pub(crate) async fn run(args: RestartArgs, session: &Session) -> Result<Exit, Failure> {
     let ((cluster, label), lang) = (session.admin()?, session.out.lang);
     let run = Run { args: &args, cluster: &cluster, lang: if session.out.format.is_json() { Lang::En } else { lang } };
+    if args.outdated {
+        sleep(PAGES_REPORT_WITHIN).await;
+    }
     let machines = Machines::ask(&cluster, session).await?;
     let mut steps = run.plan(&machines).await?;
     if !steps.is_empty() {
