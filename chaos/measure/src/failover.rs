@@ -1,6 +1,6 @@
 //! `chaos failover`: two units and an off-site node, a write begun every 5 ms through both units, and the leader killed
-//! (SIGKILL) again and again. The interruption is what a program sees: the longest time between two acknowledged writes
-//! around the kill. At the end every acknowledged write is looked for, and the copies are compared.
+//! (SIGKILL) or frozen (SIGSTOP) again and again. The interruption is what a program sees: the longest time between two
+//! acknowledged writes around the fault. At the end every acknowledged write is looked for, and the copies are compared.
 
 use anyhow::Context;
 use plantao_chaos_common::aftermath::Aftermath;
@@ -10,6 +10,7 @@ use plantao_chaos_common::ground::{
 use plantao_client::ConnectOptions;
 use plantao_node_local::local_network::load::{Load, LoadOptions};
 use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Timers};
+use rustix::process::{Pid, Signal, kill_process};
 use serde::Serialize;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -19,6 +20,8 @@ const FLOWING: usize = 200;
 
 /// What the median must not exceed, with any timers: voters find the end of the leader's process without waiting for its lease.
 const MEDIAN_MAX: Duration = Duration::from_millis(300);
+/// A frozen leader closes no connection, so voters wait for its lease and then for an election timeout.
+const FROZEN_MEDIAN_MAX: Duration = Duration::from_secs(3);
 
 /// How often, and how.
 #[derive(Debug, clap::Args)]
@@ -29,6 +32,9 @@ pub struct Failover {
     /// Raft timers.
     #[arg(long, value_enum, default_value_t = Timers::Wan)]
     timers: Timers,
+    /// Freeze the leader, which the others cannot tell from a loss of power. It is killed once writes flow again.
+    #[arg(long)]
+    freeze: bool,
     #[command(flatten)]
     ground: Ground,
 }
@@ -71,11 +77,12 @@ async fn measure(arguments: &Failover, standing: &Standing) -> anyhow::Result<Ex
     let mut network = LocalNetwork::create(&standing.directory, &options).await?;
     let cluster = network.connect(&ConnectOptions::default())?;
     let load = Load::start(&cluster, &LoadOptions::default()).await?;
-    say(&format!("{} times kill -9 of the leader, {} timers", arguments.times, arguments.timers.as_str()));
+    let (fault, median_max) = if arguments.freeze { ("freeze", FROZEN_MEDIAN_MAX) } else { ("kill -9", MEDIAN_MAX) };
+    say(&format!("{} times {fault} of the leader, {} timers", arguments.times, arguments.timers.as_str()));
     say(" nth  killed    took over  writes failed    restart");
     let mut rounds = Vec::new();
     for nth in 1..=arguments.times {
-        let round = round(&mut network, &load).await?;
+        let round = round(&mut network, &load, arguments.freeze).await?;
         say(&format!(
             "{nth:>4}  {:<8}  {:<9}  {:>10} ms  {:>6} ms",
             round.killed, round.took_over, round.writes_failed_ms, round.restart_ms
@@ -85,7 +92,7 @@ async fn measure(arguments: &Failover, standing: &Standing) -> anyhow::Result<Ex
     let (stage, ledger) = load.stop().await?;
     let aftermath = Aftermath::of(&network, &cluster, &stage, ledger).await?;
     let (median_ms, worst_ms) = median_and_worst(rounds.iter().map(|round| round.writes_failed_ms));
-    let median_max_ms = millis(MEDIAN_MAX);
+    let median_max_ms = millis(median_max);
     let figures = Figures {
         schema_version: 1,
         timers: arguments.timers.as_str(),
@@ -103,10 +110,15 @@ async fn measure(arguments: &Failover, standing: &Standing) -> anyhow::Result<Ex
 }
 
 /// The load flows, the leader dies, the load flows again, the dead one comes back and catches up.
-async fn round(network: &mut LocalNetwork, load: &Load) -> anyhow::Result<Round> {
+async fn round(network: &mut LocalNetwork, load: &Load, freeze: bool) -> anyhow::Result<Round> {
     load.acknowledged_after(Instant::now(), FLOWING).await?;
     let leader = network.leader().await?;
     let killed_at = Instant::now();
+    if freeze {
+        let pid = network.nodes()[leader].pid().and_then(|pid| Pid::from_raw(pid.cast_signed()));
+        kill_process(pid.context("the leader does not run")?, Signal::STOP)?;
+        load.acknowledged_after(killed_at, FLOWING).await?;
+    }
     network.kill(leader).await?;
     load.acknowledged_after(killed_at, FLOWING).await?;
     let gap = load.ledger().interruption(killed_at).context("no writes around the kill")?;
