@@ -2,7 +2,7 @@
 
 use super::charts::{self, LONG_AGO, NODES, OPERATOR, SETTINGS, UNITS, Visit, extracted, read_name, read_record};
 use super::search::{Find, Opened, Search, files};
-use super::{People, wait_for_erasure, wait_for_report};
+use super::{People, is_listed, wait_for_erasure, wait_for_report};
 use crate::archive::{Clinic, Process};
 use crate::clinic::undo::now;
 use crate::cut_off::report;
@@ -325,6 +325,8 @@ impl Trial {
         let forged = load("falsa.txt").await;
         assert_eq!((forged.verified, forged.patients as usize), (false, ERASED));
         assert_eq!(code(read_name(&software, self.others[0]).await), 1212);
+        let hidden = format!("hidden-{}", forged.erasures[0]);
+        assert!(is_listed(&self.clinic, &hidden));
         let own = officer.get_erasure_list(Default::default()).await.unwrap().list;
         let reach_ms = |text: &[u8]| ErasureList::parse(text).unwrap().until_ms;
         assert!(reach_ms(own.as_bytes()) < reach_ms(&fs::read(self.clinic.path("lista.txt")).unwrap()));
@@ -335,6 +337,7 @@ impl Trial {
                 .unwrap();
         }
         charts::all_read_back(&software, &self.others[..1]).await;
+        assert!(!is_listed(&self.clinic, &hidden));
 
         let signed = load("lista.txt").await;
         assert_eq!((signed.verified, signed.patients as usize), (true, ERASED));

@@ -1,6 +1,6 @@
 //! A restore or the reset of an approver cancels the erasures that wait, and `plantao todo` says so until the officer has requested them again.
 
-use super::{People, charts};
+use super::{People, charts, is_listed};
 use crate::archive::Clinic;
 use plantao_client::Id;
 use plantao_proto::public::v1::ListPeopleRequest;
@@ -37,8 +37,4 @@ async fn the_list_names_an_erasure_that_the_reset_of_an_approver_has_cancelled()
     manager.reset(Id::from_wire(&officer.id).unwrap()).await.unwrap();
     clinic.world.network.digests_agree().await;
     assert!(is_listed(&clinic, &cancelled));
-}
-
-fn is_listed(clinic: &Clinic, id: &str) -> bool {
-    clinic.json(0, "plantao todo")["items"].as_array().unwrap().iter().any(|item| item["id"] == id)
 }

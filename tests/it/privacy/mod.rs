@@ -12,6 +12,7 @@ pub(crate) mod rotation;
 pub(crate) mod runbooks;
 mod search;
 
+use crate::archive::Clinic;
 use crate::support::world::World;
 use bytes::Bytes;
 use plantao_client::services::{Acting, LINEARIZABLE};
@@ -180,4 +181,9 @@ pub(crate) async fn wait_for_rotation(
         if is_reached(&rotation) { Ok(rotation) } else { Err(format!("{rotation:?}")) }
     })
     .await
+}
+
+/// Whether `plantao todo` has this item.
+fn is_listed(clinic: &Clinic, id: &str) -> bool {
+    clinic.json(0, "plantao todo")["items"].as_array().unwrap().iter().any(|item| item["id"] == id)
 }

@@ -54,6 +54,9 @@ pub(super) fn add(list: &mut List, view: &dyn View, now: ClusterTime, facts: &Fa
         add_removed_units(list, view)?;
     }
     add_rotation(list, view, &copies)?;
+    for number in rows::privacy_head(view)?.hiding {
+        list.add(format!("hidden-{number}"), Today, &say::hidden_patients(list.lang, number));
+    }
     Ok(add_erasures(list, view, now, &copies)?)
 }
 
