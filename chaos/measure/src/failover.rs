@@ -17,6 +17,8 @@ use std::time::{Duration, Instant};
 
 /// Acknowledged writes between two faults: a second of the load.
 const FLOWING: usize = 200;
+/// So few writes that those which hang at a frozen leader leave room for the others.
+const FRESH_EVERY: Duration = Duration::from_millis(15);
 
 /// What the median must not exceed, with any timers: voters find the end of the leader's process without waiting for its lease.
 const MEDIAN_MAX: Duration = Duration::from_millis(300);
@@ -82,7 +84,16 @@ async fn measure(arguments: &Failover, standing: &Standing) -> anyhow::Result<Ex
     say(" nth  killed    took over  writes failed    restart");
     let mut rounds = Vec::new();
     for nth in 1..=arguments.times {
-        let round = round(&mut network, &load, arguments.freeze).await?;
+        let round = if arguments.freeze {
+            // A client stays with the node that answered last, and would then measure its own timeout at the frozen one.
+            // New clients begin in both units again.
+            let fresh = Load::start(&cluster, &LoadOptions { every: FRESH_EVERY, ..LoadOptions::default() }).await?;
+            let round = round(&mut network, &fresh, true).await?;
+            fresh.stop().await?;
+            round
+        } else {
+            round(&mut network, &load, false).await?
+        };
         say(&format!(
             "{nth:>4}  {:<8}  {:<9}  {:>10} ms  {:>6} ms",
             round.killed, round.took_over, round.writes_failed_ms, round.restart_ms
