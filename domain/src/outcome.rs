@@ -410,9 +410,9 @@ pub enum Rejection {
     #[n(112)]
     #[error("this id was retracted, or its import was undone")]
     Superseded,
-    /// Only a stub of the patient is left.
+    /// Only a stub of the patient is left. A node also answers so for a hidden patient.
     #[n(120)]
-    #[error("the patient was erased")]
+    #[error("the patient was erased or is hidden")]
     PatientErased,
     /// The term of retention is not over.
     #[n(121)]

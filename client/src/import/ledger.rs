@@ -9,7 +9,7 @@ use crate::images::PutError;
 use std::sync::Arc;
 use std::time::Instant;
 
-/// The number of the refusal "the patient was erased".
+/// The number of the refusal "the patient was erased or is hidden".
 const CODE_PATIENT_ERASED: u32 = 1241;
 /// Charts that warn of one item. It is as many as a search gives.
 const SUSPECTS_MAX: usize = 50;

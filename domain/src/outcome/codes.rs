@@ -152,7 +152,7 @@ impl Rejection {
             Self::PatientWithdrawn => "search for the patient again, or register them anew",
             Self::ImportClosed => "start the import again; `plantao import list` shows those that were undone",
             Self::Superseded => "run the import again: it then writes under a new id",
-            Self::PatientErased => "register the person anew if they have come back",
+            Self::PatientErased => "if the data protection officer confirms the erasure, register the person anew",
             Self::StillKept { .. } => {
                 "wait for the end of the term; a patient's request shortens it only if there is no chart"
             }

@@ -9,7 +9,7 @@ use crate::cut_off::report;
 use crate::support::gallery;
 use crate::support::world::{World, code, id};
 use plantao_client::archive::{ErasedKey, ErasureList};
-use plantao_client::services::LOCAL;
+use plantao_client::services::{LINEARIZABLE, LOCAL};
 use plantao_client::time::{parse_rfc3339, unix_ms};
 use plantao_client::{Cluster, Id};
 use plantao_node::crypto::archive_seal::ArchiveKeys;
@@ -56,6 +56,7 @@ async fn erased_patients_leave_every_file_and_never_return() {
     trial.no_restore_revives_anybody();
     trial.an_older_disk_needs_the_list(erasure.ended_ms);
     trial.a_network_that_was_never_restored_only_hides().await;
+    trial.a_hidden_patient_takes_a_hold_but_no_merge().await;
     trial.a_network_from_an_older_disk_asks_for_the_list().await;
     trial.an_erasure_after_the_restore_spares_new_data().await;
 }
@@ -375,6 +376,17 @@ impl Trial {
 
     async fn a_network_that_was_never_restored_only_hides(&self) {
         assert_eq!(self.load_from_another_history(&self.others[1..2]).await, (0, 1));
+    }
+
+    async fn a_hidden_patient_takes_a_hold_but_no_merge(&self) {
+        let (officer, hidden) = (self.people.officer().await, self.others[1]);
+        let (patient_id, reason) = (hidden.to_wire(), "processo 99".to_owned());
+        officer.set_hold(wire::SetHoldRequest { header: None, patient_id, reason }).await.unwrap();
+        let request = wire::GetRetentionRequest { read: Some(LINEARIZABLE), patient_id: hidden.to_wire() };
+        assert_eq!(officer.get_retention(request).await.unwrap().holds[0].reason, "processo 99");
+        let (duplicate_id, main_id) = (self.others[0].to_wire(), hidden.to_wire());
+        let merge = wire::MergePatientsRequest { duplicate_id, main_id, ..Default::default() };
+        assert_eq!(code(self.world().through("centro").merge_patients(merge).await), 1241);
     }
 
     async fn an_erasure_after_the_restore_spares_new_data(&self) {

@@ -146,9 +146,9 @@ crate::sentences::sentences! {
          tell the data protection officer, who requests it again on the page Privacidade; tick the step off only if they decide against it";
     hidden_patients(number) =
         "a eliminação {number} oculta pacientes: a recepção não os encontra, e ninguém abre os prontuários deles\n\
-         peça ao encarregado de dados e a um gestor que decidam na página Privacidade; avise a recepção para não cadastrar de novo quem sumiu da busca",
+         o encarregado de dados e um gestor decidem na página Privacidade, e plantao erasure list mostra em que pé eles estão; avise a recepção para não cadastrar de novo quem sumiu da busca",
         "erasure {number} hides patients: reception does not find them, and nobody can open their charts\n\
-         ask the data protection officer and a manager to decide on the page Privacidade; tell reception not to register again somebody who has vanished from the search";
+         the data protection officer and a manager decide on the page Privacidade, and plantao erasure list shows how far they are; tell reception not to register again somebody who has vanished from the search";
     stick() =
         "o pendrive da autoridade certificadora pode depender do papel antigo\n\
          conecte-o, execute plantao keys rotate e responda não quando ele oferecer outra troca",

@@ -77,7 +77,7 @@ impl<'a> Findings<'a> {
             ("Dos agendamentos e bloqueios novos, são bloqueios", self.report.blocks.new),
             ("Agendamentos como encaixe (importado)", self.report.encaixes),
             ("Fotos sem consentimento registrado, só para o tratamento", self.report.images_without_consent),
-            ("Linhas e arquivos de pacientes eliminados, que ficam de fora", self.report.of_erased_patients),
+            ("Linhas e arquivos de pacientes eliminados ou ocultos, que ficam de fora", self.report.of_erased_patients),
         ];
         let present = all.into_iter().filter(|(_, count)| *count > 0);
         let erased: Vec<&str> = self.report.erased_places.iter().take(PLACES_MAX).map(String::as_str).collect();

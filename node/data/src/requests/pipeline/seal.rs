@@ -212,6 +212,14 @@ impl Requests {
             return Err(Error::Sealed);
         }
         Ok(match draft {
+            // A merge needs no key. The search would lose the other registration behind the hidden one.
+            Draft::Plain(Command::MergePatients(merge))
+                if !merge.undo
+                    && (rows::is_hidden(self.view(), merge.main)?
+                        || rows::is_hidden(self.view(), merge.duplicate)?) =>
+            {
+                return Err(Error::Erased);
+            }
             Draft::Plain(command) => command,
             Draft::Invite(invite, profile) => self.invite_command(invite, profile).await?,
             Draft::AmendPerson(amend, name) => self.amend_command(amend, name).await?,

@@ -20,9 +20,10 @@ use plantao_domain::privacy::{self, HoldRow, LISTED_MAX, Listed, LoadList, Reten
 use plantao_domain::rows::{self, ListSignature};
 use plantao_domain::{Actor, ClusterTime, Command, KeyId, PatientId, View, ViewFault};
 use plantao_node_base::work::blocking;
-use plantao_node_store::crypto::Kind;
 use plantao_node_store::crypto::archive_seal::ArchiveKeys;
+use plantao_node_store::crypto::{DataKey, Kind};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 /// No version of a patient has this number, so no other reason opens in a hold's place.
 const HOLD_VERSION: u32 = u32::MAX;
@@ -114,15 +115,28 @@ impl Requests {
 
     async fn open_hold(&self, actor: &Actor, patient: PatientId, row: HoldRow) -> Result<OpenHold, Error> {
         self.note(actor, Object::Patient(patient), Some(patient), Some(0)).await?;
-        let reason = self.open_of_patient(patient, patient.as_bytes(), HOLD_VERSION, Kind::Reason, &row.reason);
+        let binding = of_patient(patient, patient.as_bytes(), HOLD_VERSION, Kind::Reason);
+        let reason =
+            self.key_of_hold(patient).await.and_then(|key| Ok(self.open(&key, binding, &row.reason)?.to_vec()));
         let row = HoldRow { lifted_by: privacy::first_lifter(self.view(), &row)?, ..row };
         Ok(OpenHold { patient, reason: String::from_utf8_lossy(&or_erased(reason)?).into_owned(), row })
     }
 
     pub(super) async fn hold_command(&self, patient: PatientId, reason: &str) -> Result<Command, Error> {
-        let key = self.existing_key(KeyOwner::Patient(patient), What::Patient).await?;
+        let key = self.key_of_hold(patient).await?;
         let binding = of_patient(patient, patient.as_bytes(), HOLD_VERSION, Kind::Reason);
         Ok(Command::SetHold(SetHold(patient, self.seal_text(&key, binding, reason))))
+    }
+
+    /// The one use of a hidden patient's key: a hold must be able to stop their erasure too.
+    async fn key_of_hold(&self, patient: PatientId) -> Result<Arc<DataKey>, Error> {
+        let owner = KeyOwner::Patient(patient);
+        match rows::data_key(self.view(), owner)? {
+            Some(wrapped) if !wrapped.is_erased() && rows::is_hidden(self.view(), patient)? => {
+                self.open_key(owner, &wrapped)
+            }
+            _ => self.existing_key(owner, What::Patient).await,
+        }
     }
 
     /// The network's current keys for signing.
