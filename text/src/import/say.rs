@@ -43,8 +43,8 @@ crate::sentences::sentences! {
         "Pacientes que só aparecem na agenda, e cujo cadastro a recepção precisa completar: {count}",
         "Patients whom only an agenda names, and whose registration staff must complete: {count}";
     of_erased_patients(count) =
-        "Linhas e arquivos de pacientes eliminados ou ocultos, que ficam de fora: {count}. Elimine-os também no programa de origem, mas só depois que plantao todo não citar mais pacientes ocultos.",
-        "Lines and files of erased or hidden patients, which stay out: {count}. Erase them in the source too, but not while plantao todo names hidden patients.";
+        "Linhas e arquivos de pacientes eliminados ou ocultos, que ficam de fora: {count}. Se plantao todo cita pacientes ocultos, espere a decisão e importe de novo. Senão, elimine-os também no programa de origem.",
+        "Lines and files of erased or hidden patients, which stay out: {count}. If plantao todo names hidden patients, wait for the decision and import again. If not, erase them in the source too.";
     erased_places(places) = "  Os primeiros: {places}", "  The first of them: {places}";
     set_aside(count) =
         "Valores deixados de lado (o resto da linha entra): {count}",
