@@ -31,7 +31,8 @@ await submit(known, "Salvar", { texto: "Escrita sem internet" });
 await sees(known, "Dados salvos só nesta unidade");
 for (const page of [known, plain]) await fill(page, { texto: "Ainda não salva" });
 pullPlug();
-powerOn({ LD_PRELOAD: run("faketime -m now printenv LD_PRELOAD").trim(), FAKETIME: "-15y", DONT_FAKE_MONOTONIC: "1" });
+// The program `faketime` fails if a killed process with the same pid has left its semaphore behind.
+powerOn({ LD_PRELOAD: run("ls /usr/lib/*/faketime/libfaketimeMT.so.1").trim(), FAKETIME: "-15y", DONT_FAKE_MONOTONIC: "1" });
 await says("a internet caiu");
 
 step("nothing passes for saved, and open tabs keep their text");
