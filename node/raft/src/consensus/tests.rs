@@ -4,6 +4,7 @@
 
 mod cluster;
 mod membership;
+mod proxy;
 mod succession;
 
 use std::sync::Arc;
@@ -231,10 +232,7 @@ async fn transfer_while_leading(leader: &Consensus, to: u64) -> Result<(), Trans
 /// Those who went a moment ago still look alive by their last answer; who stops after them must not wait for them.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_whom_nobody_answers_any_more_does_not_try_to_hand_over() {
-    let mut cluster = Cluster::start(&MIXED).await;
-    cluster.stop(1).await;
-    let links = [cluster.put_proxy(1, 2).await, cluster.put_proxy(1, 3).await];
-    cluster.restart(1).await;
+    let (cluster, links) = Cluster::start_with_proxies(&MIXED, [(1, 2), (1, 3)]).await;
     let alone = cluster.nodes[&1].consensus.clone();
     let mut calm = false;
     for _ in 0..20 {
@@ -242,7 +240,7 @@ async fn a_leader_whom_nobody_answers_any_more_does_not_try_to_hand_over() {
         let ready = || alone.candidates(&alone.status()).count() == 2;
         eventually("the others to be ready", || ready() || !alone.leads()).await;
         let term = alone.status().term;
-        links.iter().for_each(cluster::Proxy::cut);
+        links.iter().for_each(proxy::Proxy::cut);
         // By their last answer they are there.
         let are_there = alone.leads() && alone.candidates(&alone.status()).next().is_some();
         let ended = alone.step_down(deadline()).await;
@@ -252,7 +250,7 @@ async fn a_leader_whom_nobody_answers_any_more_does_not_try_to_hand_over() {
             assert_eq!(ended, Err(TransferError::NoCandidate));
             break;
         }
-        links.iter().for_each(cluster::Proxy::mend);
+        links.iter().for_each(proxy::Proxy::mend);
     }
     assert!(calm, "something was tried each time");
     drop(alone);
@@ -276,11 +274,8 @@ async fn a_keyless_leader_hands_over_to_a_keyed_one() {
 /// The link between the two units is cut in one direction: the follower still hears the leader, and cannot reach it.
 #[tokio::test(flavor = "multi_thread")]
 async fn where_the_way_to_the_leader_is_cut_another_voter_forwards() {
-    let mut cluster = Cluster::start(&MIXED).await;
     let (leader, follower) = (1, 2);
-    cluster.stop(follower).await;
-    let proxy = cluster.put_proxy(follower, leader).await;
-    cluster.restart(follower).await;
+    let (cluster, [proxy]) = Cluster::start_with_proxies(&MIXED, [(follower, leader)]).await;
     cluster.lead_without_elections(leader).await;
     cluster.write(follower, 1).await;
     proxy.cut();

@@ -20,12 +20,11 @@ use plantao_proto::peer::v1::forward_service_server::ForwardServiceServer;
 use plantao_proto::peer::v1::raft_service_server::RaftServiceServer;
 use plantao_proto::peer::v1::succession_service_server::SuccessionServiceServer;
 use tempfile::TempDir;
-use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use super::proxy::Proxy;
 use crate::consensus::log_store::LogStore;
 use crate::consensus::profile::{Preference, Timers};
 use crate::consensus::types::Member;
@@ -94,6 +93,14 @@ pub(super) struct Cluster {
 impl Cluster {
     /// Starts nodes 1, 2, … with these engines; a sled node is the keyless one off-site.
     pub(super) async fn start(engines: &[EngineKind]) -> Self {
+        Self::start_with_proxies(engines, []).await.0
+    }
+
+    /// The same, with a proxy on each of these ways from one node to another.
+    pub(super) async fn start_with_proxies<const N: usize>(
+        engines: &[EngineKind],
+        ways: [(u64, u64); N],
+    ) -> (Self, [Proxy; N]) {
         // An address of its own: while a node is stopped, no connection or listener of another test takes its port.
         static NEXT: AtomicU8 = AtomicU8::new(1);
         let address = Ipv4Addr::new(127, 0, 7, NEXT.fetch_add(1, Ordering::Relaxed));
@@ -122,6 +129,11 @@ impl Cluster {
             sites.insert(node, site);
             acceptors.insert(node, acceptor);
         }
+        let proxies = ways.map(|(from, to)| {
+            let proxy = Proxy::start(sites[&to].address);
+            sites.get_mut(&from).unwrap().routes.insert(to, proxy.address.to_string());
+            proxy
+        });
         let mut cluster = Self { _directory: directory, sites, nodes: BTreeMap::new(), requests: AtomicU64::new(0) };
         for (node, acceptor) in acceptors {
             let site = &cluster.sites[&node];
@@ -133,7 +145,7 @@ impl Cluster {
         cluster.nodes[&1].consensus.initialize(cluster.members()).await.unwrap();
         let created = cluster.propose(1, create_cluster()).await.unwrap();
         assert!(matches!(created.0, Outcome::Confirmed { changed: true, .. }), "{created:?}");
-        cluster
+        (cluster, proxies)
     }
 
     pub(super) fn members(&self) -> BTreeMap<u64, Member> {
@@ -224,13 +236,6 @@ impl Cluster {
         let wal = Wal::open(&site.data, identity, site.seal.clone(), WalOptions::default()).unwrap();
         let running = self.run(node, wal, acceptor).await;
         self.nodes.insert(node, running);
-    }
-
-    /// Puts a proxy on the way from `from` to `to`; takes effect when `from` starts anew.
-    pub(super) async fn put_proxy(&mut self, from: u64, to: u64) -> Proxy {
-        let proxy = Proxy::start(self.sites[&to].address).await;
-        self.sites.get_mut(&from).unwrap().routes.insert(to, proxy.address.to_string());
-        proxy
     }
 
     pub(super) fn tls(&self, node: u64) -> &Arc<TlsReloader> {
@@ -325,10 +330,23 @@ impl Cluster {
     pub(super) async fn lead_without_elections(&self, node: u64) {
         self.leader().await;
         self.nodes.values().for_each(|node| node.consensus.set_elections(false));
-        self.lead(node).await;
-        // A follower hears of its leader a moment after the others have voted.
-        eventually("a leader that all know", || self.nodes.values().all(|one| one.consensus.leader() == Some(node)))
-            .await;
+        self.settle_on(node).await;
+    }
+
+    /// Makes `node` the leader that all know, and that all have answered. An election that was under way may take the lead again.
+    pub(super) async fn settle_on(&self, node: u64) {
+        let end = deadline();
+        loop {
+            self.lead(node).await;
+            let status = self.nodes[&node].consensus.status();
+            let answered = status.members.iter().filter(|member| member.silent_for.is_some()).count();
+            let is_known = self.nodes.values().all(|one| one.consensus.leader() == Some(node));
+            if is_known && answered + 1 == status.members.len() {
+                return;
+            }
+            assert!(Instant::now() < end, "not within the deadline: a leader that all know");
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
     }
 
     /// Waits until every running node has applied what the furthest has, and compares their digests.
@@ -408,47 +426,4 @@ pub(super) fn register_unit(number: u32) -> (Role, Command) {
         content: Sealed(random::<64>(&SystemEntropy).to_vec()),
     };
     (Role::Manager, command)
-}
-
-/// Passes bytes on until it is cut; then nothing comes through, neither old connections nor new ones.
-pub(super) struct Proxy {
-    pub(super) address: SocketAddr,
-    cut: watch::Sender<bool>,
-    _task: JoinSet<()>,
-}
-
-impl Proxy {
-    async fn start(target: SocketAddr) -> Self {
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let address = listener.local_addr().unwrap();
-        let (cut, state) = watch::channel(false);
-        let mut task = JoinSet::new();
-        task.spawn(async move {
-            let mut connections = JoinSet::new();
-            loop {
-                let Ok((mut near, _)) = listener.accept().await else { continue };
-                let mut state = state.clone();
-                connections.spawn(async move {
-                    if *state.borrow_and_update() {
-                        return;
-                    }
-                    let Ok(mut far) = TcpStream::connect(target).await else { return };
-                    tokio::select! {
-                        _ = tokio::io::copy_bidirectional(&mut near, &mut far) => {}
-                        _ = state.changed() => {}
-                    }
-                });
-            }
-        });
-        Self { address, cut, _task: task }
-    }
-
-    pub(super) fn cut(&self) {
-        self.cut.send_replace(true);
-    }
-
-    /// Lets new connections through again.
-    pub(super) fn mend(&self) {
-        self.cut.send_replace(false);
-    }
 }

@@ -7,18 +7,8 @@ use tokio::time::{Instant, sleep};
 use super::super::profile::Timers;
 use super::super::*;
 use super::MIXED;
-use super::cluster::{Cluster, Node, Proxy, deadline, eventually};
-
-/// Followers that know their leader, and have heard it.
-async fn settled(cluster: &Cluster, leader: u64) {
-    eventually("a leader that all know", || {
-        let knows = |node: &Node| node.consensus.status().leader == Some(leader);
-        let status = cluster.nodes[&leader].consensus.status();
-        let answered = status.members.iter().filter(|member| member.silent_for.is_some()).count();
-        cluster.nodes.values().all(knows) && answered + 1 == status.members.len()
-    })
-    .await;
-}
+use super::cluster::{Cluster, deadline, eventually};
+use super::proxy::Proxy;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_whose_process_ended_is_replaced_before_its_lease_is_over() {
@@ -26,8 +16,7 @@ async fn a_leader_whose_process_ended_is_replaced_before_its_lease_is_over() {
     let mut took = Vec::new();
     // A machine that stands still makes each of it longer; a lease is never over sooner.
     for _ in 0..10 {
-        cluster.lead(1).await;
-        settled(&cluster, 1).await;
+        cluster.settle_on(1).await;
         // A longer log counts before keys do.
         let last = |node: u64| cluster.nodes[&node].consensus.status().last_index;
         eventually("equal logs", || last(2) == last(1) && last(3) == last(1)).await;
@@ -51,14 +40,10 @@ async fn a_leader_whose_process_ended_is_replaced_before_its_lease_is_over() {
 /// Its calls end and begin anew, or its port is closed for a while: it is there, and leads on.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_that_is_there_is_not_replaced() {
-    let mut cluster = Cluster::start(&MIXED).await;
-    cluster.stop(1).await;
-    let links = [cluster.put_proxy(1, 2).await, cluster.put_proxy(1, 3).await];
-    cluster.restart(1).await;
+    let (mut cluster, links) = Cluster::start_with_proxies(&MIXED, [(1, 2), (1, 3)]).await;
     let mut calm = [false; 2];
     for _ in 0..20 {
-        cluster.lead(1).await;
-        settled(&cluster, 1).await;
+        cluster.settle_on(1).await;
         let term = cluster.term();
         if !calm[0] {
             links.iter().for_each(Proxy::cut);
@@ -84,14 +69,9 @@ async fn a_leader_that_is_there_is_not_replaced() {
 /// As in a pause. The node that is to take over is cut off just then.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_handover_that_nobody_takes_ends_with_a_leader_though_nobody_stands_by_itself() {
-    let mut cluster = Cluster::start(&MIXED).await;
-    cluster.stop(1).await;
-    let link = cluster.put_proxy(1, 2).await;
-    cluster.restart(1).await;
+    let (cluster, [link]) = Cluster::start_with_proxies(&MIXED, [(1, 2)]).await;
     loop {
-        cluster.lead(1).await;
-        settled(&cluster, 1).await;
-        cluster.nodes.values().for_each(|node| node.consensus.set_elections(false));
+        cluster.lead_without_elections(1).await;
         let term = cluster.term();
         link.cut();
         let leader = &cluster.nodes[&1].consensus;
@@ -115,13 +95,8 @@ async fn a_handover_that_nobody_takes_ends_with_a_leader_though_nobody_stands_by
 /// Were it elected again, it would stop as a leader whom nobody replaces in a pause.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_that_stops_leaves_its_stalled_handover_to_the_others() {
-    let mut cluster = Cluster::start(&MIXED).await;
-    cluster.stop(1).await;
-    let link = cluster.put_proxy(1, 2).await;
-    cluster.restart(1).await;
-    cluster.lead(1).await;
-    settled(&cluster, 1).await;
-    cluster.nodes.values().for_each(|node| node.consensus.set_elections(false));
+    let (cluster, [link]) = Cluster::start_with_proxies(&MIXED, [(1, 2)]).await;
+    cluster.lead_without_elections(1).await;
     let leader = cluster.nodes[&1].consensus.clone();
     leader.stand_no_more();
     // As its leadership policy does, once the lead is open.
