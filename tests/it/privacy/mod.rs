@@ -4,6 +4,7 @@ mod charts;
 mod copy;
 mod desk;
 mod desk_commands;
+mod doubted;
 mod erasure;
 mod interrupted;
 mod missed_rotation;

@@ -1,0 +1,52 @@
+//! Patients whom an unverified erasure list hides. This file makes the lists, and `tests/browser/doubted.js` decides them.
+
+use super::search::Opened;
+use crate::clinic::pages::{BROWSER, play_on};
+use crate::first_day::site::Site;
+use crate::first_day::{OFFICE, program};
+use plantao_client::Id;
+use plantao_client::archive::{ErasedKey, ErasureList, Signer};
+use plantao_client::time::unix_ms;
+use plantao_test_needs::has_tools;
+use serde_json::json;
+use std::time::SystemTime;
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
+async fn two_people_keep_or_erase_hidden_patients_and_a_merged_registration_stays_whole() {
+    if !has_tools(BROWSER) {
+        return;
+    }
+    let mut site = Site::new();
+    site.environment = vec![("PLANTAO_PRIVACY_MINUTE", "1ms".into())];
+    site.follow(include_str!("../../../docs/operacao/instalar.md"));
+    let software = program(&site, "cadastro", "--role integration");
+    let names = ["Ana Prado", "Bruno Reis", "Caio Lins", "Carlos Melo", "Dora Cunha", "Dalva Torres"];
+    let patients = names.map(|name| {
+        let registered = site.json(OFFICE, &format!("{software} patient register --unit centro --name '{name}'"));
+        registered["write"]["object_id"].as_str().unwrap().parse::<Id>().unwrap()
+    });
+    let [ana, bruno, caio, _, _, dalva] = patients;
+
+    // A list names keys, and only somebody with the paper can tell whose they are.
+    site.run(OFFICE, "mkdir ../disco && plantao backup attach ../disco --folder");
+    let opened = Opened::new(&site.path("disco"), &site.path("papel.txt"));
+    for (file, listed) in [("manter.txt", [ana, bruno]), ("eliminar.txt", [caio, dalva])] {
+        std::fs::write(site.path(OFFICE).join(file), signed_by_a_stranger(&opened, &listed).text()).unwrap();
+    }
+    play_on(site, "doubted.js", json!({ "patients": patients.map(|patient| patient.to_string()) }));
+}
+
+fn signed_by_a_stranger(opened: &Opened, patients: &[Id]) -> ErasureList {
+    let (signer, at_ms) = (Signer::from_seed(&[7; 32]), unix_ms(SystemTime::now()));
+    let erased = |patient: &Id| ErasedKey { key: *opened.key_of(*patient).id().as_bytes(), at_ms };
+    let mut list = ErasureList {
+        network_id: Id::from_bytes(*opened.cluster.as_bytes()),
+        network_key: signer.public(),
+        until_ms: at_ms,
+        keys: patients.iter().map(erased).collect(),
+        signature: Vec::new(),
+    };
+    list.signature = signer.sign(list.signed_text().as_bytes());
+    list
+}
