@@ -333,15 +333,15 @@ impl Cluster {
         self.settle_on(node).await;
     }
 
-    /// Makes `node` the leader that all know, and that all have answered. An election that was under way may take the lead again.
+    /// Makes `node` the leader that all know, and that could hand over to each. An election that was under way may take the lead again.
     pub(super) async fn settle_on(&self, node: u64) {
         let end = deadline();
         loop {
             self.lead(node).await;
-            let status = self.nodes[&node].consensus.status();
-            let answered = status.members.iter().filter(|member| member.silent_for.is_some()).count();
+            let leader = &self.nodes[&node].consensus;
+            let ready = leader.candidates(&leader.status()).count();
             let is_known = self.nodes.values().all(|one| one.consensus.leader() == Some(node));
-            if is_known && answered + 1 == status.members.len() {
+            if is_known && ready + 1 == self.nodes.len() {
                 return;
             }
             assert!(Instant::now() < end, "not within the deadline: a leader that all know");

@@ -70,7 +70,8 @@ async fn a_leader_that_is_there_is_not_replaced() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_handover_that_nobody_takes_ends_with_a_leader_though_nobody_stands_by_itself() {
     let (cluster, [link]) = Cluster::start_with_proxies(&MIXED, [(1, 2)]).await;
-    loop {
+    for attempt in 1.. {
+        assert!(attempt <= 20, "an election came in between each time");
         cluster.lead_without_elections(1).await;
         let term = cluster.term();
         link.cut();
