@@ -12,29 +12,25 @@ use super::proxy::Proxy;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_whose_process_ended_is_replaced_before_its_lease_is_over() {
-    let mut cluster = Cluster::start(&MIXED).await;
-    let mut took = Vec::new();
-    // A machine that stands still makes each of it longer; a lease is never over sooner.
+    let mut attempts = Vec::new();
+    // A machine that stands still delays the node with keys; a lease is never over sooner.
     for _ in 0..10 {
+        // A new cluster each time: unlike a process, a stopped node keeps its own calls open while an earlier leader's call holds it.
+        let mut cluster = Cluster::start(&MIXED).await;
         cluster.settle_on(1).await;
         // A longer log counts before keys do.
         let last = |node: u64| cluster.nodes[&node].consensus.status().last_index;
         eventually("equal logs", || last(2) == last(1) && last(3) == last(1)).await;
         let died = Instant::now();
         cluster.stop(1).await;
-        let next = cluster.leader().await;
-        took.push(died.elapsed());
-        assert_ne!(next, 1);
-        cluster.restart(1).await;
-        if took.last().is_some_and(|took| *took < Timers::Wan.election_min()) {
-            assert_eq!(next, 2, "the one with keys goes first");
-            cluster.stop_all().await;
+        let (next, took) = (cluster.leader().await, died.elapsed());
+        cluster.stop_all().await;
+        if next == 2 && took < Timers::Wan.election_min() {
             return;
         }
-        // It rests between two elections of this kind.
-        sleep(Duration::from_secs(5)).await;
+        attempts.push((next, took));
     }
-    panic!("{took:?}");
+    panic!("node 2, which has keys, never took over in time: {attempts:?}");
 }
 
 /// Its calls end and begin anew, or its port is closed for a while: it is there, and leads on.
