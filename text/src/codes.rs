@@ -1,15 +1,17 @@
 //! Every `PLT-nnnn` that a person may meet: what happened, why, and what to do. Numbers up to 8999 belong to the network
 //! and never change meaning; from 9001 on they are the tool's.
 //!
+//! Each text is written in one place:
+//!
 //! ```text
-//! beside each error in `domain`, `node`, `proto`, `client`   its English: a sentence, and what to do ─┐
-//! codes/*.txt                                                its Portuguese, why it happens           ├► docs/errors.md
-//!                                                            and English that no error has itself  ───┘       │
-//!                                                                          ▲                                 ▼
-//!                                                                          └── Code ── English of `explain` ─┘
+//! beside an error in `domain`, `node`, `proto`, `client` ─► codes/generated.txt ─┐
+//!     its English sentence and advice                                            ├─► Code, and the manual's page
+//! codes/SUBJECT.txt ─────────────────────────────────────────────────────────────┘
+//!     its Portuguese, its cause, and English that no error has
 //! ```
-//! A test of the workspace writes `docs/errors.md` and holds it to both. An entry has English of its own (`en`, `en fix`) in
-//! two cases: the error's sentence has values in it, or somebody at the tool is better served by another advice.
+//! An entry has English of its own (`en`, `en fix`) in two cases: the error's sentence has values in it, or somebody at the
+//! tool is better served by another advice. `text/tests/errors.rs` writes `generated.txt` and the page, and fails when either
+//! is stale. `docs/decisions/crates.md` says why the errors keep their English.
 
 use super::Lang;
 use std::sync::LazyLock;
@@ -23,8 +25,8 @@ const SOURCES: [&str; 5] = [
     include_str!("codes/import.txt"),
 ];
 
-/// The manual's page, which has the English that stands beside the errors.
-const PAGE: &str = include_str!("../../docs/errors.md");
+/// The English that the entries leave to the errors. This crate cannot ask the errors, because it uses no other crate.
+const GENERATED: &str = include_str!("codes/generated.txt");
 
 /// What an entry says in one language; empty where it says nothing.
 #[derive(Debug, Default)]
@@ -41,6 +43,8 @@ pub struct Code {
     pub number: u32,
     pt_br: Words,
     en: Words,
+    /// The error's own English, which counts where `en` is empty.
+    from_error: Words,
     more: String,
 }
 
@@ -49,7 +53,7 @@ impl Code {
     pub fn what(&self, lang: Lang) -> &str {
         match lang {
             Lang::PtBr => &self.pt_br.what,
-            Lang::En => self.own_what().or_else(|| self.heading()).unwrap_or_default(),
+            Lang::En => self.own_what().unwrap_or(&self.from_error.what),
         }
     }
 
@@ -57,7 +61,7 @@ impl Code {
     pub fn fix(&self, lang: Lang) -> &str {
         match lang {
             Lang::PtBr => &self.pt_br.fix,
-            Lang::En => self.own_fix().or_else(|| self.line("- **What to do:** ")).unwrap_or_default(),
+            Lang::En => self.own_fix().unwrap_or(&self.from_error.fix),
         }
     }
 
@@ -83,18 +87,6 @@ impl Code {
     /// The English advice, where the error's own is not the best one for somebody at the tool.
     pub fn own_fix(&self) -> Option<&str> {
         some(&self.en.fix)
-    }
-
-    fn heading(&self) -> Option<&'static str> {
-        let before = format!("### PLT-{:04}: ", self.number);
-        PAGE.lines().find_map(|line| line.strip_prefix(&before))
-    }
-
-    /// The rest of a line of the manual's entry.
-    fn line(&self, before: &str) -> Option<&'static str> {
-        let heading = format!("### PLT-{:04}: ", self.number);
-        let below = PAGE.lines().skip_while(|line| !line.starts_with(&heading)).skip(1);
-        below.take_while(|line| !line.starts_with('#')).find_map(|line| line.strip_prefix(before))
     }
 
     /// Where the text after `key` goes; `None`: there is no such key.
@@ -126,6 +118,11 @@ pub fn all() -> impl Iterator<Item = &'static Code> {
     static CODES: LazyLock<Vec<Code>> = LazyLock::new(|| {
         let mut codes: Vec<Code> = SOURCES.iter().flat_map(|source| read(source).0).collect();
         codes.sort_by_key(|code| code.number);
+        for generated in read(GENERATED).0 {
+            if let Ok(at) = codes.binary_search_by_key(&generated.number, |code| code.number) {
+                codes[at].from_error = generated.en;
+            }
+        }
         codes
     });
     CODES.iter()
@@ -179,7 +176,7 @@ mod tests {
 
     #[test]
     fn every_line_of_the_files_belongs_to_an_entry() {
-        for source in SOURCES {
+        for source in SOURCES.into_iter().chain([GENERATED]) {
             assert_eq!(read(source).1, Vec::<&str>::new());
         }
         let (codes, strange) = read("PLT-0001\n  pt      a\n          b\n  xx      c\nshort\n");
@@ -187,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn english_that_stands_beside_an_error_is_found_in_the_manual() {
+    fn an_entry_without_english_takes_that_of_its_error() {
         let taken = find(1204).map(|code| (code.own_what(), code.what(Lang::En)));
         assert_eq!(taken, Some((None, "the slot is taken")));
         let denied = find(1001).map(|code| (code.own_fix(), code.fix(Lang::En)));

@@ -1,5 +1,6 @@
-//! `docs/errors.md` is made from the errors in the code and from the entries of [`plantao_text::codes`]. After a change of
-//! either: `PLANTAO_UPDATE_GOLDEN=1 cargo test -p plantao-text --test errors`, then read the difference.
+//! Writes `docs/errors.md` and `text/src/codes/generated.txt` from the errors in the code and from the entries of
+//! [`plantao_text::codes`]. After a change of either, run
+//! `PLANTAO_UPDATE_GOLDEN=1 cargo test -p plantao-text --test errors`, then read the difference.
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 use plantao_text::Lang;
@@ -184,13 +185,38 @@ fn the_page_of_errors_is_what_the_code_and_the_texts_say() {
             page.push_str(&entry(code, &beside.get(&code.number).cloned().unwrap_or_default()));
         }
     }
-    let path = root().join("docs/errors.md");
-    if std::env::var_os("PLANTAO_UPDATE_GOLDEN").is_some() {
-        std::fs::write(&path, &page).unwrap();
+    assert_current("docs/errors.md", &page);
+}
+
+const GENERATED_HEAD: &str = "\
+# Do not edit. This is the English of the errors in `domain`, `node`, `proto` and `client`: change it there, then run
+# PLANTAO_UPDATE_GOLDEN=1 cargo test -p plantao-text --test errors
+";
+
+#[test]
+fn the_programs_have_the_english_that_stands_beside_the_errors() {
+    let mut file = GENERATED_HEAD.to_owned();
+    for (number, beside) in beside_errors() {
+        let code = codes::find(number).unwrap_or_else(|| panic!("text/src/codes lacks PLT-{number}"));
+        let what = beside.what.filter(|_| code.own_what().is_none()).map(|what| format!("  en      {what}\n"));
+        let fix = beside.fix.filter(|_| code.own_fix().is_none()).map(|fix| format!("  en fix  {fix}\n"));
+        let lines: String = what.into_iter().chain(fix).collect();
+        if !lines.is_empty() {
+            file.push_str(&format!("\nPLT-{number:04}\n{lines}"));
+        }
     }
-    let expected = std::fs::read_to_string(&path).unwrap();
-    let differs = expected.lines().zip(page.lines()).find(|(one, other)| one != other);
-    assert!(expected == page, "docs/errors.md is not what the code says: see the top of this file\n{differs:#?}");
+    assert_current("text/src/codes/generated.txt", &file);
+}
+
+/// Fails unless the generated file `name` holds `text`. With `PLANTAO_UPDATE_GOLDEN` it writes the file first.
+fn assert_current(name: &str, text: &str) {
+    let path = root().join(name);
+    if std::env::var_os("PLANTAO_UPDATE_GOLDEN").is_some() {
+        std::fs::write(&path, text).unwrap();
+    }
+    let stored = std::fs::read_to_string(&path).unwrap();
+    let differs = stored.lines().zip(text.lines()).find(|(one, other)| one != other);
+    assert!(stored == text, "{name} is not what the code says: see the top of this file\n{differs:#?}");
 }
 
 /// Otherwise one of the two would be changed some day, and the other not.
@@ -203,12 +229,6 @@ fn no_text_repeats_what_stands_beside_an_error() {
         assert!(code.own_what().is_none() || code.own_what() != beside.what.as_deref(), "PLT-{}: en", code.number);
         assert!(code.own_fix().is_none() || code.own_fix() != beside.fix.as_deref(), "PLT-{}: en fix", code.number);
     }
-}
-
-#[test]
-fn every_number_beside_an_error_has_its_portuguese() {
-    let missing: Vec<u32> = beside_errors().into_keys().filter(|number| codes::find(*number).is_none()).collect();
-    assert!(missing.is_empty(), "text/src/codes lacks {missing:?}");
 }
 
 #[test]
