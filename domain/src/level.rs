@@ -9,8 +9,9 @@
 //!           copies and drills (41 to 43)
 //! level 4   commands 44 to 59; any unit amends a patient; a no-show can be taken back
 //! level 5   commands from 60 to 181; a restored history has an identity and a parent
-//! level 6   commands from 182 on; the first step of an approval ends with that person's access; the rows of former levels stay;
+//! level 6   commands 182 to 201; the first step of an approval ends with that person's access; the rows of former levels stay;
 //!           entries of the trail share rows
+//! level 7   every command that `domain/tests/levels.golden` does not list
 //! ```
 
 use crate::id::ActorId;
@@ -23,7 +24,7 @@ use minicbor::{Decode, Encode};
 /// The level of a network that was never raised; there is no row then.
 pub const LEVEL_FIRST: u32 = 1;
 /// The newest level that this program reads and writes. A new level needs a new version (`domain/tests/levels.golden`).
-pub const LEVEL_NEWEST: u32 = 6;
+pub const LEVEL_NEWEST: u32 = 7;
 /// The level of leases, notices, merged patients, time zones and people.
 pub const LEVEL_PEOPLE: u32 = 4;
 /// The level of histories with an identity, provisional work, imports, batches, erasure and key rotation.

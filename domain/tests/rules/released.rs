@@ -80,7 +80,7 @@ fn every_command_and_every_refusal_has_its_line() {
     assert_eq!(numbers::<Rejection>(), refusals.collect());
 }
 
-/// The samples up to level 5, each list with the network that takes it. `replay.golden` freezes what they do.
+/// The samples up to level 6, each list with the network that takes it. `replay.golden` freezes what they do.
 fn released_stories() -> Vec<(World, Vec<Command>)> {
     vec![
         (World::empty(), samples()),
@@ -108,22 +108,21 @@ fn released_stories() -> Vec<(World, Vec<Command>)> {
         (World::begun_at(5), crate::batches::samples()),
         (crate::erasure::clinic(), crate::oversight::samples()),
         crate::archive::reports(),
+        (World::begun_at(6), crate::clock_ahead::samples()),
+        (World::begun_at(6), crate::held::samples()),
+        (World::begun_at(6), crate::origins::samples()),
+        (World::begun_at(6), crate::computers::complete::samples()),
+        (World::begun_at(6), crate::door::samples()),
+        (World::begun_at(6), crate::lock::samples()),
+        (World::begun_at(6), crate::todo::samples()),
+        (crate::erasure::clinic_at(6), crate::rotation::steps(2, rotation::Cause::NotExposed).into()),
+        (crate::erasure::clinic_at(6), crate::programs::samples()),
     ]
 }
 
 /// All samples. Those of a level that is not released are added here.
 pub(crate) fn stories() -> Vec<(World, Vec<Command>)> {
-    let mut stories = released_stories();
-    stories.push((World::begun_at(6), crate::clock_ahead::samples()));
-    stories.push((World::begun_at(6), crate::held::samples()));
-    stories.push((World::begun_at(6), crate::origins::samples()));
-    stories.push((World::begun_at(6), crate::computers::complete::samples()));
-    stories.push((World::begun_at(6), crate::door::samples()));
-    stories.push((World::begun_at(6), crate::lock::samples()));
-    stories.push((World::begun_at(6), crate::todo::samples()));
-    stories.push((crate::erasure::clinic_at(6), crate::rotation::steps(2, rotation::Cause::NotExposed).into()));
-    stories.push((crate::erasure::clinic_at(6), crate::programs::samples()));
-    stories
+    released_stories()
 }
 
 /// A node that replays a released log must reach the answers and the rows of the node that wrote it.

@@ -74,7 +74,7 @@ fn an_undeclared_key_has_no_kind() {
 /// A released program does not know a new kind, so its erasures would miss those rows.
 #[test]
 fn a_released_level_gains_and_loses_no_kind() {
-    for (level, kinds) in [(1, 51), (2, 1), (3, 4), (4, 14), (5, 53)] {
+    for (level, kinds) in [(1, 51), (2, 1), (3, 4), (4, 14), (5, 53), (6, 12)] {
         assert_eq!(ROW_KINDS.iter().filter(|kind| kind.level == level).count(), kinds, "kinds of level {level}");
     }
 }

@@ -116,6 +116,12 @@ fn golden_levels(kind: &str) -> Vec<Vec<u32>> {
     lines.map(|line| line.trim().split([' ', '.']).map(|number| number.parse().unwrap()).collect()).collect()
 }
 
+/// A node that joins writes its newest level into the log, which the older programs of the network must read.
+#[test]
+fn a_newer_program_joins_without_a_newer_format() {
+    assert_eq!(upgrade::level_needed(&redeem(8, Some(LEVEL_NEWEST))), 2);
+}
+
 /// A program stops at a command that came after its level.
 #[test]
 fn a_command_that_came_after_a_level_needs_the_next_one() {
@@ -164,6 +170,12 @@ fn a_later_upgrade_keeps_the_time_at_which_a_level_was_reached() {
     assert_eq!(reached(&stepwise), [first, Some(time(stepwise.now))]);
     finalize(&mut at_once, 6);
     assert_eq!(reached(&at_once), [Some(time(at_once.now)); 2]);
+    for mut world in [stepwise, at_once] {
+        let before = reached(&world);
+        finalize(&mut world, 7);
+        assert_eq!(reached(&world), before);
+        assert_eq!(upgrade::reached_at(&world.rows, 7).unwrap(), Some(time(world.now)));
+    }
 }
 
 pub(crate) fn samples_of_level() -> Vec<Command> {
