@@ -22,12 +22,6 @@ pub fn skip(why: &str) {
     announce(why);
 }
 
-/// The same for data that is no part of the repository. A plain clone has none, so only the release gate fails for it.
-#[track_caller]
-pub fn skip_without_data(what: &str) {
-    announce(&format!("it needs {what} beside the repository"));
-}
-
 /// Whether all these programs, separated by spaces, are on `PATH`. Otherwise it calls [`skip`].
 #[track_caller]
 pub fn has_tools(programs: &str) -> bool {

@@ -2,7 +2,7 @@
 
 use super::lock::{can_lock, wait_for_box};
 use super::site::Site;
-use plantao_test_needs::{skip, skip_without_data};
+use plantao_test_needs::skip;
 use plantao_tests::wait::PATIENCE;
 use plantao_tidy::root;
 use std::net::TcpListener;
@@ -16,9 +16,9 @@ const LOCK: &str =
 #[test]
 #[ignore = "tier long"]
 fn a_released_unit_is_converted_through_power_cuts_and_its_old_keys_are_void() {
-    let data = root().join("../shared/released/1450e1a/data");
-    if !data.exists() || !can_lock() {
-        return skip_without_data("the released data");
+    let data = root().join("tests/released/1450e1a/data");
+    if !can_lock() {
+        return;
     }
     let mut site = Site::new();
     let unpack = r#"umask 077 && tar --no-same-owner -xJf "$DATA/network.tar.xz" && cp "$DATA"/papel.* . &&

@@ -7,7 +7,7 @@ use plantao_client::config::Contexts;
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_node::crypto::factors;
 use plantao_proto::public::v1::{self as wire, PlaceKind, PlaceState};
-use plantao_test_needs::{skip, skip_without_data};
+use plantao_test_needs::skip;
 use plantao_tidy::root;
 use std::fs;
 use std::net::TcpListener;
@@ -20,10 +20,7 @@ const NAME: &str = "Esquecida Para Sempre";
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
 async fn released_data_is_rotated_and_erased_and_its_old_disk_still_restores() {
-    let data = root().join("../shared/released/3f30fac/data");
-    if !data.exists() {
-        return skip_without_data("the released data");
-    }
+    let data = root().join("tests/released/3f30fac/data");
     // Its settings fix the addresses, and its certificates would open any other copy of it that runs.
     let (Ok(_mail), Ok(_)) = (TcpListener::bind("127.0.28.1:28425"), TcpListener::bind("127.0.28.1:28401").map(drop))
     else {
