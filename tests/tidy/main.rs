@@ -3,6 +3,7 @@
 
 mod background;
 mod gate;
+mod install;
 mod layers;
 mod manual;
 mod source;
