@@ -1,5 +1,8 @@
 //! Every public Rust path of the released crates, with one file for each crate. A path that is gone breaks the build of
 //! this test. Names are only ever added. Methods, fields, variants and signatures are not listed.
+//!
+//! A release adds its new names to `client` and `proto` only. The other three lists end with version 0.3.0
+//! (docs/integrate/compatibility.md).
 
 /// Imports the names of each `module: name name …;`. Each module has a block of its own, because modules share names.
 macro_rules! released {

@@ -5,11 +5,11 @@ released! {
         MembersServices OutboxServices ProofServices QuorumServices UpgradeServices;
     plantao_node::api: ComputerServices ConditionServices ImageServices OutboxServices OversightServices PublicServices
         RepositoryServices Serving add_reflection;
-    plantao_node::api::convert: error_status normal token typed;
-    plantao_node::app: Addresses App Core Platform Storage Store certificates log_identity owner passphrase_cost
-        slot_secret storage_key;
-    plantao_node::archive: ArchivePeers ArchiveSender ArchiveSettings Archiver ArchiverOptions Erasures Giver Loss Parts
-        PeerArchiveService ReadError Replayed Secret Sources State Status chunks_of_image chunks_of_upload replay
+    plantao_node::api::convert: audit_entry error_status normal role token typed;
+    plantao_node::app: Addresses App Core Platform Storage Store certificates check_start log_identity owner
+        passphrase_cost slot_secret storage_key;
+    plantao_node::archive: ArchivePeers ArchiveSender ArchiveSettings Archiver ArchiverOptions Erasures Giver Loss Paper
+        Parts PeerArchiveService ReadError Replayed Secret Sources State Status chunks_of_image chunks_of_upload replay
         scratch_state tag_of_restore;
     plantao_node::chunks: ChunkDirectory ChunkSettings ChunkStore ContentType DirectoryOptions Fault Figures
         FileObserver Found GetError HeldChunk HeldSummary LinkSettings OpenStoreError PARTITIONS Presence PutError
@@ -38,8 +38,8 @@ released! {
     plantao_node::cmd::check_config: CheckConfig run;
     plantao_node::cmd::console: Console;
     plantao_node::cmd::demo: DemoOptions run;
-    plantao_node::cmd::examples: CHECK_CONFIG COMPLETION DEMO EXTRACT INIT INSPECT JOIN LOG_COPIES MAN PROBE QUORUM
-        QUORUM_RECOVER QUORUM_SHOW RESTORE ROOT RUN SETUP UNSEAL VERIFY;
+    plantao_node::cmd::examples: CHECK_CONFIG COMPLETION DEMO EXTRACT INIT INSPECT JOIN LOCK LOCK_ADD LOCK_CARD
+        LOG_COPIES MAN PROBE QUORUM QUORUM_RECOVER QUORUM_SHOW RELAY RESTORE ROOT RUN SETUP UNLOCK UNSEAL VERIFY;
     plantao_node::cmd::exit: DAMAGED FAILED USAGE;
     plantao_node::cmd::extract: Extract run;
     plantao_node::cmd::init: Init begin run;
@@ -56,11 +56,11 @@ released! {
         reference;
     plantao_node::config::address: AddressFault check is_bare_name is_example is_loopback whole;
     plantao_node::consensus: Affiliation Ahead Announcement Begun ChangeError ClockWarning Connection Consensus
-        DiskSpace DiskSpaceTable ForwardError Forwarder HandoverDriver HandoverPlan HeaderError InboundError
-        LeaderPreference LeaderTasks LinearizeError Link MemberStatus Network NotApplied Objection Orders Pace Parts
-        PeerAddresses Program Progress ProposeError RaftSettings Reachability ReadError Recognition Role StartError
-        Status Steering Stopped Succession Suspension Tenure Tenures TransferError Whereabouts Wishes ask_programs
-        checkpoints is_removed snapshots take_leave watch_links;
+        DiskFault DiskSpace DiskSpaceTable DiskTimer ForwardError Forwarder HandoverDriver HandoverPlan HeaderError
+        InboundError LeaderPreference LeaderTasks LinearizeError Link MemberStatus Network NotApplied Objection Orders
+        Pace Parts PeerAddresses Program Progress ProposeError RaftSettings Reachability ReadError Recognition Role
+        StartError Status Steering Stopped Succession Suspension Tenure Tenures TimedWrite TransferError Whereabouts
+        Wishes ask_programs checkpoints is_removed snapshots take_leave watch_lead watch_links;
     plantao_node::consensus::agreement: SKEW_MAX;
     plantao_node::consensus::clocks: AGE_MAX PeerClock PeerClocks;
     plantao_node::consensus::convert: Affiliation ConvertError HeaderError reencode;
@@ -96,6 +96,7 @@ released! {
     plantao_node::crypto::factors: Secrets code is_guessable;
     plantao_node::crypto::keyring: KeyError Keyring RECENT_KEYS_MAX SearchTerm;
     plantao_node::crypto::keys: EpochKey FIRST_EPOCH KEY_BYTES NewCluster RootKey StorageKey UnwrapError;
+    plantao_node::crypto::light_seal: OVERHEAD_BYTES VERSION;
     plantao_node::crypto::process: CloseError close_to_others;
     plantao_node::crypto::recovery_phrase: PhraseError RecoveryPhrase;
     plantao_node::crypto::seal: ALGORITHM Context DataKey HEADER_BYTES Kind MAGIC OVERHEAD_BYTES OpenError Owner
@@ -106,7 +107,7 @@ released! {
     plantao_node::crypto::slots: PassphraseCost SLOT_BYTES SecretKind Slot SlotDamage SlotError SlotPlace SlotPurpose;
     plantao_node::crypto::storage_seal: JournalSeal StorageSeal;
     plantao_node::crypto::uniq: UniqSource;
-    plantao_node::disk_space: free_bytes watch_disk_space;
+    plantao_node::disk_space: free_bytes usable_bytes watch_disk_space;
     plantao_node::drill: BackupSample DRILLS_READ_MAX DrillOptions DrillSettings Drills Findings Order Record Sample
         Samples Served backup_files module_name signed_report;
     plantao_node::entropy: Entropy SharedEntropy SystemEntropy random;
@@ -114,19 +115,19 @@ released! {
         log_run log_values mark meta_row normal page_token peer_calls peers snapshot_of snapshot_parts starts typed
         watermark;
     plantao_node::health: CASES Case EventRing HealthServices Parts Setup Timeline Verdict Warnings disk_fault
-        watch_events;
+        plain_swap plain_swap_at_boot watch_events;
     plantao_node::health::cases: CASES CERTIFICATE_DUE CERTIFICATE_ENDS CERTIFICATE_OK CERTIFICATE_OVER CHUNKS_NONE
-        CHUNKS_OK CLOCK_AHEAD CLOCK_DRIFTS CLOCK_OFF CLOCK_OK CLOCK_UNKNOWN Case DISK_MEMORY DISK_NETWORK DISK_OK
-        DISK_UNKNOWN FILES_FEW FILES_OK IDENTITY_KEEP IDENTITY_OK IDENTITY_OLD IDENTITY_TWICE IMAGE_SPACE_LOW
-        IMAGE_SPACE_OK IMAGE_SPACE_OUT IMAGE_SPACE_UNKNOWN JOURNAL_BROKEN JOURNAL_OK JOURNAL_WAITS KEYS_EXPOSED
-        KEYS_MISSING KEYS_OK KEYS_WITH_DATA LINKS_CUT LINKS_OK LISTEN_LOOPBACK LISTEN_OK LISTEN_PORT MEDIA_OK
-        MEDIA_OTHER MEDIA_SHARED MEDIA_SIMULATED MEDIA_UNKNOWN MEMORY_LOW MEMORY_OK MEMORY_UNKNOWN MOUNT_OK
-        MOUNT_READ_ONLY OUTBOX_MIRROR OUTBOX_NONE OUTBOX_NO_UNIT OUTBOX_OK OUTBOX_STOPPED OUTBOX_UNREADABLE PAGES_OK
-        PAGES_SILENT QUORUM_EDGE QUORUM_HUB QUORUM_HUB_OF_SOME QUORUM_LOST QUORUM_OK REACHED_NOT REACHED_OK
-        REACHED_UNKNOWN RELOAD_FAILED RELOAD_OK ROOTS_END ROOTS_OK ROOTS_OVER ROOTS_UNKNOWN SCRUB_BAD SCRUB_LATE
-        SCRUB_NO_SOURCE SCRUB_OK SEAL_CLOSED SEAL_KEYLESS SEAL_OK SECRETS_DUMPS SECRETS_OK SECRETS_SWAP SECRETS_UNKNOWN
-        SNAPSHOT_LATE SNAPSHOT_OK SPACE_LOW SPACE_OK SPACE_OUT SPACE_UNKNOWN SYNC_FAILED SYNC_OK SYNC_SLOW VOLUME_OK
-        VOLUME_PLAIN VOLUME_UNKNOWN Verdict;
+        CHUNKS_OK CLOCK_AHEAD CLOCK_DRIFTS CLOCK_OFF CLOCK_OK CLOCK_RESET CLOCK_UNKNOWN Case DISK_MEMORY DISK_NETWORK
+        DISK_OK DISK_UNKNOWN FILES_FEW FILES_OK IDENTITY_KEEP IDENTITY_OK IDENTITY_OLD IDENTITY_TWICE IMAGE_SPACE_LOW
+        IMAGE_SPACE_OK IMAGE_SPACE_OUT IMAGE_SPACE_UNKNOWN JOURNAL_BROKEN JOURNAL_OK JOURNAL_WAITS KEYS_CLOSED
+        KEYS_EXPOSED KEYS_LOCKED KEYS_MISSING KEYS_OK KEYS_WITH_DATA LINKS_CUT LINKS_OK LISTEN_LOOPBACK LISTEN_OK
+        LISTEN_PORT MEDIA_OK MEDIA_OTHER MEDIA_SHARED MEDIA_SIMULATED MEDIA_UNKNOWN MEMORY_LOW MEMORY_OK MEMORY_UNKNOWN
+        MOUNT_OK MOUNT_READ_ONLY NAMES_FAIL NAMES_OK NAMES_SLOW OUTBOX_MIRROR OUTBOX_NONE OUTBOX_NO_UNIT OUTBOX_OK
+        OUTBOX_STOPPED OUTBOX_UNREADABLE PAGES_OK PAGES_SILENT QUORUM_EDGE QUORUM_HUB QUORUM_HUB_OF_SOME QUORUM_LOST
+        QUORUM_OK REACHED_NOT REACHED_OK REACHED_UNKNOWN RELOAD_FAILED RELOAD_OK ROOTS_END ROOTS_OK ROOTS_OVER
+        ROOTS_UNKNOWN SCRUB_BAD SCRUB_LATE SCRUB_NO_SOURCE SCRUB_OK SEAL_CLOSED SEAL_KEYLESS SEAL_MISSED SEAL_OK
+        SECRETS_DUMPS SECRETS_OK SECRETS_SWAP SECRETS_UNKNOWN SNAPSHOT_LATE SNAPSHOT_OK SPACE_LOW SPACE_OK SPACE_OUT
+        SPACE_UNKNOWN SYNC_FAILED SYNC_OK SYNC_SLOW VOLUME_LOCKED VOLUME_OK VOLUME_PLAIN VOLUME_UNKNOWN Verdict;
     plantao_node::images: Announced Bandwidth Begin BulkPass CALL_TIME_MAX ChunkPeers ChunkReceipt Class CopyReport
         Error FileChunk Finished Images KeepError Kept LocalChunks Note Notes Parts PeerError Reader Taking UploadView
         Variant Verified content_type deliver_files register_store;
@@ -149,12 +150,13 @@ released! {
     plantao_node::lead: ElectionOutcome Error Forced ForcedElection Handed Handover HandoverOutcome LeadPolicyDriver
         Steward Stood change_policy hand_over note_tenures stand;
     plantao_node::local_network: CONTEXT Endpoints Engine Error Links LocalNetwork NETWORK_TIME_MAX NODE_TIME_MAX
-        NetworkOptions Node NodeDigest NodeSpec Ready Route Timers owner_ended parse_ready resident_bytes;
+        NetworkOptions Node NodeDigest NodeSpec Ready Route Timers open_to_owner owner_ended parse_ready resident_bytes;
     plantao_node::local_network::checks: AcknowledgedReport OverlapReport look_for overlaps;
     plantao_node::local_network::load: Acknowledged Interruption Ledger Load LoadOptions Object Stage Work;
+    plantao_node::lock: Asker BoxState KeeperAddress LockSettings Locks Parts Secret;
     plantao_node::members: Forecast MemberSettings Members Pending Plan Refusal Step Wait is_removed peer_address;
     plantao_node::notices: NoticeSettings Notices;
-    plantao_node::peer: Caller Gate PeerChunkService PeerForwardService PeerRaftService PeerSuccessionService;
+    plantao_node::peer: Caller Gate PeerChunkService PeerForwardService PeerRaftService PeerSuccessionService StandIn;
     plantao_node::peer::chunk_service: PeerChunkService;
     plantao_node::peer::forward_service: PeerForwardService;
     plantao_node::peer::raft_service: PeerRaftService;
@@ -164,30 +166,39 @@ released! {
     plantao_node::proof::evidence: EvidencePeers OwnEvidence StateEvidence;
     plantao_node::proof::evidence::convert: PeerEvidenceService;
     plantao_node::requests: Asked BatchDraft Caller Chart ChartRecord Consistency DemographicsContent DirectoryContent
-        Draft Error Following Header ImageContent ImageFound Late Matches OpenPatient OpenRecord Parts PeopleSettings
-        Plaintext REQUEST_TIME_MAX Reading Requests Search TrailCheck TrailFilter TrailPage Written index_patients
-        node_actor node_envelope propose_as_node role_of submit_reads;
+        Draft Error Following Gap Header ImageContent ImageFound Late Matches OpenPatient OpenRecord Parts
+        PeopleSettings Plaintext REQUEST_TIME_MAX Reading Requests Search TrailCheck TrailFilter TrailPage Written
+        index_patients node_actor node_envelope propose_as_node role_of submit_reads;
     plantao_node::requests::accesses: Access PAGE_MAX Question;
     plantao_node::requests::caller: Caller Named;
     plantao_node::requests::computers: ComputerSecrets NewComputer;
     plantao_node::requests::days: Days;
     plantao_node::requests::files: FilesOf FilesPage FilesQuery ListedFile;
     plantao_node::requests::former_names: FormerName FormerNames;
-    plantao_node::requests::imports: Booking Comparison ENCAIXE_REASON Finding Holder ImportDraft ImportsPage Kind Query
-        Step Tally UndoMode UndoPart Wanted;
-    plantao_node::requests::outbox: Action Entry Holder Imported Listed Mirror Outbox OutboxSettings Pending
-        PendingContent PendingQuery Report RequestState Resolution Round State Undecided WaitingFile Wanted Work
-        deliver_requests fuzz_decode;
+    plantao_node::requests::imports: Booking Comparison ENCAIXE_REASON Finding HeldDraft Holder ImportDraft ImportsPage
+        Kind Nameless OpenHeld OpenSource OriginDraft PlainRecord Query SourceOf Step Tally UndoMode UndoPart Wanted
+        essence_in_chart;
+    plantao_node::requests::outbox: Action Entry Holder Imported Listed Mirror Outbox OutboxSettings
+        PROVISIONAL_SPAN_MAX Pending PendingContent PendingQuery Report RequestState Resolution Round State Undecided
+        WaitingFile Wanted Work deliver_requests fuzz_decode lost_before_restore;
     plantao_node::requests::oversight: Counted Event Known;
-    plantao_node::requests::patient_copy: CopyCursor CopyItem;
+    plantao_node::requests::patient_copy: CopyCursor CopyItem Earlier;
     plantao_node::requests::people: OpenEmergency Profile;
+    plantao_node::requests::people::caller: Caller Named;
+    plantao_node::requests::people::door: AcmeAccount DoorSecrets;
+    plantao_node::requests::people::sessions: Attempt Call Claim Enrolment PasswordChange Token;
     plantao_node::requests::privacy: Loaded OpenHold;
+    plantao_node::requests::privacy::accesses: Access PAGE_MAX Question;
+    plantao_node::requests::privacy::oversight: Counted Event Known;
+    plantao_node::requests::privacy::patient_copy: CopyCursor CopyItem Earlier;
+    plantao_node::requests::programs: Bookings Chart Content Cursor Extent OpenProgram Page Patients SearchToken
+        Selected Selection Type;
     plantao_node::requests::service: SERVICE_CHARS_MAX;
     plantao_node::requests::sessions: Attempt Call Claim Enrolment PasswordChange Token;
     plantao_node::requests::undo: Authors BookingHistory BookingVersion Denied Description Item Names Obstacle Place
         Plan Restore Restored Scope Step Subject;
     plantao_node::requests::unit_changes: UnitChange UnitChanges;
-    plantao_node::storage: StorageSettings UpgradeSettings;
+    plantao_node::storage: StorageSettings UpgradeSettings bytes_below;
     plantao_node::storage::checkpoint: Owner Record reencode;
     plantao_node::storage::double: DoubleFile reencode;
     plantao_node::storage::fs: DataDir FsError TEMPORARY_SUFFIX check_private create_dir_durably read_bounded
@@ -234,10 +245,12 @@ released! {
         RAFT_LEADER_KNOWN RAFT_TERM REQUESTS REQUEST_SECONDS SOURCES_LATE STATE_ROWS TASK_FAILURES TIME_AHEAD TOMBSTONES
         UPTIME archive_ran chunk_healed chunk_hedged describe image_bytes_in image_bytes_out image_committed images
         number request serve task_failed watch_copies watch_disks watch_node;
-    plantao_node::transport: Acceptor AcceptorCounts AcceptorMeter AcceptorOptions Admissions BindError Incoming Inlet
-        Inlets InstallError Lane Map PeerChannels PeerIdentity Plane PlaneLayer PlaneService REVOKED_FILE ReloadError
-        ReloadStatus Reloaded ServerLimits ServerTls ServerTlsError TlsConnection TlsReloader TlsSettings TunnelCall
-        Tunnels Way error_chain peer_identity server system_time;
+    plantao_node::transport: Acceptor AcceptorCounts AcceptorMeter AcceptorOptions Admissions BindError Budget
+        BudgetLimits Incoming Inlet Inlets InstallError Lane Map PeerChannels PeerIdentity Plane PlaneLayer PlaneService
+        REVOKED_FILE ROUND_TRIP_MAX ReloadError ReloadStatus Reloaded RoundTrips ServerLimits ServerTls ServerTlsError
+        TlsConnection TlsReloader TlsSettings TunnelCall TunnelPort Tunnels Way error_chain peer_identity
+        replace_credentials server system_time;
+    plantao_node::transport::splice: splice;
     plantao_node::upgrade: NodeProgram Picture Refusal UpgradeStatus Upgrades;
-    plantao_node::work: TaskHandle Worker blocking blocking_future blocking_in rest spawn;
+    plantao_node::work: TaskHandle Worker blocking blocking_future blocking_in may_block rest spawn;
 }
