@@ -1,9 +1,11 @@
-//! Generates code for every .proto file, with a compiler in Rust, so that a bare machine builds; and for every message
-//! that a method takes or gives, what its reader must know of it (`src/strict.rs`).
+//! Generates code for every .proto file, with a compiler in Rust, so that a bare machine builds. It also writes what the reader
+//! of each message must know of it (`src/strict.rs`), and the tables of methods for our own transport (`src/rpc`).
 
 use prost::Message as _;
 use prost_types::field_descriptor_proto::Type;
-use prost_types::{DescriptorProto, EnumDescriptorProto, FileDescriptorSet};
+use prost_types::{
+    DescriptorProto, EnumDescriptorProto, FileDescriptorSet, MethodDescriptorProto, ServiceDescriptorProto,
+};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::{env, fs, path::PathBuf};
@@ -73,7 +75,10 @@ fn main() {
         let of_plane = FileDescriptorSet { file: file.collect() };
         fs::write(out.join(format!("{plane}.binpb")), of_plane.encode_to_vec()).expect("OUT_DIR can be written");
     }
-    fs::write(out.join("forms.rs"), Contract::of(&descriptors).forms()).expect("OUT_DIR can be written");
+    let contract = Contract::of(&descriptors);
+    fs::write(out.join("forms.rs"), contract.forms()).expect("OUT_DIR can be written");
+    let rpc = contract.wire_impls() + &unary_impls(&descriptors) + &planes(&descriptors);
+    fs::write(out.join("rpc.rs"), rpc).expect("OUT_DIR can be written");
     tonic_prost_build::configure()
         .bytes(".")
         .codec_path("crate::strict::StrictCodec")
@@ -167,10 +172,127 @@ impl<'a> Contract<'a> {
         text
     }
 
+    fn wire_impls(&self) -> String {
+        let implement = |name: &String| {
+            format!(
+                "impl Wire for {} {{
+                    fn write(&self, to: &mut EncodeBuf<'_>) -> Result<(), prost::EncodeError> {{ prost::Message::encode(self, to) }}
+                    fn read(from: Bytes) -> Result<Decoded, Status> {{ Decoded::read::<Self>(from) }}
+                }}\n",
+                rust_path(name)
+            )
+        };
+        self.received.keys().map(implement).collect()
+    }
+
     fn numbers(&self, name: &str) -> Vec<i32> {
         let values = self.enums.get(name).unwrap_or_else(|| panic!("{name} is in no file"));
         values.value.iter().map(|value| value.number()).collect()
     }
+}
+
+fn unary_impls(set: &FileDescriptorSet) -> String {
+    let mut text = String::new();
+    for file in &set.file {
+        for service in &file.service {
+            // Raft's `PreVote` borrows the request of `Vote`, so only a method's own request can name it.
+            let is_own =
+                |method: &&MethodDescriptorProto| method.input_type().ends_with(&format!(".{}Request", method.name()));
+            for method in service.method.iter().filter(is_own) {
+                if method.client_streaming() || method.server_streaming() {
+                    continue;
+                }
+                let path = format!("/{}.{}/{}", file.package(), service.name(), method.name());
+                let (request, response) = (rust_path(method.input_type()), rust_path(method.output_type()));
+                let _ = writeln!(
+                    text,
+                    "impl Unary for {request} {{ const PATH: &'static str = \"{path}\"; type Response = {response}; }}"
+                );
+            }
+        }
+    }
+    text
+}
+
+/// One module for each plane, with a trait and a table for each service.
+fn planes(set: &FileDescriptorSet) -> String {
+    const IMPORTS: &str = "use super::server::{Methods, many, one}; use std::{pin::Pin, sync::Arc};
+        use tonic::{Request, Response, Status, codegen::tokio_stream::Stream};";
+    let mut text = String::new();
+    for plane in ["public", "admin", "peer"] {
+        let package = format!("plantao.{plane}.v1");
+        let _ = writeln!(text, "/// The services of `{package}`.\npub mod {plane} {{ {IMPORTS}");
+        for service in set.file.iter().filter(|file| file.package() == package).flat_map(|file| &file.service) {
+            let generated = format!("crate::{plane}::v1::{}_server::{}", snake_case(service.name()), service.name());
+            text += &service_trait(service, &generated);
+            text += &method_table(service, &generated, &package);
+        }
+        text += "}\n";
+    }
+    text
+}
+
+/// Our trait of a service, and tonic's `generated` trait for each type that implements ours.
+fn service_trait(service: &ServiceDescriptorProto, generated: &str) -> String {
+    let (name, mut declared, mut forwarded) = (service.name(), String::new(), String::new());
+    for method in &service.method {
+        let (mut input, mut output) = (rust_path(method.input_type()), rust_path(method.output_type()));
+        if method.client_streaming() {
+            input = format!("tonic::Streaming<{input}>");
+        }
+        if method.server_streaming() {
+            let stream = format!("{}Stream", method.name());
+            declared += &format!("type {stream}: Stream<Item = Result<{output}, Status>> + Send + 'static;\n");
+            forwarded += &format!("type {stream} = <T as {name}>::{stream};\n");
+            output = format!("Self::{stream}");
+        }
+        let (function, answer) = (snake_case(method.name()), format!("Result<Response<{output}>, Status>"));
+        declared +=
+            &format!("fn {function}(&self, request: Request<{input}>) -> impl Future<Output = {answer}> + Send;\n");
+        forwarded += &format!(
+            "fn {function}<'s, 'f>(&'s self, request: Request<{input}>) -> Pin<Box<dyn Future<Output = {answer}> + Send + 'f>>
+            where 's: 'f {{ Box::pin({name}::{function}(self, request)) }}\n"
+        );
+    }
+    format!(
+        "#[allow(missing_docs)] pub trait {name}: Send + Sync + 'static {{\n{declared}}}
+        impl<T: {name}> {generated} for T {{\n{forwarded}}}\n"
+    )
+}
+
+/// The function that lists the methods of a service: `agenda` for `AgendaService`.
+fn method_table(service: &ServiceDescriptorProto, generated: &str, package: &str) -> String {
+    let (name, count) = (service.name(), |is_stream| if is_stream { "many" } else { "one" });
+    let add = |method: &MethodDescriptorProto| {
+        format!(
+            "methods.taking_{}(\"/{package}.{name}/{}\", &service, |service, request| service.{}(request), {});\n",
+            count(method.client_streaming()),
+            method.name(),
+            snake_case(method.name()),
+            count(method.server_streaming()),
+        )
+    };
+    format!(
+        "/// The methods of `{name}`.
+        pub fn {}(service: impl {generated}) -> Methods {{
+            let (service, mut methods) = (Arc::new(service), Methods::default());
+            {}methods
+        }}\n",
+        snake_case(name).trim_end_matches("_service"),
+        String::from_iter(service.method.iter().map(add)),
+    )
+}
+
+/// `AgendaService` → `agenda_service`
+fn snake_case(name: &str) -> String {
+    let mut snake = String::new();
+    for letter in name.chars() {
+        if letter.is_ascii_uppercase() && !snake.is_empty() {
+            snake.push('_');
+        }
+        snake.push(letter.to_ascii_lowercase());
+    }
+    snake
 }
 
 /// `.plantao.public.v1.Slot` → `PLANTAO_PUBLIC_V1_SLOT`

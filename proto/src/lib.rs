@@ -10,6 +10,8 @@ pub mod limits;
 pub mod person;
 pub mod provisional;
 pub mod refusal;
+#[doc(hidden)]
+pub mod rpc;
 pub mod strict;
 
 /// All services and messages, as a serialized `FileDescriptorSet`: for the golden test.

@@ -11,7 +11,7 @@
 //! ten comparisons for each field; it allocates nothing. What prost would refuse anyway is left to prost.
 
 use crate::refusal::{CODE_KEY, HELP_KEY, NOT_DONE, OUTCOME_KEY};
-use bytes::{Buf, Bytes};
+use bytes::{Buf as _, Bytes};
 use prost::Message;
 use std::marker::PhantomData;
 use tonic::codec::{Codec, DecodeBuf, Decoder};
@@ -195,12 +195,10 @@ fn varint(bytes: &mut &[u8]) -> Option<u64> {
     None
 }
 
-fn read<U: Received>(mut bytes: impl Buf) -> Result<U, Status> {
+pub(crate) fn read<U: Received>(bytes: Bytes) -> Result<U, Status> {
     let Some(form) = U::FORM else {
         return U::decode(bytes).map_err(|error| Status::internal(error.to_string()));
     };
-    // One piece already, so nothing is copied.
-    let bytes = bytes.copy_to_bytes(bytes.remaining());
     check(form, &bytes, DEPTH_MAX)?;
     Ok(U::decode(bytes).map_err(Fault::Decode)?)
 }
@@ -211,7 +209,7 @@ fn read<U: Received>(mut bytes: impl Buf) -> Result<U, Status> {
 /// What a caller would be answered.
 #[doc(hidden)]
 pub fn reencode<U: Received>(bytes: &[u8]) -> Result<Vec<u8>, Status> {
-    read::<U>(bytes).map(|message| message.encode_to_vec())
+    read::<U>(Bytes::copy_from_slice(bytes)).map(|message| message.encode_to_vec())
 }
 
 /// Encodes `T` as prost does, and reads `U`: strictly where [`Received::FORM`] says so.
@@ -240,15 +238,22 @@ impl<T: Message + Send + 'static, U: Received> Codec for StrictCodec<T, U> {
 }
 
 /// The reading half.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct StrictDecoder<U>(PhantomData<U>);
+
+impl<U> Clone for StrictDecoder<U> {
+    fn clone(&self) -> Self {
+        Self(PhantomData)
+    }
+}
 
 impl<U: Received> Decoder for StrictDecoder<U> {
     type Item = U;
     type Error = Status;
 
     fn decode(&mut self, from: &mut DecodeBuf<'_>) -> Result<Option<U>, Status> {
-        read(from).map(Some)
+        // One piece already, so nothing is copied.
+        read(from.copy_to_bytes(from.remaining())).map(Some)
     }
 }
 

@@ -85,6 +85,16 @@ async fn one_doubtful_try_makes_the_outcome_unknown_whatever_comes_after() {
 }
 
 #[tokio::test]
+async fn an_answer_that_cannot_be_read_leaves_a_write_unknown_and_a_read_unanswered() {
+    let scene = scene().await;
+    let cluster = scene.network.client("a", &[scene.address], one_round());
+    let write = cluster.withdraw_file(v1::WithdrawFileRequest::default()).await.unwrap_err();
+    assert!(matches!(&write, Error::Unknown { last, .. } if last.message.contains("decode")), "{write}");
+    let read = cluster.list_files(v1::ListFilesRequest::default()).await.unwrap_err();
+    assert!(matches!(&read, Error::Unavailable(last) if last.message.contains("decode")), "{read}");
+}
+
+#[tokio::test]
 async fn a_refusal_is_final_and_asked_for_once() {
     let scene = scene().await;
     let cluster = scene.network.client("a", &[scene.address], patient());

@@ -11,10 +11,14 @@ use plantao_proto::public::v1;
 use rustls::ServerConfig;
 use rustls::server::WebPkiClientVerifier;
 use rustls::sign::SingleCertAndKey;
+use std::convert::Infallible;
 use std::sync::Arc;
+use std::task::{Context, Poll};
 use std::time::{Duration, SystemTime};
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
+use tonic::body::Body;
+use tonic::codegen::{Service, http};
 
 pub struct Network {
     directory: tempfile::TempDir,
@@ -72,6 +76,7 @@ impl Network {
             .add_service(
                 v1::image_service_server::ImageServiceServer::new(clinic.clone()).max_decoding_message_size(4 << 20),
             )
+            .add_service(GarbledFiles)
             .add_service(v1::change_service_server::ChangeServiceServer::new(clinic.clone()));
         tokio::spawn(router.serve_with_incoming(tokio_stream::wrappers::ReceiverStream::new(rx)));
         address
@@ -83,6 +88,28 @@ impl Network {
         let tls = ClientTls::new(Arc::new(credentials), TlsVersions::Only13);
         let options = ConnectOptions { retry, connections: 4, ..ConnectOptions::default() };
         Cluster::with_tls(&tls, endpoints, &tls, &[], &options).unwrap()
+    }
+}
+
+/// Answers each call of the file service with one byte that is no protobuf.
+#[derive(Clone)]
+struct GarbledFiles;
+
+impl tonic::server::NamedService for GarbledFiles {
+    const NAME: &str = v1::file_service_server::SERVICE_NAME;
+}
+
+impl Service<http::Request<Body>> for GarbledFiles {
+    type Response = http::Response<Body>;
+    type Error = Infallible;
+    type Future = std::future::Ready<Result<Self::Response, Infallible>>;
+
+    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn call(&mut self, _: http::Request<Body>) -> Self::Future {
+        std::future::ready(Ok(http::Response::new(Body::new("\0\0\0\0\x01\x07".to_owned()))))
     }
 }
 

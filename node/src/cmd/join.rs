@@ -20,7 +20,7 @@ use plantao_client::transport::{
     ChannelOptions, ClientTls, Credentials, CredentialsPaths, ExpectedServer, Target, TlsVersions, channel,
 };
 use plantao_proto::peer::v1::JoinResponse;
-use plantao_proto::peer::v1::join_service_client::JoinServiceClient;
+use plantao_proto::rpc;
 use std::io::Write;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -201,9 +201,9 @@ pub async fn join(config: &Config, ticket: Ticket, platform: &Platform) -> anyho
     let target = Target { address: peer.clone(), expected: ExpectedServer::AnyNode };
     let channel = channel(&tls, &target, &ChannelOptions::default()).context("the member's address cannot be used")?;
     let request = convert::request(&config.node, config.upgrade.level_max, token);
-    let answer = tokio::time::timeout(CALL_TIME_MAX, JoinServiceClient::new(channel).join(request)).await;
+    let answer = tokio::time::timeout(CALL_TIME_MAX, rpc::call(channel, tonic::Request::new(request))).await;
     let joined = match answer {
-        Ok(Ok(response)) => response.into_inner(),
+        Ok(Ok(response)) => response,
         Ok(Err(status)) => bail!("the network refused: {}", status.message()),
         Err(_) => {
             bail!("no answer from {peer} within {CALL_TIME_MAX:?}: the token may be spent; make a new one")

@@ -120,13 +120,13 @@ fn field(number: u32, wire: WireType, content: &[u8]) -> Vec<u8> {
 }
 
 fn refused<U: Received>(bytes: &[u8]) -> Status {
-    read::<U>(bytes).map(drop).unwrap_err()
+    read::<U>(Bytes::copy_from_slice(bytes)).map(drop).unwrap_err()
 }
 
 #[test]
 fn a_refusal_says_what_and_what_to_do_and_nothing_of_the_content() {
     let good = booking().encode_to_vec();
-    assert_eq!(read::<public::v1::BookRequest>(&good[..]).unwrap(), booking());
+    assert_eq!(read::<public::v1::BookRequest>(Bytes::copy_from_slice(&good)).unwrap(), booking());
     let secret = b"Ana Maria";
     let mut slot = booking().slot.unwrap().encode_to_vec();
     slot.extend(field(9, WireType::LengthDelimited, secret));
@@ -165,10 +165,10 @@ fn answers_and_what_nodes_send_each_other_may_have_more() {
     let more = field(1007, WireType::LengthDelimited, b"later");
     let answer = public::v1::BookResponse { outcome: Some(public::v1::WriteOutcome { outcome: None, index: 9 }) };
     let bytes = [answer.encode_to_vec(), more.clone()].concat();
-    assert_eq!(read::<public::v1::BookResponse>(&bytes[..]).unwrap(), answer);
+    assert_eq!(read::<public::v1::BookResponse>(Bytes::copy_from_slice(&bytes)).unwrap(), answer);
     let vote = peer::v1::VoteRequest { vote: Some(peer::v1::VoteState::default()), ..Default::default() };
     let bytes = [more, vote.encode_to_vec()].concat();
-    assert_eq!(read::<peer::v1::VoteRequest>(&bytes[..]).unwrap(), vote);
+    assert_eq!(read::<peer::v1::VoteRequest>(Bytes::copy_from_slice(&bytes)).unwrap(), vote);
     // A status, not a panic, as tonic's own codec gives it.
     assert_eq!(refused::<peer::v1::VoteRequest>(&[0xff; 20]).code(), Code::Internal);
 }

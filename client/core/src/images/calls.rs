@@ -5,14 +5,14 @@ use crate::connect::Cluster;
 use crate::error::Error;
 use crate::id::Id;
 use crate::retry::{self, Intent};
+use crate::services::limited;
 use crate::transport::MESSAGE_BYTES_MAX;
 use futures_util::future::BoxFuture;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::image_service_client::ImageServiceClient;
-use std::future::Future;
+use plantao_proto::rpc::{Decoded, Unary};
 use std::time::{Duration, Instant};
 use tonic::transport::Channel;
-use tonic::{Response, Status};
 
 /// For a node that looks for what an earlier try left.
 const STATUS_TIME_MAX: Duration = Duration::from_secs(28);
@@ -35,14 +35,11 @@ impl Cluster {
             let is_new = request.header.is_none();
             let header = self.header(request.header.take())?;
             request.header = Some(header.clone());
-            let calling = |channel, timeout| {
-                let message = self.timed(request.clone(), timeout);
-                async move {
-                    let response = client(channel).begin_upload(message).await?;
-                    Ok(response.map(|response| (response.outcome, response.upload)))
-                }
+            let split = |answer: Decoded| {
+                let answer = answer.response_to::<v1::BeginUploadRequest>();
+                (answer.outcome, answer.upload)
             };
-            let begun = self.write_telling(&header, calling).await;
+            let begun = self.write_telling(&header, limited(request.clone()), split).await;
             if is_new && let Some(next) = self.redated_after(&header, &begun) {
                 request.header = Some(next);
                 return self.begin_upload(request).await;
@@ -59,12 +56,7 @@ impl Cluster {
     pub fn upload_status(&self, upload_id: Id) -> BoxFuture<'_, Result<v1::Upload, Error>> {
         Box::pin(async move {
             let request = v1::UploadStatusRequest { upload_id: upload_id.to_wire() };
-            let response = self
-                .patient_read(STATUS_TIME_MAX, |channel, timeout| {
-                    let message = self.timed(request.clone(), timeout);
-                    async move { client(channel).upload_status(message).await }
-                })
-                .await?;
+            let response = self.patient_read(STATUS_TIME_MAX, request).await?;
             response.upload.ok_or(Error::Protocol("an upload is missing"))
         })
     }
@@ -77,11 +69,8 @@ impl Cluster {
         Box::pin(async move {
             let header = self.new_header()?;
             let request = v1::AbandonUploadRequest { header: Some(header.clone()), upload_id: upload_id.to_wire() };
-            self.write(&header, |channel, timeout| {
-                let message = self.timed(request.clone(), timeout);
-                async move { Ok(client(channel).abandon_upload(message).await?.map(|response| response.outcome)) }
-            })
-            .await
+            let split = |answer: Decoded| (answer.response_to::<v1::AbandonUploadRequest>().outcome, ());
+            Ok(self.write_telling(&header, limited(request), split).await?.0)
         })
     }
 
@@ -93,30 +82,13 @@ impl Cluster {
         &self,
         request: v1::VerifyImageRequest,
     ) -> BoxFuture<'_, Result<v1::VerifyImageResponse, Error>> {
-        Box::pin(async move {
-            self.patient_read(VERIFY_TIME_MAX, |channel, timeout| {
-                let message = self.timed(request.clone(), timeout);
-                async move { client(channel).verify_image(message).await }
-            })
-            .await
-        })
-    }
-
-    /// A request that names the person for whom it is made, and tells the node its timeout.
-    pub(super) fn timed<M>(&self, message: M, timeout: Duration) -> tonic::Request<M> {
-        let mut request = self.request(message);
-        request.set_timeout(timeout);
-        request
+        Box::pin(self.patient_read(VERIFY_TIME_MAX, request))
     }
 
     /// A read whose single try may take longer than others.
-    async fn patient_read<T, F, Fut>(&self, attempt: Duration, call: F) -> Result<T, Error>
-    where
-        F: Fn(Channel, Duration) -> Fut,
-        Fut: Future<Output = Result<Response<T>, Status>>,
-    {
+    async fn patient_read<R: Unary>(&self, attempt: Duration, request: R) -> Result<R::Response, Error> {
         let policy = retry::RetryPolicy { attempt_timeout: attempt, ..self.policy().clone() };
         let until = Instant::now() + self.policy().read_deadline.max(attempt);
-        Ok(retry::call(&self.with_policy(policy), Intent::Read, until, call).await?.message)
+        Ok(self.with_policy(policy).retry(Intent::Read, until, limited(request)).await?.message.response_to::<R>())
     }
 }

@@ -7,17 +7,18 @@
 
 use super::outcome::{Progress, PutError, PutOptions};
 use super::source::{Reading, digest};
+use super::teller::Teller;
 use super::uploader::{Described, Uploader};
 use super::{CHUNK_BYTES, provisional_request_id};
 use crate::connect::Cluster;
 use crate::error::Error;
 use crate::id::Id;
 use crate::retry::RetryPolicy;
-use crate::services::written;
-use crate::transport::MESSAGE_BYTES_MAX;
+use crate::services::{limited, written};
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use plantao_proto::public::v1;
 use plantao_proto::public::v1::keep_file_response::Step;
-use plantao_proto::public::v1::{self, outbox_service_client::OutboxServiceClient};
 use std::time::Duration;
 
 const ASK_EVERY: Duration = Duration::from_secs(2);
@@ -27,15 +28,26 @@ const CHUNK_TIME_MAX: Duration = Duration::from_secs(20);
 const RESTARTS_MAX: u32 = 3;
 
 impl Cluster {
-    pub(super) async fn upload_or_keep(
+    /// Boxed, so that the whole upload is compiled here and not in each caller.
+    pub(super) fn put<'a>(
+        &'a self,
+        file: Described,
+        source: Reading,
+        options: &'a PutOptions,
+        teller: Teller,
+    ) -> BoxFuture<'a, Result<v1::ImageCommitted, PutError>> {
+        Box::pin(async move { self.upload_or_keep(file, source, options, &teller).await })
+    }
+
+    async fn upload_or_keep(
         &self,
         file: Described,
         source: Reading,
         options: &PutOptions,
-        mut tell: impl FnMut(Progress),
+        teller: &Teller,
     ) -> Result<v1::ImageCommitted, PutError> {
         if !self.accepts_provisional() || options.is_there {
-            return Uploader::new(self, file, source, options, tell).run().await;
+            return Uploader::new(self, file, source, options, teller).run().await;
         }
         let request_id = provisional_request_id(file.id);
         let header = v1::RequestHeader { request_id: request_id.to_wire(), ..self.new_header()? };
@@ -59,11 +71,11 @@ impl Cluster {
                     }
                 };
                 tokio::select! {
-                    put = Uploader::new(self, file.clone(), source.again(), options, &mut tell).run() => return put,
+                    put = Uploader::new(self, file.clone(), source.again(), options, teller).run() => return put,
                     () = cut_off => {}
                 }
             }
-            if let Some(kept) = node.keep((request_id, &description), source.again(), options, &mut tell).await? {
+            if let Some(kept) = node.keep((request_id, &description), source.again(), options, teller).await? {
                 return Ok(kept);
             }
         }
@@ -84,7 +96,7 @@ impl Cluster {
         (request_id, file): (Id, &v1::BeginUploadRequest),
         mut source: Reading,
         options: &PutOptions,
-        tell: &mut impl FnMut(Progress),
+        teller: &Teller,
     ) -> Result<Option<v1::ImageCommitted>, PutError> {
         let sha256 = digest(source.source()).await?;
         if options.sha256.is_some_and(|said| said != sha256) {
@@ -93,7 +105,7 @@ impl Cluster {
         let file = v1::BeginUploadRequest { sha256: sha256.to_vec().into(), ..file.clone() };
         for sequence in 0..source.chunk_count() {
             let answer = self.keep_chunk(&file, sequence, source.chunk(sequence).await?).await?;
-            tell(Progress::Sent { bytes: file.bytes.min((u64::from(sequence) + 1) * CHUNK_BYTES) });
+            teller.tell(Progress::Sent { bytes: file.bytes.min((u64::from(sequence) + 1) * CHUNK_BYTES) }).await;
             match answer.step {
                 Some(Step::NextSequence(next)) if next > sequence => {}
                 Some(Step::Outcome(outcome)) => {
@@ -117,12 +129,6 @@ impl Cluster {
             RetryPolicy { attempt_timeout: CHUNK_TIME_MAX, read_deadline: CHUNK_TIME_MAX, ..self.policy().clone() };
         let cluster = if data.is_empty() { self.clone() } else { self.with_policy(policy) };
         let request = v1::KeepFileRequest { file: Some(file.clone()), sequence, data };
-        let call = |channel, timeout| {
-            let message = self.timed(request.clone(), timeout);
-            async move {
-                OutboxServiceClient::new(channel).max_encoding_message_size(MESSAGE_BYTES_MAX).keep_file(message).await
-            }
-        };
-        cluster.read(call).await
+        Ok(cluster.read_unary(limited(request)).await?.response_to::<v1::KeepFileRequest>())
     }
 }

@@ -19,6 +19,7 @@ mod put;
 mod read;
 mod signatures;
 mod source;
+mod teller;
 mod uploader;
 mod whole;
 

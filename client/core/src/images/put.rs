@@ -2,6 +2,7 @@
 
 use super::outcome::{Progress, PutError, PutOptions};
 use super::source::{ImageSource, Reading};
+use super::teller::telling;
 use super::uploader::Described;
 use super::{IMAGE_BYTES_MAX, guess, upload_id};
 use crate::connect::Cluster;
@@ -113,7 +114,7 @@ impl Cluster {
             ..Default::default()
         };
         let file = Described { id: image.image_id, first_upload: image.upload_id, description };
-        Box::pin(self.upload_or_keep(file, source, options, tell)).await
+        telling(tell, |teller| self.put(file, source, options, teller)).await
     }
 
     /// Stores a document, with the promises of [`Self::put_image_with`].
@@ -140,7 +141,7 @@ impl Cluster {
             ..Default::default()
         };
         let file = Described { id: document.id, first_upload: upload_id(document.id), description };
-        Box::pin(self.upload_or_keep(file, source, options, tell)).await
+        telling(tell, |teller| self.put(file, source, options, teller)).await
     }
 }
 

@@ -12,12 +12,13 @@
 use super::calls::client;
 use super::outcome::{Progress, PutError, PutOptions};
 use super::source::{Reading, SourceError};
+use super::teller::Teller;
 use super::{CHUNK_BYTES, next_upload};
 use crate::connect::Cluster;
 use crate::error::{Answer, Error};
 use crate::id::Id;
 use crate::retry;
-use crate::services::{LINEARIZABLE, written};
+use crate::services::{LINEARIZABLE, limited, written};
 use bytes::Bytes;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::finish_upload_response::Result as Finish;
@@ -74,14 +75,14 @@ enum Step {
     End(Error),
 }
 
-pub(super) struct Uploader<'a, F> {
+pub(super) struct Uploader<'a> {
     cluster: Cluster,
     parent: &'a Cluster,
     file: Described,
     source: Reading,
     upload: Id,
     options: &'a PutOptions,
-    tell: F,
+    teller: &'a Teller,
     /// As the last answer said.
     next: u32,
     losses: u32,
@@ -95,8 +96,14 @@ pub(super) struct Uploader<'a, F> {
     doubtful: Option<Box<Answer>>,
 }
 
-impl<'a, F: FnMut(Progress)> Uploader<'a, F> {
-    pub(super) fn new(parent: &'a Cluster, file: Described, source: Reading, options: &'a PutOptions, tell: F) -> Self {
+impl<'a> Uploader<'a> {
+    pub(super) fn new(
+        parent: &'a Cluster,
+        file: Described,
+        source: Reading,
+        options: &'a PutOptions,
+        teller: &'a Teller,
+    ) -> Self {
         let mut policy = parent.policy().clone();
         policy.attempt_timeout = policy.attempt_timeout.max(ANSWER_MAX);
         policy.read_deadline = policy.read_deadline.max(options.patience);
@@ -108,7 +115,7 @@ impl<'a, F: FnMut(Progress)> Uploader<'a, F> {
             file,
             source,
             options,
-            tell,
+            teller,
             next: 0,
             losses: 0,
             closed: 0,
@@ -149,7 +156,7 @@ impl<'a, F: FnMut(Progress)> Uploader<'a, F> {
                 None => {
                     self.look().await.map_err(|error| self.doubted(error))?;
                     let bytes = self.bytes_of(self.next);
-                    (self.tell)(Progress::Resumed { bytes });
+                    self.teller.tell(Progress::Resumed { bytes }).await;
                 }
             }
         }
@@ -218,7 +225,7 @@ impl<'a, F: FnMut(Progress)> Uploader<'a, F> {
                     if self.take(&upload)? {
                         if self.next > 0 {
                             let bytes = self.bytes_of(self.next);
-                            (self.tell)(Progress::Resumed { bytes });
+                            self.teller.tell(Progress::Resumed { bytes }).await;
                         }
                         return Ok(());
                     }
@@ -400,7 +407,7 @@ impl<'a, F: FnMut(Progress)> Uploader<'a, F> {
         let mut call = pin!(call);
         let (first, count) = (self.next, self.source.chunk_count());
         let given = self.options.sha256;
-        let (source, tell) = (&mut self.source, &mut self.tell);
+        let (source, teller) = (&mut self.source, self.teller);
         let bytes = source.bytes();
         let feeding = async move {
             for sequence in first..count {
@@ -413,7 +420,7 @@ impl<'a, F: FnMut(Progress)> Uploader<'a, F> {
                     return Ok(());
                 }
                 let sent = (u64::from(sequence + 1) * CHUNK_BYTES).min(bytes);
-                tell(Progress::Sent { bytes: sent });
+                teller.tell(Progress::Sent { bytes: sent }).await;
             }
             if let Some(end) = end {
                 let sha256 = source.digest().await?;
@@ -452,20 +459,19 @@ impl<'a, F: FnMut(Progress)> Uploader<'a, F> {
             let _ = self.cluster.abandon_upload(self.upload).await;
             return Err(PutError::OtherDigest);
         }
-        let request = v1::FinishUploadRequest {
+        let finishing = limited(v1::FinishUploadRequest {
             header: Some(self.cluster.new_header()?),
             upload_id: self.upload.to_wire(),
             sha256: sha256.to_vec().into(),
             bytes: self.source.bytes(),
-        };
+        });
         loop {
             let at = self.cluster.current();
             let channel = self.cluster.endpoint(at).channel(self.cluster.lane());
-            let message = self.cluster.timed(request.clone(), ANSWER_MAX);
-            let call = async move { client(channel).finish_upload(message).await };
+            let call = finishing.send(channel, self.cluster.timed((), ANSWER_MAX));
             let answered = tokio::time::timeout(ANSWER_MAX, call).await;
             let status = match answered {
-                Ok(Ok(response)) => match response.into_inner().result {
+                Ok(Ok(response)) => match response.into_inner().response_to::<v1::FinishUploadRequest>().result {
                     Some(Finish::Committed(committed)) => {
                         return Ok(Finished::Done(Box::new(self.done(committed)?)));
                     }
@@ -495,7 +501,7 @@ impl<'a, F: FnMut(Progress)> Uploader<'a, F> {
     }
 
     async fn wait(&mut self, waiting: v1::ImageWaiting) -> Result<(), PutError> {
-        (self.tell)(Progress::Waiting { message: waiting.message.clone() });
+        self.teller.tell(Progress::Waiting { message: waiting.message.clone() }).await;
         if self.moved.elapsed() > self.options.patience {
             return Err(PutError::Waiting { message: waiting.message });
         }

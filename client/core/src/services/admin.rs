@@ -5,11 +5,10 @@ use crate::connect::{AdminNode, Cluster};
 use crate::error::Error;
 use futures_util::future::BoxFuture;
 use plantao_proto::admin::v1;
-use plantao_proto::admin::v1::cluster_service_client::ClusterServiceClient;
 use plantao_proto::admin::v1::proof_service_client::ProofServiceClient;
 use std::time::Duration;
 use tokio::time::timeout;
-use tonic::{Response, Status};
+use tonic::Status;
 
 /// A transfer waits for a voter to catch up and for an election: longer than one ordinary try.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(30);
@@ -31,7 +30,6 @@ pub enum TransferError {
 }
 
 admin_calls! {
-    ClusterServiceClient:
     /// What this node knows of itself and of the cluster.
     get_status {GetStatusRequest} -> GetStatusResponse;
     /// Digests of this node's state.
@@ -66,12 +64,7 @@ impl AdminNode {
 
     /// The copies of some objects, as this node hears of them.
     pub fn list_copies(&self, request: v1::ListCopiesRequest) -> BoxFuture<'_, Result<v1::ListCopiesResponse, Error>> {
-        Box::pin(async move {
-            let mut client = ProofServiceClient::new(self.channel());
-            let answer = timeout(COPIES_TIMEOUT, client.list_copies(request)).await;
-            let answer = answer.map_err(|_| self.error(&Status::deadline_exceeded("no answer in time")))?;
-            answer.map(Response::into_inner).map_err(|status| self.error(&status))
-        })
+        self.once_untimed(request, COPIES_TIMEOUT)
     }
 }
 

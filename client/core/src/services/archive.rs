@@ -22,7 +22,6 @@ const ORDER_TIMEOUT: Duration = Duration::from_secs(25);
 const PIECE_TIMEOUT: Duration = Duration::from_secs(150);
 
 admin_calls! {
-    ArchiveServiceClient:
     /// What this node has archived, and the copies that the network knows.
     get_archive(GetArchiveRequest) -> GetArchiveResponse, LOOK_TIMEOUT;
     /// Has the node archive everything up to now.

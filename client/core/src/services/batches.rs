@@ -3,11 +3,11 @@
 use super::{Written, decided};
 use crate::connect::Cluster;
 use crate::error::Error;
-use crate::retry::{self, Answered, Intent};
+use crate::retry::{Answered, Intent};
 use futures_util::future::BoxFuture;
 use plantao_proto::public::v1;
-use plantao_proto::public::v1::batch_service_client::BatchServiceClient;
 use plantao_proto::public::v1::batch_write::Write;
+use plantao_proto::rpc::{Call, Decoded};
 
 impl Cluster {
     /// Gives one answer for each write, in their order. An error of the whole call holds for all of them.
@@ -20,13 +20,9 @@ impl Cluster {
             let header = self.header(request.header.take())?;
             request.header = Some(header.clone());
             let (request_id, until) = self.life(&header);
-            let call = |channel, timeout| {
-                let mut message = self.request(request.clone());
-                message.set_timeout(timeout);
-                async move { BatchServiceClient::new(channel).write_batch(message).await }
-            };
+            let answered = self.retry(Intent::Write { request_id }, until, Call::new(request.clone())).await?;
             let Answered { message, attempts, doubtful, may_wait, endpoint } =
-                retry::call(self, Intent::Write { request_id }, until, call).await?;
+                answered.map(Decoded::response_to::<v1::WriteBatchRequest>);
             if message.outcomes.len() != request.writes.len() {
                 return Err(Error::Protocol("another number of outcomes than writes"));
             }

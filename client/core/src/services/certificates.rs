@@ -6,7 +6,7 @@ use crate::error::Error;
 use crate::pki::IssuedRecord;
 use futures_util::future::BoxFuture;
 use plantao_proto::admin::v1;
-use plantao_proto::admin::v1::certificate_service_client::CertificateServiceClient;
+use plantao_proto::rpc::Call;
 use std::time::Duration;
 
 /// An installation waits for a few synced writes on a disk that may be slow.
@@ -15,7 +15,6 @@ const INSTALL_TIMEOUT: Duration = Duration::from_secs(30);
 const REVOKED_AT_ONCE: usize = 100;
 
 admin_calls! {
-    CertificateServiceClient:
     /// The certificate that this node shows, and what it trusts.
     get_certificate(GetCertificateRequest) -> GetCertificateResponse, INSTALL_TIMEOUT;
     /// Has this node make a key, and a request for its certificate.
@@ -36,11 +35,8 @@ impl Cluster {
     /// Starts the lease of a certificate. Waits for a leader.
     pub fn admit(&self, certificate: v1::Certificate) -> BoxFuture<'_, Result<(), Error>> {
         Box::pin(async move {
-            let request = &v1::AdmitCertificateRequest { certificate: Some(certificate) };
-            let call = |channel, _| async move {
-                CertificateServiceClient::new(channel).admit_certificate(request.clone()).await
-            };
-            self.admin_plane()?.read(call).await.map(drop)
+            let request = v1::AdmitCertificateRequest { certificate: Some(certificate) };
+            self.ask_any_admin(Call::new(request)).await.map(drop)
         })
     }
 
@@ -48,11 +44,7 @@ impl Cluster {
     pub fn revoke(&self, certificates: Vec<v1::Certificate>) -> BoxFuture<'_, Result<(), Error>> {
         Box::pin(async move {
             for batch in certificates.chunks(REVOKED_AT_ONCE) {
-                let request = &v1::RevokeCertificatesRequest { certificates: batch.to_vec() };
-                let call = |channel, _| async move {
-                    CertificateServiceClient::new(channel).revoke_certificates(request.clone()).await
-                };
-                self.admin_plane()?.read(call).await?;
+                self.ask_any_admin(Call::new(v1::RevokeCertificatesRequest { certificates: batch.to_vec() })).await?;
             }
             Ok(())
         })
@@ -61,10 +53,8 @@ impl Cluster {
     /// The certificates that the network knows, from the first node that answers.
     pub fn certificates(&self) -> BoxFuture<'_, Result<Vec<v1::KnownCertificate>, Error>> {
         Box::pin(async move {
-            let call = |channel, _| async move {
-                CertificateServiceClient::new(channel).list_certificates(v1::ListCertificatesRequest {}).await
-            };
-            Ok(self.admin_plane()?.read(call).await?.certificates)
+            let listed = self.ask_any_admin(Call::new(v1::ListCertificatesRequest {})).await?;
+            Ok(listed.response_to::<v1::ListCertificatesRequest>().certificates)
         })
     }
 }

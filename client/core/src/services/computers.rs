@@ -4,53 +4,52 @@ use super::Written;
 use super::public::{reads, writes};
 use crate::connect::Cluster;
 use crate::error::Error;
-use crate::transport::MESSAGE_BYTES_MAX;
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use plantao_proto::public::v1;
-use plantao_proto::public::v1::computer_service_client::ComputerServiceClient;
 use plantao_proto::public::v1::repository_service_client::RepositoryServiceClient;
+use plantao_proto::rpc::{Call, Decoded};
 
 writes! {
     /// Makes a computer's account and its restic password.
-    add_computer(ComputerServiceClient, AddComputerRequest);
+    add_computer(AddComputerRequest);
     /// Changes its quota, or how often a backup is expected.
-    change_computer(ComputerServiceClient, ChangeComputerRequest);
+    change_computer(ChangeComputerRequest);
     /// Closes its account. The repository stays for 30 days.
-    remove_computer(ComputerServiceClient, RemoveComputerRequest);
+    remove_computer(RemoveComputerRequest);
     /// Replaces the password of its account.
-    renew_account(ComputerServiceClient, RenewAccountRequest);
+    renew_account(RenewAccountRequest);
     /// Lets restic delete files for a while.
-    allow_pruning(ComputerServiceClient, AllowPruningRequest);
+    allow_pruning(AllowPruningRequest);
     /// Brings back some deleted files. The version is their number; repeat it until nothing changes.
-    restore_deleted(ComputerServiceClient, RestoreDeletedRequest);
+    restore_deleted(RestoreDeletedRequest);
     /// Asks for a computer's passwords. The version is the number of the handover.
-    ask_handover(ComputerServiceClient, AskHandoverRequest);
+    ask_handover(AskHandoverRequest);
     /// Confirms a handover, as a manager.
-    confirm_handover(ComputerServiceClient, ConfirmHandoverRequest);
+    confirm_handover(ConfirmHandoverRequest);
     /// Ends a handover that was not collected.
-    decline_handover(ComputerServiceClient, DeclineHandoverRequest);
+    decline_handover(DeclineHandoverRequest);
 }
 
 reads! {
     /// All computers with the state of their backups, and the pages that serve restic.
-    list_computers(ComputerServiceClient, ListComputersRequest) -> v1::ListComputersResponse;
+    list_computers(ListComputersRequest) -> v1::ListComputersResponse;
     /// A computer's last complete snapshot, and the incomplete ones after it.
-    list_snapshots(ComputerServiceClient, ListSnapshotsRequest) -> v1::ListSnapshotsResponse;
+    list_snapshots(ListSnapshotsRequest) -> v1::ListSnapshotsResponse;
     /// Tells the network where restic reaches a page.
-    offer_repositories(RepositoryServiceClient, OfferRepositoriesRequest) -> v1::OfferRepositoriesResponse;
+    offer_repositories(OfferRepositoriesRequest) -> v1::OfferRepositoriesResponse;
     /// One page of a repository's files of one kind.
-    list_repository(RepositoryServiceClient, ListRepositoryRequest) -> v1::ListRepositoryResponse;
+    list_repository(ListRepositoryRequest) -> v1::ListRepositoryResponse;
     /// The size of a file, and at most 1 MiB of it.
-    read_repository_file(RepositoryServiceClient, ReadRepositoryFileRequest) -> v1::ReadRepositoryFileResponse;
+    read_repository_file(ReadRepositoryFileRequest) -> v1::ReadRepositoryFileResponse;
     /// Asks whether the node would take a file.
-    admit_repository_file(RepositoryServiceClient, AdmitRepositoryFileRequest) -> v1::AdmitRepositoryFileResponse;
+    admit_repository_file(AdmitRepositoryFileRequest) -> v1::AdmitRepositoryFileResponse;
     /// Deletes a file. It is retried like a read, because a repetition is harmless.
-    delete_repository_file(RepositoryServiceClient, DeleteRepositoryFileRequest) -> v1::DeleteRepositoryFileResponse;
+    delete_repository_file(DeleteRepositoryFileRequest) -> v1::DeleteRepositoryFileResponse;
     /// Reports that a computer's script has failed.
-    report_failed_backup(RepositoryServiceClient, ReportFailedBackupRequest) -> v1::ReportFailedBackupResponse;
+    report_failed_backup(ReportFailedBackupRequest) -> v1::ReportFailedBackupResponse;
     /// Reports that a snapshot leaves nothing out.
-    report_complete_backup(RepositoryServiceClient, ReportCompleteBackupRequest) -> v1::ReportCompleteBackupResponse;
+    report_complete_backup(ReportCompleteBackupRequest) -> v1::ReportCompleteBackupResponse;
 }
 
 impl Cluster {
@@ -64,15 +63,11 @@ impl Cluster {
 
     async fn collect_under(&self, header: v1::RequestHeader, name: String) -> Result<v1::ComputerSecrets, Error> {
         let request = v1::CollectSecretsRequest { header: Some(header.clone()), name };
-        let calling = |channel, timeout| {
-            let mut message = self.request(request.clone());
-            message.set_timeout(timeout);
-            async move {
-                let response = ComputerServiceClient::new(channel).collect_secrets(message).await?;
-                Ok(response.map(|response| (response.outcome, response.secrets)))
-            }
+        let split = |answer: Decoded| {
+            let answer = answer.response_to::<v1::CollectSecretsRequest>();
+            (answer.outcome, answer.secrets)
         };
-        let (_, secrets) = self.write_telling(&header, calling).await?;
+        let (_, secrets) = self.write_telling(&header, Call::new(request), split).await?;
         secrets.ok_or(Error::Protocol("the secrets are missing"))
     }
 
@@ -89,8 +84,7 @@ impl Cluster {
         let messages: Vec<_> =
             pieces.into_iter().map(|data| v1::PutRepositoryFileRequest { head: head.take(), data }).collect();
         Box::pin(self.read(move |channel, timeout| {
-            let mut request = self.request(tokio_stream::iter(messages.clone()));
-            request.set_timeout(timeout);
+            let request = self.timed(tokio_stream::iter(messages.clone()), timeout);
             async move { RepositoryServiceClient::new(channel).put_repository_file(request).await }
         }))
     }

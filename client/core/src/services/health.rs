@@ -19,7 +19,6 @@ const SILENCE_MAX: Duration = Duration::from_secs(25);
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 admin_calls! {
-    HealthServiceClient:
     /// Whether this node does its work.
     get_health {GetHealthRequest} -> GetHealthResponse;
     /// What goes wrong around this node.

@@ -4,14 +4,13 @@
 use super::once::admin_calls;
 use crate::error::Error;
 use futures_util::future::BoxFuture;
-use plantao_proto::admin::v1::{self, key_service_client::KeyServiceClient};
+use plantao_proto::admin::v1;
 use std::time::Duration;
 
 /// The node derives a key from the passphrase, and then waits for the log.
 const PAPER_TIMEOUT: Duration = Duration::from_secs(30);
 
 admin_calls! {
-    KeyServiceClient:
     /// Proposes a rotation. If the node does not answer, a proposal may exist whose paper nobody has seen; cancel it.
     propose_rotation(ProposeRotationRequest) -> ProposeRotationResponse, PAPER_TIMEOUT;
     /// Checks the new passphrase of a proposal, or the current one.

@@ -4,14 +4,12 @@ use super::once::admin_calls;
 use crate::error::Error;
 use futures_util::future::BoxFuture;
 use plantao_proto::admin::v1;
-use plantao_proto::admin::v1::lead_service_client::LeadServiceClient;
 use std::time::Duration;
 
 /// Longer than a node waits for a leader or for elections.
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(20);
 
 admin_calls! {
-    LeadServiceClient:
     /// Changes of leader, as this node's rows have them.
     get_history(GetHistoryRequest) -> GetHistoryResponse;
     /// Changes what automation does about the lead. Asking again is harmless.

@@ -4,9 +4,8 @@ use super::once::admin_calls;
 use super::public::reads;
 use crate::connect::Cluster;
 use crate::error::Error;
-use crate::transport::MESSAGE_BYTES_MAX;
 use futures_util::future::BoxFuture;
-use plantao_proto::public::v1::{self, lock_service_client::LockServiceClient};
+use plantao_proto::public::v1;
 use std::time::Duration;
 
 /// The node waits for silent keepers, and for a majority.
@@ -14,12 +13,12 @@ const TIME_MAX: Duration = Duration::from_secs(15);
 
 reads! {
     /// Each unit's computer, with what its keepers say.
-    list_locks(LockServiceClient, ListLocksRequest) -> v1::ListLocksResponse;
+    list_locks(ListLocksRequest) -> v1::ListLocksResponse;
     /// Blocks a computer, or allows it to open. It is retried like a read, because a repetition is harmless.
-    order_lock(LockServiceClient, OrderLockRequest) -> v1::OrderLockResponse;
+    order_lock(OrderLockRequest) -> v1::OrderLockResponse;
 }
 
-admin_calls! { LockServiceClient:
+admin_calls! {
     /// Each unit's computer, with what its keepers say.
     list_locks(ListLocksRequest) -> ListLocksResponse, TIME_MAX;
     /// Blocks a computer, or allows it to open.

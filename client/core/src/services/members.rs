@@ -5,15 +5,12 @@ use crate::connect::AdminNode;
 use crate::error::Error;
 use futures_util::future::BoxFuture;
 use plantao_proto::admin::v1;
-use plantao_proto::admin::v1::invitation_service_client::InvitationServiceClient;
-use plantao_proto::admin::v1::members_service_client::MembersServiceClient;
 use std::time::Duration;
 
 /// A decision waits for the log, behind whatever else is under way.
 const DECISION_TIMEOUT: Duration = Duration::from_secs(15);
 
 admin_calls! {
-    MembersServiceClient:
     /// Every node that ever joined, as this node knows it.
     get_members {GetMembersRequest} -> GetMembersResponse;
     /// Decides what members are to be, or says whether that would be refused.
@@ -28,9 +25,7 @@ admin_calls! {
 impl AdminNode {
     /// Opens an invitation on this node, or keeps it open.
     pub fn invite(&self, request: v1::InviteRequest) -> BoxFuture<'_, Result<v1::InviteResponse, Error>> {
-        Box::pin(async move {
-            self.once(self.policy().attempt_timeout, InvitationServiceClient::new(self.channel()).invite(request)).await
-        })
+        self.once_untimed(request, self.policy().attempt_timeout)
     }
 
     /// Makes the machine that answered an invitation a node.
@@ -38,8 +33,6 @@ impl AdminNode {
         &self,
         request: v1::AcceptApplicantRequest,
     ) -> BoxFuture<'_, Result<v1::AcceptApplicantResponse, Error>> {
-        Box::pin(async move {
-            self.once(DECISION_TIMEOUT, InvitationServiceClient::new(self.channel()).accept_applicant(request)).await
-        })
+        self.once_untimed(request, DECISION_TIMEOUT)
     }
 }

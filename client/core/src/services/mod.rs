@@ -6,6 +6,7 @@
 //! write whose outcome it does not know.
 //!
 //! The methods return boxed futures. An `async fn` is compiled again in each crate that awaits it, a box only here.
+//! A method only turns its request into a [`Call`] and its answer back, so all methods share one retry loop and one transport.
 //!
 //! [`AdminNode`]: crate::AdminNode
 
@@ -47,7 +48,10 @@ use crate::connect::Cluster;
 use crate::error::{Answer, CODE_EXPIRED, CODE_NO_SUCH_OBJECT, Error, Held, Refusal};
 use crate::id::Id;
 use crate::retry::{self, Answered, Intent, WRITE_LIFETIME_MAX};
+use crate::transport::MESSAGE_BYTES_MAX;
+use futures_util::future::BoxFuture;
 use plantao_proto::public::v1;
+use plantao_proto::rpc::{Call, Decoded, Unary};
 use std::future::Future;
 use std::time::{Duration, Instant, SystemTime};
 use tonic::transport::Channel;
@@ -108,28 +112,35 @@ impl Cluster {
         }
     }
 
-    pub(crate) async fn write<F, Fut>(&self, header: &v1::RequestHeader, call: F) -> Result<Written, Error>
-    where
-        F: Fn(Channel, Duration) -> Fut,
-        Fut: Future<Output = Result<Response<Option<v1::WriteOutcome>>, Status>>,
-    {
-        let (request_id, until) = self.life(header);
-        let answered = retry::call(self, Intent::Write { request_id }, until, call).await?;
-        decided(request_id, answered.map(|outcome| (outcome, ()))).map(|(written, ())| written)
+    /// A write under the caller's header, or else under a fresh one. `call` makes the request with a header.
+    pub(crate) fn write(
+        &self,
+        given: Option<v1::RequestHeader>,
+        call: Box<dyn Fn(v1::RequestHeader) -> Call + Send + Sync>,
+        outcome: fn(Decoded) -> Option<v1::WriteOutcome>,
+    ) -> BoxFuture<'_, Result<Written, Error>> {
+        Box::pin(async move {
+            let call = &call;
+            let write = |header: v1::RequestHeader| async move {
+                let told = self.write_telling(&header, call(header.clone()), |answer| (outcome(answer), ()));
+                Ok(told.await?.0)
+            };
+            match given {
+                Some(header) => write(header).await,
+                None => self.with_new_header(write).await,
+            }
+        })
     }
 
-    /// As [`Self::write`], where the answer tells more than the outcome.
-    pub(crate) async fn write_telling<T, F, Fut>(
+    /// A write under `header`, whose answer may tell more than the outcome.
+    pub(crate) async fn write_telling<T>(
         &self,
         header: &v1::RequestHeader,
-        call: F,
-    ) -> Result<(Written, T), Error>
-    where
-        F: Fn(Channel, Duration) -> Fut,
-        Fut: Future<Output = Result<Response<(Option<v1::WriteOutcome>, T)>, Status>>,
-    {
+        call: Call,
+        split: impl FnOnce(Decoded) -> (Option<v1::WriteOutcome>, T),
+    ) -> Result<(Written, T), Error> {
         let (request_id, until) = self.life(header);
-        decided(request_id, retry::call(self, Intent::Write { request_id }, until, call).await?)
+        decided(request_id, self.retry(Intent::Write { request_id }, until, call).await?.map(split))
     }
 
     /// Runs a write under a fresh header, and once more if only this computer's clock was in its way.
@@ -145,6 +156,37 @@ impl Cluster {
         }
     }
 
+    /// A read of a method without streams.
+    pub(crate) fn read_unary(&self, call: Call) -> BoxFuture<'_, Result<Decoded, Error>> {
+        Box::pin(async move {
+            let until = Instant::now() + self.policy().read_deadline;
+            Ok(self.retry(Intent::Read, until, call).await?.message)
+        })
+    }
+
+    /// The retry loop of all public methods without streams.
+    pub(crate) fn retry(
+        &self,
+        intent: Intent,
+        until: Instant,
+        call: Call,
+    ) -> BoxFuture<'_, Result<Answered<Decoded>, Error>> {
+        Box::pin(retry::call(self, intent, until, move |channel, timeout| call.send(channel, self.timed((), timeout))))
+    }
+
+    /// Asks the admin ports in turn, as a read is retried.
+    pub(crate) fn ask_any_admin(&self, call: Call) -> BoxFuture<'_, Result<Decoded, Error>> {
+        Box::pin(async move { self.admin_plane()?.read(|channel, _| call.send(channel, Request::new(()))).await })
+    }
+
+    /// A request that names who acts, and tells the node its timeout.
+    pub(crate) fn timed<M>(&self, message: M, timeout: Duration) -> Request<M> {
+        let mut request = self.request(message);
+        request.set_timeout(timeout);
+        request
+    }
+
+    /// Retries `call` as a read. This is compiled for each caller, so a method without streams uses [`Self::read_unary`].
     pub(crate) async fn read<T, F, Fut>(&self, call: F) -> Result<T, Error>
     where
         F: Fn(Channel, Duration) -> Fut,
@@ -164,11 +206,16 @@ impl Cluster {
     }
 }
 
-/// A request that tells the node its timeout.
-pub(crate) fn timed<M>(message: M, timeout: Duration) -> Request<M> {
-    let mut request = Request::new(message);
-    request.set_timeout(timeout);
-    request
+/// A call whose request and answer have at most [`MESSAGE_BYTES_MAX`] each.
+pub(crate) fn limited(request: impl Unary) -> Call {
+    Call::new(request).message_bytes_max(MESSAGE_BYTES_MAX)
+}
+
+/// Gives the answer to an `R` its type back.
+pub(crate) fn typed<R: Unary>(
+    answer: BoxFuture<'_, Result<Decoded, Error>>,
+) -> BoxFuture<'_, Result<R::Response, Error>> {
+    Box::pin(async move { Ok(answer.await?.response_to::<R>()) })
 }
 
 fn decided<T>(request_id: Id, answered: Answered<(Option<v1::WriteOutcome>, T)>) -> Result<(Written, T), Error> {

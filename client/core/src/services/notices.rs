@@ -1,9 +1,10 @@
 //! Calls about e-mail.
 
-use super::timed;
+use super::typed;
 use crate::{AdminNode, Cluster, Error};
 use futures_util::future::BoxFuture;
-use plantao_proto::admin::v1::{self, notice_service_client::NoticeServiceClient};
+use plantao_proto::admin::v1;
+use plantao_proto::rpc::Call;
 use std::time::Duration;
 
 /// A proof of the copies, then a slow mail server.
@@ -19,40 +20,23 @@ impl Cluster {
 
     /// Replaces the settings of e-mail that `request` does not keep.
     pub fn change_mail(&self, request: v1::SetMailRequest) -> BoxFuture<'_, Result<(), Error>> {
-        Box::pin(async move {
-            let request = &request;
-            let call = |channel, _| async move { NoticeServiceClient::new(channel).set_mail(request.clone()).await };
-            self.admin_plane()?.read(call).await.map(drop)
-        })
+        Box::pin(async move { self.ask_any_admin(Call::new(request)).await.map(drop) })
     }
 
     /// The settings of e-mail, and what waits.
     pub fn mail(&self) -> BoxFuture<'_, Result<v1::GetMailResponse, Error>> {
-        Box::pin(async move {
-            let call =
-                |channel, _| async move { NoticeServiceClient::new(channel).get_mail(v1::GetMailRequest {}).await };
-            self.admin_plane()?.read(call).await
-        })
+        typed::<v1::GetMailRequest>(self.ask_any_admin(Call::new(v1::GetMailRequest {})))
     }
 }
 
 impl AdminNode {
     /// This node stops expecting the web pages that do not call it. Returns their addresses.
     pub fn retire_pages(&self) -> BoxFuture<'_, Result<Vec<String>, Error>> {
-        Box::pin(async move {
-            let request = timed(v1::RetirePagesRequest {}, RETIRE_TIME_MAX);
-            let retired =
-                self.once(RETIRE_TIME_MAX, NoticeServiceClient::new(self.channel()).retire_pages(request)).await;
-            retired.map(|retired| retired.addresses)
-        })
+        Box::pin(async move { Ok(self.once(v1::RetirePagesRequest {}, RETIRE_TIME_MAX).await?.addresses) })
     }
 
     /// This node sends one message.
     pub fn send_test(&self, request: v1::SendTestRequest) -> BoxFuture<'_, Result<(), Error>> {
-        Box::pin(async move {
-            self.once(TEST_TIME_MAX, NoticeServiceClient::new(self.channel()).send_test(timed(request, TEST_TIME_MAX)))
-                .await
-                .map(drop)
-        })
+        Box::pin(async move { self.once(request, TEST_TIME_MAX).await.map(drop) })
     }
 }

@@ -1,55 +1,64 @@
 //! How the admin plane is called: one node, one try, with a timeout. A retry would hide the fault that an operator asks about.
 
+use super::typed;
 use crate::connect::AdminNode;
 use crate::error::{Answer, Error};
+use futures_util::future::BoxFuture;
+use plantao_proto::rpc::{Call, Decoded, Unary};
 use std::time::Duration;
-use tonic::{Code, Response, Status};
+use tonic::{Code, Request, Response, Status};
 
 /// Defines methods of [`AdminNode`] that make one call each. The node learns the timeout. A method without a timeout of its own
 /// uses that of one try of the retry policy, and a method whose request stands in braces takes no argument.
 macro_rules! admin_calls {
-    ($client:ident: $($(#[$doc:meta])* $name:ident $request:tt -> $response:ident $(, $timeout:ident)?;)*) => {
+    ($($(#[$doc:meta])* $name:ident $request:tt -> $response:ident $(, $timeout:ident)?;)*) => {
         impl $crate::connect::AdminNode {
-            $(admin_calls!(@method $(#[$doc])* $client $name $request $response $($timeout)?);)*
+            $(admin_calls!(@method $(#[$doc])* $name $request $response $($timeout)?);)*
         }
     };
-    (@method $(#[$doc:meta])* $client:ident $name:ident ($request:ident) $response:ident $($timeout:ident)?) => {
+    (@method $(#[$doc:meta])* $name:ident ($request:ident) $response:ident $($timeout:ident)?) => {
         $(#[$doc])*
         pub fn $name(&self, request: v1::$request) -> BoxFuture<'_, Result<v1::$response, Error>> {
-            admin_calls!(@call self $client $name request $($timeout)?)
+            self.once(request, admin_calls!(@timeout self $($timeout)?))
         }
     };
-    (@method $(#[$doc:meta])* $client:ident $name:ident {$request:ident} $response:ident $($timeout:ident)?) => {
+    (@method $(#[$doc:meta])* $name:ident {$request:ident} $response:ident $($timeout:ident)?) => {
         $(#[$doc])*
         pub fn $name(&self) -> BoxFuture<'_, Result<v1::$response, Error>> {
-            let request = v1::$request {};
-            admin_calls!(@call self $client $name request $($timeout)?)
+            self.once(v1::$request {}, admin_calls!(@timeout self $($timeout)?))
         }
     };
-    (@call $node:ident $client:ident $name:ident $request:ident) => {{
-        let timeout = $node.policy().attempt_timeout;
-        admin_calls!(@call $node $client $name $request timeout)
-    }};
-    (@call $node:ident $client:ident $name:ident $request:ident $timeout:ident) => {
-        Box::pin(async move {
-            let request = $crate::services::timed($request, $timeout);
-            $node.once($timeout, $client::new($node.channel()).$name(request)).await
-        })
-    };
+    (@timeout $node:ident) => { $node.policy().attempt_timeout };
+    (@timeout $node:ident $timeout:ident) => { $timeout };
 }
 
 pub(super) use admin_calls;
 
 impl AdminNode {
-    /// Waits for `call` a little longer than `timeout`, so that the node's own answer to a timeout comes first.
-    pub(super) async fn once<T>(
+    /// One call, whose timeout the node learns.
+    pub(super) fn once<R: Unary>(&self, request: R, timeout: Duration) -> BoxFuture<'_, Result<R::Response, Error>> {
+        let mut envelope = Request::new(());
+        envelope.set_timeout(timeout);
+        typed::<R>(self.send(Call::new(request), envelope, timeout))
+    }
+
+    /// One call, whose timeout the node does not learn.
+    pub(super) fn once_untimed<R: Unary>(
         &self,
+        request: R,
         timeout: Duration,
-        call: impl Future<Output = Result<Response<T>, Status>>,
-    ) -> Result<T, Error> {
-        let answer = tokio::time::timeout(timeout + Duration::from_millis(100), call).await;
-        let answer = answer.unwrap_or_else(|_| Err(Status::deadline_exceeded("no answer in time")));
-        answer.map(Response::into_inner).map_err(|status| self.error(&status))
+    ) -> BoxFuture<'_, Result<R::Response, Error>> {
+        typed::<R>(self.send(Call::new(request), Request::new(()), timeout))
+    }
+
+    /// Waits a little longer than `timeout`, so that the node's own answer to a timeout comes first.
+    fn send(&self, call: Call, envelope: Request<()>, timeout: Duration) -> BoxFuture<'_, Result<Decoded, Error>> {
+        Box::pin(async move {
+            let sent = call.send(self.channel(), envelope);
+            let answer = tokio::time::timeout(timeout + Duration::from_millis(100), sent).await;
+            let answer = answer.unwrap_or_else(|_| Err(Status::deadline_exceeded("no answer in time")));
+            answer.map(Response::into_inner).map_err(|status| self.error(&status))
+        })
     }
 
     pub(super) fn error(&self, status: &Status) -> Error {

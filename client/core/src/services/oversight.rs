@@ -5,9 +5,8 @@ use super::public::{reads, writes};
 use crate::connect::Cluster;
 use crate::error::Error;
 use crate::retry::RetryPolicy;
-use crate::transport::MESSAGE_BYTES_MAX;
 use futures_util::future::BoxFuture;
-use plantao_proto::public::v1::{self, oversight_service_client::OversightServiceClient};
+use plantao_proto::public::v1;
 use std::time::Duration;
 
 /// A node reads the rows of half a million patients within this time.
@@ -29,52 +28,52 @@ impl Cluster {
 
 writes! {
     /// Sets the limits of alerts, and the calendar of deadlines.
-    set_desk_settings(OversightServiceClient, SetDeskSettingsRequest);
+    set_desk_settings(SetDeskSettingsRequest);
     /// Replaces what the officer states in the inventory.
-    set_statement(OversightServiceClient, SetStatementRequest);
+    set_statement(SetStatementRequest);
     /// Lets one clinician export one patient. The version is the number of the request.
-    open_copy_request(OversightServiceClient, OpenCopyRequestRequest);
+    open_copy_request(OpenCopyRequestRequest);
     /// Records the delivery of a copy, or cancels its request.
-    end_copy_request(OversightServiceClient, EndCopyRequestRequest);
+    end_copy_request(EndCopyRequestRequest);
     /// Records that the whole copy was written.
-    note_copy_exported(OversightServiceClient, NoteCopyExportedRequest);
+    note_copy_exported(NoteCopyExportedRequest);
     /// Ends the wait of an alert, with an explanation.
-    review_alert(OversightServiceClient, ReviewAlertRequest);
+    review_alert(ReviewAlertRequest);
     /// Opens the file of an incident. The version is its number.
-    open_incident(OversightServiceClient, OpenIncidentRequest);
+    open_incident(OpenIncidentRequest);
     /// Adds to the file of an incident. A scope needs [`Cluster::patiently`].
-    add_incident_entry(OversightServiceClient, AddIncidentEntryRequest);
+    add_incident_entry(AddIncidentEntryRequest);
     /// Records who has access now. The version is the number of the review.
-    sign_access_review(OversightServiceClient, SignAccessReviewRequest);
+    sign_access_review(SignAccessReviewRequest);
     /// Records why data may go to a country.
-    set_transfer_basis(OversightServiceClient, SetTransferBasisRequest);
+    set_transfer_basis(SetTransferBasisRequest);
     /// Confirms where a node or a copy is.
-    declare_country(OversightServiceClient, DeclareCountryRequest);
+    declare_country(DeclareCountryRequest);
 }
 
 reads! {
     /// What is due, and the settings of the desk.
-    get_desk(OversightServiceClient, GetDeskRequest) -> v1::GetDeskResponse;
+    get_desk(GetDeskRequest) -> v1::GetDeskResponse;
     /// The country of each node and copy.
-    get_residency(OversightServiceClient, GetResidencyRequest) -> v1::GetResidencyResponse;
+    get_residency(GetResidencyRequest) -> v1::GetResidencyResponse;
     /// All people and programs, also the former ones.
-    list_actors(OversightServiceClient, ListActorsRequest) -> v1::ListActorsResponse;
+    list_actors(ListActorsRequest) -> v1::ListActorsResponse;
     /// One page of alerts, the newest first.
-    list_alerts(OversightServiceClient, ListAlertsRequest) -> v1::ListAlertsResponse;
+    list_alerts(ListAlertsRequest) -> v1::ListAlertsResponse;
     /// One page of incidents, the newest first.
-    list_incidents(OversightServiceClient, ListIncidentsRequest) -> v1::ListIncidentsResponse;
+    list_incidents(ListIncidentsRequest) -> v1::ListIncidentsResponse;
     /// The whole file of an incident, with the drafts of its notices.
-    get_incident(OversightServiceClient, GetIncidentRequest) -> v1::GetIncidentResponse;
+    get_incident(GetIncidentRequest) -> v1::GetIncidentResponse;
     /// One page of the patients of an incident; audited. It needs [`Cluster::patiently`].
-    list_affected(OversightServiceClient, ListAffectedRequest) -> v1::ListAffectedResponse;
+    list_affected(ListAffectedRequest) -> v1::ListAffectedResponse;
     /// The signed inventory. It needs [`Cluster::patiently`].
-    get_inventory(OversightServiceClient, GetInventoryRequest) -> v1::GetInventoryResponse;
+    get_inventory(GetInventoryRequest) -> v1::GetInventoryResponse;
     /// The counts of one year, without identities. It needs [`Cluster::patiently`].
-    get_statistics(OversightServiceClient, GetStatisticsRequest) -> v1::GetStatisticsResponse;
+    get_statistics(GetStatisticsRequest) -> v1::GetStatisticsResponse;
     /// A signed review, or today's access.
-    get_access_review(OversightServiceClient, GetAccessReviewRequest) -> v1::GetAccessReviewResponse;
+    get_access_review(GetAccessReviewRequest) -> v1::GetAccessReviewResponse;
     /// One page of requests for a patient's copy, the newest first.
-    list_copy_requests(OversightServiceClient, ListCopyRequestsRequest) -> v1::ListCopyRequestsResponse;
+    list_copy_requests(ListCopyRequestsRequest) -> v1::ListCopyRequestsResponse;
     /// One page of a patient's copy; audited.
-    read_copy(OversightServiceClient, ReadCopyRequest) -> v1::ReadCopyResponse;
+    read_copy(ReadCopyRequest) -> v1::ReadCopyResponse;
 }

@@ -5,7 +5,8 @@ use crate::identity::Kind;
 use crate::{Cluster, Error, Id};
 use futures_util::future::BoxFuture;
 use plantao_proto::person::{SESSION_KEY, UNIT_KEY, USER_ID_KEY, USER_NAME_KEY, USER_ROLE_KEY};
-use plantao_proto::public::v1::{self, session_service_client::SessionServiceClient};
+use plantao_proto::public::v1;
+use plantao_proto::rpc::{Call, Decoded};
 use tonic::metadata::{MetadataMap, MetadataValue};
 
 /// 200,000 entries of one patient.
@@ -120,17 +121,11 @@ impl Cluster {
 
     async fn sign_in_under(&self, header: v1::RequestHeader, request: &v1::SignInRequest) -> Result<String, Error> {
         let request = v1::SignInRequest { header: Some(header.clone()), ..request.clone() };
-        let call = |channel, timeout| {
-            let mut message = self.request(request.clone());
-            message.set_timeout(timeout);
-            async move {
-                Ok(SessionServiceClient::new(channel)
-                    .sign_in(message)
-                    .await?
-                    .map(|answer| (answer.outcome, answer.token)))
-            }
+        let split = |answer: Decoded| {
+            let answer = answer.response_to::<v1::SignInRequest>();
+            (answer.outcome, answer.token)
         };
-        Ok(self.write_telling(&header, call).await?.1)
+        Ok(self.write_telling(&header, Call::new(request), split).await?.1)
     }
 
     /// All pages of one patient's trail.

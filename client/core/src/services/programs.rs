@@ -4,25 +4,23 @@ use super::Written;
 use super::public::{reads, writes};
 use crate::connect::Cluster;
 use crate::error::Error;
-use crate::transport::MESSAGE_BYTES_MAX;
 use futures_util::future::BoxFuture;
 use plantao_proto::public::v1;
-use plantao_proto::public::v1::program_service_client::ProgramServiceClient;
 
 writes! {
     /// Registers, confirms, changes or ends a program.
-    manage_program(ProgramServiceClient, ManageProgramRequest);
+    manage_program(ManageProgramRequest);
 }
 
 reads! {
     /// The programs of the caller's units.
-    list_programs(ProgramServiceClient, ListProgramsRequest) -> v1::ListProgramsResponse;
+    list_programs(ListProgramsRequest) -> v1::ListProgramsResponse;
     /// Trades a program's secret for a token.
-    issue_token(ProgramServiceClient, IssueTokenRequest) -> v1::IssueTokenResponse;
+    issue_token(IssueTokenRequest) -> v1::IssueTokenResponse;
     /// What the calling program may do.
-    get_grant(ProgramServiceClient, GetGrantRequest) -> v1::GetGrantResponse;
+    get_grant(GetGrantRequest) -> v1::GetGrantResponse;
     /// The unit in which the calling program writes into a chart.
-    locate_chart(ProgramServiceClient, LocateChartRequest) -> v1::LocateChartResponse;
+    locate_chart(LocateChartRequest) -> v1::LocateChartResponse;
     /// One page of objects for the calling program.
-    select(ProgramServiceClient, SelectRequest) -> v1::SelectResponse;
+    select(SelectRequest) -> v1::SelectResponse;
 }

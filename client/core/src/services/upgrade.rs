@@ -4,14 +4,12 @@ use super::once::admin_calls;
 use crate::error::Error;
 use futures_util::future::BoxFuture;
 use plantao_proto::admin::v1;
-use plantao_proto::admin::v1::upgrade_service_client::UpgradeServiceClient;
 use std::time::Duration;
 
 /// A node asks all others, for three seconds at most, and then the log.
 const ASK_TIMEOUT: Duration = Duration::from_secs(20);
 
 admin_calls! {
-    UpgradeServiceClient:
     /// What every node runs and reads, as this node found out just now.
     get_upgrade {GetUpgradeRequest} -> GetUpgradeResponse, ASK_TIMEOUT;
     /// Raises the format level for good, or says whether that would be refused.

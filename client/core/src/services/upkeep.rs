@@ -4,9 +4,7 @@ use super::once::admin_calls;
 use crate::error::Error;
 use crate::process::program::REHEARSAL_TIME_MAX;
 use futures_util::future::BoxFuture;
-use plantao_proto::admin::v1::{
-    self, process_service_client::ProcessServiceClient, todo_service_client::TodoServiceClient,
-};
+use plantao_proto::admin::v1;
 use std::time::Duration;
 
 /// The node asks all others, and proves the copies.
@@ -15,7 +13,6 @@ const CALL_TIMEOUT: Duration = Duration::from_secs(25);
 const RESTART_TIMEOUT: Duration = REHEARSAL_TIME_MAX.saturating_add(Duration::from_secs(10));
 
 admin_calls! {
-    TodoServiceClient:
     /// What is left to do in the whole network.
     list_todo(ListTodoRequest) -> ListTodoResponse, LIST_TIMEOUT;
     /// Accepts a risk, ticks off a step, or takes either back.
@@ -23,7 +20,6 @@ admin_calls! {
 }
 
 admin_calls! {
-    ProcessServiceClient:
     /// This node's process and those of its pages.
     list_processes(ListProcessesRequest) -> ListProcessesResponse, CALL_TIMEOUT;
     /// Restarts one of them.

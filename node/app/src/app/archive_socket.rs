@@ -3,7 +3,7 @@
 //! Its caller needs no certificate: the file's mode admits only root and the node's own user.
 
 use plantao_node_services::admin::ArchiveServices;
-use plantao_proto::admin::v1::archive_service_server::ArchiveServiceServer;
+use plantao_proto::rpc::{Router, admin};
 use std::fs::{self, Permissions};
 use std::os::unix::fs::{FileTypeExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
@@ -19,7 +19,7 @@ pub(super) async fn serve(path: Option<PathBuf>, services: ArchiveServices, stop
         let callers = futures_util::stream::poll_fn(move |context| {
             listener.poll_accept(context).map(|accepted| Some(accepted.map(|(stream, _)| stream)))
         });
-        let (service, stop) = (ArchiveServiceServer::new(services), stopping.cancelled_owned());
+        let (service, stop) = (Router::default().with(admin::archive(services)), stopping.cancelled_owned());
         tonic::transport::Server::builder().serve_with_incoming_shutdown(service, callers, stop).await?;
         anyhow::Ok(())
     };

@@ -8,12 +8,12 @@ use plantao_node_raft::transport::{Acceptor, Plane, PlaneLayer, ServerLimits, se
 use plantao_node_services::api::convert::error_status;
 use plantao_node_services::tasks::{Supervisor, Task, TaskReport};
 use plantao_node_services::telemetry::{RequestCounts, RequestMeter};
+use plantao_proto::rpc::Router;
 use std::convert::Infallible;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::task::{Context, Poll};
 use tokio_util::sync::CancellationToken;
 use tonic::body::Body;
-use tonic::service::Routes;
 use tonic::{Code, Status};
 use tower::Service;
 use tracing::error;
@@ -135,10 +135,9 @@ fn metered(budgets: &Budgets, plane: Plane, handler: Handler) -> Handler {
 }
 
 /// The services of a plane as a handler.
-pub(super) fn services(routes: Routes) -> Handler {
-    let routes = routes.prepare();
+pub(super) fn services(router: Router) -> Handler {
     Arc::new(move |request| {
-        let answer = routes.clone().call(request);
+        let answer = router.clone().call(request);
         Box::pin(async move {
             match answer.await {
                 Ok(response) => response,

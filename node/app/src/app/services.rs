@@ -38,57 +38,7 @@ use plantao_node_services::telemetry::RequestMeter;
 use plantao_node_services::todo::{Findings, Todo};
 use plantao_node_services::upgrade::Upgrades;
 use plantao_node_services::{time_floor, time_of_day};
-use plantao_proto::admin::v1::archive_service_server::ArchiveServiceServer;
-use plantao_proto::admin::v1::certificate_service_server::CertificateServiceServer;
-use plantao_proto::admin::v1::cluster_service_server::ClusterServiceServer;
-use plantao_proto::admin::v1::door_service_server::DoorServiceServer;
-use plantao_proto::admin::v1::health_service_server::HealthServiceServer;
-use plantao_proto::admin::v1::invitation_service_server::InvitationServiceServer;
-use plantao_proto::admin::v1::key_service_server::KeyServiceServer;
-use plantao_proto::admin::v1::lead_service_server::LeadServiceServer;
-use plantao_proto::admin::v1::members_service_server::MembersServiceServer;
-use plantao_proto::admin::v1::notice_service_server::NoticeServiceServer;
-use plantao_proto::admin::v1::outbox_service_server::OutboxServiceServer as AdminOutboxServer;
-use plantao_proto::admin::v1::process_service_server::ProcessServiceServer;
-use plantao_proto::admin::v1::proof_service_server::ProofServiceServer;
-use plantao_proto::admin::v1::quorum_service_server::QuorumServiceServer;
-use plantao_proto::admin::v1::todo_service_server::TodoServiceServer;
-use plantao_proto::admin::v1::upgrade_service_server::UpgradeServiceServer;
-use plantao_proto::peer::v1::archive_service_server::ArchiveServiceServer as PeerArchiveServer;
-use plantao_proto::peer::v1::chunk_service_server::ChunkServiceServer;
-use plantao_proto::peer::v1::evidence_service_server::EvidenceServiceServer;
-use plantao_proto::peer::v1::finding_service_server::FindingServiceServer;
-use plantao_proto::peer::v1::forward_service_server::ForwardServiceServer;
-use plantao_proto::peer::v1::join_service_server::JoinServiceServer;
-use plantao_proto::peer::v1::keeper_service_server::KeeperServiceServer;
-use plantao_proto::peer::v1::raft_service_server::RaftServiceServer;
-use plantao_proto::peer::v1::succession_service_server::SuccessionServiceServer;
-use plantao_proto::public::v1::agenda_service_server::AgendaServiceServer;
-use plantao_proto::public::v1::audit_service_server::AuditServiceServer;
-use plantao_proto::public::v1::batch_service_server::BatchServiceServer;
-use plantao_proto::public::v1::browser_service_server::BrowserServiceServer;
-use plantao_proto::public::v1::change_service_server::ChangeServiceServer;
-use plantao_proto::public::v1::computer_service_server::ComputerServiceServer;
-use plantao_proto::public::v1::condition_service_server::ConditionServiceServer;
-use plantao_proto::public::v1::consent_service_server::ConsentServiceServer;
-use plantao_proto::public::v1::directory_service_server::DirectoryServiceServer;
-use plantao_proto::public::v1::door_page_service_server::DoorPageServiceServer;
-use plantao_proto::public::v1::file_service_server::FileServiceServer;
-use plantao_proto::public::v1::history_service_server::HistoryServiceServer;
-use plantao_proto::public::v1::image_service_server::ImageServiceServer;
-use plantao_proto::public::v1::import_service_server::ImportServiceServer;
-use plantao_proto::public::v1::lock_service_server::LockServiceServer;
-use plantao_proto::public::v1::outbox_service_server::OutboxServiceServer as PublicOutboxServer;
-use plantao_proto::public::v1::oversight_service_server::OversightServiceServer;
-use plantao_proto::public::v1::page_process_service_server::PageProcessServiceServer;
-use plantao_proto::public::v1::page_service_server::PageServiceServer;
-use plantao_proto::public::v1::patient_service_server::PatientServiceServer;
-use plantao_proto::public::v1::people_service_server::PeopleServiceServer;
-use plantao_proto::public::v1::privacy_service_server::PrivacyServiceServer;
-use plantao_proto::public::v1::program_service_server::ProgramServiceServer;
-use plantao_proto::public::v1::record_service_server::RecordServiceServer;
-use plantao_proto::public::v1::repository_service_server::RepositoryServiceServer;
-use plantao_proto::public::v1::session_service_server::SessionServiceServer;
+use plantao_proto::rpc::{Router, admin, peer, public};
 use std::sync::Arc;
 use tokio::sync::{mpsc, watch};
 use tonic::service::Routes;
@@ -209,7 +159,7 @@ impl App {
         notices: &Notices,
         certificates: CertificateServices,
         door: Door,
-    ) -> anyhow::Result<Routes> {
+    ) -> anyhow::Result<Router> {
         let services = PublicServices::new(self.requests.clone()).until(self.stopping.clone());
         let condition = ConditionServices {
             requests: self.requests.clone(),
@@ -227,47 +177,42 @@ impl App {
         let mut about = Routes::builder();
         add_reflection(&mut about, &[plantao_proto::PUBLIC_DESCRIPTORS, tonic_health::pb::FILE_DESCRIPTOR_SET])?;
         let limit = plantao_client_core::transport::MESSAGE_BYTES_MAX;
-        let routes = about
-            .routes()
-            .add_service(HealthServer::new(HealthService::from_health_reporter(health)))
-            .add_service(PageServiceServer::new(certificates))
-            .add_service(BrowserServiceServer::new(door.clone()))
-            .add_service(LockServiceServer::new(notices.locks.clone()))
-            .add_service(PeopleServiceServer::new(services.clone()))
-            .add_service(SessionServiceServer::new(services.clone()))
-            .add_service(DirectoryServiceServer::new(services.clone()))
-            .add_service(PatientServiceServer::new(services.clone()))
-            .add_service(AgendaServiceServer::new(services.clone()))
-            .add_service(RecordServiceServer::new(services.clone()))
-            .add_service(ConsentServiceServer::new(services.clone()))
-            .add_service(FileServiceServer::new(services.clone()))
-            .add_service(AuditServiceServer::new(services.clone()))
-            .add_service(HistoryServiceServer::new(services.clone()))
-            .add_service(ImportServiceServer::new(services.clone()))
-            .add_service(BatchServiceServer::new(services.clone()))
-            .add_service(ProgramServiceServer::new(services.clone()))
-            .add_service(PrivacyServiceServer::new(services.clone()))
-            .add_service(OversightServiceServer::new(OversightServices::new(services.clone(), notices.zone.clone())))
-            .add_service(ComputerServiceServer::new(computers))
-            .add_service(RepositoryServiceServer::new(RepositoryServices(repositories)))
-            .add_service(
-                ImageServiceServer::new(ImageServices::new(self.images.clone())).max_decoding_message_size(limit),
-            )
-            .add_service(
-                PublicOutboxServer::new(api::OutboxServices::new(self.images.clone())).max_decoding_message_size(limit),
-            )
-            .add_service(ChangeServiceServer::new(services));
+        let routes =
+            Router::new(about.routes().add_service(HealthServer::new(HealthService::from_health_reporter(health))))
+                .with(public::page(certificates))
+                .with(public::browser(door.clone()))
+                .with(public::lock(notices.locks.clone()))
+                .with(public::people(services.clone()))
+                .with(public::session(services.clone()))
+                .with(public::directory(services.clone()))
+                .with(public::patient(services.clone()))
+                .with(public::agenda(services.clone()))
+                .with(public::record(services.clone()))
+                .with(public::consent(services.clone()))
+                .with(public::file(services.clone()))
+                .with(public::audit(services.clone()))
+                .with(public::history(services.clone()))
+                .with(public::import(services.clone()))
+                .with(public::batch(services.clone()))
+                .with(public::program(services.clone()))
+                .with(public::privacy(services.clone()))
+                .with(public::oversight(OversightServices::new(services.clone(), notices.zone.clone())))
+                .with(public::computer(computers))
+                .with(public::repository(RepositoryServices(repositories)))
+                .with(public::image(ImageServices::new(self.images.clone())).request_bytes_max(limit))
+                .with(public::outbox(api::OutboxServices::new(self.images.clone())).request_bytes_max(limit))
+                .with(public::change(services));
         let direct = ConditionServices { pages: Some(notices.pages.clone()), ..condition.clone() };
         let local = services_of(
             routes
                 .clone()
-                .add_service(ConditionServiceServer::new(direct))
-                .add_service(PageProcessServiceServer::new(notices.todo.findings.processes.clone()))
-                .add_service(DoorPageServiceServer::new(door)),
+                .with(public::condition(direct))
+                .with(public::page_process(notices.todo.findings.processes.clone()))
+                .with(public::door_page(door)),
         );
         let relay = self.find_stand_in();
         self.listeners.public(around_bad_disk(local, self.core.consensus.clone(), relay));
-        Ok(routes.add_service(ConditionServiceServer::new(condition)))
+        Ok(routes.with(public::condition(condition)))
     }
 
     /// The way to a node that takes this one's callers while its disk is bad.
@@ -338,25 +283,24 @@ impl App {
         let proofs = ProofServices::new(self.requests.clone(), about, self.core.entropy.clone(), self.prover());
         let mut reflection = Routes::builder();
         add_reflection(&mut reflection, &[plantao_proto::ADMIN_DESCRIPTORS])?;
-        let routes = reflection
-            .routes()
-            .add_service(ClusterServiceServer::new(services))
-            .add_service(MembersServiceServer::new(members))
-            .add_service(InvitationServiceServer::new(join))
-            .add_service(DoorServiceServer::new(door))
-            .add_service(LockServiceServer::new(notices.locks.clone()))
-            .add_service(NoticeServiceServer::new(notices.clone()))
-            .add_service(ProcessServiceServer::new(todo.findings.processes.clone()))
-            .add_service(TodoServiceServer::new(todo))
-            .add_service(AdminOutboxServer::new(outbox))
-            .add_service(ProofServiceServer::new(proofs))
-            .add_service(ArchiveServiceServer::new(archive))
-            .add_service(UpgradeServiceServer::new(upgrades))
-            .add_service(QuorumServiceServer::new(quorum))
-            .add_service(KeyServiceServer::new(KeyServices::new(self.requests.clone(), self.core.root_slots.clone())))
-            .add_service(HealthServiceServer::new(health))
-            .add_service(LeadServiceServer::new(LeadServices::new(self.requests.clone(), self.forced.clone())))
-            .add_service(CertificateServiceServer::new(certificates));
+        let routes = Router::new(reflection.routes())
+            .with(admin::cluster(services))
+            .with(admin::members(members))
+            .with(admin::invitation(join))
+            .with(admin::door(door))
+            .with(public::lock(notices.locks.clone()))
+            .with(admin::notice(notices.clone()))
+            .with(admin::process(todo.findings.processes.clone()))
+            .with(admin::todo(todo))
+            .with(admin::outbox(outbox))
+            .with(admin::proof(proofs))
+            .with(admin::archive(archive))
+            .with(admin::upgrade(upgrades))
+            .with(admin::quorum(quorum))
+            .with(admin::key(KeyServices::new(self.requests.clone(), self.core.root_slots.clone())))
+            .with(admin::health(health))
+            .with(admin::lead(LeadServices::new(self.requests.clone(), self.forced.clone())))
+            .with(admin::certificate(certificates));
         self.listeners.admin(services_of(routes));
         Ok(notices)
     }
@@ -403,7 +347,7 @@ impl App {
         })
     }
 
-    fn serve_peer(&mut self, public: Routes, join: JoinServer, locks: Locks, findings: Findings) {
+    fn serve_peer(&mut self, public: Router, join: JoinServer, locks: Locks, findings: Findings) {
         let gate = self.gate();
         let succession = self.core.succession.clone();
         let raft = PeerRaftService::new(
@@ -421,15 +365,16 @@ impl App {
         let evidence = PeerEvidenceService::new(gate.clone(), self.evidence.clone());
         let archive = PeerArchiveService::new(gate.clone(), self.archive_peers.clone(), self.giver.clone());
         let limit = plantao_client_core::transport::MESSAGE_BYTES_MAX;
-        let routes = Routes::new(RaftServiceServer::new(raft).max_decoding_message_size(limit))
-            .add_service(SuccessionServiceServer::new(succession))
-            .add_service(ForwardServiceServer::new(forward))
-            .add_service(ChunkServiceServer::new(chunks).max_decoding_message_size(limit))
-            .add_service(EvidenceServiceServer::new(evidence))
-            .add_service(FindingServiceServer::new(findings))
-            .add_service(PeerArchiveServer::new(archive))
-            .add_service(KeeperServiceServer::new(locks).max_decoding_message_size(Locks::REQUEST_BYTES_MAX))
-            .add_service(JoinServiceServer::new(join));
+        let routes = Router::default()
+            .with(peer::raft(raft).request_bytes_max(limit))
+            .with(peer::succession(succession))
+            .with(peer::forward(forward))
+            .with(peer::chunk(chunks).request_bytes_max(limit))
+            .with(peer::evidence(evidence))
+            .with(peer::finding(findings))
+            .with(peer::archive(archive))
+            .with(peer::keeper(locks).request_bytes_max(Locks::REQUEST_BYTES_MAX))
+            .with(peer::join(join));
         let meter = RequestMeter::for_plane(Plane::Public).counting(Arc::clone(&self.request_counts.0));
         let relayed = Relayed::new(gate, self.core.consensus.clone(), (self.layer(Plane::Public), meter), public);
         self.listeners.peer(relayed.beside(services_of(routes)));

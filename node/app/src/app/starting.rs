@@ -21,16 +21,14 @@ use plantao_node_services::api::Serving;
 use plantao_node_services::tasks::Supervisor;
 use plantao_node_store::storage::rebuild::VerifyError;
 use plantao_node_store::storage::state::StateStore;
-use plantao_proto::peer::v1::forward_service_server::ForwardServiceServer;
-use plantao_proto::peer::v1::raft_service_server::RaftServiceServer;
-use plantao_proto::peer::v1::succession_service_server::SuccessionServiceServer;
+use plantao_proto::peer::v1::{forward_service_server, raft_service_server, succession_service_server};
+use plantao_proto::rpc::{Router, peer};
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
-use tonic::server::NamedService;
 use tonic::service::Routes;
 use tonic_health::pb::health_server::HealthServer;
 use tonic_health::server::{HealthReporter, HealthService};
@@ -154,14 +152,15 @@ impl Early {
         let succession = PeerSuccessionService::new(gate.clone(), core.succession.clone());
         let forward = PeerForwardService::new(gate, core.forwarder.clone(), stopping.clone());
         let limit = plantao_client_core::transport::MESSAGE_BYTES_MAX;
-        let peers = Routes::new(RaftServiceServer::new(raft).max_decoding_message_size(limit))
-            .add_service(SuccessionServiceServer::new(succession))
-            .add_service(ForwardServiceServer::new(forward));
+        let peers = Router::default()
+            .with(peer::raft(raft).request_bytes_max(limit))
+            .with(peer::succession(succession))
+            .with(peer::forward(forward));
         let (peers, unready) = (services(peers), trust.clone());
         let served = [
-            RaftServiceServer::<PeerRaftService>::NAME,
-            SuccessionServiceServer::<PeerSuccessionService>::NAME,
-            ForwardServiceServer::<PeerForwardService>::NAME,
+            raft_service_server::SERVICE_NAME,
+            succession_service_server::SERVICE_NAME,
+            forward_service_server::SERVICE_NAME,
         ];
         listeners.peer(Arc::new(move |request| {
             let service = request.uri().path().split('/').nth(1);
@@ -172,7 +171,7 @@ impl Early {
             Box::pin(async move { refusal })
         }));
 
-        let health = services(Routes::new(HealthServer::new(HealthService::from_health_reporter(health))));
+        let health = services(Router::new(Routes::new(HealthServer::new(HealthService::from_health_reporter(health)))));
         let relay = Relay::new(us, core.channels.clone(), target, trust.clone());
         listeners.public(Arc::new(move |request| {
             if request.uri().path().starts_with(HEALTH) {

@@ -13,7 +13,7 @@ use plantao_node_raft::peer::{Caller, Gate};
 use plantao_node_raft::transport::{Lane, PeerChannels};
 use plantao_proto::peer::v1 as wire;
 use plantao_proto::peer::v1::archive_service_client::ArchiveServiceClient;
-use plantao_proto::peer::v1::archive_service_server::ArchiveService;
+use plantao_proto::rpc::peer::ArchiveService;
 use std::time::Duration;
 use tokio::time::timeout;
 use tonic::transport::Channel;
@@ -134,7 +134,6 @@ impl PeerArchiveService {
     }
 }
 
-#[tonic::async_trait]
 impl ArchiveService for PeerArchiveService {
     async fn get_grant(
         &self,

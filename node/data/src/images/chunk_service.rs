@@ -7,7 +7,7 @@ use plantao_node_base::clock::SharedClock;
 use plantao_node_raft::peer::{Caller, Gate};
 use plantao_node_store::chunks::challenge::{self, CHALLENGE_CHUNKS_MAX};
 use plantao_proto::peer::v1 as wire;
-use plantao_proto::peer::v1::chunk_service_server::ChunkService;
+use plantao_proto::rpc::peer::ChunkService;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 use tonic::{Request, Response, Status};
@@ -44,7 +44,6 @@ fn busy() -> Status {
     Status::resource_exhausted("too many chunks are under way; ask again after a short pause")
 }
 
-#[tonic::async_trait]
 impl ChunkService for PeerChunkService {
     async fn put_chunk(
         &self,

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use plantao_proto::peer::v1 as wire;
-use plantao_proto::peer::v1::forward_service_server::ForwardService;
+use plantao_proto::rpc::peer::ForwardService;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, Streaming};
@@ -130,7 +130,6 @@ fn check_hops(hops: u32) -> Result<(), Status> {
     )))
 }
 
-#[tonic::async_trait]
 impl ForwardService for PeerForwardService {
     async fn propose(&self, request: Request<wire::ProposeRequest>) -> Result<Response<wire::ProposeResponse>, Status> {
         let caller = Caller::of(&request)?;

@@ -4,8 +4,8 @@
 use std::sync::{Arc, OnceLock};
 
 use plantao_proto::peer::v1 as wire;
-use plantao_proto::peer::v1::raft_service_server::RaftService;
 use plantao_proto::peer::v1::snapshot_part::Part;
+use plantao_proto::rpc::peer::RaftService;
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, Streaming};
@@ -92,7 +92,6 @@ async fn blocking<T: Send + 'static>(
         .map_err(snapshot_failed)
 }
 
-#[tonic::async_trait]
 impl RaftService for PeerRaftService {
     async fn append(&self, request: Request<wire::AppendRequest>) -> Result<Response<wire::AppendResponse>, Status> {
         let caller = Caller::of(&request)?;

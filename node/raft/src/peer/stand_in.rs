@@ -16,7 +16,8 @@ use plantao_client_core::transport::{ClientTls, ExpectedServer, Later, Network, 
 use plantao_node_base::clock::SharedClock;
 use plantao_node_store::storage::level::{LEVEL_FIRST, PROGRAM};
 use plantao_proto::peer::v1 as wire;
-use plantao_proto::peer::v1::forward_service_server::{ForwardService, ForwardServiceServer};
+use plantao_proto::rpc::Router;
+use plantao_proto::rpc::peer::{self, ForwardService};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout};
 use tonic::{Request, Response, Status, Streaming};
@@ -60,8 +61,8 @@ impl StandIn {
             (JoinSet::new(), Inlets { public: None, admin: None, page: None, peer: acceptor.inlet() });
         tasks.spawn(tunnels.serve(acceptor.tunnel_calls(), layer.clone(), inlets));
         // A Hello of fifty nodes has a few kilobytes.
-        let service = ForwardServiceServer::new(greeter.clone()).max_decoding_message_size(256 << 10);
-        let routes = tonic::service::Routes::new(service);
+        let service = peer::forward(greeter.clone()).request_bytes_max(256 << 10);
+        let routes = Router::default().with(service);
         let serving =
             server(&ServerLimits::for_plane(Plane::Admin), layer).serve_with_incoming(routes, acceptor.incoming());
         tasks.spawn(async move { drop(serving.await) });
@@ -160,7 +161,6 @@ fn only_relays<T>() -> Result<T, Status> {
     Err(Status::failed_precondition("this computer stands in for a lost hub, and only relays"))
 }
 
-#[tonic::async_trait]
 impl ForwardService for Greeter {
     type ProposalsStream = Answers<wire::ProposeManyResponse>;
     type ReadIndexesStream = Answers<wire::ReadIndexResponse>;

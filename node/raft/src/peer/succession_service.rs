@@ -1,7 +1,7 @@
 //! `plantao.peer.v1.SuccessionService`: voters agree on whether the leader's process has ended.
 
 use plantao_proto::peer::v1 as wire;
-use plantao_proto::peer::v1::succession_service_server::SuccessionService;
+use plantao_proto::rpc::peer::SuccessionService;
 use tonic::{Request, Response, Status};
 
 use super::gate::{Caller, Gate};
@@ -20,7 +20,6 @@ impl PeerSuccessionService {
     }
 }
 
-#[tonic::async_trait]
 impl SuccessionService for PeerSuccessionService {
     async fn confirm_leader_gone(
         &self,

@@ -15,6 +15,7 @@ use plantao_node_data::requests::Requests;
 use plantao_node_raft::consensus::{self, Link, Role};
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
+use plantao_proto::rpc;
 use std::time::{Duration, Instant};
 use tonic::{Request, Response, Status};
 
@@ -222,8 +223,7 @@ impl AdminServices {
     }
 }
 
-#[tonic::async_trait]
-impl v1::cluster_service_server::ClusterService for AdminServices {
+impl rpc::admin::ClusterService for AdminServices {
     async fn get_status(&self, _: Request<v1::GetStatusRequest>) -> Result<Response<v1::GetStatusResponse>, Status> {
         let status = self.requests.consensus().status();
         let described = self.requests.nodes().map_err(|error| status_of(&error))?;

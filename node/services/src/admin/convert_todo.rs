@@ -6,11 +6,11 @@ use crate::todo::Todo;
 use plantao_domain::Command;
 use plantao_domain::todo::{Decision, SettleTodo, remark};
 use plantao_proto::admin::v1::{self, settle_todo_request as asked};
+use plantao_proto::rpc;
 use plantao_text::Lang;
 use tonic::{Request, Response, Status};
 
-#[tonic::async_trait]
-impl v1::todo_service_server::TodoService for Todo {
+impl rpc::admin::TodoService for Todo {
     async fn list_todo(&self, request: Request<v1::ListTodoRequest>) -> Result<Response<v1::ListTodoResponse>, Status> {
         let lang = if request.get_ref().portuguese { Lang::PtBr } else { Lang::En };
         Ok(Response::new(v1::ListTodoResponse { items: self.items(lang).await.map_err(|error| status(&error))? }))

@@ -6,14 +6,12 @@ use plantao_client_core::identity::Kind;
 use plantao_node_data::requests::Error;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
-use plantao_proto::public::v1::{
-    ReportProcessRequest, ReportProcessResponse, page_process_service_server::PageProcessService,
-};
+use plantao_proto::public::v1::{ReportProcessRequest, ReportProcessResponse};
+use plantao_proto::rpc;
 use tonic::{Request, Response, Status};
 use tracing::info;
 
-#[tonic::async_trait]
-impl v1::process_service_server::ProcessService for Processes {
+impl rpc::admin::ProcessService for Processes {
     async fn list_processes(
         &self,
         request: Request<v1::ListProcessesRequest>,
@@ -33,8 +31,7 @@ impl v1::process_service_server::ProcessService for Processes {
     }
 }
 
-#[tonic::async_trait]
-impl PageProcessService for Processes {
+impl rpc::public::PageProcessService for Processes {
     async fn report_process(
         &self,
         request: Request<ReportProcessRequest>,

@@ -5,6 +5,7 @@ use crate::survivor::{Outlook, Refusal, Survivors, VoterProgress, Wanted};
 use plantao_node_data::requests::Requests;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
+use plantao_proto::rpc;
 use tonic::{Code, Request, Response, Status};
 
 /// The quorum recovery service of one node.
@@ -37,8 +38,7 @@ fn voice(of: VoterProgress) -> v1::recover_quorum_response::Voice {
     }
 }
 
-#[tonic::async_trait]
-impl v1::quorum_service_server::QuorumService for QuorumServices {
+impl rpc::admin::QuorumService for QuorumServices {
     async fn recover_quorum(
         &self,
         request: Request<v1::RecoverQuorumRequest>,

@@ -5,7 +5,7 @@ use plantao_proto::public::v1;
 use tonic::{Request, Response, Status};
 
 writes! {
-    v1::agenda_service_server::AgendaService;
+    AgendaService;
     book: BookRequest -> BookResponse, "Book", convert::book_draft;
     move_appointment: MoveAppointmentRequest -> MoveAppointmentResponse, "MoveAppointment", convert::move_draft;
     change_appointment_state: ChangeAppointmentStateRequest -> ChangeAppointmentStateResponse,

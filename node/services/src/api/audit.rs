@@ -4,10 +4,10 @@ use super::{PublicServices, convert, refuse};
 use plantao_node_data::requests::TrailFilter;
 use plantao_node_data::requests::accesses::{PAGE_MAX, Question};
 use plantao_proto::public::v1;
+use plantao_proto::rpc;
 use tonic::{Request, Response, Status};
 
-#[tonic::async_trait]
-impl v1::audit_service_server::AuditService for PublicServices {
+impl rpc::public::AuditService for PublicServices {
     async fn list_entries(
         &self,
         request: Request<v1::ListEntriesRequest>,

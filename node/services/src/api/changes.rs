@@ -6,6 +6,7 @@ use plantao_node_base::work;
 use plantao_node_data::requests::{Following, Requests};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::watch_response::{Compacted, Event, Progress, Started};
+use plantao_proto::rpc;
 use std::pin::Pin;
 use std::time::Duration;
 use tokio::sync::mpsc;
@@ -19,8 +20,7 @@ const QUIET: Duration = Duration::from_secs(10);
 /// How long a leader is asked at a time whether the log has come to an index: the watcher must hear something meanwhile.
 const ASK_TIME_MAX: Duration = Duration::from_secs(3);
 
-#[tonic::async_trait]
-impl v1::change_service_server::ChangeService for PublicServices {
+impl rpc::public::ChangeService for PublicServices {
     type WatchStream = Pin<Box<dyn Stream<Item = Result<v1::WatchResponse, Status>> + Send>>;
 
     async fn watch(&self, request: Request<v1::WatchRequest>) -> Result<Response<Self::WatchStream>, Status> {

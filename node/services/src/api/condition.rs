@@ -10,6 +10,7 @@ use plantao_node_data::requests::Requests;
 use plantao_node_raft::consensus::DiskFault;
 use plantao_node_store::storage::identity::NodeIdentity;
 use plantao_proto::public::v1::{self, get_condition_response::OtherUnit};
+use plantao_proto::rpc;
 use std::sync::Arc;
 use tonic::{Request, Response, Status};
 
@@ -23,8 +24,7 @@ pub struct ConditionServices {
     pub pages: Option<Pages>,
 }
 
-#[tonic::async_trait]
-impl v1::condition_service_server::ConditionService for ConditionServices {
+impl rpc::public::ConditionService for ConditionServices {
     async fn get_condition(
         &self,
         request: Request<v1::GetConditionRequest>,

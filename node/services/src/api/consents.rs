@@ -5,7 +5,7 @@ use plantao_proto::public::v1;
 use tonic::{Request, Response, Status};
 
 writes! {
-    v1::consent_service_server::ConsentService;
+    ConsentService;
     grant_consent: GrantConsentRequest -> GrantConsentResponse, "GrantConsent", convert::consent_draft;
     revoke_consent: RevokeConsentRequest -> RevokeConsentResponse, "RevokeConsent", convert::revoke_consent_draft;
     ;

@@ -8,10 +8,10 @@ use plantao_domain::{Actor, NodeId, Role};
 use plantao_node_data::requests::{Caller, Error};
 use plantao_node_raft::consensus::is_removed;
 use plantao_proto::public::v1;
+use plantao_proto::rpc;
 use tonic::{Request, Response, Status};
 
-#[tonic::async_trait]
-impl v1::lock_service_server::LockService for Locks {
+impl rpc::public::LockService for Locks {
     async fn list_locks(
         &self,
         request: Request<v1::ListLocksRequest>,

@@ -5,7 +5,7 @@ use plantao_proto::public::v1;
 use tonic::{Request, Response, Status};
 
 writes! {
-    v1::directory_service_server::DirectoryService;
+    DirectoryService;
     register_unit: RegisterUnitRequest -> RegisterUnitResponse, "RegisterUnit",
         convert::unit_draft;
     register_practitioner: RegisterPractitionerRequest -> RegisterPractitionerResponse, "RegisterPractitioner",

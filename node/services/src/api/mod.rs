@@ -111,9 +111,8 @@ fn refuse(error: Error) -> Status {
 
 /// A unary write: header, draft, requests, outcome. The canonical request is the message as it came.
 macro_rules! writes {
-    ($service:path; $($method:ident: $request:ident -> $response:ident, $label:literal, $draft:expr;)*; $($rest:item)*) => {
-        #[tonic::async_trait]
-        impl $service for crate::api::PublicServices {
+    ($service:ident; $($method:ident: $request:ident -> $response:ident, $label:literal, $draft:expr;)*; $($rest:item)*) => {
+        impl plantao_proto::rpc::public::$service for crate::api::PublicServices {
             $(async fn $method(
                 &self,
                 request: tonic::Request<v1::$request>,

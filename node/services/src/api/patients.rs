@@ -5,7 +5,7 @@ use plantao_proto::public::v1;
 use tonic::{Request, Response, Status};
 
 writes! {
-    v1::patient_service_server::PatientService;
+    PatientService;
     register_patient: RegisterPatientRequest -> RegisterPatientResponse, "RegisterPatient", convert::patient_draft;
     amend_patient: AmendPatientRequest -> AmendPatientResponse, "AmendPatient", convert::amend_patient_draft;
     merge_patients: MergePatientsRequest -> MergePatientsResponse, "MergePatients", convert::merge_draft;

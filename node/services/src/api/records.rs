@@ -15,7 +15,7 @@ const STREAM_PAGE: usize = 100;
 const STREAM_AHEAD: usize = 16;
 
 writes! {
-    v1::record_service_server::RecordService;
+    RecordService;
     add_record: AddRecordRequest -> AddRecordResponse, "AddRecord", convert::record_draft;
     amend_record: AmendRecordRequest -> AmendRecordResponse, "AmendRecord", convert::amend_record_draft;
     withdraw_record: WithdrawRecordRequest -> WithdrawRecordResponse, "WithdrawRecord", convert::withdraw_record_draft;

@@ -18,6 +18,7 @@ use plantao_node_raft::consensus::DiskFault;
 use plantao_node_raft::consensus::profile::snapshot_distance;
 use plantao_node_raft::consensus::{Link, Role, Status as RaftStatus};
 use plantao_proto::admin::v1;
+use plantao_proto::rpc;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -254,8 +255,7 @@ impl HealthServices {
     }
 }
 
-#[tonic::async_trait]
-impl v1::health_service_server::HealthService for HealthServices {
+impl rpc::admin::HealthService for HealthServices {
     type WatchEventsStream = ReceiverStream<Result<v1::WatchEventsResponse, Status>>;
 
     async fn get_health(&self, _: Request<v1::GetHealthRequest>) -> Result<Response<v1::GetHealthResponse>, Status> {

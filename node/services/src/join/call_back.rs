@@ -11,8 +11,8 @@
 use plantao_client_core::transport::{ChannelOptions, ClientTls, Network, Target, channel};
 use plantao_node_base::config::address;
 use plantao_node_base::entropy::{Entropy, random};
-use plantao_proto::peer::v1::join_service_client::JoinServiceClient;
 use plantao_proto::peer::v1::{CallBackRequest, CallBackResponse};
+use plantao_proto::rpc;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
@@ -74,13 +74,13 @@ pub async fn ask(
     };
     let request =
         CallBackRequest { peer_address: peer_address.to_owned(), word: word.to_vec().into(), token: token.to_owned() };
-    let asking = async move { JoinServiceClient::new(channel).call_back(request).await };
+    let asking = rpc::call(channel, tonic::Request::new(request));
     let answer = tokio::select! {
         answer = timeout(ASK_TIME_MAX, asking) => answer,
         () = saying => return unknown("nobody was heard".to_owned()),
     };
     match answer {
-        Ok(Ok(answer)) => match answer.into_inner() {
+        Ok(Ok(answer)) => match answer {
             CallBackResponse { reached: true, .. } => Found::Us,
             CallBackResponse { unknown_name: true, reason, .. } => Found::NoName { why: reason },
             CallBackResponse { reason, .. } => Found::NotUs { why: reason },

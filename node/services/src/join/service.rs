@@ -11,6 +11,7 @@ use plantao_node_raft::transport::peer_identity;
 use plantao_node_store::storage::identity::NodeIdentity;
 use plantao_proto::admin::v1 as admin;
 use plantao_proto::peer::v1;
+use plantao_proto::rpc;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 use tonic::{Request, Response, Status};
@@ -99,8 +100,7 @@ fn new_node<T>(request: &Request<T>) -> Result<Slug, Status> {
     }
 }
 
-#[tonic::async_trait]
-impl v1::join_service_server::JoinService for JoinServer {
+impl rpc::peer::JoinService for JoinServer {
     async fn call_back(&self, request: Request<v1::CallBackRequest>) -> Result<Response<v1::CallBackResponse>, Status> {
         new_node(&request)?;
         let caller = peer_identity(&request)?.remote_addr.ip();
@@ -191,8 +191,7 @@ impl v1::join_service_server::JoinService for JoinServer {
     }
 }
 
-#[tonic::async_trait]
-impl admin::invitation_service_server::InvitationService for JoinServer {
+impl rpc::admin::InvitationService for JoinServer {
     async fn invite(&self, request: Request<admin::InviteRequest>) -> Result<Response<admin::InviteResponse>, Status> {
         self.requests.operator(&peer_identity(&request)?.identity).map_err(|e| status(&e))?;
         self.invitations.invite(request.into_inner()).map(Response::new)

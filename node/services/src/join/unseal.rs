@@ -8,7 +8,7 @@ use plantao_node_raft::transport::{Lane, PeerChannels};
 use plantao_node_store::crypto::slots::SlotPlace;
 use plantao_node_store::crypto::{Keyring, PassphraseCost, RootKey, Slot, SlotFile, SlotSecret};
 use plantao_proto::peer::v1::FetchRootKeyRequest;
-use plantao_proto::peer::v1::join_service_client::JoinServiceClient;
+use plantao_proto::rpc;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
@@ -100,9 +100,9 @@ impl RootKeyPeers {
             };
             let request =
                 FetchRootKeyRequest { header: Some(self.us.header(member.id)), root_id: root_id.to_vec().into() };
-            match timeout(CALL_TIME_MAX, JoinServiceClient::new(channel).fetch_root_key(request)).await {
+            match timeout(CALL_TIME_MAX, rpc::call(channel, tonic::Request::new(request))).await {
                 Ok(Ok(answer)) => {
-                    return Ok(answer.get_ref().root_key.as_ref().try_into().ok().map(RootKey::from_bytes));
+                    return Ok(answer.root_key.as_ref().try_into().ok().map(RootKey::from_bytes));
                 }
                 Ok(Err(status)) if status.code() == Code::PermissionDenied => return Err(status),
                 Ok(Err(_)) | Err(_) => {}

@@ -3,7 +3,7 @@
 use super::Secret;
 use plantao_client_core::transport::{ChannelError, ChannelOptions, ClientTls, ExpectedServer, Target, channel};
 use plantao_proto::peer::v1::UnlockRequest;
-use plantao_proto::peer::v1::keeper_service_client::KeeperServiceClient;
+use plantao_proto::rpc;
 use plantao_text::lock::Closure;
 use std::time::Duration;
 use tokio::time::timeout;
@@ -46,11 +46,10 @@ impl Asker {
     }
 
     async fn call(&self, keeper: &KeeperAddress, request: UnlockRequest) -> Result<bytes::Bytes, Closure> {
-        let mut client = KeeperServiceClient::new(keeper.channel(&self.0).map_err(|_| Closure::NoAnswer)?);
-        let Ok(Ok(answer)) = timeout(ANSWER_TIME_MAX, client.unlock(request)).await else {
+        let channel = keeper.channel(&self.0).map_err(|_| Closure::NoAnswer)?;
+        let Ok(Ok(answer)) = timeout(ANSWER_TIME_MAX, rpc::call(channel, tonic::Request::new(request))).await else {
             return Err(Closure::NoAnswer);
         };
-        let answer = answer.into_inner();
         if answer.refusal.is_empty() { Ok(answer.secret) } else { Err(Closure::named(&answer.refusal)) }
     }
 }

@@ -7,7 +7,8 @@ use anyhow::Context as _;
 use plantao_domain::NodeId;
 use plantao_node_raft::peer::Caller;
 use plantao_node_raft::transport::{Lane, peer_identity};
-use plantao_proto::peer::v1::{self, keeper_service_client::KeeperServiceClient};
+use plantao_proto::peer::v1;
+use plantao_proto::rpc;
 use plantao_text::lock::Closure;
 use std::collections::BTreeMap;
 use tonic::transport::Channel;
@@ -32,7 +33,7 @@ impl Locks {
             header: Some(self.0.parts.us.header(to.0)),
             orders: minicbor::to_vec(orders)?.into(),
         };
-        Ok(minicbor::decode(&KeeperServiceClient::new(channel).share_ledgers(request).await?.get_ref().ledgers)?)
+        Ok(minicbor::decode(&rpc::call(channel, Request::new(request)).await?.ledgers)?)
     }
 
     pub(super) async fn send_deposit(&self, to: NodeId, deposit: &Deposit) -> anyhow::Result<()> {
@@ -40,7 +41,7 @@ impl Locks {
             header: Some(self.0.parts.us.header(to.0)),
             report: minicbor::to_vec(deposit)?.into(),
         };
-        KeeperServiceClient::new(self.channel(to)?).deposit(request).await?;
+        rpc::call(self.channel(to)?, Request::new(request)).await?;
         Ok(())
     }
 }
@@ -53,8 +54,7 @@ fn malformed<E>(_: E) -> Status {
     Status::invalid_argument("the message does not decode")
 }
 
-#[tonic::async_trait]
-impl v1::keeper_service_server::KeeperService for Locks {
+impl rpc::peer::KeeperService for Locks {
     async fn unlock(&self, request: Request<v1::UnlockRequest>) -> Result<Response<v1::UnlockResponse>, Status> {
         let peer = peer_identity(&request)?;
         let (kept, address) =

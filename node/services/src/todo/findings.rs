@@ -8,8 +8,8 @@ use plantao_node_raft::peer::{Caller, Gate};
 use plantao_node_raft::transport::{Lane, PeerChannels};
 use plantao_proto::admin::v1::health_service_server::HealthService;
 use plantao_proto::admin::v1::{Check, CheckVerdict, DiagnoseRequest, Warning, WatchEventsResponse};
-use plantao_proto::peer::v1::finding_service_client::FindingServiceClient;
-use plantao_proto::peer::v1::{GetFindingsRequest, GetFindingsResponse, finding_service_server::FindingService};
+use plantao_proto::peer::v1::{GetFindingsRequest, GetFindingsResponse};
+use plantao_proto::rpc;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::time::timeout;
@@ -107,8 +107,8 @@ impl Findings {
     }
 
     async fn ask(&self, node: u64, address: &str) -> anyhow::Result<GetFindingsResponse> {
-        let mut client = FindingServiceClient::new(self.channels.channel(node, address, Lane::Forward)?);
-        Ok(client.get_findings(GetFindingsRequest { header: Some(self.us.header(node)) }).await?.into_inner())
+        let channel = self.channels.channel(node, address, Lane::Forward)?;
+        Ok(rpc::call(channel, Request::new(GetFindingsRequest { header: Some(self.us.header(node)) })).await?)
     }
 
     async fn own(&self) -> GetFindingsResponse {
@@ -132,8 +132,7 @@ impl Findings {
     }
 }
 
-#[tonic::async_trait]
-impl FindingService for Findings {
+impl rpc::peer::FindingService for Findings {
     async fn get_findings(
         &self,
         request: Request<GetFindingsRequest>,

@@ -7,11 +7,11 @@ use plantao_node_raft::consensus::Consensus;
 use plantao_node_raft::peer::{Caller, Gate};
 use plantao_node_raft::transport::{PeerIdentity, Plane, PlaneLayer};
 use plantao_node_services::telemetry::RequestMeter;
+use plantao_proto::rpc::Router;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 use tonic::Status;
 use tonic::body::Body;
-use tonic::service::Routes;
 use tower::{Layer, Service as _};
 
 /// Requests that are answered at once for all other nodes together. More are refused, and the program goes on to another node.
@@ -24,7 +24,7 @@ pub(in crate::app) struct Relayed {
     consensus: Consensus,
     /// Checks a program's certificate, and counts, as on this node's own public port.
     public: (PlaneLayer, RequestMeter),
-    services: Routes,
+    services: Router,
     under_way: Arc<Semaphore>,
 }
 
@@ -34,7 +34,7 @@ impl Relayed {
         gate: Gate,
         consensus: Consensus,
         public: (PlaneLayer, RequestMeter),
-        services: Routes,
+        services: Router,
     ) -> Self {
         debug_assert_eq!(public.0.plane(), Plane::Public);
         Self { gate, consensus, public, services, under_way: Arc::new(Semaphore::new(UNDER_WAY_MAX)) }

@@ -5,8 +5,8 @@ use bytes::Bytes;
 use plantao_domain::DiskId;
 use plantao_node_raft::peer::{Caller, Gate};
 use plantao_proto::peer::v1 as wire;
-use plantao_proto::peer::v1::evidence_service_client::EvidenceServiceClient;
-use plantao_proto::peer::v1::evidence_service_server::EvidenceService;
+use plantao_proto::rpc;
+use plantao_proto::rpc::peer::EvidenceService;
 use std::time::Duration;
 use tokio::time::timeout;
 use tonic::transport::Channel;
@@ -16,8 +16,7 @@ use tonic::{Request, Response, Status};
 pub(super) async fn ask(channel: Channel, header: wire::PeerHeader, patience: Duration) -> Option<StateEvidence> {
     let mut request = Request::new(wire::StateEvidenceRequest { header: Some(header) });
     request.set_timeout(patience);
-    let mut client = EvidenceServiceClient::new(channel);
-    let answer = timeout(patience, client.state_evidence(request)).await.ok()?.ok()?.into_inner();
+    let answer = timeout(patience, rpc::call(channel, request)).await.ok()?.ok()?;
     let digest = |bytes: &Bytes| <[u8; 32]>::try_from(&**bytes).ok();
     Some(StateEvidence {
         applied_index: answer.applied_index,
@@ -45,7 +44,6 @@ impl PeerEvidenceService {
     }
 }
 
-#[tonic::async_trait]
 impl EvidenceService for PeerEvidenceService {
     async fn state_evidence(
         &self,

@@ -19,7 +19,7 @@ use std::time::Duration;
 use openraft::async_runtime::WatchReceiver;
 use openraft::raft::TransferLeaderRequest;
 use plantao_proto::peer::v1 as wire;
-use plantao_proto::peer::v1::succession_service_client::SuccessionServiceClient;
+use plantao_proto::rpc;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout_at};
@@ -218,8 +218,8 @@ impl Succession {
             let leader = Some(convert::wire_vote(vote));
             let question = wire::ConfirmLeaderGoneRequest { header: Some(us.header(voter)), leader };
             calls.spawn(async move {
-                let mut client = SuccessionServiceClient::new(channel);
-                let answer = timeout_at(deadline, client.confirm_leader_gone(question)).await.ok()?.ok()?.into_inner();
+                let answer =
+                    timeout_at(deadline, rpc::call(channel, tonic::Request::new(question))).await.ok()?.ok()?;
                 let (last, may_lead) = (answer.last.map(convert::log_id), answer.may_lead);
                 answer.gone.then_some(Candidate { node: voter, last, keyed: member.keyed, may_lead })
             });

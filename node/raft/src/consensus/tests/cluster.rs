@@ -16,9 +16,7 @@ use plantao_domain::command::{Command, Tag, WrappedKey};
 use plantao_domain::{
     Actor, ActorId, ClusterId, ClusterTime, Envelope, KeyId, NodeId, Outcome, RequestId, Role, Sealed, UnitId, codec,
 };
-use plantao_proto::peer::v1::forward_service_server::ForwardServiceServer;
-use plantao_proto::peer::v1::raft_service_server::RaftServiceServer;
-use plantao_proto::peer::v1::succession_service_server::SuccessionServiceServer;
+use plantao_proto::rpc::{Router, peer};
 use tempfile::TempDir;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
@@ -202,11 +200,12 @@ impl Cluster {
         let layer = PlaneLayer::new(Plane::Peer, site.tls.server(), clock);
         let mut serving = JoinSet::new();
         serving.spawn(async move {
+            let router = Router::default()
+                .with(peer::raft(raft))
+                .with(peer::forward(forward))
+                .with(peer::succession(succession));
             server(&ServerLimits::for_plane(Plane::Peer), layer)
-                .add_service(RaftServiceServer::new(raft))
-                .add_service(ForwardServiceServer::new(forward))
-                .add_service(SuccessionServiceServer::new(succession))
-                .serve_with_incoming_shutdown(acceptor.incoming(), std::future::pending())
+                .serve_with_incoming(router, acceptor.incoming())
                 .await
                 .unwrap();
         });

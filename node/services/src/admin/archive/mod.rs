@@ -19,6 +19,7 @@ use plantao_node_data::images::keeping::Keeper;
 use plantao_node_data::requests::{Error, Requests, node_actor};
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
+use plantao_proto::rpc;
 use std::time::Duration;
 use tonic::{Request, Response, Status};
 
@@ -64,8 +65,7 @@ impl ArchiveServices {
     }
 }
 
-#[tonic::async_trait]
-impl v1::archive_service_server::ArchiveService for ArchiveServices {
+impl rpc::admin::ArchiveService for ArchiveServices {
     async fn get_archive(&self, _: Request<v1::GetArchiveRequest>) -> Answer<v1::GetArchiveResponse> {
         answer(self.keeper.own_report().and_then(|images| convert::archive(&self.requests, &self.about, &images)))
     }

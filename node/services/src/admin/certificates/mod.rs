@@ -14,6 +14,7 @@ use plantao_node_base::clock::SharedClock;
 use plantao_node_data::requests::Requests;
 use plantao_node_raft::transport::{InstallError, ReloadStatus, TlsReloader, error_chain, peer_identity};
 use plantao_proto::admin::v1;
+use plantao_proto::rpc;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use tonic::{Code, Request, Response, Status};
@@ -91,8 +92,7 @@ fn refused(error: InstallError) -> Status {
     error_status(grpc, error_chain(&error), error.code(), error.help(), true)
 }
 
-#[tonic::async_trait]
-impl v1::certificate_service_server::CertificateService for CertificateServices {
+impl rpc::admin::CertificateService for CertificateServices {
     async fn get_certificate(
         &self,
         _: Request<v1::GetCertificateRequest>,

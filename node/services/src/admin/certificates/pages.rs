@@ -13,7 +13,8 @@ use plantao_client_core::transport::{Fingerprint, Leaf};
 use plantao_node_data::requests::Error;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1::{CallingPage, InstallPageCertificateRequest};
-use plantao_proto::public::v1::{self, FollowRootRequest, FollowRootResponse};
+use plantao_proto::public::v1::{FollowRootRequest, FollowRootResponse};
+use plantao_proto::rpc;
 use prost::Message as _;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -83,8 +84,7 @@ fn check_size(bytes: usize) -> Result<(), Status> {
     if bytes > MESSAGE_BYTES_MAX { Err(Status::invalid_argument("the message is larger than 16 KiB")) } else { Ok(()) }
 }
 
-#[tonic::async_trait]
-impl v1::page_service_server::PageService for CertificateServices {
+impl rpc::public::PageService for CertificateServices {
     async fn follow_root(&self, request: Request<FollowRootRequest>) -> Result<Response<FollowRootResponse>, Status> {
         let leaf = Arc::clone(&peer_identity(&request)?.leaf);
         if leaf.identity.kind() != Some(Kind::Web) {

@@ -8,10 +8,10 @@ use plantao_node_base::work;
 use plantao_node_raft::refusal::error_status;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
+use plantao_proto::rpc;
 use tonic::{Code, Request, Response, Status};
 
-#[tonic::async_trait]
-impl v1::door_service_server::DoorService for Door {
+impl rpc::admin::DoorService for Door {
     async fn open_door(&self, request: Request<v1::OpenDoorRequest>) -> Result<Response<v1::OpenDoorResponse>, Status> {
         let operator = self.requests().operator(&peer_identity(&request)?.identity).map_err(|error| status(&error))?;
         let (this, wish) = (self.clone(), convert::wish(request.into_inner()).map_err(|error| status(&error))?);

@@ -11,6 +11,7 @@ use plantao_node_base::work::blocking;
 use plantao_node_data::requests::{Error, Requests};
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
+use plantao_proto::rpc;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 use tonic::{Code, Request, Response, Status};
@@ -35,8 +36,7 @@ impl KeyServices {
     }
 }
 
-#[tonic::async_trait]
-impl v1::key_service_server::KeyService for KeyServices {
+impl rpc::admin::KeyService for KeyServices {
     async fn propose_rotation(
         &self,
         request: Request<v1::ProposeRotationRequest>,

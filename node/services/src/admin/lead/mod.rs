@@ -9,6 +9,7 @@ use plantao_node_data::requests::Requests;
 use plantao_node_raft::consensus::TransferError;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
+use plantao_proto::rpc;
 use tokio::time::Instant;
 use tonic::{Code, Request, Response, Status};
 
@@ -45,8 +46,7 @@ pub(crate) fn refused(error: &lead::Error) -> Status {
     }
 }
 
-#[tonic::async_trait]
-impl v1::lead_service_server::LeadService for LeadServices {
+impl rpc::admin::LeadService for LeadServices {
     async fn get_history(
         &self,
         request: Request<v1::GetHistoryRequest>,

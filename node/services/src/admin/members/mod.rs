@@ -9,6 +9,7 @@ use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_data::requests::Requests;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
+use plantao_proto::rpc;
 use tonic::{Request, Response, Status};
 
 /// The membership service of one node.
@@ -26,8 +27,7 @@ impl MembersServices {
     }
 }
 
-#[tonic::async_trait]
-impl v1::members_service_server::MembersService for MembersServices {
+impl rpc::admin::MembersService for MembersServices {
     async fn get_members(&self, _: Request<v1::GetMembersRequest>) -> Result<Response<v1::GetMembersResponse>, Status> {
         let (status, plan) = self.members.plan().map_err(|error| status_of(&error))?;
         let nodes =

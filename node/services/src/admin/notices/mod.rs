@@ -8,13 +8,13 @@ use crate::notices::{Notices, smtp};
 use plantao_node_raft::refusal::error_status;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
+use plantao_proto::rpc;
 use tonic::{Code, Request, Response, Status};
 
 const NOT_SENT: u16 = 2681;
 const NO_STOPPED_PAGE: u16 = 2346;
 
-#[tonic::async_trait]
-impl v1::notice_service_server::NoticeService for Notices {
+impl rpc::admin::NoticeService for Notices {
     async fn set_mail(&self, request: Request<v1::SetMailRequest>) -> Result<Response<v1::SetMailResponse>, Status> {
         let wanted = request.get_ref();
         if wanted.keep_server || wanted.keep_from || wanted.keep_to || wanted.keep_contact {

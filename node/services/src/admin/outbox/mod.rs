@@ -10,6 +10,7 @@ use crate::api::convert::status;
 use plantao_node_data::requests::Requests;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
+use plantao_proto::rpc;
 use tonic::{Request, Response, Status};
 
 /// The outbox service of one node.
@@ -25,8 +26,7 @@ impl OutboxServices {
     }
 }
 
-#[tonic::async_trait]
-impl v1::outbox_service_server::OutboxService for OutboxServices {
+impl rpc::admin::OutboxService for OutboxServices {
     async fn get_outbox(&self, _: Request<v1::GetOutboxRequest>) -> Result<Response<v1::GetOutboxResponse>, Status> {
         convert::outbox(&self.requests, &self.about).map(Response::new).map_err(|error| status(&error))
     }

@@ -12,6 +12,7 @@ use plantao_node_base::work;
 use plantao_node_data::proof::{Options, Progress, ProveError, Prover};
 use plantao_node_data::requests::{Consistency, Requests};
 use plantao_proto::admin::v1;
+use plantao_proto::rpc;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -101,8 +102,7 @@ fn refused(error: ProveError) -> Status {
 
 type Answers = Pin<Box<dyn stream::Stream<Item = Result<v1::ProveResponse, Status>> + Send>>;
 
-#[tonic::async_trait]
-impl v1::proof_service_server::ProofService for ProofServices {
+impl rpc::admin::ProofService for ProofServices {
     type ProveStream = Answers;
 
     async fn prove(&self, request: Request<v1::ProveRequest>) -> Result<Response<Self::ProveStream>, Status> {

@@ -10,6 +10,7 @@ use plantao_node_base::work;
 use plantao_node_data::requests::Requests;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
+use plantao_proto::rpc;
 use tonic::{Request, Response, Status};
 
 /// The upgrade service of one node.
@@ -26,8 +27,7 @@ impl UpgradeServices {
     }
 }
 
-#[tonic::async_trait]
-impl v1::upgrade_service_server::UpgradeService for UpgradeServices {
+impl rpc::admin::UpgradeService for UpgradeServices {
     async fn get_upgrade(&self, _: Request<v1::GetUpgradeRequest>) -> Result<Response<v1::GetUpgradeResponse>, Status> {
         let picture = self.upgrades.look().await.map_err(|error| status_of(&error))?;
         let status = self.requests.consensus().status();

@@ -5,11 +5,11 @@ mod convert_batches;
 use super::{PublicServices, any_caller, convert, refuse};
 use plantao_node_data::requests::BatchDraft;
 use plantao_proto::public::v1;
+use plantao_proto::rpc;
 use prost::Message as _;
 use tonic::{Request, Response, Status};
 
-#[tonic::async_trait]
-impl v1::batch_service_server::BatchService for PublicServices {
+impl rpc::public::BatchService for PublicServices {
     async fn write_batch(
         &self,
         request: Request<v1::WriteBatchRequest>,

@@ -8,6 +8,7 @@ use convert_computers as wire;
 use plantao_node_data::images::keeping::Keeper;
 use plantao_node_data::requests::{Draft, Error, Requests, Written};
 use plantao_proto::public::v1;
+use plantao_proto::rpc;
 use tonic::{Request, Response, Status};
 
 #[derive(Clone)]
@@ -42,8 +43,7 @@ impl ComputerServices {
 /// Writes whose answer is only the outcome. Each draft may use the names that the first line gives.
 macro_rules! service {
     (|$own:ident, $message:ident| $($method:ident: $request:ident -> $response:ident, $label:literal, $draft:expr;)*; $($rest:item)*) => {
-        #[tonic::async_trait]
-        impl v1::computer_service_server::ComputerService for ComputerServices {
+        impl rpc::public::ComputerService for ComputerServices {
             $(async fn $method(&self, request: Request<v1::$request>) -> Result<Response<v1::$response>, Status> {
                 let ($own, $message) = (self, request.get_ref());
                 let written = $own.write(&request, ($label, &$message.header), $draft).await?;

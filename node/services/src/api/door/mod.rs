@@ -8,6 +8,7 @@ use crate::door::{Door, PageReport};
 use plantao_node_data::requests::Error;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::public::v1;
+use plantao_proto::rpc;
 use prost::Message as _;
 use std::net::UdpSocket;
 use tonic::{Request, Response, Status};
@@ -21,8 +22,7 @@ fn check_is_own_page<T>(request: &Request<T>) -> Result<(), Status> {
     if from.is_loopback() || UdpSocket::bind((from, 0)).is_ok() { Ok(()) } else { Err(refuse(Error::Denied)) }
 }
 
-#[tonic::async_trait]
-impl v1::door_page_service_server::DoorPageService for Door {
+impl rpc::public::DoorPageService for Door {
     async fn report_page(
         &self,
         request: Request<v1::ReportPageRequest>,
@@ -65,8 +65,7 @@ impl v1::door_page_service_server::DoorPageService for Door {
     }
 }
 
-#[tonic::async_trait]
-impl v1::browser_service_server::BrowserService for Door {
+impl rpc::public::BrowserService for Door {
     async fn list_browsers(
         &self,
         request: Request<v1::ListBrowsersRequest>,

@@ -9,7 +9,7 @@ use plantao_proto::public::v1;
 use tonic::{Request, Response, Status};
 
 writes! {
-    v1::file_service_server::FileService;
+    FileService;
     withdraw_file: WithdrawFileRequest -> WithdrawFileResponse, "WithdrawFile", withdrawal_draft;
     remove_file: RemoveFileRequest -> RemoveFileResponse, "RemoveFile", removal_draft;
     restore_file: RestoreFileRequest -> RestoreFileResponse, "RestoreFile", restoration_draft;

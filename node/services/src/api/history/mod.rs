@@ -8,6 +8,7 @@ use plantao_node_base::work;
 use plantao_node_data::requests::undo::{Names, Plan};
 use plantao_node_data::requests::{Consistency, Error, Requests};
 use plantao_proto::public::v1;
+use plantao_proto::rpc;
 use std::pin::Pin;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
@@ -18,8 +19,7 @@ const RESULTS_AHEAD: usize = 64;
 
 type Answers<T> = Pin<Box<dyn Stream<Item = Result<T, Status>> + Send>>;
 
-#[tonic::async_trait]
-impl v1::history_service_server::HistoryService for PublicServices {
+impl rpc::public::HistoryService for PublicServices {
     async fn list_appointment_versions(
         &self,
         request: Request<v1::ListAppointmentVersionsRequest>,

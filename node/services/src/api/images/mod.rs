@@ -10,6 +10,7 @@ use plantao_node_data::images::{Error, Images, Taking, UploadView};
 use plantao_node_data::requests;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::put_image_request::Part;
+use plantao_proto::rpc;
 use prost::Message as _;
 use std::pin::Pin;
 use tokio::time::timeout_at;
@@ -64,8 +65,7 @@ fn other_upload() -> Status {
     refuse_request(requests::Error::Invalid { field: "upload_id", why: "is not that of the first message" })
 }
 
-#[tonic::async_trait]
-impl v1::image_service_server::ImageService for ImageServices {
+impl rpc::public::ImageService for ImageServices {
     async fn begin_upload(
         &self,
         request: Request<v1::BeginUploadRequest>,

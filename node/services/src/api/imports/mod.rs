@@ -13,7 +13,7 @@ use plantao_proto::public::v1;
 use tonic::{Request, Response, Status};
 
 writes! {
-    v1::import_service_server::ImportService;
+    ImportService;
     note_import: NoteImportRequest -> NoteImportResponse, "NoteImport", convert_imports::note_draft;
     note_objection: NoteObjectionRequest -> NoteObjectionResponse, "NoteObjection", convert_imports::objection_draft;
     note_label: NoteLabelRequest -> NoteLabelResponse, "NoteLabel", convert_imports::label_draft;

@@ -8,6 +8,7 @@ use super::convert as common;
 use super::{PublicServices, caller, images, refuse};
 use plantao_node_data::images::{Images, Kept};
 use plantao_proto::public::v1::{self, keep_file_response::Step};
+use plantao_proto::rpc;
 use prost::Message as _;
 use tonic::{Request, Response, Status};
 
@@ -24,8 +25,7 @@ impl OutboxServices {
     }
 }
 
-#[tonic::async_trait]
-impl v1::outbox_service_server::OutboxService for OutboxServices {
+impl rpc::public::OutboxService for OutboxServices {
     async fn get_results(
         &self,
         request: Request<v1::GetResultsRequest>,

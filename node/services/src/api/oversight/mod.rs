@@ -18,6 +18,7 @@ use plantao_node_base::work::blocking;
 use plantao_node_data::requests::{Error, Requests};
 use plantao_node_store::chunks::zone::Zone;
 use plantao_proto::public::v1;
+use plantao_proto::rpc;
 use serde_json::{Value, json};
 use std::sync::Arc;
 use tokio::sync::Semaphore;
@@ -78,8 +79,7 @@ macro_rules! methods {
         writes { $($write:ident: $draft_request:ident -> $outcome:ident, $draft:path;)* }
         reads { $($read:ident: $request:ident -> $response:ident, $answer:path;)* }
     ) => {
-        #[tonic::async_trait]
-        impl v1::oversight_service_server::OversightService for OversightServices {
+        impl rpc::public::OversightService for OversightServices {
             $(async fn $write(&self, request: Request<v1::$draft_request>) -> Result<Response<v1::$outcome>, Status> {
                 let (who, requests, message) = (caller(&request)?, self.requests(), request.get_ref());
                 let writing = async {

@@ -6,11 +6,12 @@ use super::{PublicServices, caller, refuse, writes};
 use plantao_node_data::requests::sessions::Call;
 use plantao_node_data::requests::{Caller, Header};
 use plantao_proto::public::v1;
+use plantao_proto::rpc;
 use prost::Message as _;
 use tonic::{Request, Response, Status};
 
 writes! {
-    v1::people_service_server::PeopleService;
+    PeopleService;
     invite_person: InvitePersonRequest -> InvitePersonResponse, "InvitePerson", convert::invite_draft;
     manage_person: ManagePersonRequest -> ManagePersonResponse, "ManagePerson", convert::manage_draft;
     amend_person: AmendPersonRequest -> AmendPersonResponse, "AmendPerson", convert::amend_draft;
@@ -51,8 +52,7 @@ impl PublicServices {
     }
 }
 
-#[tonic::async_trait]
-impl v1::session_service_server::SessionService for PublicServices {
+impl rpc::public::SessionService for PublicServices {
     async fn get_invitation(
         &self,
         request: Request<v1::GetInvitationRequest>,

@@ -9,7 +9,7 @@ use plantao_proto::public::v1;
 use tonic::{Request, Response, Status};
 
 writes! {
-    v1::privacy_service_server::PrivacyService;
+    PrivacyService;
     set_retention: SetRetentionRequest -> SetRetentionResponse, "SetRetention", wire::retention_draft;
     set_hold: SetHoldRequest -> SetHoldResponse, "SetHold", wire::hold_draft;
     lift_hold: LiftHoldRequest -> LiftHoldResponse, "LiftHold", wire::lift_draft;

@@ -7,13 +7,13 @@ use super::people::convert::token;
 use super::{PublicServices, any_caller, caller, convert, refuse};
 use plantao_node_data::requests::{Caller, Consistency, Error};
 use plantao_proto::public::v1;
+use plantao_proto::rpc;
 use prost::Message as _;
 use tonic::{Request, Response, Status};
 
 type Answer<T> = Result<Response<T>, Status>;
 
-#[tonic::async_trait]
-impl v1::program_service_server::ProgramService for PublicServices {
+impl rpc::public::ProgramService for PublicServices {
     async fn manage_program(&self, request: Request<v1::ManageProgramRequest>) -> Answer<v1::ManageProgramResponse> {
         let (who, message) = (caller(&request)?, request.get_ref());
         let header = convert::header(message.header.as_ref(), self.0.clock().now()).map_err(refuse)?;

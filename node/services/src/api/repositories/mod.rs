@@ -8,6 +8,7 @@ use convert_repositories::{access, file, kind, server, start_of_id, status};
 use plantao_node_data::images::repositories::Repositories;
 use plantao_node_data::requests::Error;
 use plantao_proto::public::v1;
+use plantao_proto::rpc;
 use tonic::{Request, Response, Status, Streaming};
 
 #[derive(Clone)]
@@ -19,8 +20,7 @@ fn from_page<T>(request: Request<T>) -> Result<T, Status> {
     Ok(request.into_inner())
 }
 
-#[tonic::async_trait]
-impl v1::repository_service_server::RepositoryService for RepositoryServices {
+impl rpc::public::RepositoryService for RepositoryServices {
     async fn offer_repositories(
         &self,
         request: Request<v1::OfferRepositoriesRequest>,

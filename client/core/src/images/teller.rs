@@ -1,0 +1,38 @@
+//! Carries the progress of an upload to the caller's callback, without the callback's type.
+//!
+//! The callback need not be `Send`, and the future of an upload is `Send` whenever the callback is. No trait object has both
+//! properties, so the callback stays outside, in a small future that drives the upload.
+
+use super::outcome::Progress;
+use futures_util::future::BoxFuture;
+use std::future::poll_fn;
+use tokio::sync::mpsc;
+
+/// The upload's end of the connection to the callback.
+pub(super) struct Teller(mpsc::Sender<Progress>);
+
+impl Teller {
+    /// Returns after the callback has run, so the upload never gets ahead of what its caller knows.
+    pub(super) async fn tell(&self, progress: Progress) {
+        // Both calls fail only after `telling` was dropped, and the upload with it.
+        let _ = self.0.send(progress).await;
+        let _ = self.0.reserve().await;
+    }
+}
+
+/// Runs the future that `start` makes, and calls `tell` with each step of its progress.
+pub(super) async fn telling<'a, T>(
+    mut tell: impl FnMut(Progress),
+    start: impl FnOnce(Teller) -> BoxFuture<'a, T>,
+) -> T {
+    let (sender, mut receiver) = mpsc::channel(1);
+    let mut upload = start(Teller(sender));
+    poll_fn(|context| {
+        let polled = upload.as_mut().poll(context);
+        while let Ok(progress) = receiver.try_recv() {
+            tell(progress);
+        }
+        polled
+    })
+    .await
+}

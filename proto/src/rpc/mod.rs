@@ -1,0 +1,117 @@
+//! The gRPC transport of our own programs, compiled once for all methods.
+//!
+//! tonic's generated clients and servers are generic over their messages, so each method that a crate uses compiles its own
+//! framing, limits and statuses. Here a message travels as a trait object, and only a thin shell around it has a type:
+//!
+//! ```text
+//! client   request ─► Call ─► tonic, once ─► Decoded ─► response
+//! server   path ─► Router ─► tonic, once ─► Decoded ─► the service's trait ─► Outgoing ─► tonic, once
+//! ```
+//! A message is still read inside tonic's decoder, by [`crate::strict`], and written straight into tonic's buffer. So the bytes,
+//! the limits and the refusals are those of the generated code, which other programs go on using.
+
+mod client;
+mod server;
+
+pub use client::{Call, call};
+pub use server::{Methods, Router};
+
+use crate::strict::Received;
+use bytes::{Buf as _, Bytes};
+use std::any::Any;
+use std::sync::Arc;
+use tonic::Status;
+use tonic::codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
+
+include!(concat!(env!("OUT_DIR"), "/rpc.rs"));
+
+/// A message that a method takes or gives. The generated implementations are not generic, so prost's code for each message is
+/// compiled in this crate alone.
+pub trait Wire: Send + Sync + 'static {
+    /// Appends the message to tonic's buffer.
+    fn write(&self, to: &mut EncodeBuf<'_>) -> Result<(), prost::EncodeError>;
+
+    /// Reads a message of this type, strictly where [`Received::FORM`] says so.
+    fn read(from: Bytes) -> Result<Decoded, Status>
+    where
+        Self: Sized;
+}
+
+/// The request of a method without streams. No other such method takes this type, so the request names the method.
+pub trait Unary: Wire {
+    /// `/package.Service/Method`.
+    const PATH: &'static str;
+    /// What the method answers.
+    type Response: Wire;
+}
+
+/// A message that was read, without its type.
+#[derive(Debug)]
+pub struct Decoded(Box<dyn Any + Send + Sync>);
+
+impl Decoded {
+    fn read<M: Received + Sync>(from: Bytes) -> Result<Self, Status> {
+        Ok(Self(Box::new(crate::strict::read::<M>(from)?)))
+    }
+
+    /// The answer to a [`Call`] that was made from an `R`.
+    ///
+    /// # Panics
+    /// The call was made from another type. The bytes that arrive have no say in this.
+    pub fn response_to<R: Unary>(self) -> R::Response {
+        self.into_message()
+    }
+
+    fn into_message<M: Wire>(self) -> M {
+        *self.0.downcast().expect("the reader of the same method has made the message")
+    }
+}
+
+/// A message to be written. It is shared, so that each try of a call sends the same request without a copy.
+type Outgoing = Arc<dyn Wire>;
+
+/// Writes any message, and reads with `D`.
+struct AnyCodec<D>(D);
+
+impl<D: Decoder<Error = Status, Item: Send> + Clone + Send + 'static> Codec for AnyCodec<D> {
+    type Encode = Outgoing;
+    type Decode = D::Item;
+    type Encoder = Writer;
+    type Decoder = D;
+
+    fn encoder(&mut self) -> Writer {
+        Writer
+    }
+
+    fn decoder(&mut self) -> D {
+        self.0.clone()
+    }
+}
+
+struct Writer;
+
+impl Encoder for Writer {
+    type Item = Outgoing;
+    type Error = Status;
+
+    fn encode(&mut self, message: Outgoing, to: &mut EncodeBuf<'_>) -> Result<(), Status> {
+        message.write(to).map_err(|error| Status::internal(error.to_string()))
+    }
+}
+
+/// [`Wire::read`] of one type.
+#[derive(Clone, Copy)]
+struct Reader(fn(Bytes) -> Result<Decoded, Status>);
+
+impl Decoder for Reader {
+    type Item = Decoded;
+    type Error = Status;
+
+    fn decode(&mut self, from: &mut DecodeBuf<'_>) -> Result<Option<Decoded>, Status> {
+        (self.0)(from.copy_to_bytes(from.remaining())).map(Some)
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests;
