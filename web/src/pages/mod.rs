@@ -37,6 +37,7 @@ mod programs;
 mod protection;
 mod record;
 mod registration;
+mod routing;
 mod sign_in;
 mod silent_units;
 mod status;
@@ -52,7 +53,8 @@ pub(crate) use sign_in::remember_session;
 
 use crate::App;
 use axum::Router;
-use axum::routing::{MethodRouter, get, post};
+use axum::routing::MethodRouter;
+use routing::{get, get_post, post};
 use std::sync::Arc;
 
 /// Without personal data, and so also by plain HTTP.
@@ -88,51 +90,51 @@ pub(crate) fn public() -> Router<Arc<App>> {
 
 pub(crate) fn all() -> Router<Arc<App>> {
     public()
-        .route("/entrar", get(sign_in::form).post(sign_in::enter))
+        .route("/entrar", get_post(sign_in::form, sign_in::enter))
         .route("/inicio", get(sign_in::home))
         .route("/trocar", post(sign_in::lock))
         .route("/sair", post(sign_in::leave))
-        .route("/senha", get(password::form).post(password::save))
+        .route("/senha", get_post(password::form, password::save))
         .route("/presenca", get(status::pulse_of_person))
-        .route("/convite/{token}", get(invitation::form).post(invitation::accept))
-        .route("/agenda", get(agenda::show).post(agenda::take_back))
-        .route("/agendamento", get(booking::form).post(booking::save))
-        .route("/bloqueio", get(blocks::form).post(blocks::save))
-        .route("/desfazer", get(undo_day::plan).post(undo_day::apply))
+        .route("/convite/{token}", get_post(invitation::form, invitation::accept))
+        .route("/agenda", get_post(agenda::show, agenda::take_back))
+        .route("/agendamento", get_post(booking::form, booking::save))
+        .route("/bloqueio", get_post(blocks::form, blocks::save))
+        .route("/desfazer", get_post(undo_day::plan, undo_day::apply))
         .route("/mudancas", get(changes::show))
         .route("/pendencias", get(pending::list))
-        .route("/pendencia", get(pending::show).post(pending::resolve))
-        .route("/pacientes", get(patients::search).post(patients::search))
-        .route("/paciente", get(registration::form).post(registration::save))
-        .route("/juntar", get(merge::show).post(merge::save))
-        .route("/prontuario", get(chart::show).post(chart::save))
+        .route("/pendencia", get_post(pending::show, pending::resolve))
+        .route("/pacientes", get_post(patients::search, patients::search))
+        .route("/paciente", get_post(registration::form, registration::save))
+        .route("/juntar", get_post(merge::show, merge::save))
+        .route("/prontuario", get_post(chart::show, chart::save))
         .route("/prontuario/retido", post(held::decide))
         .route("/prontuario/coluna", post(other_data::decide))
-        .route("/registro", get(record::show).post(record::save))
+        .route("/registro", get_post(record::show, record::save))
         .route("/registro/arquivo", get(record::file))
-        .route("/fotos", get(photos::show).post(photos::add))
+        .route("/fotos", get_post(photos::show, photos::add))
         .route("/foto", get(viewer::show))
         .route("/imagem", get(images::send))
-        .route("/documentos", get(documents::show).post(documents::add))
+        .route("/documentos", get_post(documents::show, documents::add))
         .route("/documento", get(viewer::show))
-        .route("/arquivo", get(images::download).post(files::change))
-        .route("/termos", get(consents::show).post(consents::add))
+        .route("/arquivo", get_post(images::download, files::change))
+        .route("/termos", get_post(consents::show, consents::add))
         .route("/revogar", post(consents::revoke))
-        .route("/importar", get(import::show).post(import::receive))
+        .route("/importar", get_post(import::show, import::receive))
         .route("/importar/aprovar", post(import::tasks::approve))
-        .route("/importar/desfazer", get(import::undo::show).post(import::undo::apply))
-        .route("/importacao", get(import::job::show).post(import::job::act))
+        .route("/importar/desfazer", get_post(import::undo::show, import::undo::apply))
+        .route("/importacao", get_post(import::job::show, import::job::act))
         .route("/importacao.csv", get(import::job::download))
-        .route("/protecao", get(protection::show).post(protection::save))
-        .route("/pessoas", get(people::list).post(people::change))
-        .route("/programas", get(programs::list).post(programs::change))
-        .route("/pessoa", get(people::person::form).post(people::person::save))
-        .route("/unidade", get(unit::show).post(unit::change))
+        .route("/protecao", get_post(protection::show, protection::save))
+        .route("/pessoas", get_post(people::list, people::change))
+        .route("/programas", get_post(programs::list, programs::change))
+        .route("/pessoa", get_post(people::person::form, people::person::save))
+        .route("/unidade", get_post(unit::show, unit::change))
         .route("/acessos", get(trail::show))
         .route("/acessos.csv", get(trail::export))
         .merge(privacy::routes())
 }
 
 pub(crate) fn asset<S: Clone + Send + Sync + 'static>(media_type: &'static str, text: &'static str) -> MethodRouter<S> {
-    get(move || async move { ([("content-type", media_type)], text) })
+    axum::routing::get(move || async move { ([("content-type", media_type)], text) })
 }

@@ -35,6 +35,7 @@ mod statement;
 mod statistics;
 mod words;
 
+use super::routing::{get, get_post, post};
 use crate::App;
 use crate::call::Answer;
 use crate::problem::Problem;
@@ -44,7 +45,6 @@ use askama::Template;
 use axum::Router;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
-use axum::routing::{get, post};
 use data_encoding::HEXLOWER;
 use jiff::civil::DateTime;
 use plantao_client::Error;
@@ -113,30 +113,30 @@ struct Frame<'a> {
 
 pub(super) fn routes() -> Router<Arc<App>> {
     Router::new()
-        .route(HOME, get(overview::show).post(overview::save))
+        .route(HOME, get_post(overview::show, overview::save))
         .route(expired::PATH, get(expired::show))
-        .route(patient::PATH, get(patient::show).post(patient::save))
+        .route(patient::PATH, get_post(patient::show, patient::save))
         .route("/privacidade/pedido", post(request::save))
         .route(holds::PATH, get(holds::show))
         .route(erasure::LIST_PATH, get(erasure::list))
-        .route("/privacidade/eliminacao", get(erasure::show).post(erasure::save))
+        .route("/privacidade/eliminacao", get_post(erasure::show, erasure::save))
         .route("/privacidade/relatorio", get(report::show))
-        .route(list::PATH, get(list::show).post(list::confirm_none_is_newer))
-        .route("/privacidade/lista/arquivo", get(list::download).post(list::receive))
-        .route(keys::PATH, get(keys::show).post(keys::save))
-        .route(copies::PATH, get(copies::show).post(copies::save))
-        .route(export::PATH, get(export::show).post(export::download))
-        .route(alerts::PATH, get(alerts::show).post(alerts::save))
+        .route(list::PATH, get_post(list::show, list::confirm_none_is_newer))
+        .route("/privacidade/lista/arquivo", get_post(list::download, list::receive))
+        .route(keys::PATH, get_post(keys::show, keys::save))
+        .route(copies::PATH, get_post(copies::show, copies::save))
+        .route(export::PATH, get_post(export::show, export::download))
+        .route(alerts::PATH, get_post(alerts::show, alerts::save))
         .route(alerts::ALL_PATH, get(alerts::show))
-        .route(settings::PATH, get(settings::show).post(settings::save))
+        .route(settings::PATH, get_post(settings::show, settings::save))
         .route(incidents::PATH, get(incidents::list))
-        .route(incidents::NEW_PATH, get(incidents::form).post(incidents::save))
-        .route(incident::PATH, get(incident::show).post(incident::save))
+        .route(incidents::NEW_PATH, get_post(incidents::form, incidents::save))
+        .route(incident::PATH, get_post(incident::show, incident::save))
         .route("/privacidade/afetados.csv", get(incident::affected))
         .route(inventory::PATH, get(inventory::show))
-        .route(statement::PATH, get(statement::show).post(statement::save))
-        .route(countries::PATH, get(countries::show).post(countries::save))
-        .route(review::PATH, get(review::show).post(review::save))
+        .route(statement::PATH, get_post(statement::show, statement::save))
+        .route(countries::PATH, get_post(countries::show, countries::save))
+        .route(review::PATH, get_post(review::show, review::save))
         .route(statistics::PATH, get(statistics::show))
 }
 

@@ -1,0 +1,49 @@
+//! Turns the function of a page into a route. axum compiles its handler, service and futures again for each function that it is
+//! given, so these functions give it one boxed type for each kind of input.
+
+use crate::App;
+use axum::extract::FromRequest;
+use axum::response::{IntoResponse, Response};
+use axum::routing::{MethodFilter, MethodRouter};
+use futures_util::FutureExt as _;
+use futures_util::future::BoxFuture;
+use std::sync::Arc;
+
+type Route = MethodRouter<Arc<App>>;
+
+/// What a page takes from the request, such as a [`crate::visit::Visit`].
+pub(super) trait Input: FromRequest<Arc<App>> + Send + 'static {}
+
+impl<In: FromRequest<Arc<App>> + Send + 'static> Input for In {}
+
+/// The function of a page.
+pub(super) trait Page<In>: Send + Sync + 'static {
+    fn answer(&self, input: In) -> BoxFuture<'static, Response>;
+}
+
+impl<In, F, Fut> Page<In> for F
+where
+    F: Fn(In) -> Fut + Send + Sync + 'static,
+    Fut: Future<Output: IntoResponse + 'static> + Send + 'static,
+{
+    fn answer(&self, input: In) -> BoxFuture<'static, Response> {
+        Box::pin(self(input).map(IntoResponse::into_response))
+    }
+}
+
+pub(super) fn get<In: Input>(page: impl Page<In>) -> Route {
+    on(MethodFilter::GET, Arc::new(page))
+}
+
+pub(super) fn post<In: Input>(page: impl Page<In>) -> Route {
+    on(MethodFilter::POST, Arc::new(page))
+}
+
+/// An address that `show` answers for GET, and `save` for POST.
+pub(super) fn get_post<Get: Input, Post: Input>(show: impl Page<Get>, save: impl Page<Post>) -> Route {
+    get(show).merge(post(save))
+}
+
+fn on<In: Input>(method: MethodFilter, page: Arc<dyn Page<In>>) -> Route {
+    axum::routing::on(method, move |input: In| page.answer(input))
+}
