@@ -249,8 +249,7 @@ released! {
         BudgetLimits Incoming Inlet Inlets InstallError Lane Map PeerChannels PeerIdentity Plane PlaneLayer PlaneService
         REVOKED_FILE ROUND_TRIP_MAX ReloadError ReloadStatus Reloaded RoundTrips ServerLimits ServerTls ServerTlsError
         TlsConnection TlsReloader TlsSettings TunnelCall TunnelPort Tunnels Way error_chain peer_identity
-        replace_credentials server system_time;
-    plantao_node::transport::splice: splice;
+        replace_credentials server splice system_time;
     plantao_node::upgrade: NodeProgram Picture Refusal UpgradeStatus Upgrades;
     plantao_node::work: TaskHandle Worker blocking blocking_future blocking_in may_block rest spawn;
 }
