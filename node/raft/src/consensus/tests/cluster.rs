@@ -204,8 +204,9 @@ impl Cluster {
                 .with(peer::raft(raft))
                 .with(peer::forward(forward))
                 .with(peer::succession(succession));
+            // Only a server with a signal ends its connections when it is dropped, as `stop` needs.
             server(&ServerLimits::for_plane(Plane::Peer), layer)
-                .serve_with_incoming(router, acceptor.incoming())
+                .serve_with_incoming_shutdown(router, acceptor.incoming(), std::future::pending())
                 .await
                 .unwrap();
         });
