@@ -298,6 +298,11 @@ const former = serial();
 run("plantao keys rotate --recovery-file ../papel.txt --new-recovery-file novo.txt --no-wait --yes || true");
 await returned(manager);
 await go(manager, "/privacidade/chaves");
+// Her page has restarted, and a pass carries her desk for only two minutes. A slow machine can outlast that.
+if (await manager.getByText("Quem está usando?").isVisible()) {
+  await submit(manager, "Continuar", { senha: PASSWORD });
+  await go(manager, "/privacidade/chaves");
+}
 await sees(manager, "Confirmar a troca de chaves");
 await manager.check("[name=ciente]");
 await submit(manager, "Confirmar a troca de chaves");
