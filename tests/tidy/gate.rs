@@ -15,7 +15,7 @@ step_three() { act three; }
 
 #[test]
 fn the_release_gate_goes_on_after_a_failure_and_resumes_on_the_same_tree_only() {
-    if !plantao_test_needs::has_tools("git") {
+    if !plantao_test_needs::has_tools("git awk") {
         return;
     }
     let home = tempfile::tempdir().unwrap();

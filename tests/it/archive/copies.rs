@@ -76,7 +76,7 @@ pub(crate) async fn a_full_disk_keeps_what_it_had(clinic: &Clinic) {
     clinic.output(0, "mkdir pequeno");
     let disk = match Disk::over(&clinic.path("pequeno")) {
         Ok(disk) => disk,
-        Err(why) => return skip(&why),
+        Err(why) => return skip(&format!("no small disk can be mounted here: {why}")),
     };
     clinic.output(0, "plantao backup attach pequeno");
     let (before, filler) = (clinic.json(0, "plantao backup verify pequeno"), disk.fill());
