@@ -40,7 +40,7 @@ await sees(desk, "Imprimir esta página");
 await audit(desk, "pagina-parada");
 
 // The link opens in another tab, at this person's own unit.
-const [other] = await Promise.all([desk.context().waitForEvent("page"), desk.locator("#silence a").click()]);
+const [other] = await Promise.all([desk.context().waitForEvent("page"), click(desk, "Tente outra unidade")]);
 await until(() => other.url().startsWith(`${origin("jardins")}/entrar`));
 assert.equal(new URL(other.url()).searchParams.get("volta"), "/agenda?unidade=centro");
 

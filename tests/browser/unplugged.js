@@ -194,7 +194,7 @@ step("the person who came through the door is the one who returns");
 const switchTo = async (usuario) => {
   await room.locator(".menu summary").click();
   await submit(room, "Trocar de pessoa");
-  await room.getByText("Outra pessoa").or(room.getByText("Seu acesso")).waitFor();
+  await click(room, "Outra pessoa");
   const form = room.locator("form:has([name=codigo])");
   await form.locator("[name=usuario]").fill(usuario);
   await form.locator("[name=senha]").fill(PASSWORD);
@@ -269,7 +269,7 @@ await sleep(1_000);
 pullPlug();
 mend("centro-router");
 await sees(room, "Dados salvos.");
-await sees(room, "inclusive nas alergias");
+await sees(room, /Podem? faltar \d alteraç.*Confirme horários e alergias/);
 powerOn();
 await returned(room);
 await until(async () => (await go(room, chart), find(room, "Alergia: Dipirona").isVisible()));

@@ -8,7 +8,7 @@ const reasonIn = (page) => page.querySelector("#reason > div");
 
 /** Whether the computer has opened. @returns {Promise<boolean>} */
 async function look() {
-  const answer = await fetch("/cartao", { signal: AbortSignal.timeout(ANSWER_MS) });
+  const answer = await fetch("/cartao", { signal: AbortSignal.timeout?.(ANSWER_MS) });
   if (answer.ok) return true;
   const fresh = reasonIn(new DOMParser().parseFromString(await answer.text(), "text/html"));
   if (fresh && !fresh.isEqualNode(reasonIn(document))) reasonIn(document)?.replaceWith(fresh);

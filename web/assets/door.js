@@ -6,26 +6,40 @@
 //
 // A locked computer counts as down. The form for its card, /cartao, is always the computer's own.
 // The help, /ajuda, needs no node, so it also comes from a computer that is down or locked.
-// It stores its secret, its route and one count. It stores no page, no form and no pass.
+// Only UNANSWERED says anything about a computer. After any other error, the request goes to the unit as if no worker ran.
+// The worker stores no page, no form and no pass.
 
 /** @typedef {"local" | "door"} Route */
 /** What the unit's own page says of itself. @typedef {"works" | "usable" | "rehearsal" | "down" | "silent"} Desk */
-/** @typedef {{secret: string, route: Route, waiting: string}} Stored */
-/** @typedef {{method: string, path: string, headers: Headers, body?: Blob, isOurs: boolean}} Ask */
+/**
+ * @typedef {object} Stored A worker of version 0.3.0 has left only the first three.
+ * @property {string} secret
+ * @property {Route} route
+ * @property {string} waiting How many changes the unit's computer held alone when it last said so.
+ * @property {number} [heardAt] When that was, by this browser's clock.
+ * @property {boolean} [sawStop] It had contact with the network then, and this browser found it out of service right afterwards.
+ * @property {number} [doorAt] When the door last saved a form, by the stand-in's clock. 0 once the unit's computer has caught up.
+ */
+/** `sendings` counts the tries that may have been served.
+ * @typedef {{method: string, path: string, headers: Headers, body?: Blob, isOurs: boolean, sendings: number}} Ask */
 
 const worker = /** @type {ServiceWorkerGlobalScope} */ (/** @type {unknown} */ (self));
-/** The page fills these in. */
+/** The page fills these in. `door` stays empty while the door is closed. */
 const SETTINGS = { door: "", contact: "" };
 
 /** A pulse comes back within two seconds. A request that takes longer makes the worker look, and a slow one switches nothing. */
 const SUSPECT_MS = 2_500;
 const PROBE_MS = 1_500;
+/** For a computer whose last answer to a probe was late. */
+const SLOW_PROBE_MS = 7_000;
 const KNOCK_MS = 6_000;
 const RETRY_MS = 300;
 /** For how long a person's click waits for either route. */
 const PATIENCE_MS = 20_000;
 const LOOK_EVERY_MS = 2_000;
 const STEADY_MS = 30_000;
+/** From the last answer to a failed probe. A browser that took longer was asleep, and saw nothing. */
+const WITNESS_MS = 15_000;
 const REACH_MS = 3_000;
 /** How long it counts that the door was reached, or was not. */
 const [REACHED_FOR_MS, UNREACHED_FOR_MS] = [3_600_000, 30_000];
@@ -36,16 +50,22 @@ const OF_DESK = ["/entrar", "/trocar", "/sair"];
 const PASSED_ON = ["content-type", "range", "plantao-background", "plantao-upload"];
 /** @type {Record<string, string>} */
 const REASONS = {
-  unknown: "Este navegador não está liberado para continuar por outra unidade.",
+  unknown: "Este navegador não está liberado para continuar por outra unidade. Ligue para a TI.",
   suspended: "O computador desta unidade foi bloqueado ou retirado da rede. A gerência precisa confirmar este navegador na página Proteção.",
   "not-needed": "O computador da unidade parece funcionar, mas este aparelho não o alcança. Confira o Wi-Fi ou o cabo.",
 };
 
+const UNANSWERED = new Error("no answer");
+
+/** @param {number} ms @returns {Promise<undefined>} */
+const pause = (ms) => new Promise((done) => setTimeout(done, ms));
+
 /** @type {Stored | undefined} */
 let stored;
-const loaded = load();
-/** Only in memory, which the pulses of an open page keep alive. */
-let pass = "";
+/** A browser's storage can fail or hang. */
+const loaded = Promise.race([load().catch(() => {}), pause(KNOCK_MS)]);
+/** The unlocked desk, and the sessions that a password unlocks. Only in memory, which the pulses of an open page keep alive. */
+let [pass, people] = ["", ""];
 /** Counts the changes of person, so that a late answer cannot bring the last person's pass back. */
 let seating = 0;
 /** Aborted at each switch, which frees the requests that hang on the old route. */
@@ -53,7 +73,12 @@ let leg = new AbortController();
 /** @type {Desk} */
 let desk = "works";
 let refusal = "";
-let [worksSince, lookedAt, saves, reachAgainAt] = [0, 0, 0, 0];
+let [worksSince, lookedAt, saves, reachAgainAt, slowUntil] = [0, 0, 0, 0, 0];
+/** The computer has worked ever since a rehearsal began. */
+let isRehearsal = false;
+/** @type {Promise<void> | undefined} */
+let retiring;
+let wasInContact = false;
 let isReached = false;
 let isLocked = false;
 /** The last look found the computer locked and the door of no use, so only the card helps. */
@@ -61,10 +86,7 @@ let needsCard = false;
 /** @type {Promise<void> | undefined} */
 let looking;
 
-/** @param {number} ms @returns {Promise<void>} */
-const pause = (ms) => new Promise((done) => setTimeout(done, ms));
-
-/** @returns {Promise<Stored>} */
+/** @returns {Promise<void>} */
 async function load() {
   const found = await (await caches.open("door")).match("/state");
   const random = Array.from(crypto.getRandomValues(new Uint8Array(32)), (byte) => byte.toString(16).padStart(2, "0"));
@@ -72,7 +94,6 @@ async function load() {
   const state = found ? await found.json() : { secret: random.join(""), route: "local", waiting: "0" };
   if (!found) await save(state);
   stored = state;
-  return state;
 }
 
 /** @param {Stored} state @returns {Promise<void>} */
@@ -80,9 +101,23 @@ async function save(state) {
   await (await caches.open("door")).put("/state", Response.json(state));
 }
 
+/** No request waits for the disk, or fails with it. @param {Stored} state @param {Partial<Stored>} news @returns {void} */
+function note(state, news) {
+  const before = JSON.stringify(state);
+  if (JSON.stringify(Object.assign(state, news)) !== before) save(state).catch(() => {});
+}
+
+/** @param {RequestInfo} request @param {RequestInit} [options] @returns {Promise<Response>} */
+const send = (request, options) => fetch(request, options).catch(() => Promise.reject(UNANSWERED));
+
+/** @param {unknown} error @returns {undefined} */
+function expectUnanswered(error) {
+  if (error !== UNANSWERED) throw error;
+}
+
 /** @param {object} message @returns {Promise<void>} */
 async function tell(message) {
-  for (const client of await worker.clients.matchAll()) client.postMessage(message);
+  for (const client of await worker.clients.matchAll({ includeUncontrolled: true })) client.postMessage(message);
 }
 
 /** Runs a request that a timeout or a switch may end, but only until its answer has begun.
@@ -91,6 +126,7 @@ async function tell(message) {
 async function untilAnswered(request, signal) {
   const own = new AbortController();
   const abort = () => own.abort();
+  if (signal.aborted) throw UNANSWERED;
   signal.addEventListener("abort", abort);
   try {
     return await request(own.signal);
@@ -99,13 +135,24 @@ async function untilAnswered(request, signal) {
   }
 }
 
-/** @param {Response} answer @param {Stored} state @returns {Promise<void>} */
-async function learn({ headers }, state) {
+/** @param {Response} answer @param {Stored} state @returns {void} */
+function learn({ headers }, state) {
   desk = /** @type {Desk | null} */ (headers.get("plantao-desk")) ?? desk;
   isLocked = headers.has("plantao-locked");
-  const waiting = headers.get("plantao-waiting") ?? state.waiting;
-  if (waiting !== state.waiting) await save(Object.assign(state, { waiting }));
+  const waiting = headers.get("plantao-waiting");
+  if (waiting === null) return;
+  // The time alone is not worth a write. An older one only makes the stand-in more careful.
+  [state.heardAt, wasInContact] = [Date.now(), desk !== "usable"];
+  note(state, { waiting, sawStop: false, doorAt: desk === "works" && state.route === "local" ? 0 : state.doorAt });
 }
+
+/** @param {Response} answer @returns {void} */
+function takePasses({ headers }) {
+  [pass, people] = [headers.get("plantao-pass") ?? "", headers.get("plantao-people") ?? ""];
+}
+
+/** What the unit's own page learns of this browser. @param {Stored} state @returns {Record<string, string>} */
+const introduce = ({ secret, doorAt = 0 }) => ({ "plantao-browser": secret, "plantao-reached": isReached ? "1" : "0", "plantao-door-at": String(doorAt) });
 
 /** Only this browser can tell whether it trusts the door's certificate, and whether its own filters let it through.
  * @returns {Promise<void>} */
@@ -117,70 +164,98 @@ async function reach() {
 }
 
 /** Nothing comes back from a locked computer.
- * @param {Request} request @param {Stored} state @param {AbortSignal} signal @returns {Promise<Response | undefined>} */
-async function askLocal(request, state, signal) {
+ * @param {Request} request @param {Ask} ask @param {Stored} state @param {AbortSignal} signal @returns {Promise<Response | undefined>} */
+async function askLocal(request, ask, state, signal) {
   const [isPulse, seat] = [request.headers.has("plantao-background"), seating];
   // *Posso atender?* says what holds now.
   if (isPulse && desk === "works" && new URL(request.url).pathname === "/") await reach();
   else if (isPulse && Date.now() > reachAgainAt) reach();
-  const headers = [...request.headers, ["plantao-browser", state.secret], ["plantao-reached", isReached ? "1" : "0"]];
-  signal.throwIfAborted();
-  const aborted = new Promise((_, fail) => signal.addEventListener("abort", fail));
+  if (signal.aborted) throw UNANSWERED;
+  const aborted = new Promise((_, fail) => signal.addEventListener("abort", () => fail(UNANSWERED)));
   // Only a navigation that is passed on untouched keeps the rules for cookies and origins that another site's request must meet.
-  const sending = isPulse ? fetch(request.url, { headers: Object.fromEntries(headers), redirect: request.redirect, signal }) : fetch(request.clone());
+  const sending = isPulse
+    ? send(request.url, { headers: { ...Object.fromEntries(request.headers), ...introduce(state) }, redirect: request.redirect, signal })
+    : send(request.clone());
+  ask.sendings++;
   const answer = /** @type {Response} */ (await Promise.race([sending, aborted]));
+  // That is the error page of a proxy.
+  if (desk === "silent" && answer.status >= 500 && !answer.headers.has("plantao-desk")) throw UNANSWERED;
   const isRefused = answer.headers.has("plantao-locked");
-  if (isPulse && !isRefused && seat === seating && answer.type !== "opaqueredirect") pass = answer.headers.get("plantao-pass") ?? "";
-  await learn(answer, state);
+  if (isPulse && !isRefused && seat === seating && answer.type !== "opaqueredirect") takePasses(answer);
+  learn(answer, state);
   return isRefused ? undefined : answer;
 }
 
 /** Fails unless the door has answered. The header `plantao-door` says whether the request was served.
  * @param {Ask} ask @param {Stored} state @param {AbortSignal} signal @returns {Promise<Response>} */
-async function askDoor({ method, path, headers, body, isOurs }, state, signal) {
-  const own = new Headers([...headers].filter(([name]) => PASSED_ON.includes(name)));
-  const fields = { request: `${method} ${path}`, browser: state.secret, pass: isOurs ? pass : "", waiting: state.waiting, desk, locked: isLocked ? "1" : "0" };
-  for (const [name, value] of Object.entries(fields)) own.set(`plantao-${name}`, value);
-  const answer = await fetch(SETTINGS.door, { method: "POST", headers: own, body, credentials: "omit", referrerPolicy: "no-referrer", redirect: "error", signal });
-  refusal = REASONS[answer.headers.get("plantao-door") ?? ""] ?? "";
-  return answer;
+async function askDoor(ask, state, signal) {
+  const headers = new Headers([...ask.headers].filter(([name]) => PASSED_ON.includes(name)));
+  const fields = {
+    request: `${ask.method} ${ask.path}`,
+    browser: state.secret,
+    ...(ask.isOurs && { pass, people }),
+    desk: isRehearsal ? "rehearsal" : desk,
+    locked: Number(isLocked),
+    waiting: state.waiting,
+    "heard-ago": Date.now() - (state.heardAt ?? 0),
+    "saw-stop": Number(state.sawStop ?? false),
+  };
+  for (const [name, value] of Object.entries(fields)) headers.set(`plantao-${name}`, String(value));
+  const sending = send(SETTINGS.door, { method: "POST", headers, body: ask.body, credentials: "omit", referrerPolicy: "no-referrer", redirect: "error", signal });
+  ask.sendings++;
+  refusal = await sending.then((answer) => REASONS[answer.headers.get("plantao-door") ?? ""] ?? "", () => "");
+  return sending;
 }
 
 /** @param {Response} answer @returns {boolean} */
 const isServed = (answer) => answer.headers.get("plantao-door") === "served";
 
-/** The door's answer as one of this origin, with the page's security headers. @param {Response} answer @returns {Response} */
-function unwrap(answer) {
+/** The door's answer as one of this origin, with the page's security headers. @param {Response} answer @param {Ask} ask @returns {Response} */
+function unwrap(answer, ask) {
   const next = answer.headers.get("plantao-location");
+  // WebKit would not tell a script that it has followed a redirect.
+  if (next && ask.headers.has("plantao-redirect")) return new Response(null, { status: 204, headers: { "plantao-location": next } });
   if (next) return Response.redirect(new URL(next, location.origin), 303);
   const headers = [...answer.headers].filter(([name]) => !name.startsWith("plantao-") && !name.startsWith("access-control-"));
-  return new Response(answer.status === 204 ? null : answer.body, { status: answer.status, headers });
+  return new Response(answer.status === 204 ? null : answer.body, { status: answer.status, headers: [...headers, ["plantao-route", "door"]] });
 }
 
 /** @param {Stored} state @returns {Promise<boolean>} */
 async function doorServes(state) {
   // Without the pass, the officer would see this question as the visit of a stranger.
-  const ask = { method: "GET", path: "/icon.svg", headers: new Headers(), isOurs: true };
-  return askDoor(ask, state, AbortSignal.timeout(KNOCK_MS)).then(isServed, () => false);
+  const ask = { method: "GET", path: "/icon.svg", headers: new Headers(), isOurs: true, sendings: 0 };
+  return (await askDoor(ask, state, AbortSignal.timeout(KNOCK_MS)).then(isServed, expectUnanswered)) ?? false;
 }
 
 /** Takes the desk back to the unit's own page, or locks it there. @param {Stored} state @returns {Promise<boolean>} */
 async function comeBack(state) {
-  const [headers, seat] = [{ "plantao-browser": state.secret, "plantao-pass": pass }, seating];
-  const isBack = await fetch("/porta/volta", { method: "POST", headers, signal: AbortSignal.timeout(KNOCK_MS) }).then(({ ok }) => ok, () => false);
+  const [headers, seat] = [{ ...introduce(state), "plantao-pass": pass, "plantao-people": people }, seating];
+  const isBack = await fetch("/porta/volta", { method: "POST", headers, signal: AbortSignal.timeout?.(KNOCK_MS) }).then(({ ok }) => ok, () => false);
   // If the person has changed meanwhile, the next look carries the right one.
   return isBack && seat === seating;
 }
 
+/** A late answer shows that the computer is slow and not silent, so the next probes wait for it. @returns {Promise<Response | undefined>} */
+function probe() {
+  const askedAt = Date.now();
+  const asking = send("/pulso", { signal: AbortSignal.timeout(SLOW_PROBE_MS) }).then((answer) => {
+    slowUntil = answer.ok && Date.now() - askedAt > PROBE_MS ? Date.now() + STEADY_MS : 0;
+    return answer;
+  }, expectUnanswered);
+  return askedAt < slowUntil ? asking : Promise.race([asking, pause(PROBE_MS)]);
+}
+
 /** Chooses the route. @param {Stored} state @returns {Promise<void>} */
 async function choose(state) {
-  const answer = await fetch("/pulso", { signal: AbortSignal.timeout(PROBE_MS) }).catch(() => undefined);
+  const answer = await probe();
   // A proxy in front of a dead page answers too.
-  if (answer?.ok || answer?.headers.has("plantao-locked")) await learn(answer, state);
+  if (answer?.ok || answer?.headers.has("plantao-locked")) learn(answer, state);
   else [desk, isLocked] = ["silent", false];
   // To a browser outside the clinic, the page says nothing of itself.
   if (answer?.ok && !answer.headers.has("plantao-desk")) desk = "works";
   worksSince = desk === "works" ? worksSince || Date.now() : 0;
+  if (["silent", "down"].includes(desk) && wasInContact && Date.now() - (state.heardAt ?? 0) < WITNESS_MS) note(state, { sawStop: true });
+  isRehearsal = desk === "rehearsal" || (isRehearsal && desk === "works");
   const isWanted = desk === "works" || desk === "usable";
   const wasLocked = isLocked;
   needsCard = wasLocked && !(await doorServes(state));
@@ -192,10 +267,10 @@ async function choose(state) {
     switches = (isWanted || desk === "rehearsal") && (isSteady || !(await doorServes(state))) && (await comeBack(state));
   }
   if (!switches) return;
-  state.route = state.route === "local" ? "door" : "local";
+  note(state, { route: state.route === "local" ? "door" : "local" });
   leg.abort();
   leg = new AbortController();
-  await Promise.all([save(state), tell({ route: state.route, desk })]);
+  await tell({ route: state.route, desk });
 }
 
 /** One look at a time. @param {Stored} state @returns {Promise<void>} */
@@ -210,64 +285,80 @@ const goesToCard = (request, { isOurs }) => needsCard && request.mode === "navig
 /** One try on the current route. Nothing comes back if the request was certainly not served, and an error if it may have been.
  * @param {Request} request @param {Ask} ask @param {Stored} state @param {number} deadline @returns {Promise<Response | undefined>} */
 async function attempt(request, ask, state, deadline) {
-  const [ending, isSwitched] = [new AbortController(), leg.signal];
+  const ending = new AbortController();
+  const signal = AbortSignal.any([ending.signal, leg.signal]);
   const watching = setInterval(async () => {
     await look(state);
     if (goesToCard(request, ask) || (needsCard && Date.now() > deadline)) ending.abort();
     // A save or a download may take long while its route answers.
     if (desk === "silent" && Date.now() > deadline && (state.route === "local" || !(await doorServes(state)))) ending.abort();
   }, SUSPECT_MS);
-  const signal = AbortSignal.any([ending.signal, isSwitched]);
   try {
-    if (state.route === "local") return await untilAnswered((own) => askLocal(request, state, own), signal);
+    if (state.route === "local") return await untilAnswered((own) => askLocal(request, ask, state, own), signal);
     const seat = seating;
+    if (ask.method !== "GET") ask.body ??= await request.clone().blob();
     const answer = await untilAnswered((own) => askDoor(ask, state, own), signal);
     if (!isServed(answer)) return undefined;
-    if (ask.isOurs && seat === seating) pass = answer.headers.get("plantao-pass") ?? "";
-    return unwrap(answer);
+    if (ask.isOurs && seat === seating) takePasses(answer);
+    const isSaved = answer.ok && (answer.headers.has("plantao-location") || ask.headers.has("plantao-upload"));
+    if (ask.method !== "GET" && isSaved && !OF_DESK.includes(ask.path.split("?")[0])) note(state, { doorAt: Date.parse(answer.headers.get("date") ?? "") || Date.now() });
+    return unwrap(answer, ask);
   } finally {
     clearInterval(watching);
   }
 }
 
-/** @param {string} path @param {Blob | undefined} body @returns {Promise<boolean>} */
-async function isRepeatable(path, body) {
+/** @param {Request} request @param {Ask} ask @returns {Promise<boolean>} */
+async function maySend(request, { method, sendings }) {
+  const path = new URL(request.url).pathname;
+  if (method === "GET" || sendings === 0) return true;
   if (path !== "/prontuario" && path !== "/entrar") return [...REPEATABLE, ...OF_DESK].includes(path);
   // A code counts once, and the declaration of an emergency has no id.
-  const fields = new URLSearchParams(await body?.text());
+  const fields = new URLSearchParams(await request.clone().text());
   return path === "/entrar" ? !fields.get("codigo") : fields.has("texto");
 }
 
-/** @param {FetchEvent} event @param {Ask} ask @returns {Promise<Response>} */
-async function deliver(event, ask) {
-  const [{ request }, state, path] = [event, await loaded, ask.path.split("?")[0]];
-  const [isSave, isPerson] = [ask.method !== "GET", !request.headers.has("plantao-background")];
+/** @param {FetchEvent} event @param {Ask} ask @param {Stored} state @returns {Promise<Response>} */
+async function deliver(event, ask, state) {
+  const [{ request }, path] = [event, ask.path.split("?")[0]];
+  const isPerson = !request.headers.has("plantao-background");
   const deadline = Date.now() + (isPerson ? PATIENCE_MS : 0);
-  let mayBeDone = false;
   for (let tries = 0; tries < 2 || Date.now() < deadline; tries++) {
     // A page that is down would answer a click by leaving the form, and a silent one would leave the outcome unknown.
     const isDoubtful = state.route === "local" && (desk === "down" || desk === "silent");
     if (isDoubtful) await look(state);
     else if ((state.route === "door" || desk === "rehearsal") && Date.now() - lookedAt > LOOK_EVERY_MS) event.waitUntil(look(state));
-    const isHeld = state.route === "local" && (desk === "silent" || isLocked || (desk === "down" && request.mode === "navigate" && ask.isOurs && path !== "/"));
+    const isUseless = desk === "silent" ? ask.method !== "GET" || !isPerson : desk === "down" && request.mode === "navigate" && ask.isOurs && path !== "/";
+    const isHeld = state.route === "local" && (isLocked || isUseless);
     try {
       const answer = isHeld ? undefined : await attempt(request, ask, state, deadline);
       if (answer) return answer;
-    } catch {
-      mayBeDone = isSave;
-      if (isSave && !(await isRepeatable(path, ask.body))) break;
+      if (!isHeld) ask.sendings--;
+    } catch (error) {
+      expectUnanswered(error);
+      if (!(await maySend(request, ask))) break;
     }
     // A look may have ended this try a moment ago, and without internet the next one takes seconds.
     if (!isHeld && !(needsCard && Date.now() - lookedAt < RETRY_MS)) await look(state);
     if (goesToCard(request, ask) || (refusal === REASONS.suspended && request.destination === "image")) break;
     if (tries > 0) await pause(RETRY_MS);
   }
-  return giveUp(request, ask, mayBeDone);
+  return giveUp(request, ask);
 }
 
-/** @param {Request} request @param {Ask} ask @param {boolean} mayBeDone @returns {Promise<Response>} */
-async function giveUp(request, { isOurs }, mayBeDone) {
-  const isNavigation = request.mode === "navigate";
+/** After an error of this worker. @param {Request} request @param {Ask} ask @returns {Promise<Response>} */
+async function passOn(request, ask) {
+  // Until the browser is back, its cookie may name the desk of another person.
+  const mayPass = (await maySend(request, ask)) && (stored?.route !== "door" || (await comeBack(stored)));
+  if (!mayPass) return giveUp(request, ask);
+  if (stored) note(stored, { route: "local" });
+  ask.sendings++;
+  return fetch(request).catch(() => giveUp(request, ask));
+}
+
+/** @param {Request} request @param {Ask} ask @returns {Promise<Response>} */
+async function giveUp(request, { method, isOurs, sendings }) {
+  const [isNavigation, mayBeDone] = [request.mode === "navigate", method !== "GET" && sendings > 0];
   await tell(isNavigation ? { refusal, outcome: mayBeDone ? "unknown" : "unsent", from: request.referrer } : { refusal });
   if (!isNavigation) return Response.error();
   // After 204, a tab keeps the page that it has.
@@ -287,13 +378,15 @@ async function giveUp(request, { isOurs }, mayBeDone) {
 async function serve(event, { pathname, search }, isOurs) {
   const { method, headers } = event.request;
   /** @type {Ask} */
-  const ask = { method, path: pathname + search, headers, isOurs };
-  if (method === "GET") return deliver(event, ask);
+  const ask = { method, path: pathname + search, headers, isOurs, sendings: 0 };
+  const fallBack = () => passOn(event.request, ask);
+  const answer = () => loaded.then(() => (stored ? deliver(event, ask, stored).catch(fallBack) : fallBack()));
+  if (method === "GET") return answer();
   const isOfDesk = OF_DESK.includes(pathname);
   saves++;
   if (isOfDesk) seating++;
   try {
-    return await deliver(event, { ...ask, body: await event.request.clone().blob() });
+    return await answer();
   } finally {
     saves--;
     // Only a sign-in through the door has brought the next person's pass. A lock drops the pass even if nobody has answered.
@@ -304,21 +397,38 @@ async function serve(event, { pathname, search }, isOurs) {
 
 /** @param {FetchEvent} event @param {URL} url @param {boolean} isOurs @returns {Promise<Response>} */
 async function serveHelp(event, url, isOurs) {
-  const { route } = await loaded;
-  if (desk === "silent" || (route === "door" && !isLocked)) return serve(event, url, isOurs);
-  const own = await Promise.race([fetch(event.request.clone()).catch(() => undefined), pause(PATIENCE_MS).then(() => undefined)]);
+  await loaded;
+  if (desk === "silent" || (stored?.route === "door" && !isLocked)) return serve(event, url, isOurs);
+  const own = await Promise.race([fetch(event.request.clone()).catch(() => undefined), pause(PATIENCE_MS)]);
   return own ?? serve(event, url, isOurs);
 }
 
+/** @returns {boolean} */
+const isOfUse = () => !retiring && SETTINGS.door !== "" && NEEDS.areMet(NEEDS.worker);
+
+/** @returns {Promise<void>} */
+async function removeSelf() {
+  await loaded;
+  if (stored?.route === "door") await comeBack(stored);
+  await Promise.all([worker.registration.unregister(), tell({ retired: SETTINGS.door ? "unfit" : "closed" })]);
+}
+
+/** @returns {Promise<void>} */
+const retire = () => (retiring ??= removeSelf());
+
+// A worker that is of no use installs too, because only that replaces an earlier one which blocks every page.
 worker.addEventListener("install", (event) => event.waitUntil(loaded.then(() => worker.skipWaiting())));
-worker.addEventListener("activate", (event) => event.waitUntil(worker.clients.claim()));
+worker.addEventListener("activate", (event) => event.waitUntil(loaded.then(() => (isOfUse() && stored ? worker.clients.claim() : retire()))));
+worker.addEventListener("message", (event) => event.data === "retire" && event.waitUntil(retire()));
 worker.addEventListener("fetch", (event) => {
+  if (!isOfUse()) return event.waitUntil(retire());
   const [{ request }, url] = [event, new URL(event.request.url)];
   // This worker also sees the forms and links of other sites that lead here, and would send them on under our name.
   const isOurs = request.referrer.startsWith(`${location.origin}/`);
   const mayPass = isOurs || (request.method === "GET" && request.mode === "navigate");
-  // An upload that passes through a worker reports no progress. If it fails, upload.js sends it again.
-  const isLocalUpload = request.headers.has("plantao-upload") && stored?.route === "local";
+  // Through a worker, an upload reports no progress, and Safari may drop its body. If it fails, upload.js sends it again.
+  const named = request.headers.get("plantao-upload");
+  const isLocalUpload = named !== null && (stored?.route ?? named) === "local";
   const isOfCard = url.pathname.split("/")[1] === "cartao";
   const answer = request.method === "GET" && url.pathname.split("/")[1] === "ajuda" ? serveHelp : serve;
   if (url.origin === location.origin && mayPass && !isLocalUpload && !isOfCard) event.respondWith(answer(event, url, isOurs));

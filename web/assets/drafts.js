@@ -4,7 +4,7 @@
 // form opens. Any other form gets it back only after an interruption, because a half-typed registration must not turn up in the
 // next patient's form.
 
-import { LAST, OWN, draftKey, element, forget, go, keep, load, person } from "./tab.js";
+import { LAST, OWN, draftKey, element, forget, go, hasWorker, keep, load, person } from "./tab.js";
 import { ask, showUnsaved } from "./unsaved.js";
 
 /** A navigation that begins this soon after a form was sent is the answer to that form. */
@@ -26,7 +26,7 @@ const textsOf = (form) => fieldsOf(form, "textarea, input").filter(({ type, maxL
 const isLong = (form) => textsOf(form).reduce((sum, { type, maxLength }) => sum + (type === "textarea" ? LONG_CHARS : maxLength), 0) >= LONG_CHARS;
 /** @param {HTMLFormElement} form @returns {boolean} */
 const hasDraft = (form) =>
-  form.matches("[data-draft]") || (form.matches("[method=post]:not([enctype], :has([type=password]))") && textsOf(form).length > 0);
+  form.matches("[data-draft]") || (form.matches("[method=post]:not([enctype])") && !form.querySelector("[type=password]") && textsOf(form).length > 0);
 
 /** Without `data-draft`, a form is known by its page, its subject and its button. @param {HTMLFormElement} form @returns {string} */
 function nameOf(form) {
@@ -88,7 +88,9 @@ function restore(form, { values }) {
 function forgetIfSaved() {
   const [navigation] = /** @type {PerformanceNavigationTiming[]} */ (performance.getEntriesByType("navigation"));
   const isAnswer = Math.abs(Date.now() - performance.now() - sent.at) < ANSWER_MS;
-  if (person && isAnswer && (navigation.redirectCount > 0 || sent.isRedirected)) forget(sent.name);
+  // WebKit counts no redirect that has passed a worker. But only a redirect leads from a posted form to a page that was not posted.
+  const isUncounted = hasWorker() && !isPosted && navigation?.type === "navigate" && document.referrer !== "";
+  if (person && isAnswer && (navigation?.redirectCount > 0 || sent.isRedirected || isUncounted)) forget(sent.name);
 }
 
 /** Also for a form that a script adds later. @param {string} type @param {(form: HTMLFormElement) => unknown} react @returns {void} */
@@ -105,6 +107,10 @@ async function start(forms) {
   let sending;
   /** @param {HTMLFormElement} form @param {boolean} isRedirected */
   const markSent = (form, isRedirected) => sessionStorage.setItem("sent", JSON.stringify({ name: nameOf(form), at: Date.now(), isRedirected }));
+  // The page that another click leads to confirms nothing.
+  for (const [type, selector] of [["click", "a[href]:not([target])"], ["submit", "form"]]) {
+    addEventListener(type, ({ target }) => /** @type {Element} */ (target).closest(selector) && sessionStorage.removeItem("sent"), { capture: true });
+  }
   listen("submit", (form) => markSent((sending = form), false));
   listen("input", (form) => {
     // The answer to a slow save does not confirm what was typed meanwhile.

@@ -1,14 +1,14 @@
 // Keeps an open page true: it follows changes, locks with its person, and admits silence. Pages work without it.
 
-import { follow, show, shown } from "./silence.js";
-import { go } from "./tab.js";
+import { followContent, followPulse, raise } from "./banner.js";
+import { follow, isLeaving, question } from "./silence.js";
+import { go, hasWorker, pause } from "./tab.js";
 
 /** @typedef {{version: string, tone: string, word: string, door: boolean | null, unlocked: boolean, banner?: string, pending?: number, privacy?: number, protection?: number, copies?: number | null}} Beat */
 
 const SILENCE_MS = 10_000;
 const ANSWER_MS = 6_000;
-/** For the second question after a pulse has failed. A browser gives up on a dead connection after ten seconds. */
-const CONFIRM_MS = 1_500;
+const CARD_MS = 1_500;
 const IDLE_WARNING_MS = 60_000;
 const PAUSE_MS = 100;
 const RETRY_MS = 1_000;
@@ -20,6 +20,9 @@ const { person = "", unit = "" } = document.body.dataset;
 const isAgenda = location.pathname === "/agenda";
 let { version = "" } = document.body.dataset;
 let silence = 0;
+let isStopped = false;
+/** The pulses that have failed in a row. A tab that wakes has one, however well its computer is. */
+let misses = 0;
 /** The address that locks this desk, once the page has been emptied without the server. */
 let lock = "";
 /** The same while the server may still answer that form. */
@@ -39,25 +42,28 @@ const ask = (address, ms = ANSWER_MS) =>
 /** @param {string} tone @param {string} word @returns {void} */
 function showStanding(tone, word) {
   Object.assign(part("standing"), { className: `pill ${tone}`, textContent: word });
-  part("silence").hidden = tone !== "mute";
+  part("silence")?.toggleAttribute("hidden", tone !== "mute");
   document.body.classList.toggle("silent", tone === "mute");
-  follow(tone === "mute" || (tone === "bad" && person) ? "stopped" : "answers");
+  isStopped = tone === "mute" || (tone === "bad" && person !== "");
+  raise({ computer: isStopped ? (tone === "mute" ? "silent" : "down") : "" });
+  follow(isStopped ? "stopped" : "answers");
 }
 
 /** Every page follows the banner and the counts in the menu, also one with a form. @param {Beat} beat @returns {void} */
-function showFrame({ banner = "", pending, privacy, protection, copies }) {
-  const fresh = new DOMParser().parseFromString(banner, "text/html").body.firstElementChild;
-  if (!fresh?.isEqualNode(part("banner").firstElementChild)) part("banner").replaceChildren(...(fresh ? [fresh] : []));
+function showFrame({ banner, door, pending, privacy, protection, copies }) {
+  const isUnfit = Boolean(door && document.documentElement.dataset.lacks);
+  raise({ browser: isUnfit && person ? "unfit" : "" });
+  if (banner !== undefined) followPulse(banner);
   if (pending === undefined) return;
   const link = part("pending");
   link.dataset.count = String(pending);
   link.textContent = pending > 0 ? `Pendências · ${pending}` : "Pendências";
-  link.hidden = pending === 0 && !link.ariaCurrent;
+  link.hidden = pending === 0 && !link.hasAttribute("aria-current");
   showTasks("privacy", "Privacidade", privacy);
   showTasks("protection", "Proteção", protection);
   showTasks("copies", "Cópias", copies ?? 0);
   const requests = document.getElementById("copies");
-  if (requests) requests.hidden = copies === null && !requests.ariaCurrent;
+  if (requests) requests.hidden = copies === null && !requests.hasAttribute("aria-current");
 }
 
 /** @param {string} id @param {string} title @returns {void} */
@@ -97,7 +103,9 @@ async function refresh() {
   // The person is locked or no node is left; the next pulse tells which.
   if (answer.type === "opaqueredirect") return;
   if (!answer.ok) throw new Error(answer.statusText);
-  const [old, fresh] = [part("content"), part("content", new DOMParser().parseFromString(await answer.text(), "text/html"))];
+  const page = new DOMParser().parseFromString(await answer.text(), "text/html");
+  const [old, fresh] = [part("content"), part("content", page)];
+  followContent(page);
   const known = new Set([...old.querySelectorAll("a")].map((card) => card.dataset.id));
   for (const card of fresh.querySelectorAll("a")) if (!known.has(card.dataset.id)) card.classList.add("new");
   if (old.children.length !== fresh.children.length) return old.replaceWith(fresh);
@@ -116,6 +124,7 @@ async function refresh() {
  * @param {boolean | null} isDoorOpen @returns {Promise<void>} */
 async function keepWorker(isDoorOpen) {
   const workers = navigator.serviceWorker;
+  if (document.documentElement.dataset.lacks) return;
   if (isDoorOpen === false && workers?.controller) {
     await (await workers.getRegistration())?.unregister();
     await caches.delete("door");
@@ -125,21 +134,23 @@ async function keepWorker(isDoorOpen) {
   }
 }
 
-/** Some browsers end a pulse when a click leaves the page, so one failure proves nothing. @returns {Promise<number>} */
+/** Browsers end a pulse when a click leaves the page, so its failure proves nothing. @returns {Promise<number>} */
 async function confirmSilence() {
-  if (await ask("/pulso", CONFIRM_MS).then(({ ok }) => ok, () => false)) return RETRY_MS;
-  follow(document.body.classList.contains("silent") ? "stopped" : "missed");
-  lock ||= locking;
-  offerCard();
+  misses++;
+  follow(isStopped ? "stopped" : "missed");
+  if ((await question()) !== "serves") {
+    lock ||= locking;
+    offerCard();
+  } else if (isLeaving()) expectAnswer();
   return RETRY_MS;
 }
 
 /** A locked computer serves as little as a silent one, but staff can open it. @returns {Promise<void>} */
 async function offerCard() {
-  const isLocked = await ask("/cartao/icon.svg", CONFIRM_MS).then(({ headers }) => headers.has("plantao-locked"), () => false);
+  const isLocked = await ask("/cartao/icon.svg", CARD_MS).then(({ headers }) => headers.has("plantao-locked"), () => false);
   // Until the page admits silence, a worker may still find the door.
-  const needsCard = isLocked && (!navigator.serviceWorker?.controller || document.body.classList.contains("silent"));
-  part("locked").hidden = !needsCard;
+  const needsCard = isLocked && (!hasWorker() || document.body.classList.contains("silent"));
+  raise({ lock: needsCard ? "card" : "" });
   if (needsCard && ["/", "/entrar"].includes(location.pathname)) go("/cartao?aberto", "replace");
 }
 
@@ -153,7 +164,8 @@ async function pulse() {
   }
   /** @type {Beat} */
   const beat = await answer.json();
-  part("locked").hidden = true;
+  misses = 0;
+  raise({ lock: "" });
   if (lock) {
     await fetch(lock, { method: "POST", redirect: "manual" });
     go("/entrar", "replace");
@@ -190,6 +202,7 @@ function reportUse() {
 
 /** @returns {void} */
 function hidePatients() {
+  document.body.classList.add("emptied");
   part("content").replaceChildren();
   for (const other of document.querySelectorAll("#unsaved, .find, dialog")) other.remove();
 }
@@ -206,27 +219,21 @@ function signPaper() {
 
 /** A silent server cannot lock an idle page. The agenda stays: the clinic works from it meanwhile. @returns {void} */
 function clearIfIdle() {
-  const leftMs = !isAgenda && document.body.classList.contains("silent") ? idleMs() - (Date.now() - usedAt) : Infinity;
+  const leftMs = !isAgenda && misses > 1 && document.body.classList.contains("silent") ? idleMs() - (Date.now() - usedAt) : Infinity;
   if (leftMs < 0) lock ||= "/trocar";
-  if (lock) {
-    hidePatients();
-    show("locked");
-  } else if (leftMs < Math.min(IDLE_WARNING_MS, idleMs() / 2)) show("idle");
-  else if (shown() === "idle") show("stopped");
+  if (lock) hidePatients();
+  raise({ desk: lock ? "locked" : leftMs < Math.min(IDLE_WARNING_MS, idleMs() / 2) ? "idle" : "" });
 }
-
-/** @param {number} ms @returns {Promise<void>} */
-const pause = (ms) => new Promise((done) => setTimeout(done, ms));
 
 addEventListener("click", ({ target }) => target === part("print") && print());
 addEventListener("beforeprint", signPaper);
 addEventListener("input", reportUse);
-addEventListener("pointerdown", () => shown() && reportUse());
+addEventListener("pointerdown", () => isStopped && reportUse());
 addEventListener("locking", (event) => {
   locking = /** @type {CustomEvent<string>} */ (event).detail;
   hidePatients();
   // A page that is down still answers, and nothing else would lock its desk.
-  if (shown()) lock = locking;
+  if (isStopped || misses > 0) lock = locking;
 });
 // Today opens at the professional's next patient, or else at the present hour. After a check-in, a day returns to where it was.
 const now = /** @type {HTMLElement | null} */ (document.querySelector(".slot.next") ?? document.querySelector(".now"));
@@ -256,10 +263,8 @@ if (location.pathname === "/protecao") history.replaceState(null, "", location.h
 addEventListener("pageshow", ({ persisted }) => persisted && go("", "reload"));
 
 // Only a request that a script makes can tell the page which browser this is.
-if (location.pathname === "/" && navigator.serviceWorker?.controller) refresh().catch(() => {});
+if (location.pathname === "/" && hasWorker()) refresh().catch(() => {});
 
 expectAnswer();
-for (;;) {
-  await pause(await pulse().then(() => PAUSE_MS, confirmSilence));
-  clearIfIdle();
-}
+setInterval(clearIfIdle, RETRY_MS);
+for (;;) await pause(await pulse().then(() => PAUSE_MS, confirmSilence));

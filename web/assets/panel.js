@@ -1,7 +1,8 @@
 // Books in a panel over the agenda. The panel shows the pages that a browser without scripts opens one after the other: the
 // search, perhaps a registration, and the booking. A link or a form with `data-scripted` opens it.
 
-import { element, go } from "./tab.js";
+import { question } from "./silence.js";
+import { element, formFields, go } from "./tab.js";
 import { ask } from "./unsaved.js";
 
 const PAGES = ["/pacientes", "/paciente", "/agendamento"];
@@ -43,7 +44,7 @@ function show(page, address) {
 /** @param {string} address @param {URLSearchParams | undefined} body @param {AbortSignal} signal @returns {Promise<void>} */
 async function load(address, body, signal) {
   const answer = await fetch(address, { method: body ? "POST" : "GET", body, headers: { "plantao-redirect": "1" }, signal });
-  // Through the door, the browser has followed the redirect already.
+  // With the worker of 0.3.0 at the door, the browser has followed the redirect already.
   const named = answer.headers.get("plantao-location");
   const { pathname, href } = new URL(named ?? (answer.redirected ? answer.url : address), location.href);
   if (pathname === "/" || answer.headers.has("plantao-locked")) return showProblem(UNSENT);
@@ -58,11 +59,11 @@ async function open(event, address, body) {
   event.preventDefault();
   if (asking) return;
   if (!panel.open) panel.showModal();
-  if (document.body.classList.contains("silent")) return showProblem(UNSENT);
   const own = (asking = new AbortController());
   const limit = setTimeout(() => own.abort(), ANSWER_MS);
   panel.classList.add("busy");
-  await load(address, body, own.signal).catch(() => panel.open && showProblem(body?.has("novo") ? UNKNOWN : UNSENT));
+  if (document.body.classList.contains("silent") && (await question()) !== "serves") showProblem(UNSENT);
+  else await load(address, body, own.signal).catch(() => panel.open && showProblem(body?.has("novo") ? UNKNOWN : UNSENT));
   clearTimeout(limit);
   panel.classList.remove("busy");
   asking = undefined;
@@ -75,7 +76,7 @@ document.addEventListener("click", (event) => {
 document.addEventListener("submit", (event) => {
   const form = /** @type {HTMLFormElement} */ (event.target);
   if (!form.closest("[data-scripted]")) return;
-  const fields = new URLSearchParams([...new FormData(form, event.submitter)].map(([name, value]) => [name, String(value)]));
+  const fields = formFields(form, event.submitter);
   if (form.method === "get") open(event, `${new URL(form.action).pathname}?${fields}`);
   else open(event, event.submitter?.getAttribute("formaction") ?? form.dataset.page ?? "", fields);
 });

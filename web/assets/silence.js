@@ -1,62 +1,63 @@
 // Keeps a page as it is while its computer does not answer. Left to itself, a browser would replace it with an error, and with it
 // the typed text and the last copy of the day.
 //
-//   the page is known to be stopped    a click or a form is not sent
-//   it stops on the way                the browser's wait is ended
-//   a form with a draft                goes by `fetch`, so even a broken connection leaves it on the screen
+//   the computer is in doubt    a click or a form leaves only after the computer has answered a new question
+//   it stops on the way         the browser's wait ends when a question has had no answer for QUESTION_MS
+//   a form with a draft         goes by `fetch`, so even a broken connection leaves it on the screen
 //
+// A question that fails during a navigation proves nothing, because browsers end and refuse requests then.
 // Where door.js runs, that worker holds the requests itself, and reports here.
 // A link or a form within `data-scripted` never leaves the page, and its own script reports a failure.
 
-import { go } from "./tab.js";
+import { raise, showRefusal } from "./banner.js";
+import { formFields, go, hasWorker, pause } from "./tab.js";
 
-const KEEP_TAB = "Não feche nem recarregue esta aba.";
-/** @type {Record<string, [string, string]>} */
-const NOTES = {
-  stopped: [KEEP_TAB, "O que está na tela continua aqui. Você pode copiar o que digitou e imprimir a agenda."],
-  unsent: ["Isto não foi enviado, porque o computador da unidade não está atendendo.", `Nada foi alterado. ${KEEP_TAB}`],
-  again: ["Isto ainda não foi salvo.", "O computador voltou a atender. Envie de novo."],
-  unknown: ["A confirmação não chegou.", "Pode ter sido gravado: confira antes de repetir. O que você digitou continua aqui."],
-  idle: ["Esta página será bloqueada em menos de um minuto.", "Clique nela para continuar. O que você digitou volta quando o computador voltar."],
-  locked: ["Página bloqueada.", `O que você digitou volta quando o computador voltar. ${KEEP_TAB}`],
-};
+/** @typedef {{at: number, isSave: boolean, hasLeft: boolean}} Click */
+
 /** A click that is older than this has had its answer, or was a download. */
 const LEAVING_MS = 45_000;
+/** Together they stay below the ten seconds after which a browser gives up on a dead connection. */
+const [WATCH_EVERY_MS, QUESTION_MS] = [1_000, 7_000];
+const LOCKS = "[formaction^='/trocar'], [formaction^='/sair']";
 
-const box = /** @type {HTMLElement} */ (document.getElementById("unanswered"));
-const hasWorker = () => Boolean(navigator.serviceWorker?.controller);
-const typed = () => [...document.querySelectorAll("textarea")].map(({ value }) => value).filter(Boolean).join("\n\n");
 const loadedAt = Date.now();
-let isStopped = false;
+let isInDoubt = false;
+/** A save of this page has gone unanswered, so no later failure may invite the person to send it again unchecked. */
+let mayBeSaved = false;
 let refusal = "";
-let isSaveUnsent = false;
-/** The last click or form that left. @type {{at: number, isSave: boolean} | undefined} */
+/** What became of the last click, as banner.rs names it. @type {"" | "unsent" | "unsaved" | "again" | "unknown"} */
+let outcome = "";
+/** The last click or form that left, or waits to. @type {Click | undefined} */
 let leaving;
-let sending = new AbortController();
+/** Ends the form that `send` has under way. @type {AbortController | undefined} */
+let sending;
 /** A form that the browser itself is to send. @type {HTMLFormElement | undefined} */
 let released;
 
-/** @param {string} note One of NOTES, or empty. @returns {void} */
-export function show(note) {
-  const [title, text] = NOTES[note] ?? ["", ""];
-  const [strong, paragraph, bar] = /** @type {HTMLElement[]} */ ([...box.children]);
-  // Only a change is read aloud.
-  if (box.dataset.note !== note + refusal) [strong.textContent, paragraph.textContent] = [title, `${text} ${refusal}`];
-  Object.assign(box.dataset, { note: note + refusal, kind: note });
-  [box.hidden, bar.hidden] = [!note, note === "locked"];
-  /** @type {HTMLElement} */ (bar.firstElementChild).hidden = !typed();
+/** @returns {boolean} */
+export const isLeaving = () => leaving !== undefined && Date.now() - leaving.at < LEAVING_MS;
+
+/** During a navigation, WebKit sends only requests with `keepalive`. @returns {Promise<"serves" | "fails" | "silent">} */
+export function question() {
+  const signal = AbortSignal.timeout(QUESTION_MS);
+  return fetch("/pulso", { headers: { "plantao-background": "1" }, keepalive: true, signal })
+    .then((answer) => answer.json())
+    .then(({ tone }) => (tone === "bad" && document.body.dataset.person ? "fails" : "serves"), () => (signal.aborted ? "silent" : "fails"));
 }
 
-/** @returns {string} */
-export const shown = () => box.dataset.kind ?? "";
+/** @param {typeof outcome} next @returns {void} */
+function show(next) {
+  outcome = next;
+  mayBeSaved ||= next === "unknown";
+  raise({ click: next });
+}
 
-/** @param {string} outcome @returns {void} */
-function report(outcome) {
-  if (leaving && Date.now() - leaving.at < LEAVING_MS) {
-    isSaveUnsent ||= leaving.isSave && outcome === "unsent";
-    if (leaving.isSave) document.getElementById("saved")?.remove();
-    show(outcome);
-  }
+/** What became of a save matters more than a later click on a link. @param {"unsent" | "unknown"} failure @returns {void} */
+function report(failure) {
+  if (isLeaving() && leaving?.isSave) {
+    document.getElementById("saved")?.remove();
+    show(failure === "unknown" ? failure : "unsaved");
+  } else if (isLeaving() && !outcome) show(mayBeSaved ? "unknown" : "unsent");
   leaving = undefined;
   document.querySelector("[aria-busy]")?.removeAttribute("aria-busy");
 }
@@ -67,24 +68,47 @@ function report(outcome) {
  * @returns {void}
  */
 export function follow(state) {
-  isStopped = state === "stopped" || (state === "missed" && !hasWorker());
+  isInDoubt = state === "stopped" || (state === "missed" && !hasWorker());
   if (state === "answers") refusal = "";
-  if (state === "answers" && shown() !== "unknown") show(isSaveUnsent ? "again" : "");
-  if (state === "stopped" && ["", "stopped", "again"].includes(shown()) && document.body.dataset.person) show("stopped");
-  if (state !== "answers" && leaving && !hasWorker() && !document.querySelector("form:not([data-scripted]) .progress:not([hidden])")) {
-    sending.abort();
-    stop();
-    report(leaving.isSave ? "unknown" : "unsent");
+  if (state !== "missed") showRefusal(refusal);
+  if (state === "answers" && outcome === "unsent") show("");
+  if (state === "answers" && outcome === "unsaved") show(mayBeSaved ? "unknown" : "again");
+  if (state === "stopped" && outcome === "again") show("unsaved");
+}
+
+/** Ends the wait for a click whose computer has fallen silent. @param {Event} event @param {Click} click @returns {Promise<void>} */
+async function watch(event, click) {
+  // Another script may have taken the event, as upload.js does.
+  const isUnderWay = () => leaving === click && isLeaving() && (sending || !event.defaultPrevented);
+  for (await pause(WATCH_EVERY_MS); isUnderWay(); await pause(WATCH_EVERY_MS)) {
+    if ((await question()) !== "silent" || !isUnderWay()) continue;
+    if (sending) sending.abort();
+    else stop();
+    report("unknown");
   }
 }
 
-/** Whether the click or form may leave. @param {Event} event @param {boolean} isSave @returns {boolean} */
-function mayLeave(event, isSave) {
-  leaving = { at: Date.now(), isSave };
-  if (!isStopped) return true;
+/** Whether the click or form may leave now. @param {Event} event @param {boolean} isSave @param {() => void} repeat @returns {boolean} */
+function mayLeave(event, isSave, repeat) {
+  if (isLeaving() && leaving?.isSave && leaving.hasLeft) mayBeSaved = true;
+  const click = (leaving = { at: Date.now(), isSave, hasLeft: !isInDoubt });
+  if (!isInDoubt) {
+    if (!hasWorker()) watch(event, click);
+    return true;
+  }
   event.preventDefault();
   event.stopImmediatePropagation();
-  report("unsent");
+  const control = event instanceof SubmitEvent ? event.submitter : /** @type {Element} */ (event.target);
+  control?.setAttribute("aria-busy", "true");
+  question().then((found) => {
+    control?.removeAttribute("aria-busy");
+    if (leaving !== click) return void (isSave && show("unsaved"));
+    // The server has not heard of the lock yet, and would show the next person the last one's desk.
+    const evadesLock = document.body.classList.contains("emptied") && !control?.matches(LOCKS);
+    if (found !== "serves" || evadesLock) return report("unsent");
+    isInDoubt = false;
+    repeat();
+  });
   return false;
 }
 
@@ -94,10 +118,10 @@ function mayLeave(event, isSave) {
  * @param {HTMLFormElement} form @param {HTMLElement | null} button @returns {Promise<void>}
  */
 async function send(form, button) {
-  const body = new URLSearchParams([...new FormData(form, button)].map(([name, value]) => [name, String(value)]));
   const address = button?.getAttribute("formaction") ?? form.getAttribute("action") ?? location.href;
-  sending = new AbortController();
-  const answer = await fetch(address, { method: "POST", body, headers: { "plantao-redirect": "1" }, signal: sending.signal }).catch(() => undefined);
+  const { signal } = (sending = new AbortController());
+  const answer = await fetch(address, { method: "POST", body: formFields(form, button), headers: { "plantao-redirect": "1" }, signal }).catch(() => undefined);
+  sending = undefined;
   const next = answer?.headers.get("plantao-location");
   if (!answer || next === "/" || answer.headers.has("plantao-locked")) return report(answer ? "unsent" : "unknown");
   if (next) {
@@ -109,35 +133,26 @@ async function send(form, button) {
   form.requestSubmit(button);
 }
 
-addEventListener("click", async (event) => {
-  const target = /** @type {Element} */ (event.target);
-  const link = target.closest("a[href]:not([data-scripted], [data-scripted] *)");
-  if (link instanceof HTMLAnchorElement && link.origin === location.origin && !link.target && !link.getAttribute("href")?.startsWith("#")) {
-    mayLeave(event, false);
-  }
-  if (target.matches("[data-print]")) print();
-  if (target.matches("[data-copy]")) {
-    const isCopied = await navigator.clipboard.writeText(typed()).then(() => true, () => false);
-    if (!isCopied) [...document.querySelectorAll("textarea")].find(({ value }) => value)?.select();
-    target.textContent = isCopied ? "Texto copiado" : "Texto selecionado: tecle Ctrl+C";
-  }
+addEventListener("click", (event) => {
+  const link = /** @type {Element} */ (event.target).closest("a[href]:not([href^='#'], [target], [data-scripted], [data-scripted] *)");
+  const opensTab = event.ctrlKey || event.metaKey || event.shiftKey;
+  if (link instanceof HTMLAnchorElement && link.origin === location.origin && !opensTab) mayLeave(event, false, () => link.click());
 }, { capture: true });
 
 addEventListener("submit", (event) => {
   const [form, button] = [/** @type {HTMLFormElement} */ (event.target), event.submitter];
   if (form.closest("[data-scripted]")) return;
-  // Whoever locks the page walks away, whether or not the server hears of it.
-  if (button?.matches("[formaction^='/trocar'], [formaction^='/sair']")) dispatchEvent(new CustomEvent("locking", { detail: button.getAttribute("formaction") }));
-  if (button?.ariaBusy) return event.preventDefault();
-  if (!mayLeave(event, form.getAttribute("method") === "post")) return;
-  const isAgain = shown() === "unknown";
-  if (isAgain || isSaveUnsent) show("");
-  isSaveUnsent = false;
+  // A person who locks the page walks away, whether or not the server hears of it.
+  if (button?.matches(LOCKS)) dispatchEvent(new CustomEvent("locking", { detail: button.getAttribute("formaction") }));
+  if (button?.hasAttribute("aria-busy")) return event.preventDefault();
+  const repeat = () => (form.isConnected && button?.isConnected !== false ? form.requestSubmit(button) : report("unsent"));
+  if (!mayLeave(event, form.getAttribute("method") === "post", repeat)) return;
+  show("");
   button?.setAttribute("aria-busy", "true");
   setTimeout(() => button?.removeAttribute("aria-busy"), 10_000);
   const time = /** @type {HTMLInputElement | null} */ (form.querySelector("input[data-now]"));
   // By the server's clock, which the browser's need not match. A note that may have arrived keeps its time.
-  if (time && !(isAgain && time.value)) time.value = String(Number(time.dataset.now) + Date.now() - loadedAt);
+  if (time && !(mayBeSaved && time.value)) time.value = String(Number(time.dataset.now) + Date.now() - loadedAt);
   if (form.dataset.draft && form !== released && !hasWorker()) {
     event.preventDefault();
     send(form, button);
@@ -150,4 +165,4 @@ navigator.serviceWorker?.addEventListener("message", ({ data }) => {
   // Every tab hears this, and another tab's request may still succeed.
   if (data.outcome && (!data.from || data.from === location.href.split("#")[0])) report(data.outcome);
 });
-navigator.serviceWorker?.startMessages();
+navigator.serviceWorker?.startMessages?.();

@@ -28,6 +28,8 @@ export const LAST = `last:${person}`;
 /** @type {Promise<unknown>} */
 let writing = Promise.resolve();
 let movedAt = 0;
+/** A worker that has removed itself stays the controller of the pages that are open. */
+let isWorkerRetired = false;
 
 /** @param {Uint8Array} bytes @returns {string} */
 export const toHex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
@@ -78,9 +80,27 @@ export async function load(name) {
 /** The names of everybody's items that have a notice. @returns {string[]} */
 export const listed = () => Object.keys(sessionStorage).filter((key) => key.startsWith(LISTED)).map((key) => key.slice(LISTED.length)).sort();
 
+/** @param {number} ms @returns {Promise<void>} */
+export const pause = (ms) => new Promise((done) => setTimeout(done, ms));
+
+/** Whether door.js looks after this tab's requests. @returns {boolean} */
+export const hasWorker = () => Boolean(navigator.serviceWorker?.controller) && !isWorkerRetired && !document.documentElement.dataset.lacks;
+navigator.serviceWorker?.addEventListener("message", ({ data }) => {
+  if (data.retired) isWorkerRetired = true;
+  if (data.retired === "unfit") document.documentElement.dataset.lacks ??= "worker";
+});
+
+/** What the browser would send. An older `FormData` silently ignores the button.
+ * @param {HTMLFormElement} form @param {HTMLElement | null} button @returns {URLSearchParams} */
+export function formFields(form, button) {
+  const fields = new URLSearchParams([...new FormData(form)].map(([name, value]) => [name, String(value)]));
+  if (button instanceof HTMLButtonElement && button.name) fields.append(button.name, button.value);
+  return fields;
+}
+
 /** Opens another page once all is kept. @param {string} address @param {"assign" | "replace" | "reload"} how @returns {Promise<void>} */
 export async function go(address, how = "assign") {
-  await Promise.race([writing, new Promise((done) => setTimeout(done, WRITING_MS))]);
+  await Promise.race([writing, pause(WRITING_MS)]);
   movedAt = Date.now();
   if (how === "reload") location.reload();
   else location[how](address);

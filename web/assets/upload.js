@@ -1,9 +1,11 @@
 // Sends the files of a form one by one, with progress. After a failure the form stays as it is, and sending it again
 // stores nothing twice. Without this script the browser sends the form whole.
 
-import { go } from "./tab.js";
+import { go, hasWorker } from "./tab.js";
 
 const BYTES_MAX = 2 ** 31;
+/** No phone's photograph is larger. */
+const IN_MEMORY_BYTES_MAX = 64 * 2 ** 20;
 const MEGABYTE = 1_000_000;
 const CUT_OFF = { what: "A conexão caiu durante o envio.", fix: "Não apague o arquivo. Confira o Wi-Fi e salve de novo." };
 const LOCKED = { what: "A página foi bloqueada ou não permite este envio.", fix: "Entre de novo e repita." };
@@ -20,14 +22,15 @@ const find = (parent, selector) => /** @type {HTMLElement} */ (parent.querySelec
 /**
  * `fetch` tells nothing about the progress of an upload.
  * @param {string} address @param {FormData} body @param {(sent: number, total: number) => void} onProgress
+ * @param {string} route door.js leaves a "local" upload alone, even if it has only just woken.
  * @returns {Promise<Answer>}
  */
-function post(address, body, onProgress) {
+function post(address, body, onProgress, route) {
   return new Promise((done) => {
     const request = new XMLHttpRequest();
     request.open("POST", address);
     request.responseType = "json";
-    request.setRequestHeader("plantao-upload", "1");
+    request.setRequestHeader("plantao-upload", route);
     request.upload.addEventListener("progress", ({ loaded, total }) => onProgress(loaded, total));
     request.addEventListener("load", () => done(request.getResponseHeader("plantao-locked") ? CUT_OFF : (request.response ?? LOCKED)));
     for (const type of ["error", "abort"]) request.addEventListener(type, () => done(CUT_OFF));
@@ -37,17 +40,30 @@ function post(address, body, onProgress) {
 }
 
 /**
- * With the door's worker, a file whose computer has stopped goes to another unit. The question in between waits for that switch.
+ * With the door's worker, a file whose computer has stopped goes to another unit. The question for the route waits for that switch.
  * @param {string} address @param {FormData} body @param {(sent: number, total: number) => void} onProgress
  * @returns {Promise<Answer>}
  */
 async function postAnywhere(address, body, onProgress) {
-  let answer = await post(address, body, onProgress);
-  for (let tries = 0; tries < 2 && navigator.serviceWorker?.controller && [CUT_OFF, LOCKED].some((failure) => failure === answer); tries++) {
-    if (!(await fetch("/icon.svg").then(({ ok }) => ok, () => false))) break;
-    answer = await post(address, body, onProgress);
+  if (!hasWorker()) return post(address, body, onProgress, "local");
+  /** @type {Answer} */
+  let answer = CUT_OFF;
+  for (let tries = 0; tries < 3 && (answer === CUT_OFF || answer === LOCKED); tries++) {
+    const asked = await fetch("/icon.svg").catch(() => undefined);
+    if (!asked?.ok) break;
+    answer = await post(address, body, onProgress, asked.headers.get("plantao-route") ?? "local");
   }
   return answer;
+}
+
+/** Safari can send an empty body for a file that lies on the disk. @param {FormData} body @returns {Promise<FormData>} */
+async function inMemory(body) {
+  const copy = new FormData();
+  for (const [name, value] of body) {
+    const isSmallFile = value instanceof File && value.size > 0 && value.size <= IN_MEMORY_BYTES_MAX;
+    copy.append(name, isSmallFile ? await value.arrayBuffer().then((bytes) => new File([bytes], value.name, value), () => value) : value);
+  }
+  return copy;
 }
 
 /** @param {HTMLFormElement} form @param {string} which @param {number} sent @param {number} total @returns {void} */
@@ -63,7 +79,7 @@ export async function sendFile(form, body, file, which) {
   if (file.size > BYTES_MAX) return { what: "O arquivo tem mais de 2 GiB.", fix: "Divida-o em partes." };
   body.set("arquivo", file);
   showProgress(form, which, 0, file.size || 1);
-  return postAnywhere(form.action, body, (sent, total) => showProgress(form, which, sent, total));
+  return postAnywhere(form.action, await inMemory(body), (sent, total) => showProgress(form, which, sent, total));
 }
 
 /** @param {HTMLFormElement} form @returns {Promise<Answer>} */

@@ -1,9 +1,15 @@
-//! The note above every page of a person while the unit does not simply work, and for a while afterwards.
+//! The one banner above a page. It shows the notice that matters most, with its next step, and folds the others.
+//!
+//! A page cannot be asked once its computer has stopped. So the notices for that time travel with it, *dormant*, and `banner.js`
+//! raises them. Red is for danger to a patient and for work that has stopped. A chart shows its gaps beside its allergies.
 
-use crate::door::Through;
+use crate::call::Call;
+use crate::door::{Computer, Elsewhere, Through};
+use crate::sight::Sight;
 use crate::standing::Standing;
 use crate::visit::Visit;
 use crate::when::{self, Zone};
+use crate::{gaps, lock};
 use askama::Template;
 use plantao_proto::public::v1::OutboxCondition;
 
@@ -11,90 +17,233 @@ use plantao_proto::public::v1::OutboxCondition;
 const END_IS_NEAR_MS: i64 = 16 * 3_600_000;
 /// Afterwards, the count in the menu is all that remains of an outage.
 const RETURN_SHOWN_MS: i64 = 30 * 60_000;
+pub(crate) const CANNOT_SWITCH: &str =
+    "Este navegador não continua por outra unidade se o computador do Plantão parar.";
+pub(crate) const UPDATE_BROWSER: &str = "Ele é antigo ou está em modo privado. Atualize o navegador, ou use outro.";
 
-#[derive(Template, Default)]
-#[template(path = "banner.html")]
+/// Each list has its most important notice first.
 pub(crate) struct Banner {
+    pub(crate) shown: Vec<Notice>,
+    pub(crate) dormant: Vec<Notice>,
+}
+
+#[derive(Template)]
+#[template(path = "notice.html")]
+pub(crate) struct Notice {
+    topic: Topic,
     tone: &'static str,
     title: String,
-    text: String,
-    /// When provisional work ends, if that is soon, or that some of it is out of reach.
-    warning: String,
-    /// Why the day that is shown as today may be wrong.
-    date: &'static str,
-    /// The caption of a link to *Pendências*.
-    pending: String,
-    offers_card: bool,
+    step: String,
+    /// Address and caption.
+    link: Option<(&'static str, String)>,
+}
+
+/// The most important first.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Topic {
+    DeskLocked,
+    DeskIdle,
+    SaveUnknown,
+    SaveUnsent,
+    ComputerLocked,
+    DoorRefuses,
+    ClickUnsent,
+    Silent,
+    Down,
+    SaveAgain,
+    ProvisionalEnds,
+    Stranded,
+    WorkElsewhere,
+    ReadOnly,
+    WrongDay,
+    PerhapsElsewhere,
+    Provisional,
+    Door,
+    AgendaGaps,
+    Returned,
+    Clock,
+    NoScripts,
+    NoWorker,
 }
 
 impl Banner {
-    pub(crate) fn of(visit: &Visit) -> Option<Self> {
-        let (sight, now_ms) = (&visit.call.sight, when::now_ms());
-        let banner =
-            match (visit.standing(), sight.outbox_of(&visit.unit.id)) {
-                (Standing::Provisional, Some(outbox)) => Some(Self::provisional(outbox, &visit.zone, now_ms)),
-                (Standing::Works, outbox) => visit.call.through().map(Self::at_the_door).or_else(|| {
-                    outbox.and_then(|outbox| Self::returned(outbox, visit.unit.pending, &visit.zone, now_ms))
-                }),
-                _ => Some(Self::read_only(visit)),
-            };
-        let banner = if sight.has_internet { banner.map(Self::of_the_network) } else { banner };
-        match (banner, sight.date_warning()) {
-            (banner, "") => banner,
-            (Some(banner), date) => Some(Self { date, ..banner }),
-            (None, date) => Some(Self { tone: "warn", title: date.to_owned(), ..Self::default() }),
+    pub(crate) fn of(call: &Call, visit: Option<&Visit>) -> Self {
+        let dormant = Notice::dormant(&call.sight.contact);
+        let Some(visit) = visit else { return Self { shown: Vec::new(), dormant } };
+        let (sight, zone, now_ms) = (&call.sight, &visit.zone, when::now_ms());
+        let mut shown = Vec::new();
+        match (visit.standing(), call.through(), sight.outbox_of(&visit.unit.id)) {
+            (Standing::Works, Some(through), _) => shown.push(Notice::at_the_door(through)),
+            (Standing::Works, None, outbox) => {
+                shown.extend(outbox.and_then(|outbox| Notice::returned(outbox, visit.unit.pending, zone, now_ms)));
+            }
+            (Standing::Provisional, None, Some(outbox)) => {
+                shown.push(Notice::provisional(outbox, zone));
+                shown.extend(Notice::provisional_ends(outbox, zone, now_ms));
+            }
+            _ => shown.push(Notice::read_only(visit)),
         }
+        let elsewhere = gaps::work_elsewhere(visit);
+        if sight.has_internet {
+            shown.iter_mut().for_each(|notice| notice.blame("A rede não confirma gravações"));
+        } else if elsewhere.is_some() {
+            // The line may have worked for most of the time in which this computer was off.
+            shown.iter_mut().for_each(|notice| notice.blame("Sem contato com a rede"));
+        }
+        shown.extend(elsewhere.map(Notice::work_elsewhere));
+        shown.extend(Notice::clock(sight));
+        if !visit.agenda_gaps.is_empty() {
+            let why = visit.agenda_gaps.join(" ");
+            shown.push(Notice::new(Topic::AgendaGaps, "warn", "Esta agenda pode estar incompleta.", &why));
+        }
+        shown.sort_by_key(|notice| notice.topic.rank());
+        Self { shown, dormant }
+    }
+}
+
+impl Topic {
+    const fn rank(self) -> u8 {
+        self as u8
+    }
+
+    /// When the notice holds, as `banner.js` names it.
+    const fn when(self) -> &'static str {
+        match self {
+            Self::DeskLocked => "locked",
+            Self::DeskIdle => "idle",
+            Self::SaveUnknown => "unknown",
+            Self::SaveUnsent => "unsaved",
+            Self::ComputerLocked => "card",
+            Self::DoorRefuses => "refused",
+            Self::ClickUnsent => "unsent",
+            Self::Silent => "silent",
+            Self::Down => "down",
+            Self::SaveAgain => "again",
+            Self::NoScripts => "plain",
+            Self::NoWorker => "unfit",
+            Self::AgendaGaps => "content",
+            Self::WorkElsewhere | Self::PerhapsElsewhere | Self::WrongDay => "always",
+            Self::ProvisionalEnds
+            | Self::Stranded
+            | Self::ReadOnly
+            | Self::Provisional
+            | Self::Door
+            | Self::Returned
+            | Self::Clock => "answer",
+        }
+    }
+}
+
+impl Notice {
+    fn new(topic: Topic, tone: &'static str, title: &str, step: &str) -> Self {
+        Self { topic, tone, title: title.to_owned(), step: step.to_owned(), link: None }
+    }
+
+    fn dormant(contact: &str) -> Vec<Self> {
+        const KEEP_TAB: &str = "Não feche nem recarregue esta aba.";
+        const UNSENT: &str = "Isto não foi enviado: o computador da unidade não atende.";
+        let call_it = format!("{KEEP_TAB} {}", if contact.is_empty() { "Ligue para a TI." } else { contact });
+        let plain = "Ele não guarda rascunhos, não atualiza a tela e não continua por outra unidade.";
+        let all = [
+            (Topic::DeskLocked, "bad", "Página bloqueada. O seu texto volta com o computador.", KEEP_TAB),
+            (
+                Topic::DeskIdle,
+                "warn",
+                "Esta página será bloqueada em menos de um minuto.",
+                "Clique nela para continuar.",
+            ),
+            (
+                Topic::SaveUnknown,
+                "warn",
+                "A confirmação não chegou.",
+                "Pode ter sido gravado: confira antes de repetir.",
+            ),
+            (Topic::SaveUnsent, "bad", UNSENT, KEEP_TAB),
+            (Topic::ComputerLocked, "bad", "O computador desta unidade está trancado.", KEEP_TAB),
+            // Only the worker knows why.
+            (Topic::DoorRefuses, "bad", "", ""),
+            (Topic::ClickUnsent, "bad", UNSENT, KEEP_TAB),
+            (Topic::Silent, "bad", "Sem informação: o computador da unidade não responde.", &call_it),
+            (Topic::Down, "bad", "O sistema desta unidade não funciona. Anote em papel.", &call_it),
+            (Topic::SaveAgain, "warn", "Isto ainda não foi salvo.", "A página voltou a responder. Envie de novo."),
+            (Topic::NoScripts, "mute", "Este navegador é antigo. Atualize-o, ou use outro.", plain),
+            (Topic::NoWorker, "mute", CANNOT_SWITCH, UPDATE_BROWSER),
+        ];
+        all.map(|(topic, tone, title, step)| Self::new(topic, tone, title, step)).into()
     }
 
     fn at_the_door(through: &Through) -> Self {
-        let (title, text) = match through {
-            Through { is_replaced: true, .. } => (
-                "O computador desta unidade foi trocado. Pode continuar trabalhando.",
-                "Você está usando outra unidade, pela internet. Para voltar, peça à TI que instale aqui o certificado do computador novo.",
-            ),
-            Through { is_locked: true, .. } => (
-                "O computador desta unidade está trancado. Pode continuar trabalhando.",
-                "Você está usando outra unidade, pela internet. A página volta sozinha quando ele abrir.",
-            ),
-            Through { is_rehearsal: true, .. } => (
-                "Ensaio: você está trabalhando por meio de outra unidade.",
-                "Tudo o que você fizer vale de verdade. Em poucos minutos a página volta sozinha.",
-            ),
-            _ => (
-                "O computador desta unidade parou. Pode continuar trabalhando.",
-                "Você está usando outra unidade, pela internet. Avise a TI. A página volta sozinha quando ele voltar.",
+        let (what, next) = match through.computer {
+            Computer::Stopped => ("parou", "Avise a TI."),
+            Computer::Back => ("parou", "Ele já voltou, e a página volta sozinha."),
+            Computer::Locked => ("está trancado", ""),
+            Computer::Replaced => ("foi trocado", "Peça à TI o certificado do computador novo."),
+            Computer::Rehearsing => {
+                let step = "Tudo o que você fizer vale de verdade. Em poucos minutos a página volta sozinha.";
+                return Self::new(
+                    Topic::Door,
+                    "booked",
+                    "Ensaio: você está trabalhando por meio de outra unidade.",
+                    step,
+                );
+            }
+        };
+        let (topic, tone, how, step) = match through.last_heard.warning() {
+            Some(missing) => {
+                (Topic::Stranded, "bad", ", com cuidado", format!("{missing} Confirme horários e alergias."))
+            }
+            None if !through.last_heard.saw_stop
+                && !matches!(through.computer, Computer::Back | Computer::Replaced) =>
+            {
+                let step = "Se alguém trabalhou sem internet nesta unidade, isso pode faltar aqui. Avise a TI.";
+                (Topic::Door, "warn", " trabalhando", step.to_owned())
+            }
+            None => (
+                Topic::Door,
+                "booked",
+                " trabalhando",
+                format!("Você está usando outra unidade, pela internet. {next}"),
             ),
         };
-        let warning = through.warning();
-        let tone = if warning.is_empty() { "booked door" } else { "warn" };
-        let offers_card = through.is_locked && !through.is_replaced;
-        Self { tone, title: title.to_owned(), text: text.to_owned(), warning, offers_card, ..Self::default() }
+        let link = (through.computer == Computer::Locked).then(|| (lock::CARD_PATH, "Abrir com o cartão".to_owned()));
+        Self { topic, tone, title: format!("O computador desta unidade {what}. Pode continuar{how}."), step, link }
     }
 
-    /// The same words for an outage in which the line worked.
-    fn of_the_network(self) -> Self {
-        let title = self.title.replace("Sem internet", "A rede não confirma gravações").replace("A internet", "A rede");
-        Self { title, text: self.text.replace("a internet voltar", "a rede voltar"), ..self }
+    fn work_elsewhere((elsewhere, title): (Elsewhere, String)) -> Self {
+        let step = "Isso aparece quando a internet voltar. Até lá, confirme horários e alergias com cada paciente.";
+        match elsewhere {
+            Elsewhere::Certainly => Self::new(Topic::WorkElsewhere, "bad", &title, step),
+            Elsewhere::Possibly => Self::new(Topic::PerhapsElsewhere, "warn", &title, step),
+        }
     }
 
-    fn provisional(outbox: &OutboxCondition, zone: &Zone, now_ms: i64) -> Self {
+    fn clock(sight: &Sight) -> Option<Self> {
+        let (what, step) = sight.date_warning().split_once(". ")?;
+        let topic = if when::is_clock_behind() && !sight.works_fully() { Topic::WrongDay } else { Topic::Clock };
+        Some(Self::new(topic, "warn", &format!("{what}."), step))
+    }
+
+    /// Names another cause than the line.
+    fn blame(&mut self, cause: &str) {
+        self.title = self.title.replace("Sem internet", cause).replace("A internet", "A rede");
+        self.step = self.step.replace("a internet voltar", "a rede voltar");
+    }
+
+    fn provisional(outbox: &OutboxCondition, zone: &Zone) -> Self {
         let saved = match crate::sight::waiting_in(outbox) {
             0 => "O que você fizer fica salvo só nesta unidade e segue sozinho".to_owned(),
             1 => "1 alteração está salva só nesta unidade e segue sozinha".to_owned(),
             count => format!("{count} alterações estão salvas só nesta unidade e seguem sozinhas"),
         };
-        let since = moment(zone, outbox.cut_off_since_ms, now_ms);
-        let mut banner = Self {
-            tone: "warn",
-            title: format!("Pode trabalhar, em modo provisório. Sem internet desde {since}."),
-            text: format!("{saved} quando a internet voltar. Agendamentos novos ficam “a confirmar”."),
-            ..Self::default()
-        };
-        if outbox.until_ms - now_ms < END_IS_NEAR_MS {
-            let end = zone.weekday_moment(outbox.until_ms);
-            banner.warning = format!("O modo provisório só vale até {end}. Imprima a agenda e avise a TI.");
-        }
-        banner
+        let since = zone.recent_moment(outbox.cut_off_since_ms);
+        let title = format!("Pode trabalhar, em modo provisório. Sem internet desde {since}.");
+        Self::new(Topic::Provisional, "warn", &title, &format!("{saved} quando a internet voltar."))
+    }
+
+    fn provisional_ends(outbox: &OutboxCondition, zone: &Zone, now_ms: i64) -> Option<Self> {
+        let title = format!("O modo provisório só vale até {}.", zone.weekday_moment(outbox.until_ms));
+        (outbox.until_ms - now_ms < END_IS_NEAR_MS)
+            .then(|| Self::new(Topic::ProvisionalEnds, "warn", &title, "Imprima a agenda e avise a TI."))
     }
 
     /// `pending` counts the items that this person can resolve.
@@ -108,7 +257,7 @@ impl Banner {
         if waiting > 0 {
             let left = if waiting == 1 { "Falta 1".to_owned() } else { format!("Faltam {waiting}") };
             let text = format!("Enviando as alterações salvas nesta unidade. {left}. Pode continuar trabalhando.");
-            return Some(Self { tone: "booked", title, text, ..Self::default() });
+            return Some(Self::new(Topic::Returned, "booked", &title, &text));
         }
         if total == 0 || now_ms - outbox.back_ms > RETURN_SHOWN_MS {
             return None;
@@ -122,12 +271,12 @@ impl Banner {
             _ if confirmed == total => format!("Todas as {total} alterações foram confirmadas."),
             _ => format!("{confirmed} de {total} alterações foram confirmadas."),
         };
-        let pending = match pending {
-            0 => String::new(),
-            1 => "Uma pendência precisa de você.".to_owned(),
-            count => format!("{count} pendências precisam de você."),
+        let link = match pending {
+            0 => None,
+            1 => Some(("/pendencias", "Uma pendência precisa de você.".to_owned())),
+            count => Some(("/pendencias", format!("{count} pendências precisam de você."))),
         };
-        Some(Self { tone: "good", title, text, pending, ..Self::default() })
+        Some(Self { link, ..Self::new(Topic::Returned, "good", &title, &text) })
     }
 
     fn read_only(visit: &Visit) -> Self {
@@ -136,21 +285,13 @@ impl Banner {
             Standing::Provisional => "Sem internet, este computador só salva o trabalho da unidade em que ele fica.",
             _ => sight.meaning(),
         };
-        Self {
-            tone: "warn",
-            title: format!("Só consulta. Dados de {}, {}.", visit.zone.clock(sight.data_ms), when::ago(sight.data_ms)),
-            text: format!("{meaning} {}", sight.contact),
-            ..Self::default()
-        }
+        let title = format!("Só consulta. Dados de {}, {}.", visit.zone.clock(sight.data_ms), when::ago(sight.data_ms));
+        Self::new(Topic::ReadOnly, "warn", &title, &format!("{meaning} {}", sight.contact))
     }
 }
 
-/// "09:12", or "sexta, 15 jan, 19:00" for another day.
-fn moment(zone: &Zone, ms: i64, now_ms: i64) -> String {
-    if zone.day(ms) == zone.day(now_ms) { zone.clock(ms) } else { zone.weekday_moment(ms) }
-}
-
 #[cfg(test)]
+#[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
 
@@ -167,26 +308,27 @@ mod tests {
             files: 1,
             ..Default::default()
         };
-        let after = |hours: i64| Banner::provisional(&outbox, &Zone::named(""), NINE_MS + hours * HOUR_MS);
-        assert!(after(1).title.ends_with("desde 09:00.") && after(1).text.starts_with("37 alterações"));
-        assert!(after(50).title.contains("desde terça, 22 dez") && after(50).warning.is_empty());
-        assert!(after(57).warning.contains("até sexta, 25 dez"));
+        let shown = Notice::provisional(&outbox, &Zone::named(""));
+        assert!(shown.title.ends_with("09:00.") && shown.step.starts_with("37 alterações"));
+        let after = |hours: i64| Notice::provisional_ends(&outbox, &Zone::named(""), NINE_MS + hours * HOUR_MS);
+        assert!(after(50).is_none() && after(57).unwrap().title.contains("até sexta, 25 dez"));
     }
 
     #[test]
     fn the_return_is_green_only_after_the_last_file_and_then_goes_away() {
         let shown = |files, hours: i64| {
             let outbox = OutboxCondition { back_ms: NINE_MS, confirmed: 36, held: 1, files, ..Default::default() };
-            Banner::returned(&outbox, 1, &Zone::named(""), NINE_MS + hours * HOUR_MS).unwrap_or_default()
+            Notice::returned(&outbox, 1, &Zone::named(""), NINE_MS + hours * HOUR_MS)
         };
-        assert_eq!([shown(1, 1).tone, shown(0, 0).tone, shown(0, 1).tone], ["booked", "good", ""]);
-        assert_eq!(shown(0, 0).text, "36 de 37 alterações foram confirmadas.");
+        assert_eq!([shown(1, 1).unwrap().tone, shown(0, 0).unwrap().tone], ["booked", "good"]);
+        assert!(shown(0, 1).is_none());
+        assert_eq!(shown(0, 0).unwrap().step, "36 de 37 alterações foram confirmadas.");
     }
 
     #[test]
     fn resolved_items_are_not_counted_as_unconfirmed() {
         let outbox = OutboxCondition { back_ms: NINE_MS, confirmed: 3, held: 2, ..Default::default() };
-        let banner = Banner::returned(&outbox, 0, &Zone::named(""), NINE_MS).unwrap_or_default();
-        assert_eq!(banner.text, "O envio terminou. Não há pendências para você.");
+        let banner = Notice::returned(&outbox, 0, &Zone::named(""), NINE_MS).unwrap();
+        assert_eq!(banner.step, "O envio terminou. Não há pendências para você.");
     }
 }

@@ -61,7 +61,7 @@ struct Frame<'a> {
     visit: Option<&'a Visit>,
     title: &'a str,
     standing: Standing,
-    banner: Option<Banner>,
+    banner: Banner,
     content: String,
 }
 
@@ -94,7 +94,7 @@ impl FromRequest<Arc<App>> for Call {
 impl Call {
     pub(crate) fn page(&self, visit: Option<&Visit>, title: &str, content: &impl Template) -> Answer {
         let status = self.problem.as_ref().map_or(StatusCode::OK, |problem| problem.status);
-        let (standing, banner) = (visit.map_or(self.sight.standing, Visit::standing), visit.and_then(Banner::of));
+        let (standing, banner) = (visit.map_or(self.sight.standing, Visit::standing), Banner::of(self, visit));
         // A browser would refill a text box for whoever presses Back, and no template may forget to forbid that.
         let content = content.render()?.replace("<textarea ", r#"<textarea autocomplete="off" "#);
         let page = Frame { call: self, visit, title, standing, banner, content }.render()?;
@@ -129,6 +129,11 @@ impl Call {
     /// Set if the browser belongs to another unit, and has come through the door.
     pub(crate) fn through(&self) -> Option<&Through> {
         self.head.extensions.get()
+    }
+
+    /// At the door, the sentence about changes that the unit's own computer had not delivered.
+    pub(crate) fn stranded_warning(&self) -> Option<String> {
+        self.through()?.last_heard.warning()
     }
 
     /// The short name of the unit in which the browser stands.

@@ -17,6 +17,7 @@ mod desks;
 mod door;
 mod fhir;
 mod fields;
+mod gaps;
 mod guard;
 mod handover_tasks;
 mod help;

@@ -19,7 +19,7 @@ use axum::response::{IntoResponse, Redirect, Response};
 use plantao_client::identity::Kind::{self, Auditor, Clinician, Dpo, Finance, Manager, Operator, Reception};
 use plantao_client::services::{Acting, roles_of};
 use plantao_client::{Cluster, Error, Written};
-use plantao_proto::public::v1::{Gap, Person, SessionUnit};
+use plantao_proto::public::v1::{Person, SessionUnit};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -59,6 +59,8 @@ pub(crate) struct Visit {
     import_tasks: usize,
     /// The patients' copies that this person has to export. `None` unless an open request names them.
     pub(crate) copy_tasks: Option<usize>,
+    /// Why the agenda on this page may be incomplete, for the banner.
+    pub(crate) agenda_gaps: Vec<String>,
     token: String,
     /// One of this request's writes only waits in the node's outbox.
     wrote_provisionally: AtomicBool,
@@ -124,6 +126,7 @@ impl Visit {
             handover_tasks: 0,
             import_tasks: 0,
             copy_tasks: None,
+            agenda_gaps: Vec::new(),
             token: desk.token,
             wrote_provisionally: AtomicBool::new(false),
         };
@@ -240,9 +243,9 @@ impl Visit {
         }
     }
 
-    /// Why an answer may be incomplete, in sentences.
-    pub(crate) fn gaps(&self, gaps: &[Gap]) -> Vec<String> {
-        plantao_client::readable::gap_sentences(plantao_text::Lang::PtBr, gaps, &|ms| self.zone.moment(ms))
+    /// Whether the browser stands in this unit.
+    pub(crate) fn is_home(&self, unit_id: &[u8]) -> bool {
+        self.units.iter().any(|unit| unit.id == unit_id && unit.slug == self.call.home())
     }
 
     pub(crate) fn offers(&self, path: &str) -> bool {

@@ -96,6 +96,11 @@ impl Zone {
         format!("{weekday}, {}", self.short_moment(ms))
     }
 
+    /// "09:12", or "sexta, 15 jan, 19:00" for another day than today.
+    pub(crate) fn recent_moment(&self, ms: i64) -> String {
+        if self.day(ms) == self.today() { self.clock(ms) } else { self.weekday_moment(ms) }
+    }
+
     pub(crate) fn span(&self, start_ms: i64, end_ms: i64) -> String {
         format!("{}–{}", self.clock(start_ms), self.clock(end_ms))
     }

@@ -7,6 +7,7 @@ use crate::first_day::site::Site;
 use crate::first_day::{OFFICE, program};
 
 pub(crate) const BROWSER: &str = "node chromium certutil playwright-core";
+pub(crate) const WEBKIT: &str = "node WebKitWebDriver xvfb-run xauth";
 
 fn play(scene: &str, needs: &str) {
     if has_tools(needs) {
@@ -52,6 +53,11 @@ fn a_browser_works_through_a_failover_and_prints_when_it_is_cut_off() {
 #[ignore = "tier long"]
 fn a_browser_adds_photographs_consents_and_documents_and_twenty_phones_fit_in_memory() {
     play("files.js", "node chromium certutil playwright-core openssl");
+}
+
+#[test]
+fn webkit_signs_in_books_writes_a_note_and_adds_a_photograph() {
+    play("webkit_visit.js", WEBKIT);
 }
 
 #[test]

@@ -8,7 +8,7 @@
 use super::internet::{Internet, PRIVATE};
 use super::site::{Running, Site, page_program};
 use super::{OFFICE, program};
-use crate::clinic::pages::{BROWSER, play_on};
+use crate::clinic::pages::{BROWSER, WEBKIT, play_on};
 use crate::status::alerts::SERVER;
 use plantao_test_needs::{has_python, has_tools, skip};
 use rustix::process::Signal;
@@ -248,6 +248,22 @@ fn staff_go_on_in_the_same_tab_when_their_computer_is_unplugged() {
 fn the_next_booking_comes_within_seconds_of_each_pulled_plug_also_in_firefox() {
     if let Some(clinic) = has_tools(&format!("{BROWSER} firefox-esr")).then(|| Clinic::new(3_600)).flatten() {
         clinic.play("plugs.js");
+    }
+}
+
+#[test]
+#[ignore = "tier long"]
+fn webkit_loses_its_computer_with_and_without_a_door() {
+    if let Some(clinic) = has_tools(&format!("{BROWSER} {WEBKIT}")).then(|| Clinic::new(3_600)).flatten() {
+        clinic.play("webkit_outage.js");
+    }
+}
+
+#[test]
+#[ignore = "tier long"]
+fn no_missing_function_broken_worker_or_slow_answer_stops_a_healthy_page() {
+    if let Some(clinic) = has_tools(BROWSER).then(|| Clinic::new(3_600)).flatten() {
+        clinic.play("healthy_page.js");
     }
 }
 

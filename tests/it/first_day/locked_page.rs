@@ -22,3 +22,9 @@ fn without_internet_only_its_own_card_opens_a_unit_and_its_outbox_enters_once() 
 fn staff_of_a_locked_unit_use_the_door_until_a_manager_blocks_it_and_the_officer_sees_who_came() {
     play("theft.js", &["centro"]);
 }
+
+#[test]
+#[ignore = "tier long"]
+fn one_small_banner_tells_the_truth_about_each_route_line_and_lock() {
+    play("banners.js", &["centro"]);
+}

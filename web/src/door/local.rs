@@ -1,6 +1,6 @@
 //! What the door adds to this unit's own HTTPS address: the worker's script, its passes, and its way back.
 
-use super::{Browser, Open, Service, browser, own_node};
+use super::{Browser, Open, Service, browser, number_in, own_node};
 use crate::call::{Answer, Call, Cookie, cookie_in};
 use crate::guard::{self, is_outside};
 use crate::networks::Peer;
@@ -17,7 +17,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 pub(super) const PASS: &str = "plantao-pass";
+const PEOPLE: &str = "plantao-people";
 pub(super) const WAITING: &str = "plantao-waiting";
+const SCRIPT: &str = concat!(include_str!("../../assets/needs.js"), include_str!("../../assets/door.js"));
 const NOTE_TIME_MAX: Duration = Duration::from_secs(10);
 
 /// All pages, for the HTTPS listener. `card` has those that the door's visitors never get.
@@ -27,11 +29,15 @@ pub(crate) fn routes(app: &Arc<App>, card: Router<Arc<App>>) -> Router {
 }
 
 /// The script holds the door's address, so a browser takes a new worker when that changes.
+/// Without an address, that worker removes itself. After an error, the browser keeps the one that it has.
 async fn script(call: Call) -> Answer {
-    let open = call.app.door.open().filter(|_| !call.is_outside()).ok_or_else(Problem::not_found)?;
-    let settings = serde_json::json!({ "door": open.origin, "contact": call.sight.contact });
-    let text = include_str!("../../assets/door.js").replacen(r#"{ door: "", contact: "" }"#, &settings.to_string(), 1);
-    let policy = format!("default-src 'none'; connect-src 'self' {}", open.origin);
+    let door = match call.app.door.is_open() {
+        Some(false) => String::new(),
+        _ => call.app.door.origin().filter(|_| !call.is_outside()).ok_or_else(Problem::not_found)?,
+    };
+    let settings = serde_json::json!({ "door": door, "contact": call.sight.contact });
+    let text = SCRIPT.replacen(r#"{ door: "", contact: "" }"#, &settings.to_string(), 1);
+    let policy = format!("default-src 'none'; connect-src 'self' {door}");
     Ok(([("content-type", "text/javascript; charset=utf-8"), ("content-security-policy", &policy)], text)
         .into_response())
 }
@@ -40,17 +46,18 @@ async fn script(call: Call) -> Answer {
 /// the pass replaces that desk. Without a pass, the browser is locked.
 async fn come_back(call: Call) -> Response {
     let (app, headers) = (&call.app, &call.head.headers);
-    let brought = app
-        .door
-        .open()
-        .filter(|_| !call.is_outside())
-        .and_then(|open| open.passes.open(Browser::of(headers)?, headers.get(PASS)?.as_bytes(), app.door.now_ms()));
+    let known = app.door.open().filter(|_| !call.is_outside()).zip(Browser::of(headers));
+    let brought = (known.as_ref())
+        .and_then(|(open, browser)| open.passes.open(*browser, headers.get(PASS)?.as_bytes(), app.door.now_ms()));
+    let people = known.map(|(open, browser)| brought_people(app, &open, browser, headers)).unwrap_or_default();
+    let tokens = brought.iter().map(|(_, desk)| desk.token.as_str()).chain(people.split_terminator('|'));
+    let sessions = pages::remember_sessions(&call, tokens);
     let former = call.cookie(Cookie::Desk);
     if brought.as_ref().is_none_or(|(ticket, _)| ticket != former) {
         app.desks.close(former);
     }
-    let Some((ticket, desk)) = brought else { return StatusCode::NO_CONTENT.into_response() };
-    let cookies = [call.set_cookie(Cookie::Desk, &ticket), pages::remember_session(&call, &desk.token)];
+    let Some((ticket, desk)) = brought else { return (StatusCode::NO_CONTENT, [sessions]).into_response() };
+    let cookies = [call.set_cookie(Cookie::Desk, &ticket), sessions];
     // The person may have signed in at the other unit a moment ago.
     call.catch_up(&desk.token).await;
     app.desks.adopt(&ticket, desk);
@@ -61,6 +68,9 @@ async fn come_back(call: Call) -> Response {
 async fn inform_worker(State(app): State<Arc<App>>, request: Request, next: Next) -> Response {
     let is_inside = request.extensions().get::<Peer>().is_some_and(|peer| !is_outside(*peer, request.headers()));
     let asked = is_inside.then(|| request.headers().clone());
+    if let Some(at_ms) = asked.as_ref().and_then(|asked| number_in(asked, "plantao-door-at")) {
+        app.door.note_save_elsewhere(at_ms);
+    }
     let mut response = next.run(request).await;
     let Some(asked) = asked else { return response };
     let (sight, headers) = (app.sight.borrow().clone(), response.headers_mut());
@@ -72,6 +82,7 @@ async fn inform_worker(State(app): State<Arc<App>>, request: Request, next: Next
     }
     if let Some((open, browser)) = app.door.open().zip(Browser::of(&asked)) {
         let ticket = cookie_in(&asked, &app.options, Cookie::Desk);
+        add_people(&app, &open, browser, cookie_in(&asked, &app.options, Cookie::People), headers);
         if add_pass(&app, &open, browser, ticket, headers) && service == Service::Works && reaches_the_door(&asked) {
             make_known(&app, open.passes.mark(browser), browser, ticket, &asked);
             if let Some((name, line)) = guard::known_browser_cookie(&app.options) {
@@ -102,6 +113,20 @@ pub(super) fn add_pass(app: &App, open: &Open, browser: Browser, ticket: &str, h
     let Some(pass) = pass.and_then(|pass| HeaderValue::try_from(pass).ok()) else { return false };
     headers.insert(PASS, pass);
     true
+}
+
+/// Hands the worker the value of [`Cookie::People`], so that a locked page can be unlocked at either address.
+pub(super) fn add_people(app: &App, open: &Open, browser: Browser, cookie: &str, headers: &mut HeaderMap) {
+    let sealed = open.passes.seal_people(browser, cookie, app.door.now_ms());
+    if let Some(sealed) = sealed.and_then(|sealed| HeaderValue::try_from(sealed).ok()) {
+        headers.insert(PEOPLE, sealed);
+    }
+}
+
+/// Empty unless the worker has brought that value back in time.
+pub(super) fn brought_people(app: &App, open: &Open, browser: Browser, asked: &HeaderMap) -> String {
+    let opened = |sealed: &HeaderValue| open.passes.open_people(browser, sealed.as_bytes(), app.door.now_ms());
+    asked.get(PEOPLE).and_then(opened).unwrap_or_default()
 }
 
 /// Once for each sign-in, so a browser that a manager has ended stays unknown until the next one.

@@ -10,15 +10,18 @@ mod browser;
 pub(crate) mod local;
 mod pass;
 mod visitors;
+mod whereabouts;
 
 pub(crate) use browser::{Browser, short_code};
 pub(crate) use pass::PASS_LIFE;
-pub(crate) use visitors::Through;
+pub(crate) use visitors::{Computer, Through};
+pub(crate) use whereabouts::{Elsewhere, LastHeard};
 
 use crate::App;
 use crate::sight::Sight;
 use crate::standing::Standing;
 use crate::transport::{self, Certificate};
+use axum::http::HeaderMap;
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use plantao_client::Cluster;
@@ -46,6 +49,7 @@ struct Known {
     rehearsal_ends: Option<Instant>,
     /// The time of the network's clocks, and when the node said it.
     time: Option<(i64, Instant)>,
+    work: whereabouts::Work,
 }
 
 struct Open {
@@ -106,6 +110,10 @@ impl Door {
     }
 }
 
+fn number_in<T: std::str::FromStr>(headers: &HeaderMap, name: &str) -> Option<T> {
+    headers.get(name)?.to_str().ok()?.parse().ok()
+}
+
 /// One try at the own node. No other node may answer for it.
 pub(crate) fn own_node(sight: &Sight, time_max: Duration) -> Cluster {
     let once = RetryPolicy { read_deadline: Duration::ZERO, attempt_timeout: time_max, ..RetryPolicy::default() };
@@ -124,6 +132,7 @@ async fn report(app: &App, door: &watch::Sender<Option<OpenDoor>>, port: &watch:
     loop {
         let (sight, began) = (sights.borrow().clone(), Instant::now());
         let service = app.door.service(&sight);
+        app.door.known().work.follow(sight.standing);
         let request = ReportPageRequest {
             serves_staff: matches!(service, Service::Works | Service::Usable),
             visitor_port: if service == Service::Works { (*port.borrow()).into() } else { 0 },

@@ -4,6 +4,7 @@
 //! base64url(nonce[12] | AES-256-GCM([issued_ms, idle_ms, ticket, token, unit] as JSON))     bound to the browser's digest
 //! ```
 //! It grants nothing by itself: the node still checks the session in it on every request.
+//! The sessions of the people who share a browser travel in the same way, as `[issued_ms, cookie]`. Each still needs its password.
 
 use super::Browser;
 use crate::desks::Desk;
@@ -35,7 +36,28 @@ impl Key {
 
     pub(super) fn seal(&self, browser: Browser, ticket: &str, desk: &Desk, now_ms: i64) -> Option<String> {
         let idle_ms = u64::try_from(desk.used.elapsed().as_millis()).ok()?;
-        let mut bytes = serde_json::to_vec(&(now_ms, idle_ms, ticket, &desk.token, &desk.unit)).ok()?;
+        self.encrypt(browser, serde_json::to_vec(&(now_ms, idle_ms, ticket, &desk.token, &desk.unit)).ok()?)
+    }
+
+    /// The ticket and its desk. Bringing a pass is no sign-in inside the clinic, so the desk counts as noted.
+    pub(super) fn open(&self, browser: Browser, pass: &[u8], now_ms: i64) -> Option<(String, Desk)> {
+        let (issued_ms, idle_ms, ticket, token, unit): Content =
+            serde_json::from_slice(&self.decrypt(browser, pass)?).ok()?;
+        let used =
+            Instant::now().checked_sub(valid_age(issued_ms, now_ms)?.checked_add(Duration::from_millis(idle_ms))?)?;
+        Some((ticket, Desk { token, unit, used, noted: Some(self.mark(browser)) }))
+    }
+
+    pub(super) fn seal_people(&self, browser: Browser, cookie: &str, now_ms: i64) -> Option<String> {
+        self.encrypt(browser, serde_json::to_vec(&(now_ms, cookie)).ok()?)
+    }
+
+    pub(super) fn open_people(&self, browser: Browser, sealed: &[u8], now_ms: i64) -> Option<String> {
+        let (issued_ms, cookie) = serde_json::from_slice(&self.decrypt(browser, sealed)?).ok()?;
+        valid_age(issued_ms, now_ms).map(|_| cookie)
+    }
+
+    fn encrypt(&self, browser: Browser, mut bytes: Vec<u8>) -> Option<String> {
         let nonce: [u8; NONCE_LEN] = generate(&SystemRandom::new()).ok()?.expose();
         self.key
             .seal_in_place_append_tag(Nonce::assume_unique_for_key(nonce), Aad::from(browser.0), &mut bytes)
@@ -43,16 +65,16 @@ impl Key {
         Some(BASE64URL_NOPAD.encode(&[&nonce, bytes.as_slice()].concat()))
     }
 
-    /// The ticket and its desk. Bringing a pass is no sign-in inside the clinic, so the desk counts as noted.
-    pub(super) fn open(&self, browser: Browser, pass: &[u8], now_ms: i64) -> Option<(String, Desk)> {
-        let mut bytes = BASE64URL_NOPAD.decode(pass).ok()?;
+    fn decrypt(&self, browser: Browser, text: &[u8]) -> Option<Vec<u8>> {
+        let mut bytes = BASE64URL_NOPAD.decode(text).ok()?;
         let (nonce, sealed) = bytes.split_first_chunk_mut::<NONCE_LEN>()?;
         let plain = self.key.open_in_place(Nonce::assume_unique_for_key(*nonce), Aad::from(browser.0), sealed).ok()?;
-        let (issued_ms, idle_ms, ticket, token, unit): Content = serde_json::from_slice(plain).ok()?;
-        let age = Some(Duration::from_millis(now_ms.abs_diff(issued_ms))).filter(|age| *age <= PASS_LIFE)?;
-        let used = Instant::now().checked_sub(age.checked_add(Duration::from_millis(idle_ms))?)?;
-        Some((ticket, Desk { token, unit, used, noted: Some(self.mark(browser)) }))
+        Some(plain.to_vec())
     }
+}
+
+fn valid_age(issued_ms: i64, now_ms: i64) -> Option<Duration> {
+    Some(Duration::from_millis(now_ms.abs_diff(issued_ms))).filter(|age| *age <= PASS_LIFE)
 }
 
 #[cfg(test)]
@@ -81,6 +103,17 @@ mod tests {
         assert!(
             key.open(Browser([2; 32]), pass.as_bytes(), 0).is_none() && rotated.open(OWN, pass.as_bytes(), 0).is_none()
         );
+    }
+
+    #[test]
+    fn locked_sessions_travel_like_a_pass_and_never_open_a_desk() {
+        let key = Key::new(&[7; 32]).unwrap();
+        let people = key.seal_people(OWN, "a.1|b.2", 0).unwrap().into_bytes();
+        assert_eq!(key.open_people(OWN, &people, 2_000).unwrap(), "a.1|b.2");
+        assert!(
+            key.open_people(OWN, &people, 120_001).is_none() && key.open_people(Browser([2; 32]), &people, 0).is_none()
+        );
+        assert!(key.open(OWN, &people, 0).is_none() && key.open_people(OWN, pass(&key).as_bytes(), 0).is_none());
     }
 
     proptest! {

@@ -7,8 +7,8 @@
 //! for the cookie. One address for all requests costs the browser one preflight, and its origin needs no check: there are no
 //! cookies here that another site could ride on.
 
-use super::local::{PASS, WAITING, add_pass};
-use super::{Browser, Service, own_node, short_code};
+use super::local::{PASS, add_pass, add_people, brought_people};
+use super::{Browser, LastHeard, Service, own_node, short_code};
 use crate::call::{Cookie, cookie_in, cookie_start};
 use crate::guard::{self, REDIRECT_AS_HEADER};
 use crate::networks::{Peer, Side};
@@ -39,11 +39,13 @@ const CORS: [(&str, &str); 5] = [
     ("cache-control", "no-store"),
 ];
 /// A manager who blocks their own unit's computer suspends their own browser, which needs these files to show the outcome.
-const OF_FRAME: [&str; 9] = [
+const OF_FRAME: [&str; 11] = [
     "GET /style.css",
     "GET /agenda.css",
     "GET /patient.css",
+    "GET /support.js",
     "GET /live.js",
+    "GET /banner.js",
     "GET /silence.js",
     "GET /drafts.js",
     "GET /tab.js",
@@ -62,26 +64,21 @@ pub(crate) struct Through {
     pub(crate) code: String,
     /// The address of its page, as the browser names it. It serves only for links that this browser is shown.
     pub(crate) origin: String,
-    /// How many changes its computer held alone, when the browser last heard from it.
-    pub(crate) stranded: u32,
-    pub(crate) is_replaced: bool,
-    pub(crate) is_rehearsal: bool,
-    /// Its computer runs, and waits for the card.
-    pub(crate) is_locked: bool,
+    pub(crate) last_heard: LastHeard,
+    pub(crate) computer: Computer,
 }
 
-impl Through {
-    /// Empty unless work is stranded.
-    pub(crate) fn warning(&self) -> String {
-        let missing = match self.stranded {
-            0 => return String::new(),
-            1 => "Falta 1 alteração que ficou".to_owned(),
-            count => format!("Faltam {count} alterações que ficaram"),
-        };
-        format!(
-            "{missing} só naquele computador. Agenda e prontuários podem estar incompletos, inclusive nas alergias."
-        )
-    }
+/// How a visitor's own computer is.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Computer {
+    #[default]
+    Stopped,
+    Replaced,
+    /// It runs, and waits for the card.
+    Locked,
+    Rehearsing,
+    /// It works again, and the worker waits for that to last.
+    Back,
 }
 
 pub(super) fn routes(app: &Arc<App>) -> Router {
@@ -128,14 +125,19 @@ async fn answer(app: &App, pages: Router, request: Request) -> Result<Response, 
         app.desks.adopt(&ticket, desk);
         ticket
     });
-    let Ok(mut response) = pages.oneshot(unwrap(app, request, browser, &ticket, through).ok_or("unknown")?).await;
+    let people = brought_people(app, &open, browser, request.headers());
+    let [desk_start, people_start] = [Cookie::Desk, Cookie::People].map(|cookie| cookie_start(&app.options, cookie));
+    let cookies = format!("{desk_start}{ticket}; {people_start}{people}");
+    let cookies = HeaderValue::try_from(cookies).or(Err("unknown"))?;
+    let Ok(mut response) = pages.oneshot(unwrap(request, browser, cookies.clone(), through).ok_or("unknown")?).await;
     let headers = response.headers_mut();
-    // A sign-in opens another desk.
+    // A sign-in sets new cookies, which come before the old ones.
     let mut set = HeaderMap::new();
     headers.get_all("set-cookie").iter().for_each(|line| _ = set.append("cookie", line.clone()));
-    let opened = Some(cookie_in(&set, &app.options, Cookie::Desk)).filter(|opened| !opened.is_empty());
+    set.append("cookie", cookies);
     headers.remove("set-cookie");
-    add_pass(app, &open, browser, opened.unwrap_or(&ticket), headers);
+    add_pass(app, &open, browser, cookie_in(&set, &app.options, Cookie::Desk), headers);
+    add_people(app, &open, browser, cookie_in(&set, &app.options, Cookie::People), headers);
     headers.insert(OUTCOME, HeaderValue::from_static("served"));
     Ok(response)
 }
@@ -152,19 +154,23 @@ async fn admit(app: &App, browser: Browser, token: String, headers: &HeaderMap) 
         Admission::NotNeeded => Err("not-needed"),
         Admission::Suspended => Err("suspended"),
         Admission::Granted => Ok(Through {
+            last_heard: app.door.last_heard(answer.node_name, LastHeard::of(headers)),
             unit: answer.unit,
             code: short_code(&browser.id()),
             origin: headers.get("origin").and_then(|origin| origin.to_str().ok()).unwrap_or_default().to_owned(),
-            stranded: headers.get(WAITING).and_then(|count| count.to_str().ok()?.parse().ok()).unwrap_or(0),
-            is_replaced: answer.node_removed,
-            is_rehearsal: headers.get("plantao-desk").is_some_and(|word| word == "rehearsal"),
-            is_locked: headers.get(lock::LOCKED).is_some_and(|word| word == "1"),
+            computer: match headers.get("plantao-desk").map(HeaderValue::as_bytes) {
+                _ if answer.node_removed => Computer::Replaced,
+                _ if headers.get(lock::LOCKED).is_some_and(|word| word == "1") => Computer::Locked,
+                Some(b"rehearsal") => Computer::Rehearsing,
+                Some(b"works") => Computer::Back,
+                _ => Computer::Stopped,
+            },
         }),
     }
 }
 
 /// Builds the request anew, so that no header of the visitor's can pose as one of ours.
-fn unwrap(app: &App, request: Request, browser: Browser, ticket: &str, through: Through) -> Option<Request> {
+fn unwrap(request: Request, browser: Browser, cookies: HeaderValue, through: Through) -> Option<Request> {
     let (head, body) = request.into_parts();
     let (method, path) = head
         .headers
@@ -180,7 +186,7 @@ fn unwrap(app: &App, request: Request, browser: Browser, ticket: &str, through: 
         .uri(path)
         .header("host", HOST)
         .header("origin", format!("https://{HOST}"))
-        .header("cookie", format!("{}{ticket}", cookie_start(&app.options, Cookie::Desk)))
+        .header("cookie", cookies)
         .header(REDIRECT_AS_HEADER, "1")
         .extension(Peer { address, side: Side::Inside })
         .extension(through);

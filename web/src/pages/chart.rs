@@ -124,14 +124,14 @@ async fn open(visit: &Visit) -> Answer {
         })
         .collect();
     let possible = possible(&alerts, &held, &other_data);
-    let is_whole =
-        chart.gaps.is_empty() && !chart.more_pinned && !chart.has_pending && chart.same_cpf_patient_ids.is_empty();
+    // These two have sentences with links.
+    chart.gaps.retain(|gap| !matches!(gap.kind(), v1::GapKind::Pending | v1::GapKind::SameCpf));
+    let gaps = crate::gaps::for_staff(visit, &chart.gaps);
+    let is_whole = gaps.is_empty() && !chart.more_pinned && !chart.has_pending && chart.same_cpf_patient_ids.is_empty();
     let may_have = |start: &str| possible.iter().any(|(word, ..)| (*word == POSSIBLE_ALLERGY) == (start == ALLERGY));
     let lacks = |start: &str| {
         is_whole && !may_have(start) && !alerts.iter().any(|(.., entry)| entry.head.kind.starts_with(start))
     };
-    // These two have sentences with links.
-    chart.gaps.retain(|gap| !matches!(gap.kind(), v1::GapKind::Pending | v1::GapKind::SameCpf));
     let absences = [(ALLERGY, "Nenhuma alergia registrada"), ("Medication", "Nenhum medicamento em uso registrado")];
     let page = Chart {
         fields,
@@ -140,7 +140,7 @@ async fn open(visit: &Visit) -> Answer {
         patient: &patient,
         absences: absences.into_iter().filter(|(kind, _)| lacks(kind)).map(|(_, sentence)| sentence).collect(),
         alerts,
-        gaps: visit.gaps(&chart.gaps),
+        gaps,
         possible,
         held,
         other_data,

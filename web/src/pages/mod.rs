@@ -49,13 +49,15 @@ mod unit;
 mod viewer;
 pub(crate) mod words;
 
-pub(crate) use sign_in::remember_session;
+pub(crate) use sign_in::remember_sessions;
 
 use crate::App;
 use axum::Router;
 use axum::routing::MethodRouter;
 use routing::{get, get_post, post};
 use std::sync::Arc;
+
+const SUPPORT: &str = concat!(include_str!("../../assets/needs.js"), include_str!("../../assets/support.js"));
 
 /// Without personal data, and so also by plain HTTP.
 pub(crate) fn public() -> Router<Arc<App>> {
@@ -66,6 +68,8 @@ pub(crate) fn public() -> Router<Arc<App>> {
         .route("/style.css", asset("text/css; charset=utf-8", include_str!("../../assets/style.css")))
         .route("/agenda.css", asset("text/css; charset=utf-8", include_str!("../../assets/agenda.css")))
         .route("/live.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/live.js")))
+        .route("/support.js", asset("text/javascript; charset=utf-8", SUPPORT))
+        .route("/banner.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/banner.js")))
         .route("/silence.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/silence.js")))
         .route("/patient.css", asset("text/css; charset=utf-8", include_str!("../../assets/patient.css")))
         .route("/drafts.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/drafts.js")))

@@ -6,11 +6,13 @@ use crate::problem::Problem;
 use crate::standing::Standing;
 use crate::visit::Visit;
 use askama::Template;
+use axum::http::StatusCode;
 use axum::response::AppendHeaders;
 use axum::response::{IntoResponse as _, Redirect};
 use plantao_client::identity::Kind;
 use plantao_client::services::secret;
 use plantao_proto::public::v1;
+use std::collections::BTreeSet;
 
 const PEOPLE_MAX: usize = 8;
 
@@ -67,12 +69,13 @@ async fn open_desk(call: &Call) -> Answer {
     call.count_attempt()?;
     let (fields, login) = (&call.fields, call.fields.get("usuario").to_lowercase());
     let (own, others): (Vec<_>, Vec<_>) = known(call).await.into_iter().partition(|(_, person)| person.login == login);
+    // The form under a name has no field for the code. A right password must not count as a wrong attempt for that.
+    if own.is_empty() && fields.has("sessao") {
+        let fix = "Entre com o usuário, a senha e o código do aplicativo.";
+        return Err(Problem::new(StatusCode::UNPROCESSABLE_ENTITY, "Desta vez, é preciso também o código.", fix));
+    }
     // A new session lasts longer, so staff get one whenever the password alone is enough for it.
-    let renews = |person: &v1::Person| {
-        fields.has("codigo")
-            || (!call.is_outside()
-                && matches!(person.role.parse(), Ok(Kind::Reception | Kind::Clinician | Kind::Finance)))
-    };
+    let renews = |person: &v1::Person| fields.has("codigo") || !needs_code(call, person);
     // A new session would end the old one, and with it an import that outlasted the lock.
     let stays = |token: &str, person: &v1::Person| {
         call.app.imports.of_session(token).is_some() || !(call.sight.works_fully() && renews(person))
@@ -104,11 +107,15 @@ async fn open_desk(call: &Call) -> Answer {
     Ok((AppendHeaders(cookies), Redirect::to(back.unwrap_or("/inicio"))).into_response())
 }
 
-/// The cookie with which this browser knows the session too, in front of the others.
-pub(crate) fn remember_session(call: &Call, token: &str) -> (&'static str, String) {
-    let person = |token: &str| token.split('.').next().map(str::to_owned);
-    let others = tokens(call).filter(|other| person(other) != person(token));
-    call.set_cookie(Cookie::People, &Vec::from_iter([token].into_iter().chain(others).take(PEOPLE_MAX)).join("|"))
+fn needs_code(call: &Call, person: &v1::Person) -> bool {
+    call.is_outside() || !matches!(person.role.parse(), Ok(Kind::Reception | Kind::Clinician | Kind::Finance))
+}
+
+/// The cookie with which this browser knows these sessions too, in front of the others. Each person keeps the first.
+pub(crate) fn remember_sessions<'a>(call: &'a Call, brought: impl Iterator<Item = &'a str>) -> (&'static str, String) {
+    let mut people = BTreeSet::new();
+    let kept = brought.chain(tokens(call)).filter(|token| people.insert(token.split('.').next()));
+    call.set_cookie(Cookie::People, &Vec::from_iter(kept.take(PEOPLE_MAX)).join("|"))
 }
 
 /// Those of this browser who need only their password, last first.

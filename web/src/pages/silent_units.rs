@@ -27,9 +27,8 @@ impl Warning {
             since_ms => format!("{} está sem contato desde {}.", unit.name, visit.zone.short_moment(since_ms)),
         };
         // At the door, the person is the one who would have given the time away, unless their unit's computer has kept work.
-        let own = visit.call.through().filter(|through| through.stranded == 0);
-        let own = own.and_then(|through| visit.units.iter().find(|unit| unit.slug == through.unit));
-        let others = silent.units.iter().filter(|silent| own.is_none_or(|own| own.id != silent.unit_id));
+        let skips_own = visit.call.through().is_some_and(|through| through.last_heard.waiting == 0);
+        let others = silent.units.iter().filter(|silent| !(skips_own && visit.is_home(&silent.unit_id)));
         let lines: Vec<String> = others.map(line).collect();
         (!lines.is_empty()).then_some(Self { lines })
     }

@@ -104,7 +104,8 @@ pub(super) async fn pulse_of_person(call: Call) -> Answer {
     visit.call.sight = next_sight(&visit.call, Some(&visit.unit.id)).await;
     let mut beat = beat(&visit.call, &visit.version(), visit.standing());
     if visit.standing() != Standing::Down {
-        let banner = Banner::of(&visit).map(|banner| banner.render()).transpose()?.unwrap_or_default();
+        let banner =
+            Banner::of(&visit.call, Some(&visit)).shown.iter().map(Template::render).collect::<Result<_, _>>()?;
         beat["banner"] = unit_links::in_page(banner, &visit.unit.slug).into();
         beat["pending"] = visit.pending().into();
         beat["privacy"] = visit.privacy_tasks.into();

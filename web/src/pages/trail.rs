@@ -109,7 +109,7 @@ async fn accesses(visit: &Visit) -> Result<(Vec<v1::Access>, Vec<String>), Probl
             && (!fields.has("quem") || id_text(&entry.actor_id) == fields.get("quem"))
     };
     accesses.retain(|access| access.entry.as_ref().is_some_and(is_asked));
-    Ok((accesses, visit.gaps(&gaps)))
+    Ok((accesses, crate::gaps::as_reported(visit, &gaps)))
 }
 
 impl Trail<'_> {

@@ -49,14 +49,12 @@ struct Agenda<'a> {
     columns: Vec<Column<'a>>,
     hours: Range<i64>,
     has_more: bool,
-    /// Why it may be incomplete.
-    gaps: Vec<String>,
     receipt: Option<Arc<Receipt>>,
     /// Id and patient of the receipt's booking.
     changed: (String, String),
 }
 
-pub(super) async fn show(visit: Visit) -> Answer {
+pub(super) async fn show(mut visit: Visit) -> Answer {
     if visit.units.is_empty() {
         return Err(Problem::new(
             StatusCode::NOT_FOUND,
@@ -64,7 +62,8 @@ pub(super) async fn show(visit: Visit) -> Answer {
             "A gerência cria a primeira na página Unidade.",
         ));
     }
-    let _turn = visit.call.app.agendas.acquire().await;
+    let app = Arc::clone(&visit.call.app);
+    let _turn = app.agendas.acquire().await;
     let fields = &visit.call.fields;
     let day = if fields.has("dia") { fields.parsed("dia")? } else { visit.zone.today() };
     let mut view = View::of_agenda(fields, day);
@@ -75,6 +74,7 @@ pub(super) async fn show(visit: Visit) -> Answer {
     let mut open = open(&visit, view).await?;
     // The banner says that already, and paper has the age of the data.
     open.gaps.retain(|gap| gap.kind() != v1::GapKind::CutOff);
+    visit.agenda_gaps = crate::gaps::for_staff(&visit, &open.gaps);
     let mut directory = Directory::of(&visit).await?;
     let closures = super::blocks::of_whole_unit(&open.blocks, &directory);
     let slots: Vec<_> = open.items.iter().filter_map(|item| item.appointment.as_ref()?.slot.as_ref()).collect();
@@ -85,7 +85,7 @@ pub(super) async fn show(visit: Visit) -> Answer {
     let entries = if view.by_room { &directory.rooms } else { &directory.professionals };
     let chosen = entries.iter().find(|entry| entry.id == view.only_text()).or(entries.first().filter(|_| view.is_week));
     view = view.narrowed(chosen.map_or("", |entry| &entry.id));
-    let (has_more, gaps) = (open.more, visit.gaps(&open.gaps));
+    let has_more = open.more;
     let mut cards = cards::of(open, &closures, &cards::Context { visit: &visit, directory: &directory, view });
     let receipt = agenda_view::receipt(&visit).filter(|_| visit.call.problem.is_none());
     let changed_id = receipt.as_ref().map(|receipt| id_text(&receipt.booking)).unwrap_or_default();
@@ -99,19 +99,8 @@ pub(super) async fn show(visit: Visit) -> Answer {
         None => entries.iter().map(|entry| column(entry, day)).collect(),
     };
     let (hours, changed) = (hours_of(&columns), changed.unwrap_or_default());
-    let agenda = Agenda {
-        visit: &visit,
-        view,
-        entries,
-        chosen,
-        cards: &cards,
-        columns,
-        hours,
-        has_more,
-        gaps,
-        receipt,
-        changed,
-    };
+    let agenda =
+        Agenda { visit: &visit, view, entries, chosen, cards: &cards, columns, hours, has_more, receipt, changed };
     visit.page("Agenda", &agenda)
 }
 

@@ -1,0 +1,36 @@
+//! Why an agenda or a chart may be incomplete, in sentences. A node reports the gaps, and knows nothing of the reader's route.
+
+use crate::door::Elsewhere;
+use crate::visit::Visit;
+use plantao_client::readable::gap_sentences;
+use plantao_proto::public::v1::{Gap, GapKind};
+use plantao_text::Lang;
+
+/// For a list of accesses too, because a computer that holds no change may still hold reads.
+pub(crate) fn as_reported(visit: &Visit, gaps: &[Gap]) -> Vec<String> {
+    gap_sentences(Lang::PtBr, gaps, &|ms| visit.zone.moment(ms))
+}
+
+/// With what the unit's browsers know of their own work. Empty only if nothing is known to be in doubt.
+pub(crate) fn for_staff(visit: &Visit, gaps: &[Gap]) -> Vec<String> {
+    let Some(heard) = visit.call.through().map(|through| through.last_heard) else {
+        let own = gaps.iter().find(|gap| gap.kind() == GapKind::CutOff).and_then(|_| work_elsewhere(visit));
+        return own.map(|(_, sentence)| sentence).into_iter().chain(as_reported(visit, gaps)).collect();
+    };
+    let (own, others): (Vec<_>, Vec<_>) =
+        gaps.iter().cloned().partition(|gap| gap.kind() == GapKind::SilentUnit && visit.is_home(&gap.unit_id));
+    let unwitnessed = own.iter().find(|gap| !heard.stopped_empty(gap.since_ms)).map(|gap| {
+        let since = visit.zone.recent_moment(gap.since_ms);
+        format!("Se alguém trabalhou sem internet nesta unidade depois de {since}, isso ainda não aparece aqui.")
+    });
+    heard.warning().or(unwitnessed).into_iter().chain(as_reported(visit, &others)).collect()
+}
+
+/// The work that this unit saved through the door while its computer was away.
+pub(crate) fn work_elsewhere(visit: &Visit) -> Option<(Elsewhere, String)> {
+    let sight = &visit.call.sight;
+    let elsewhere = visit.call.app.door.work_elsewhere(sight)?;
+    let lacks = if elsewhere == Elsewhere::Certainly { "Falta" } else { "Pode faltar" };
+    let since = visit.zone.recent_moment(sight.data_ms);
+    Some((elsewhere, format!("{lacks} aqui o que esta unidade salvou por meio de outra desde {since}.")))
+}
