@@ -45,7 +45,7 @@ export class WebKit {
 
   /** @param {string} path @param {object} [body] @returns {Promise<any>} */
   async call(path, body) {
-    const answer = await fetch(this.address + path, body && { method: "POST", body: JSON.stringify(body) });
+    const answer = await fetch(this.address + path, { method: body ? "POST" : "GET", body: JSON.stringify(body), signal: AbortSignal.timeout(90_000) });
     const { value } = await answer.json();
     assert(answer.ok, `${path} ${JSON.stringify(body)}: ${JSON.stringify(value)}`);
     return value;

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { browser } from "./chromium.js";
 import { Client, DAY, PASSWORD, managersLink, run, seats, until, within } from "./clinic.js";
 import { AT_THE_DOOR, mend, powerOn, pullCable, pullPlug } from "./computer.js";
-import { step } from "./locked.js";
+import { HOME, step } from "./locked.js";
 import { WebKit, photographs } from "./webkit.js";
 
 await browser.close();
@@ -26,6 +26,12 @@ const chosen = [await tab.choosePhoto("antes.png")];
 await tab.click("O paciente assinou hoje");
 await tab.click("Salvar fotos");
 await tab.sees("Foto guardada em dois locais");
+
+step("a tab that has left for a blank page opens its bookmark");
+for (const url of ["about:blank", HOME + chart]) {
+  await tab.loads(() => tab.call("/url", { url }));
+  await sleep(3_000);
+}
 
 step("a note, a photograph and a booking go through the door");
 await tab.type("[name=texto]", "Segunda nota");

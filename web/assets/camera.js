@@ -2,7 +2,7 @@
 // otherwise it waits in the form until the person records one.
 
 import { held, hold, newName, release } from "./held.js";
-import { LAST, element } from "./tab.js";
+import { LAST, element, merged } from "./tab.js";
 import { ask } from "./unsaved.js";
 import { sendFile, showProblem, whileSending } from "./upload.js";
 
@@ -212,5 +212,7 @@ form.addEventListener("submit", (event) => {
 addEventListener("beforeunload", (event) => {
   if (form.isConnected && [...waiting].some(({ isHeld }) => !isHeld)) event.preventDefault();
 });
-(await held(`${patient}-termo`)).forEach(restoreTerm);
-await proceed((await held(patient)).map((photo) => add(photo, true)));
+merged.then(async () => {
+  (await held(`${patient}-termo`)).forEach(restoreTerm);
+  await proceed((await held(patient)).map((photo) => add(photo, true)));
+});

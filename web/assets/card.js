@@ -20,9 +20,12 @@ document.getElementById("elsewhere")?.toggleAttribute("hidden", !navigator.servi
 addEventListener("pagehide", () => document.forms[0]?.reset());
 history.replaceState(null, "", location.href);
 
-if ("waits" in document.body.dataset) {
+/** @returns {Promise<void>} */
+async function leaveOnceOpen() {
   while (!(await look().catch(() => false))) await new Promise((done) => setTimeout(done, ASK_EVERY_MS));
   location.replace("/");
 }
+
+if ("waits" in document.body.dataset) leaveOnceOpen();
 
 export {};

@@ -4,7 +4,7 @@
 // form opens. Any other form gets it back only after an interruption, because a half-typed registration must not turn up in the
 // next patient's form.
 
-import { LAST, OWN, draftKey, element, forget, go, hasWorker, keep, load, person } from "./tab.js";
+import { LAST, OWN, draftKey, element, forget, go, hasWorker, keep, load, merged, person } from "./tab.js";
 import { ask, showUnsaved } from "./unsaved.js";
 
 /** A navigation that begins this soon after a form was sent is the answer to that form. */
@@ -127,6 +127,7 @@ async function start(forms) {
   for (const form of forms) form.autocomplete = "off";
   if (isPosted && forms.some((form) => !form.hasAttribute("action"))) history.replaceState(null, "", location.href);
 
+  await merged;
   const [wasInterrupted, last] = [take(`interrupted:${person}`), take(LAST) ?? ""];
   const interrupted = wasInterrupted ? await load(last) : null;
   if (interrupted && !forms.some((form) => nameOf(form) === last) && wasInterrupted !== "returning") {
@@ -151,7 +152,7 @@ async function start(forms) {
 const forms = [...document.forms].filter(hasDraft);
 forgetIfSaved();
 showUnsaved(forms.map(nameOf));
-if (draftKey) await start(forms);
+if (draftKey) start(forms);
 else {
   // A page without a person is the lock or an error. Whoever was typing returns to their form afterwards.
   const typists = Object.keys(sessionStorage).filter((name) => name.startsWith("last:"));

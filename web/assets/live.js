@@ -189,6 +189,11 @@ async function pulse() {
   expectAnswer();
 }
 
+/** @returns {Promise<never>} */
+async function keepPulsing() {
+  for (;;) await pause(await pulse().then(() => PAUSE_MS, confirmSilence));
+}
+
 /** @returns {number} */
 const idleMs = () => Number(document.body.dataset.idleSeconds) * 1_000;
 
@@ -267,4 +272,4 @@ if (location.pathname === "/" && hasWorker()) refresh().catch(() => {});
 
 expectAnswer();
 setInterval(clearIfIdle, RETRY_MS);
-for (;;) await pause(await pulse().then(() => PAUSE_MS, confirmSilence));
+keepPulsing();

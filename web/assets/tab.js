@@ -126,13 +126,17 @@ addEventListener("beforeunload", (event) => {
   if (listed().length > 0 && Date.now() - movedAt > MOVING_MS) event.preventDefault();
 });
 
-// A merge leaves only the main registration a chart, so that one takes over what waited for the others.
-const { main = "", duplicates = "" } = /** @type {HTMLElement | null} */ (document.querySelector("[data-duplicates]"))?.dataset ?? {};
-for (const duplicate of duplicates.split(" ").filter(Boolean)) {
-  for (const name of listed().filter((one) => one.startsWith(OWN) && one.includes(duplicate))) {
-    const [item, renamed] = [await load(name), name.replace(duplicate, main)];
-    // A second note waits until the first is saved.
-    if (!item || sessionStorage.getItem(renamed)) continue;
-    if (await keep(renamed, JSON.parse(JSON.stringify(item).replaceAll(duplicate, main)))) await forget(name);
+/** A merge leaves only the main registration a chart, so that one takes over what waited for the others. @returns {Promise<void>} */
+async function followMerge() {
+  const { main = "", duplicates = "" } = /** @type {HTMLElement | null} */ (document.querySelector("[data-duplicates]"))?.dataset ?? {};
+  for (const duplicate of duplicates.split(" ").filter(Boolean)) {
+    for (const name of listed().filter((one) => one.startsWith(OWN) && one.includes(duplicate))) {
+      const [item, renamed] = [await load(name), name.replace(duplicate, main)];
+      // A second note waits until the first is saved.
+      if (!item || sessionStorage.getItem(renamed)) continue;
+      if (await keep(renamed, JSON.parse(JSON.stringify(item).replaceAll(duplicate, main)))) await forget(name);
+    }
   }
 }
+
+export const merged = followMerge();

@@ -188,17 +188,12 @@ impl Notice {
                 );
             }
         };
-        let (topic, tone, how, step) = match through.last_heard.warning() {
-            Some(missing) => {
+        let (topic, tone, how, step) = match (through.last_heard.warning(), through.doubt()) {
+            (Some(missing), _) => {
                 (Topic::Stranded, "bad", ", com cuidado", format!("{missing} Confirme horários e alergias."))
             }
-            None if !through.last_heard.saw_stop
-                && !matches!(through.computer, Computer::Back | Computer::Replaced) =>
-            {
-                let step = "Se alguém trabalhou sem internet nesta unidade, isso pode faltar aqui. Avise a TI.";
-                (Topic::Door, "warn", " trabalhando", step.to_owned())
-            }
-            None => (
+            (None, Some(doubt)) => (Topic::Door, "warn", " trabalhando", format!("{doubt} {next}")),
+            (None, None) => (
                 Topic::Door,
                 "booked",
                 " trabalhando",

@@ -131,9 +131,10 @@ impl Call {
         self.head.extensions.get()
     }
 
-    /// At the door, the sentence about changes that the unit's own computer had not delivered.
+    /// At the door, the sentence about changes that the unit's own computer may not have delivered.
     pub(crate) fn stranded_warning(&self) -> Option<String> {
-        self.through()?.last_heard.warning()
+        let through = self.through()?;
+        through.last_heard.warning().or_else(|| through.doubt().map(str::to_owned))
     }
 
     /// The short name of the unit in which the browser stands.

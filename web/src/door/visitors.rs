@@ -68,6 +68,14 @@ pub(crate) struct Through {
     pub(crate) computer: Computer,
 }
 
+impl Through {
+    /// The warning for a computer that no browser saw stop.
+    pub(crate) fn doubt(&self) -> Option<&'static str> {
+        (!self.last_heard.saw_stop && matches!(self.computer, Computer::Stopped | Computer::Locked))
+            .then_some("Se alguém trabalhou sem internet nesta unidade, isso pode faltar aqui.")
+    }
+}
+
 /// How a visitor's own computer is.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum Computer {

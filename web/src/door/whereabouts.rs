@@ -34,7 +34,7 @@ pub(crate) struct LastHeard {
     /// How many changes it held alone.
     pub(crate) waiting: u32,
     /// It had contact with the network, and the browser found it out of service right afterwards.
-    pub(crate) saw_stop: bool,
+    pub(super) saw_stop: bool,
 }
 
 /// Whether this unit's staff have saved work through the door that this computer lacks.
