@@ -23,7 +23,8 @@ const step = (name) => console.log(`-- ${name}`);
 const mails = () => (existsSync("../acme/mails") ? readFileSync("../acme/mails", "utf8") : "").split("pela porta").length - 1;
 /** Faster than a pointer, so that all clicks come before the pages notice any silence. */
 const press = (page, name) => page.getByRole("button", { name, exact: true }).first().dispatchEvent("click");
-const notes = (page, text) => page.locator("article", { hasText: text }).count();
+/** The confirmation shows while the chart below it still waits for its style sheet. */
+const notes = (page, text) => page.waitForLoadState().then(() => page.locator("article", { hasText: text }).count());
 /** As a click would, with this site as the referrer. */
 const go = (page, path) => Promise.all([page.waitForEvent("load"), page.evaluate((to) => location.assign(to), path)]);
 async function tab(page, path) {
