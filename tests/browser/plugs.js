@@ -3,7 +3,6 @@
 
 import assert from "node:assert/strict";
 import { resolve } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { browser, require, sees, submit, trust } from "./chromium.js";
 import { Client, DAY, PASSWORD, clock, managersLink, origin, run, seats, until, within } from "./clinic.js";
 import { AT_THE_DOOR, lead, powerOn, pullPlug, ready, returned } from "./computer.js";
@@ -64,8 +63,10 @@ await room.type("[name=usuario]", "eduardo");
 await room.type("[name=senha]", PASSWORD);
 await press(room, "Entrar");
 await shows(room, "Eduardo Rocha · ");
+await until(() => JSON.parse(run("plantao door show -o json")).door.units.find(({ node }) => node === "centro").browsers === 2);
 const photos = await firefox.newPage();
-await until(async () => (await photos.goto(origin("centro")), await sleep(500), says(photos, "continua por meio de outra unidade")));
+await photos.goto(origin("centro"));
+await shows(photos, "continua por meio de outra unidade");
 await photos.goto(`${origin("centro")}/fotos?paciente=${patient}`);
 await (await photos.$("[data-kind=before]")).uploadFile(resolve("face.jpg"));
 await photos.waitForSelector(".tray canvas");
