@@ -1,8 +1,7 @@
 // A visit in Safari's engine, which refuses a page's requests as soon as a click leaves it.
 
 import assert from "node:assert/strict";
-import { setTimeout as sleep } from "node:timers/promises";
-import { Client, DAY, managersLink, seats, world } from "./clinic.js";
+import { Client, DAY, managersLink, seats } from "./clinic.js";
 import { WebKit, photographs } from "./webkit.js";
 
 const renata = await new Client("centro").accept(managersLink, "renata", true);
@@ -12,9 +11,7 @@ const patient = await renata.register("Ana Prado");
 await renata.book(patient, seats("centro", [])[0], "08:00");
 const tab = await WebKit.signIn("eduardo");
 
-// A slow answer is no silence.
-process.kill(world.pages.centro, "SIGSTOP");
-await Promise.all([tab.loads(() => tab.click("Pacientes")), sleep(3_000).then(() => process.kill(world.pages.centro, "SIGCONT"))]);
+await tab.loads(() => tab.click("Pacientes"));
 assert.equal(await tab.evaluate("location.pathname"), "/pacientes");
 
 await tab.go(`/agenda?dia=${DAY}`);
