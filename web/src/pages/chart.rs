@@ -127,7 +127,12 @@ async fn open(visit: &Visit) -> Answer {
     // These two have sentences with links.
     chart.gaps.retain(|gap| !matches!(gap.kind(), v1::GapKind::Pending | v1::GapKind::SameCpf));
     let gaps = crate::gaps::for_staff(visit, &chart.gaps);
-    let is_whole = gaps.is_empty() && !chart.more_pinned && !chart.has_pending && chart.same_cpf_patient_ids.is_empty();
+    // A browser that saw its computer stop may only have lost its Wi-Fi. That is too little to deny an allergy.
+    let is_whole = chart.gaps.is_empty()
+        && gaps.is_empty()
+        && !chart.more_pinned
+        && !chart.has_pending
+        && chart.same_cpf_patient_ids.is_empty();
     let may_have = |start: &str| possible.iter().any(|(word, ..)| (*word == POSSIBLE_ALLERGY) == (start == ALLERGY));
     let lacks = |start: &str| {
         is_whole && !may_have(start) && !alerts.iter().any(|(.., entry)| entry.head.kind.starts_with(start))
