@@ -39,6 +39,7 @@ const FILES: &[&str] = &[
     "plantao/public/v1/audit.proto",
     "plantao/public/v1/batches.proto",
     "plantao/public/v1/programs.proto",
+    "plantao/public/v1/claims.proto",
     "plantao/public/v1/common.proto",
     "plantao/public/v1/computers.proto",
     "plantao/public/v1/condition.proto",
@@ -71,7 +72,11 @@ fn main() {
     let out = PathBuf::from(env::var_os("OUT_DIR").expect("cargo sets OUT_DIR"));
     fs::write(out.join("descriptors.binpb"), descriptors.encode_to_vec()).expect("OUT_DIR can be written");
     for plane in ["public", "admin"] {
-        let file = descriptors.file.iter().filter(|file| file.package() == format!("plantao.{plane}.v1")).cloned();
+        let package = format!("plantao.{plane}.v1");
+        let own = Vec::from_iter(descriptors.file.iter().filter(|file| file.package() == package));
+        let is_imported = |name: &str| own.iter().flat_map(|file| &file.dependency).any(|import| import == name);
+        let file =
+            descriptors.file.iter().filter(|file| file.package() == package || is_imported(file.name())).cloned();
         let of_plane = FileDescriptorSet { file: file.collect() };
         fs::write(out.join(format!("{plane}.binpb")), of_plane.encode_to_vec()).expect("OUT_DIR can be written");
     }

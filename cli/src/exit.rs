@@ -2,6 +2,7 @@
 //!
 //! A code that is not in the table has to be treated as a failure by scripts.
 
+use plantao_text::warnings::{DISK_HANGS, Kind};
 use plantao_text::{Lang, exits};
 use std::process::ExitCode;
 
@@ -91,7 +92,7 @@ impl Exit {
     }
 
     /// What a code (`PLT-nnnn`) means for a script: what a command ends with that meets it.
-    pub(crate) const fn of_code(code: u32) -> Self {
+    pub(crate) fn of_code(code: u32) -> Self {
         match code {
             1001..=1003 | 1801..=1803 | 1502 => Self::Denied,
             1102 | 1203 | 1209 | 1210 | 1301 | 1302 | 1501 | 1601..=1607 | 1609 | 1620..=1627 | 1701 | 1703 | 1704 => {
@@ -105,20 +106,18 @@ impl Exit {
             1201 | 1212 | 1628 | 2655 | 9083 => Self::NotFound,
             1202 | 1204 | 1211 | 1608 | 2402 | 2403 => Self::Busy,
             2104 => Self::Unknown,
-            2301..=2305 | 2311 | 2321..=2323 | 2331..=2338 | 2341..=2345 | 2661 | 2662 => Self::Degraded,
+            // The earlier warnings, and that of a bad disk, are also refusals of a request.
+            2120.. if Kind::exists(code) && code != DISK_HANGS.code => Self::Degraded,
             1213 | 1742 | 2346 | 2681..=2687 | 1751 | 1752 | 2671..=2675 | 9082 | 9101 => Self::Refused,
             9001..=9003 | 9005 | 9007 | 9010..=9012 | 9018 | 9029 | 9033 | 9040 | 9060 => Self::Usage,
             1820..=1822 => Self::Refused,
-            2120..=2124 | 2347 | 2348 => Self::Degraded,
             9121 | 9122 => Self::Refused,
             1241..=1246 | 1761..=1764 | 1812 | 1840 | 1841 | 1850..=1852 | 9140..=9143 => Self::Refused,
             1811 => Self::Denied,
-            2350..=2354 => Self::Degraded,
             1901 | 1902 | 1907 => Self::Denied,
             1904..=1906 | 1908..=1910 | 9151 | 9153 => Self::Refused,
             1903 => Self::Integrity,
             1911 | 9152 | 9154 | 9155 => Self::NotFound,
-            2360..=2364 => Self::Degraded,
             9150 => Self::GoalNotMet,
             9125 => Self::Usage,
             9126 | 9127 | 9201..=9299 | 9320..=9337 => Self::Partial,

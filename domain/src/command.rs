@@ -951,4 +951,13 @@ pub enum Command {
     /// A program signs in.
     #[n(201)]
     IssueToken(#[n(0)] crate::people::programs::IssueToken),
+    /// A person works with a device inside the clinic.
+    #[n(202)]
+    NoteDevice(#[n(0)] door::devices::NoteDevice),
+    /// A page has a new address or root.
+    #[n(203)]
+    NotePageMark(#[n(0)] door::devices::NotePageMark),
+    /// A manager says whether an outage needs a device.
+    #[n(204)]
+    ExcuseDevice(#[n(0)] door::devices::ExcuseDevice),
 }

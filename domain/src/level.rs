@@ -50,6 +50,8 @@ pub const LEVEL_DOUBTS: u32 = 6;
 pub const LEVEL_RESTORES: u32 = 6;
 /// The level at which entries of the trail share rows, and nodes seal their rows lightly.
 pub const LEVEL_SMALL_ROWS: u32 = 6;
+/// The level at which every node sends evidence about itself, and that of devices and of the outside monitor.
+pub const LEVEL_EVIDENCE: u32 = 7;
 
 /// What the log carries, by the level that it needs.
 pub trait Leveled {

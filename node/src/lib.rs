@@ -18,9 +18,8 @@ pub use plantao_node_base::{clock, entropy, work};
 pub use plantao_node_data::{archive, drill, images, proof, requests};
 pub use plantao_node_local::local_network;
 pub use plantao_node_raft::{consensus, disk_space, transport};
-pub use plantao_node_services::{
-    admin, api, health, join, lead, lock, members, notices, survivor, tasks, telemetry, upgrade,
-};
+pub use plantao_node_services::monitoring::{health, notices};
+pub use plantao_node_services::{admin, api, join, lead, lock, members, survivor, tasks, telemetry, upgrade};
 pub use plantao_node_store::{chunks, crypto, journal, storage};
 
 /// The peer plane: what nodes ask of each other.

@@ -4,6 +4,7 @@
 //! One package per plane and version. A golden copy of the descriptors (`golden/v1.binpb`) refuses changes that would
 //! break a program or a node of another version.
 
+mod claims;
 pub mod fhir;
 pub mod imports;
 pub mod limits;

@@ -38,11 +38,11 @@ assert.equal(new URL(page.url()).pathname, "/desfazer");
 
 // The leader stops.
 process.kill(world.nodes.centro, "SIGSTOP");
-await says(/A clínica continua trabalhando, sem centro[^]*jardins unidade\s+agora/);
+await says(/A clínica continua trabalhando, sem centro[^]*jardins unidade(?:(?!Dados)[^])*Dados agora/);
 assert.match(await box("centro"), /Não responde/);
 assert.match(await page.textContent("#network"), /coordena[^]*parar agora, o trabalho deixa de ser confirmado/);
 assert.doesNotMatch(await page.textContent("#network"), /pode assumir/);
-assert.doesNotMatch(await page.innerText("#places tr:has-text('centro')"), /agora/);
+assert.doesNotMatch(await page.innerText("#month .place:has-text('centro')"), /agora|Grava\s+há/);
 assert.equal((await days("centro")).at(-1), "warn");
 await inspectAll(page, "protecao-falha");
 await audit(page, "protecao-falha-inteira");
@@ -58,6 +58,6 @@ await audit(page, "protecao-sem-maioria");
 
 // The outage stays in the bar.
 for (const node of ["centro", "cofre"]) process.kill(world.nodes[node], "SIGCONT");
-await says(/assume em segundos[^]*Os últimos 30 dias\s+centro\s+[^;\n]+ fora; última vez/);
+await says(/assume em segundos[^]*últimos 30 dias\s+centro unidade\s+[^;\n]+ fora; última vez/);
 await sees(page, /pedem? atenção/);
 await browser.close();

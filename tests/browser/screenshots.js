@@ -268,7 +268,7 @@ await picture(manager, "pessoas", SIZES.list, ["Reação alérgica", "Marcar com
 await submit(manager, "Marcar como revisado");
 run("plantao drill run deletion");
 await click(manager, "Proteção");
-await picture(manager, "protecao", { ...SIZES.list, height: 1500 }, [/pedem? atenção/, "A rede agora", "Onde estão as cópias", "Os dados voltaram"]);
+await picture(manager, "protecao", { ...SIZES.list, height: 1500 }, [/pedem? atenção/, "A rede agora", "Cada computador", "Os dados voltaram"]);
 
 // A preview, which writes nothing.
 const rows = ["Código;Nome;Nascimento;Celular;Convênio", "71;Vera Cunha;04/03/1980;(11) 95555-0171;Particular", "72;Davi Lins;25/01/1975;5555;", "73;;01/01/1990;;"];

@@ -191,7 +191,7 @@ fn cycles(mut imports: Imports) -> Vec<String> {
     }
 }
 
-/// A module is a file or a folder directly below `src`.
+/// A module is a file or a folder directly below `src`, or below `src/monitoring`.
 #[test]
 fn modules_of_the_domain_and_of_the_node_import_each_other_in_no_cycle() {
     let of = |names: &[&str]| names.iter().map(ToString::to_string).collect::<BTreeSet<String>>();
@@ -207,6 +207,8 @@ fn modules_of_the_domain_and_of_the_node_import_each_other_in_no_cycle() {
         let mut imports = Imports::new();
         for (path, code) in &sources {
             let Some(path) = path.strip_prefix(&format!("{folder}/src/")) else { continue };
+            let (path, code) =
+                (path.trim_start_matches("monitoring/"), &code.replace("crate::monitoring::", "crate::"));
             if path != "lib.rs" && !path.ends_with("tests.rs") && !path.contains("/tests/") {
                 let name = path.split(['/', '.']).next().unwrap_or(path);
                 let others = imports_of(path, code).into_iter().filter(|other| other != name);

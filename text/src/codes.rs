@@ -16,6 +16,9 @@
 use super::Lang;
 use std::sync::LazyLock;
 
+/// The codes of changes that `plantao events` lists. No command ends with one.
+pub const EVENTS: [u32; 10] = [1804, 2343, 2344, 2345, 2349, 2355, 2356, 2365, 2378, 2379];
+
 /// The entries, by subject.
 const SOURCES: [&str; 5] = [
     include_str!("codes/network.txt"),

@@ -2,6 +2,9 @@
 
 use crate::Lang;
 
+/// The case in which nothing is known to be missing, and nothing shows that the staff would go on.
+pub const UNPROVED: &str = "unproved";
+
 /// Case, and for each language what is missing and what to do. `doctor` has them as its check D38.
 static LACKS: &[(&str, [(&str, &str); 2])] = &[
     (
@@ -79,6 +82,23 @@ static LACKS: &[(&str, [(&str, &str); 2])] = &[
             ),
         ],
     ),
+    (
+        "unready-browser",
+        [
+            ("um navegador em uso não está pronto", "veja de quem é: plantao todo"),
+            ("a browser in use is not ready", "see whose it is: plantao todo"),
+        ],
+    ),
+    (
+        UNPROVED,
+        [
+            ("nenhum navegador em uso mostrou que chega à porta", "cada navegador mostra isso sozinho no próximo uso"),
+            (
+                "no browser in use has shown that it reaches the door",
+                "each browser shows that by itself at its next use",
+            ),
+        ],
+    ),
 ];
 
 /// What is missing, and what to do. A case of a later version is shown as it came.
@@ -93,7 +113,7 @@ pub fn lack(lang: Lang, case: &str) -> (&str, &'static str) {
 pub fn staff(lang: Lang, units: &str, case: &str) -> String {
     match (case, lack(lang, case)) {
         ("", _) => ready(lang, units),
-        ("no-page", (what, fix)) => format!("{units}: {what} → {fix}"),
+        ("no-page" | UNPROVED, (what, fix)) => format!("{units}: {what} → {fix}"),
         (_, (what, fix)) => not_ready(lang, units, what, fix),
     }
 }

@@ -154,6 +154,7 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::Start => "start",
         Word::State => "state",
         Word::StateActive => "active",
+        Word::StateUnproved => "not counted",
         Word::StateBehind => "behind",
         Word::StateNoLeader => "no leader",
         Word::StateSealed => "sealed",
@@ -254,6 +255,7 @@ pub(crate) fn say(say: &Say) -> String {
         Say::NoLeader => {
             "■ no node leads: nothing can be written → bring a stopped node back; reads go on with --stale".to_owned()
         }
+        Say::Worded { node, code, english, .. } => crate::say::worded(node, *code, english),
         Say::ServerWarning { node, code, message, help } => format!("▲ {node}: {message} (PLT-{code:04}) → {help}"),
         Say::Plan { from, to, behind: Some(entries) } => {
             format!("Plan: {from} → {to}   entries to catch up: {entries}")

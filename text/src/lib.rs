@@ -5,6 +5,7 @@
 //! ```text
 //! Word, Say, LeadSay, …   enums that each language answers in one `match`: a missing text does not compile
 //! codes, doctor, faults   by number or id: what a node says in English, with its Portuguese
+//! claims, warnings        tables whose rows travel as a name and its values
 //! help                    by the English of a help page
 //! alerts                  the pages of `docs/operations`
 //! ```
@@ -13,7 +14,9 @@
 pub mod alerts;
 pub mod archive;
 pub mod audit;
+pub mod cases;
 mod certificates;
+pub mod claims;
 pub mod codes;
 pub mod desk;
 pub mod disks;
@@ -56,6 +59,7 @@ pub mod see;
 mod sentences;
 pub mod todo;
 pub mod upgrade;
+pub mod warnings;
 mod word;
 
 pub use certificates::CertificateSay;

@@ -1,7 +1,8 @@
 //! E-mails for the clinic's owner: what happened, whether the clinic can work, what to do, whom to call.
 
+use crate::claims::Claim;
 use crate::protection::{Line, UNKNOWN, duration};
-use crate::{Lang, faults};
+use crate::{Lang, faults, warnings};
 
 /// Something that a person should act on.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -196,18 +197,39 @@ impl Trouble {
     /// A warning of `plantao status`, in the node's English.
     #[must_use]
     pub fn warning(node: Option<&str>, code: u32, message: &str, help: &str) -> Self {
+        Self::worded(node, code, &(faults::what(Lang::PtBr, code, message), faults::help(Lang::PtBr, code, help)))
+    }
+
+    /// A claim about the node `name` has stopped holding, for this cause and with this remedy.
+    #[must_use]
+    pub fn claim(claim: Claim, name: &str, (what, remedy): &(String, String)) -> Self {
+        let can_work = match claim {
+            Claim::Mail => format!("Sim. Mas se só {name} continuar funcionando, ninguém é avisado."),
+            Claim::Reached => format!(
+                "Sim, nas outras unidades. Em {name}, só onde a página continua abrindo; senão, anote em papel. Nenhum dado se perdeu."
+            ),
+            _ => format!(
+                "Sim, onde a página diz PODE TRABALHAR. Nenhum dado confirmado se perdeu, mas {name} não conta como reserva."
+            ),
+        };
+        Self { title: format!("{name}: {what}"), can_work, what_to_do: format!("Encaminhe à TI: {remedy}") }
+    }
+
+    /// A warning of `plantao status`, in Portuguese.
+    #[must_use]
+    pub fn worded(node: Option<&str>, code: u32, (what, remedy): &(String, String)) -> Self {
         let place = node.map(|node| format!("{node}: ")).unwrap_or_default();
         Self {
-            title: format!("{place}{} (PLT-{code})", faults::what(Lang::PtBr, code, message)),
+            title: format!("{place}{what} (PLT-{code})"),
             can_work: match code {
-                2105 => "Só para consulta: anote em papel.",
-                2001 | 2002 => "Só se outra unidade tiver a chave. Onde a página diz LIGUE PARA A TI, o trabalho parou: anote em papel.",
-                2308 => "Sim, pelos outros computadores. Se mais um parar, pode ser que nada seja confirmado.",
-                2313 => "Sim, nas outras unidades.",
+                _ if code == warnings::DISKS_STOP_WRITES.code => "Só para consulta: anote em papel.",
+                _ if [warnings::SEALED.code, warnings::MISSED_ROTATION.code].contains(&code) => "Só se outra unidade tiver a chave. Onde a página diz LIGUE PARA A TI, o trabalho parou: anote em papel.",
+                _ if code == warnings::DISK_HANGS.code => "Sim, pelos outros computadores. Se mais um parar, pode ser que nada seja confirmado.",
+                _ if code == warnings::LEASE_LAPSED.code => "Sim, nas outras unidades.",
                 _ => "Sim.",
             }
             .to_owned(),
-            what_to_do: format!("Encaminhe à TI: {}", faults::help(Lang::PtBr, code, help)),
+            what_to_do: format!("Encaminhe à TI: {remedy}"),
         }
     }
 
@@ -224,8 +246,16 @@ impl Trouble {
 /// Added to a relapse.
 pub const UNSTABLE: &str =
     "\nO problema voltou em menos de uma hora. O próximo aviso só vem depois de uma hora sem falhas.\n";
+/// Added to trouble that comes and goes.
+pub const INTERMITTENT: &str = "\nO problema vai e volta. O próximo aviso só vem quando ele parar de se repetir.\n";
 /// Subject and body of `plantao notice test`.
 pub const TEST: (&str, &str) = ("Teste de aviso", "Os avisos chegam a este endereço. Não é preciso fazer nada.\n");
+
+/// The test message, with the name of the node that sends it.
+#[must_use]
+pub fn test(node: &str) -> (String, String) {
+    (TEST.0.to_owned(), format!("{}Enviado por {node}.\n", TEST.1))
+}
 
 /// The subject of a message about a sensitive change, and what follows from the change.
 pub type Sensitive = (&'static str, &'static str);
@@ -253,7 +283,7 @@ pub const MANAGER_DUTIES_CHANGED: Sensitive = (
 /// For the former recipients.
 pub const MAIL_CHANGED: Sensitive = (
     "a configuração dos avisos por e-mail foi alterada",
-    "Mudou o servidor, a conta, o remetente ou a lista de destinatários. Este endereço pode deixar de receber os avisos.",
+    "Mudou o servidor, a conta, o remetente, a lista de destinatários ou o monitor externo. Este endereço pode deixar de receber os avisos.",
 );
 /// For the former recipients.
 pub const MAIL_ENDED: Sensitive =

@@ -156,6 +156,7 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::Start => "início",
         Word::State => "situação",
         Word::StateActive => "ativo",
+        Word::StateUnproved => "não conta",
         Word::StateBehind => "atrasado",
         Word::StateNoLeader => "sem líder",
         Word::StateSealed => "sem chave",
@@ -277,6 +278,7 @@ pub(crate) fn say(say: &Say) -> String {
                           --stale"
                 .to_owned()
         }
+        Say::Worded { node, code, portuguese, .. } => crate::say::worded(node, *code, portuguese),
         Say::ServerWarning { node, code, message, help } => {
             let what = faults::what(Lang::PtBr, *code, message);
             let help = faults::help(Lang::PtBr, *code, help);

@@ -120,7 +120,7 @@ fn date(second: i64) -> String {
 }
 
 /// `2026-11-21T14:32:07Z` as `21/11/2026 14:32 (UTC)`.
-fn moment(text: &str) -> Option<String> {
+pub(crate) fn moment(text: &str) -> Option<String> {
     let (day, time) = text.strip_suffix('Z')?.split_once('T')?;
     // A text with several times is no moment.
     if time.contains(' ') {

@@ -70,6 +70,11 @@ pub fn span(milliseconds: u64) -> String {
     }
 }
 
+pub(crate) fn worded(node: &str, code: u32, (what, remedy): &(String, String)) -> String {
+    let code = if code == 0 { String::new() } else { format!(" (PLT-{code:04})") };
+    format!("▲ {node}: {what}{code} → {remedy}")
+}
+
 /// What a proof of 3-2-1 counts.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[expect(missing_docs, reason = "the names say it")]
@@ -109,6 +114,13 @@ pub enum Say {
     },
     Copies(CopiesOfNode),
     NoLeader,
+    /// A warning or a claim, with what is wrong and the remedy in each language. A claim has the code 0.
+    Worded {
+        node: String,
+        code: u32,
+        portuguese: (String, String),
+        english: (String, String),
+    },
     ServerWarning {
         node: String,
         code: u32,

@@ -150,6 +150,7 @@ pub enum Word {
     RoleVoter,
     StateActive,
     StateBehind,
+    StateUnproved,
     StateNoLeader,
     StateSealed,
     StateDiskFails,

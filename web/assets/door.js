@@ -18,6 +18,7 @@
  * @property {string} waiting How many changes the unit's computer held alone when it last said so.
  * @property {number} [heardAt] When that was, by this browser's clock.
  * @property {boolean} [sawStop] It had contact with the network then, and this browser found it out of service right afterwards.
+ * @property {string} [home] Stands for the public address from which this browser reached the door while its computer worked.
  * @property {number} [doorAt] When the door last saved a form, by the stand-in's clock. 0 once the unit's computer has caught up.
  */
 /** `sendings` counts the tries that may have been served.
@@ -80,6 +81,10 @@ let isRehearsal = false;
 let retiring;
 let wasInContact = false;
 let isReached = false;
+/** The door as the page names it now, and as it did when this worker reached it. */
+let [mark, reachedMark] = ["", ""];
+/** Becomes `home` with the next answer of the unit's page, which shows that the browser was still in the clinic. */
+let source = "";
 let isLocked = false;
 /** The last look found the computer locked and the door of no use, so only the card helps. */
 let needsCard = false;
@@ -139,11 +144,23 @@ async function untilAnswered(request, signal) {
 function learn({ headers }, state) {
   desk = /** @type {Desk | null} */ (headers.get("plantao-desk")) ?? desk;
   isLocked = headers.has("plantao-locked");
+  if (headers.has("plantao-mark")) followMark(headers.get("plantao-mark") ?? "");
+  if (source && headers.get("plantao-desk") === "works") note(state, { home: source });
+  source = "";
   const waiting = headers.get("plantao-waiting");
   if (waiting === null) return;
   // The time alone is not worth a write. An older one only makes the stand-in more careful.
   [state.heardAt, wasInContact] = [Date.now(), desk !== "usable"];
   note(state, { waiting, sawStop: false, doorAt: desk === "works" && state.route === "local" ? 0 : state.doorAt });
+}
+
+/** A new name or a new computer of the door makes the last visit void. @param {string} next @returns {void} */
+function followMark(next) {
+  if (next === mark) return;
+  mark = next;
+  // Only a new script has the new name.
+  if (mark.startsWith(`${SETTINGS.door} `)) reach();
+  else worker.registration.update().catch(() => {});
 }
 
 /** @param {Response} answer @returns {void} */
@@ -152,14 +169,24 @@ function takePasses({ headers }) {
 }
 
 /** What the unit's own page learns of this browser. @param {Stored} state @returns {Record<string, string>} */
-const introduce = ({ secret, doorAt = 0 }) => ({ "plantao-browser": secret, "plantao-reached": isReached ? "1" : "0", "plantao-door-at": String(doorAt) });
+const introduce = ({ secret, doorAt = 0 }) => ({
+  "plantao-browser": secret,
+  "plantao-reached": isReached ? "1" : "0",
+  "plantao-reached-mark": reachedMark,
+  "plantao-door-at": String(doorAt),
+});
 
 /** Only this browser can tell whether it trusts the door's certificate, and whether its own filters let it through.
  * @returns {Promise<void>} */
 async function reach() {
   reachAgainAt = Date.now() + UNREACHED_FOR_MS;
   const asking = fetch(SETTINGS.door, { method: "POST", credentials: "omit", referrerPolicy: "no-referrer", signal: AbortSignal.timeout(REACH_MS) });
-  isReached = await asking.then(({ headers }) => headers.has("plantao-door"), () => false);
+  const tried = mark;
+  const { headers } = await asking.catch(() => new Response());
+  if (tried !== mark) return;
+  isReached = headers.has("plantao-door");
+  reachedMark = mark.startsWith(`${SETTINGS.door} `) ? mark : "";
+  source = desk === "works" ? (headers.get("plantao-source") ?? "") : "";
   if (isReached) reachAgainAt = Date.now() + REACHED_FOR_MS;
 }
 
@@ -199,12 +226,20 @@ async function askDoor(ask, state, signal) {
     waiting: state.waiting,
     "heard-ago": Date.now() - (state.heardAt ?? 0),
     "saw-stop": Number(state.sawStop ?? false),
+    home: state.home ?? "",
   };
   for (const [name, value] of Object.entries(fields)) headers.set(`plantao-${name}`, String(value));
   const sending = send(SETTINGS.door, { method: "POST", headers, body: ask.body, credentials: "omit", referrerPolicy: "no-referrer", redirect: "error", signal });
   ask.sendings++;
   refusal = await sending.then((answer) => REASONS[answer.headers.get("plantao-door") ?? ""] ?? "", () => "");
-  return sending;
+  const answer = await sending;
+  // Over another line this browser saw nothing, also when it returns to the clinic's.
+  const from = answer.headers.get("plantao-source") ?? "0";
+  if (from !== "0" && from !== state.home) {
+    wasInContact = false;
+    note(state, { sawStop: false });
+  }
+  return answer;
 }
 
 /** @param {Response} answer @returns {boolean} */
@@ -250,7 +285,7 @@ async function choose(state) {
   const answer = await probe();
   // A proxy in front of a dead page answers too.
   if (answer?.ok || answer?.headers.has("plantao-locked")) learn(answer, state);
-  else [desk, isLocked] = ["silent", false];
+  else [desk, isLocked, source] = ["silent", false, ""];
   // To a browser outside the clinic, the page says nothing of itself.
   if (answer?.ok && !answer.headers.has("plantao-desk")) desk = "works";
   worksSince = desk === "works" ? worksSince || Date.now() : 0;

@@ -3,7 +3,7 @@
 //! A page cannot be asked once its computer has stopped. So the notices for that time travel with it, *dormant*, and `banner.js`
 //! raises them. Red is for danger to a patient and for work that has stopped. A chart shows its gaps beside its allergies.
 
-use crate::call::Call;
+use crate::call::{Call, Cookie};
 use crate::door::{Computer, Elsewhere, Through};
 use crate::sight::Sight;
 use crate::standing::Standing;
@@ -64,6 +64,7 @@ enum Topic {
     Clock,
     NoScripts,
     NoWorker,
+    Unready,
 }
 
 impl Banner {
@@ -92,6 +93,10 @@ impl Banner {
         }
         shown.extend(elsewhere.map(Notice::work_elsewhere));
         shown.extend(Notice::clock(sight));
+        if sight.works_fully() && call.app.door.is_unready(call.cookie(Cookie::Device)) {
+            let link = Some(("/", "Ver o que falta".to_owned()));
+            shown.push(Notice { link, ..Notice::new(Topic::Unready, "mute", CANNOT_SWITCH, "") });
+        }
         if !visit.agenda_gaps.is_empty() {
             let why = visit.agenda_gaps.join(" ");
             shown.push(Notice::new(Topic::AgendaGaps, "warn", "Esta agenda pode estar incompleta.", &why));
@@ -129,6 +134,7 @@ impl Topic {
             | Self::Provisional
             | Self::Door
             | Self::Returned
+            | Self::Unready
             | Self::Clock => "answer",
         }
     }
@@ -176,6 +182,7 @@ impl Notice {
         let (what, next) = match through.computer {
             Computer::Stopped => ("parou", "Avise a TI."),
             Computer::Back => ("parou", "Ele já voltou, e a página volta sozinha."),
+            Computer::Moved => ("não atende no endereço de sempre", "Avise a TI."),
             Computer::Locked => ("está trancado", ""),
             Computer::Replaced => ("foi trocado", "Peça à TI o certificado do computador novo."),
             Computer::Rehearsing => {

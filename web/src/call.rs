@@ -40,6 +40,8 @@ pub(crate) enum Cookie {
     People,
     /// The authenticator key that an invitation has shown. It belongs to the address of that invitation.
     Key,
+    /// Names this browser in the list of those in use. It grants nothing.
+    Device,
 }
 
 pub(crate) struct Call {
@@ -190,18 +192,22 @@ impl Call {
     }
 
     pub(crate) fn set_cookie(&self, cookie: Cookie, value: &str) -> (&'static str, String) {
-        let (path, rest) = match cookie {
-            Cookie::Desk => ("/", "SameSite=Strict"),
-            Cookie::People => ("/", "SameSite=Strict; Max-Age=86400"),
-            Cookie::Key if value.is_empty() => (self.head.uri.path(), "SameSite=Lax; Max-Age=0"),
-            // The link is opened from an e-mail or a messenger, where a browser withholds strict cookies.
-            Cookie::Key => (self.head.uri.path(), "SameSite=Lax; Max-Age=86400"),
-        };
-        (
-            "set-cookie",
-            format!("{}{value}; Path={path}; Secure; HttpOnly; {rest}", cookie_start(&self.app.options, cookie)),
-        )
+        ("set-cookie", cookie_line(&self.app.options, cookie, value, self.head.uri.path()))
     }
+}
+
+/// `page` is the path of the request.
+pub(crate) fn cookie_line(options: &Options, cookie: Cookie, value: &str, page: &str) -> String {
+    let (path, rest) = match cookie {
+        Cookie::Desk => ("/", "SameSite=Strict"),
+        Cookie::People => ("/", "SameSite=Strict; Max-Age=86400"),
+        // 400 days are the most that browsers allow.
+        Cookie::Device => ("/", "SameSite=Lax; Max-Age=34560000"),
+        Cookie::Key if value.is_empty() => (page, "SameSite=Lax; Max-Age=0"),
+        // The link is opened from an e-mail or a messenger, where a browser withholds strict cookies.
+        Cookie::Key => (page, "SameSite=Lax; Max-Age=86400"),
+    };
+    format!("{}{value}; Path={path}; Secure; HttpOnly; {rest}", cookie_start(options, cookie))
 }
 
 /// Empty if the request has no such cookie.
@@ -219,6 +225,7 @@ pub(crate) fn cookie_start(options: &Options, cookie: Cookie) -> String {
     let name = match cookie {
         Cookie::Desk => "__Host-mesa",
         Cookie::People => "__Host-pessoas",
+        Cookie::Device => "__Host-aparelho",
         // `__Host-` allows no path of its own.
         Cookie::Key => "__Secure-convite",
     };

@@ -28,6 +28,7 @@ mod monitor;
 mod networks;
 mod options;
 mod other_page;
+mod own_address;
 mod pages;
 mod per_person;
 mod privacy_tasks;
@@ -65,6 +66,7 @@ struct App {
     sight: watch::Receiver<sight::Sight>,
     desks: desks::Desks,
     door: door::Door,
+    address: own_address::OwnAddress,
     fhir: fhir::Access,
     attempts: guard::Attempts,
     agendas: Semaphore,
@@ -92,6 +94,7 @@ impl App {
         Arc::new(Self {
             desks: desks::Desks::new(options.idle()),
             door: door::Door::default(),
+            address: own_address::OwnAddress::new(&options, root_pem.as_deref()),
             fhir: fhir::Access::default(),
             attempts: guard::Attempts::default(),
             agendas: Semaphore::new(AGENDAS_AT_ONCE),
@@ -193,6 +196,7 @@ async fn work(app: &Arc<App>, monitor: monitor::Monitor, lock: &Arc<lock::Lock>)
         imports.0.sweep(),
         restic::offer(app),
         door::follow(app),
+        app.address.follow(app),
     );
 }
 

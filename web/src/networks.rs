@@ -97,6 +97,10 @@ pub(crate) struct Networks {
 }
 
 impl Networks {
+    pub(crate) fn has_proxy(&self) -> bool {
+        !self.proxy.is_empty()
+    }
+
     /// `own` is the address at which the connection reached this computer.
     pub(crate) fn peer(&self, address: IpAddr, own: IpAddr) -> Peer {
         let (address, own) = (address.to_canonical(), own.to_canonical());

@@ -165,6 +165,12 @@ impl Wires {
         run("ip", &["netns", "exec", namespace, "nft", "-f", "-"], rules)
     }
 
+    /// Does `ip address VERB` for a further address of the node at position `at`.
+    pub fn change_address(&self, at: usize, verb: &str, address: Ipv4Addr) -> Result<(), Cannot> {
+        let namespace = self.namespaces.get(at).map(String::as_str).unwrap_or_default();
+        ip(&["-n", namespace, "address", verb, &format!("{address}/32"), "dev", "eth0"])
+    }
+
     /// The firewall of the node at position `at` forgets every connection. Needs `conntrack`.
     pub fn forget_connections(&self, at: usize) -> Result<(), Cannot> {
         let namespace = self.namespaces.get(at).map(String::as_str).unwrap_or_default();

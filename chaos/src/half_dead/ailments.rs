@@ -3,6 +3,7 @@
 use clap::ValueEnum;
 use plantao_chaos_common::seed::Chance;
 use std::fmt;
+use std::ops::Range;
 use std::str::FromStr;
 
 /// The leader, the other unit, and the off-site node.
@@ -24,6 +25,16 @@ pub(super) enum Ailment {
     ResetClock,
     /// Every line between nodes has a round trip of 800 ms.
     LongLines,
+    /// The machine's line is cut again and again, each time for less than `notices.after`.
+    FlappingLine,
+    /// The machine is killed again and again, and starts each time.
+    Restarts,
+    /// The machine loses the address at which its staff open the page.
+    NewAddress,
+    /// The machine is off until it needs a snapshot, and one bit of the others' snapshots turns.
+    DamagedSnapshot,
+    /// The machine's provider blocks the mail port.
+    BlockedMail,
 }
 
 impl Ailment {
@@ -40,7 +51,21 @@ impl Ailment {
     }
 
     pub(super) const fn restarts(self) -> bool {
-        self.is_of_names() || matches!(self, Self::ResetClock)
+        self.is_of_names() || matches!(self, Self::ResetClock | Self::DamagedSnapshot)
+    }
+
+    pub(super) const fn comes_and_goes(self) -> bool {
+        matches!(self, Self::FlappingLine | Self::Restarts)
+    }
+
+    /// The positions in [`NODES`] that it can strike.
+    const fn places(self) -> Range<usize> {
+        match self {
+            Self::LongLines => 0..1,
+            Self::NewAddress => 0..2,
+            Self::DamagedSnapshot => 1..NODES.len(),
+            _ => 0..NODES.len(),
+        }
     }
 }
 
@@ -57,7 +82,10 @@ impl Fault {
     fn excludes(self, other: Self) -> bool {
         self == other
             || (self.ailment.is_of_names() && other.ailment.is_of_names())
-            || (self.ailment.is_of_disk() && other.ailment.is_of_disk() && self.at == other.at)
+            || (self.ailment.is_of_disk()
+                && (other.ailment.is_of_disk() || other.ailment == Ailment::Restarts)
+                && self.at == other.at)
+            || (self.ailment == Ailment::DamagedSnapshot && other.ailment == self.ailment)
     }
 }
 
@@ -86,20 +114,21 @@ impl FromStr for Fault {
 }
 
 pub(super) fn all() -> Vec<Fault> {
-    let on_each = |ailment: &Ailment| {
-        let (ailment, count) = (*ailment, if *ailment == Ailment::LongLines { 1 } else { NODES.len() });
-        (0..count).map(move |at| Fault { ailment, at })
-    };
+    let on_each = |&ailment: &Ailment| ailment.places().map(move |at| Fault { ailment, at });
     Ailment::value_variants().iter().flat_map(on_each).collect()
 }
 
 /// In the order in which they strike. A machine restarts before its own disk fails, because it could not start afterwards.
+/// Only a sound network cuts its log, and a fault that comes and goes does so beside the other one.
 pub(super) fn pair(seed: u64) -> [Fault; 2] {
     let (all, mut chance) = (all(), Chance::of(seed, 0));
     loop {
         let (Some(&first), Some(&second)) = (chance.one_of(&all), chance.one_of(&all)) else { continue };
-        if !first.excludes(second) {
-            return if first.at == second.at && second.ailment.restarts() { [second, first] } else { [first, second] };
+        if !first.excludes(second) && !second.excludes(first) {
+            let mut pair =
+                if first.at == second.at && second.ailment.restarts() { [second, first] } else { [first, second] };
+            pair.sort_by_key(|fault| (fault.ailment != Ailment::DamagedSnapshot, fault.ailment.comes_and_goes()));
+            return pair;
         }
     }
 }

@@ -15,6 +15,7 @@ use plantao_client::retry::RetryPolicy;
 use plantao_client::{Cluster, ConnectOptions};
 use serde::Deserialize;
 use std::net::{Ipv4Addr, SocketAddr};
+use std::os::unix::fs::FileExt as _;
 use std::path::PathBuf;
 use std::process::Stdio;
 use std::time::Duration;
@@ -30,6 +31,12 @@ const DROP_LOOKUPS: &str = "table ip dead {
 }";
 /// A node sends mail without TLS only to its own computer, where a relay takes it.
 const MAIL: SocketAddr = SocketAddr::new(std::net::IpAddr::V4(Ipv4Addr::LOCALHOST), 2_525);
+const BLOCK_MAIL: &str = "table ip provider {
+    chain leaving { type filter hook output priority 0; tcp dport 2525 reject; }
+}";
+const ALLOW_MAIL: &str = "table ip provider\ndelete table ip provider";
+/// Three times the bookings that cut the log.
+const CUT_ROUNDS_MAX: usize = 130;
 const PAGE_IDENTITY: &str = "pagina";
 const PAGE_LOG: &str = "page.log";
 const PAGE_PORT: u16 = 7_480;
@@ -45,11 +52,34 @@ pub(super) struct Status {
     pub(super) term: Option<u64>,
     leader_id: Option<u64>,
     pub(super) warnings: Vec<String>,
+    /// Version 0.3.0 has none.
+    #[serde(default)]
+    pub(super) claims: Vec<Claim>,
+    nodes: Vec<Node>,
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct Claim {
+    pub(super) claim: String,
+    pub(super) subject: Option<String>,
+    pub(super) state: String,
+    pub(super) why: Option<String>,
+}
+
+#[derive(Debug, Deserialize)]
+struct Node {
+    purged_index: Option<u64>,
 }
 
 impl Status {
     pub(super) fn spares(&self) -> u64 {
         self.may_lose.unwrap_or(0)
+    }
+
+    /// Without claims, a good situation says that all is well.
+    pub(super) fn holds(&self, claim: &str, at: usize) -> bool {
+        let found = self.claims.iter().find(|one| one.claim == claim && one.subject.as_deref() == Some(NODES[at]));
+        found.map_or(self.situation == "ok", |one| one.state == "holds")
     }
 }
 
@@ -63,11 +93,12 @@ pub(super) struct Clinic {
     desk: Desk,
     /// By unit: a program that knows only that unit's node.
     programs: Vec<Cluster>,
+    cuts: Cuts,
     site: Site,
 }
 
 impl Clinic {
-    pub(super) async fn open(standing: &Standing) -> anyhow::Result<Self> {
+    pub(super) async fn open(standing: &Standing, settings: &[String]) -> anyhow::Result<Self> {
         let tool = |name| beside(Some(&standing.program.with_file_name(name)), name, "--program");
         let (plantao, page_program) = (tool("plantao")?, tool("plantao-web")?);
         let mut site = Site::able_to(&[Kind::Delay, Kind::DiskStall, Kind::Clock], standing, "chaos half-dead").await?;
@@ -79,7 +110,7 @@ impl Clinic {
         let mail_relays = relays.collect::<anyhow::Result<_>>()?;
         let operator = Operator::of(&site.network, &plantao).through([wires.words(OFFICE), resolver(&site)].concat());
         set_name_servers(&site, &[true])?;
-        go_by_names(&mut site).await?;
+        go_by_names(&mut site, settings).await?;
 
         site.network.publish()?;
         site.network.issue(PAGE_IDENTITY, Scope::Network, identity::Kind::Web)?;
@@ -89,8 +120,18 @@ impl Clinic {
         let programs = UNITS.into_iter().map(own).collect::<Option<_>>().context("a unit without an endpoint")?;
         let desk = Desk::open(cluster).await?;
         let pages = [None, None];
-        let mut clinic =
-            Self { pages, page_program, _mail_relays: mail_relays, servers, operator, desk, programs, site };
+        let mut clinic = Self {
+            pages,
+            page_program,
+            _mail_relays: mail_relays,
+            servers,
+            operator,
+            desk,
+            programs,
+            cuts: Cuts::default(),
+            site,
+        };
+        clinic.publish_addresses()?;
         UNITS.into_iter().try_for_each(|at| clinic.start_page(at))?;
         let notices =
             format!("notice set --smtp {MAIL} --security none --from avisos@chaos.example --to dona@chaos.example");
@@ -119,12 +160,73 @@ impl Clinic {
             Ailment::DeadNameServer => set_name_servers(&self.site, &[false, true])?,
             Ailment::NoNameServer => set_name_servers(&self.site, &[false])?,
             Ailment::ResetClock => self.site.set_clock(at, RESET_CLOCK_MS)?,
-            Ailment::LongLines => self.site.cut(&Cuts { late_ms: [400; 2], ..Cuts::default() })?,
+            Ailment::LongLines => {
+                self.cuts.late_ms = [400; 2];
+                self.site.cut(&self.cuts)?;
+            }
+            Ailment::FlappingLine => {
+                self.cuts.isolate(at, NODES.len());
+                self.site.cut(&self.cuts)?;
+            }
+            Ailment::Restarts => self.power_off(at).await?,
+            Ailment::NewAddress => self.site.wires()?.change_address(at, "delete", self.published(at)?)?,
+            Ailment::DamagedSnapshot => self.damage_snapshots_for(at).await?,
+            Ailment::BlockedMail => self.site.wires()?.filter(at, BLOCK_MAIL)?,
         }
         if ailment.restarts() {
             self.power_on(at).await?;
         }
         Ok(())
+    }
+
+    /// Ends one turn of a fault that comes and goes.
+    pub(super) async fn relent(&mut self, Fault { ailment, at }: Fault) -> anyhow::Result<()> {
+        if ailment == Ailment::Restarts {
+            return self.power_on(at).await;
+        }
+        self.cuts.pairs.clear();
+        self.site.cut(&self.cuts)
+    }
+
+    async fn damage_snapshots_for(&self, away: usize) -> anyhow::Result<()> {
+        for round in 0.. {
+            anyhow::ensure!(round < CUT_ROUNDS_MAX, "the nodes do not cut their logs");
+            futures_util::future::join_all((0..32).map(|_| self.books_confirmed(0))).await;
+            if round % 5 == 0
+                && self.status().await?.nodes.iter().filter(|node| node.purged_index > Some(0)).count() == 2
+            {
+                break;
+            }
+        }
+        for (_, node) in self.site.network.nodes().iter().enumerate().filter(|(at, _)| *at != away) {
+            for entry in std::fs::read_dir(node.data_dir().join("snapshots"))? {
+                let file = std::fs::File::options().read(true).write(true).open(entry?.path())?;
+                let (middle, mut byte) = (file.metadata()?.len() / 2, [0]);
+                file.read_exact_at(&mut byte, middle)?;
+                file.write_all_at(&[byte[0] ^ 1], middle)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// The address in the links of a unit's page. The nodes call each other at others.
+    fn published(&self, unit: usize) -> anyhow::Result<Ipv4Addr> {
+        Ok(self.site.wires()?.address(100 + unit))
+    }
+
+    fn publish_addresses(&self) -> anyhow::Result<()> {
+        UNITS
+            .into_iter()
+            .try_for_each(|at| Ok(self.site.wires()?.change_address(at, "replace", self.published(at)?)?))
+    }
+
+    /// Whether `plantao notice test` succeeds.
+    pub(super) async fn tests_mail(&self) -> bool {
+        self.operator.done(&["notice", "test"]).await.is_ok()
+    }
+
+    pub(super) fn node_id(&self, at: usize) -> u64 {
+        self.site.network.nodes()[at].id()
     }
 
     /// Ends every fault, and restarts nothing.
@@ -133,8 +235,10 @@ impl Clinic {
             self.site.order(at, "heal")?;
             self.site.order(at, HEALTHY)?;
             self.site.set_clock(at, 0)?;
+            self.site.wires()?.filter(at, ALLOW_MAIL)?;
         }
         set_name_servers(&self.site, &[true])?;
+        self.publish_addresses()?;
         self.site.cut(&Cuts::default())
     }
 
@@ -152,7 +256,7 @@ impl Clinic {
     }
 
     fn start_page(&mut self, at: usize) -> anyhow::Result<()> {
-        let (node, address) = (&self.site.network.nodes()[at], self.site.wires()?.address(at));
+        let (node, address) = (&self.site.network.nodes()[at], self.published(at)?);
         let mut page = command(&self.site.words[at], &self.page_program);
         page.arg("--dir").arg(node.directory().join("web"));
         page.arg("--identity").arg(self.site.network.context(PAGE_IDENTITY).cert);
@@ -169,7 +273,7 @@ impl Clinic {
 
     /// The answer of the unit's page to "Posso atender?"; `None` if it gives none.
     pub(super) async fn headline(&self, unit: usize) -> Option<String> {
-        let address = self.site.wires().ok()?.address(unit);
+        let address = self.published(unit).ok()?;
         let fetch = async {
             let (mut stream, mut page) = (TcpStream::connect((address, PAGE_PORT)).await?, String::new());
             stream.write_all(format!("GET / HTTP/1.0\r\nHost: {address}:{PAGE_PORT}\r\n\r\n").as_bytes()).await?;
@@ -203,12 +307,12 @@ impl Drop for Clinic {
 }
 
 /// Restarts each node with the site's resolver, and with a name in place of its address.
-async fn go_by_names(site: &mut Site) -> anyhow::Result<()> {
+async fn go_by_names(site: &mut Site, settings: &[String]) -> anyhow::Result<()> {
     site.network.stop_all().await?;
     for (at, name) in NODES.into_iter().enumerate() {
         let port = site.wires()?.endpoints(at).called_at.port();
         let address = format!("PLANTAO_NODE_PEER_ADDRESS={name}.chaos.example:{port}");
-        let settings = vec!["env".to_owned(), address, "PLANTAO_NOTICES_AFTER=3s".to_owned()];
+        let settings = [&["env".to_owned(), address], settings].concat();
         site.words[at] = [site.words[at].clone(), resolver(site)].concat();
         site.network.start_through(at, [site.words[at].clone(), settings].concat())?;
     }

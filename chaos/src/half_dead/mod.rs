@@ -2,15 +2,16 @@
 //! server, and holds what the product says against what happens.
 //!
 //! ```text
-//! faults ─► each unit books until they have settled ─► pages ─► status and e-mail ─► stop each node ─► heal ─► all is well
+//! faults ─► each unit books until they have settled ─► pages ─► claims ─► status and e-mail ─► stop each node ─► heal ─► all is well
 //! ```
 
 mod ailments;
+mod claims;
 mod clinic;
 mod servers;
 mod statements;
 
-use ailments::Fault;
+use ailments::{Ailment, Fault};
 use clinic::Clinic;
 use plantao_chaos_common::ground::{Ground, Standing, exit, say, until_signal, yes};
 use serde::Serialize;
@@ -29,6 +30,9 @@ pub(crate) struct HalfDead {
     /// The seed of the first pair.
     #[arg(long, default_value_t = 1)]
     seed: u64,
+    /// The nodes give no warnings, so the claims alone must notice each fault.
+    #[arg(long)]
+    without_explanations: bool,
     #[command(flatten)]
     ground: Ground,
 }
@@ -48,6 +52,18 @@ struct Figures {
 }
 
 impl HalfDead {
+    /// As variables for each node.
+    fn settings(&self, faults: &[Fault]) -> Vec<String> {
+        let has = |is: fn(Ailment) -> bool| faults.iter().any(|fault| is(fault.ailment));
+        let settings = [
+            Some(if has(Ailment::comes_and_goes) { "NOTICES_AFTER=25s" } else { "NOTICES_AFTER=3s" }),
+            // The least with which the first snapshot cuts the log.
+            has(|ailment| ailment == Ailment::DamagedSnapshot).then_some("RAFT_SNAPSHOT_ENTRIES=1400"),
+            self.without_explanations.then_some("NOTICES_EXPLANATIONS=false"),
+        ];
+        settings.into_iter().flatten().map(|setting| format!("PLANTAO_{setting}")).collect()
+    }
+
     fn trials(&self) -> Vec<Vec<Fault>> {
         match self.pairs {
             Some(count) => (0..count).map(|nth| ailments::pair(self.seed.wrapping_add(nth)).to_vec()).collect(),
@@ -67,7 +83,7 @@ async fn measure(arguments: &HalfDead, standing: &Standing) -> anyhow::Result<Ex
     say(&format!("{:<52} {:>8} {:>8}  {:<6} statements", "faults", "centro", "jardins", "spares"));
     let mut trials = Vec::new();
     for (nth, faults) in arguments.trials().into_iter().enumerate() {
-        let mut clinic = Clinic::open(&standing.within(&nth.to_string())).await?;
+        let mut clinic = Clinic::open(&standing.within(&nth.to_string()), &arguments.settings(&faults)).await?;
         let verdict = statements::judge(&mut clinic, &faults).await?;
         let trial = Trial { faults: Vec::from_iter(faults.iter().map(Fault::to_string)).join(","), verdict };
         tell(&trial);

@@ -1,20 +1,23 @@
 //! The servers around a clinic, as far as a node needs them: one for names and one for mail.
 
+use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{TcpListener, TcpStream, UdpSocket};
+use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 const HEADER_BYTES: usize = 12;
 /// Type A and class IN.
 const IPV4_RECORD: [u8; 4] = [0, 1, 0, 1];
 
+/// The Message-ID of each e-mail, such as `silent-2.TIME.began`.
+type Mailbox = watch::Sender<BTreeSet<String>>;
+
 /// Both end when it is dropped.
 pub(super) struct Servers {
     pub(super) mail: SocketAddr,
-    mails: Arc<AtomicUsize>,
+    mails: Mailbox,
     _tasks: JoinSet<()>,
 }
 
@@ -22,7 +25,7 @@ impl Servers {
     /// `zone` has the first label of each name.
     pub(super) async fn start(address: Ipv4Addr, zone: Vec<(&'static str, Ipv4Addr)>) -> std::io::Result<Self> {
         let (socket, listener) = (UdpSocket::bind((address, 53)).await?, TcpListener::bind((address, 0)).await?);
-        let (mail, mails, mut tasks) = (listener.local_addr()?, Arc::<AtomicUsize>::default(), JoinSet::new());
+        let (mail, mails, mut tasks) = (listener.local_addr()?, Mailbox::default(), JoinSet::new());
         tasks.spawn(async move {
             let mut query = [0; 512];
             while let Ok((length, caller)) = socket.recv_from(&mut query).await {
@@ -31,18 +34,18 @@ impl Servers {
                 }
             }
         });
-        let count = mails.clone();
+        let mailbox = mails.clone();
         tasks.spawn(async move {
             while let Ok((sender, _)) = listener.accept().await {
-                tokio::spawn(take_mail(sender, count.clone()));
+                tokio::spawn(take_mail(sender, mailbox.clone()));
             }
         });
         Ok(Self { mail, mails, _tasks: tasks })
     }
 
-    /// How many e-mails have arrived.
-    pub(super) fn mails(&self) -> usize {
-        self.mails.load(Ordering::Relaxed)
+    /// The e-mails about incidents that have arrived.
+    pub(super) fn mails(&self) -> BTreeSet<String> {
+        self.mails.borrow().iter().filter(|id| id.ends_with(".began") || id.ends_with(".ended")).cloned().collect()
     }
 }
 
@@ -60,17 +63,18 @@ fn answer(query: &[u8], zone: &[(&str, Ipv4Addr)]) -> Option<Vec<u8>> {
     Some(answer)
 }
 
-async fn take_mail(sender: TcpStream, count: Arc<AtomicUsize>) -> std::io::Result<()> {
+async fn take_mail(sender: TcpStream, mailbox: Mailbox) -> std::io::Result<()> {
     let (from, mut to) = sender.into_split();
     let (mut lines, mut is_in_message) = (BufReader::new(from).lines(), false);
     to.write_all(b"220 chaos.example\r\n").await?;
     while let Some(line) = lines.next_line().await? {
         let said = match (is_in_message, line.as_str()) {
-            (true, ".") => {
-                count.fetch_add(1, Ordering::Relaxed);
-                "250 taken\r\n"
+            (true, ".") => "250 taken\r\n",
+            (true, _) => {
+                let id = line.strip_prefix("Message-ID: <").and_then(|id| Some(id.split_once('@')?.0.to_owned()));
+                mailbox.send_modify(|all| all.extend(id));
+                continue;
             }
-            (true, _) => continue,
             (false, "DATA") => "354 go on\r\n",
             (false, "QUIT") => "221 bye\r\n",
             (false, _) => "250 ok\r\n",

@@ -1,6 +1,7 @@
 //! What the product says after faults have settled, held against what happens.
 
 use super::ailments::{Ailment, Fault, NODES};
+use super::claims;
 use super::clinic::{Clinic, Status, UNITS};
 use futures_util::StreamExt as _;
 use futures_util::future::join;
@@ -16,7 +17,7 @@ const RESTARTED_MAX: Duration = Duration::from_secs(60);
 /// Bookings go on for at least this long, so that a fault has time to bite.
 const SETTLING: Duration = Duration::from_secs(20);
 /// What `status`, a page, an e-mail or a healed network is given.
-const PATIENCE: Duration = Duration::from_secs(60);
+pub(super) const PATIENCE: Duration = Duration::from_secs(60);
 const STEP: Duration = Duration::from_millis(500);
 const MAY_WORK: &str = "PODE TRABALHAR";
 
@@ -39,16 +40,23 @@ pub(super) async fn judge(clinic: &mut Clinic, faults: &[Fault]) -> anyhow::Resu
     let before =
         recovery(clinic).await?.map_err(|seen| anyhow::anyhow!("the network is not well before any fault: {seen}"))?;
     let mails = clinic.servers.mails();
-    let mut struck = Instant::now();
+    let (mut struck, mut broken) = (Instant::now(), Vec::new());
     for fault in faults {
         struck = Instant::now();
-        clinic.strike(*fault).await?;
+        if fault.ailment.comes_and_goes() {
+            broken.extend(claims::come_and_go(clinic, *fault, faults).await?);
+        } else {
+            clinic.strike(*fault).await?;
+        }
+        if fault.ailment.comes_and_goes() || fault.ailment == Ailment::DamagedSnapshot {
+            struck = Instant::now();
+        }
     }
     let [centro, jardins] = UNITS.map(|unit| longest_wait(clinic, unit, struck));
     let waits: [_; 2] = join(centro, jardins).await.into();
     let status = clinic.status().await?;
 
-    let mut broken = late_units(faults, waits);
+    broken.extend(late_units(faults, waits));
     if matches!(faults, [Fault { ailment: Ailment::SlowDisk, .. }]) && status.term != before.term {
         broken.push("a disk that needs 300 ms for a sync caused a handover".to_owned());
     }
@@ -59,10 +67,13 @@ pub(super) async fn judge(clinic: &mut Clinic, faults: &[Fault]) -> anyhow::Resu
             broken.push("over long lines an idle network does not keep its leader".to_owned());
         }
     }
-    broken.extend(false_pages(clinic).await);
-    if waits.contains(&None) || faults.iter().any(|fault| fault.ailment.stops_storing()) {
+    broken.extend(false_pages(clinic, faults).await);
+    broken.extend(claims::false_claims(clinic, faults).await?);
+    if waits.contains(&None)
+        || faults.iter().any(|fault| fault.ailment.stops_storing() || fault.ailment == Ailment::NewAddress)
+    {
         broken.extend(unnamed_causes(faults, &status));
-        if !within(PATIENCE, async || clinic.servers.mails() > mails).await {
+        if !within(PATIENCE, async || clinic.servers.mails() != mails).await {
             broken.push("no e-mail went out".to_owned());
         }
     }
@@ -106,10 +117,11 @@ fn late_units(faults: &[Fault], waits: [Option<Duration>; 2]) -> Vec<String> {
 }
 
 /// If a page says PODE TRABALHAR, a booking there succeeds.
-async fn false_pages(clinic: &Clinic) -> Vec<String> {
+async fn false_pages(clinic: &Clinic, faults: &[Fault]) -> Vec<String> {
     let mut broken = Vec::new();
     for unit in UNITS {
         match clinic.headline(unit).await {
+            None if faults.contains(&Fault { ailment: Ailment::NewAddress, at: unit }) => {}
             None => broken.push(format!("the page of {} does not answer: {}", NODES[unit], clinic.page_said(unit))),
             Some(headline) if headline.starts_with(MAY_WORK) => {
                 if let Err(error) = clinic.book_as_page(unit).await {
@@ -125,7 +137,12 @@ async fn false_pages(clinic: &Clinic) -> Vec<String> {
 /// `status` names each disk that stores nothing. Without such a disk, it names a machine that was struck.
 fn unnamed_causes(faults: &[Fault], status: &Status) -> Vec<String> {
     let names = |fault: &Fault, cause| {
-        status.warnings.iter().any(|line| line.contains(NODES[fault.at]) && line.contains(cause))
+        let claims = status
+            .claims
+            .iter()
+            .filter(|one| one.state == "fails")
+            .map(|one| format!("{:?}", (&one.subject, &one.why)));
+        claims.chain(status.warnings.clone()).any(|line| line.contains(NODES[fault.at]) && line.contains(cause))
     };
     let disks = Vec::from_iter(faults.iter().filter(|fault| fault.ailment.stops_storing()));
     let unnamed = match disks.as_slice() {
@@ -184,7 +201,7 @@ async fn recovery(clinic: &Clinic) -> anyhow::Result<Result<Status, String>> {
     }
 }
 
-async fn within(limit: Duration, mut holds: impl AsyncFnMut() -> bool) -> bool {
+pub(super) async fn within(limit: Duration, mut holds: impl AsyncFnMut() -> bool) -> bool {
     let until = Instant::now() + limit;
     while !holds().await {
         if Instant::now() > until {

@@ -14,7 +14,7 @@ pub(crate) mod samples;
 
 use crate::access;
 use crate::cause::try_port;
-use crate::cmd::status::{Asked, Pair, Status};
+use crate::cmd::status::{Asked, Pair, Status, alarm_line};
 use crate::context;
 use crate::exit::Exit;
 use crate::failure::{Failure, chain};
@@ -71,7 +71,8 @@ pub(crate) async fn run(args: DoctorArgs, session: &Session) -> Result<Exit, Fai
         todo::accepted_count(session.out.lang, BTreeSet::from_iter(accepted.iter().map(|it| (&it.id, &it.case))).len())
     }));
     session.out.report(&report)?;
-    Ok(exit(&findings))
+    let has_alarm = status(&gathered).is_some_and(|status| status.alarms().next().is_some());
+    Ok(if has_alarm { Exit::Degraded } else { exit(&findings) })
 }
 
 async fn gather(cluster: &Cluster, context: &Context) -> Gathered {
@@ -243,21 +244,25 @@ fn advice(findings: &[Finding], lang: Lang) -> Vec<See> {
 
 fn report(gathered: &Gathered, findings: &[Finding], all: bool, lang: Lang) -> Report {
     let mut report = view(findings, all, lang);
-    add_pairs(&mut report, &pairs(gathered), all, lang);
+    let status = status(gathered);
+    add_pairs(&mut report, &status.as_ref().map(Status::pairs).unwrap_or_default(), all, lang);
+    report.head.insert("claims".to_owned(), status.as_ref().map_or(json!([]), Status::claims_json));
+    if let Some(status) = status {
+        report.table.footer.splice(0..0, status.claims_table(lang));
+        report.table.footer.extend(status.alarms().map(|claim| lang.say(&alarm_line(claim))));
+    }
     if let Some(door) = own::door(gathered).filter(|door| !door.open) {
         report.table.footer.extend(super::door::staff_lines(door, lang));
     }
     report
 }
 
-fn pairs(gathered: &Gathered) -> Vec<Pair> {
+fn status(gathered: &Gathered) -> Option<Status> {
     let asked = |node: &NodeAnswer| Asked {
         address: node.address.clone(),
         answer: node.status.clone().ok_or_else(String::new),
     };
     Status::merge(&gathered.nodes.iter().map(asked).collect::<Vec<_>>())
-        .map(|status| status.pairs())
-        .unwrap_or_default()
 }
 
 /// Says how each pair of nodes is connected. In a large network, only `all` lists the direct links too.

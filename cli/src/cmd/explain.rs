@@ -44,11 +44,11 @@ fn parse(text: &str) -> Option<&'static Code> {
 
 fn view(lang: Lang, code: &Code) -> Report {
     let name = format!("PLT-{:04}", code.number);
-    let exit = Exit::of_code(code.number);
+    let exit = (!codes::EVENTS.contains(&code.number)).then(|| Exit::of_code(code.number));
     let why = code.why(lang).map(|why| (Word::Reason, why.into()));
     let fields = [(Word::Code, name.as_str().into()), (Word::What, code.what(lang).into())];
-    let exits = format!("{} ({})", exit.code(), exit.meaning(lang));
-    let rest = [(Word::Fix, code.fix(lang).into()), (Word::Exit, exits.into())];
+    let exits = exit.map(|exit| (Word::Exit, format!("{} ({})", exit.code(), exit.meaning(lang)).into()));
+    let rest = std::iter::once((Word::Fix, code.fix(lang).into())).chain(exits);
     Report {
         kind: "explanation",
         head: Map::new(),
@@ -59,7 +59,7 @@ fn view(lang: Lang, code: &Code) -> Report {
                 "what": code.what(Lang::En),
                 "cause": code.why(Lang::En),
                 "help": code.fix(Lang::En),
-                "exit_code": exit.code(),
+                "exit_code": exit.map(Exit::code),
             }),
         ),
         table: Table::pairs(lang, fields.into_iter().chain(why).chain(rest).collect()),
@@ -105,6 +105,13 @@ pub(crate) mod samples {
 
     pub(crate) fn no_leader(lang: Lang) -> Report {
         page(lang, alerts::find("PlantaoNoLeader").unwrap())
+    }
+
+    #[test]
+    fn an_event_has_no_exit_code_and_a_warning_has_that_of_status() {
+        let last_row = |code| view(Lang::En, parse(code).unwrap()).table.rows.pop().unwrap().pop().unwrap().text;
+        assert_eq!(last_row("2378"), parse("2378").unwrap().fix(Lang::En));
+        assert!(last_row("2377").starts_with("4 (") && last_row("2101").starts_with("5 ("));
     }
 
     #[test]

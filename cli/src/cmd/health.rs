@@ -159,7 +159,7 @@ pub(crate) mod samples {
         let answer = sealed.answer.as_mut().unwrap();
         answer.healthy = false;
         answer.faults =
-            vec![Warning { code: 2001, message: "this node is sealed\u{1b}[2J".into(), help: String::new() }];
+            vec![Warning { code: 2001, message: "this node is sealed\u{1b}[2J".into(), ..Default::default() }];
         let silent = Probe { answer: Err("connection refused".into()), ..probe(3, "cofre") };
         vec![probe(1, "centro"), sealed, silent]
     }

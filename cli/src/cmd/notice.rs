@@ -7,13 +7,16 @@ use crate::input;
 use crate::output::{Items, Report, Table};
 use crate::session::Session;
 use clap::{ArgGroup, Args, Subcommand};
+use futures_util::{StreamExt as _, stream};
 use plantao_client::{AdminNode, Cluster};
 use plantao_proto::admin::v1::{GetMailResponse, Mail, MailSecurity, NodeRole, SendTestRequest, SetMailRequest};
-use plantao_text::{Lang, Word, remarks};
+use plantao_text::{Lang, Word, claims, remarks};
 use serde_json::{Map, json};
 use std::path::{Path, PathBuf};
 
 const FILE_BYTES_MAX: u64 = 16 << 10;
+/// A mail server limits the connections of one account.
+const SENDERS_AT_ONCE: usize = 3;
 /// The refusal of a node that does not know a field of the request.
 const UNKNOWN_FIELD: u32 = 1402;
 
@@ -23,12 +26,12 @@ pub(crate) enum NoticeCommand {
     Set(SetArgs),
     /// Show the settings, and messages that wait
     Show,
-    /// Send one message now
+    /// Send one message from each node now
     Test {
         /// Send the monthly report instead
         #[arg(long)]
         report: bool,
-        /// The node that sends it; default: the leader
+        /// Only this node sends; default: all, or the leader for --report
         #[arg(long, value_name = "NODE")]
         node: Option<String>,
     },
@@ -41,7 +44,7 @@ pub(crate) enum NoticeCommand {
 }
 
 #[derive(Debug, Args)]
-#[command(group(ArgGroup::new("change").required(true).multiple(true).args(["smtp", "user", "password_file", "from", "to", "contact", "off"])))]
+#[command(group(ArgGroup::new("change").required(true).multiple(true).args(["smtp", "user", "password_file", "from", "to", "contact", "monitor", "off"])))]
 pub(crate) struct SetArgs {
     /// Mail server, host:port; replaces its TLS and login too
     #[arg(long, value_name = "ADDRESS", value_parser = clap::builder::NonEmptyStringValueParser::new())]
@@ -67,6 +70,9 @@ pub(crate) struct SetArgs {
     /// Whom to call, in e-mails and on the status page
     #[arg(long, value_name = "TEXT")]
     contact: Option<String>,
+    /// URL of an outside monitor, which the leader calls every two minutes; off removes it
+    #[arg(long, value_name = "URL", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    monitor: Option<String>,
     /// Stop sending e-mail, and forget the server and the recipients
     #[arg(long, conflicts_with_all = ["smtp", "security", "smtp_ca", "user", "password_file", "from", "to"])]
     off: bool,
@@ -80,6 +86,7 @@ pub(crate) async fn run(command: NoticeCommand, session: &Session) -> Result<Exi
             set(&network, request(args, session)?).await?;
             Some(remarks::mail_set(lang))
         }
+        NoticeCommand::Test { report: false, node: None } => return test_all(&network, session).await,
         NoticeCommand::Test { report, node } => {
             let (admin, name) = choose(&network, node).await?;
             admin.send_test(SendTestRequest { report }).await.map_err(Failure::of_lead)?;
@@ -96,6 +103,43 @@ pub(crate) async fn run(command: NoticeCommand, session: &Session) -> Result<Exi
     Ok(Exit::Done)
 }
 
+/// Any node may be the only one left to send the worst news.
+async fn test_all(network: &Cluster, session: &Session) -> Result<Exit, Failure> {
+    let (asked, lang) = (status::ask(network).await, session.out.lang);
+    let status = status::Status::merge(&asked).ok_or_else(|| status::nobody_answers(&asked, session))?;
+    let mut tests = Vec::new();
+    for member in status.members() {
+        let at = asked.iter().position(|one| one.answer.as_ref().is_ok_and(|own| own.node_id == member.node_id));
+        tests.push(async move {
+            let Some(at) = at else { return (&member.name, None) };
+            (&member.name, Some(network.admin_nodes()[at].send_test(SendTestRequest { report: false }).await))
+        });
+    }
+    // Also with --quiet. A script finds the node in the claims of `status`.
+    let complain = |line: String| {
+        if !session.out.format.is_json() {
+            session.out.line(&line);
+        }
+    };
+    let (mut results, mut outcome) = (stream::iter(tests).buffered(SENDERS_AT_ONCE), Ok(Exit::Done));
+    while let Some((name, result)) = results.next().await {
+        match result {
+            Some(Ok(())) => session.out.remark(&remarks::mail_accepted(lang, name)),
+            Some(Err(error)) => {
+                complain(claims::test_failed(lang, name));
+                outcome = Err(Failure::of_lead(error));
+            }
+            None => {
+                complain(claims::untested(lang, name));
+                outcome = outcome.and(Ok(Exit::Degraded));
+            }
+        }
+    }
+    let exit = outcome?;
+    session.out.report(&view(lang, network.mail().await?))?;
+    Ok(exit)
+}
+
 /// The node of this name, or else the leader.
 async fn choose(network: &Cluster, node: Option<String>) -> Result<(AdminNode, String), Failure> {
     let asked = status::ask(network).await;
@@ -110,7 +154,7 @@ async fn choose(network: &Cluster, node: Option<String>) -> Result<(AdminNode, S
 async fn set(network: &Cluster, request: SetMailRequest) -> Result<(), Failure> {
     match network.change_mail(request.clone()).await {
         // An older node only replaces everything, and never gives its password back.
-        Err(error) if error.code() == Some(UNKNOWN_FIELD) => {
+        Err(error) if error.code() == Some(UNKNOWN_FIELD) && request.monitor.is_none() => {
             let whole = completed(&request, &network.mail().await?.mail.unwrap_or_default());
             network.set_mail(whole.ok_or(error)?).await
         }
@@ -151,6 +195,7 @@ fn request(args: SetArgs, session: &Session) -> Result<SetMailRequest, Failure> 
         keep_to: !args.off && args.to.is_empty(),
         keep_contact: args.contact.is_none(),
         new_login,
+        monitor: args.monitor.clone().map(|url| if url == "off" { String::new() } else { url }),
         mail: Some(mail(args, session)?),
     })
 }
@@ -178,10 +223,12 @@ fn mail(args: SetArgs, session: &Session) -> Result<Mail, Failure> {
     })
 }
 
-fn view(lang: Lang, GetMailResponse { mail, waiting }: GetMailResponse) -> Report {
+fn view(lang: Lang, GetMailResponse { mail, waiting, monitor }: GetMailResponse) -> Report {
     let Mail { server, from, to, contact, .. } = mail.unwrap_or_default();
-    let item = json!({"server": server, "from": from, "to": to, "contact": contact, "waiting": waiting});
+    let item =
+        json!({"server": server, "from": from, "to": to, "contact": contact, "waiting": waiting, "monitor": monitor});
     let mut footer: Vec<String> = waiting.iter().map(|subject| remarks::mail_waiting(lang, subject)).collect();
+    footer.extend((!monitor.is_empty()).then(|| claims::monitor(lang, monitor)));
     let mut fields = vec![(Word::Contact, contact.into())];
     if server.is_empty() {
         footer.push(remarks::mail_off(lang));

@@ -7,6 +7,7 @@
 //! ```
 
 mod ask;
+mod claims;
 mod lag;
 mod pairs;
 #[cfg(test)]
@@ -16,6 +17,7 @@ mod show;
 mod working;
 
 pub(crate) use ask::{Asked, ask};
+pub(crate) use claims::alarm_line;
 pub(crate) use pairs::Pair;
 pub(crate) use show::View;
 
@@ -30,8 +32,12 @@ use ask::FRESH_MS;
 use clap::Args;
 use plantao_client::config::Ports;
 use plantao_proto::admin::v1::{Door, GetStatusResponse, ImageCopies, LeadPolicy, Link, Member, NodeCopies, NodeRole};
+use plantao_proto::public::v1::Claim;
 use plantao_text::see::See;
-use plantao_text::{CopiesOfNode, CutLink, LeadSay, Say};
+use plantao_text::warnings::{
+    self as table, HUB_LOST, LINK_CUT, MEMBER_BEHIND, MEMBER_SILENT, MISSED_ROTATION, NO_LEADER,
+};
+use plantao_text::{CopiesOfNode, CutLink, Lang, LeadSay, Say};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -39,10 +45,6 @@ use std::time::Duration;
 const SILENT_MS: u64 = 5_000;
 /// An election that takes longer than this is stuck.
 const ELECTION_MS_MAX: u64 = 15_000;
-/// A node's own warning that it knows no leader.
-const KNOWS_NO_LEADER: u32 = 2101;
-const MEMBER_SILENT: u32 = 2303;
-const MEMBER_BEHIND: u32 = 2304;
 /// Entries that a healthy follower may lack at any moment.
 const BEHIND_ENTRIES: u64 = 200;
 /// Between two pictures of `-W`.
@@ -52,20 +54,6 @@ const DAY_MS: i64 = 86_400_000;
 const EXPOSED_MS: u64 = 30_000;
 /// A clock that is surely off by more than this makes trouble soon: five seconds are tolerated by default.
 const CLOCK_MS: u64 = 1_000;
-/// The servers' warning of a cut link. It is told here in the reader's language, once, whoever noticed.
-const LINK_CUT: u32 = 2305;
-/// The servers' warnings of an old copy, and of two machines under one number.
-const OLD_COPY: u32 = 2321;
-const TWICE: u32 = 2322;
-/// The servers' warnings that most disks are nearly full, and that writes are not confirmed.
-const WRITES_STOP: [u32; 2] = [2105, 2309];
-/// The servers' warnings of a member's disk. Every node gives them.
-const DISK_LOW: u32 = 2306;
-const DISK_FAILS: u32 = 2308;
-/// A node's warning that its hub is silent, or only a stand-in.
-const HUB_LOST: u32 = 2314;
-/// A sealed node's warning that only the paper opens it.
-const NEEDS_PAPER: u32 = 2002;
 
 /// How often.
 #[derive(Debug, Args)]
@@ -145,6 +133,7 @@ pub(crate) struct Status {
     leaderless_ms: u64,
     last_log_index: u64,
     nodes: Vec<Node>,
+    claims: Vec<Claim>,
     /// By both ends' numbers.
     links: BTreeMap<(u64, u64), Link>,
     /// What the answers say of images, and of the copies on each node.
@@ -238,6 +227,8 @@ impl Status {
                         behind_ms: lag::behind_ms(member, has.unwrap_or(0), last_log_index),
                         disk_fails: (answers.iter().flat_map(|one| &one.members))
                             .any(|seen| seen.node_id == member.node_id && seen.disk_fails),
+                        lacks_evidence: (own.iter().flat_map(|own| &own.members).chain(&source.members))
+                            .any(|seen| seen.node_id == member.node_id && seen.lacks_evidence),
                         ..member.clone()
                     },
                     own,
@@ -272,6 +263,7 @@ impl Status {
             voters: nodes.iter().filter(is_voter).count(),
             alive: nodes.iter().filter(is_voter).filter(|node| node.alive).count(),
             nodes,
+            claims: claims::merge(source, &answers),
             links: links(&answers),
             images: source.images.clone(),
             lead: source.lead.clone().unwrap_or_default(),
@@ -302,14 +294,22 @@ impl Status {
 
     /// How many nodes more may be lost, whichever they are; `None`: there is no quorum.
     pub(crate) fn spare(&self) -> Option<usize> {
-        let spare = self.topology().spare()?;
+        self.topology().spare()?;
+        // Without a leader nobody stores anything, and the number says what an election would leave.
+        let is_unproved = |node: &&Node| node.member.lacks_evidence && self.leader.is_some();
+        let unproved = self.nodes.iter().filter(is_unproved).map(|node| node.member.node_id);
+        let spare = self.topology().with_unfit(unproved).spare().unwrap_or(0);
         if self.writes_stop() {
             return Some(0);
         }
         // Only a unit with the root key can write for a patient.
         let units = || self.nodes.iter().filter(|node| node.member.keyed);
-        let serves =
-            |node: &&Node| node.alive && !node.member.disk_fails && node.own.as_ref().is_none_or(|own| own.unsealed);
+        let serves = |node: &&Node| {
+            node.alive
+                && !node.member.disk_fails
+                && !is_unproved(node)
+                && node.own.as_ref().is_none_or(|own| own.unsealed)
+        };
         Some(if units().count() > 1 { spare.min(units().filter(serves).count().saturating_sub(1)) } else { spare })
     }
 
@@ -319,9 +319,10 @@ impl Status {
         self.nodes.iter().filter(is_sealed).map(Node::name).collect()
     }
 
-    /// How many more may be lost by the number of voters that answer, whatever their links.
+    /// How many more may be lost by the number of voters that store entries, whatever their links.
     pub(crate) fn spare_voters(&self) -> Option<usize> {
-        self.alive.checked_sub(self.voters / 2 + 1)
+        let is_unproved = |node: &&Node| node.alive && node.member.lacks_evidence && votes(node.member.role());
+        Some(self.alive.checked_sub(self.voters / 2 + 1)?.saturating_sub(self.nodes.iter().filter(is_unproved).count()))
     }
 
     /// A node's name or number, as given to `--to`.
@@ -434,41 +435,52 @@ impl Status {
             }
             let Some(own) = &node.own else { continue };
             // The off-site node has no root key, and is never meant to have one.
-            if node.member.keyed && !own.unsealed && own.warnings.iter().all(|warning| warning.code != NEEDS_PAPER) {
+            if node.member.keyed
+                && !own.unsealed
+                && own.warnings.iter().all(|warning| warning.code != MISSED_ROTATION.code)
+            {
                 warnings.push(Say::NodeSealed { node: name.clone() });
             }
             for warning in own.warnings.iter().filter(|warning| match warning.code {
-                LINK_CUT => false,
+                code if code == LINK_CUT.code => false,
                 // The last line says it, in the reader's language.
-                HUB_LOST => self.leader.is_some(),
+                code if code == HUB_LOST.code => self.leader.is_some(),
                 // The first line says it for all, and a node may have answered a moment before the election ended.
-                KNOWS_NO_LEADER => self.is_stranded(node),
+                code if code == NO_LEADER.code => self.is_stranded(node),
                 // A new leader has not heard yet what the nodes have told this command.
-                MEMBER_SILENT => self.nodes.iter().any(|one| {
+                code if code == MEMBER_SILENT.code => self.nodes.iter().any(|one| {
                     one.own.as_ref().is_none_or(|own| own.leader_contact_ms.min(own.uptime_ms) > SILENT_MS)
                         || one.member.last_contact_ms > Some(SILENT_MS)
                 }),
-                MEMBER_BEHIND => self.nodes.iter().any(|one| one.lag > Some(BEHIND_ENTRIES)),
+                code if code == MEMBER_BEHIND.code => self.nodes.iter().any(|one| one.lag > Some(BEHIND_ENTRIES)),
                 _ => true,
             }) {
-                // Every node tells of a machine that it refuses. What a node says of itself ("this …") is told for each.
-                if matches!(warning.code, TWICE | OLD_COPY | DISK_LOW | DISK_FAILS | HUB_LOST)
-                    && !warning.message.starts_with("this ")
-                {
-                    let is_told =
-                        |told: &Say| matches!(told, Say::ServerWarning { message, .. } if *message == warning.message);
-                    if warnings.iter().any(is_told) {
-                        continue;
-                    }
+                let lines = |lang| {
+                    table::lines(
+                        lang,
+                        warning.code,
+                        (&warning.case, &warning.values),
+                        [&warning.message, &warning.help],
+                    )
+                };
+                let (portuguese, english) = (lines(Lang::PtBr), lines(Lang::En));
+                // Every node gives these about another machine.
+                let is_shared = [
+                    table::TWIN_REFUSED.code,
+                    table::OLD_COPY_REFUSED.code,
+                    table::DISK_LOW.code,
+                    table::DISK_HANGS.code,
+                    HUB_LOST.code,
+                ]
+                .contains(&warning.code)
+                    && !warning.message.starts_with("this ");
+                let is_told = |told: &Say| matches!(told, Say::Worded { english: (what, _), .. } if *what == english.0);
+                if !(is_shared && warnings.iter().any(is_told)) {
+                    warnings.push(Say::Worded { node: name.clone(), code: warning.code, portuguese, english });
                 }
-                warnings.push(Say::ServerWarning {
-                    node: name.clone(),
-                    code: warning.code,
-                    message: warning.message.clone(),
-                    help: warning.help.clone(),
-                });
             }
         }
+        warnings.extend(self.unexplained_alarms());
         for (address, why) in &self.strangers {
             warnings.push(Say::NodeSilent { node: address.clone(), why: why.clone() });
         }
@@ -511,7 +523,10 @@ impl Status {
     fn exit(&self) -> Exit {
         if self.leader.is_none() || self.spare().is_none() {
             Exit::NoLeader
-        } else if self.warnings(&|_| String::new()).is_empty() && self.lead.pause.is_none() {
+        } else if self.warnings(&|_| String::new()).is_empty()
+            && self.alarms().next().is_none()
+            && self.lead.pause.is_none()
+        {
             Exit::Done
         } else {
             Exit::Degraded

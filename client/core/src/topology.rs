@@ -54,8 +54,9 @@ impl Topology {
 
     /// The same network, in which these nodes run and cannot store entries.
     #[must_use]
-    pub fn with_unfit(self, unfit: impl IntoIterator<Item = u64>) -> Self {
-        Self { unfit: unfit.into_iter().collect(), ..self }
+    pub fn with_unfit(mut self, unfit: impl IntoIterator<Item = u64>) -> Self {
+        self.unfit.extend(unfit);
+        self
     }
 
     /// How many more nodes may fail, whichever they are, while a majority still works. `None`: too few voters run.

@@ -53,9 +53,9 @@ pub fn prepare_restore(view: &dyn View, mut cluster: ClusterRow, first: FirstNod
 /// The rows cannot be read.
 pub fn without_mail(view: &dyn View) -> Result<Changes, ViewFault> {
     let mut changes = Changes::new();
-    let Mail { server, contact, .. } = mail(view)?;
+    let Mail { server, contact, monitor, .. } = mail(view)?;
     // A network below format level 4 must not get this row.
-    if !server.is_empty() {
+    if !server.is_empty() || monitor.is_some() {
         put(&mut changes, mail_key(), &Mail { contact, ..Mail::default() });
     }
     for notice in outbox(view)? {

@@ -119,7 +119,7 @@ impl Rule for NoteBrowser {
             let used_door_at = rows::browser(case.view, &self.id)?.and_then(|known| known.used_door_at);
             let others = rows::browsers(case.view)?.into_iter().filter(|other| other.id != self.id);
             let (lapsed, kept): (Vec<_>, Vec<_>) = others.partition(|other| other.has_lapsed(now));
-            for gone in lapsed.iter().chain(crowded_out(&kept)) {
+            for gone in lapsed.iter().chain(crowded_out(&kept, |other| (other.node, other.signed_in_at))) {
                 delete(&mut changes, rows::browser_key(&gone.id));
             }
             let (id, kind) = (self.id, self.kind.clone());
@@ -131,11 +131,11 @@ impl Rule for NoteBrowser {
 }
 
 /// In a full list, the oldest browser of the node that has the most. So private windows in one unit harm no other.
-fn crowded_out(browsers: &[Browser]) -> Option<&Browser> {
+pub(super) fn crowded_out<T>(browsers: &[T], last_use: fn(&T) -> (NodeId, ClusterTime)) -> Option<&T> {
     let mut counts = BTreeMap::<NodeId, usize>::new();
-    browsers.iter().for_each(|browser| *counts.entry(browser.node).or_default() += 1);
+    browsers.iter().for_each(|browser| *counts.entry(last_use(browser).0).or_default() += 1);
     let (node, _) = counts.into_iter().max_by_key(|(_, count)| *count).filter(|_| browsers.len() >= BROWSERS_MAX)?;
-    browsers.iter().filter(|browser| browser.node == node).min_by_key(|browser| browser.signed_in_at)
+    browsers.iter().filter(|browser| last_use(browser).0 == node).min_by_key(|browser| last_use(browser).1)
 }
 
 /// A node admits this browser at the door.
@@ -212,11 +212,7 @@ impl Rule for JudgeBrowsers {
     }
 
     fn decide(&self, case: &Case<'_>) -> Ruling {
-        // An operator can issue a manager's certificate, but has no manager's session.
-        let is_signed_in = case.actor.through.is_some_and(|through| !through.is_asserted);
-        if case.actor.role != Role::Manager || !is_signed_in {
-            return Err(Rejection::Denied.into());
-        }
+        check_is_manager(case)?;
         let (now, mut changes) = (time_of_day(case.view, case.at)?, Changes::new());
         for id in &self.browsers {
             let Some(browser) = rows::browser(case.view, id)? else { continue };
@@ -234,6 +230,12 @@ impl Rule for JudgeBrowsers {
     }
 }
 
-fn of_a_node() -> Right {
+/// An operator can issue a manager's certificate, but has no manager's session.
+pub(super) fn check_is_manager(case: &Case<'_>) -> Result<(), Rejection> {
+    let is_signed_in = case.actor.through.is_some_and(|through| !through.is_asserted);
+    if case.actor.role == Role::Manager && is_signed_in { Ok(()) } else { Err(Rejection::Denied) }
+}
+
+pub(super) fn of_a_node() -> Right {
     Right::new(Module::Cluster, Action::ChangeState, Object::Cluster)
 }

@@ -3,6 +3,7 @@
 //! The rules keep the rows. Whether a unit is out of service is known only to the running nodes, so they decide each admission.
 
 mod commands;
+pub mod devices;
 pub mod rows;
 
 pub use commands::{JudgeBrowsers, NoteBrowser, NoteDoorUse, RenewDoor};

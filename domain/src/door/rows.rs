@@ -4,6 +4,7 @@
 //! d8                                   Door
 //! d9 digest[32]                        Browser
 //! db day i64, digest[32], actor[16]?   Visit
+//! dc digest[32]                        Device (`devices`)
 //! ```
 
 use crate::id::{ActorId, NodeId};
@@ -19,7 +20,7 @@ use minicbor::{Decode, Encode};
 pub const BROWSERS_MAX: usize = 1_000;
 /// About a year of outages of a unit with a dozen people. The oldest day loses its visits first.
 pub const VISITS_MAX: usize = 5_000;
-const DAY_MS: i64 = 86_400_000;
+pub(super) const DAY_MS: i64 = 86_400_000;
 /// A browser lapses this long after the last sign-in inside the clinic.
 const KNOWN_MS: i64 = 30 * DAY_MS;
 

@@ -5,7 +5,7 @@ use super::rows::{self, Mail, Notice, Outage};
 use super::{Incident, Sensitive, announce};
 use crate::bounds::{hold, reason, times};
 use crate::id::NodeId;
-use crate::level::{LEVEL_HISTORIES, LEVEL_PEOPLE};
+use crate::level::{LEVEL_EVIDENCE, LEVEL_HISTORIES, LEVEL_PEOPLE};
 use crate::outcome::{Field, Rejection};
 use crate::row::{delete, prefix, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -50,7 +50,7 @@ impl Rule for Mail {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_PEOPLE
+        if self.monitor.is_some() { LEVEL_EVIDENCE } else { LEVEL_PEOPLE }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -58,12 +58,15 @@ impl Rule for Mail {
         [&self.server, &self.user, &self.password.0, &self.from, &self.contact]
             .into_iter()
             .chain(&self.to)
+            .chain(self.monitor.iter().map(|url| &url.0))
             .try_for_each(|line| reason(line))
     }
 
     fn decide(&self, case: &Case<'_>) -> Ruling {
         let mut changes = Changes::new();
-        let former = Self { contact: self.contact.clone(), ..rows::mail(case.view)? };
+        let mut former = Self { contact: self.contact.clone(), ..rows::mail(case.view)? };
+        // A first monitor silences nobody.
+        former.monitor = former.monitor.or_else(|| self.monitor.clone());
         if !former.server.is_empty() && former != *self {
             let kind = if self.server.is_empty() { Sensitive::MailEnded } else { Sensitive::MailChanged };
             announce(case, &mut changes, kind)?;

@@ -16,6 +16,17 @@ pub struct Stoppage {
     pub node: Option<NodeId>,
 }
 
+impl Outage {
+    /// Whether one of these stoppages of the whole network explains it.
+    #[must_use]
+    pub fn is_part_of(&self, network: &[Interval]) -> bool {
+        let own = self.during;
+        network
+            .iter()
+            .any(|all| all.start < own.end && own.start < all.end && own.length_ms() <= all.length_ms() + SLACK_MS)
+    }
+}
+
 /// The network stands while too few voters for a majority can confirm a read. Oldest first.
 #[must_use]
 pub fn stoppages(outages: &[Outage]) -> Vec<Stoppage> {
@@ -32,12 +43,7 @@ pub fn stoppages(outages: &[Outage]) -> Vec<Stoppage> {
             network.push(Interval { start, end: at });
         }
     }
-    let is_explained = |own: Interval| {
-        network
-            .iter()
-            .any(|all| all.start < own.end && own.start < all.end && own.length_ms() <= all.length_ms() + SLACK_MS)
-    };
-    let alone = outages.iter().filter(|outage| !outage.was_stopped && !is_explained(outage.during));
+    let alone = outages.iter().filter(|outage| !outage.was_stopped && !outage.is_part_of(&network));
     let mut found: Vec<Stoppage> =
         alone.map(|outage| Stoppage { during: outage.during, node: Some(outage.node) }).collect();
     found.extend(network.iter().map(|during| Stoppage { during: *during, node: None }));

@@ -44,6 +44,9 @@ pub struct Mail {
     /// Whom to call, in e-mails and on the status page.
     #[n(7)]
     pub contact: String,
+    /// The URL of an outside monitor, which holds a secret. Level 7.
+    #[n(8)]
+    pub monitor: Option<Password>,
 }
 
 /// Kept out of debug output.

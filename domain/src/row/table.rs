@@ -160,6 +160,7 @@ macro_rules! with_table {
 
             LOCK = 0xda: (lock::LockRow, 6, Untouched);
             DOOR_VISIT = 0xdb: (door::rows::Visit, 6, Untouched);
+            DEVICE = 0xdc: (door::devices::Device, 7, Untouched);
 
             // Rotations without an exposure
             UNEXPOSED_EPOCH = 0xde: (ClusterTime, 6, Untouched);

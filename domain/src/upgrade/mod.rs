@@ -7,8 +7,8 @@ mod commands;
 pub(crate) use commands::RaiseLevel;
 
 pub use crate::level::{
-    LEVEL_APPROVALS, LEVEL_DOOR, LEVEL_DOUBTS, LEVEL_FIRST, LEVEL_HISTORIES, LEVEL_LOCK, LEVEL_NEWEST, LEVEL_PEOPLE,
-    LEVEL_PROGRAMS, LEVEL_RESTORES, LEVEL_SMALL_ROWS, LEVEL_TIME_OF_DAY, LEVEL_UPKEEP, LevelRow, Leveled, admits,
-    level, level_needed, level_of_new_network, reached_at,
+    LEVEL_APPROVALS, LEVEL_DOOR, LEVEL_DOUBTS, LEVEL_EVIDENCE, LEVEL_FIRST, LEVEL_HISTORIES, LEVEL_LOCK, LEVEL_NEWEST,
+    LEVEL_PEOPLE, LEVEL_PROGRAMS, LEVEL_RESTORES, LEVEL_SMALL_ROWS, LEVEL_TIME_OF_DAY, LEVEL_UPKEEP, LevelRow, Leveled,
+    admits, level, level_needed, level_of_new_network, reached_at,
 };
 pub use commands::{Capability, PROGRAMS_MAX, nodes};

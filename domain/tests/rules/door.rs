@@ -10,7 +10,7 @@ use plantao_domain::*;
 
 const DAY_MS: i64 = 86_400_000;
 
-fn set(is_open: bool) -> Command {
+pub(crate) fn set(is_open: bool) -> Command {
     Command::SetDoor(Door {
         is_open,
         name: "porta.example".into(),

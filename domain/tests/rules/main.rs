@@ -15,6 +15,7 @@ mod clock_ahead;
 mod cluster;
 mod computers;
 mod desk;
+mod devices;
 mod documents;
 mod door;
 mod erasure;

@@ -222,13 +222,13 @@ pub(crate) fn entitled(command: &Command) -> Actor {
         SetDeskSettings(_) | SetStatement(_) | OpenCopy(_) | EndCopy(_) | ReviewAlert(_) | SignReview(_) => Role::Dpo,
         OpenIncident(_) | AddIncidentEntry(_) | SetTransferBasis(_) | DeclareCountry(_) => Role::Dpo,
         NoteUse(_) | NoteTimeOfDay(_) | RenewDoor(_) | NoteBrowser(_) | NoteDoorUse(_) => Role::Node,
-        NoteLock(_) | IssueToken(_) => Role::Node,
+        NoteLock(_) | IssueToken(_) | NoteDevice(_) | NotePageMark(_) => Role::Node,
         ManageProgram(manage) if matches!(manage.1, plantao_domain::people::programs::ProgramStep::Confirm(_)) => {
             return signed_in(2, Role::Dpo);
         }
         ManageProgram(_) => return signed_in(1, Role::Manager),
         SetDoor(_) | OrderLock(_) | SettleTodo(_) => Role::Operator,
-        JudgeBrowsers(_) => return signed_in(1, Role::Manager),
+        JudgeBrowsers(_) | ExcuseDevice(_) => return signed_in(1, Role::Manager),
         _ => Role::Clinician,
     };
     who(role, None)

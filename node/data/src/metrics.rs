@@ -33,6 +33,9 @@ names! {
     STATE_ROWS = "plantao_state_rows", gauge, Count, "Rows of the state.";
     JOURNAL_BACKLOG = "plantao_journal_backlog_entries", gauge, Count, "Read notes that wait for the log.";
     KEYRING_UNSEALED = "plantao_keyring_unsealed", gauge, Count, "1 with the root key, 0 sealed.";
+    CLAIMS = "plantao_claims", gauge, Count, "Claims by `claim` and `state` (holds, fails, unknown, limit), as this node sees them.";
+    CLAIM_EVIDENCE_AGE = "plantao_claim_evidence_age_seconds", gauge, Seconds,
+        "Age of the oldest evidence among the claims of this `claim` that hold.";
     PAGES_SILENT = "plantao_pages_silent", gauge, Count, "Web pages that have stopped calling this node.";
     CERTIFICATE_LEFT = "plantao_certificate_left_seconds", gauge, Seconds, "Until this node's certificate expires.";
     CERTIFICATE_RENEWAL = "plantao_certificate_renewal_seconds", gauge, Seconds,

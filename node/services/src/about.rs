@@ -2,11 +2,13 @@
 
 use crate::door::Door;
 use crate::lock::Locks;
-use crate::pages::Pages;
+use crate::monitoring::claims::Claims;
+use crate::monitoring::pages::Pages;
 use crate::tasks::TaskReport;
 use plantao_node_data::archive::Archiver;
 use plantao_node_raft::transport::ReloadStatus;
 use plantao_node_store::storage::identity::NodeIdentity;
+use plantao_node_store::storage::snapshot::Snapshots;
 use std::sync::Arc;
 use std::time::Instant;
 use tokio::sync::watch;
@@ -25,4 +27,6 @@ pub struct About {
     pub pages: Pages,
     pub door: Door,
     pub locks: Locks,
+    pub claims: Claims,
+    pub snapshots: Arc<Snapshots>,
 }

@@ -5,7 +5,7 @@
 //!                     └► a page's run: noted ─► the answer to its next report ─► the page does the same
 //! ```
 
-use crate::pages::Pages;
+use crate::monitoring::pages::Pages;
 use plantao_client_core::process::{program, recent_log};
 use plantao_node_base::work;
 use plantao_node_data::requests::Requests;

@@ -112,6 +112,7 @@ tasks! {
     Tls = "tls", Restart, "takes new certificates and revocation lists";
     Leases = "leases", Restart, "extends and enforces the leases of certificates";
     Outages = "outages", Restart, "measures times without a majority";
+    Claims = "claims", Restart, "tells the other nodes what works here";
     Notices = "notices", Restart, "sends e-mail";
     Unseal = "unseal", Report, "fetches the root key";
     Keys = "keys", Restart, "takes the steps of a key rotation";

@@ -1,7 +1,7 @@
 //! Keeps the last time of day that a majority agreed on, so that a node with an empty clock battery starts, and knows that its
 //! clock is wrong (docs/decisions/time.md).
 
-use crate::outages::{Outages, read_number, write_number};
+use crate::monitoring::outages::{Outages, read_number, write_number};
 use plantao_client_core::time::unix_ms;
 use plantao_domain::ClusterTime;
 use plantao_node_base::work::blocking;

@@ -2,7 +2,10 @@
 
 use super::*;
 use crate::public::v1::condition_service_server::{ConditionService, ConditionServiceServer};
-use crate::public::v1::{GetConditionRequest, GetConditionResponse, GetProtectionRequest, GetProtectionResponse};
+use crate::public::v1::{
+    GetConditionRequest, GetConditionResponse, GetProtectionRequest, GetProtectionResponse, ReportAddressRequest,
+    ReportAddressResponse,
+};
 use crate::refusal::CODE_KEY;
 use http_body::{Body as _, Frame};
 use proptest::prelude::*;
@@ -28,6 +31,13 @@ impl ConditionService for Echo {
     ) -> Result<Response<GetConditionResponse>, Status> {
         let answer = GetConditionResponse { node_name: "centro".to_owned(), ..Default::default() };
         Ok(Response::from_parts(request.metadata().clone(), answer, Default::default()))
+    }
+
+    async fn report_address(
+        &self,
+        _: Request<ReportAddressRequest>,
+    ) -> Result<Response<ReportAddressResponse>, Status> {
+        Err(Status::permission_denied("not for you"))
     }
 
     async fn get_protection(

@@ -28,3 +28,9 @@ fn staff_of_a_locked_unit_use_the_door_until_a_manager_blocks_it_and_the_officer
 fn one_small_banner_tells_the_truth_about_each_route_line_and_lock() {
     play("banners.js", &["centro"]);
 }
+
+#[test]
+#[ignore = "tier long"]
+fn readiness_counts_each_browser_in_use_and_a_lost_address_opens_the_door_only_from_the_clinic() {
+    play("readiness.js", &[]);
+}

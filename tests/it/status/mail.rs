@@ -115,7 +115,7 @@ fn an_incident_costs_one_message_and_its_end_another() {
     site.run(
         OFFICE,
         &format!(
-            "{set} --smtp-ca estetica-sul/ca.crt && plantao notice test && plantao notice test --report --node cofre"
+            "{set} --smtp-ca estetica-sul/ca.crt && plantao notice test --node centro && plantao notice test --report --node cofre"
         ),
     );
     let report = expect(&site, &["Teste de aviso", "Relatório de"]);
@@ -128,7 +128,7 @@ fn an_incident_costs_one_message_and_its_end_another() {
 
     site.run(OFFICE, &format!("{set} --smtp-ca estetica-sul/ca.crt --to saiu@clinica.example"));
     site.until(OFFICE, "plantao notice show | grep -c 'foi alterada'", 0, "1");
-    site.until(OFFICE, "plantao notice test", 6, "550");
+    site.until(OFFICE, "plantao notice test --node centro", 6, "550");
     expect(&site, &["a configuração dos avisos por e-mail foi alterada", "Teste de aviso"]);
     let dead = leader(&site);
     site.stop(&dead, Signal::KILL);

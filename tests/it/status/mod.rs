@@ -1,6 +1,7 @@
 //! What operators and owners are told is true: status, causes, history, runbooks, e-mail.
 
 pub(crate) mod alerts;
+mod claims;
 mod desk;
 mod mail;
 mod pictures;
@@ -39,7 +40,10 @@ fn quickly<T>(what: &str, limit_ms: u64, work: impl FnOnce() -> T) -> T {
 #[test]
 #[ignore = "tier long"]
 fn status_says_nothing_false_during_twenty_kills_and_twenty_switchovers() {
-    let mut site = Site::installed();
+    let mut site = Site::new();
+    // A node that keeps restarting counts as a spare again only after this time.
+    site.environment.push(("PLANTAO_NOTICES_AFTER", "1s".into()));
+    site.follow(include_str!("../../../docs/operacao/instalar.md"));
     site.run(OFFICE, "for n in $(seq 60); do plantao room add sala-$n --unit centro --name Sala || exit; done");
     let watch = site.spawn(OFFICE, "plantao status -w 1 -o jsonl");
     let screen = site.spawn(OFFICE, "plantao status -W");

@@ -1,6 +1,6 @@
 //! What the door adds to this unit's own HTTPS address: the worker's script, its passes, and its way back.
 
-use super::{Browser, Open, Service, browser, number_in, own_node};
+use super::{Browser, Open, Service, browser, devices, number_in, own_node};
 use crate::call::{Answer, Call, Cookie, cookie_in};
 use crate::guard::{self, is_outside};
 use crate::networks::Peer;
@@ -8,7 +8,7 @@ use crate::problem::Problem;
 use crate::{App, pages};
 use axum::Router;
 use axum::extract::{Request, State};
-use axum::http::{HeaderMap, HeaderValue, StatusCode};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{AppendHeaders, IntoResponse as _, Response};
 use axum::routing::{get, post};
@@ -67,6 +67,7 @@ async fn come_back(call: Call) -> Response {
 /// Tells a worker inside the clinic how this page is, and renews its pass.
 async fn inform_worker(State(app): State<Arc<App>>, request: Request, next: Next) -> Response {
     let is_inside = request.extensions().get::<Peer>().is_some_and(|peer| !is_outside(*peer, request.headers()));
+    app.address.note_request(guard::authority(request.uri(), request.headers()));
     let asked = is_inside.then(|| request.headers().clone());
     if let Some(at_ms) = asked.as_ref().and_then(|asked| number_in(asked, "plantao-door-at")) {
         app.door.note_save_elsewhere(at_ms);
@@ -79,6 +80,10 @@ async fn inform_worker(State(app): State<Arc<App>>, request: Request, next: Next
     // Without the own node, the page does not know what waits there.
     if service != Service::Down && sight.best == 0 {
         headers.insert(WAITING, sight.waiting().into());
+    }
+    if service == Service::Works {
+        headers.extend(app.door.mark().map(|mark| (HeaderName::from_static("plantao-mark"), mark)));
+        devices::watch(&app, &asked, headers);
     }
     if let Some((open, browser)) = app.door.open().zip(Browser::of(&asked)) {
         let ticket = cookie_in(&asked, &app.options, Cookie::Desk);

@@ -7,6 +7,7 @@
 //! This file tells the node how the page is, and keeps the door's secrets in memory.
 
 mod browser;
+mod devices;
 pub(crate) mod local;
 mod pass;
 mod visitors;
@@ -21,7 +22,7 @@ use crate::App;
 use crate::sight::Sight;
 use crate::standing::Standing;
 use crate::transport::{self, Certificate};
-use axum::http::HeaderMap;
+use axum::http::{HeaderMap, HeaderValue};
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use plantao_client::Cluster;
@@ -50,6 +51,9 @@ struct Known {
     /// The time of the network's clocks, and when the node said it.
     time: Option<(i64, Instant)>,
     work: whereabouts::Work,
+    devices: devices::Devices,
+    /// Changes with the door's name and with the off-site nodes.
+    mark: u64,
 }
 
 struct Open {
@@ -93,6 +97,12 @@ impl Door {
 
     pub(crate) fn origin(&self) -> Option<String> {
         self.open().map(|open| open.origin.clone())
+    }
+
+    /// The door that a worker must have reached.
+    fn mark(&self) -> Option<HeaderValue> {
+        let origin = self.origin()?;
+        format!("{origin} {}", self.known().mark).try_into().ok()
     }
 
     fn open(&self) -> Option<Arc<Open>> {
@@ -142,6 +152,7 @@ async fn report(app: &App, door: &watch::Sender<Option<OpenDoor>>, port: &watch:
         if let Ok(answer) = own_node(&sight, REPORT_EVERY).report_page(request).await {
             let mut known = app.door.known();
             known.time = Some((answer.now_ms, Instant::now()));
+            known.mark = answer.door_mark;
             if answer.revision != revision || known.open.is_none() {
                 let open = |door: &OpenDoor| {
                     Some(Open { origin: door.origin.clone(), passes: pass::Key::new(&door.pass_key)? })

@@ -13,13 +13,16 @@ use crate::call::{Cookie, cookie_in, cookie_start};
 use crate::guard::{self, REDIRECT_AS_HEADER};
 use crate::networks::{Peer, Side};
 use crate::problem::Problem;
+use crate::transport::RemotePort;
 use crate::{App, fhir, lock, pages};
 use axum::Router;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::any;
-use plantao_proto::public::v1::{Admission, AdmitBrowserRequest};
+use plantao_proto::public::v1::{
+    Admission, AdmitBrowserRequest, LocateVisitorRequest, LocateVisitorResponse as Location,
+};
 use std::net::Ipv6Addr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -66,6 +69,8 @@ pub(crate) struct Through {
     pub(crate) origin: String,
     pub(crate) last_heard: LastHeard,
     pub(crate) computer: Computer,
+    /// The browser counts as outside the clinic.
+    pub(crate) needs_code: bool,
 }
 
 impl Through {
@@ -82,6 +87,8 @@ pub(crate) enum Computer {
     #[default]
     Stopped,
     Replaced,
+    /// It works, and the page's address does not lead to it.
+    Moved,
     /// It runs, and waits for the card.
     Locked,
     Rehearsing,
@@ -101,7 +108,12 @@ pub(super) fn routes(app: &Arc<App>) -> Router {
     fhir::routes(&app).fallback(async move |request: Request| {
         let mut response = match *request.method() {
             Method::OPTIONS => StatusCode::NO_CONTENT.into_response(),
-            Method::POST => answer(&app, pages, request).await.unwrap_or_else(refusal),
+            Method::POST => {
+                let location = locate(&app, request.extensions().get().copied()).await;
+                let mut response = answer(&app, pages, request, &location).await.unwrap_or_else(refusal);
+                response.headers_mut().insert("plantao-source", location.source.into());
+                response
+            }
             _ => (StatusCode::NOT_FOUND, "Esta é a porta do Plantão. Na clínica, use o endereço de sempre.\n")
                 .into_response(),
         };
@@ -112,20 +124,26 @@ pub(super) fn routes(app: &Arc<App>) -> Router {
     })
 }
 
+/// Nowhere, if a node does not say.
+async fn locate(app: &App, port: Option<RemotePort>) -> Location {
+    let node = own_node(&app.sight.borrow(), ADMISSION_TIME_MAX);
+    node.locate_visitor(LocateVisitorRequest { port: port.map_or(0, |port| port.0.into()) }).await.unwrap_or_default()
+}
+
 /// Nothing was done.
 fn refusal(outcome: &'static str) -> Response {
     (if outcome == "wait" { StatusCode::SERVICE_UNAVAILABLE } else { StatusCode::FORBIDDEN }, [(OUTCOME, outcome)])
         .into_response()
 }
 
-async fn answer(app: &App, pages: Router, request: Request) -> Result<Response, &'static str> {
+async fn answer(app: &App, pages: Router, request: Request, location: &Location) -> Result<Response, &'static str> {
     let (open, browser) = app.door.open().zip(Browser::of(request.headers())).ok_or("unknown")?;
     let brought =
         request.headers().get(PASS).and_then(|pass| open.passes.open(browser, pass.as_bytes(), app.door.now_ms()));
     let token = brought.as_ref().map(|(_, desk)| desk.token.clone()).unwrap_or_default();
     let is_of_frame =
         request.headers().get("plantao-request").is_some_and(|asked| OF_FRAME.iter().any(|one| asked == one));
-    let (through, brought) = match admit(app, browser, token, request.headers()).await {
+    let (through, brought) = match admit(app, browser, token, request.headers(), location).await {
         Err("suspended") if is_of_frame => (Through::default(), None),
         admitted => (admitted?, brought),
     };
@@ -150,7 +168,13 @@ async fn answer(app: &App, pages: Router, request: Request) -> Result<Response, 
     Ok(response)
 }
 
-async fn admit(app: &App, browser: Browser, token: String, headers: &HeaderMap) -> Result<Through, &'static str> {
+async fn admit(
+    app: &App,
+    browser: Browser,
+    token: String,
+    headers: &HeaderMap,
+    location: &Location,
+) -> Result<Through, &'static str> {
     let sight = app.sight.borrow().clone();
     if app.door.service(&sight) != Service::Works {
         return Err("wait");
@@ -161,12 +185,14 @@ async fn admit(app: &App, browser: Browser, token: String, headers: &HeaderMap) 
         Admission::Unspecified => Err("unknown"),
         Admission::NotNeeded => Err("not-needed"),
         Admission::Suspended => Err("suspended"),
-        Admission::Granted => Ok(Through {
-            last_heard: app.door.last_heard(answer.node_name, LastHeard::of(headers)),
+        admission @ (Admission::Granted | Admission::PageMoved) => Ok(Through {
+            needs_code: admission == Admission::PageMoved && !location.beside_node_ids.contains(&answer.node_id),
+            last_heard: app.door.last_heard(answer.node_name, LastHeard::of(headers, location.source)),
             unit: answer.unit,
             code: short_code(&browser.id()),
             origin: headers.get("origin").and_then(|origin| origin.to_str().ok()).unwrap_or_default().to_owned(),
             computer: match headers.get("plantao-desk").map(HeaderValue::as_bytes) {
+                _ if admission == Admission::PageMoved => Computer::Moved,
                 _ if answer.node_removed => Computer::Replaced,
                 _ if headers.get(lock::LOCKED).is_some_and(|word| word == "1") => Computer::Locked,
                 Some(b"rehearsal") => Computer::Rehearsing,
@@ -196,7 +222,7 @@ fn unwrap(request: Request, browser: Browser, cookies: HeaderValue, through: Thr
         .header("origin", format!("https://{HOST}"))
         .header("cookie", cookies)
         .header(REDIRECT_AS_HEADER, "1")
-        .extension(Peer { address, side: Side::Inside })
+        .extension(Peer { address, side: if through.needs_code { Side::Outside } else { Side::Inside } })
         .extension(through);
     for (name, value) in PASSED_ON.iter().filter_map(|name| Some((*name, head.headers.get(*name)?))) {
         inner = inner.header(name, value);

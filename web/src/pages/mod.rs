@@ -7,6 +7,7 @@ mod booking;
 mod changes;
 mod chart;
 mod chart_cards;
+mod claims;
 mod consents;
 mod directory;
 mod documents;

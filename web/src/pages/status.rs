@@ -1,5 +1,6 @@
 //! *Posso atender?*, and the pulse that keeps open pages true.
 
+use super::claims::Shown;
 use crate::banner::Banner;
 use crate::call::{Answer, Call, Cookie};
 use crate::door::{self, Browser};
@@ -12,6 +13,7 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use plantao_proto::public::v1::{BackupDisk, CheckBrowserRequest};
 use plantao_text::Lang;
+use plantao_text::claims::Claim;
 use std::time::Duration;
 
 /// `live.js` takes ten seconds without an answer for silence.
@@ -27,6 +29,13 @@ struct Status<'a> {
 }
 
 impl Status<'_> {
+    /// Whether this computer saves, and whether its staff reach it. In any other standing, the headline is newer and says more.
+    fn claims(&self) -> Vec<Shown> {
+        let is_shown = self.sight.works_fully() && self.call.through().is_none() && !self.call.is_outside();
+        let all = self.call.app.address.claims();
+        all.iter().filter(|claim| is_shown && claim.kind != Claim::Mail.name()).filter_map(Shown::of).collect()
+    }
+
     /// Tone, state and advice.
     fn disk(&self) -> Option<(&'static str, &'static str, &'static str)> {
         Some(match self.sight.disk {

@@ -40,6 +40,10 @@ const LIFETIME: Duration = Duration::from_secs(15 * 60);
 /// Each form or upload holds a receiver until it has its answer.
 static POSTS: LazyLock<watch::Sender<()>> = LazyLock::new(watch::Sender::default);
 
+/// The port from which a connection has come.
+#[derive(Clone, Copy)]
+pub(crate) struct RemotePort(pub(crate) u16);
+
 /// Returns at a moment when no form or upload is under way.
 pub(crate) async fn posts_answered() {
     /// Lets the last answer leave.
@@ -74,10 +78,10 @@ pub(crate) async fn serve(
         let (tls, router) = (certificate.as_mut().map(Certificate::acceptor), router.clone());
         let task = tokio::spawn(async move {
             match tls {
-                None => converse(stream, peer, requests, router).await,
+                None => converse(stream, (peer, RemotePort(address.port())), requests, router).await,
                 Some(tls) => {
                     if let Ok(Ok(stream)) = timeout(HEAD_TIME_MAX, tls.accept(stream)).await {
-                        converse(stream, peer, requests, router).await;
+                        converse(stream, (peer, RemotePort(address.port())), requests, router).await;
                     }
                 }
             }
@@ -94,7 +98,7 @@ pub(crate) async fn serve(
 /// `requests` gets the time of each request.
 async fn converse(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
-    peer: Peer,
+    (peer, port): (Peer, RemotePort),
     requests: watch::Sender<Instant>,
     router: Router,
 ) {
@@ -102,6 +106,7 @@ async fn converse(
     let service = tower::service_fn(move |mut request: axum::http::Request<_>| {
         requests.send_replace(Instant::now());
         request.extensions_mut().insert(peer);
+        request.extensions_mut().insert(port);
         let post = (!request.method().is_safe()).then(|| POSTS.subscribe());
         router.clone().oneshot(request).inspect(move |_| drop(post))
     });

@@ -2,8 +2,8 @@
 //! Pure.
 
 use super::Finding;
-use crate::cmd::status::{Asked, Status};
 use plantao_proto::admin::v1::{CheckVerdict, DiagnoseResponse, Door, DoorUnit, GetStatusResponse, Member, NodeRole};
+use plantao_text::door::UNPROVED;
 use std::collections::BTreeSet;
 
 /// Above this a person's clock makes trouble: requests carry a last instant.
@@ -73,6 +73,7 @@ fn staff(gathered: &Gathered) -> Vec<Finding> {
     let units = door(gathered).filter(|door| door.open).into_iter().flat_map(|door| &door.units);
     let of = |unit: &DoorUnit| match unit.lack.as_str() {
         "" => own("D38", "ok", Fine, &unit.node_name, Vec::new()),
+        UNPROVED => own("D38", UNPROVED, Unknown, &unit.node_name, Vec::new()),
         lack => own("D38", lack, Attention, &unit.node_name, Vec::new()),
     };
     units.map(of).collect()
@@ -173,11 +174,7 @@ fn voters(gathered: &Gathered) -> Vec<Finding> {
     let votes = |member: &&Member| !matches!(member.role(), NodeRole::Learner | NodeRole::Unspecified);
     let voters: Vec<_> = source.members.iter().filter(votes).collect();
     let count = voters.len();
-    let asked = gathered
-        .nodes
-        .iter()
-        .map(|node| Asked { address: node.address.clone(), answer: node.status.clone().ok_or_else(String::new) });
-    let spare = Status::merge(&asked.collect::<Vec<_>>()).and_then(|status| status.spare_voters()).unwrap_or(0);
+    let spare = super::status(gathered).and_then(|status| status.spare_voters()).unwrap_or(0);
     let (case, verdict, value) = match count {
         _ if spare < count.saturating_sub(1) / 2 => ("silent", Attention, spare),
         _ if source.lead.as_ref().is_some_and(|lead| lead.pause.is_some()) => ("paused", Attention, 0),

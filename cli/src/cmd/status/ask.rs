@@ -9,6 +9,7 @@ use futures_util::stream::FuturesUnordered;
 use plantao_client::Cluster;
 use plantao_client::retry::RetryPolicy;
 use plantao_proto::admin::v1::{GetStatusResponse, NodeRole};
+use plantao_proto::public::v1::claim::Weight;
 use plantao_proto::public::v1::{BackupState, Computer};
 use std::pin::pin;
 use std::time::Duration;
@@ -18,6 +19,8 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 pub(super) const FRESH_MS: u64 = 500;
 /// How much longer than the admin ports a public port may take.
 const COMPUTERS_WAIT: Duration = Duration::from_secs(1);
+/// The evidence of a node that has just started reaches the others within this time.
+const SETTLES_WITHIN: Duration = Duration::from_secs(2);
 
 /// What one endpoint said.
 pub(crate) struct Asked {
@@ -42,6 +45,26 @@ pub(crate) async fn ask(cluster: &Cluster) -> Vec<Asked> {
         asked = ask_once(cluster, until - Instant::now()).await;
     }
     asked
+}
+
+/// As [`ask`], and again while all nodes answer, and an alarm is new or only some of them have it.
+async fn ask_until_settled(cluster: &Cluster) -> Vec<Asked> {
+    let until = Instant::now() + SETTLES_WITHIN;
+    loop {
+        let asked = ask(cluster).await;
+        let alarms = |one: &GetStatusResponse| {
+            Vec::from_iter(one.claims.iter().filter(|claim| claim.weight() == Weight::Alarm).map(|claim| claim.age_ms))
+        };
+        let all = Vec::from_iter(answers(&asked).filter(|one| !one.claims.is_empty()).map(alarms));
+        let is_moving = all.iter().any(|ages| {
+            ages.len() != all[0].len() || ages.iter().any(|ms| Duration::from_millis(*ms) < SETTLES_WITHIN)
+        });
+        let is_whole = !has_silent(&asked) && answers(&asked).all(|one| one.leader_id != 0);
+        if !is_moving || !is_whole || Instant::now() >= until {
+            return asked;
+        }
+        sleep(SETTLES_WITHIN / 10).await;
+    }
 }
 
 fn answers(asked: &[Asked]) -> impl Iterator<Item = &GetStatusResponse> {
@@ -75,7 +98,7 @@ fn misses_a_far_node(asked: &[Asked]) -> bool {
 /// As [`ask`], and the computers that make backups. Only the public port lists those, and a status must not depend on it.
 pub(super) async fn with_computers(cluster: &Cluster, session: &Session) -> (Vec<Asked>, Vec<Computer>) {
     let mut listing = pin!(async { session.operator_cluster().ok()?.computers_of_any_node().await });
-    let mut asking = pin!(ask(cluster));
+    let mut asking = pin!(ask_until_settled(cluster));
     let (asked, computers) = tokio::select! {
         computers = &mut listing => (asking.await, computers),
         asked = &mut asking => (asked, timeout(COMPUTERS_WAIT, listing).await.ok().flatten()),

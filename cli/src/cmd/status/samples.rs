@@ -24,6 +24,7 @@ fn member(node_id: u64, name: &str, site: &str, role: NodeRole) -> Member {
         disk_fails: false,
         is_locked: name != "cofre",
         may_hold_old_keys: name == "jardins",
+        lacks_evidence: false,
         has_stand_in: false,
     }
 }
@@ -123,13 +124,14 @@ fn degraded() -> Vec<Asked> {
         code: 6001,
         message: "the disk is nearly full".into(),
         help: "free some space\u{1b}[2J".into(),
+        ..Default::default()
     }];
     let mut sealed = own(2, NodeRole::Voter, 918_204);
     sealed.unsealed = false;
     sealed.certificate_not_after_ms = MOMENT + 9 * DAY_MS + 1;
     let ends = "this node's certificate expires in 9 days, and a third of its life or less is left";
     let help = "renew it where the authority is kept: plantao pki renew --nodes";
-    sealed.warnings = vec![Warning { code: 2301, message: ends.into(), help: help.into() }];
+    sealed.warnings = vec![Warning { code: 2301, message: ends.into(), help: help.into(), ..Default::default() }];
     asked(vec![Ok(leader), Ok(sealed), Err("connection refused")])
 }
 
@@ -150,7 +152,7 @@ fn cut() -> Vec<Asked> {
         };
         own.links = pairs.into_iter().map(link).collect();
         let message = "told in the reader's language instead".into();
-        own.warnings = vec![Warning { code: LINK_CUT, message, help: String::new() }];
+        own.warnings = vec![Warning { code: LINK_CUT.code, message, ..Default::default() }];
     }
     let leader = asked[0].answer.as_mut().unwrap();
     leader.members[1].last_contact_ms = Some(42_000);
@@ -289,4 +291,31 @@ fn ages_and_clocks_are_worth_a_word_only_when_they_matter() {
     assert_eq!(status.view_told(), None);
     status.stale = true;
     assert!(status.view_told().is_some());
+}
+
+#[test]
+fn a_voter_without_evidence_is_no_spare_although_no_warning_says_why() {
+    let mut asked = healthy();
+    let claim = |node_id, subject: &str| Claim {
+        kind: "saves".into(),
+        node_id,
+        subject: subject.into(),
+        state: 1,
+        age_ms: 900,
+        ..Default::default()
+    };
+    let stuck = Claim { state: 2, weight: 1, cause: "NOT_CURRENT".into(), ..claim(3, "cofre") };
+    for own in asked.iter_mut().flat_map(|one| &mut one.answer) {
+        own.claims = vec![claim(1, "centro"), claim(2, "jardins"), stuck.clone()];
+        own.members[2].lacks_evidence = true;
+    }
+    let status = Status::merge(&asked).unwrap();
+    assert_eq!((status.spare(), status.exit()), (Some(0), Exit::Degraded));
+    assert_eq!(
+        status.claims_table(Lang::En)[2..4],
+        [
+            "● It saves  centro, jardins  yes, checked 1 s ago",
+            "■ It saves  cofre            NO, for 1 s: answers, but is not storing current changes",
+        ]
+    );
 }

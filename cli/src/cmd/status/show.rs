@@ -49,12 +49,17 @@ impl Status {
         let copies: Vec<_> = self.copies_told().collect();
         let source = self.view_told();
         let lead = self.lead_told(&|at| view.zone.minute(at, view.lang));
-        let said = std::iter::once(&situation).chain(&source).chain(&copies).chain(&lead).chain(&warnings);
+        let said = source.iter().chain(&copies).chain(&lead).chain(&warnings);
         let staff =
             self.door.iter().filter(|door| !door.risk_accepted).flat_map(|door| door::staff_lines(door, view.lang));
         let locks = lock::states_line(self.nodes.iter().map(|node| &node.member), view.lang);
-        let footer =
-            said.map(|say| view.lang.say(say)).chain(self.hubs_told(view.lang)).chain(staff).chain(locks).collect();
+        let footer = std::iter::once(view.lang.say(&situation))
+            .chain(self.claims_table(view.lang))
+            .chain(said.map(|say| view.lang.say(say)))
+            .chain(self.hubs_told(view.lang))
+            .chain(staff)
+            .chain(locks)
+            .collect();
         let table = Table {
             title: Some(title),
             footer,
@@ -109,6 +114,7 @@ impl Status {
             "voters": self.voters,
             "voters_alive": self.alive,
             "may_lose": self.spare(),
+            "claims": self.claims_json(),
             "hubs": self.hubs(&[]).into_iter().map(|hub| hub.name).collect::<Vec<_>>(),
             "images": self.images.as_ref().map(|images| json!({
                 "images": images.images,
@@ -215,6 +221,7 @@ impl Node {
             Some(own) if self.member.keyed && !own.unsealed => (Word::StateSealed, Tone::Warn),
             _ if status.leader.is_none() || status.is_stranded(self) => (Word::StateNoLeader, Tone::Bad),
             _ if self.lag.is_some_and(|lag| lag > BEHIND_ENTRIES) => (Word::StateBehind, Tone::Warn),
+            _ if self.member.lacks_evidence => (Word::StateUnproved, Tone::Warn),
             _ if self.role(status) == NodeRole::Leader => (Word::StateActive, Tone::Good),
             _ => (Word::StateUpToDate, Tone::Good),
         }

@@ -1,7 +1,8 @@
 //! Whether the clinic, or one node, can work.
 
-use super::{BEHIND_ENTRIES, Node, Status, WRITES_STOP};
+use super::{BEHIND_ENTRIES, Node, Status};
 use plantao_proto::admin::v1::Member;
+use plantao_text::warnings::{DISKS_STOP_WRITES, WRITES_STALL};
 
 impl Status {
     pub(crate) fn members(&self) -> impl Iterator<Item = &Member> {
@@ -32,7 +33,7 @@ impl Status {
 
     pub(super) fn writes_stop(&self) -> bool {
         let mut warnings = self.nodes.iter().filter_map(|node| node.own.as_ref()).flat_map(|own| &own.warnings);
-        warnings.any(|warning| WRITES_STOP.contains(&warning.code))
+        warnings.any(|warning| [DISKS_STOP_WRITES.code, WRITES_STALL.code].contains(&warning.code))
     }
 
     /// Whether an operator has accepted the risk with this id.

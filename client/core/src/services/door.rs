@@ -11,6 +11,8 @@ use plantao_proto::public::v1;
 writes! {
     /// Ends browsers, or lifts their suspension.
     judge_browsers(JudgeBrowsersRequest);
+    /// Says whether an outage needs a device.
+    excuse_device(ExcuseDeviceRequest);
 }
 
 reads! {
@@ -24,6 +26,12 @@ reads! {
     check_browser(CheckBrowserRequest) -> v1::CheckBrowserResponse;
     /// Decides about a browser that has come through the door.
     admit_browser(AdmitBrowserRequest) -> v1::AdmitBrowserResponse;
+    /// From where a connection has come to the door.
+    locate_visitor(LocateVisitorRequest) -> v1::LocateVisitorResponse;
+    /// Notes the use of a device. A repetition is harmless.
+    note_device(NoteDeviceRequest) -> v1::NoteDeviceResponse;
+    /// Tells the node where the address of its page leads.
+    report_address(ReportAddressRequest) -> v1::ReportAddressResponse;
 }
 
 mod operators {

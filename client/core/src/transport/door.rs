@@ -74,10 +74,16 @@ pub async fn certificate_at(name: &str, port: u16) -> io::Result<Vec<u8>> {
         .with_custom_certificate_verifier(Arc::new(AnyHolderOfItsKey))
         .with_no_client_auth();
     let stream = Network::System.connect(&format!("{name}:{port}"), None).await?;
-    let name = ServerName::try_from(name.to_owned()).map_err(io::Error::other)?;
+    let name = ServerName::try_from(name.trim_matches(['[', ']']).to_owned()).map_err(io::Error::other)?;
     let connection = TlsConnector::from(Arc::new(config)).connect(name, stream).await?;
     let shown = connection.get_ref().1.peer_certificates().and_then(<[_]>::first);
     Ok(shown.map(|leaf| leaf.to_vec()).unwrap_or_default())
+}
+
+/// The last second of a certificate in DER, in Unix time.
+#[must_use]
+pub fn certificate_end(der: &[u8]) -> Option<i64> {
+    Some(x509_parser::parse_x509_certificate(der).ok()?.1.validity().not_after.timestamp())
 }
 
 /// Only for [`certificate_at`], which sends nothing over the connection.

@@ -162,8 +162,8 @@ impl App {
             let (consensus, state, kept) = parts.clone();
             snapshots(consensus, state, kept, entries)
         });
-        let Core { log, snapshots, state, .. } = &self.core;
-        self.tasks.once(Task::HistoryCheck, check_the_rest(log.clone(), Arc::clone(snapshots), Arc::clone(state)));
+        let Core { snapshots, state, .. } = &self.core;
+        self.tasks.once(Task::HistoryCheck, check_the_rest(Arc::clone(snapshots), Arc::clone(state)));
         let compactor = Compactor {
             state: Arc::clone(&self.core.state),
             directory: self.core.data.state(),

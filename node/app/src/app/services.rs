@@ -22,20 +22,24 @@ use plantao_node_services::api::{
     self, ComputerServices, ImageServices, OversightServices, PublicServices, RepositoryServices, add_reflection,
 };
 use plantao_node_services::door::{Door, Parts as DoorParts};
-use plantao_node_services::health::{EventRing, HealthServices, Parts as HealthParts, Setup, Timeline, watch_events};
 use plantao_node_services::join::Invitations;
 use plantao_node_services::join::JoinServer;
 use plantao_node_services::leases::Leases;
 use plantao_node_services::lock::{Locks, Parts as LockParts};
-use plantao_node_services::notices::Notices;
-use plantao_node_services::outages::Outages;
-use plantao_node_services::pages::Pages;
+use plantao_node_services::monitoring::claims::{Claims, Parts as ClaimParts};
+use plantao_node_services::monitoring::health::{
+    EventRing, HealthServices, Parts as HealthParts, Setup, Timeline, watch_events,
+};
+use plantao_node_services::monitoring::mail_check::MailCheck;
+use plantao_node_services::monitoring::notices::Notices;
+use plantao_node_services::monitoring::outages::Outages;
+use plantao_node_services::monitoring::pages::Pages;
+use plantao_node_services::monitoring::protection::Protection;
+use plantao_node_services::monitoring::todo::{Findings, Todo};
 use plantao_node_services::processes::Processes;
-use plantao_node_services::protection::Protection;
 use plantao_node_services::survivor::Survivors;
 use plantao_node_services::tasks::Task;
 use plantao_node_services::telemetry::RequestMeter;
-use plantao_node_services::todo::{Findings, Todo};
 use plantao_node_services::upgrade::Upgrades;
 use plantao_node_services::{time_floor, time_of_day};
 use plantao_proto::rpc::{Router, admin, peer, public};
@@ -73,9 +77,11 @@ impl App {
         );
         let outages = Outages::new(self.requests.clone(), self.core.tls.identity(), self.core.data.confirmed());
         let certificates = CertificateServices::new(self.requests.clone(), Arc::clone(&self.core.tls));
-        let door = self.keep_door(doorway, outages.clone());
+        let pages = Pages::load(self.core.data.pages(), config.notices.page_silence);
+        let door = self.keep_door(doorway, outages.clone(), pages.clone());
+        let claims = self.keep_claims(config, outages.clone(), pages.clone(), door.clone());
         let locks = self.keep_locks(config, outages.clone());
-        let about = self.about(config, started, door.clone(), locks.clone());
+        let about = self.about(started, pages, door.clone(), locks.clone(), claims);
         let notices =
             self.serve_admin(survivors, join.clone(), certificates.clone(), outages.clone(), config, about)?;
         let public = self.serve_public(config, health, &notices, certificates, door)?;
@@ -94,11 +100,12 @@ impl App {
         Ok(())
     }
 
-    fn keep_door(&mut self, doorway: Doorway, outages: Outages) -> Door {
+    fn keep_door(&mut self, doorway: Doorway, outages: Outages, pages: Pages) -> Door {
         let door = Door::new(DoorParts {
             requests: self.requests.clone(),
             identity: self.core.tls.identity(),
             outages,
+            pages,
             tunnels: self.core.channels.tunnels().clone(),
             admissions: self.core.tls.server().admissions().clone(),
             is_unit: self.core.identity.keyed,
@@ -137,7 +144,25 @@ impl App {
         locks
     }
 
-    fn about(&self, config: &Config, started: std::time::Instant, door: Door, locks: Locks) -> About {
+    fn keep_claims(&mut self, config: &Config, outages: Outages, pages: Pages, door: Door) -> Claims {
+        let claims = Claims::new(ClaimParts {
+            requests: self.requests.clone(),
+            outages,
+            pages,
+            mail: MailCheck::load(self.core.data.mail_check()),
+            door,
+            after: config.notices.after,
+            has_explanations: config.notices.explanations,
+        });
+        // Nobody reads the claims of a simulated node.
+        if !plantao_client_core::work::is_inline() {
+            let claims = claims.clone();
+            self.tasks.supervise(Task::Claims, move || claims.clone().run());
+        }
+        claims
+    }
+
+    fn about(&self, started: std::time::Instant, pages: Pages, door: Door, locks: Locks, claims: Claims) -> About {
         About {
             node: Arc::clone(&self.core.identity),
             engine: self.core.engine,
@@ -145,7 +170,9 @@ impl App {
             certificate: self.core.tls.status(),
             tasks: self.report.clone(),
             archiver: self.giver.archiver().clone(),
-            pages: Pages::load(self.core.data.pages(), config.notices.page_silence),
+            snapshots: Arc::clone(&self.core.snapshots),
+            pages,
+            claims,
             door,
             locks,
         }
@@ -255,6 +282,7 @@ impl App {
             outages,
             pages: about.pages.clone(),
             locks: about.locks.clone(),
+            claims: about.claims.clone(),
             warnings: Arc::clone(&todo.findings.warnings),
             todo: todo.clone(),
             zone: config.links.zone.clone(),
@@ -313,6 +341,7 @@ impl App {
             channels: self.core.channels.clone(),
             warnings: Arc::new(move || status.current_warnings()),
             health: Arc::new(health),
+            claims: about.claims.clone(),
             started: std::time::Instant::now(),
             processes: Processes::new(self.requests.clone(), about.pages.clone(), self.restart.clone()),
         };

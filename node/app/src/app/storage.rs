@@ -184,14 +184,10 @@ async fn settle(
 
 /// Checks what the start has left for later. It ends only if that is damaged: the node then stops, and its next start rebuilds
 /// the rows.
-pub(super) async fn check_the_rest(log: Log, snapshots: Arc<Snapshots>, state: Arc<dyn StateStore>) {
+pub(super) async fn check_the_rest(snapshots: Arc<Snapshots>, state: Arc<dyn StateStore>) {
     let checking = plantao_node_base::work::blocking(move || {
         state.check_history()?;
-        let set_aside = snapshots.set_aside();
-        snapshots.check()?;
-        if snapshots.set_aside() > set_aside {
-            reach_log(&log, &snapshots, &*state);
-        }
+        snapshots.check_while_serving()?;
         anyhow::Ok(())
     });
     match checking.await.context(CUT_OFF).flatten() {

@@ -24,7 +24,7 @@ use plantao_node_raft::consensus::RaftSettings;
 use plantao_node_raft::transport::TlsSettings;
 use plantao_node_services::lock::LockSettings;
 use plantao_node_services::members::MemberSettings;
-use plantao_node_services::notices::NoticeSettings;
+use plantao_node_services::monitoring::notices::NoticeSettings;
 use plantao_node_services::privacy::PrivacySettings;
 use plantao_node_services::telemetry::LogSettings;
 use plantao_node_store::chunks::{ChunkSettings, LinkSettings};

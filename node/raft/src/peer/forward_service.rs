@@ -93,6 +93,9 @@ impl PeerForwardService {
         let now = std::time::Instant::now();
         if takes_part && objection.is_none() {
             consensus.reachability().learn(links(request.links), consensus.round_trips().sent_at(from, now));
+            if let Ok(source) = connection.from.parse() {
+                consensus.reachability().note_source(from, source);
+            }
         }
         Ok(wire::HelloResponse {
             node_id: consensus.node(),

@@ -4,10 +4,10 @@ use super::convert;
 use super::lead::{handover, policy, refused};
 use crate::about::About;
 use crate::api::convert::status as status_of;
-use crate::health::{self, Timeline};
 use crate::lead::hand_over;
-use crate::warnings::{EXPLAINED, is_muted};
-use crate::{links, todo};
+use crate::monitoring::health::{self, Timeline};
+use crate::monitoring::warnings::{Raised, is_muted};
+use crate::monitoring::{computers, links, notices, sources, todo};
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_base::work;
 use plantao_node_data::images::keeping::{ImagesReport, Keeper};
@@ -16,6 +16,7 @@ use plantao_node_raft::consensus::{self, Link, Role};
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
 use plantao_proto::rpc;
+use plantao_text::warnings as table;
 use std::time::{Duration, Instant};
 use tonic::{Request, Response, Status};
 
@@ -68,142 +69,90 @@ impl AdminServices {
     }
 
     fn warnings(&self, status: &consensus::Status, links: &[Link], images: &ImagesReport) -> Vec<v1::Warning> {
-        let mut warnings = super::certificates::warnings(&self.about.certificate.borrow(), self.requests.clock());
-        warnings.extend(super::copies::warnings(self.requests.consensus(), &self.about.node, status));
-        let mut warn = |code, message: String, help: &str| {
-            warnings.push(v1::Warning { code, message, help: help.to_string() });
-        };
+        let mut raised = Raised::default();
+        if self.about.claims.has_explanations() {
+            self.raise(status, links, images, &mut raised);
+        }
+        raised.0
+    }
+
+    fn raise(&self, status: &consensus::Status, links: &[Link], images: &ImagesReport, raised: &mut Raised) {
+        super::certificates::warnings(&self.about.certificate.borrow(), self.requests.clock(), raised);
+        super::copies::warnings(self.requests.consensus(), &self.about.node, status, raised);
+        if self.about.snapshots.is_damaged() {
+            raised.add(table::SNAPSHOT_DAMAGED.with([]));
+        }
+        if let Some(monitor) = self.about.claims.mail().unreached_monitor() {
+            raised.add(table::MONITOR_UNREACHED.with([&monitor]));
+        }
         if status.leader.is_none() {
-            warn(
-                2101,
-                "no leader is known: writes and linearizable reads wait".to_string(),
-                "look whether a majority of the voters runs and reaches each other",
-            );
+            raised.add(table::NO_LEADER.with([]));
         }
         // One is enough to say so.
         if let Some(ahead) = self.requests.consensus().ahead().filter(|_| status.leads()) {
             let (by, until) = (ahead.by_text(), ahead.until_text());
-            warn(
-                2311,
-                format!("the network's time is {by} ahead of the clocks, until {until}; writes go on"),
-                "look for what set the clocks wrong: timedatectl timesync-status",
-            );
+            raised.add(table::TIME_AHEAD.with([&by, &until]));
         }
         if crate::keys::has_missed_rotation(&self.requests) {
-            warn(
-                2002,
-                "this unit missed a key rotation, and serves no content until it has the new key".to_string(),
-                "another unit gives it by itself; if none that has it runs, type the new paper passphrase on this computer: \
-                 systemctl stop plantaod && plantaod unseal && systemctl start plantaod",
-            );
-            warn(2001, "this node is sealed".to_string(), EXPLAINED);
+            raised.add(table::MISSED_ROTATION.with([]));
+            raised.add_explained(table::SEALED.with([]));
         } else if self.about.node.keyed && self.requests.keyring().is_sealed() {
-            warn(
-                2001,
-                "this node is sealed: it serves no content".to_string(),
-                "give it the root slot's key and start it again; if it has no root slot, stop it and run plantaod unseal",
-            );
+            raised.add(table::SEALED.with([]));
         }
         if !images.has_directory {
-            warn(
-                3103,
-                "the chunk directory of this node cannot be used: it keeps no images".to_string(),
-                "look at this node's log for the reason, mend it and start the node again",
-            );
+            raised.add(table::NO_CHUNK_DIRECTORY.with([]));
         }
         let bad = self.keeper.own_directory().map_or(0, |directory| directory.bad);
         if self.keeper.figures().bad_lately() {
-            warn(
-                3101,
-                format!(
-                    "this node found bad copies of images within a day ({bad} since it started); they are fetched again"
-                ),
-                "look for disk errors in the system's journal; replace a disk that goes on like this",
-            );
+            raised.add(table::BAD_CHUNKS.with([&bad]));
         }
         if images.without_source > 0 {
-            warn(
-                3102,
-                format!("no node could give {} chunks of images that should be here", images.without_source),
-                "bring back the nodes that are away, with their disks: `plantao status` shows which",
-            );
+            raised.add(table::CHUNKS_WITHOUT_SOURCE.with([&images.without_source]));
         }
-        super::half_dead::warnings(&self.requests, status, &mut warn);
-        super::archive::warnings(&self.requests, &self.about.archiver.status(), &mut warn);
-        super::outbox::warnings(&self.requests, &mut warn);
-        super::keys::warnings(&self.requests, &mut warn);
-        self.about.door.warnings(status, &mut warn);
-        self.about.locks.warnings(status, &mut warn);
-        crate::computers::warnings(&self.requests, &mut warn);
+        super::half_dead::warnings(&self.requests, status, raised);
+        super::archive::warnings(&self.requests, &self.about.archiver.status(), raised);
+        super::outbox::warnings(&self.requests, raised);
+        super::keys::warnings(&self.requests, raised);
+        self.about.door.warnings(status, raised);
+        self.about.locks.warnings(status, raised);
+        computers::warnings(&self.requests, raised);
         // Rows that cannot be read stop the node.
-        for name in crate::sources::late(&self.requests).into_iter().flatten().filter(|_| status.leads()) {
-            warn(
-                2347,
-                format!("the regular import from {name} is late, and the stored data is not affected"),
-                "check the other software's export and the timer of the import: plantao import list",
-            );
+        for name in sources::late(&self.requests).into_iter().flatten().filter(|_| status.leads()) {
+            raised.add(table::IMPORT_LATE.with([&name]));
         }
-        for left in crate::sources::left_out(&self.requests).into_iter().flatten().filter(|_| status.leads()) {
-            let (source, problems, stopped) = (left.source, left.problems, left.stopped_tables);
-            warn(
-                2348,
-                format!(
-                    "the last import from {source} is incomplete (rows or files left out: {problems}; tables that stopped: {stopped})"
-                ),
-                "repeat that import with --dry-run to see what stays out and why",
-            );
+        for left in sources::left_out(&self.requests).into_iter().flatten().filter(|_| status.leads()) {
+            raised.add(table::IMPORT_INCOMPLETE.with([&left.source, &left.problems, &left.stopped_tables]));
         }
-        if let Some(count) = crate::notices::overdue(&self.requests).filter(|_| status.leads()) {
-            warn(2341, format!("the mail server has not accepted {count} notices"), "see why: plantao notice test");
+        if let Some(count) = notices::overdue(&self.requests).filter(|_| status.leads()) {
+            raised.add(table::NOTICES_WAIT.with([&count]));
         }
         // While its disk is bad, this node passes the calls of its page on and does not hear them.
         let hears_pages = self.requests.consensus().disk_fault(status.node).is_none();
         for address in self.about.pages.silent().into_iter().filter(|_| hears_pages) {
-            warn(
-                2342,
-                format!("the page at {address} has stopped, or cannot use its node"),
-                "on its computer, see why: journalctl -u plantao-web; if it is gone on purpose: plantao notice retire-page --help",
-            );
+            raised.add(table::PAGE_SILENT.with([&address]));
         }
         for (task, failed) in self.about.tasks.failed_lately() {
-            let (name, times) = (task.name(), failed.times);
-            let message = format!("the background task {name} of this node failed; failures since its start: {times}");
-            warn(
-                2307,
-                message,
-                "look at the error line in this node's log and report it; restart the node if it fails again and again",
-            );
+            raised.add(table::TASK_FAILED.with([&task.name(), &failed.times]));
         }
         let cut = |a: u64, b: u64| links.iter().any(|link| link.cut && (link.from, link.to) == (a, b));
         let name = |id: u64| links::name(status, id);
         for (link, both) in links::cut_pairs(links) {
             let (from, to, seconds) = (name(link.from), name(link.to), link.lasting.as_secs());
-            let message = if both {
-                format!("{from} and {to} have not reached each other for {seconds} s, though both are up")
-            } else {
-                format!("{from} has not reached {to} for {seconds} s, though both are up")
-            };
-            warn(2305, message, "look at the internet lines, the VPN and the firewall between the two");
+            let row = if both { table::LINK_CUT } else { table::LINK_HALF_CUT };
+            raised.add(row.with([&from, &to, &seconds]));
         }
         let voters: Vec<u64> = status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
         let consensus = self.requests.consensus();
         for id in consensus.disk_space().low(status.node, status.members.iter().map(|member| member.id), Instant::now())
         {
-            let message = format!("the disk of {} is nearly full", name(id));
-            warn(2306, message, "free space there, or give it a larger disk; its node goes on by itself");
+            raised.add(table::DISK_LOW.with([&name(id)]));
         }
         if let Some(low) = consensus.disks_stop_writes() {
-            let message = format!(
-                "the disks of {} of {} voters are nearly full: nothing is written until there is room",
-                low.len(),
-                voters.len()
-            );
-            warn(2105, message, "free space on these nodes, or give them larger disks; writes go on by themselves");
+            raised.add(table::DISKS_STOP_WRITES.with([&low.len(), &voters.len()]));
         }
         for member in &status.members {
             if let Some(percent) = consensus.verified_percent(member.id) {
-                let message = format!("{} still verifies its data after a start: {percent} % done", member.member.name);
-                warn(2106, message, "wait; meanwhile it votes and passes requests on to another node");
+                raised.add(table::MEMBER_VERIFIES.with([&member.member.name, &percent]));
             }
             let lag = member.matched.map(|matched| status.last_index.saturating_sub(matched));
             // A new leader has had no answers yet, but it greeted the others before.
@@ -212,14 +161,11 @@ impl AdminServices {
             let silent = member.silent_for.map_or(!greets, |silent| silent > SILENT_WARN);
             // A cut link was told above, by what it is.
             if status.leads() && member.id != status.node && silent && !cut(status.node, member.id) {
-                let message = format!("{} does not answer", member.member.name);
-                warn(2303, message, "look at that node and at the link to it");
+                raised.add(table::MEMBER_SILENT.with([&member.member.name]));
             } else if lag.is_some_and(|lag| lag > LAG_WARN) {
-                let message = format!("{} is {} entries behind", member.member.name, lag.unwrap_or_default());
-                warn(2304, message, "it catches up by itself; look at its link if it does not");
+                raised.add(table::MEMBER_BEHIND.with([&member.member.name, &lag.unwrap_or_default()]));
             }
         }
-        warnings
     }
 }
 
@@ -228,6 +174,7 @@ impl rpc::admin::ClusterService for AdminServices {
         let status = self.requests.consensus().status();
         let described = self.requests.nodes().map_err(|error| status_of(&error))?;
         let me = status.node;
+        let unproved = self.about.claims.unproved(&status).map_err(|error| status_of(&error))?;
         let members = status.members.iter().map(|member| {
             let described = described.iter().find(|(id, _)| id.0 == member.id).map(|(_, row)| &row.description);
             let behind = member.matched.map(|matched| self.timeline.behind(matched, Instant::now()));
@@ -238,6 +185,7 @@ impl rpc::admin::ClusterService for AdminServices {
                 disk_fails,
                 is_locked,
                 may_hold_old_keys,
+                lacks_evidence: unproved.contains(&member.id),
                 has_stand_in: self.requests.consensus().only_relays(member.id),
                 ..convert::member(member, described, status.leader, behind)
             }
@@ -273,6 +221,7 @@ impl rpc::admin::ClusterService for AdminServices {
             leader_contact_ms: contact.map_or(u64::MAX, |age| u64::try_from(age.as_millis()).unwrap_or(u64::MAX)),
             journal_backlog: self.requests.journal().backlog().borrow().waiting(),
             warnings: self.without_muted(self.warnings(&status, &links, &images)),
+            claims: self.about.claims.all().map_err(|error| status_of(&error))?,
             accepted_risks: Vec::from_iter(todo::accepted_ids(&self.requests)),
             links: links.iter().map(|link| links::wire(link, now_ms)).collect(),
             images: Some(convert::images(&images)),

@@ -1,8 +1,8 @@
 //! Converts between the admin API's protobuf messages and domain types.
 
 use crate::api::convert::status;
-use crate::health::node_role;
 use crate::join::convert::token_digest;
+use crate::monitoring::health::node_role;
 use plantao_domain::cluster::NodeDescription;
 use plantao_domain::{ClusterTime, Command, Outcome, Rejection};
 use plantao_node_base::entropy::{Entropy, random};
@@ -109,6 +109,7 @@ pub(crate) fn member(
         disk_fails: false,
         is_locked: false,
         may_hold_old_keys: false,
+        lacks_evidence: false,
         has_stand_in: false,
     }
 }

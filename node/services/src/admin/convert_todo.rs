@@ -2,7 +2,7 @@
 
 use super::convert::order;
 use crate::api::convert::status;
-use crate::todo::Todo;
+use crate::monitoring::todo::Todo;
 use plantao_domain::Command;
 use plantao_domain::todo::{Decision, SettleTodo, remark};
 use plantao_proto::admin::v1::{self, settle_todo_request as asked};

@@ -1,18 +1,11 @@
 //! Warnings about nodes that run on an old copy of their data, and about two machines with the same node number.
 //! `consensus` decides which of them to refuse.
 
+use crate::monitoring::warnings::Raised;
 use plantao_node_raft::consensus::{Consensus, Objection, Status, Suspension};
 use plantao_node_store::storage::identity::NodeIdentity;
 use plantao_node_store::storage::starts::Lacks;
-use plantao_proto::admin::v1::Warning;
-
-const OLD_COPY: u32 = 2321;
-const TWICE: u32 = 2322;
-const KEEP_DISK: u32 = 2323;
-
-fn warning(code: u32, message: String, help: String) -> Warning {
-    Warning { code, message, help }
-}
+use plantao_text::warnings as table;
 
 /// Tells the operator how to bring the node `old` back into the network. The node `keep` has the entries that it lacks.
 fn rejoin_help(old: &str, keep: &str, cluster: &str, is_led: bool) -> String {
@@ -29,51 +22,31 @@ fn rejoin_help(old: &str, keep: &str, cluster: &str, is_led: bool) -> String {
     }
 }
 
-fn lacking(lacks: Lacks) -> String {
-    match lacks {
-        Lacks::Start => "this data directory is an old copy: the node was started since, from another one".to_owned(),
-        Lacks::Entries { had, has } => {
-            format!("this data directory is an old copy: it ends at entry {has}, and the node had entry {had}")
-        }
-        Lacks::Vote => "this data directory is an old copy: it lacks a vote that the node gave".to_owned(),
-    }
-}
-
 /// Why this node takes no part, and whom it refuses.
-pub(super) fn warnings(consensus: &Consensus, us: &NodeIdentity, status: &Status) -> Vec<Warning> {
+pub(super) fn warnings(consensus: &Consensus, us: &NodeIdentity, status: &Status, raised: &mut Raised) {
     let recognition = consensus.recognition();
     let is_led = status.leader.is_some() || recognition.is_led_elsewhere();
     let name = |id: u64| status.member(id).map_or_else(|| id.to_string(), |member| member.member.name.clone());
     let back = |old: &str, keep: &str| rejoin_help(old, keep, &us.cluster_name, is_led);
-    let own = recognition.suspension().map(|suspension| match suspension {
-        Suspension::OldCopy(old_copy) => {
-            warning(OLD_COPY, lacking(old_copy.lacks), back(&us.name, &name(old_copy.told_by)))
-        }
-        Suspension::Twice { address } => warning(
-            TWICE,
-            format!("another machine runs as this node, at {address}: this one takes no part"),
-            "switch off the machine that should not run".to_owned(),
-        ),
-        Suspension::Outvoted => warning(
-            KEEP_DISK,
-            "the others went on without acknowledged entries that are on this disk: keep it".to_owned(),
-            "stop this node and copy its data directory to another disk before anything else".to_owned(),
-        ),
-    });
-    let refused = recognition.refused().into_iter().map(|refused| {
-        let (name, at) = (name(refused.node), refused.address);
-        match refused.objection {
-            Objection::OldCopy(_) => {
-                let message =
-                    format!("{name} runs on an old copy of its data directory, at {at}: its votes do not count");
-                warning(OLD_COPY, message, back(&name, &us.name))
+    if let Some(suspension) = recognition.suspension() {
+        raised.add(match suspension {
+            Suspension::OldCopy(old_copy) => {
+                let remedy = back(&us.name, &name(old_copy.told_by));
+                match old_copy.lacks {
+                    Lacks::Start => table::OLD_COPY_STARTED.with([&remedy]),
+                    Lacks::Entries { had, has } => table::OLD_COPY_ENDS_EARLY.with([&has, &had, &remedy]),
+                    Lacks::Vote => table::OLD_COPY_LACKS_VOTE.with([&remedy]),
+                }
             }
-            Objection::Twice { address } => warning(
-                TWICE,
-                format!("two machines run as {name}: the one at {address} stays, the one at {at} is refused"),
-                "switch off the machine that should not run".to_owned(),
-            ),
-        }
-    });
-    own.into_iter().chain(refused).collect()
+            Suspension::Twice { address } => table::TWIN_RUNS.with([&address]),
+            Suspension::Outvoted => table::OUTVOTED.with([]),
+        });
+    }
+    for refused in recognition.refused() {
+        let (name, at) = (name(refused.node), refused.address);
+        raised.add(match refused.objection {
+            Objection::OldCopy(_) => table::OLD_COPY_REFUSED.with([&name, &at, &back(&name, &us.name)]),
+            Objection::Twice { address } => table::TWIN_REFUSED.with([&name, &address, &at]),
+        });
+    }
 }

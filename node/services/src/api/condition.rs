@@ -2,9 +2,9 @@
 
 use super::people::convert::may_see_protection;
 use super::{caller, refuse};
-use crate::outages::Outages;
-use crate::pages::Pages;
-use crate::todo::Todo;
+use crate::monitoring::outages::Outages;
+use crate::monitoring::pages::Pages;
+use crate::monitoring::todo::Todo;
 use plantao_node_data::requests::Error;
 use plantao_node_data::requests::Requests;
 use plantao_node_raft::consensus::DiskFault;
@@ -75,6 +75,16 @@ impl rpc::public::ConditionService for ConditionServices {
                 .map(|one| OtherUnit { name: one.member.name, peer_address: one.member.peer_address })
                 .collect(),
         }))
+    }
+
+    async fn report_address(
+        &self,
+        request: Request<v1::ReportAddressRequest>,
+    ) -> Result<Response<v1::ReportAddressResponse>, Status> {
+        caller(&request)?.check_is_page().map_err(refuse)?;
+        let Some(pages) = &self.pages else { return Ok(Response::new(v1::ReportAddressResponse::default())) };
+        pages.note_address(request.into_inner());
+        Ok(Response::new(v1::ReportAddressResponse { claims: self.todo.findings.claims.own().map_err(refuse)? }))
     }
 
     async fn get_protection(

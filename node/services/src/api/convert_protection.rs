@@ -1,12 +1,12 @@
 //! What the page *Proteção* draws: the list, the places with their last 30 days, the links and the copies.
 
 use super::convert::Checked;
-use crate::backups::Backup;
-use crate::links;
-use crate::outages::{Condition, earlier};
-use crate::todo::{Answer, Heard, NO_LEADER, OwnersReport, SEALED, Todo, for_owner};
+use crate::monitoring::backups::Backup;
+use crate::monitoring::links;
+use crate::monitoring::outages::{Condition, earlier};
+use crate::monitoring::todo::{Answer, Heard, OwnersReport, Todo, for_owner};
 use plantao_domain::archive::{CopyKind, restored_at};
-use plantao_domain::notices::Outage;
+use plantao_domain::notices::{Outage, stoppages};
 use plantao_domain::upgrade::{LEVEL_PEOPLE, reached_at};
 use plantao_domain::{ClusterTime, NodeId, rows};
 use plantao_node_data::proof;
@@ -14,10 +14,11 @@ use plantao_node_raft::consensus::Link;
 use plantao_proto::admin::v1::{TodoItem, Urgency};
 use plantao_proto::public::v1::protection_place::{self as place, State};
 use plantao_proto::public::v1::{self, ProtectionUrgency};
+use plantao_text::claims::{Claim, causes};
+use plantao_text::warnings::{NO_LEADER, SEALED};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-const MISSED_ROTATION: u32 = 2002;
 /// A silence that this node noticed so soon after its own start may be much older.
 const NOTICED_AT_START: Duration = Duration::from_secs(10);
 
@@ -50,6 +51,7 @@ pub(super) fn protection(todo: &Todo, report: &OwnersReport) -> Checked<v1::GetP
         }),
         archived_since_ms: facts.archived_ms.map_or(0, |reach| now.millis() - reach),
         now_ms: now.millis(),
+        claims: report.claims.clone(),
     })
 }
 
@@ -70,14 +72,22 @@ fn item(item: &TodoItem) -> v1::ProtectionLine {
 fn places(todo: &Todo, report: &OwnersReport, known: &[Link], now: ClusterTime) -> Checked<Vec<v1::ProtectionPlace>> {
     let (view, consensus, condition) = (todo.requests.view(), todo.requests.consensus(), todo.outages.condition());
     let (status, policy) = (consensus.status(), todo.requests.lead_policy()?);
-    let (topology, leader) =
-        (links::topology(consensus, &status, known), status.leader.filter(|_| condition.is_confirmed));
+    let (topology, leader) = (
+        links::topology(consensus, &status, known).with_unfit(todo.findings.claims.unproved(&status)?),
+        status.leader.filter(|_| condition.is_confirmed),
+    );
     let has_successor = leader.is_some_and(|leader| topology.survives(leader)) && !policy.is_paused(now);
     let outages = rows::outages(view, todo.protection.recent().start)?;
+    let switched_off = stoppages(&Vec::from_iter(outages.iter().copied().filter(|one| one.was_stopped)));
+    let units_off = Vec::from_iter(switched_off.iter().map(|one| one.during));
     let measured_since = reached_at(view, LEVEL_PEOPLE)?.unwrap_or(now).max(restored_at(view)?.unwrap_or_default());
     let place = |heard: &Heard| {
         let (node, leads) = (NodeId(heard.node), leader == Some(heard.node));
-        let state = state(heard, condition, consensus.stores_nothing(heard.node));
+        let saves = report.claims.iter().find(|one| (one.kind.as_str(), one.node_id) == (Claim::Saves.name(), node.0));
+        let state = saves.map_or_else(
+            || state_of_older(heard, condition, consensus.stores_nothing(node.0)),
+            |saves| state(saves, condition),
+        );
         let silence = known.iter().find(|link| (link.from, link.to, link.reachable) == (status.node, node.0, false));
         let is_seen_whole = |link: &&Link| link.lasting + NOTICED_AT_START < todo.findings.started.elapsed();
         let since = match state {
@@ -88,7 +98,10 @@ fn places(todo: &Todo, report: &OwnersReport, known: &[Link], now: ClusterTime) 
                 silence.filter(is_seen_whole).map(|link| earlier(now, link.lasting)).or(told.map(|row| row.since))
             }
         };
-        let (own, known_to) = history(outages.iter().filter(|one| one.node == node), state, since, now);
+        // Nobody works at the off-site node, so it is not charged with the time in which it waited for the units.
+        let is_own =
+            |one: &&Outage| one.node == node && (heard.is_unit || one.was_stopped || !one.is_part_of(&units_off));
+        let (own, known_to) = history(outages.iter().filter(is_own), state, since, now);
         let mut holders = report.proof.iter().flat_map(|proof| &proof.holders);
         Ok(v1::ProtectionPlace {
             node_id: node.0,
@@ -114,13 +127,24 @@ fn places(todo: &Todo, report: &OwnersReport, known: &[Link], now: ClusterTime) 
     report.heard.iter().map(place).collect()
 }
 
-/// A node without a majority cannot tell whether the others have stopped, or only its own line.
-fn state(heard: &Heard, own: Condition, stores_nothing: bool) -> State {
+fn state(saves: &v1::Claim, own: Condition) -> State {
+    match saves.state() {
+        v1::claim::State::Unspecified => State::Unspecified,
+        v1::claim::State::Holds if own.is_confirmed => State::Works,
+        v1::claim::State::Holds => State::CutOff,
+        _ if saves.cause == causes::SILENT.name => State::Silent,
+        _ if [causes::NO_MAJORITY.name, causes::PROVISIONAL.name].contains(&saves.cause.as_str()) => State::CutOff,
+        v1::claim::State::Fails => State::Unfit,
+    }
+}
+
+/// A node of version 0.3.0 sends no evidence.
+fn state_of_older(heard: &Heard, own: Condition, stores_nothing: bool) -> State {
     match heard.answer {
         Answer::Silent if own.is_confirmed => State::Silent,
         Answer::Silent | Answer::Awaited | Answer::Missing => State::Unspecified,
-        Answer::Given(_) if stores_nothing || heard.warns(SEALED) || heard.warns(MISSED_ROTATION) => State::Unfit,
-        Answer::Given(_) if !own.is_confirmed || heard.warns(NO_LEADER) => State::CutOff,
+        Answer::Given(_) if stores_nothing || heard.warns(&SEALED) => State::Unfit,
+        Answer::Given(_) if !own.is_confirmed || heard.warns(&NO_LEADER) => State::CutOff,
         Answer::Given(_) => State::Works,
     }
 }

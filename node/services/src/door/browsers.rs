@@ -2,7 +2,7 @@
 //! of service, so a laptop at home gains nothing on an ordinary day.
 
 use super::Door;
-use super::offers::Offer;
+use crate::monitoring::signs::Sign;
 use plantao_domain::command::Tag;
 use plantao_domain::door::{Browser, BrowserStanding, NoteBrowser, NoteDoorUse, rows};
 use plantao_domain::{ActorId, Command, NodeId};
@@ -19,6 +19,8 @@ pub(crate) const USE_NOTED_EVERY: Duration = Duration::from_secs(10 * 60);
 
 pub(crate) enum Admission {
     Granted(Browser),
+    /// Its unit's page has lost its address. That can last for weeks, so only the unit's own internet connection counts as inside.
+    PageMoved(Browser),
     NotNeeded,
     Suspended,
     Unknown,
@@ -30,6 +32,8 @@ pub(super) struct Outages(BTreeMap<NodeId, Outage>);
 
 struct Outage {
     last_seen: Instant,
+    /// The computer worked at that time, and only its address was lost.
+    is_of_address: bool,
     /// When the use of each browser by each person was last written to the log.
     noted: BTreeMap<(Tag, Option<ActorId>), Instant>,
 }
@@ -40,7 +44,10 @@ impl Outages {
         self.0.retain(|_, outage| outage.last_seen.elapsed() <= GRACE);
         if is_out {
             let now = Instant::now();
-            self.0.entry(node).or_insert(Outage { last_seen: now, noted: BTreeMap::new() }).last_seen = now;
+            self.0
+                .entry(node)
+                .or_insert(Outage { last_seen: now, is_of_address: false, noted: BTreeMap::new() })
+                .last_seen = now;
         }
         self.0.get_mut(&node)
     }
@@ -86,7 +93,14 @@ impl Door {
             Some((browser, _)) => browser,
         };
         let offers = self.offers_of(&self.requests().consensus().status(), browser.node.0);
-        let is_out = !offers.is_some_and(|offers| offers.has(Offer::OwnStaff));
+        let has = |sign| offers.is_some_and(|offers| offers.has(sign));
+        let is_out = !has(Sign::OwnStaff) || has(Sign::PageLostAddress);
+        let is_of_address = self.memory().outages.current(browser.node, is_out).is_none_or(|outage| {
+            if is_out {
+                outage.is_of_address = has(Sign::OwnStaff);
+            }
+            outage.is_of_address
+        });
         // `None` if no outage lasts, and `Some(None)` if the log has this use.
         let note = || {
             let mut memory = self.memory();
@@ -104,10 +118,10 @@ impl Door {
                 }
             }
         }
-        Ok(Admission::Granted(browser))
+        Ok(if is_of_address { Admission::PageMoved(browser) } else { Admission::Granted(browser) })
     }
 
-    async fn propose_as_node(&self, command: Command) -> Result<(), Error> {
+    pub(super) async fn propose_as_node(&self, command: Command) -> Result<(), Error> {
         propose_as_node(self.requests(), &self.0.parts.identity, command).await?.confirmed().map(drop)
     }
 }

@@ -6,13 +6,14 @@
 //! Anybody on the internet may come. Visitors cost Raft nothing that it needs: both rooms are small, a silent visitor never gets
 //! a tunnel, and tunnels open at a fixed pace.
 
-use super::offers::Offer;
+use super::origin::{Origin, subscriber};
 use super::{Door, challenge};
+use crate::monitoring::signs::Sign;
 use plantao_client_core::transport::{Listener, Network, Seat, Seats, Stream};
 use plantao_domain::door::Ports;
-use plantao_node_raft::transport::{TunnelPort, Tunnels, splice};
+use plantao_node_raft::transport::{TunnelPort, splice};
 use std::io;
-use std::net::{IpAddr, Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -44,8 +45,8 @@ impl Door {
             let serving = async {
                 if let Some(Ports { pages, challenge, programs }) = ports {
                     tokio::join!(
-                        self.relay(pages, TunnelPort::Page, Offer::Visitors),
-                        self.relay(programs, TunnelPort::Public, Offer::Programs),
+                        self.relay(pages, TunnelPort::Page, Sign::Visitors),
+                        self.relay(programs, TunnelPort::Public, Sign::Programs),
                         self.answer_challenges(challenge)
                     );
                 }
@@ -58,14 +59,14 @@ impl Door {
         }
     }
 
-    async fn relay(&self, port: u16, to: TunnelPort, offer: Offer) {
+    async fn relay(&self, port: u16, to: TunnelPort, offer: Sign) {
         let Some(listener) = self.bind(port).await else { return };
         let (stand_in, (arrive, mut arrivals)) = (watch::Sender::new(None), mpsc::channel(1));
         let seating = async {
             let mut seats = Seats::new(SEATS);
             while let Some((visitor, source)) = arrivals.recv().await {
                 let (uses, used) = watch::channel(Instant::now());
-                let carrying = carry(visitor, self.0.parts.tunnels.clone(), to, stand_in.subscribe(), uses);
+                let carrying = carry((visitor, source), self.clone(), to, stand_in.subscribe(), uses);
                 // How a visitor leaves is their own business.
                 seats.add(Seat { source, used, task: tokio::spawn(async { drop(carrying.await) }) }).await;
             }
@@ -74,7 +75,7 @@ impl Door {
     }
 
     /// Keeps one stand-in until it is silent, or until it cannot work and another unit can.
-    async fn choose_stand_in(&self, offer: Offer, stand_in: &watch::Sender<Option<u64>>) {
+    async fn choose_stand_in(&self, offer: Sign, stand_in: &watch::Sender<Option<u64>>) {
         loop {
             let status = self.requests().consensus().status();
             let (fit, current) = (self.offering(&status, offer), *stand_in.borrow());
@@ -140,13 +141,7 @@ async fn keep_lobby(listener: &Listener, arrive: mpsc::Sender<Arrival>) {
 async fn accept(listener: &Listener) -> Arrival {
     loop {
         match listener.accept().await {
-            Ok((visitor, from)) => {
-                return match from.ip().to_canonical() {
-                    // One subscriber has a whole /64.
-                    IpAddr::V6(ip) => (visitor, Ipv6Addr::from_bits(ip.to_bits() & u128::MAX << 64).into()),
-                    ip => (visitor, ip),
-                };
-            }
+            Ok((visitor, from)) => return (visitor, subscriber(from.ip())),
             // Out of files, until a connection ends.
             Err(_) => sleep(LOOK_EVERY).await,
         }
@@ -155,8 +150,8 @@ async fn accept(listener: &Listener) -> Arrival {
 
 /// Ends when the stand-in changes or the door closes, so that the visitor connects again at once.
 async fn carry(
-    visitor: Stream,
-    tunnels: Tunnels,
+    (visitor, source): Arrival,
+    door: Door,
     to: TunnelPort,
     mut stand_in: watch::Receiver<Option<u64>>,
     uses: watch::Sender<Instant>,
@@ -164,7 +159,13 @@ async fn carry(
     let found = timeout(WAIT_MAX, stand_in.wait_for(Option::is_some)).await?.ok().and_then(|node| *node);
     let node = found.ok_or(io::ErrorKind::NotConnected)?;
     let copying = async {
-        let mut unit = timeout(WAIT_MAX, tunnels.reach(node, to)).await?.map_err(io::Error::other)?;
+        let mut unit = timeout(WAIT_MAX, door.0.parts.tunnels.reach(node, to)).await?.map_err(io::Error::other)?;
+        let consensus = door.requests().consensus();
+        if to == TunnelPort::Page
+            && door.offers_of(&consensus.status(), node).is_some_and(|signs| signs.has(Sign::Attests))
+        {
+            unit.write_all(&Origin::of(source, &consensus.reachability().sources()).bytes()).await?;
+        }
         unit.write_u8(TLS_HANDSHAKE).await?;
         splice(visitor, unit, || _ = uses.send_replace(Instant::now())).await
     };

@@ -14,9 +14,11 @@ mod acme;
 mod browsers;
 mod caa;
 mod challenge;
+mod devices;
 mod gate;
 mod offers;
 mod opening;
+mod origin;
 mod own_page;
 mod readiness;
 mod upkeep;
@@ -26,7 +28,8 @@ pub(crate) use opening::{Obstacle, Source, Wish};
 pub(crate) use own_page::PageReport;
 pub(crate) use readiness::{Lack, Readiness};
 
-use crate::outages::Outages;
+use crate::monitoring::outages::Outages;
+use crate::monitoring::pages::Pages;
 use plantao_client_core::identity::Identity;
 use plantao_client_core::transport::{DoorKey, Stream};
 use plantao_domain::door::{self as rules, Door as Row};
@@ -47,6 +50,7 @@ pub struct Parts {
     pub requests: Requests,
     pub identity: Identity,
     pub outages: Outages,
+    pub pages: Pages,
     pub tunnels: Tunnels,
     pub admissions: Admissions,
     /// Whether this node may hold the root key. The others serve the door's ports.
@@ -87,6 +91,8 @@ struct Memory {
     page: Option<(PageReport, tokio::time::Instant)>,
     visit: upkeep::Findings,
     outages: browsers::Outages,
+    /// Of each visitor, by the port from which this node calls its page.
+    origins: std::collections::BTreeMap<u16, origin::Origin>,
     /// The ports that the gate cannot open, each with the system's reason.
     unbound: std::collections::BTreeMap<u16, String>,
 }
@@ -100,7 +106,7 @@ impl Door {
     /// Never returns.
     pub async fn run(self) {
         if self.0.parts.is_unit {
-            tokio::join!(self.follow_row(), self.announce(), self.pass_visitors(), self.visit(), self.renew());
+            tokio::join!(self.follow_row(), self.follow_page_mark(), self.pass_visitors(), self.visit(), self.renew());
         } else {
             tokio::join!(self.follow_row(), self.keep_gate());
         }

@@ -7,9 +7,9 @@
 //! The account is kept even if its record is missing, so that the record which the refusal prints stays right.
 
 use super::acme::{self, Session};
-use super::offers::Offer;
 use super::upkeep::{is_renewal_due, validity};
 use super::{Door, caa};
+use crate::monitoring::signs::Sign;
 use plantao_client_core::transport::{DoorKey, Network, certificate_at};
 use plantao_domain::door::{Door as Row, Ports};
 use plantao_domain::upgrade::LEVEL_DOOR;
@@ -238,7 +238,7 @@ impl Door {
         door.secrets.exposed_account = None;
         self.store(operator, door).await?;
         // A network of programs alone has no page that could answer.
-        if self.offering(&self.requests().consensus().status(), Offer::OwnStaff).is_empty() {
+        if self.offering(&self.requests().consensus().status(), Sign::OwnStaff).is_empty() {
             return Ok(());
         }
         let visit = || async {

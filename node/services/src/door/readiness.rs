@@ -2,12 +2,17 @@
 //! `status`, `doctor`, *Proteção* and *Posso atender?* all ask here.
 
 use super::Door;
-use super::offers::Offer;
 use super::upkeep::Fault;
-use crate::links;
+use crate::monitoring::links;
+use crate::monitoring::signs::Sign;
+use crate::monitoring::warnings::Raised;
 use plantao_domain::door::BrowserStanding;
+use plantao_domain::door::devices::{Device, devices};
+use plantao_domain::upgrade::LEVEL_EVIDENCE;
 use plantao_node_data::requests::Error;
 use plantao_node_raft::consensus::Status;
+use plantao_text::warnings as table;
+use std::time::Duration;
 
 const DAY_MS: i64 = 86_400_000;
 /// A certificate that ends sooner is worth a warning, unless its whole life is so short that renewal is not due yet.
@@ -26,6 +31,10 @@ pub(crate) enum Lack {
     OwnPage,
     Visit,
     Browser,
+    /// A browser in use could not go on.
+    Device,
+    /// No browser has shown lately that it could.
+    Evidence,
 }
 
 impl Lack {
@@ -41,6 +50,8 @@ impl Lack {
             Self::Certificate => "expired",
             Self::Visit => "unreached",
             Self::Browser => "no-browser",
+            Self::Device => "unready-browser",
+            Self::Evidence => plantao_text::door::UNPROVED,
         }
     }
 }
@@ -50,23 +61,53 @@ pub(crate) struct Readiness {
     pub(crate) name: String,
     pub(crate) lack: Option<Lack>,
     pub(crate) browsers: usize,
+    /// Those in use, and whether each could go on.
+    pub(crate) devices: Vec<(Device, bool)>,
+    /// Of the oldest evidence that counts.
+    pub(crate) evidence_age: Option<Duration>,
 }
 
 impl Door {
     pub(crate) fn readiness(&self) -> Result<Vec<Readiness>, Error> {
         let (consensus, open) = (self.requests().consensus(), self.open());
         let (status, browsers) = (consensus.status(), self.browsers()?);
-        let topology = open.as_ref().map(|_| links::topology(consensus, &status, &links::known(consensus, &status)));
-        let (stand_ins, has_gate) = (self.offering(&status, Offer::Visitors), self.hears_gate(&status));
+        let (view, now, mark) = (self.requests().view(), self.requests().time_of_day()?, self.mark());
+        let has_devices = self.requests().level()? >= LEVEL_EVIDENCE;
+        let stores = |node: &u64| {
+            self.offers_of(&status, *node)
+                .is_some_and(|signs| signs.has(Sign::Stores) || !(has_devices || signs.has(Sign::Attests)))
+        };
+        let unfit = status.members.iter().map(|one| one.id).filter(|node| !stores(node));
+        let topology = open
+            .as_ref()
+            .map(|_| links::topology(consensus, &status, &links::known(consensus, &status)).with_unfit(unfit));
+        let judge = |device: Device| {
+            let is_ready = device.is_ready(view, mark, now)? && status.member(device.node.0).is_some();
+            Ok::<_, Error>((device, is_ready))
+        };
+        let every_node = plantao_domain::rows::every_node(view)?;
+        let all: Vec<_> = devices(view)?.into_iter().filter(|_| open.is_some()).map(judge).collect::<Result<_, _>>()?;
+        let (stand_ins, has_gate) = (self.offering(&status, Sign::Visitors), self.hears_gate(&status));
         let is_certified =
             open.as_ref().and_then(|open| open.row.validity).is_some_and(|(_, end)| consensus.clock_time() < end);
         let units = Vec::from_iter(status.members.iter().filter(|one| one.member.keyed));
         let of = |node: u64, name: &str| {
             let offers = |offer| self.offers_of(&status, node).is_some_and(|offers| offers.has(offer));
-            let browsers = browsers
-                .iter()
-                .filter(|(one, standing)| one.node.0 == node && *standing == BrowserStanding::Good)
-                .count();
+            let known =
+                || browsers.iter().filter(|(one, standing)| one.node.0 == node && *standing == BrowserStanding::Good);
+            // A replacement has the name and the staff of the lost computer.
+            let namesakes =
+                Vec::from_iter(every_node.iter().filter(|(_, row)| row.description.name == name).map(|(id, _)| *id));
+            let own = || all.iter().filter(|(device, _)| namesakes.contains(&device.node));
+            let devices = Vec::from_iter(own().filter(|(device, _)| device.is_in_use(now)).cloned());
+            let needed = || devices.iter().filter(|(device, _)| !device.is_excused);
+            // A unit that opens once a week has no browser in regular use.
+            let newest = || match has_devices {
+                true => own().filter(|(_, is_ready)| *is_ready).map(|(device, _)| device.used_at).max(),
+                false => known().map(|(browser, _)| browser.signed_in_at).max(),
+            };
+            let (proved_at, browsers) =
+                (needed().map(|(device, _)| device.used_at).min().or_else(newest), known().count());
             let needs = [
                 // Programs need an open door to answer, also with one unit.
                 (Lack::Gate, open.is_none() || has_gate),
@@ -75,18 +116,21 @@ impl Door {
                 (Lack::Majority, topology.as_ref().is_some_and(|topology| topology.survives(node))),
                 (Lack::StandIn, stand_ins.iter().any(|other| *other != node)),
                 (Lack::Certificate, is_certified),
-                (Lack::OwnPage, offers(Offer::OwnStaff)),
-                (Lack::Visit, offers(Offer::SawDoor)),
+                (Lack::OwnPage, offers(Sign::OwnStaff)),
+                (Lack::Visit, offers(Sign::SawDoor)),
                 (Lack::Browser, browsers > 0),
+                (Lack::Device, needed().all(|(_, is_ready)| *is_ready)),
+                (Lack::Evidence, proved_at.is_some()),
             ];
             let lack = needs.into_iter().find(|(_, is_met)| !is_met).map(|(lack, _)| lack);
-            Readiness { node, name: name.to_owned(), lack, browsers }
+            let evidence_age = proved_at.map(|at| Duration::from_millis(now.millis().abs_diff(at.millis())));
+            Readiness { node, name: name.to_owned(), lack, browsers, devices, evidence_age }
         };
         Ok(units.iter().map(|one| of(one.id, &one.member.name)).collect())
     }
 
-    /// Calls `warn` with code, message and remedy. A closed door has no warnings.
-    pub(crate) fn warnings(&self, status: &Status, warn: &mut dyn FnMut(u32, String, &str)) {
+    /// A closed door has no warnings.
+    pub(crate) fn warnings(&self, status: &Status, raised: &mut Raised) {
         let Some(open) = self.open() else { return };
         let (row, name) = (&open.row, &open.row.name);
         let (fault, unbound) = {
@@ -95,28 +139,17 @@ impl Door {
         };
         match fault {
             None => {}
-            Some(Fault::Unreachable) => warn(
-                2371,
-                format!("this unit does not reach the door at {name}:{}", row.ports.pages),
-                "check the DNS record of that name, and the firewalls of this unit and of the off-site node",
-            ),
-            Some(Fault::ForeignCertificate) => warn(
-                2372,
-                format!("a server with a foreign certificate answers at {name}"),
-                "somebody may be able to read passwords: run plantao door close, then check the DNS record and the off-site node",
-            ),
-            Some(Fault::NoCaaRecord) => warn(
-                2373,
-                format!("the CAA records of {name} let others get a certificate"),
-                "put back the record that plantao door show prints",
-            ),
+            Some(Fault::Unreachable) => {
+                raised.add(table::DOOR_UNREACHED.with([&format!("{name}:{}", row.ports.pages)]))
+            }
+            Some(Fault::ForeignCertificate) => raised.add(table::DOOR_FOREIGN.with([name])),
+            Some(Fault::NoCaaRecord) => raised.add(table::DOOR_LACKS_CAA.with([name])),
         }
         for (port, why) in unbound {
-            let help = "stop the program that uses the port; a port below 1024 needs CAP_NET_BIND_SERVICE";
-            warn(2377, format!("this node cannot open the door's port {port}: {why}"), help);
+            raised.add(table::DOOR_PORT_TAKEN.with([&port, &why]));
         }
         if status.leads() {
-            self.warn_of_network(&open.row, warn);
+            self.warn_of_network(&open.row, raised);
         }
     }
 
@@ -127,28 +160,22 @@ impl Door {
         plantao_domain::rows::safe_since(&**self.requests().state(), newest).unwrap_or(newest)
     }
 
-    fn warn_of_network(&self, row: &plantao_domain::door::Door, warn: &mut dyn FnMut(u32, String, &str)) {
+    fn warn_of_network(&self, row: &plantao_domain::door::Door, raised: &mut Raised) {
         let now_ms = self.requests().consensus().clock_time().millis();
         let (left_ms, life_ms) =
             row.validity.map_or((0, 0), |(from, end)| (end.millis() - now_ms, end.millis() - from.millis()));
         if left_ms <= EXPIRY_WARNING_MS.min(life_ms / 6) {
             let days = left_ms.max(0) / DAY_MS;
-            warn(
-                2374,
-                format!("the door's certificate has {days} days left"),
-                "repeat plantao door open to renew it or to see why not",
-            );
+            raised.add(table::DOOR_CERTIFICATE_ENDS.with([&days]));
         }
         if row.generation != self.generation() {
-            let message = "a computer from before the key rotation has the door's key".to_owned();
-            warn(2375, message, "repeat plantao door open, which replaces the key and the account");
+            raised.add(table::DOOR_KEY_EXPOSED.with([]));
         }
         // Rows that cannot be read stop the node.
         let browsers = self.browsers().unwrap_or_default();
         let count = browsers.iter().filter(|(_, standing)| *standing == BrowserStanding::Suspended).count();
         if count > 0 {
-            let help = "a manager confirms or ends each of them on the page Proteção";
-            warn(2376, format!("browsers of a removed or blocked node that cannot use the door: {count}"), help);
+            raised.add(table::BROWSERS_SUSPENDED.with([&count]));
         }
     }
 }

@@ -1,8 +1,8 @@
 //! What units do for an open door by themselves: each visits it every hour, and one renews its certificate.
 
 use super::acme::Session;
-use super::offers::Offer;
 use super::{Door, Open, caa};
+use crate::monitoring::signs::Sign;
 use anyhow::Context as _;
 use plantao_client_core::transport::{DoorKey, certificate_at};
 use plantao_domain::command::Tag;
@@ -55,11 +55,15 @@ pub(super) fn is_renewal_due((from, until): (ClusterTime, ClusterTime), now: Clu
 impl Door {
     pub(super) async fn visit(&self) {
         let (mut door, mut failures, mut changed_at) = (self.0.open.subscribe(), 0, Instant::now());
+        let mut mark = self.mark();
         loop {
             let open = door.borrow_and_update().clone();
+            if std::mem::replace(&mut mark, self.mark()) != mark {
+                self.memory().visit.saw_door = false;
+            }
             let status = self.requests().consensus().status();
             // A silent off-site node and stopped pages have warnings of their own.
-            let can_answer = self.hears_gate(&status) && !self.offering(&status, Offer::Visitors).is_empty();
+            let can_answer = self.hears_gate(&status) && !self.offering(&status, Sign::Visitors).is_empty();
             let pause = match open.as_ref().and_then(|open| Some((open, &open.secrets.as_ref()?.1))) {
                 Some((open, key)) if can_answer => match inspect(open, key).await.err() {
                     Some(Fault::ForeignCertificate) if changed_at.elapsed() < SWITCH_TIME_MAX => LOOK_EVERY,
@@ -79,13 +83,13 @@ impl Door {
                 () = sleep(pause) => {}
                 _ = door.changed() => changed_at = Instant::now(),
                 // A new off-site node may stand behind another firewall.
-                () = self.until_gate_is_silent(), if can_answer && open.is_some() => {}
+                () = self.until_gate_changes(mark), if can_answer && open.is_some() => {}
             }
         }
     }
 
-    async fn until_gate_is_silent(&self) {
-        while self.hears_gate(&self.requests().consensus().status()) {
+    async fn until_gate_changes(&self, mark: u64) {
+        while self.mark() == mark && self.hears_gate(&self.requests().consensus().status()) {
             sleep(LOOK_EVERY).await;
         }
     }
@@ -112,7 +116,7 @@ impl Door {
         let is_due = row.validity.is_some_and(|validity| is_renewal_due(validity, consensus.clock_time()));
         is_due && !row.account.is_empty() && {
             let status = consensus.status();
-            self.hears_gate(&status) && self.offering(&status, Offer::Writes).first() == Some(&status.node)
+            self.hears_gate(&status) && self.offering(&status, Sign::Writes).first() == Some(&status.node)
         }
     }
 

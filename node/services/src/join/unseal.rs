@@ -93,7 +93,7 @@ impl RootKeyPeers {
         let consensus = self.requests.consensus();
         let mut units = consensus.status().members;
         units.retain(|member| member.id != self.us.node && member.member.keyed);
-        units.sort_by_key(|member| !crate::links::answers(consensus, member.id));
+        units.sort_by_key(|member| !crate::monitoring::links::answers(consensus, member.id));
         for member in units {
             let Ok(channel) = self.channels.channel(member.id, &member.member.peer_address, Lane::Forward) else {
                 continue;

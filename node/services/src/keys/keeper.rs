@@ -1,7 +1,7 @@
 //! The task with which a unit follows a rotation. It keeps nothing but its slots, so it continues after any crash.
 
 use super::RootSlots;
-use crate::links;
+use crate::monitoring::links;
 use futures_util::future::BoxFuture;
 use plantao_client_core::identity::Identity;
 use plantao_domain::command::Tag;

@@ -22,7 +22,7 @@ pub(crate) use orders::Survey;
 pub use own::BoxState;
 pub use settings::LockSettings;
 
-use crate::outages::Outages;
+use crate::monitoring::outages::Outages;
 use plantao_client_core::lock::KeyFolder;
 use plantao_client_core::time::unix_ms;
 use plantao_domain::notices::Notice;

@@ -6,8 +6,8 @@
 //! Every node with the root key watches, since the leader may be the off-site node. The log takes one item for each node.
 //! A restore opens these items itself.
 
-use crate::links;
-use crate::outages::earlier;
+use crate::monitoring::links;
+use crate::monitoring::outages::earlier;
 use plantao_client_core::identity::Identity;
 use plantao_domain::rows::{self, Standing};
 use plantao_domain::upgrade::{LEVEL_HISTORIES, reached_at};

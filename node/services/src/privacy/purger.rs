@@ -5,7 +5,7 @@
 //! memory ─► archive: new keys ─► close the log file ─► snapshot, purge the log ─► older snapshots ─► rewrite the rows ─► report
 //! ```
 
-use crate::links;
+use crate::monitoring::links;
 use anyhow::ensure;
 use plantao_client_core::identity::Identity;
 use plantao_domain::purge::{self, NotePurged, PurgeRow};

@@ -2,8 +2,8 @@
 
 pub use plantao_node_data::metrics::*;
 
+use crate::monitoring::{sources, units};
 use crate::tasks::Task;
-use crate::{sources, units};
 use metrics::{counter, gauge};
 use metrics_exporter_prometheus::PrometheusBuilder;
 use plantao_node_data::images::keeping::{ImagesReport, Keeper};

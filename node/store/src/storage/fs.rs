@@ -242,6 +242,11 @@ impl DataDir {
         self.root.join("kept-locks")
     }
 
+    /// This node's last check of the mail server.
+    pub fn mail_check(&self) -> PathBuf {
+        self.root.join("mail-check")
+    }
+
     /// An incident that the log does not have yet.
     pub fn incident(&self) -> PathBuf {
         self.root.join("incident")

@@ -92,6 +92,7 @@ pub struct VerifiedSnapshot {
     path: PathBuf,
     parts: u32,
     seal: Arc<dyn RowSeal>,
+    is_damaged: AtomicBool,
 }
 
 impl std::fmt::Debug for VerifiedSnapshot {
@@ -126,7 +127,15 @@ impl VerifiedSnapshot {
         if frames.at != length {
             return Err(Error::Damaged { part: parts });
         }
-        Ok(Self { id, meta: Arc::new(meta), path: path.to_owned(), parts, seal: Arc::clone(seal), file })
+        Ok(Self {
+            id,
+            meta: Arc::new(meta),
+            path: path.to_owned(),
+            parts,
+            seal: Arc::clone(seal),
+            file,
+            is_damaged: false.into(),
+        })
     }
 
     /// Reads the header and the lengths of the other parts.
@@ -146,7 +155,15 @@ impl VerifiedSnapshot {
         if frames.at != length || parts < 2 {
             return Err(Error::Damaged { part: parts });
         }
-        Ok(Self { id, meta: Arc::new(meta), path: path.to_owned(), parts, seal: Arc::clone(seal), file })
+        Ok(Self {
+            id,
+            meta: Arc::new(meta),
+            path: path.to_owned(),
+            parts,
+            seal: Arc::clone(seal),
+            file,
+            is_damaged: false.into(),
+        })
     }
 
     /// Its name on every node.
@@ -164,11 +181,22 @@ impl VerifiedSnapshot {
         self.parts
     }
 
+    /// Whether a read has failed since it was verified.
+    pub fn is_damaged(&self) -> bool {
+        self.is_damaged.load(Ordering::Relaxed)
+    }
+
+    /// Notes the outcome of a read of this part.
+    fn checked<T>(&self, read: io::Result<Option<T>>, part: u32) -> Result<T, Error> {
+        self.is_damaged.fetch_or(!matches!(read, Ok(Some(_))), Ordering::Relaxed);
+        read.map_err(failed("read", &self.path))?.ok_or(Error::Damaged { part })
+    }
+
     /// Its parts in clear for sending, from number `first` on.
     pub fn reader(self: &Arc<Self>, first: u32) -> Result<SnapshotReader, Error> {
         let mut frames = Frames { file: &self.file, at: FRAMES_AT, next: 0 };
         while frames.next < first.min(self.parts) {
-            frames.skip().map_err(failed("read", &self.path))?.ok_or(Error::Damaged { part: frames.next })?;
+            self.checked(frames.skip(), frames.next)?;
         }
         Ok(SnapshotReader { at: frames.at, next: frames.next, snapshot: Arc::clone(self) })
     }
@@ -246,10 +274,7 @@ impl SnapshotReader {
             return Ok(None);
         }
         let mut frames = Frames { file: &self.snapshot.file, at: self.at, next: number };
-        let part = frames
-            .read(&self.snapshot.id, &*self.snapshot.seal)
-            .map_err(failed("read", &self.snapshot.path))?
-            .ok_or(Error::Damaged { part: number })?;
+        let part = self.snapshot.checked(frames.read(&self.snapshot.id, &*self.snapshot.seal), number)?;
         (self.at, self.next) = (frames.at, frames.next);
         Ok(Some((number, part)))
     }
@@ -381,11 +406,13 @@ impl SnapshotReceiver {
     }
 }
 
+type Current = Option<Arc<VerifiedSnapshot>>;
+
 /// The directory of snapshot files of one node.
 pub struct Snapshots {
     dir: PathBuf,
     seal: Arc<dyn RowSeal>,
-    current: Mutex<Option<Arc<VerifiedSnapshot>>>,
+    current: Mutex<Current>,
     building: Mutex<()>,
     is_given_up: watch::Sender<bool>,
     /// Of the current one nothing but its header was read.
@@ -429,12 +456,29 @@ impl Snapshots {
     /// Reads all of the newest file, once after a start. One that does not verify is set aside, and the next older one is tried.
     /// A snapshot that is made or received meanwhile replaces it, whatever the result.
     pub fn check(&self) -> Result<(), Error> {
+        self.check_with(|_, sound| sound)
+    }
+
+    /// As [`Snapshots::check`], but a damaged file stays the current one until a new one is made. Raft stops a leader that is
+    /// asked for a snapshot and has none.
+    pub fn check_while_serving(&self) -> Result<(), Error> {
+        self.check_with(|before, sound| {
+            sound.or_else(|| before.inspect(|it| it.is_damaged.store(true, Ordering::Relaxed)))
+        })
+    }
+
+    /// Whether the current snapshot needs to be made anew.
+    pub fn is_damaged(&self) -> bool {
+        self.current().is_some_and(|current| current.is_damaged())
+    }
+
+    fn check_with(&self, choose: fn(Current, Current) -> Current) -> Result<(), Error> {
         if self.is_unread.load(Ordering::Acquire) {
             let before = self.current();
             let newest = self.newest(VerifiedSnapshot::verify);
             let mut current = self.lock();
             if current.as_ref().map(Arc::as_ptr) == before.as_ref().map(Arc::as_ptr) {
-                *current = newest?;
+                *current = choose(before, newest?);
             }
             self.is_unread.store(false, Ordering::Release);
         }
@@ -522,7 +566,7 @@ impl Snapshots {
     pub fn build_with(&self, frozen: &mut dyn Frozen, threads: Threads) -> Result<Arc<VerifiedSnapshot>, Error> {
         let _one = self.building.lock().unwrap_or_else(PoisonError::into_inner);
         let id = snapshot_id(frozen.meta());
-        if let Some(current) = self.current().filter(|current| current.id == id) {
+        if let Some(current) = self.current().filter(|current| current.id == id && !current.is_damaged()) {
             return Ok(current);
         }
         let path = self.dir.join(format!("{}.building{TEMPORARY_SUFFIX}", hex(&id)));

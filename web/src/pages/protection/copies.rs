@@ -1,10 +1,10 @@
-//! The table *Onde estão as cópias*: one row for each computer, disk and bucket.
+//! What each computer, disk and bucket holds of the records and the images.
 
 use crate::when::{self, Zone};
 use plantao_proto::public::v1::{self, protection_place::State};
 
 /// Class and text.
-type Cell = (&'static str, String);
+pub(super) type Cell = (&'static str, String);
 
 pub(super) struct Row<'a> {
     pub(super) name: &'a str,
@@ -14,8 +14,7 @@ pub(super) struct Row<'a> {
 }
 
 pub(super) fn rows<'a>(zone: &Zone, report: &'a v1::GetProtectionResponse) -> Vec<Row<'a>> {
-    let backups = report.backups.iter().map(|backup| of_backup(zone, backup, report.now_ms));
-    report.places.iter().map(|place| of_place(zone, place)).chain(backups).collect()
+    report.backups.iter().map(|backup| of_backup(zone, backup, report.now_ms)).collect()
 }
 
 /// A bucket takes the place of a disk, and a folder does not.
@@ -23,8 +22,8 @@ pub(super) fn lacks_disk(report: &v1::GetProtectionResponse) -> bool {
     report.backups.iter().all(|backup| backup.folder)
 }
 
-fn of_place<'a>(zone: &Zone, place: &'a v1::ProtectionPlace) -> Row<'a> {
-    let unknown = || ("mute", "sem informação".to_owned());
+pub(super) fn of_place(zone: &Zone, place: &v1::ProtectionPlace) -> [Cell; 2] {
+    let unknown = || ("mute", "não se sabe".to_owned());
     // The proof may be from before the node fell silent.
     let copy = place.copy.filter(|_| !matches!(place.state(), State::Silent | State::Unspecified));
     let records = match copy {
@@ -36,18 +35,13 @@ fn of_place<'a>(zone: &Zone, place: &'a v1::ProtectionPlace) -> Row<'a> {
         None => unknown(),
     };
     let images = copy.map_or_else(unknown, |copy| match copy.missing_chunks {
-        0 if copy.expected_chunks == 0 => ("good", "nenhuma a guardar".to_owned()),
-        0 => ("good", "completas".to_owned()),
+        0 if copy.expected_chunks == 0 => ("good", "nenhuma".to_owned()),
+        0 => ("good", format!("lidas {}", when::ago(copy.checked_ms))),
         missing => {
             ("warn", format!("faltam {} %", missing.saturating_mul(100).div_ceil(copy.expected_chunks.max(missing))))
         }
     });
-    let checked = copy.map_or_else(unknown, |copy| ("", when::ago(copy.checked_ms)));
-    Row {
-        name: &place.name,
-        kind: if place.off_site { "externo" } else { "unidade" },
-        cells: [records, images, checked],
-    }
+    [records, images]
 }
 
 fn of_backup<'a>(zone: &Zone, backup: &'a v1::ProtectionBackup, now_ms: i64) -> Row<'a> {

@@ -8,7 +8,7 @@ use axum::http::StatusCode;
 use data_encoding::HEXLOWER;
 use plantao_client::identity::Kind;
 use plantao_proto::public::v1;
-use plantao_text::{Lang, door::lack};
+use plantao_text::door::UNPROVED;
 
 #[derive(Template)]
 #[template(path = "protection_door.html")]
@@ -17,18 +17,24 @@ pub(super) struct Section<'a> {
     units: Vec<v1::StaffedUnit>,
     /// The suspended ones first.
     browsers: Vec<v1::Browser>,
+    devices: Vec<v1::Device>,
 }
 
 impl<'a> Section<'a> {
     /// `None` from a node that knows no door.
     pub(super) async fn of(visit: &'a Visit) -> Option<Self> {
-        let v1::ListBrowsersResponse { units, mut browsers } =
+        let v1::ListBrowsersResponse { units, mut browsers, devices } =
             visit.cluster.list_browsers(v1::ListBrowsersRequest {}).await.ok()?;
         browsers.sort_by(|one, other| {
             let key = |browser: &v1::Browser| (!browser.suspended, browser.node_name.clone(), -browser.signed_in_ms);
             key(one).cmp(&key(other))
         });
-        Some(Self { visit, units, browsers })
+        Some(Self { visit, units, browsers, devices })
+    }
+
+    /// The browsers in use at this computer that an outage needs.
+    pub(super) fn needed_at(&self, node: &str) -> impl Iterator<Item = &v1::Device> {
+        self.devices.iter().filter(move |device| device.node_name == node && !device.excused)
     }
 
     fn decides(&self) -> bool {
@@ -38,7 +44,9 @@ impl<'a> Section<'a> {
     /// A rehearsal begins at the page of the unit that it is about.
     fn can_rehearse(&self) -> bool {
         let call = &self.visit.call;
-        let is_ready = self.units.iter().any(|unit| unit.node_name == call.sight.name && unit.lack.is_empty());
+        let is_ready = self.units.iter().any(|unit| {
+            unit.node_name == call.sight.name && ["", "unready-browser", UNPROVED].contains(&unit.lack.as_str())
+        });
         self.decides() && is_ready && call.through().is_none() && !call.app.door.is_rehearsing()
     }
 
@@ -51,15 +59,11 @@ fn hexadecimal(id: &[u8]) -> String {
     HEXLOWER.encode(id)
 }
 
-/// What is missing, and what to do.
-fn missing(case: &str) -> String {
-    format!("Motivo: {}. Fale com a TI.", lack(Lang::PtBr, case).0)
-}
-
 /// `None` if the form is about something else.
 pub(super) async fn change(visit: &Visit) -> Option<Result<String, Problem>> {
     Some(match visit.call.fields.get("acao") {
         "ensaiar" => rehearse(visit).await,
+        "dispensar" | "contar" => excuse(visit).await,
         "manter" => judge(visit, true).await,
         "encerrar" => judge(visit, false).await,
         _ => return None,
@@ -71,11 +75,20 @@ async fn rehearse(visit: &Visit) -> Result<String, Problem> {
         return Err(Problem::new(
             StatusCode::CONFLICT,
             "O ensaio não pode começar agora.",
-            "Veja abaixo o que falta a esta unidade.",
+            "Veja na linha desta unidade o que falta.",
         ));
     }
     visit.call.app.door.rehearse();
     Ok("/protecao?ensaio=1".to_owned())
+}
+
+async fn excuse(visit: &Visit) -> Result<String, Problem> {
+    let (fields, door) = (&visit.call.fields, &visit.call.app.door);
+    let id = HEXLOWER.decode(fields.get("aparelho").as_bytes()).map_err(|_| Problem::field("aparelho"))?;
+    let excused = fields.get("acao") == "dispensar";
+    visit.cluster.excuse_device(v1::ExcuseDeviceRequest { header: None, device: id.clone().into(), excused }).await?;
+    door.forget_device(&id);
+    Ok("/protecao?salvo=1".to_owned())
 }
 
 async fn judge(visit: &Visit, keep: bool) -> Result<String, Problem> {

@@ -62,6 +62,12 @@ impl Section {
         Self { tiles: answer.ok().map(tiles), is_through_door: visit.call.through().is_some() }
     }
 
+    /// For the row of this computer.
+    pub(super) fn of_node(&self, node_id: u64) -> Option<(&'static str, String)> {
+        let tile = self.tiles.iter().flatten().find(|tile| tile.node_id == node_id)?;
+        Some((tile.tone, tile.word.to_lowercase()))
+    }
+
     pub(super) fn has_buttons(&self) -> bool {
         self.tiles.iter().flatten().any(|tile| tile.can_block || tile.can_allow)
     }
@@ -91,8 +97,11 @@ impl Tile {
             name: computer.name.clone(),
             tone: if state == LockState::Locked && !computer.is_blocked && !computer.has_moved {
                 "good"
-            } else {
+            } else if has_lock {
                 "warn"
+            } else {
+                // What a clinic has not set up is a stated limit.
+                "mute"
             },
             word: if computer.is_blocked { format!("Bloqueado · {word}") } else { word },
             facts,

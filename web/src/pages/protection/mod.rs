@@ -1,4 +1,4 @@
-//! *Proteção*: one verdict, the network, what to do, the last 30 days and the copies. Below them are the locks, the door and the
+//! *Proteção*: one verdict, the network with a row for each computer, what to do, and the backups. Then come the locks, the door and the
 //! clinic's other computers. The manager reads it, so it names no command.
 
 mod computers;
@@ -7,9 +7,11 @@ mod days;
 mod door;
 mod locks;
 mod network;
+mod rows;
 mod tasks;
 mod verdict;
 
+use super::claims::Shown;
 use super::privacy::{check_tick, problem};
 use crate::call::Answer;
 use crate::fields::id_text;
@@ -21,6 +23,7 @@ use computers::Card;
 use plantao_client::identity::Kind;
 use plantao_client::retry::RetryPolicy;
 use plantao_proto::public::v1;
+use plantao_text::claims::Claim;
 use plantao_text::protection::duration;
 use std::time::Duration;
 
@@ -43,7 +46,7 @@ const CHECKS: [&str; 6] = [
 struct Protection<'a> {
     visit: &'a Visit,
     report: &'a v1::GetProtectionResponse,
-    verdict: verdict::Verdict,
+    rows: Vec<rows::Row<'a>>,
     tasks: tasks::Tasks,
     /// The problems first.
     computers: Vec<Card>,
@@ -75,11 +78,41 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
     let decides = handover_tasks::decides(&visit);
     let door = door::Section::of(&visit).await;
     let (report, tasks) = (&report, tasks::Tasks::of(&report, visit.call.sight.standing));
-    let verdict = verdict::Verdict::of(report, &tasks);
-    visit.page("Proteção", &Protection { visit: &visit, report, verdict, tasks, computers, decides, locks, door })
+    let rows = rows::Row::all(report, &visit.zone, &locks, door.as_ref());
+    visit.page("Proteção", &Protection { visit: &visit, report, rows, tasks, computers, decides, locks, door })
 }
 
 impl Protection<'_> {
+    fn verdict(&self) -> verdict::Verdict {
+        let (report, is_amber) = (self.report, |tone: &str| ["warn", "bad"].contains(&tone));
+        let has_weak_drill = report.drill.is_some_and(|drill| {
+            !drill.recent_proof || drill.rto_ms > drill.rto_goal_ms || drill.rpo_ms > drill.rpo_goal_ms
+        });
+        let panels = [
+            has_weak_drill,
+            report.archived_since_ms == 0,
+            copies::lacks_disk(report),
+            self.spare().is_some_and(|spare| is_amber(spare.tone)),
+        ];
+        let amber = self
+            .rows
+            .iter()
+            .map(rows::Row::needs_attention)
+            .chain(panels.into_iter().filter(|_| !self.rows.is_empty()))
+            .chain(
+                copies::rows(&self.visit.zone, report)
+                    .into_iter()
+                    .map(|row| row.cells.iter().any(|(tone, _)| is_amber(tone))),
+            )
+            .chain(self.checks().into_iter().map(|line| !line.advice.is_empty()))
+            .chain(self.computers.iter().map(|card| is_amber(card.tone)));
+        verdict::Verdict::of(report, &self.tasks, amber.filter(|is_amber| *is_amber).count())
+    }
+
+    fn spare(&self) -> Option<Shown> {
+        self.report.claims.iter().find(|claim| claim.kind == Claim::Spare.name()).and_then(Shown::of)
+    }
+
     /// A node of an earlier version sends nothing to draw, so all of its lines are shown.
     fn checks(&self) -> Vec<&v1::ProtectionLine> {
         self.report

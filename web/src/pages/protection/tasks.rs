@@ -2,16 +2,13 @@
 
 use crate::standing::Standing;
 use plantao_proto::public::v1::{self, ProtectionUrgency as Urgency};
+use plantao_text::warnings::tasks::{AS_LISTED, CALL_IT, TELL_IT};
+use plantao_text::warnings::{HUB_LOST, Kind};
 
 /// Caption and address.
 pub(super) type Button = (&'static str, &'static str);
 /// Title and next step. [`AS_LISTED`] takes the title of the list, where that is plain already.
 type Words = (&'static str, &'static str);
-
-const HUB_LOST: u32 = 2314;
-const AS_LISTED: &str = "";
-const TELL_IT: &str = "Avise a TI.";
-const CALL_IT: &str = "Ligue para a TI agora.";
 
 #[derive(Default)]
 pub(super) struct Tasks {
@@ -53,7 +50,8 @@ impl Tasks {
 
 impl Task {
     fn of(item: &v1::ProtectionLine) -> Self {
-        let (title, step) = if item.code == 0 { of_id(&item.id) } else { of_code(item.code) };
+        let declared = Kind::of_code(item.code).task;
+        let (title, step) = if item.code == 0 { of_id(&item.id) } else { (declared.title, declared.step) };
         let (tone, step) = match item.urgency() {
             Urgency::Stopped => ("bad", CALL_IT.to_owned()),
             Urgency::Today | Urgency::Unspecified => ("warn", step.to_owned()),
@@ -66,12 +64,19 @@ impl Task {
         } else {
             (title.to_owned(), item.nodes.clone())
         };
-        Self { tone, urgency: item.topic.clone(), title, nodes, step, button: button(item) }
+        Self {
+            tone,
+            urgency: item.topic.clone(),
+            title,
+            nodes,
+            step,
+            button: declared.button.or_else(|| button(&item.id)),
+        }
     }
 
     /// Staff go on, and the fault is most likely in this unit's own line.
     fn without_internet(self, item: &v1::ProtectionLine) -> Self {
-        if item.id == "no-majority" || item.code == HUB_LOST {
+        if item.id == "no-majority" || item.code == HUB_LOST.code {
             let step = "Confira a internet desta unidade e ligue para a TI. A equipe continua, em modo provisório.";
             Self { step: step.into(), ..self }
         } else if item.id.starts_with("silent-") {
@@ -86,20 +91,13 @@ impl Task {
     }
 }
 
-fn button(item: &v1::ProtectionLine) -> Option<Button> {
-    Some(match (item.id.as_str(), item.code) {
-        ("emergencies", _) => ("Ler os motivos", "/pessoas"),
-        ("reviews", _) => ("Revisar os acessos", "/pessoas"),
-        ("backup", _) | (_, 2334 | 2338) => ("Ver como", "/ajuda/equipe/disco-de-backup.html"),
-        (id, _) if id.starts_with("silent-") => ("Ver o que fazer", "/ajuda/equipe/computador-parou.html"),
-        (_, 2121) => ("Abrir Pendências", "/pendencias"),
-        (_, 2347 | 2348) => ("Ver as importações", "/importar"),
-        (_, 2350) => ("Ver a troca", "/privacidade/chaves"),
-        (_, 2352) => ("Ver a lista", "/privacidade/lista"),
-        (_, 2353) => ("Ver as pessoas", "/pessoas"),
-        (_, 2376) => ("Ver os navegadores", "#browsers"),
-        (_, 2381 | 2383) => ("Ver a tranca", "#locks"),
-        (_, 2360..=2364) => ("Ver o computador", "#computers"),
+fn button(id: &str) -> Option<Button> {
+    Some(match id.split('-').next()? {
+        "emergencies" => ("Ler os motivos", "/pessoas"),
+        "reviews" => ("Revisar os acessos", "/pessoas"),
+        "backup" => ("Ver como", "/ajuda/equipe/disco-de-backup.html"),
+        "silent" => ("Ver o que fazer", "/ajuda/equipe/computador-parou.html"),
+        "browser" => ("Ver os navegadores", "#door"),
         _ => return None,
     })
 }
@@ -112,6 +110,8 @@ fn of_id(id: &str) -> Words {
             ("A TI suspendeu a troca automática entre os computadores", "Pergunte se o serviço já terminou.")
         }
         ("silent", _) => (AS_LISTED, "Confira a energia e a internet de lá, e avise a TI."),
+        ("claim", _) => (AS_LISTED, TELL_IT),
+        ("browser", _) => (AS_LISTED, "Peça à TI para prepará-lo, ou diga que ele não faz falta."),
         ("incomplete", _) => {
             ("Falta a resposta de um computador, e esta lista pode estar incompleta", "Confira de novo em um minuto.")
         }
@@ -150,49 +150,6 @@ fn of_id(id: &str) -> Words {
         ("d16", _) => ("As cópias podem não estar em discos diferentes", TELL_IT),
         ("d25", _) => ("O disco de um computador não é criptografado por inteiro", TELL_IT),
         ("d27", _) => ("O trabalho sem internet não está garantido", TELL_IT),
-        _ => ("Um computador precisa de manutenção", TELL_IT),
-    }
-}
-
-/// `docs/errors.md` explains the codes.
-const fn of_code(code: u32) -> Words {
-    match code {
-        2001 | 2002 => ("Um computador não consegue abrir os dados dos pacientes", CALL_IT),
-        2101 | 2305 | 2310 | 2314 => {
-            ("Há computadores sem conexão entre si", "Confira a internet das unidades, e avise a TI.")
-        }
-        2105 | 2306 | 2331 | 2333 => ("O disco de um computador está ficando cheio", TELL_IT),
-        2106 | 2304 => ("Um computador ainda está se pondo em dia", "Se durar mais de uma hora, avise a TI."),
-        2120 => {
-            ("Há trabalho salvo em uma só unidade", "Ele é enviado quando a conexão volta. Não troque esse computador.")
-        }
-        2121 => {
-            ("Há pendências do trabalho sem internet", "Um paciente pode estar contando com um horário que não tem.")
-        }
-        2122..=2124 => ("O trabalho sem internet não está garantido", TELL_IT),
-        2301 | 2302 | 2313 | 2374 => ("Há certificados a renovar", TELL_IT),
-        2308 | 2309 => ("Um computador não consegue gravar", CALL_IT),
-        2311 | 2312 => ("O relógio de um computador está errado", TELL_IT),
-        2332 | 2336 => ("Um backup falhou", TELL_IT),
-        2334 => ("Conecte o disco de backup", "“Onde estão as cópias” mostra qual está atrasado."),
-        2335 => ("Um simulado não trouxe os dados de volta", TELL_IT),
-        2337 => ("O backup na nuvem está atrasado", TELL_IT),
-        2338 => ("Desconecte o disco de backup", "Conectado, ele não protege contra o sequestro dos dados."),
-        2339 => ("Falta trazer as imagens de volta do backup", "Guarde o disco de backup até a TI terminar."),
-        2341 => ("Os avisos por e-mail não estão saindo", TELL_IT),
-        2342 => ("A página de uma unidade parou", TELL_IT),
-        2347 | 2348 => ("Uma importação periódica está atrasada ou incompleta", TELL_IT),
-        2350 => ("Há uma troca de chaves em andamento", "Confira com a TI se o pedido é dela."),
-        2351 => ("A senha de papel não é conferida há mais de um ano", "Confira-a junto com a TI."),
-        2352 => ("Falta conferir a lista de eliminações", "Se houve eliminações, ela chegou por e-mail."),
-        2353 => ("Há pessoas que precisam de um novo convite", "O aplicativo delas é anterior à troca de chaves."),
-        2360..=2364 => (AS_LISTED, TELL_IT),
-        2376 => ("Há navegadores suspensos", "Confirme os que continuam na clínica."),
-        2371..=2377 => ("Há um problema na porta, que a equipe usa quando o computador para", TELL_IT),
-        2381 => ("A rede se recusa a abrir um computador trancado", "Libere-o só se ele está na unidade."),
-        2383 => ("Confira o cartão do computador trancado", "Faça isso na própria unidade."),
-        2380..=2384 => ("Um computador trancado pode não abrir sozinho", TELL_IT),
-        3101..=3103 => ("Faltam imagens em um computador, ou elas estão danificadas", TELL_IT),
         _ => ("Um computador precisa de manutenção", TELL_IT),
     }
 }

@@ -13,13 +13,13 @@ pub(super) struct Verdict {
 }
 
 impl Verdict {
-    pub(super) fn of(report: &v1::GetProtectionResponse, tasks: &Tasks) -> Self {
+    /// `amber` counts the parts of the page below the list that are amber or red. Most of them have a task too.
+    pub(super) fn of(report: &v1::GetProtectionResponse, tasks: &Tasks, amber: usize) -> Self {
         let is_out =
             |place: &&v1::ProtectionPlace| matches!(place.state(), State::Silent | State::CutOff | State::Unfit);
         let out = Vec::from_iter(report.places.iter().filter(is_out).map(|place| place.name.as_str()));
-        let mut faults = report.lines.iter().filter(|line| !line.advice.is_empty());
-        // A node of an earlier version has no list.
-        let count = if report.places.is_empty() { faults.clone().count() } else { tasks.open.len() };
+        let count = tasks.open.len().max(amber);
+        let is_unknown = report.claims.iter().any(|claim| claim.standing() == "unknown");
         let (tone, title, reason) = if report.stopped {
             (
                 "bad",
@@ -36,8 +36,14 @@ impl Verdict {
         } else if count > 0 {
             let points = if count == 1 { "ponto pede" } else { "pontos pedem" };
             ("warn", format!("{count} {points} atenção"), "A clínica pode trabalhar.")
-        } else if faults.any(|line| line.topic == COPIES) {
+        } else if report.lines.iter().any(|line| line.topic == COPIES && !line.advice.is_empty()) {
             ("warn", "A proteção está incompleta".into(), "Não está provado que tudo tem três cópias.")
+        } else if is_unknown {
+            (
+                "mute",
+                "Nem tudo foi conferido".into(),
+                "Nenhuma falha é conhecida. As linhas abaixo mostram o que não se sabe.",
+            )
         } else {
             (
                 "good",
@@ -56,18 +62,23 @@ mod tests {
 
     #[test]
     fn an_empty_list_is_no_proof_of_the_copies() {
-        let tone = |state: State, advice: &str| {
+        let tone = |state: State, advice: &str, amber| {
             let topic = plantao_text::protection::Facts::default().lines()[0].topic.to_owned();
             let report = v1::GetProtectionResponse {
                 places: vec![v1::ProtectionPlace { state: state.into(), ..Default::default() }],
                 lines: vec![v1::ProtectionLine { topic, advice: advice.into(), ..Default::default() }],
                 ..Default::default()
             };
-            Verdict::of(&report, &Tasks::of(&report, Standing::Works)).tone
+            Verdict::of(&report, &Tasks::of(&report, Standing::Works), amber).tone
         };
         assert_eq!(
-            [tone(State::Works, ""), tone(State::Works, "falta"), tone(State::Silent, "")],
-            ["good", "warn", "warn"]
+            [
+                tone(State::Works, "", 0),
+                tone(State::Works, "falta", 0),
+                tone(State::Silent, "", 0),
+                tone(State::Works, "", 1)
+            ],
+            ["good", "warn", "warn", "warn"]
         );
     }
 }

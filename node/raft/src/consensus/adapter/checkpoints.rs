@@ -6,13 +6,16 @@ use super::profile::{SNAPSHOT_TIMEOUT, snapshot_distance};
 use super::state_machine::Progress;
 use crate::consensus::handle::Consensus;
 use crate::consensus::leadership::disk_space::DiskSpace;
-use plantao_node_store::storage::snapshot::Snapshots;
+use plantao_node_base::work;
+use plantao_node_store::storage::snapshot::{self, Snapshots};
 use plantao_node_store::storage::state::StateStore;
+use plantao_node_store::storage::throttled_scan::ThrottledScan;
+use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
-use tracing::error;
+use tracing::{error, info, warn};
 
 /// Entries after which the state is synced: about a second of applying them again at a start.
 const ENTRIES: u64 = 5_000;
@@ -20,6 +23,8 @@ const ENTRIES: u64 = 5_000;
 const ROWS_AS_ENTRY: u64 = 16;
 /// Between two checkpoints at least: a sync of the state is felt by the log on the same disk.
 const PAUSE: Duration = Duration::from_secs(1);
+/// Between two attempts to replace a damaged snapshot. The pause doubles up to this.
+const REPLACE_PAUSE_MAX: Duration = Duration::from_secs(600);
 /// Between two looks whether there is room for a snapshot that is due.
 const ROOM_EVERY: Duration = Duration::from_secs(1);
 
@@ -49,6 +54,39 @@ pub async fn checkpoints(store: Arc<dyn StateStore>, mut progress: watch::Receiv
 /// Asks for a snapshot whenever enough entries came since the last one; `entries` is `raft.snapshot_entries`. Goes on until
 /// consensus ends.
 pub async fn snapshots(consensus: Consensus, store: Arc<dyn StateStore>, kept: Arc<Snapshots>, entries: u64) {
+    tokio::select! {
+        biased;
+        () = ask_when_due(&consensus, &*store, &kept, entries) => {}
+        never = replace_damaged(&consensus, &store, &kept) => match never {},
+    }
+}
+
+/// Raft makes no second snapshot at one index, so this goes past it. Raft asks for the current file before each transfer.
+async fn replace_damaged(consensus: &Consensus, store: &Arc<dyn StateStore>, kept: &Arc<Snapshots>) -> Infallible {
+    let mut pause = PAUSE;
+    loop {
+        sleep(pause).await;
+        if !kept.is_damaged() || consensus.disk_space().own() > DiskSpace::Enough {
+            pause = PAUSE;
+            continue;
+        }
+        warn!(code = "PLT-3104", "the snapshot cannot be read, so this node makes a new one from its rows");
+        let (store, kept) = (Arc::clone(store), Arc::clone(kept));
+        let making = work::blocking(move || {
+            let frozen = store.freeze().map_err(snapshot::Error::State)?;
+            kept.build(&mut ThrottledScan::new(frozen, work::rest))?;
+            store.checkpoint().map_err(snapshot::Error::State)
+        });
+        match making.await {
+            Ok(Ok(_)) => info!("a new snapshot has replaced the damaged one"),
+            Ok(Err(error)) => warn!(%error, "the damaged snapshot is not replaced yet"),
+            Err(error) => warn!(%error, "the new snapshot was cut off"),
+        }
+        pause = (pause * 2).min(REPLACE_PAUSE_MAX);
+    }
+}
+
+async fn ask_when_due(consensus: &Consensus, store: &dyn StateStore, kept: &Snapshots, entries: u64) {
     let mut progress = consensus.watch_progress();
     let distance = || snapshot_distance(entries, store.count(), consensus.node());
     let mut asked = (0, 0);

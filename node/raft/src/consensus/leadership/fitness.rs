@@ -154,6 +154,11 @@ impl Consensus {
         }
     }
 
+    /// What a peer had applied when it last answered, and when that was.
+    pub fn applied_by(&self, peer: u64) -> Option<(u64, Instant)> {
+        self.0.fitness.of_peer(peer).map(|report| (report.applied, report.at))
+    }
+
     /// Whether a stand-in for a lost hub answers under this number.
     pub fn only_relays(&self, node: u64) -> bool {
         self.0.fitness.of_peer(node).is_some_and(|report| report.only_relays)

@@ -10,9 +10,10 @@
 //! ```
 //! So a node that is down does not count as a cut link, and a node that is itself cut off blames no other. Two units that
 //! nobody can call never had a link to lose. The reports also carry the nodes' addresses, which `addresses` uses, and
-//! whether a node has provisional work to deliver, and what it offers to the door.
+//! whether a node has provisional work to deliver, what it offers to the door, and its evidence about itself.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -56,6 +57,8 @@ struct Report {
     last_relays: BTreeMap<u64, u64>,
     has_undelivered: bool,
     offers: u32,
+    /// Only in this node's own report. Offers that nothing renews lapse, so a task that hangs vouches for nothing.
+    offered_at: Instant,
 }
 
 impl Report {
@@ -74,6 +77,7 @@ impl Report {
             last_relays: BTreeMap::new(),
             has_undelivered: false,
             offers: 0,
+            offered_at: made,
         }
     }
 }
@@ -130,12 +134,14 @@ pub struct Reachability {
     reports: Arc<Mutex<BTreeMap<u64, Report>>>,
     /// Counts the Hellos to each peer.
     turns: Arc<Mutex<BTreeMap<u64, u64>>>,
+    /// The IP address from which each peer's last Hello came.
+    sources: Arc<Mutex<BTreeMap<u64, IpAddr>>>,
 }
 
 impl Reachability {
     /// Nothing known yet, on `node`.
     pub fn new(node: u64) -> Self {
-        Self { node, reports: Arc::default(), turns: Arc::default() }
+        Self { node, reports: Arc::default(), turns: Arc::default(), sources: Arc::default() }
     }
 
     /// A direct call of this node to `peer` was answered, or was not.
@@ -181,16 +187,30 @@ impl Reachability {
     /// What this node offers from now on.
     pub fn note_offers(&self, offers: u32, now: Instant) {
         let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
-        reports.entry(self.node).or_insert_with(|| Report::new(now)).offers = offers;
+        let own = reports.entry(self.node).or_insert_with(|| Report::new(now));
+        (own.offers, own.offered_at) = (offers, now);
     }
 
     /// What a node last offered, and how long ago.
     pub fn offers(&self, node: u64, now: Instant) -> Option<(u32, Duration)> {
         let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
         let age = |report: &Report| {
-            if node == self.node { Duration::ZERO } else { now.saturating_duration_since(report.made) }
+            now.saturating_duration_since(if node == self.node { report.offered_at } else { report.made })
         };
         reports.get(&node).map(|report| (report.offers, age(report)))
+    }
+
+    pub(crate) fn note_source(&self, peer: u64, source: IpAddr) {
+        self.sources.lock().unwrap_or_else(PoisonError::into_inner).insert(peer, source);
+    }
+
+    /// The peers that call this node's address, each with the IP address from which its calls arrive.
+    pub fn sources(&self) -> BTreeMap<u64, IpAddr> {
+        let mut sources = self.sources.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
+        let way = |peer: &u64| reports.get(peer)?.peers.get(&self.node)?.way;
+        sources.retain(|peer, _| way(peer) == Some(Way::Direct));
+        sources
     }
 
     /// Where a node says that it is to be called.
@@ -299,6 +319,7 @@ impl Reachability {
 
     /// Forgets all but these nodes.
     pub fn retain(&self, members: &BTreeSet<u64>) {
+        self.sources.lock().unwrap_or_else(PoisonError::into_inner).retain(|node, _| members.contains(node));
         let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
         reports.retain(|node, _| members.contains(node));
         for report in reports.values_mut() {
@@ -364,6 +385,9 @@ impl Reachability {
         let mut young = self.reports.lock().unwrap_or_else(PoisonError::into_inner).clone();
         if let Some(own) = young.get_mut(&self.node) {
             own.made = now;
+            if now > own.offered_at + REPORT_AGE_MAX {
+                own.offers = 0;
+            }
         }
         young.retain(|_, report| now.saturating_duration_since(report.made) <= REPORT_AGE_MAX);
         young

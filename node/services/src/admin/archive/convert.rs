@@ -1,7 +1,7 @@
 //! Converts rows about the archive, its copies and drills to and from protobuf messages.
 
 use crate::admin::About;
-use crate::backups::Backup;
+use crate::monitoring::backups::Backup;
 use bytes::Bytes;
 pub(super) use plantao_domain::Actor;
 use plantao_domain::archive::{

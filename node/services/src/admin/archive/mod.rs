@@ -8,7 +8,7 @@ pub(super) use warnings::warnings;
 use crate::admin::About;
 use crate::api::convert::status as status_of;
 use crate::api::image_status;
-use crate::plugged_disk::PluggedDisk;
+use crate::monitoring::plugged_disk::PluggedDisk;
 use futures_util::stream::BoxStream;
 use futures_util::{StreamExt as _, TryStreamExt as _};
 use plantao_client_core::identity::Identity;

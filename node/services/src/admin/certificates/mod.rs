@@ -8,6 +8,7 @@ mod pages;
 use super::convert::order;
 use crate::api::convert::{error_status, status as status_of};
 use crate::leases::FOLLOW_EVERY;
+use crate::monitoring::warnings::Raised;
 use plantao_client_core::pki::KeyRequest;
 use plantao_client_core::transport::CertificateId;
 use plantao_node_base::clock::SharedClock;
@@ -15,6 +16,7 @@ use plantao_node_data::requests::Requests;
 use plantao_node_raft::transport::{InstallError, ReloadStatus, TlsReloader, error_chain, peer_identity};
 use plantao_proto::admin::v1;
 use plantao_proto::rpc;
+use plantao_text::warnings as table;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use tonic::{Code, Request, Response, Status};
@@ -218,41 +220,23 @@ impl rpc::admin::CertificateService for CertificateServices {
 }
 
 /// What `status` says of a node's certificate.
-pub(super) fn warnings(certificate: &ReloadStatus, clock: &SharedClock) -> Vec<v1::Warning> {
-    let mut warnings = Vec::new();
-    let mut warn = |code, message: String, help: &str| {
-        warnings.push(v1::Warning { code, message, help: help.to_string() });
-    };
+pub(super) fn warnings(certificate: &ReloadStatus, clock: &SharedClock, raised: &mut Raised) {
     let now = clock.now().millis() / 1000;
-    let left = certificate.not_after.saturating_sub(now);
-    let days = left.max(0) / 86_400;
     if certificate.is_due(now) {
-        let message = if left < 0 {
-            "this node's certificate has expired: the others refuse it".to_string()
-        } else {
-            format!("this node's certificate expires in {days} days, and a third of its life or less is left")
-        };
-        warn(2301, message, "renew it where the authority is kept: plantao pki renew --nodes");
+        raised.add(match certificate.not_after.saturating_sub(now) {
+            ..0 => table::CERTIFICATE_EXPIRED.with([]),
+            left => table::CERTIFICATE_ENDS.with([&(left / 86_400)]),
+        });
     }
     if let Some(failure) = &certificate.failure {
-        warn(
-            2302,
-            format!("the new certificate files are not used: {failure}"),
-            "correct the files; the old ones serve on",
-        );
+        raised.add(table::CERTIFICATE_UNUSED.with([failure]));
     }
     if certificate.revoked {
-        warn(
-            2661,
-            "this node's certificate is revoked: the others refuse it".to_string(),
-            "issue a new one where the authority is kept and put it in place: plantao pki issue",
-        );
+        raised.add(table::CERTIFICATE_REVOKED.with([]));
     }
     if let Some(failure) = &certificate.list_failure {
-        let message = format!("the revocation list needs attention: {}", error_chain(failure.as_ref()));
-        warn(2662, message, "sign and send a new one where the authority is kept: plantao pki crl --push");
+        raised.add(table::REVOCATIONS_FAIL.with([&error_chain(failure.as_ref())]));
     }
-    warnings
 }
 
 #[cfg(test)]
@@ -279,7 +263,9 @@ mod tests {
             assert_eq!(shares, [1.0, 1.0, 0.5, 0.0, 0.0], "{life} days");
             let status = |left: i64| {
                 let clock: SharedClock = Arc::new(ScriptedClock::new((life - left) * DAY * 1000));
-                warnings(&certificate, &clock).iter().map(|warning| warning.code).collect::<Vec<_>>()
+                let mut raised = Raised::default();
+                warnings(&certificate, &clock, &mut raised);
+                raised.0.iter().map(|warning| warning.code).collect::<Vec<_>>()
             };
             assert_eq!(status(quiet_at), [0; 0], "{life} days");
             assert_eq!(status(warned_at), [2301], "{life} days");

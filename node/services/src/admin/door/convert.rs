@@ -1,7 +1,7 @@
 //! Converts an operator's order for the door, and the door as `status` shows it.
 
 use crate::door::{Door, Lack, Readiness, Source, Wish};
-use crate::todo::{DOOR_CLOSED, accepted_ids};
+use crate::monitoring::todo::{DOOR_CLOSED, accepted_ids};
 use plantao_domain::door::Ports;
 use plantao_node_data::requests::Error;
 use plantao_proto::admin::v1;

@@ -1,6 +1,7 @@
 //! Converts e-mail settings between protobuf messages and domain types.
 
-use crate::notices::wording::written;
+use crate::monitoring::notices::monitor_origin;
+use crate::monitoring::notices::wording::written;
 use plantao_domain::notices::{Mail, Password, Security};
 use plantao_domain::{Command, View, rows};
 use plantao_node_data::requests::Error;
@@ -15,6 +16,10 @@ pub(super) fn changed(view: &dyn View, request: &v1::SetMailRequest) -> Result<M
         from: pick(request.keep_from).from.clone(),
         to: pick(request.keep_to).to.clone(),
         contact: pick(request.keep_contact).contact.clone(),
+        monitor: request
+            .monitor
+            .clone()
+            .map_or_else(|| old.monitor.clone(), |url| (!url.is_empty()).then_some(Password(url))),
         // A stored password never goes to another server.
         ..pick(request.keep_server).clone()
     };
@@ -35,7 +40,7 @@ fn mail(wire: v1::Mail) -> Mail {
         MailSecurity::None => Security::Plain,
     };
     let v1::Mail { server, roots_pem: roots, user, password, from, to, contact, .. } = wire;
-    Mail { server, security, roots, user, password: Password(password), from, to, contact }
+    Mail { server, security, roots, user, password: Password(password), from, to, contact, monitor: None }
 }
 
 pub(super) fn set(mail: Mail) -> Command {
@@ -43,7 +48,7 @@ pub(super) fn set(mail: Mail) -> Command {
 }
 
 pub(super) fn settings(view: &dyn View, zone: &Zone) -> Result<v1::GetMailResponse, Error> {
-    let Mail { server, security, roots: roots_pem, user, from, to, contact, .. } = rows::mail(view)?;
+    let Mail { server, security, roots: roots_pem, user, from, to, contact, monitor, .. } = rows::mail(view)?;
     let security = match security {
         Security::StartTls => MailSecurity::Starttls,
         Security::Tls => MailSecurity::Tls,
@@ -53,6 +58,7 @@ pub(super) fn settings(view: &dyn View, zone: &Zone) -> Result<v1::GetMailRespon
         v1::Mail { server, security: security.into(), roots_pem, user, password: String::new(), from, to, contact };
     Ok(v1::GetMailResponse {
         mail: Some(mail),
+        monitor: monitor.and_then(|url| monitor_origin(&url.0)).unwrap_or_default(),
         waiting: rows::outbox(view)?.into_iter().map(|notice| written(notice, zone).subject).collect(),
     })
 }

@@ -4,7 +4,7 @@ mod convert;
 
 use super::convert::order;
 use crate::api::convert::status;
-use crate::notices::{Notices, smtp};
+use crate::monitoring::notices::{Notices, monitor_origin, smtp};
 use plantao_node_raft::refusal::error_status;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
@@ -17,9 +17,11 @@ const NO_STOPPED_PAGE: u16 = 2346;
 impl rpc::admin::NoticeService for Notices {
     async fn set_mail(&self, request: Request<v1::SetMailRequest>) -> Result<Response<v1::SetMailResponse>, Status> {
         let wanted = request.get_ref();
-        if wanted.keep_server || wanted.keep_from || wanted.keep_to || wanted.keep_contact {
-            self.requests.up_to_date().await.map_err(|error| status(&error))?;
+        if wanted.monitor.as_ref().is_some_and(|url| !url.is_empty() && monitor_origin(url).is_none()) {
+            return Err(Status::invalid_argument("the monitor needs a URL that begins with https:// or http://"));
         }
+        // The request keeps some of the settings.
+        self.requests.up_to_date().await.map_err(|error| status(&error))?;
         let mail = convert::changed(&**self.requests.state(), wanted).map_err(|error| status(&error))?;
         if !mail.server.is_empty() {
             smtp::check(&mail).map_err(|error| Status::invalid_argument(error.to_string()))?;

@@ -1,7 +1,7 @@
 //! An outbox and the open pending items, as messages of the admin plane.
 
 use crate::about::About;
-use crate::units;
+use crate::monitoring::units;
 use plantao_domain::rows::{self, PendingRow};
 use plantao_domain::{ClusterTime, View};
 use plantao_node_data::requests::outbox::{Imported, Listed, Mirror, State};

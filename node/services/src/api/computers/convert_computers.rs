@@ -1,7 +1,7 @@
 //! Computers on the wire.
 
 use crate::api::convert::{self, Checked, wire};
-use crate::{computers, units};
+use crate::monitoring::{computers, units};
 use plantao_domain::computers::{
     AllowPruning, AskHandover, Change, CollectSecrets, ComputerRow, DecideHandover, Remove, RestoreDeleted, Snapshot,
     Standing, State, snapshots,

@@ -44,6 +44,27 @@ impl rpc::public::DoorPageService for Door {
         Ok(Response::new(v1::NoteBrowserResponse {}))
     }
 
+    async fn note_device(
+        &self,
+        request: Request<v1::NoteDeviceRequest>,
+    ) -> Result<Response<v1::NoteDeviceResponse>, Status> {
+        check_is_own_page(&request)?;
+        let message = request.into_inner();
+        let (person, _) = token(&message.token).and_then(|token| self.requests().session(&token)).map_err(refuse)?;
+        let excused =
+            Door::note_device(self, convert::device(message, person.id).map_err(refuse)?).await.map_err(refuse)?;
+        Ok(Response::new(v1::NoteDeviceResponse { excused }))
+    }
+
+    async fn locate_visitor(
+        &self,
+        request: Request<v1::LocateVisitorRequest>,
+    ) -> Result<Response<v1::LocateVisitorResponse>, Status> {
+        check_is_own_page(&request)?;
+        let origin = self.origin(request.get_ref().port.try_into().unwrap_or(0));
+        Ok(Response::new(v1::LocateVisitorResponse { source: origin.source, beside_node_ids: origin.beside }))
+    }
+
     async fn check_browser(
         &self,
         request: Request<v1::CheckBrowserRequest>,
@@ -75,6 +96,18 @@ impl rpc::public::BrowserService for Door {
             return Err(refuse(Error::Denied));
         }
         convert::list(self).map(Response::new).map_err(refuse)
+    }
+
+    async fn excuse_device(
+        &self,
+        request: Request<v1::ExcuseDeviceRequest>,
+    ) -> Result<Response<v1::ExcuseDeviceResponse>, Status> {
+        let (who, message, requests) = (caller(&request)?, request.get_ref(), self.requests());
+        let header = super::convert::header(message.header.as_ref(), requests.clock().now()).map_err(refuse)?;
+        let draft = convert::excuse(message).map_err(refuse)?;
+        let written =
+            requests.write(&who, header, "ExcuseDevice", &message.encode_to_vec(), draft).await.map_err(refuse)?;
+        Ok(Response::new(v1::ExcuseDeviceResponse { outcome: super::convert::outcome(written) }))
     }
 
     async fn judge_browsers(

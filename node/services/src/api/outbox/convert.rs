@@ -2,7 +2,7 @@
 
 use crate::api::convert::{self as common, Checked, invalid, optional, request_id, wire};
 use crate::api::images::convert::{begin, wire_image};
-use crate::outages::earlier;
+use crate::monitoring::outages::earlier;
 use bytes::Bytes;
 use plantao_domain::audit::{Module, Object};
 use plantao_domain::command::Slot;

@@ -4,7 +4,7 @@ use super::convert_desk::{name, text};
 use super::{OversightServices as Desk, moment};
 use crate::api::check::{REASON_CHARS_MAX, line};
 use crate::api::convert::{Checked, matter_id, role, wire};
-use crate::units;
+use crate::monitoring::units;
 use plantao_client_core::words::fold;
 use plantao_domain::audit::Action;
 use plantao_domain::outcome::What;

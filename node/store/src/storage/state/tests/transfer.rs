@@ -1,7 +1,7 @@
 //! Snapshot files: sending, resuming, refusing, surviving damage.
 
 use super::*;
-use crate::storage::snapshot::{Error, PART_BYTES_MAX, SnapshotReceiver, VerifiedSnapshot};
+use crate::storage::snapshot::{Error, PART_BYTES_MAX, SnapshotReceiver, Snapshots, VerifiedSnapshot};
 use crate::storage::state::{Error as StateError, Frozen};
 use crate::storage::wal::{EntryId, WalState};
 use plantao_domain::view::Row;
@@ -164,6 +164,27 @@ fn only_the_newest_snapshot_file_is_kept_and_a_damaged_one_is_set_aside() {
     }
     // The file of an old handle is gone, its content is not.
     assert_eq!(parts(&first, 0).len(), first.parts() as usize);
+}
+
+#[test]
+fn a_snapshot_that_rots_under_a_running_node_stays_until_one_of_the_same_rows_replaces_it() {
+    for is_found_by_a_transfer in [true, false] {
+        let dir = tempfile::tempdir().unwrap();
+        let ((place, store, sound), folder) = (source(dir.path()), dir.path().join("snapshots"));
+        let (whole, file) = (parts(&sound, 0), files_under(&folder).remove(0));
+        let snapshots = Snapshots::find(&folder, Arc::clone(&place.seal)).unwrap();
+        let mut bytes = std::fs::read(&file).unwrap();
+        *bytes.last_mut().unwrap() ^= 1;
+        std::fs::write(&file, bytes).unwrap();
+        if is_found_by_a_transfer {
+            assert!(snapshots.current().unwrap().reader(sound.parts() - 1).unwrap().next_part().is_err());
+        } else {
+            snapshots.check_while_serving().unwrap();
+        }
+        assert!(snapshots.is_damaged());
+        snapshots.build(&mut *store.freeze().unwrap()).unwrap();
+        assert!(!snapshots.is_damaged() && parts(&snapshots.current().unwrap(), 0) == whole);
+    }
 }
 
 /// A frozen view whose rows are not those that its meta speaks of.

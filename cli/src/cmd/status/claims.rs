@@ -1,0 +1,105 @@
+//! Shows the claims that the nodes have judged, for `status` and `doctor`.
+
+use super::Status;
+use plantao_proto::admin::v1::GetStatusResponse;
+use plantao_proto::public::v1::Claim;
+use plantao_proto::public::v1::claim::Weight;
+use plantao_text::claims::{self as say, causes};
+use plantao_text::warnings::Kind;
+use plantao_text::{Lang, Say};
+use serde_json::{Value, json};
+
+/// A row with more subjects gives their number, if nothing is wrong with them.
+const NAMES_MAX: usize = 5;
+
+/// The claims of `source`, or of another node if that one runs version 0.3.0.
+pub(super) fn merge(source: &GetStatusResponse, answers: &[&GetStatusResponse]) -> Vec<Claim> {
+    let judges = answers.iter().filter(|one| !one.claims.is_empty() && one.leader_id == source.leader_id);
+    let mut all =
+        judges.max_by_key(|one| one.node_id == source.node_id).map(|one| one.claims.clone()).unwrap_or_default();
+    answers.iter().for_each(|one| Claim::refine(&mut all, one.node_id, &one.claims));
+    all
+}
+
+impl Status {
+    /// Subjects with the same answer share a row, which shows the oldest evidence.
+    pub(crate) fn claims_table(&self, lang: Lang) -> Vec<String> {
+        let mut groups: Vec<Vec<&Claim>> = Vec::new();
+        for claim in &self.claims {
+            let answer =
+                |one: &Claim| (one.kind.clone(), one.state, one.cause.clone(), one.values.clone(), one.left_ms);
+            match groups.iter_mut().find(|group| answer(group[0]) == answer(claim)) {
+                Some(group) => group.push(claim),
+                None => groups.push(vec![claim]),
+            }
+        }
+        let heads = Vec::from_iter(say::heads(lang).lines().map(str::to_owned));
+        let rows = Vec::from_iter(std::iter::once(heads).chain(groups.iter().map(|group| row(group, lang))));
+        let [first, second] = [0, 1].map(|at| rows.iter().map(|row| row[at].chars().count()).max().unwrap_or(0));
+        let lines = rows.iter().map(|row| format!("{:first$}  {:second$}  {}", row[0], row[1], row[2]));
+        [String::new()].into_iter().chain(lines).chain([String::new()]).filter(|_| !groups.is_empty()).collect()
+    }
+
+    pub(crate) fn claims_json(&self) -> Value {
+        let json = |claim: &Claim| {
+            let (why, help) = causes::lines(Lang::En, &claim.cause, &claim.values);
+            let text = |text: &str| (!text.is_empty()).then(|| text.to_owned());
+            json!({
+                "claim": claim.kind,
+                "subject": text(&claim.subject),
+                "state": claim.standing(),
+                "age_ms": claim.age_ms,
+                "left_ms": (claim.left_ms != 0).then_some(claim.left_ms),
+                "alarm": claim.weight() == Weight::Alarm,
+                "why": text(&why),
+                "help": text(&help),
+            })
+        };
+        self.claims.iter().map(json).collect()
+    }
+
+    pub(crate) fn alarms(&self) -> impl Iterator<Item = &Claim> {
+        self.claims.iter().filter(|claim| claim.weight() == Weight::Alarm)
+    }
+
+    /// A line with the remedy for each alarm that has no other.
+    pub(super) fn unexplained_alarms(&self) -> impl Iterator<Item = Say> {
+        let answers = || self.nodes.iter().filter_map(|node| node.own.as_ref());
+        let is_explained = move |claim: &Claim| {
+            let explains = |own: &GetStatusResponse| {
+                own.warnings.iter().any(|warning| {
+                    Kind::named(&warning.case)
+                        .is_some_and(|kind| kind.explains(&own.node_name, &warning.values, &claim.kind, &claim.subject))
+                })
+            };
+            self.leader.is_none() || self.node(claim.node_id).is_some_and(|node| !node.alive) || answers().any(explains)
+        };
+        self.alarms().filter(move |claim| !is_explained(claim)).map(alarm_line)
+    }
+}
+
+pub(crate) fn alarm_line(claim: &Claim) -> Say {
+    let [portuguese, english] = [Lang::PtBr, Lang::En].map(|lang| causes::lines(lang, &claim.cause, &claim.values));
+    Say::Worded { node: claim.subject.clone(), code: 0, portuguese, english }
+}
+
+fn row(group: &[&Claim], lang: Lang) -> Vec<String> {
+    let (first, age_ms) = (group[0], group.iter().map(|claim| claim.age_ms).max().unwrap_or(0));
+    let (mark, is_calm) = match first.standing() {
+        "holds" => ('●', true),
+        "limit" => ('–', true),
+        "fails" => ('■', false),
+        _ => ('?', false),
+    };
+    let about = match group.len() {
+        _ if first.subject.is_empty() => say::network(lang),
+        count if is_calm && count > NAMES_MAX => say::many(lang, count),
+        _ => Vec::from_iter(group.iter().map(|claim| claim.subject.as_str())).join(", "),
+    };
+    let why = causes::lines(lang, &first.cause, &first.values).0;
+    vec![
+        format!("{mark} {}", say::title(lang, &first.kind)),
+        about,
+        say::answer(lang, first.standing(), age_ms, first.left_ms, &why),
+    ]
+}

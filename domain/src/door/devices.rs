@@ -1,0 +1,225 @@
+//! The browsers in use inside the clinic, and their evidence that they could go on through the door.
+//!
+//! A [`super::Browser`] exists only once its worker has reached the door. A *device* is named by a cookie, so the network also
+//! knows the browsers that never get that far. A device grants nothing.
+
+use super::commands::{check_is_manager, crowded_out, of_a_node};
+use super::rows::{self, BROWSERS_MAX, BrowserStanding, DAY_MS};
+use crate::bounds::reason;
+use crate::id::{ActorId, NodeId};
+use crate::level::LEVEL_EVIDENCE;
+use crate::outcome::Rejection;
+use crate::row::{KeyRange, all, delete, key, prefix, put, read};
+use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::terms::Tag;
+use crate::time::ClusterTime;
+use crate::time_of_day::time_of_day;
+use crate::trail::{Action, Module, Object};
+use crate::view::{Changes, Order, View, ViewFault};
+use minicbor::{Decode, Encode};
+
+const WATCHED_DAYS: u32 = 14;
+const REGULAR_DAYS_MIN: u32 = 3;
+/// A new computer at reception counts from its first shift on, and a visitor's phone for no longer.
+const SHIFT_MS: i64 = DAY_MS / 2;
+/// Safari deletes the worker of a site that nobody has opened for this long.
+const SAFARI_KEEPS_MS: i64 = 7 * DAY_MS;
+/// A manager's excuse outlasts a holiday.
+const KEPT_MS: i64 = 60 * DAY_MS;
+/// Days begin at 06:00 UTC, which is night in all of Brazil.
+const DAY_BEGINS_MS: i64 = DAY_MS / 4;
+
+/// No door has this mark.
+const VOID: u64 = 0;
+
+/// One browser at one unit's page.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Device {
+    /// The last use that was noted.
+    #[n(0)]
+    pub last: NoteDevice,
+    /// The node on whose computer its page runs.
+    #[n(1)]
+    pub node: NodeId,
+    /// The time of that use.
+    #[n(2)]
+    pub used_at: ClusterTime,
+    /// Bit `n` says that it was used `n` days before that.
+    #[n(3)]
+    pub days: u16,
+    /// A manager has said that an outage does not need it.
+    #[n(4)]
+    pub is_excused: bool,
+}
+
+/// A person works with a device at the page of the node that proposes this.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteDevice {
+    /// The digest of its cookie.
+    #[n(0)]
+    pub id: Tag,
+    /// The families of the program and of its system.
+    #[n(1)]
+    pub kind: String,
+    /// Who is signed in.
+    #[n(2)]
+    pub person: ActorId,
+    /// `None` if it has no worker, or the worker does not reach the door.
+    #[n(3)]
+    pub reach: Option<Reach>,
+}
+
+/// A device's worker has reached the door.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Reach {
+    /// The worker.
+    #[n(0)]
+    pub browser: Tag,
+    /// Stands for the door's name and the off-site nodes at that time.
+    #[n(1)]
+    pub door_mark: u64,
+    /// Stands for the page's address and root at that time.
+    #[n(2)]
+    pub page_mark: u64,
+}
+
+impl Device {
+    /// Whether people used it on three of the last 14 days, or in this shift.
+    #[must_use]
+    pub fn is_in_use(&self, now: ClusterTime) -> bool {
+        self.days_at(now).count_ones() >= REGULAR_DAYS_MIN || self.idle_ms(now) < SHIFT_MS
+    }
+
+    /// Whether its evidence is fresh, is about this door, and belongs to a browser that the door would admit.
+    pub fn is_ready(&self, view: &dyn View, door_mark: u64, now: ClusterTime) -> Result<bool, ViewFault> {
+        // Every browser on Apple's phones and tablets is Safari inside.
+        let is_safari = ["Safari", "iPhone", "iPad"].iter().any(|word| self.last.kind.contains(word));
+        let fresh_ms = if is_safari { SAFARI_KEEPS_MS } else { i64::from(WATCHED_DAYS) * DAY_MS };
+        let reach = self.last.reach.filter(|reach| reach.door_mark == door_mark && self.idle_ms(now) <= fresh_ms);
+        let browser = reach.map(|reach| rows::browser(view, &reach.browser)).transpose()?.flatten();
+        Ok(browser.map(|browser| browser.standing(view, now)).transpose()? == Some(BrowserStanding::Good))
+    }
+
+    /// Whether its evidence is from a time when the page of `node` had another address or root.
+    #[must_use]
+    pub fn predates(&self, node: NodeId, page_mark: u64) -> bool {
+        self.node == node && self.last.reach.is_some_and(|reach| reach.page_mark != page_mark)
+    }
+
+    fn idle_ms(&self, now: ClusterTime) -> i64 {
+        now.millis().saturating_sub(self.used_at.millis())
+    }
+
+    fn days_at(&self, now: ClusterTime) -> u16 {
+        let day = |time: ClusterTime| time.millis().saturating_sub(DAY_BEGINS_MS).div_euclid(DAY_MS);
+        let passed = u32::try_from(day(now) - day(self.used_at)).unwrap_or(0);
+        self.days.unbounded_shl(passed) & ((1 << WATCHED_DAYS) - 1)
+    }
+}
+
+impl Rule for NoteDevice {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(of_a_node())
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_EVIDENCE
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        reason(&self.kind)
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let (now, mut changes) = (time_of_day(case.view, case.at)?, Changes::new());
+        let known = device(case.view, &self.id)?;
+        if known.is_none() {
+            let (old, kept): (Vec<_>, Vec<_>) =
+                devices(case.view)?.into_iter().partition(|other| other.idle_ms(now) > KEPT_MS);
+            // At a new address of the page, the same browser gets another cookie.
+            let former = kept.iter().find(|other| {
+                (other.node, other.last.person, &other.last.kind) == (case.via, self.person, &self.kind)
+                    && other.last.reach.is_some_and(|reach| reach.door_mark == VOID)
+            });
+            for gone in old.iter().chain(former).chain(crowded_out(&kept, |other| (other.node, other.used_at))) {
+                delete(&mut changes, device_key(&gone.last.id));
+            }
+        }
+        let (days, is_excused) = known.map_or((0, false), |known| (known.days_at(now), known.is_excused));
+        let row = Device { last: self.clone(), node: case.via, used_at: now, days: days | 1, is_excused };
+        put(&mut changes, device_key(&self.id), &row);
+        Ok(Done::unlisted(changes))
+    }
+}
+
+/// The page of the node that proposes this has this mark. Evidence under any other is void.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NotePageMark(#[n(0)] pub u64);
+
+impl Rule for NotePageMark {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(of_a_node())
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_EVIDENCE
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let mut changes = Changes::new();
+        for mut device in devices(case.view)?.into_iter().filter(|device| device.predates(case.via, self.0)) {
+            device.last.reach = device.last.reach.map(|reach| Reach { door_mark: VOID, page_mark: self.0, ..reach });
+            put(&mut changes, device_key(&device.last.id), &device);
+        }
+        Ok(Done::unlisted(changes))
+    }
+}
+
+/// A manager says whether an outage needs a device.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ExcuseDevice {
+    /// An unknown one is passed over.
+    #[n(0)]
+    pub id: Tag,
+    /// See [`Device`].
+    #[n(1)]
+    pub is_excused: bool,
+}
+
+impl Rule for ExcuseDevice {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::People, Action::Confirm, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_EVIDENCE
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        check_is_manager(case)?;
+        let row = device(case.view, &self.id)?.map(|known| Device { is_excused: self.is_excused, ..known });
+        Ok(row.map_or(Done::unchanged(0), |row| Done::row(device_key(&self.id), &row)))
+    }
+}
+
+fn device_key(id: &Tag) -> Vec<u8> {
+    key(prefix::DEVICE, &[&id.0])
+}
+
+/// One device, in use or not.
+pub fn device(view: &dyn View, id: &Tag) -> Result<Option<Device>, ViewFault> {
+    read(view, &device_key(id))
+}
+
+/// All devices, in use or not.
+pub fn devices(view: &dyn View) -> Result<Vec<Device>, ViewFault> {
+    all(view, KeyRange::with_start(key(prefix::DEVICE, &[])), Order::Ascending, BROWSERS_MAX)
+}

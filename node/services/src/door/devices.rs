@@ -1,0 +1,67 @@
+//! Keeps the evidence that each browser in use could go on (`plantao_domain::door::devices`).
+
+use super::{Door, Lack, origin};
+use plantao_domain::door::devices::{Device, NoteDevice, NotePageMark, device, devices};
+use plantao_domain::{Command, rows};
+use plantao_node_data::requests::Error;
+use plantao_text::{Lang, claims};
+use std::time::Duration;
+use tokio::time::sleep;
+
+const LOOK_EVERY: Duration = Duration::from_secs(1);
+
+impl Door {
+    /// Stands for the door's name, and for the computers that answer under it.
+    pub(crate) fn mark(&self) -> u64 {
+        let name = self.open().map(|open| format!("{}:{}", open.row.name, open.row.ports.pages));
+        let gates = self.requests().consensus().status().members.into_iter().filter(|one| !one.member.keyed);
+        origin::mark(&String::from_iter(
+            name.into_iter().chain(gates.map(|one| format!(" {} {}", one.id, one.member.peer_address))),
+        ))
+    }
+
+    /// Whether a manager has excused it.
+    pub(crate) async fn note_device(&self, note: NoteDevice) -> Result<bool, Error> {
+        let (requests, known) = (self.requests(), device(self.requests().view(), &note.id)?);
+        // A browser is not to blame while nobody reaches an open door.
+        let is_door_down = |lack| matches!(lack, Lack::Gate | Lack::Certificate | Lack::Visit);
+        let own_lack = || {
+            Ok::<_, Error>(
+                self.readiness()?.into_iter().find(|unit| unit.node == requests.node().0).and_then(|unit| unit.lack),
+            )
+        };
+        if note.reach.is_none() && own_lack()?.is_some_and(is_door_down) {
+            return Err(Error::Busy);
+        }
+        self.propose_as_node(Command::NoteDevice(note)).await?;
+        Ok(known.is_some_and(|known| known.is_excused))
+    }
+
+    /// A node without the root key cannot read the name.
+    pub(crate) fn last_user(&self, device: &Device, lang: Lang) -> String {
+        let row = rows::person(self.requests().view(), device.last.person).ok().flatten();
+        row.and_then(|row| self.requests().profile(&row).ok())
+            .map_or_else(|| claims::somebody(lang), |profile| profile.name)
+    }
+
+    /// Only this node learns that its page has a new address or root.
+    pub(super) async fn follow_page_mark(&self) {
+        let mut followed = None;
+        loop {
+            sleep(LOOK_EVERY).await;
+            let mark = self.0.parts.pages.own_mark(self.requests().node().0);
+            if let Some(new) = mark.filter(|_| mark != followed)
+                && self.void_evidence(new).await.is_ok()
+            {
+                followed = mark;
+            }
+        }
+    }
+
+    async fn void_evidence(&self, page_mark: u64) -> Result<(), Error> {
+        if devices(self.requests().view())?.iter().any(|device| device.predates(self.requests().node(), page_mark)) {
+            self.propose_as_node(Command::NotePageMark(NotePageMark(page_mark))).await?;
+        }
+        Ok(())
+    }
+}

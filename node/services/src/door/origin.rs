@@ -1,0 +1,84 @@
+//! From where a visitor has come to the door. Only the off-site node sees that, and tells the stand-in before the visitor's bytes.
+//!
+//! ```text
+//! 0x01 | source u64 | count u8 | node u64 …        big-endian; a visitor's own first byte is always 0x16
+//! ```
+
+use std::collections::BTreeMap;
+use std::io;
+use std::net::{IpAddr, Ipv6Addr};
+use tokio::io::{AsyncRead, AsyncReadExt as _};
+
+const MARK: u8 = 0x01;
+
+#[derive(Clone, Default, PartialEq, Eq, Debug)]
+pub(crate) struct Origin {
+    /// Stands for the public address. 0: unknown.
+    pub(crate) source: u64,
+    /// The nodes that call from the same address.
+    pub(crate) beside: Vec<u64>,
+}
+
+/// What counts as one internet connection. An IPv6 subscriber has a whole /64.
+pub(super) fn subscriber(address: IpAddr) -> IpAddr {
+    match address.to_canonical() {
+        IpAddr::V6(ip) => Ipv6Addr::from_bits(ip.to_bits() & u128::MAX << 64).into(),
+        ip => ip,
+    }
+}
+
+/// A number other than 0 that changes with `text`.
+pub(super) fn mark(text: &str) -> u64 {
+    blake3::hash(text.as_bytes()).as_bytes().first_chunk().map_or(1, |bytes| u64::from_be_bytes(*bytes).max(1))
+}
+
+impl Origin {
+    pub(super) fn of(visitor: IpAddr, nodes: &BTreeMap<u64, IpAddr>) -> Self {
+        let is_beside = |address: &IpAddr| subscriber(*address) == subscriber(visitor);
+        // Behind a proxy, the whole world comes from one address.
+        let is_hidden = nodes.values().all(is_beside);
+        let beside = nodes.iter().filter(|(_, address)| is_beside(address) && !is_hidden).map(|(node, _)| *node);
+        Self { source: mark(&subscriber(visitor).to_string()), beside: beside.collect() }
+    }
+
+    pub(super) fn bytes(&self) -> Vec<u8> {
+        let count = u8::try_from(self.beside.len()).unwrap_or(u8::MAX);
+        let nodes = self.beside.iter().take(count.into()).flat_map(|node| node.to_be_bytes());
+        [MARK].into_iter().chain(self.source.to_be_bytes()).chain([count]).chain(nodes).collect()
+    }
+
+    /// Also gives the visitor's first byte. An off-site node of version 0.3.0 begins with that.
+    pub(super) async fn read(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<(Self, u8)> {
+        let (mut origin, first) = (Self::default(), stream.read_u8().await?);
+        if first != MARK {
+            return Ok((origin, first));
+        }
+        origin.source = stream.read_u64().await?;
+        for _ in 0..stream.read_u8().await? {
+            origin.beside.push(stream.read_u64().await?);
+        }
+        Ok((origin, stream.read_u8().await?))
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "tests")]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn an_origin_names_the_nodes_of_its_subscriber_and_no_changed_or_cut_one_reads_the_same() {
+        let nodes: BTreeMap<_, _> =
+            (1..).zip(["2001:db8::1", "2001:db8:0:1::1", "192.0.2.1"].map(|ip| ip.parse().unwrap())).collect();
+        let origin = Origin::of("2001:db8::77".parse().unwrap(), &nodes);
+        let (bytes, read) =
+            ([origin.bytes(), vec![0x16]].concat(), async |mut bytes: &[u8]| Origin::read(&mut bytes).await.ok());
+        assert_eq!((&origin.beside, read(&[0x16, 1]).await), (&vec![1], Some((Origin::default(), 0x16))));
+        assert_eq!(Origin::of(nodes[&3], &[(1, nodes[&3]), (2, nodes[&3])].into()).beside, [0; 0]);
+        for (at, byte) in (0..bytes.len()).flat_map(|at| (0..=u8::MAX).map(move |byte| (at, byte))) {
+            let changed = [&bytes[..at], &[byte], &bytes[at + 1..]].concat();
+            assert_eq!(read(&changed).await == Some((origin.clone(), 0x16)), changed == bytes);
+            assert_eq!(read(&bytes[..at]).await, None);
+        }
+    }
+}

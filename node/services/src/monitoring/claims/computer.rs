@@ -1,0 +1,140 @@
+//! Judges the claims about one computer from what this node has heard of it. Pure.
+
+use super::state::State::{self, Fails, Unknown};
+use crate::door::{Lack, Readiness};
+use crate::monitoring::signs::{Sign, Signs};
+use plantao_text::cases::Case;
+use plantao_text::claims::Claim;
+use plantao_text::claims::causes::{self, Cause};
+
+#[derive(Clone, Default)]
+pub(super) struct Computer {
+    pub(super) is_unit: bool,
+    /// `None` while it is silent.
+    pub(super) signs: Option<Signs>,
+    /// It is heard, and may run version 0.3.0.
+    pub(super) is_older: bool,
+    pub(super) is_verifying: bool,
+    pub(super) has_bad_disk: bool,
+    /// It has not worked for long since the last of several outages.
+    pub(super) unsteady: Option<Case<Cause>>,
+}
+
+/// What holds for all computers.
+#[derive(Clone, Default)]
+pub(super) struct Network {
+    /// Without that, this node cannot tell a silent computer from its own cut line.
+    pub(super) has_majority: bool,
+    pub(super) has_full_disks: bool,
+    pub(super) has_mail: bool,
+    /// A message has waited for minutes, and nobody has received it.
+    pub(super) has_stuck_mail: bool,
+    pub(super) now_ms: i64,
+}
+
+impl Computer {
+    /// Whether it may count towards a spare.
+    pub(super) fn stores(&self) -> bool {
+        self.is_older || (self.has(Sign::Stores) && self.unsteady.is_none())
+    }
+
+    pub(super) fn saves(&self, network: &Network) -> State {
+        let Some(signs) = self.signs else {
+            return (if network.has_majority { Fails } else { Unknown })(causes::SILENT.with([]));
+        };
+        if self.is_verifying {
+            return Unknown(causes::STARTING.with([]));
+        }
+        let is_current = signs.has(Sign::Stores) && (signs.has(Sign::Confirmed) || !self.is_unit);
+        let faults = [
+            (self.has_bad_disk, causes::BAD_DISK),
+            (network.has_full_disks, causes::DISKS_FULL),
+            (!is_current && !network.has_majority, causes::NO_MAJORITY),
+            (!is_current, causes::NOT_CURRENT),
+            (self.is_unit && !signs.has(Sign::HasRootKey), causes::NO_KEY),
+        ];
+        let fault = faults.into_iter().find(|(is_there, _)| *is_there).map(|(_, cause)| cause.with([]));
+        fault.or_else(|| self.unsteady.clone()).map_or(State::from_evidence(Claim::Saves, signs.age), Fails)
+    }
+
+    pub(super) fn is_reached(&self) -> State {
+        match self.attested() {
+            Some(signs) if !signs.has(Sign::ExpectsPage) => Fails(causes::NO_PAGE.with([])),
+            Some(signs) if signs.has(Sign::PageFails) => Fails(causes::PAGE_FAULT.with([])),
+            Some(signs) if signs.has(Sign::PagesReached) => State::from_evidence(Claim::Reached, signs.age),
+            Some(signs) if signs.has(Sign::PageUnchecked) => Unknown(causes::PAGE_UNCHECKED.with([])),
+            _ => State::without_news(),
+        }
+    }
+
+    pub(super) fn sends_mail(&self, network: &Network) -> State {
+        match self.attested() {
+            _ if !network.has_mail => Fails(causes::NO_MAIL.with([])),
+            _ if network.has_stuck_mail => Fails(causes::MAIL_FAILS.with([])),
+            Some(signs) if signs.has(Sign::MailFails) => Fails(causes::MAIL_FAILS.with([])),
+            Some(signs) if signs.has(Sign::MailRetried) => Unknown(causes::MAIL_RETRIED.with([])),
+            Some(signs) if signs.has(Sign::MailAccepted) => {
+                State::from_evidence(Claim::Mail, signs.mail_age(network.now_ms))
+            }
+            _ => State::without_news(),
+        }
+    }
+
+    pub(super) fn has(&self, sign: Sign) -> bool {
+        self.signs.is_some_and(|signs| signs.has(sign))
+    }
+
+    fn attested(&self) -> Option<Signs> {
+        self.signs.filter(|signs| signs.has(Sign::Attests))
+    }
+}
+
+pub(super) fn staff_go_on(unit: &Readiness) -> State {
+    match unit.lack {
+        None => unit.evidence_age.map_or_else(State::without_news, |age| State::from_evidence(Claim::GoesOn, age)),
+        Some(lack @ (Lack::Door | Lack::SecondUnit)) => Fails(causes::NO_DOOR.with([&lack.case()])),
+        Some(lack @ (Lack::OwnPage | Lack::Evidence)) => Unknown(causes::DOOR_LACKS.with([&lack.case()])),
+        Some(Lack::Device) => {
+            let needed = || unit.devices.iter().filter(|(device, _)| !device.is_excused);
+            Fails(
+                causes::BROWSERS_UNREADY.with([&needed().filter(|(_, is_ready)| *is_ready).count(), &needed().count()]),
+            )
+        }
+        Some(lack) => Fails(causes::DOOR_LACKS.with([&lack.case()])),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::time::Duration;
+
+    const NOW_MS: i64 = 1_797_940_800_000;
+    const NEEDED: [Sign; 4] = [Sign::Attests, Sign::Stores, Sign::Confirmed, Sign::HasRootKey];
+
+    fn holding(signs: Signs) -> [bool; 3] {
+        let network = Network { has_majority: true, has_mail: true, now_ms: NOW_MS, ..Network::default() };
+        let unit = Computer { is_unit: true, signs: Some(signs), ..Computer::default() };
+        [unit.saves(&network), unit.is_reached(), unit.sends_mail(&network)].map(|state| state.cause().is_none())
+    }
+
+    #[test]
+    fn a_node_that_answers_and_reports_no_fault_has_shown_nothing() {
+        for lacking in &NEEDED[1..] {
+            let signs = Signs::default().with(NEEDED.map(|sign| (sign, sign != *lacking)));
+            assert_eq!(holding(signs.with([(Sign::ExpectsPage, true)])), [false; 3], "{lacking:?}");
+        }
+    }
+
+    #[test]
+    fn evidence_grows_old_by_itself() {
+        let signs = Signs::default()
+            .with(NEEDED.into_iter().chain([Sign::ExpectsPage, Sign::PagesReached]).map(|sign| (sign, true)));
+        let after = |seconds, hours: i64| {
+            let mut signs = signs.with_mail_accepted(NOW_MS - hours * 3_600_000);
+            signs.age = Duration::from_secs(seconds);
+            holding(signs)
+        };
+        assert_eq!([after(1, 0), after(11, 23), after(61, 25)], [[true; 3], [false, true, true], [false; 3]]);
+    }
+}

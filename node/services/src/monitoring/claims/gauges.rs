@@ -1,0 +1,30 @@
+//! Judges all claims at a steady pace, for the metrics, and so that each failure has a beginning before anybody asks.
+
+use super::Claims;
+use metrics::gauge;
+use plantao_node_data::metrics::{CLAIM_EVIDENCE_AGE, CLAIMS};
+use plantao_text::claims::Claim;
+use std::time::Duration;
+use tokio::time::sleep;
+
+const JUDGE_EVERY: Duration = Duration::from_secs(5);
+
+impl Claims {
+    pub(super) async fn watch(&self) {
+        loop {
+            let this = self.clone();
+            // Rows that cannot be read stop the node.
+            let all =
+                plantao_node_base::work::blocking(move || this.all().unwrap_or_default()).await.unwrap_or_default();
+            for name in Claim::ALL.iter().map(|claim| claim.name()) {
+                let being = |state| all.iter().filter(move |one| one.kind == name && one.standing() == state);
+                for state in ["holds", "fails", "unknown", "limit"] {
+                    gauge!(CLAIMS, "claim" => name, "state" => state).set(being(state).map(|_| 1).sum::<u32>());
+                }
+                let oldest = being("holds").map(|one| Duration::from_millis(one.age_ms)).max();
+                gauge!(CLAIM_EVIDENCE_AGE, "claim" => name).set(oldest.map_or(f64::NAN, |age| age.as_secs_f64()));
+            }
+            sleep(JUDGE_EVERY).await;
+        }
+    }
+}

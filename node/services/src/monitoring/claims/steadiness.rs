@@ -1,0 +1,110 @@
+//! Finds the nodes that keep failing, from the outages that each has written to the log. So all nodes agree, also one that has
+//! just started. One long outage is over when it ends, and only its repetition speaks against a node that works now.
+
+use super::state::duration;
+use crate::monitoring::outages::earlier;
+use plantao_domain::notices::{Incident, Outage, stoppages};
+use plantao_domain::{ClusterTime, Interval, View, ViewFault, rows};
+use plantao_text::cases::Case;
+use plantao_text::claims::causes::{self, Cause};
+use std::time::Duration;
+
+/// How far back the time without work counts.
+pub(crate) const WINDOW: Duration = Duration::from_secs(600);
+/// An upgrade that goes wrong once takes three.
+const STARTS_MAX: usize = 4;
+/// Shorter pauses are elections, or a slow disk during an import.
+const NOTICED_MS: i64 = 3_000;
+
+pub(crate) struct Recent {
+    outages: Vec<Outage>,
+    /// Of the whole network.
+    stoppages: Vec<Interval>,
+    /// An e-mail has closed the outages before the end of an incident.
+    incidents: Vec<Incident>,
+    now: ClusterTime,
+    after: Duration,
+}
+
+impl Recent {
+    pub(crate) fn read(view: &dyn View, now: ClusterTime, after: Duration) -> Result<Self, ViewFault> {
+        let outages = rows::outages(view, earlier(now, WINDOW))?;
+        let incidents = if outages.is_empty() { Vec::new() } else { rows::incidents(view)? };
+        let stoppages =
+            stoppages(&outages).into_iter().filter(|one| one.node.is_none()).map(|one| one.during).collect();
+        Ok(Self { outages, stoppages, incidents, now, after })
+    }
+
+    /// It ends when the node has worked for `notices.after`.
+    pub(super) fn against(&self, node: u64) -> Option<Case<Cause>> {
+        let topic = format!("silent-{node}");
+        let closed = self.closed_at(|known| known == topic);
+        let own = || self.outages.iter().filter(|one| one.node.0 == node && Some(one.during.start) > closed);
+        let starts = Vec::from_iter(own().filter(|one| one.was_stopped).map(|one| one.during));
+        let alone = Vec::from_iter(own().filter(|one| !one.is_part_of(&self.stoppages)).map(|one| one.during));
+        let all = self.open_stoppages();
+        let found = [
+            (starts.len() > STARTS_MAX, starts, causes::RESTARTS),
+            (self.weigh(&alone) > self.after, alone, causes::FLAPS),
+            (self.weigh(&all) > self.after, all, causes::NETWORK_FLAPS),
+        ];
+        let is_recent = |times: &[Interval]| times.iter().any(|one| one.end > earlier(self.now, self.after));
+        let mut found = found.into_iter().filter(|(is_too_much, times, _)| *is_too_much && is_recent(times));
+        found.next().map(|(_, times, cause)| cause.with([&times.len()]))
+    }
+
+    /// What the earlier stoppages of the whole network add to one that lasts.
+    pub(crate) fn stopped(&self) -> Duration {
+        self.weigh(&self.open_stoppages())
+    }
+
+    /// The longest pause between the short stoppages of a network that comes and goes.
+    pub(crate) fn turn(&self) -> Duration {
+        let mut short = self.open_stoppages();
+        short.retain(|one| one.length_ms() >= NOTICED_MS && duration(one.length_ms()) < self.after);
+        short.windows(2).map(|pair| duration(pair[1].start.millis() - pair[0].end.millis())).max().unwrap_or_default()
+    }
+
+    fn open_stoppages(&self) -> Vec<Interval> {
+        let closed = self.closed_at(|topic| topic.starts_with("alone-"));
+        self.stoppages.iter().copied().filter(|one| Some(one.start) > closed).collect()
+    }
+
+    fn closed_at(&self, is_topic: impl Fn(&str) -> bool) -> Option<ClusterTime> {
+        self.incidents.iter().filter(|one| is_topic(&one.topic)).filter_map(|one| one.ended).max()
+    }
+
+    fn weigh(&self, times: &[Interval]) -> Duration {
+        let noticed = times.iter().map(|one| one.length_ms()).filter(|ms| *ms >= NOTICED_MS);
+        repeated(noticed.map(duration), self.after)
+    }
+}
+
+/// The sum of these outages, in which it takes at least three to exceed `limit`.
+pub(crate) fn repeated(lengths: impl Iterator<Item = Duration>, limit: Duration) -> Duration {
+    lengths.map(|length| length.min(limit / 2)).sum()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use plantao_domain::NodeId;
+
+    /// The node is out for these seconds, with 20 between them. A restart has a negative length.
+    fn cause(outages: &[i64], calm_seconds: i64) -> Option<&'static str> {
+        let (mut second, time) = (0, |second| ClusterTime::saturating_from_millis(second * 1_000));
+        let outages = Vec::from_iter(outages.iter().map(|length| {
+            second += 20 + length.abs();
+            let during = Interval { start: time(second - length.abs()), end: time(second) };
+            Outage { node: NodeId(2), during, majority: Some(2), was_stopped: *length < 0 }
+        }));
+        let (now, after) = (time(second + calm_seconds), Duration::from_secs(45));
+        Some(Recent { outages, stoppages: Vec::new(), incidents: Vec::new(), now, after }.against(2)?.kind.name)
+    }
+
+    #[test]
+    fn a_short_contact_proves_nothing_after_many_outages_and_an_ordinary_day_is_steady() {
+        assert_eq!([cause(&[30; 3], 4), cause(&[-5; 5], 20)], [Some("FLAPS"), Some("RESTARTS")]);
+        assert_eq!([cause(&[30; 3], 46), cause(&[-400], 1), cause(&[-5, -5, 2, -5, 25], 1)], [None; 3]);
+    }
+}

@@ -1,0 +1,83 @@
+//! Collects this node's evidence about itself, and announces it. It reads only memory, because the disk may be what hangs.
+
+use super::Claims;
+use crate::monitoring::mail_check::Finding;
+use crate::monitoring::pages::Reach;
+use crate::monitoring::signs::Sign;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+const ANNOUNCE_EVERY: Duration = Duration::from_millis(200);
+/// Outlasts an election, and the lag that an import allows a slow voter.
+const CURRENT_FOR: Duration = Duration::from_secs(6);
+
+/// When this node last showed that it keeps up.
+#[derive(Default)]
+struct Progress {
+    confirmed_at: Option<Instant>,
+    /// It has applied what the leader had at this time.
+    current_at: Option<Instant>,
+    /// What the leader had, and when.
+    goal: Option<(u64, Instant)>,
+}
+
+impl Claims {
+    pub(super) async fn announce(&self) {
+        let mut progress = Progress::default();
+        loop {
+            let signs = self.0.door.own_signs().with(self.storing(&mut progress)).with(self.pages());
+            let signs = match self.0.mail.finding(self.consensus().time().millis()) {
+                Finding::Accepted { at_ms } => signs.with_mail_accepted(at_ms),
+                other => signs
+                    .with([(Sign::MailRetried, other == Finding::Retried), (Sign::MailFails, other == Finding::Fails)]),
+            };
+            signs.announce(self.consensus());
+            sleep(ANNOUNCE_EVERY).await;
+        }
+    }
+
+    fn storing(&self, progress: &mut Progress) -> [(Sign, bool); 4] {
+        let (consensus, leader) = (self.consensus(), self.consensus().status().leader);
+        if self.0.outages.condition().is_confirmed {
+            progress.confirmed_at = Some(Instant::now());
+        }
+        let reached = progress.goal.take_if(|(index, _)| consensus.progress().index >= *index).map(|(_, at)| at);
+        progress.current_at = progress.current_at.max(reached).max(progress.confirmed_at);
+        progress.goal = progress.goal.or_else(|| consensus.applied_by(leader.filter(|_| !consensus.writes_stall())?));
+        let is_fresh = |at: Option<Instant>| {
+            at.is_some_and(|at| at.elapsed() <= CURRENT_FOR + consensus.round_trips().longest() * 2)
+        };
+        [
+            (Sign::Attests, true),
+            (Sign::Stores, is_fresh(progress.current_at) && consensus.disk_fault(consensus.node()).is_none()),
+            (Sign::Confirmed, is_fresh(progress.confirmed_at)),
+            (Sign::HasRootKey, !self.0.requests.keyring().is_sealed()),
+        ]
+    }
+
+    fn pages(&self) -> [(Sign, bool); 5] {
+        let (pages, own) = (self.reach(), self.0.pages.own_address(self.consensus().node()));
+        let all = |is: fn(&Reach) -> bool| pages.iter().all(|(_, reach)| is(reach));
+        let is_lost = |(address, reach): &(String, Reach)| {
+            Some(address) == own.as_ref() && matches!(reach, Reach::LostAddress(_))
+        };
+        [
+            (Sign::ExpectsPage, !pages.is_empty()),
+            (Sign::PagesReached, all(|reach| matches!(reach, Reach::Confirmed(_)))),
+            (Sign::PageUnchecked, all(|reach| matches!(reach, Reach::Confirmed(_) | Reach::Unchecked))),
+            (Sign::PageFails, !all(|reach| !matches!(reach, Reach::Silent(_) | Reach::LostAddress(_)))),
+            (Sign::PageLostAddress, pages.iter().any(is_lost)),
+        ]
+    }
+
+    /// Each page of this node by its address. While its disk is bad, the node passes their calls on and does not hear them.
+    pub(crate) fn reach(&self) -> Vec<(String, Reach)> {
+        let hears = self.consensus().disk_fault(self.consensus().node()).is_none();
+        self.0
+            .pages
+            .reach()
+            .into_iter()
+            .map(|(address, reach)| (address, if hears { reach } else { Reach::Awaited }))
+            .collect()
+    }
+}

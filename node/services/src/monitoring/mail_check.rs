@@ -1,0 +1,195 @@
+//! This node's evidence that the mail server accepts it. `notices` makes the attempts.
+//!
+//! The file `mail-check` carries it over a restart, so a node that keeps restarting does not keep trying a wrong password.
+
+use minicbor::{Decode, Encode};
+use plantao_domain::codec;
+use plantao_domain::notices::{Mail, Password};
+use plantao_node_store::storage::fs::{read_bounded, write_durably};
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+const HOUR_MS: i64 = 3_600_000;
+const DAY_MS: i64 = 24 * HOUR_MS;
+/// A mail server may be away for this long without an alarm.
+pub(crate) const PATIENCE: Duration = Duration::from_secs(300);
+const RETRY_MS_MIN: i64 = 10_000;
+/// Less than [`PATIENCE`], so that the last node notices a server's return before the first one reports it.
+const RETRY_MS_MAX: i64 = 240_000;
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Finding {
+    Untried,
+    Accepted { at_ms: i64 },
+    Retried,
+    Fails,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Attempt {
+    Accepted,
+    Failed,
+    /// A refused password, or a refused message. Another check could lock the account, and would not send a message.
+    Refused,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
+struct Record {
+    /// A checksum of the settings without their secrets, because the file is not sealed.
+    #[n(0)]
+    settings: u32,
+    #[n(1)]
+    accepted_ms: Option<i64>,
+    /// The first of the failures since then.
+    #[n(2)]
+    failed_ms: Option<i64>,
+    #[n(3)]
+    due_ms: i64,
+    /// The failure needs no second look.
+    #[n(4)]
+    is_certain: bool,
+}
+
+impl Record {
+    fn finding(self, now_ms: i64) -> Finding {
+        let has_lasted = |since_ms: i64| u128::from(now_ms.abs_diff(since_ms)) >= PATIENCE.as_millis();
+        match (self.accepted_ms.filter(|at_ms| (-HOUR_MS..DAY_MS).contains(&(now_ms - at_ms))), self.failed_ms) {
+            _ if self.is_certain => Finding::Fails,
+            (_, Some(since_ms)) if has_lasted(since_ms) => Finding::Fails,
+            (_, Some(_)) => Finding::Retried,
+            (Some(at_ms), None) => Finding::Accepted { at_ms },
+            (None, None) => Finding::Untried,
+        }
+    }
+
+    fn after(self, attempt: Attempt, now_ms: i64) -> Self {
+        let since_ms = self.failed_ms.unwrap_or(now_ms);
+        let failed = Self { failed_ms: Some(since_ms), ..self };
+        match attempt {
+            Attempt::Accepted => Self {
+                accepted_ms: Some(now_ms),
+                failed_ms: None,
+                due_ms: now_ms + DAY_MS - HOUR_MS,
+                is_certain: false,
+                ..self
+            },
+            Attempt::Failed => {
+                Self { due_ms: now_ms + ((now_ms - since_ms) / 4).clamp(RETRY_MS_MIN, RETRY_MS_MAX), ..failed }
+            }
+            Attempt::Refused => Self { due_ms: now_ms + DAY_MS, is_certain: true, ..failed },
+        }
+    }
+}
+
+/// Cheap to clone.
+#[derive(Clone)]
+pub struct MailCheck {
+    known: Arc<Mutex<Known>>,
+    file: PathBuf,
+}
+
+#[derive(Default)]
+struct Known {
+    record: Record,
+    saved: Record,
+    password: Option<Password>,
+    unreached_monitor: Option<String>,
+}
+
+impl MailCheck {
+    pub fn load(file: PathBuf) -> Self {
+        let record = read_bounded(&file, 256).ok().and_then(|bytes| codec::decode_row(&bytes).ok()).unwrap_or_default();
+        Self { known: Arc::new(Mutex::new(Known { record, saved: record, ..Known::default() })), file }
+    }
+
+    pub(crate) fn finding(&self, now_ms: i64) -> Finding {
+        self.known().record.finding(now_ms)
+    }
+
+    pub(crate) fn is_due(&self, mail: &Mail, now_ms: i64) -> bool {
+        // The network's time goes back in a restore.
+        !(1..=DAY_MS + HOUR_MS).contains(&(self.under(mail).record.due_ms - now_ms)) && !mail.server.is_empty()
+    }
+
+    pub(crate) fn note(&self, mail: &Mail, attempt: Attempt, now_ms: i64) {
+        let record = &mut self.under(mail).record;
+        *record = record.after(attempt, now_ms);
+    }
+
+    /// An operator has seen this outcome, so no report may be more hopeful.
+    pub(crate) fn note_test(&self, mail: &Mail, attempt: Attempt, now_ms: i64) {
+        self.note(mail, attempt, now_ms);
+        self.known().record.is_certain = attempt != Attempt::Accepted;
+    }
+
+    /// A message has not reached the server, so the next check does not wait for tomorrow.
+    pub(crate) fn doubt(&self) {
+        let record = &mut self.known().record;
+        if record.failed_ms.is_none() {
+            record.due_ms = 0;
+        }
+    }
+
+    pub(crate) async fn save(&self) {
+        let (record, file) = (self.known().record, self.file.clone());
+        if std::mem::replace(&mut self.known().saved, record) != record {
+            // Other tasks report a failing disk, and a lost file costs one more check.
+            let _ = plantao_node_base::work::blocking(move || write_durably(&file, &codec::encode_row(&record))).await;
+        }
+    }
+
+    pub(crate) fn unreached_monitor(&self) -> Option<String> {
+        self.known().unreached_monitor.clone()
+    }
+
+    pub(crate) fn set_unreached_monitor(&self, origin: Option<String>) {
+        self.known().unreached_monitor = origin;
+    }
+
+    /// Other settings make the evidence void.
+    fn under(&self, mail: &Mail) -> MutexGuard<'_, Known> {
+        let plain = Mail { password: Password::default(), monitor: None, contact: String::new(), ..mail.clone() };
+        let (settings, mut known) = (crc32fast::hash(&codec::encode_row(&plain)), self.known());
+        let former = known.password.replace(mail.password.clone());
+        if known.record.settings != settings || former.is_some_and(|former| former != mail.password) {
+            known.record = Record { settings, ..Record::default() };
+        }
+        known
+    }
+
+    fn known(&self) -> MutexGuard<'_, Known> {
+        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "tests")]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn evidence_lasts_a_day_and_a_failure_becomes_certain_after_five_minutes() {
+        let accepted = Record::default().after(Attempt::Accepted, 0);
+        assert_eq!(
+            [accepted.due_ms, DAY_MS].map(|ms| accepted.finding(ms)),
+            [Finding::Accepted { at_ms: 0 }, Finding::Untried]
+        );
+        let failed = accepted.after(Attempt::Failed, 1_000).after(Attempt::Failed, 200_000);
+        assert_eq!([300_000, 301_000].map(|ms| failed.finding(ms)), [Finding::Retried, Finding::Fails]);
+    }
+
+    #[tokio::test]
+    async fn a_refused_password_waits_for_the_next_day_or_for_another_password_also_after_a_restart() {
+        let (folder, mail) = (tempfile::tempdir().unwrap(), Mail { server: "smtp:587".into(), ..Mail::default() });
+        let first = MailCheck::load(folder.path().join("check"));
+        first.note(&mail, Attempt::Refused, 0);
+        first.save().await;
+        let check = MailCheck::load(first.file);
+        check.doubt();
+        assert!(!check.is_due(&mail, DAY_MS - 1) && check.is_due(&mail, DAY_MS) && check.finding(1) == Finding::Fails);
+        assert!(
+            check.is_due(&Mail { password: Password("new".into()), ..mail }, 1) && check.finding(1) == Finding::Untried
+        );
+    }
+}

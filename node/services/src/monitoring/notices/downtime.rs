@@ -1,0 +1,115 @@
+//! The time in trouble of one topic in the last ten minutes, which decides when an e-mail is due. Pure.
+
+use crate::monitoring::claims::steadiness::{WINDOW, repeated};
+use std::ops::Range;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// What one look found.
+#[derive(Clone, Copy)]
+pub(super) enum Seen {
+    /// It is known to have lasted this long.
+    Trouble(Duration),
+    Calm,
+    /// Neither: it is unknown, accepted, or explained by another trouble.
+    Muted,
+}
+
+#[derive(Default)]
+pub(super) struct Downtime {
+    /// The oldest first.
+    spans: Vec<Range<Instant>>,
+    is_down: bool,
+    calm_since: Option<Instant>,
+}
+
+impl Downtime {
+    pub(super) fn note(&mut self, seen: Seen, now: Instant) {
+        if let Some(last) = self.spans.last_mut().filter(|_| self.is_down) {
+            last.end = now;
+        } else if let Seen::Trouble(lasting) = seen {
+            let start = now.checked_sub(lasting).unwrap_or(now);
+            self.spans.push(self.spans.last().map_or(start, |last| start.max(last.end))..now);
+        }
+        self.is_down = matches!(seen, Seen::Trouble(_));
+        self.calm_since = matches!(seen, Seen::Calm).then(|| self.calm_since.unwrap_or(now));
+        self.spans.retain(|span| now - span.end < WINDOW);
+    }
+
+    /// Forgets the trouble that an e-mail has called ended this long ago.
+    pub(super) fn close(&mut self, ago: Duration, now: Instant) {
+        self.spans.retain(|span| now - span.start < ago || (self.is_down && span.end == now));
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.spans.is_empty()
+    }
+
+    /// How long ago the trouble began, once it has added up to `patience`.
+    pub(super) fn alarm(&self, patience: Duration, now: Instant) -> Option<Duration> {
+        let first = self.spans.first().filter(|_| self.is_down && self.lengths().sum::<Duration>() >= patience)?;
+        Some(now - first.start)
+    }
+
+    pub(super) fn is_intermittent(&self, patience: Duration) -> bool {
+        (self.spans.len() > 1 && self.lengths().all(|length| length < patience))
+            || repeated(self.lengths(), patience) > patience
+    }
+
+    /// How long ago the trouble ended, once that is believable. Trouble that comes and goes must miss two of its turns.
+    pub(super) fn all_clear(&self, patience: Duration, now: Instant) -> Option<Duration> {
+        let longest_pause = self.spans.windows(2).map(|pair| pair[1].start - pair[0].end).max();
+        let turns = longest_pause.filter(|_| self.is_intermittent(patience)).unwrap_or_default() * 2;
+        Some(now - self.calm_since?).filter(|calm| *calm >= patience.max(turns))
+    }
+
+    fn lengths(&self) -> impl Iterator<Item = Duration> {
+        self.spans.iter().map(|span| span.end - span.start)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The seconds of an hour at which an incident begins or ends.
+    fn mails(seen: impl Fn(u64) -> Seen) -> Vec<u64> {
+        let (start, patience, mut downtime, mut mails) =
+            (Instant::now(), Duration::from_secs(45), Downtime::default(), Vec::new());
+        for second in 0..3_600 {
+            let now = start + Duration::from_secs(second);
+            downtime.note(seen(second), now);
+            if mails.len() % 2 == 0 {
+                mails.extend(downtime.alarm(patience, now).map(|_| second));
+            } else if let Some(calm) = downtime.all_clear(patience, now) {
+                downtime.close(calm, now);
+                mails.push(second);
+            }
+        }
+        mails
+    }
+
+    fn down(is_down: bool) -> Seen {
+        if is_down { Seen::Trouble(Duration::ZERO) } else { Seen::Calm }
+    }
+
+    #[test]
+    fn a_line_that_flaps_twenty_times_costs_one_message_and_its_end_another() {
+        assert_eq!(mails(|second| down(second < 680 && second % 34 < 30)), [49, 721]);
+        assert_eq!(mails(|second| down(second < 3_000 && second % 150 < 30)), [165, 3_120]);
+    }
+
+    #[test]
+    fn short_trouble_is_forgotten_and_so_is_an_incident_that_has_ended() {
+        assert_eq!(mails(|second| down(second % 900 < 30)), [0; 0]);
+        assert_eq!(mails(|second| down(second < 100 || (200..210).contains(&second))), [45, 145]);
+    }
+
+    #[test]
+    fn only_calm_ends_an_incident() {
+        assert_eq!(
+            mails(|second| if (100..1_000).contains(&second) { Seen::Muted } else { down(second < 100) }),
+            [45, 1_045]
+        );
+    }
+}

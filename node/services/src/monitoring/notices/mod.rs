@@ -1,0 +1,252 @@
+//! E-mail about trouble, and the monthly report.
+//!
+//! ```text
+//! with a majority   troubles ─► downtime ─► Incident::next ─► outbox (rows) ─► the leader sends ─► NoteServed, NoteSent
+//! without           the off-site node sends by itself; what it could not send enters the outbox later
+//! ```
+//! A crash between sending and recording that repeats one message, with the same Message-ID.
+
+mod attempts;
+mod courier;
+mod downtime;
+mod of_keeper;
+mod outbox;
+mod own_path;
+mod reminder;
+mod settings;
+pub(crate) mod smtp;
+mod stalled;
+mod troubles;
+mod without_majority;
+pub(crate) mod wording;
+
+pub(crate) use outbox::overdue;
+pub(crate) use own_path::monitor_origin;
+pub use settings::NoticeSettings;
+pub(crate) use troubles::Warnings;
+
+use crate::lock::Locks;
+use crate::monitoring::claims::Claims;
+use crate::monitoring::links;
+use crate::monitoring::outages::{Outages, earlier};
+use crate::monitoring::pages::Pages;
+use crate::monitoring::todo::Todo;
+use downtime::{Downtime, Seen};
+use plantao_client_core::identity::Identity;
+use plantao_domain::notices::{Incident, Notice, QueueNotice, Turn};
+use plantao_domain::{ClusterTime, Command, Interval, rows};
+use plantao_node_data::requests::{Error, Requests, propose_as_node};
+use plantao_node_store::chunks::zone::Zone;
+use plantao_text::notices::{self as say, Trouble};
+use stalled::DeliveryWatch;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+use tracing::debug;
+use troubles::TroubleScan;
+
+const LOOK_EVERY: Duration = Duration::from_secs(1);
+const RETRY_EVERY_MAX: Duration = Duration::from_secs(30);
+/// Its row holds the start of the month that the next report covers.
+const REPORT: &str = "report";
+
+#[derive(Clone)]
+pub struct Notices {
+    pub requests: Requests,
+    pub identity: Identity,
+    pub outages: Outages,
+    pub pages: Pages,
+    pub locks: Locks,
+    pub claims: Claims,
+    pub todo: Todo,
+    pub warnings: Warnings,
+    pub zone: Zone,
+    pub after: Duration,
+    /// Holds an incident that began without a majority.
+    pub file: PathBuf,
+}
+
+impl Notices {
+    pub async fn run(self) {
+        let watch = async {
+            let (mut seen, mut alone) = (BTreeMap::new(), without_majority::MinorityNotifier::load(&self.file));
+            let mut delivery = DeliveryWatch::default();
+            loop {
+                sleep(LOOK_EVERY).await;
+                if let Err(error) = self.look(&mut seen, &mut alone, &mut delivery).await {
+                    debug!(%error, "notices are queued later");
+                }
+            }
+        };
+        tokio::join!(
+            watch,
+            self.deliver(),
+            self.deliver_for_keeper(),
+            self.pages.run(),
+            self.check_mail_server(),
+            self.call_monitor()
+        );
+    }
+
+    async fn look(
+        &self,
+        seen: &mut BTreeMap<String, Downtime>,
+        alone: &mut without_majority::MinorityNotifier,
+        delivery: &mut DeliveryWatch,
+    ) -> Result<(), Error> {
+        let view = &**self.requests.state();
+        if rows::mail(view)?.server.is_empty() {
+            seen.clear();
+            return Ok(());
+        }
+        alone.look(self).await?;
+        let condition = self.outages.condition();
+        if !condition.is_confirmed {
+            *delivery = DeliveryWatch::default();
+            seen.retain(|_, _| condition.lasting < self.after);
+            seen.values_mut().for_each(|downtime| downtime.note(Seen::Muted, Instant::now()));
+            return Ok(());
+        }
+        let sight = TroubleScan::of(self, delivery)?;
+        let leads = self.requests.consensus().leads();
+        // A node that has left cannot end its own incidents.
+        let is_ours = |topic: &str| sight.covers(topic) || (leads && self.has_left(topic));
+        let open = rows::incidents(view)?.into_iter().filter(|one| one.ended.is_none() && is_ours(&one.topic));
+        let current: BTreeSet<String> = open.map(|one| one.topic).chain(sight.troubles.keys().cloned()).collect();
+        seen.retain(|topic, downtime| current.contains(topic) || !downtime.is_empty());
+        current.into_iter().for_each(|topic| _ = seen.entry(topic).or_default());
+        let mut due = Vec::new();
+        for (topic, downtime) in seen {
+            let (found, last, now) = (sight.troubles.get(topic), rows::incident(view, topic)?, Instant::now());
+            let quiet = if sight.muted.contains(topic) { Seen::Muted } else { Seen::Calm };
+            // After a lost majority the others get their time to come back: that silence was another incident.
+            downtime.note(found.map_or(quiet, |found| Seen::Trouble(found.lasting.min(condition.lasting))), now);
+            if let Some(ended) = last.as_ref().and_then(|last| last.ended) {
+                downtime.close(Duration::from_millis(self.now().millis().abs_diff(ended.millis())), now);
+            }
+            let ago =
+                found.map_or_else(|| downtime.all_clear(self.after, now), |found| downtime.alarm(found.patience, now));
+            let Some(since) = ago.filter(|_| is_ours(topic)).map(|ago| earlier(self.now(), ago)) else { continue };
+            if let Some((incident, mut notice)) =
+                self.next_incident(topic, last.as_ref(), found.map(|found| &found.trouble), since)
+            {
+                if found.is_some() && !incident.is_relapse && downtime.is_intermittent(self.after) {
+                    notice.body += say::INTERMITTENT;
+                }
+                due.push((last, incident, notice));
+            }
+        }
+        for (last, incident, notice) in due {
+            self.queue(last, incident, Some(notice)).await?;
+        }
+        // After a start, the first majority would report the slowest node as missing.
+        let is_settled = leads && condition.lasting >= self.after;
+        if is_settled { self.queue_reminder().await.and(self.queue_report().await) } else { Ok(()) }
+    }
+
+    /// The next row of a topic and its message, for trouble or calm that has lasted long enough. `None` if the row says so already.
+    fn next_incident(
+        &self,
+        topic: &str,
+        last: Option<&Incident>,
+        trouble: Option<&Trouble>,
+        since: ClusterTime,
+    ) -> Option<(Incident, Notice)> {
+        let turn = trouble.map_or(Turn::Calm { since }, |trouble| Turn::Trouble { title: &trouble.title, since });
+        // A node that has left cannot fail again, so the last message does not wait for an hour of calm.
+        let last = last.map(|last| Incident { is_relapse: last.is_relapse && !self.has_left(topic), ..last.clone() });
+        let incident = Incident::next(topic, last.as_ref(), turn, self.now(), 0)?;
+        let moment = wording::moment(&self.zone, since);
+        let (subject, body) = match trouble {
+            Some(trouble) => {
+                (trouble.title.clone(), trouble.began(&moment) + if incident.is_relapse { say::UNSTABLE } else { "" })
+            }
+            None if self.has_left(topic) => say::node_left(&incident.title),
+            None => match self.still_silent(&incident) {
+                names if names.is_empty() => {
+                    say::ended(&incident.title, &moment, since.millis() - incident.since.millis())
+                }
+                names => say::works_without(&incident.title, &moment, &names.join(", ")),
+            },
+        };
+        let id = format!("{topic}.{}.{}", incident.since.millis(), if trouble.is_some() { "began" } else { "ended" });
+        Some((incident, Notice { id, at: self.now(), subject, body, ..Notice::default() }))
+    }
+
+    /// Whether this topic is about a node that is no member any more.
+    fn has_left(&self, topic: &str) -> bool {
+        nodes_of(topic).any(|node| self.requests.consensus().member(node).is_none())
+    }
+
+    /// Of the nodes whose loss cost this one its majority, those that have not come back.
+    fn still_silent(&self, incident: &Incident) -> Vec<String> {
+        let (consensus, status) = (self.requests.consensus(), self.requests.consensus().status());
+        let silent = links::known(consensus, &status).into_iter().filter(|link| links::is_silence(consensus, link));
+        let is_named = |name: &String| {
+            incident.topic.starts_with("alone-") && incident.title.split([' ', ',']).any(|word| word == name)
+        };
+        silent.map(|link| links::name(&status, link.to)).filter(is_named).collect()
+    }
+
+    async fn queue_report(&self) -> Result<(), Error> {
+        let (last, month) = (rows::incident(&**self.requests.state(), REPORT)?, self.month_start(self.now()));
+        let notice = match &last {
+            Some(last) if !self.is_report_due(last) => return Ok(()),
+            Some(_) => {
+                let start = self.month_start(earlier(month, Duration::from_secs(1)));
+                let (subject, body) = self.report(Interval { start, end: month }).await?;
+                let id = format!("{REPORT}.{}", month.millis());
+                Some(Notice { id, at: self.now(), subject, body, ..Notice::default() })
+            }
+            None => None,
+        };
+        let row = Incident {
+            topic: REPORT.to_owned(),
+            title: String::new(),
+            since: month,
+            ended: Some(month),
+            is_relapse: false,
+        };
+        self.queue(last, row, notice).await
+    }
+
+    /// Leaders in other time zones start the same month some hours apart.
+    fn is_report_due(&self, last: &Incident) -> bool {
+        last.since <= earlier(self.month_start(self.now()), Duration::from_secs(86_400))
+    }
+
+    async fn report(&self, period: Interval) -> Result<(String, String), Error> {
+        let month = self.zone.local(period.start).strftime("%m/%Y").to_string();
+        Ok(say::report(&month, &self.todo.report(period).await?.monthly_lines()))
+    }
+
+    async fn queue(&self, seen: Option<Incident>, incident: Incident, notice: Option<Notice>) -> Result<(), Error> {
+        let command = Command::QueueNotice(QueueNotice { seen, incident, notice });
+        propose_as_node(&self.requests, &self.identity, command).await?.confirmed().map(drop)
+    }
+
+    fn retry_pause(&self) -> Duration {
+        self.after.min(RETRY_EVERY_MAX)
+    }
+
+    fn month_start(&self, time: ClusterTime) -> ClusterTime {
+        let start = self.zone.local(time).first_of_month().and_then(|first| first.start_of_day());
+        start.map_or(time, |start| ClusterTime::saturating_from_millis(start.timestamp().as_millisecond()))
+    }
+
+    fn now(&self) -> ClusterTime {
+        self.requests.consensus().time()
+    }
+}
+
+/// The nodes that a topic is about.
+fn nodes_of(topic: &str) -> impl Iterator<Item = u64> {
+    let mut parts = topic.split('-');
+    let count = match parts.next() {
+        Some("link") => 2,
+        Some("silent" | "alone" | "node" | "page" | "mail") => 1,
+        _ => 0,
+    };
+    parts.take(count).filter_map(|number| number.parse().ok())
+}

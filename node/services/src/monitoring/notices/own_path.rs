@@ -1,0 +1,148 @@
+//! Tests the path of an alarm before it is needed: each node's way to the mail server, and the leader's call to an outside monitor.
+
+use super::smtp;
+use super::{LOOK_EVERY, Notices};
+use crate::monitoring::links;
+use crate::monitoring::mail_check::Attempt;
+use anyhow::{anyhow, ensure};
+use futures_util::{FutureExt as _, StreamExt as _, stream};
+use plantao_client_core::transport::provider;
+use plantao_domain::notices::Notice;
+use plantao_domain::{Interval, rows};
+use plantao_text::claims::causes;
+use plantao_text::notices as say;
+use std::time::Duration;
+use tokio::time::{Instant, sleep, timeout};
+use tracing::warn;
+
+/// An operator waits for the answer.
+const TEST_TIME_MAX: Duration = Duration::from_secs(100);
+const TESTS_AT_ONCE: usize = 3;
+const TURN: Duration = Duration::from_secs(1);
+const CALL_EVERY: Duration = Duration::from_secs(120);
+const CALL_TIME_MAX: Duration = Duration::from_secs(10);
+const RECALL_AFTER: Duration = Duration::from_secs(20);
+/// A minute of failed calls is worth a warning.
+const FAILED_CALLS_MAX: u32 = 3;
+
+impl Notices {
+    /// Sends a test message, or this month's report so far, past the outbox. Every recipient is tried.
+    pub(crate) async fn send_test(&self, is_report: bool) -> anyhow::Result<()> {
+        let (now, status) = (self.now(), self.requests.consensus().status());
+        if self.outages.condition().is_confirmed {
+            // The operator may have changed the settings at another node a moment ago.
+            let _ = self.requests.up_to_date().await;
+        }
+        let (subject, body) = match is_report {
+            true => self.report(Interval { start: self.month_start(now), end: now }).await?,
+            false => say::test(&links::name(&status, status.node)),
+        };
+        let mail = rows::mail(self.requests.view())?;
+        ensure!(!mail.server.is_empty(), "no mail server is set: plantao notice set --help");
+        let id = format!("test-{}.{}", status.node, now.millis());
+        let (notice, network) = (Notice { id, at: now, subject, body, ..Notice::default() }, self.identity.cluster());
+        let mut attempts = Vec::new();
+        for to in &mail.to {
+            attempts.push(smtp::send(&mail, network.as_str(), (&notice, None), to).boxed());
+        }
+        let sending = stream::iter(attempts).buffered(TESTS_AT_ONCE).collect::<Vec<_>>().boxed();
+        let results = timeout(TEST_TIME_MAX, sending).await;
+        let best = results.iter().flatten().min_by_key(|result| result.is_err());
+        let outcome = match best {
+            Some(Ok(())) => Attempt::Accepted,
+            Some(Err(unsent)) if unsent.is_refused_login() || !unsent.refusal.is_of_server => Attempt::Refused,
+            _ => Attempt::Failed,
+        };
+        self.claims.mail().note_test(&mail, outcome, self.now().millis());
+        let mut faults = Vec::new();
+        for (to, result) in mail.to.iter().zip(results.map_err(|_| anyhow!("no answer in time"))?) {
+            match result {
+                Ok(()) => {}
+                Err(unsent) if unsent.refusal.is_of_server => return Err(unsent.error),
+                Err(unsent) => faults.push(format!("{to}: {}", unsent.error)),
+            }
+        }
+        ensure!(faults.is_empty(), faults.join("; "));
+        Ok(())
+    }
+
+    /// A node that is cut off does not try, because its line says nothing of the mail server.
+    pub(super) async fn check_mail_server(&self) {
+        let (check, has_line) = (self.claims.mail(), || self.outages.condition().is_confirmed);
+        // Rows that cannot be read stop the node.
+        let settings = || rows::mail(self.requests.view()).unwrap_or_default();
+        loop {
+            sleep(LOOK_EVERY).await;
+            let mail = settings();
+            if check.is_due(&mail, self.now().millis()) && has_line() {
+                // A mail server limits the connections of one account, so the nodes take turns.
+                let earlier = self
+                    .requests
+                    .consensus()
+                    .status()
+                    .members
+                    .into_iter()
+                    .filter(|one| one.id < self.requests.node().0);
+                sleep(earlier.map(|_| TURN).sum()).await;
+                let probed = Box::pin(smtp::probe(&mail, self.identity.cluster().as_str())).await;
+                let outcome = probed.err().map_or(Attempt::Accepted, |unsent| {
+                    warn!(refusal = ?unsent.refusal, "the mail server does not accept this node");
+                    if unsent.is_refused_login() { Attempt::Refused } else { Attempt::Failed }
+                });
+                // An operator's test may have overtaken this one.
+                if has_line() && settings() == mail && check.is_due(&mail, self.now().millis()) {
+                    check.note(&mail, outcome, self.now().millis());
+                }
+            }
+            check.save().await;
+        }
+    }
+
+    /// The monitor raises its own alarm when the calls stop.
+    pub(super) async fn call_monitor(&self) {
+        let (mut called, mut due, mut failures) = (None, Instant::now(), 0);
+        loop {
+            sleep(LOOK_EVERY).await;
+            let url = rows::mail(self.requests.view())
+                .ok()
+                .and_then(|mail| mail.monitor)
+                .filter(|_| self.requests.consensus().leads());
+            if url != called {
+                (called, due, failures) = (url, Instant::now(), 0);
+            }
+            if let Some(url) = called.as_ref().filter(|_| Instant::now() >= due && self.could_raise_alarm()) {
+                // The error would quote the URL, which is a secret.
+                failures = if call(&url.0).await.is_ok() { 0 } else { failures + 1 };
+                due = Instant::now() + if failures == 0 { CALL_EVERY } else { RECALL_AFTER };
+            }
+            let unreached =
+                called.as_ref().filter(|_| failures > FAILED_CALLS_MAX).and_then(|url| monitor_origin(&url.0));
+            self.claims.mail().set_unreached_monitor(unreached);
+        }
+    }
+
+    fn could_raise_alarm(&self) -> bool {
+        let can_commit =
+            self.outages.condition().is_confirmed && self.requests.consensus().disks_stop_writes().is_none();
+        can_commit
+            && self
+                .claims
+                .of_computers()
+                .is_ok_and(|all| all.iter().all(|one| !one.state.is_due_to(&[&causes::MAIL_FAILS])))
+    }
+}
+
+/// The part of a monitor's URL that is no secret. `None` if it is no such URL.
+pub(crate) fn monitor_origin(url: &str) -> Option<String> {
+    let url = reqwest::Url::parse(url).ok().filter(|url| ["http", "https"].contains(&url.scheme()))?;
+    Some(url.origin().ascii_serialization())
+}
+
+async fn call(url: &str) -> anyhow::Result<()> {
+    // The HTTP client takes the provider of the process. An error means that an earlier call installed it.
+    let _ = (*provider()).clone().install_default();
+    let client =
+        reqwest::Client::builder().timeout(CALL_TIME_MAX).redirect(reqwest::redirect::Policy::none()).build()?;
+    ensure!(client.get(url).send().await?.status().is_success());
+    Ok(())
+}

@@ -1,0 +1,320 @@
+//! Watches the web pages that use this node as their own.
+//!
+//! A page asks its node for the condition several times a second. The calls stop when the page stops, and also when either
+//! side refuses the other's certificate. The file `pages` remembers each page that ever called, so a page that does not come
+//! back after a power cut is missed too. A node that never had a page expects none.
+//!
+//! A page that calls may still be out of its staff's reach, so it also reports where the address in its links leads.
+
+use plantao_node_base::work;
+use plantao_node_data::metrics::PAGES_SILENT;
+use plantao_node_store::storage::fs::{read_bounded, write_durably};
+use plantao_proto::public::v1::ReportAddressRequest;
+use plantao_proto::public::v1::report_address_request::Finding;
+use plantao_text::cases::Case;
+use plantao_text::claims::Claim;
+use plantao_text::claims::causes::{self, Cause};
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+use tokio::time::sleep;
+use tracing::info;
+
+/// Silence is counted in ticks, so that a node that was frozen does not blame its page.
+const TICK: Duration = Duration::from_secs(1);
+/// A running page calls within this time, even while it waits for other units.
+const CALLS_WITHIN: Duration = Duration::from_secs(2);
+/// After this silence, its last report shows nothing.
+const LATE_AFTER: Duration = Duration::from_secs(5);
+/// A page that calls for this long without a report of its address is of version 0.3.0.
+const REPORTS_WITHIN: Duration = Duration::from_secs(10);
+/// Its own page, and those of units that have no node.
+const PAGES_MAX: usize = 64;
+const ADDRESS_BYTES_MAX: usize = 260;
+const FILE_BYTES_MAX: u64 = 64 << 10;
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum PageState {
+    Calling,
+    /// The page has not called since the node started, and still has time.
+    Awaited,
+    Silent(Duration),
+}
+
+/// Whether its staff reach a page.
+#[derive(Clone, Debug)]
+pub(crate) enum Reach {
+    /// With the age of the evidence.
+    Confirmed(Duration),
+    Unchecked,
+    Awaited,
+    /// It has stopped calling for this long, and still has time.
+    Late(Duration),
+    Silent(Duration),
+    LostAddress(Case<Cause>),
+}
+
+/// The pages of one node. Cheap to clone.
+#[derive(Clone)]
+pub struct Pages {
+    known: Arc<Mutex<Known>>,
+    /// What the file holds. The lock orders the writes.
+    saved: Arc<Mutex<String>>,
+    file: PathBuf,
+}
+
+impl Pages {
+    pub fn load(file: PathBuf, silence_max: Duration) -> Self {
+        let saved = String::from_utf8_lossy(&read_bounded(&file, FILE_BYTES_MAX).unwrap_or_default()).into_owned();
+        Self {
+            known: Arc::new(Mutex::new(Known::parse(&saved, silence_max))),
+            saved: Arc::new(Mutex::new(saved)),
+            file,
+        }
+    }
+
+    /// Notes a call of the page at `address`, which showed a certificate for `identity`.
+    pub(crate) fn heard(&self, address: &str, identity: &str) {
+        self.known().heard(address, identity);
+    }
+
+    pub(crate) fn note_address(&self, report: ReportAddressRequest) {
+        if let Some(page) = self.known().pages.get_mut(&report.page_address) {
+            (page.report, page.unreported) = (Some(report), Duration::ZERO);
+        }
+    }
+
+    pub(crate) fn reach(&self) -> Vec<(String, Reach)> {
+        let known = self.known();
+        known.pages.iter().map(|(address, page)| (address.clone(), page.reach(known.silence_max))).collect()
+    }
+
+    pub(crate) fn silence_max(&self) -> Duration {
+        self.known().silence_max
+    }
+
+    /// Stands for the address and the root of the page of this node's own unit.
+    pub(crate) fn own_mark(&self, node: u64) -> Option<u64> {
+        let known = self.known();
+        Some(known.pages.get(&known.own_address(node)?)?.report.as_ref()?.page_mark)
+    }
+
+    /// Each page by its address.
+    pub(crate) fn states(&self) -> Vec<(String, PageState)> {
+        self.known().states()
+    }
+
+    /// The address of the page of this node's own unit.
+    pub(crate) fn own_address(&self, node: u64) -> Option<String> {
+        self.known().own_address(node)
+    }
+
+    /// The addresses of the pages that are down.
+    pub(crate) fn silent(&self) -> Vec<String> {
+        let silent = self.states().into_iter().filter(|(_, state)| matches!(state, PageState::Silent(_)));
+        silent.map(|(address, _)| address).collect()
+    }
+
+    /// Forgets the pages that do not call, and returns their addresses.
+    pub(crate) async fn retire(&self) -> anyhow::Result<Vec<String>> {
+        let before = self.known().calls;
+        sleep(CALLS_WITHIN).await;
+        let retired = self.known().retire(before);
+        self.save().await?;
+        retired.iter().for_each(|address| info!(address, "an operator retired a page"));
+        Ok(retired)
+    }
+
+    pub(crate) async fn run(&self) {
+        loop {
+            sleep(TICK).await;
+            self.known().tick();
+            metrics::gauge!(PAGES_SILENT).set(f64::from(u32::try_from(self.silent().len()).unwrap_or(u32::MAX)));
+            // Other tasks report a failing disk, and the next tick tries again.
+            let _ = self.save().await;
+        }
+    }
+
+    async fn save(&self) -> anyhow::Result<()> {
+        let this = self.clone();
+        let write = move || {
+            let mut saved = this.saved.lock().unwrap_or_else(PoisonError::into_inner);
+            let text = this.known().text();
+            if text != *saved {
+                write_durably(&this.file, text.as_bytes())?;
+                *saved = text;
+            }
+            anyhow::Ok(())
+        };
+        work::blocking(write).await?
+    }
+
+    fn known(&self) -> MutexGuard<'_, Known> {
+        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+struct Known {
+    /// By address.
+    pages: BTreeMap<String, Page>,
+    /// Numbers the calls of all pages since the node started.
+    calls: u64,
+    silence_max: Duration,
+}
+
+#[derive(Default)]
+struct Page {
+    identity: String,
+    silence: Duration,
+    /// The number of the call that made it known; 0 if the file did.
+    first_call: u64,
+    /// 0 until it calls.
+    last_call: u64,
+    report: Option<ReportAddressRequest>,
+    /// For how long it has called without a report.
+    unreported: Duration,
+}
+
+impl Page {
+    fn reach(&self, silence_max: Duration) -> Reach {
+        let report = match &self.report {
+            _ if self.silence > silence_max => return Reach::Silent(self.silence),
+            _ if self.last_call == 0 => return Reach::Awaited,
+            _ if self.silence >= LATE_AFTER => return Reach::Late(self.silence),
+            _ if self.unreported > REPORTS_WITHIN => return Reach::Unchecked,
+            None => return Reach::Awaited,
+            Some(report) => report,
+        };
+        let (address, age) = (&report.page_address, Duration::from_millis(report.age_ms) + self.unreported);
+        let local = Some(report.local_address.as_str()).filter(|local| is_address(local)).unwrap_or("?");
+        match report.finding() {
+            Finding::LeadsHere if age.as_millis() <= Claim::Reached.fresh_ms().into() => Reach::Confirmed(age),
+            Finding::LeadsHere | Finding::Unspecified => Reach::Unchecked,
+            Finding::Moved => Reach::LostAddress(causes::PAGE_MOVED.with([address, &local])),
+            Finding::Blocked => Reach::LostAddress(causes::PAGE_BLOCKED.with([address])),
+            Finding::NoSuchName => Reach::LostAddress(causes::PAGE_NAME_FAILS.with([address])),
+            Finding::CertificateExpired => Reach::LostAddress(causes::PAGE_EXPIRED.with([address])),
+        }
+    }
+}
+
+impl Known {
+    fn parse(text: &str, silence_max: Duration) -> Self {
+        let lines = text.lines().filter_map(|line| line.split_once(' ')).filter(|(address, _)| is_address(address));
+        let pages = lines
+            .take(PAGES_MAX)
+            .map(|(address, identity)| (address.to_owned(), Page { identity: identity.to_owned(), ..Page::default() }));
+        Self { pages: pages.collect(), calls: 0, silence_max }
+    }
+
+    fn text(&self) -> String {
+        self.pages.iter().map(|(address, page)| format!("{address} {}\n", page.identity)).collect()
+    }
+
+    fn heard(&mut self, address: &str, identity: &str) {
+        if is_address(address) && (self.pages.len() < PAGES_MAX || self.pages.contains_key(address)) {
+            self.calls += 1;
+            let page =
+                self.pages.entry(address.to_owned()).or_insert(Page { first_call: self.calls, ..Page::default() });
+            if page.silence >= LATE_AFTER {
+                (page.report, page.unreported) = (None, Duration::ZERO);
+            }
+            (page.identity, page.silence, page.last_call) = (identity.to_owned(), Duration::ZERO, self.calls);
+        }
+    }
+
+    fn tick(&mut self) {
+        for page in self.pages.values_mut() {
+            page.silence += TICK;
+            page.unreported += TICK;
+        }
+        // A page whose certificate appeared at a new address after its last call has only moved.
+        let has_moved = |old: &Page| {
+            old.silence >= CALLS_WITHIN
+                && self.pages.values().any(|new| new.identity == old.identity && new.first_call > old.last_call)
+        };
+        let moved: BTreeSet<String> =
+            self.pages.iter().filter(|(_, page)| has_moved(page)).map(|(address, _)| address.clone()).collect();
+        self.pages.retain(|address, _| !moved.contains(address));
+    }
+
+    fn states(&self) -> Vec<(String, PageState)> {
+        let state = |page: &Page| match page.last_call {
+            _ if page.silence > self.silence_max => PageState::Silent(page.silence),
+            0 => PageState::Awaited,
+            _ => PageState::Calling,
+        };
+        self.pages.iter().map(|(address, page)| (address.clone(), state(page))).collect()
+    }
+
+    /// Prefers the page that was installed with the node, and its newest address.
+    fn own_address(&self, node: u64) -> Option<String> {
+        let installed = format!("/node-{node}");
+        // A page without `--host` calls itself `localhost`, which leads nobody else to it.
+        let named = self.pages.iter().filter(|(address, _)| !address.starts_with("localhost:"));
+        let best = named.max_by_key(|(_, page)| (page.identity.ends_with(&installed), page.first_call));
+        best.map(|(address, _)| address.clone())
+    }
+
+    /// Removes the pages that made no call after the one with this number.
+    fn retire(&mut self, call: u64) -> Vec<String> {
+        let (calling, retired): (BTreeMap<_, _>, BTreeMap<_, _>) =
+            std::mem::take(&mut self.pages).into_iter().partition(|(_, page)| page.last_call > call);
+        self.pages = calling;
+        retired.into_keys().collect()
+    }
+}
+
+/// The address reaches terminals and e-mails.
+fn is_address(text: &str) -> bool {
+    (1..=ADDRESS_BYTES_MAX).contains(&text.len())
+        && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-_:[]".contains(&byte))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const LIMIT: Duration = Duration::from_secs(30);
+
+    /// The states after some seconds in which these pages call.
+    fn after(known: &mut Known, seconds: u32, calling: &[(&str, &str)]) -> Vec<PageState> {
+        for _ in 0..seconds {
+            calling.iter().for_each(|(address, identity)| known.heard(address, identity));
+            known.tick();
+        }
+        known.states().into_iter().map(|(_, state)| state).collect()
+    }
+
+    #[test]
+    fn only_a_page_that_once_called_is_missed_also_after_a_restart() {
+        let mut known = Known::parse("", LIMIT);
+        assert_eq!(after(&mut known, 99, &[("", "web"), ("a\nb", "web")]), []);
+        after(&mut known, 1, &[("a:7443", "web")]);
+        assert_eq!(after(&mut known, 29, &[]), [PageState::Calling], "a restart of the page");
+        let mut known = Known::parse(&known.text(), LIMIT);
+        assert_eq!(after(&mut known, 30, &[]), [PageState::Awaited]);
+        assert_eq!(after(&mut known, 1, &[]), [PageState::Silent(LIMIT + TICK)]);
+        assert_eq!(after(&mut known, 1, &[("a:7443", "another certificate")]), [PageState::Calling]);
+    }
+
+    #[test]
+    fn links_name_the_newest_address_of_the_page_that_came_with_the_node() {
+        let mut known = Known::parse("localhost:7443 web/other\n", LIMIT);
+        assert_eq!(known.own_address(1), None);
+        after(&mut known, 1, &[("old:7443", "web/node-1"), ("new:7443", "web/node-1"), ("guest:7443", "web/guest")]);
+        assert_eq!(known.own_address(1).as_deref(), Some("new:7443"));
+    }
+
+    #[test]
+    fn a_page_may_move_but_a_second_page_does_not_hide_the_first() {
+        let mut known = Known::parse("old:7443 web\n", LIMIT);
+        assert_eq!(after(&mut known, 99, &[("a:7443", "web"), ("b:7443", "web")]), [PageState::Calling; 2]);
+        assert!(matches!(after(&mut known, 99, &[("b:7443", "web")])[..], [PageState::Silent(_), PageState::Calling]));
+        let before = known.calls;
+        known.heard("b:7443", "web");
+        assert_eq!(known.retire(before), ["a:7443"]);
+        assert_eq!(known.text(), "b:7443 web\n");
+    }
+}

@@ -1,0 +1,184 @@
+//! Gathers the facts of the monthly report and of the page *Proteção*. `plantao_text::protection` judges and words them.
+
+use crate::about::About;
+use crate::monitoring::backups::Backup;
+use crate::monitoring::plugged_disk::PluggedDisk;
+use crate::monitoring::{computers, links, sources};
+use plantao_domain::archive::{CopyKind, Verdict};
+use plantao_domain::certificates::Lease;
+use plantao_domain::computers::{ComputerRow, Standing, State as BackupState, rows as computer_rows};
+use plantao_domain::notices::stoppages;
+use plantao_domain::{ClusterTime, Interval, NodeId, View, rows};
+use plantao_node_base::entropy::{SystemEntropy, random};
+use plantao_node_data::archive::State;
+use plantao_node_data::drill::DRILLS_READ_MAX;
+use plantao_node_data::proof::{self, Prover};
+use plantao_node_data::requests::{Error, Requests};
+use plantao_text::protection::{BackupFault, Certificates, Computer, ComputerFault, Copies, Drill, Facts, People};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::Mutex;
+use tokio::time::{Instant, timeout};
+
+const DAY_MS: i64 = 86_400_000;
+/// A proof asks every node, so readers share one for this long.
+const PROOF_AGE_MAX: Duration = Duration::from_secs(30);
+/// An operator who has mended the cause looks again at once.
+const FAILED_PROOF_AGE_MAX: Duration = Duration::from_secs(2);
+const PROOF_TIME_MAX: Duration = Duration::from_secs(20);
+const PROOF: proof::Options = proof::Options { challenge_chunks: 8, check_age_max: Duration::from_secs(35 * 86_400) };
+const ENDS_SOON_DAYS: i64 = 10;
+
+type DatedProof = (Instant, Arc<proof::Report>);
+
+#[derive(Clone)]
+pub struct Protection {
+    requests: Requests,
+    about: About,
+    prover: Prover,
+    proved: Arc<Mutex<Option<DatedProof>>>,
+    disk: PluggedDisk,
+}
+
+impl Protection {
+    pub fn new(requests: Requests, about: About, prover: Prover) -> Self {
+        Self { requests, about, prover, proved: Arc::default(), disk: PluggedDisk::default() }
+    }
+
+    /// The backup disk that is plugged into this computer.
+    pub fn disk(&self) -> &PluggedDisk {
+        &self.disk
+    }
+
+    /// Today's facts, and the time without writes within `period`.
+    pub(crate) fn facts(&self, period: Interval, proof: Option<&proof::Report>) -> Result<Facts, Error> {
+        let (view, now) = (&**self.requests.state(), self.requests.consensus().time());
+        let archive = self.about.archiver.status();
+        let whole =
+            stoppages(&rows::outages(view, period.start)?).into_iter().filter(|stoppage| stoppage.node.is_none());
+        let within =
+            whole.map(|one| one.during.end.min(period.end).millis() - one.during.start.max(period.start).millis());
+        let (everybody, restored_at) = (rows::people(view)?, plantao_domain::archive::restored_at(view)?);
+        let now_of_day = self.requests.time_of_day()?;
+        let people = People {
+            failed_sign_ins: rows::failed_sign_ins(view, period)?,
+            locked: everybody.iter().filter(|one| one.is_locked(now_of_day)).count(),
+            reviews_due: everybody.iter().filter(|one| one.needs_review(now, restored_at)).count(),
+            emergencies: self.requests.unreviewed_emergencies()?.len(),
+        };
+        let backups = Backup::all(view, now)?;
+        let mut computers = computers::standings(&self.requests, computer_rows::computers(view)?)?;
+        computers.retain(|(_, standing)| standing.state != BackupState::Removed);
+        let status = self.requests.consensus().status();
+        Ok(Facts {
+            hubs: links::hubs(self.requests.consensus(), &status, &links::known(self.requests.consensus(), &status)),
+            people: (!everybody.is_empty() || people.emergencies > 0).then_some(people),
+            copies: proof.map(copies),
+            archived_ms: archive
+                .periods
+                .last()
+                .filter(|_| archive.state == State::Running)
+                .map(|last| now.millis() - last.from_ms),
+            attached_ms_ago: backups.iter().filter(|one| one.is_offline()).map(Backup::age_ms).min(),
+            has_plugged_disk: backups.iter().any(Backup::is_plugged_in),
+            has_folder: backups.iter().any(|one| matches!(one.kind(), Some(CopyKind::Folder | CopyKind::Share))),
+            backup_faults: backups.iter().filter_map(|one| Some((one.called(&backups), fault(one)?))).collect(),
+            drill: last_drill(view, now)?,
+            stoppages_ms: within.filter(|length| *length > 0).collect(),
+            is_restored: restored_at.is_some_and(|at| at > period.start),
+            certificates: self.certificates(view, now)?,
+            sources: sources::regular(&self.requests)?,
+            left_out: sources::left_out(&self.requests)?,
+            computers: computers
+                .into_iter()
+                .map(|(row, standing)| computer(view, row, standing, now))
+                .collect::<Result<_, _>>()?,
+        })
+    }
+
+    /// The last 30 days.
+    pub(crate) fn recent(&self) -> Interval {
+        let end = self.requests.consensus().time();
+        Interval { start: ClusterTime::saturating_from_millis(end.millis() - 30 * DAY_MS), end }
+    }
+
+    /// `None` if the proof does not finish.
+    pub(crate) async fn proof(&self, silent: BTreeSet<NodeId>) -> Option<Arc<proof::Report>> {
+        // Held while proving, so that one proof runs at a time.
+        let mut proved = self.proved.lock().await;
+        if proved.as_ref().is_none_or(|(at, last)| {
+            at.elapsed() > if copies(last).holds && silent.is_empty() { PROOF_AGE_MAX } else { FAILED_PROOF_AGE_MAX }
+        }) {
+            let prover = self.prover.clone().without(silent);
+            let proving = prover.prove(PROOF, random(&SystemEntropy), false, |_| {});
+            let report = timeout(PROOF_TIME_MAX, proving).await.ok()?.ok()?;
+            *proved = Some((Instant::now(), Arc::new(report)));
+        }
+        proved.as_ref().map(|(_, report)| Arc::clone(report))
+    }
+
+    /// Counts identities by their longest-lasting certificate. One that ended a month ago is out of use.
+    fn certificates(&self, view: &dyn View, now: ClusterTime) -> Result<Certificates, Error> {
+        let own = format!("spiffe://{}/node/{}", self.about.node.cluster_name, self.about.node.node);
+        let mut days_left =
+            BTreeMap::from([(own, (self.about.certificate.borrow().not_after * 1_000 - now.millis()) / DAY_MS)]);
+        let (clock, mut leased) = (rows::lease_clock(view)?, 0);
+        for row in rows::certificates(view)?
+            .into_iter()
+            .filter(|row| row.revoked_at.is_none() && row.days_left(&clock) != Some(0))
+        {
+            let days = (row.certificate.not_after.millis() - now.millis()) / DAY_MS;
+            leased += usize::from(row.certificate.lease != Lease::None);
+            days_left.entry(row.certificate.identity).and_modify(|most| *most = days.max(*most)).or_insert(days);
+        }
+        days_left.retain(|_, days| *days > -30);
+        Ok(Certificates {
+            in_use: days_left.len(),
+            leased,
+            ending: days_left.values().filter(|days| **days <= ENDS_SOON_DAYS).count(),
+        })
+    }
+}
+
+fn copies(report: &proof::Report) -> Copies {
+    Copies {
+        holds: report.verdict() != proof::Verdict::DoesNotHold,
+        is_simulated: report.verdict() == proof::Verdict::HoldsSimulated,
+        nodes: report.holders.iter().map(|one| (one.name.clone(), one.answer != proof::Answer::Silent)).collect(),
+    }
+}
+
+fn fault(backup: &Backup) -> Option<BackupFault> {
+    let failed = backup.row.failure.map(|_| BackupFault::Failed);
+    let overdue = backup.is_overdue().then(|| BackupFault::Overdue { ms: backup.age_ms() });
+    failed.or(overdue).or(backup.plugged_too_long_ms().map(|ms| BackupFault::PluggedIn { ms }))
+}
+
+fn computer(view: &dyn View, row: ComputerRow, standing: Standing, now: ClusterTime) -> Result<Computer, Error> {
+    let faults = [
+        (standing.state == BackupState::NeedsRepair, ComputerFault::NeedsRepair),
+        (standing.is_expired, ComputerFault::Expired),
+        (row.failed_at.is_some(), ComputerFault::Failed),
+        (computers::needs_script(view, &row, standing)?, ComputerFault::OldScript),
+        (standing.is_late, ComputerFault::Late),
+    ];
+    Ok(Computer {
+        name: row.name,
+        protected_ms_ago: standing.last_protected.map(|at| now.millis() - at.millis()),
+        fault: faults.into_iter().find_map(|(holds, fault)| holds.then_some(fault)),
+    })
+}
+
+fn last_drill(view: &dyn View, now: ClusterTime) -> Result<Option<Drill>, Error> {
+    let mut ended = rows::drills(view, DRILLS_READ_MAX)?.into_iter().filter_map(|row| row.end);
+    Ok(ended.find(|(_, result)| result.verdict != Verdict::Stopped).map(|(at, result)| {
+        let worst = |of: fn(&rows::Measure) -> u64| result.measures.iter().map(of).max().unwrap_or(0).cast_signed();
+        Drill {
+            ms_ago: now.millis() - at.millis(),
+            has_restored: result.verdict != Verdict::Failed,
+            rpo_ms: (worst(|one| one.rpo_ms), result.rpo_goal_ms.cast_signed()),
+            rto_ms: (worst(|one| one.rto_ms), result.rto_goal_ms.cast_signed()),
+        }
+    }))
+}

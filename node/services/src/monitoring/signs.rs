@@ -1,0 +1,84 @@
+//! What a node has just found to work on itself. It travels as bits in the link report (`docs/formats.md`), so every node knows it
+//! within a second or two, and a Hello does not grow while it stays the same.
+
+use plantao_node_raft::consensus::{Consensus, Status};
+use std::time::{Duration, Instant};
+
+/// Two learners hear of each other through the voters, and in a large network only every few seconds.
+const HEARSAY_SILENCE_MAX: Duration = Duration::from_secs(10);
+const MINUTE_SHIFT: u32 = 17;
+/// More than a day.
+const MINUTES: i64 = 2_048;
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Sign {
+    /// Its page serves its own staff, if only provisionally or to read.
+    OwnStaff = 1,
+    /// Its page can save the work of the door's visitors.
+    Visitors = 1 << 1,
+    /// It has the root key, a sound disk and a majority, or waits for an election.
+    Writes = 1 << 2,
+    /// It has these, and takes programs through a tunnel.
+    Programs = 1 << 3,
+    /// Its last visit of the door found the right certificate.
+    SawDoor = 1 << 4,
+    /// It knows the following bits. A node of version 0.3.0 does not.
+    Attests = 1 << 5,
+    /// It has applied what the leader had seconds ago, and its disk takes writes.
+    Stores = 1 << 6,
+    /// A majority has confirmed its read seconds ago.
+    Confirmed = 1 << 7,
+    HasRootKey = 1 << 8,
+    ExpectsPage = 1 << 9,
+    PagesReached = 1 << 10,
+    PageFails = 1 << 11,
+    /// Its own page runs, and the address in its links does not lead to it.
+    PageLostAddress = 1 << 12,
+    PageUnchecked = 1 << 13,
+    /// The minute of that follows these bits.
+    MailAccepted = 1 << 14,
+    MailRetried = 1 << 15,
+    MailFails = 1 << 16,
+}
+
+#[derive(Clone, Copy, Default, Debug)]
+pub(crate) struct Signs {
+    bits: u32,
+    pub(crate) age: Duration,
+}
+
+impl Signs {
+    /// `None` if the node is silent. Two nodes of which one votes exchange their reports every second.
+    pub(crate) fn heard(consensus: &Consensus, status: &Status, node: u64, silence_max: Duration) -> Option<Self> {
+        let (bits, age) = consensus.reachability().offers(node, Instant::now())?;
+        let votes = |node| status.member(node).is_some_and(|member| member.voter);
+        let silence_max = if votes(node) || votes(status.node) { silence_max } else { HEARSAY_SILENCE_MAX };
+        (age <= silence_max + consensus.round_trips().to(node) * 2).then_some(Self { bits, age })
+    }
+
+    pub(crate) fn announce(self, consensus: &Consensus) {
+        consensus.reachability().note_offers(self.bits, Instant::now());
+    }
+
+    pub(crate) const fn has(self, sign: Sign) -> bool {
+        self.bits & sign as u32 != 0
+    }
+
+    pub(crate) fn with(self, signs: impl IntoIterator<Item = (Sign, bool)>) -> Self {
+        let set = signs.into_iter().filter(|(_, holds)| *holds);
+        Self { bits: set.fold(self.bits, |bits, (sign, _)| bits | sign as u32), ..self }
+    }
+
+    pub(crate) fn with_mail_accepted(self, at_ms: i64) -> Self {
+        let minute = u32::try_from((at_ms / 60_000).rem_euclid(MINUTES)).unwrap_or(0);
+        Self { bits: self.bits | Sign::MailAccepted as u32 | minute << MINUTE_SHIFT, ..self }
+    }
+
+    /// Up to a minute too long.
+    pub(crate) fn mail_age(self, now_ms: i64) -> Duration {
+        /// The other node's time may be this far ahead.
+        const AHEAD_MS: i64 = 3_600_000;
+        let since_ms = now_ms + AHEAD_MS - i64::from(self.bits >> MINUTE_SHIFT) * 60_000;
+        Duration::from_millis((since_ms.rem_euclid(MINUTES * 60_000) - AHEAD_MS).try_into().unwrap_or(0))
+    }
+}

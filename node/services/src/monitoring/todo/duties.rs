@@ -1,0 +1,266 @@
+//! The items that follow from the rows: the routine, and what a rotation or an erasure has left to do.
+
+use super::list::Urgency::{Risk, Soon, Today};
+use super::list::{List, OF_BROWSER};
+use crate::door::{Door, Lack};
+use crate::monitoring::backups::Backup;
+use crate::privacy::{PlaceState, Report, exposure_ended_at, left_at, rotated_at};
+use plantao_client_core::archive::DAY_MS;
+use plantao_domain::archive::{CopyKind, Verdict, restored_at};
+use plantao_domain::privacy::{FORMER_COMPUTER, Holder, Interruption, Stage as ErasureStage};
+use plantao_domain::todo::done_at;
+use plantao_domain::upgrade::{self, LEVEL_HISTORIES, LEVEL_UPKEEP, reached_at};
+use plantao_domain::{ClusterTime, View, ViewFault, lock, rows};
+use plantao_node_data::drill::DRILLS_READ_MAX;
+use plantao_node_data::requests::Error;
+use plantao_text::protection::{ComputerFault, Facts};
+use plantao_text::todo::{MONTHLY, STICK, items as say};
+use std::collections::BTreeSet;
+
+pub(crate) const DOOR_CLOSED: &str = "door-closed";
+const FORMER_KEYS: &str = "former-keys";
+const NEW_CERTIFICATES: &str = "new-certificates";
+const OTHER_SECRETS: &str = "other-secrets";
+/// Also the time for which a copy keeps each file.
+const MONTH_MS: i64 = 31 * DAY_MS;
+const ERASURES_READ_MAX: usize = 100;
+
+/// For a network in which all nodes answer. A proof that one of them missed is from before its return.
+pub(super) fn add_proof(list: &mut List, facts: &Facts) {
+    if facts.copies.as_ref().is_none_or(|copies| !copies.holds && copies.nodes.iter().all(|(_, answered)| *answered)) {
+        let is_by_design = list.has("voters") || list.has("d16-shared");
+        list.add("copies", if is_by_design { Risk } else { Today }, &say::copies(list.lang));
+    }
+}
+
+pub(super) fn add(list: &mut List, view: &dyn View, now: ClusterTime, facts: &Facts) -> Result<(), Error> {
+    let copies = Backup::all(view, now)?;
+    add_backup(list, facts, &copies, restored_at(view)?);
+    add_protection(list, facts);
+    add_computers(list, facts);
+    if rows::units(view, None, 1)?.is_empty() {
+        list.add("units", Soon, &say::no_directory(list.lang));
+    }
+    if rows::mail(view)?.server.is_empty() {
+        list.add("mail", Risk, &say::no_mail(list.lang));
+    }
+    if let Some(since) = reached_at(view, LEVEL_UPKEEP)? {
+        add_unseen_steps(list, view, since, now)?;
+        add_restore(list, view, since)?;
+        add_cancelled_erasures(list, view)?;
+    }
+    // Below this level, neither a rotation nor a declaration can end the item.
+    if upgrade::level(view)? >= LEVEL_HISTORIES {
+        add_removed_units(list, view)?;
+    }
+    add_rotation(list, view, &copies)?;
+    for number in rows::privacy_head(view)?.hiding {
+        list.add(format!("hidden-{number}"), Today, &say::hidden_patients(list.lang, number));
+    }
+    Ok(add_erasures(list, view, now, &copies)?)
+}
+
+/// Whatever else is missing has a warning, or ends by itself.
+pub(super) fn add_door(list: &mut List, door: &Door) -> Result<(), Error> {
+    for unit in door.readiness()? {
+        for (device, _) in unit
+            .devices
+            .iter()
+            .filter(|(device, is_ready)| !is_ready && !device.is_excused && unit.lack != Some(Lack::SecondUnit))
+        {
+            let [a, b, c, ..] = device.last.id.0;
+            let text =
+                plantao_text::claims::unready_device(list.lang, &device.last.kind, door.last_user(device, list.lang));
+            list.add(format!("{OF_BROWSER}{a:02x}{b:02x}{c:02x}"), Soon, &text).nodes.push(unit.name.clone());
+        }
+        let Some(lack @ (Lack::Door | Lack::Browser)) = unit.lack else { continue };
+        let (what, remedy) = plantao_text::door::lack(list.lang, lack.case());
+        let what = say::staff_would_stop(list.lang, what);
+        let item = list.add_parts(format!("door-{}", lack.case()), Risk, &what, remedy);
+        item.nodes.extend((lack == Lack::Browser).then(|| unit.name.clone()));
+    }
+    Ok(())
+}
+
+fn add_backup(list: &mut List, facts: &Facts, copies: &[Backup], restored_at: Option<ClusterTime>) {
+    // A bucket with a fault has a warning, and so has a disk that stays plugged in.
+    let has_bucket = copies.iter().any(|copy| copy.kind() == Some(CopyKind::Bucket));
+    if facts.attached_ms_ago.is_none() && !has_bucket && !facts.has_plugged_disk {
+        let text = if restored_at.is_some() { say::no_backup_since_restore } else { say::no_backup };
+        list.add("backup", Today, &text(list.lang));
+    }
+}
+
+fn add_protection(list: &mut List, facts: &Facts) {
+    let lang = list.lang;
+    if facts.drill.is_none_or(|drill| drill.has_restored && !drill.is_recent_proof()) {
+        list.add("drill", Soon, &say::no_drill(lang));
+    } else if facts.drill.is_some_and(|drill| drill.has_restored && drill.rto_ms.0 > drill.rto_ms.1) {
+        list.add("drill", Soon, &say::slow_drill(lang));
+    }
+    if facts.certificates.ending > 0 {
+        list.add("certificates", Soon, &say::certificates(lang, facts.certificates.ending));
+    }
+    if let Some(people) = facts.people.filter(|people| people.emergencies > 0) {
+        list.add("emergencies", Today, &say::emergencies(lang, people.emergencies));
+    }
+    if let Some(people) = facts.people.filter(|people| people.reviews_due > 0) {
+        list.add("reviews", Soon, &say::reviews(lang, people.reviews_due));
+    }
+}
+
+/// The other faults of a computer have warnings.
+fn add_computers(list: &mut List, facts: &Facts) {
+    for computer in &facts.computers {
+        let (id, name) = (format!("computer-{}", computer.name), &computer.name);
+        match (computer.fault, computer.protected_ms_ago) {
+            (Some(ComputerFault::OldScript), _) => list.add(id, Today, &say::old_script(list.lang, name)),
+            (None, None) => list.add(id, Soon, &say::never_protected(list.lang, name)),
+            _ => continue,
+        };
+    }
+}
+
+/// A unit that has left takes the root key with it, until a rotation or the end of its disk.
+fn add_removed_units(list: &mut List, view: &dyn View) -> Result<(), ViewFault> {
+    let (lang, since) = (list.lang, exposure_ended_at(view)?.unwrap_or(ClusterTime::MIN));
+    for (node, row) in rows::every_node(view)?.into_iter().filter(|(_, row)| row.description.keyed) {
+        let (id, name, holder) = (format!("removed-{node}"), &row.description.name, Holder::Node(node));
+        let Some(left_at) = left_at(view, node)?.filter(|at| *at > since) else { continue };
+        let is_stolen = rows::stolen_at(view, holder)?.is_some();
+        let was_locked = lock::rows::lock(view, node)?.is_some_and(|row| !row.lock.may_hold_old_keys);
+        let is_settled = (!is_stolen && rows::destroyed_at(view, holder)?.is_some())
+            || (was_locked && is_done_since(view, &id, left_at)?);
+        if !is_settled {
+            let mut text =
+                if is_stolen { say::stolen_unit(lang, name, node) } else { say::removed_unit(lang, name, node) };
+            // The keepers' notes of its openings are in no backup.
+            let has_verdict = was_locked && restored_at(view)? < Some(left_at);
+            text.extend(has_verdict.then(|| say::unless_unopened(lang)));
+            list.add(id, Today, &text).may_tick = has_verdict;
+        }
+    }
+    // A restore gives the number of a node to a new computer, and tracks the former one as a copy.
+    for (copy, row) in rows::forgotten_copies(view)?.into_iter().filter(|(_, row)| row.seen_at > since) {
+        let holder = Holder::Copy(copy);
+        if let Some(name) = row.content.place.strip_suffix(FORMER_COMPUTER)
+            && (rows::stolen_at(view, holder)?.is_some() || rows::destroyed_at(view, holder)?.is_none())
+        {
+            list.add(
+                format!("removed-{:.8}", copy.to_string()),
+                Today,
+                &say::computer_before_restore(lang, name, copy),
+            );
+        }
+    }
+    Ok(())
+}
+
+/// These happen on the operator's computer, or at a provider. Nobody could tick them off before `since`.
+fn add_unseen_steps(list: &mut List, view: &dyn View, since: ClusterTime, now: ClusterTime) -> Result<(), ViewFault> {
+    let (Some(network), lang) = (rows::cluster(view)?, list.lang) else { return Ok(()) };
+    if now.millis() - done_at(view, MONTHLY)?.unwrap_or(since).millis() > MONTH_MS {
+        list.add(MONTHLY, Soon, &say::monthly(lang));
+    }
+    if let Some(at) = rotated_at(view, network.epoch)?
+        && at >= since
+        && !is_done_since(view, STICK, at)?
+    {
+        list.add(STICK, Today, &say::stick(lang)).may_tick = true;
+    }
+    if let Some(at) = exposure_ended_at(view)?
+        && at >= since
+        && !is_done_since(view, OTHER_SECRETS, at)?
+    {
+        list.add(OTHER_SECRETS, Today, &say::other_secrets(lang)).may_tick = true;
+    }
+    Ok(())
+}
+
+/// What a restore or a quorum recovery has ended, and only a person can begin again.
+fn add_restore(list: &mut List, view: &dyn View, since: ClusterTime) -> Result<(), ViewFault> {
+    if let Some(at) = restored_at(view)?.filter(|at| *at >= since) {
+        if !is_done_since(view, NEW_CERTIFICATES, at)? {
+            list.add(NEW_CERTIFICATES, Today, &say::new_certificates(list.lang)).may_tick = true;
+        }
+        if exposure_ended_at(view)? < Some(at) && !is_done_since(view, FORMER_KEYS, at)? {
+            list.add(FORMER_KEYS, Today, &say::former_keys(list.lang)).may_tick = true;
+        }
+    }
+    Ok(())
+}
+
+/// Nobody has decided against these erasures, so a patient's request is still open.
+fn add_cancelled_erasures(list: &mut List, view: &dyn View) -> Result<(), ViewFault> {
+    let mut requested_later = BTreeSet::new();
+    for row in rows::erasures(view, None, ERASURES_READ_MAX)? {
+        let (id, patients) = (format!("cancelled-{}", row.number), row.patients.iter().map(|one| one.patient));
+        if let ErasureStage::Cancelled(at, cause @ (Interruption::Restore | Interruption::AccessChanged)) = row.stage
+            && patients.clone().any(|patient| !requested_later.contains(&patient))
+            && !is_done_since(view, &id, at)?
+        {
+            let cause = if cause == Interruption::Restore { say::by_restore } else { say::by_changed_access };
+            list.add(id, Soon, &say::cancelled_erasure(list.lang, cause(list.lang), row.number)).may_tick = true;
+        }
+        requested_later.extend(patients);
+    }
+    Ok(())
+}
+
+fn add_rotation(list: &mut List, view: &dyn View, copies: &[Backup]) -> Result<(), ViewFault> {
+    let Some(at) = rotated_at(view, rows::cluster(view)?.map_or(0, |row| row.epoch))? else { return Ok(()) };
+    for copy in copies.iter().filter(|copy| copy.row.content.period.end < at) {
+        let text = if copy.predates_restore { say::unknown_paper } else { say::former_paper };
+        let text = text(list.lang, copy.called(copies), quoted(copy.place()));
+        list.add(format!("paper-{:.8}", copy.id.to_string()), Soon, &text);
+    }
+    if !list.has("drill") && !has_drill_since(view, at)? {
+        list.add("drill", Soon, &say::drill_after_rotation(list.lang));
+    }
+    Ok(())
+}
+
+/// A place that is clean of the latest erasure is clean of all.
+fn add_erasures(list: &mut List, view: &dyn View, now: ClusterTime, copies: &[Backup]) -> Result<(), ViewFault> {
+    let erased = rows::erasures(view, None, ERASURES_READ_MAX)?.into_iter().filter_map(|row| match row.stage {
+        ErasureStage::Erased { at, .. } => Some((at, row)),
+        _ => None,
+    });
+    let erased = Vec::from_iter(erased);
+    let Some((at, latest)) = erased.iter().max_by_key(|(at, _)| *at).cloned() else { return Ok(()) };
+    let removable = erased.iter().map(|(at, _)| *at).filter(|at| now.millis() - at.millis() >= MONTH_MS).max();
+    // Nobody can do anything while the old files of a copy wait for their time.
+    let waits =
+        |copy: &Backup| copy.row.seen_at > at && copy.row.medium.as_ref().and_then(|it| it.keys_from) >= removable;
+    let places = Report::of(view, latest)?.into_iter().flat_map(|report| report.places);
+    for place in places.filter(|place| place.state == PlaceState::Waiting) {
+        let (id, text) = match place.holder {
+            // A member cleans itself, or warns.
+            Holder::Node(_) if place.is_in_use => continue,
+            Holder::Node(node) => (node.to_string(), say::erased_on_removed(list.lang, &place.label, node)),
+            Holder::Copy(id) => match copies.iter().find(|copy| copy.id == id) {
+                Some(copy) if waits(copy) => continue,
+                Some(copy) => (id.to_string(), say::erased_on_copy(list.lang, &place.label, quoted(copy.place()))),
+                None => (id.to_string(), say::erased_on_untracked(list.lang, &place.label, id)),
+            },
+        };
+        list.add(format!("erasure-{id:.8}"), Soon, &text);
+    }
+    Ok(())
+}
+
+/// As one word of a shell.
+fn quoted(place: &str) -> String {
+    format!("'{}'", place.replace('\'', r"'\''"))
+}
+
+/// Whether an operator has taken this step since then. A restore makes a new stick.
+pub(crate) fn is_done_since(view: &dyn View, step: &str, at: ClusterTime) -> Result<bool, ViewFault> {
+    Ok(done_at(view, step)?.max(restored_at(view)?.filter(|_| step == STICK)) >= Some(at))
+}
+
+/// Whether a drill that began since then has brought the data back.
+pub(crate) fn has_drill_since(view: &dyn View, at: ClusterTime) -> Result<bool, ViewFault> {
+    let later = rows::drills(view, DRILLS_READ_MAX)?.into_iter().filter(|drill| drill.started_at >= at);
+    Ok(later.filter_map(|drill| drill.end).any(|(_, end)| matches!(end.verdict, Verdict::Passed | Verdict::GoalMissed)))
+}

@@ -1,0 +1,96 @@
+//! Claims and their e-mails, with the default of `notices.after`. `chaos half-dead` holds them against an outside observer.
+
+use super::alerts::mail_server;
+use super::leader;
+use crate::first_day::OFFICE;
+use crate::first_day::site::{Running, Site, eventually};
+use plantao_test_needs::has_python;
+use rustix::process::Signal;
+use std::thread::sleep;
+use std::time::Duration;
+
+fn clinic() -> Option<(Site, Running)> {
+    let site = has_python("socketserver").then(Site::installed)?;
+    let smtp = mail_server(&site);
+    site.run(OFFICE, "plantao notice set --smtp 10.0.0.1:2525 --security none --from p@c.example --to dona@c.example");
+    expect(&site, "mail", &["holds"; 3]);
+    Some((site, smtp))
+}
+
+/// Waits until the claims of this kind have these states.
+#[track_caller]
+fn expect(site: &Site, claim: &str, states: &[&str]) {
+    eventually(|| {
+        let claims = site.json(OFFICE, "plantao status")["claims"].clone();
+        let found = claims.as_array().unwrap().iter().filter(|one| one["claim"] == claim).map(|one| &one["state"]);
+        found.eq(states).then_some(()).ok_or(claims.to_string())
+    });
+}
+
+fn mails(site: &Site) -> String {
+    std::fs::read_to_string(site.path("centro/mails")).unwrap_or_default()
+}
+
+#[test]
+#[ignore = "tier long"]
+fn an_ordinary_week_causes_no_alarm_and_a_node_that_keeps_restarting_causes_one() {
+    let Some((mut site, _smtp)) = clinic() else { return };
+    for node in ["centro", "jardins", "cofre"] {
+        site.stop(node, Signal::TERM);
+        site.start(node);
+        leader(&site);
+    }
+    let other = if leader(&site) == "centro" { "jardins" } else { "centro" };
+    site.until(OFFICE, &format!("plantao switchover --to {other} --reason teste --yes"), 0, "");
+    site.signal("centro", Signal::STOP);
+    sleep(Duration::from_secs(20));
+    site.signal("centro", Signal::CONT);
+    expect(&site, "spare", &["holds"]);
+    // An alarm would come within this time.
+    sleep(Duration::from_secs(50));
+    assert_eq!(mails(&site), "");
+
+    for _ in 0..7 {
+        site.stop("jardins", Signal::KILL);
+        sleep(Duration::from_secs(2));
+        site.start("jardins");
+        sleep(Duration::from_secs(5));
+    }
+    site.until(OFFICE, "plantao status --check", 4, "jardins: reiniciou");
+    site.until(OFFICE, "plantao todo", 0, "reiniciou");
+    expect(&site, "spare", &["fails"]);
+    assert!(mails(&site).lines().count() == 1 && mails(&site).contains("jardins"), "{}", mails(&site));
+    expect(&site, "spare", &["holds"]);
+    site.until("centro", "cat mails", 0, "Resolvido: jardins");
+}
+
+#[test]
+#[ignore = "tier long"]
+fn every_node_tests_its_way_to_the_mail_server_and_the_monitor_hears_nothing_while_that_fails() {
+    let Some((site, smtp)) = clinic() else { return };
+    assert_eq!(mails(&site), "", "the daily check sends no message");
+    site.run(OFFICE, "plantao notice test");
+    assert_eq!(mails(&site).matches("Teste de aviso").count(), 3);
+
+    let monitor = site.spawn(
+        "centro",
+        "mkdir push && cd push && touch first second && exec python3 -u -m http.server -b 10.0.0.1 3001",
+    );
+    monitor.word_after("Serving");
+    site.until(OFFICE, "plantao notice set --monitor kuma.example/push", 2, "https://");
+    assert!(!site.run(OFFICE, "plantao notice set --monitor http://10.0.0.1:3001/first").contains("first"));
+    monitor.word_after("GET /first");
+
+    drop(smtp);
+    site.until(OFFICE, "plantao notice test", 6, "cofre NÃO enviou");
+    expect(&site, "mail", &["fails"; 3]);
+    for report in ["status --check", "todo --check", "doctor"] {
+        site.until(OFFICE, &format!("plantao {report}"), 4, "não consegue enviar e-mail");
+    }
+    site.run(OFFICE, "plantao notice set --monitor http://10.0.0.1:3001/second");
+    sleep(Duration::from_secs(4));
+    assert!(!monitor.text().contains("/second"));
+    let _smtp = mail_server(&site);
+    expect(&site, "mail", &["holds"; 3]);
+    monitor.word_after("GET /second");
+}

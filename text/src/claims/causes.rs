@@ -1,0 +1,140 @@
+//! Why a claim does not hold, as far as the evidence itself shows. A warning may know more.
+//!
+//! A sentence follows the name of its subject: "centro: does not answer".
+
+use crate::cases::{Declared, Wording, wording};
+use crate::{Lang, door};
+
+/// One row of the table.
+#[derive(Clone, Debug)]
+pub struct Cause {
+    /// As it travels.
+    pub name: &'static str,
+    /// What follows from it.
+    pub weight: Weight,
+    wording: Wording,
+}
+
+/// As in `claims.proto`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[expect(missing_docs, reason = "the names say it")]
+pub enum Weight {
+    Remark,
+    Alarm,
+    Task,
+    Limit,
+}
+
+/// What is wrong, and the remedy. A cause of a later version is shown by its name.
+#[must_use]
+pub fn lines(lang: Lang, name: &str, values: &[String]) -> (String, String) {
+    if let ([case], true) = (values, [DOOR_LACKS.name, NO_DOOR.name].contains(&name)) {
+        let (what, remedy) = door::lack(lang, case);
+        return (what.to_owned(), remedy.to_owned());
+    }
+    let declared = ALL.iter().find(|cause| cause.name == name).and_then(|cause| cause.wording.lines(lang, values));
+    declared.unwrap_or_else(|| (name.to_owned(), String::new()))
+}
+
+macro_rules! table {
+    ($($name:ident $values:tt = $weight:ident, $portuguese:literal, $english:literal;)*) => {
+        $(
+            #[doc = concat!("```text\n", $english, "\n```")]
+            pub const $name: Declared<Cause, { wording!(@count $values) }> = Declared(&Cause {
+                name: stringify!($name),
+                weight: Weight::$weight,
+                wording: wording!($values $portuguese, $english),
+            });
+        )*
+        static ALL: &[&Cause] = &[$($name.0),*];
+    };
+}
+
+table! {
+    NO_NEWS() = Remark, "sem notícia recente", "no recent news";
+
+    // It saves.
+    SILENT() = Alarm, "sem contato\nconfira a energia e a internet de lá", "no contact\ncheck its power and its internet line";
+    STARTING() = Alarm, "ainda está iniciando\naguarde", "is still starting\nwait";
+    NOT_CURRENT() = Alarm,
+        "responde, mas não está gravando as alterações atuais\nveja o motivo: plantao doctor, e plantao logs desse nó e do líder",
+        "answers, but is not storing current changes\nsee why: plantao doctor, and plantao logs of that node and of the leader";
+    NO_MAJORITY() = Alarm,
+        "a rede não confirma o que ele grava\nconfira a internet de lá e os outros computadores",
+        "the network does not confirm its writes\ncheck its internet line, and the other computers";
+    PROVISIONAL() = Alarm,
+        "só grava em modo provisório\nconfira a internet de lá e os outros computadores",
+        "saves only provisionally\ncheck its internet line, and the other computers";
+    BAD_DISK() = Alarm,
+        "o disco está cheio ou não grava\nveja o espaço e os erros do disco: plantao doctor",
+        "its disk is full or takes no writes\nlook at the disk's space and errors: plantao doctor";
+    DISKS_FULL() = Alarm,
+        "a maioria dos discos está cheia\nlibere espaço: plantao doctor",
+        "most disks are full\nfree space: plantao doctor";
+    NO_KEY() = Alarm,
+        "não consegue abrir os dados dos pacientes\nveja o motivo: plantao doctor",
+        "cannot open patients' data\nsee why: plantao doctor";
+    RESTARTS(count) = Alarm,
+        "reiniciou {count} vezes em dez minutos\nnesse computador, confira a energia, a memória e: journalctl -u plantaod",
+        "has restarted {count} times in ten minutes\non that computer, check power, memory and: journalctl -u plantaod";
+    FLAPS(count) = Alarm,
+        "ficou fora {count} vezes em dez minutos\n\
+         confira o cabo, o roteador e se outro aparelho usa o mesmo endereço; os horários estão em: plantao history",
+        "was out {count} times in ten minutes\n\
+         check its cable and router, and whether another device uses its address; the times are in: plantao history";
+    NETWORK_FLAPS(count) = Alarm,
+        "a rede parou {count} vezes em dez minutos\nconfira o nó externo e as conexões; os horários estão em: plantao history",
+        "the network stopped {count} times in ten minutes\ncheck the off-site node and the lines; the times are in: plantao history";
+
+    // Its staff reach it.
+    NO_PAGE() = Limit, "nenhuma página usa este nó", "no page uses this node";
+    PAGE_FAULT() = Alarm,
+        "a página não atende no endereço dela\nnesse computador, veja: journalctl -u plantao-web",
+        "its page does not answer at its address\non that computer, see: journalctl -u plantao-web";
+    PAGE_MOVED(old, new) = Alarm,
+        "o endereço da página, {old}, deixou de levar a ela; o computador agora tem o endereço {new}\n\
+         devolva ao computador o endereço anterior, com uma reserva no roteador, ou corrija o DNS; para ficar com o novo, \
+         altere PLANTAO_WEB_HOST em /etc/plantao/web.env e reinicie o plantao-web",
+        "the page's address {old} has stopped leading to it; its computer now has the address {new}\n\
+         give the computer its former address again, with a reservation in the router, or correct the DNS; to keep the new \
+         one, change PLANTAO_WEB_HOST in /etc/plantao/web.env and restart plantao-web";
+    PAGE_BLOCKED(address) = Alarm,
+        "a página não atende no endereço {address}\nconfira o firewall desse computador e PLANTAO_WEB_HTTPS em /etc/plantao/web.env",
+        "the page does not answer at its address {address}\ncheck that computer's firewall, and PLANTAO_WEB_HTTPS in /etc/plantao/web.env";
+    PAGE_NAME_FAILS(address) = Alarm,
+        "o nome da página, {address}, não tem endereço\nconfira o registro de DNS e o servidor de DNS da unidade",
+        "the page's name {address} has no address\ncheck its DNS record, and the unit's name server";
+    PAGE_EXPIRED(address) = Alarm,
+        "o certificado da página {address} venceu\nrenove o arquivo de PLANTAO_WEB_CERTIFICATE",
+        "the certificate of the page {address} has expired\nrenew the file that PLANTAO_WEB_CERTIFICATE names";
+    PAGE_UNCHECKED() = Limit,
+        "a página não consegue conferir o próprio endereço",
+        "the page cannot check its own address";
+
+    // A computer is spare.
+    NO_SPARE() = Remark, "se mais um parar, nada é confirmado", "if one more stops, nothing is confirmed";
+    PAUSED() = Remark, "a troca automática está em pausa", "automatic failover is paused";
+    FEW_VOTERS() = Limit, "há menos de três votantes", "there are fewer than three voters";
+    ONE_HUB() = Limit, "as unidades só se alcançam por um computador", "the units reach each other through one computer";
+
+    // Its staff would go on. `door` has the sentences of the first two.
+    NO_DOOR(case) = Limit, "{case}", "{case}";
+    DOOR_LACKS(case) = Remark, "{case}", "{case}";
+    BROWSERS_UNREADY(ready, all) = Remark, "navegadores prontos: {ready} de {all}", "browsers that are ready: {ready} of {all}";
+
+    // It can send e-mail.
+    NO_MAIL() = Limit, "não configurado", "not set up";
+    MAIL_RETRIED() = Task,
+        "a última conversa com o servidor de e-mail falhou\nveja o motivo: plantao notice test",
+        "its last contact with the mail server failed\nsee why: plantao notice test";
+    MAIL_FAILS() = Alarm,
+        "não consegue enviar e-mail\nveja o motivo: plantao notice test; o provedor de lá pode estar bloqueando a porta",
+        "cannot send e-mail\nsee why: plantao notice test; its provider may be blocking the port";
+
+    // It can be brought back.
+    NO_COPY() = Limit, "nenhum backup foi feito", "no backup was made";
+    COPY_LATE() = Remark, "a cópia passou do prazo", "the copy is overdue";
+    COPY_FAILED() = Remark, "a última cópia não deu certo", "the last copy did not succeed";
+    COPY_LACKS(count) = Remark, "partes que faltam na cópia: {count}", "parts that the copy lacks: {count}";
+    COPY_UNPROTECTED() = Remark, "nenhuma cópia inteira está em dois locais", "no whole copy is at two sites";
+}

@@ -1,0 +1,154 @@
+//! Checks that the address in this page's links still leads to it, and tells the node.
+//!
+//! ```text
+//! the address is this computer's      a TLS handshake there must succeed
+//! it was, and is not any more         the page has moved
+//! it never was: a router or a proxy   only a browser's request under that name shows anything
+//! ```
+//! The page does not try the way through a router, because many routers refuse it from inside.
+
+use crate::door::own_node;
+use crate::options::Options;
+use crate::{App, when};
+use plantao_client::images::sha256_of;
+use plantao_client::transport::{certificate_at, certificate_end};
+use plantao_proto::public::v1::report_address_request::Finding;
+use plantao_proto::public::v1::{Claim, ReportAddressRequest};
+use std::net::{IpAddr, SocketAddr, UdpSocket};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+use tokio::time::{sleep, timeout};
+
+const CHECK_EVERY: Duration = Duration::from_secs(5);
+/// Long enough for a second name server.
+const STEP_TIME_MAX: Duration = Duration::from_secs(12);
+const REPORT_EVERY: Duration = Duration::from_secs(1);
+/// Holds the page's last address that belonged to this computer.
+const FILE: &str = "own-address";
+/// An address for documentation (RFC 5737). It only selects the default route, and gets no packet.
+const FAR_AWAY: &str = "192.0.2.1:9";
+
+pub(crate) struct OwnAddress {
+    /// `host:port`.
+    address: String,
+    /// Changes with the address, and with the root that browsers must trust.
+    pub(crate) mark: u64,
+    known: Mutex<Known>,
+}
+
+#[derive(Default)]
+struct Known {
+    checked: Option<(Finding, Instant)>,
+    local: Option<IpAddr>,
+    asked_at: Option<Instant>,
+    /// What the node last said of itself.
+    claims: Vec<Claim>,
+}
+
+impl OwnAddress {
+    pub(crate) fn new(options: &Options, root_pem: Option<&str>) -> Self {
+        let address = options.origin("").trim_start_matches("https://").to_owned();
+        let digest = sha256_of([&address, root_pem.unwrap_or_default()].concat().as_bytes());
+        Self { address, mark: digest.first_chunk().copied().map_or(0, u64::from_be_bytes), known: Mutex::default() }
+    }
+
+    /// A request has arrived under this name.
+    pub(crate) fn note_request(&self, authority: &str) {
+        if authority == self.address || self.address.strip_suffix(":443") == Some(authority) {
+            self.known().asked_at = Some(Instant::now());
+        }
+    }
+
+    pub(crate) fn claims(&self) -> Vec<Claim> {
+        self.known().claims.clone()
+    }
+
+    /// Never returns.
+    pub(crate) async fn follow(&self, app: &App) {
+        let reporting = async {
+            loop {
+                sleep(REPORT_EVERY).await;
+                let (node, Some(report)) = (own_node(&app.sight.borrow(), REPORT_EVERY), self.report()) else {
+                    continue;
+                };
+                // The monitor logs why a node does not answer.
+                let answer = node.report_address(report).await.unwrap_or_default();
+                self.known().claims = answer.claims;
+            }
+        };
+        tokio::join!(self.keep_checking(&app.options), reporting);
+    }
+
+    fn report(&self) -> Option<ReportAddressRequest> {
+        let known = self.known();
+        let (finding, at) = match (known.checked?, known.asked_at) {
+            ((Finding::Unspecified, _), Some(at)) => (Finding::LeadsHere, at),
+            (checked, _) => checked,
+        };
+        Some(ReportAddressRequest {
+            page_address: self.address.clone(),
+            finding: finding.into(),
+            age_ms: at.elapsed().as_millis().try_into().ok()?,
+            local_address: known.local.map(|ip| ip.to_string()).unwrap_or_default(),
+            page_mark: self.mark,
+        })
+    }
+
+    async fn keep_checking(&self, options: &Options) {
+        let file = options.dir.join(FILE);
+        let mut last_own = std::fs::read_to_string(&file).ok().filter(|_| !options.networks.has_proxy());
+        loop {
+            let found = timeout(STEP_TIME_MAX, tokio::net::lookup_host(&self.address)).await;
+            let found = Vec::from_iter(found.into_iter().flatten().flatten());
+            // A new name that is not this computer's is a mistake, until a browser shows that it leads here.
+            if last_own.take_if(|own| *own != self.address && self.known().asked_at.is_some()).is_some() {
+                let _ = std::fs::remove_file(&file);
+            }
+            let finding = match self.try_own(&found).await {
+                Some(finding) => finding,
+                None if last_own.is_none() => Finding::Unspecified,
+                None if found.is_empty() => Finding::NoSuchName,
+                None => Finding::Moved,
+            };
+            if finding == Finding::LeadsHere && last_own.replace(self.address.clone()).as_ref() != Some(&self.address) {
+                // Without the file, a restart leaves the address unchecked, and never confirmed.
+                let _ = std::fs::write(&file, &self.address);
+            }
+            self.known().local = found.into_iter().chain(FAR_AWAY.parse()).find_map(local_address_towards);
+            let former = self.known().checked.replace((finding, Instant::now())).map(|(former, _)| former);
+            if former != Some(finding) && !matches!(finding, Finding::LeadsHere | Finding::Unspecified) {
+                crate::log(format_args!(
+                    "warning: the address {} does not lead to this page; see plantao status",
+                    self.address
+                ));
+            }
+            sleep(CHECK_EVERY).await;
+        }
+    }
+
+    /// `None` if none of these addresses is this computer's.
+    async fn try_own(&self, found: &[SocketAddr]) -> Option<Finding> {
+        // A name with a loopback address, such as `localhost`, says nothing of what browsers find.
+        let is_literal = self.address.parse::<SocketAddr>().is_ok();
+        let is_own = |at: &&SocketAddr| (is_literal || !at.ip().is_loopback()) && UdpSocket::bind((at.ip(), 0)).is_ok();
+        let mut finding = None;
+        for at in found.iter().filter(is_own) {
+            let host = if at.is_ipv6() { format!("[{}]", at.ip()) } else { at.ip().to_string() };
+            if let Ok(Ok(shown)) = timeout(STEP_TIME_MAX, certificate_at(&host, at.port())).await {
+                let has_expired = certificate_end(&shown).is_some_and(|end| end < when::now_ms() / 1_000);
+                return Some(if has_expired { Finding::CertificateExpired } else { Finding::LeadsHere });
+            }
+            finding = Some(Finding::Blocked);
+        }
+        finding
+    }
+
+    fn known(&self) -> MutexGuard<'_, Known> {
+        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+fn local_address_towards(far: SocketAddr) -> Option<IpAddr> {
+    let socket = UdpSocket::bind(if far.is_ipv6() { "[::]:0" } else { "0.0.0.0:0" }).ok()?;
+    socket.connect(far).and_then(|()| socket.local_addr()).ok().map(|own| own.ip())
+}

@@ -1,0 +1,30 @@
+//! A claim as *Proteção* and *Posso atender?* show it. The node has judged it. Pure.
+
+use plantao_proto::public::v1;
+use plantao_text::claims::{self, Claim, causes};
+use plantao_text::{Lang, span};
+
+pub(super) struct Shown {
+    pub(super) tone: &'static str,
+    pub(super) label: &'static str,
+    pub(super) title: &'static str,
+    /// The answer with its age, and with its cause if the claim does not hold.
+    pub(super) answer: String,
+    /// The same for a narrow column, without the cause.
+    pub(super) brief: String,
+}
+
+impl Shown {
+    /// `None` for a claim of a later version.
+    pub(super) fn of(claim: &v1::Claim) -> Option<Self> {
+        let (kind, why) = (Claim::named(&claim.kind)?, causes::lines(Lang::PtBr, &claim.cause, &claim.values).0);
+        let (tone, brief) = match claim.standing() {
+            "holds" => ("good", format!("há {}", span(claim.age_ms))),
+            "limit" => ("mute", "sem garantia".to_owned()),
+            "fails" => ("warn", "não".to_owned()),
+            _ => ("mute", "não se sabe".to_owned()),
+        };
+        let answer = claims::answer(Lang::PtBr, claim.standing(), claim.age_ms, claim.left_ms, &why);
+        Some(Self { tone, label: kind.label(), title: kind.title(Lang::PtBr), answer, brief })
+    }
+}

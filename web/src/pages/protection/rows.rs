@@ -1,0 +1,54 @@
+//! One row for each computer of the network: its claims, its last 30 days, its copies, its lock and its browsers. Pure.
+
+use super::{copies, days, door, locks};
+use crate::pages::claims::Shown;
+use crate::when::Zone;
+use plantao_proto::public::v1;
+
+pub(super) struct Row<'a> {
+    pub(super) place: &'a v1::ProtectionPlace,
+    /// The claims first.
+    pub(super) cells: Vec<Shown>,
+    pub(super) days: days::Bar,
+    /// What the cells have no room for.
+    pub(super) remarks: Vec<String>,
+}
+
+impl<'a> Row<'a> {
+    pub(super) fn all(
+        report: &'a v1::GetProtectionResponse,
+        zone: &Zone,
+        locks: &locks::Section,
+        door: Option<&door::Section<'_>>,
+    ) -> Vec<Self> {
+        let row = |place: &'a v1::ProtectionPlace| {
+            let mut cells = Vec::from_iter(
+                report.claims.iter().filter(|claim| claim.node_id == place.node_id).filter_map(Shown::of),
+            );
+            let failing = cells.iter().filter(|cell| cell.tone == "warn");
+            let mut remarks = Vec::from_iter(failing.map(|cell| format!("{}? {}.", cell.title, cell.answer)));
+            let needed = Vec::from_iter(door.into_iter().flat_map(|door| door.needed_at(&place.name)));
+            let unready = needed.iter().filter(|device| !device.ready);
+            remarks.extend(unready.clone().map(|device| format!("Falta o de {} ({}).", device.last_user, device.kind)));
+            let ready = needed.len() - unready.count();
+            let browsers = (!needed.is_empty())
+                .then(|| (if ready == needed.len() { "good" } else { "warn" }, format!("{ready} de {}", needed.len())));
+            let [records, images] = copies::of_place(zone, place);
+            let others = [
+                ("Dados", Some(records)),
+                ("Imagens", Some(images)),
+                ("Tranca", locks.of_node(place.node_id)),
+                ("Navegadores", browsers),
+            ];
+            cells.extend(others.into_iter().filter_map(|(label, cell)| {
+                cell.map(|(tone, brief)| Shown { tone, label, title: label, answer: brief.clone(), brief })
+            }));
+            Self { place, cells, days: days::Bar::of(place, zone, report.now_ms), remarks }
+        };
+        report.places.iter().map(row).collect()
+    }
+
+    pub(super) fn needs_attention(&self) -> bool {
+        self.cells.iter().any(|cell| cell.tone == "warn")
+    }
+}
