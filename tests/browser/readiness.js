@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { audit, browser, find, sees, submit } from "./chromium.js";
 import { Client, PASSWORD, managersLink, run, succeeds, until, world } from "./clinic.js";
-import { crash, drop, mend, on, ready, returned } from "./computer.js";
+import { crash, drop, mend, on, ready } from "./computer.js";
 import { enter, go, look, step } from "./locked.js";
 
 const renata = await new Client("centro").accept(managersLink, "renata", true);
@@ -32,6 +32,13 @@ function hangUp() {
   for (const port of ports) run(`nft 'table ip old { chain out { type filter hook output priority 0; tcp sport ${port} reject with tcp reset; }; }'`);
 }
 
+// An installed node listens on every address, and its page calls it on the loopback one.
+run(`sed -i -E '/^(public|admin|peer) =/s/${world.hosts.centro}/0.0.0.0/' ../centro/plantaod.toml`);
+run(`sed -i -E '/_NODE=/s/${world.hosts.centro}/127.0.0.1/' ../centro/web.env`);
+crash();
+await becomes("reached", "holds");
+await until(() => succeeds("plantao status --check"));
+
 step("one ready browser does not speak for reception's");
 const manager = await enter("renata", renata.recovery[1]);
 await becomes("goes_on", "holds");
@@ -57,11 +64,6 @@ step("the computer gets another address");
 const desk = await enter("eduardo");
 await ready(desk);
 const renumber = (address) => on("centro", `sh -c 'ip address flush dev eth0 && ip address add ${address}/24 dev eth0 && ip route add default via 192.168.0.1'`);
-run(`sed -i -E '/^(public|admin|peer) =/s/${world.hosts.centro}/0.0.0.0/' ../centro/plantaod.toml`);
-run(`sed -i -E '/_NODE=/s/${world.hosts.centro}/127.0.0.1/' ../centro/web.env`);
-crash();
-await becomes("reached", "holds");
-await returned(desk);
 renumber("192.168.0.99");
 await until(() => mails().includes(`${world.hosts.centro}:7443, deixou de levar a ela; o computador agora tem o endereço 192.168.0.99`));
 const before = mails().length;
@@ -74,6 +76,7 @@ await sees(desk, "Ana Prado");
 step("from another public address, only a session with a code goes on");
 leaveTheClinic();
 await desk.waitForURL(/entrar/);
+await desk.locator("[name=codigo]:required").evaluate((field) => field.removeAttribute("required"));
 await submit(desk, "Entrar", { usuario: "eduardo", senha: PASSWORD });
 assert.match(desk.url(), /entrar/);
 await go(manager, "/agenda");

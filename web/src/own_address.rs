@@ -11,7 +11,7 @@ use crate::door::own_node;
 use crate::options::Options;
 use crate::{App, when};
 use plantao_client::images::sha256_of;
-use plantao_client::transport::{certificate_at, certificate_end};
+use plantao_client::transport::{certificate_at, certificate_fits};
 use plantao_proto::public::v1::report_address_request::Finding;
 use plantao_proto::public::v1::{Claim, ReportAddressRequest};
 use std::net::{IpAddr, SocketAddr, UdpSocket};
@@ -135,8 +135,8 @@ impl OwnAddress {
         for at in found.iter().filter(is_own) {
             let host = if at.is_ipv6() { format!("[{}]", at.ip()) } else { at.ip().to_string() };
             if let Ok(Ok(shown)) = timeout(STEP_TIME_MAX, certificate_at(&host, at.port())).await {
-                let has_expired = certificate_end(&shown).is_some_and(|end| end < when::now_ms() / 1_000);
-                return Some(if has_expired { Finding::CertificateExpired } else { Finding::LeadsHere });
+                let fits = certificate_fits(&shown, self.address.rsplit_once(':')?.0, when::now_ms() / 1_000);
+                return Some(if fits { Finding::LeadsHere } else { Finding::BadCertificate });
             }
             finding = Some(Finding::Blocked);
         }

@@ -35,7 +35,7 @@ const BLOCK_MAIL: &str = "table ip provider {
     chain leaving { type filter hook output priority 0; tcp dport 2525 reject; }
 }";
 const ALLOW_MAIL: &str = "table ip provider\ndelete table ip provider";
-/// Three times the bookings that cut the log.
+/// Twice the bookings that cut the log.
 const CUT_ROUNDS_MAX: usize = 130;
 const PAGE_IDENTITY: &str = "pagina";
 const PAGE_LOG: &str = "page.log";

@@ -57,8 +57,8 @@ impl HalfDead {
         let has = |is: fn(Ailment) -> bool| faults.iter().any(|fault| is(fault.ailment));
         let settings = [
             Some(if has(Ailment::comes_and_goes) { "NOTICES_AFTER=25s" } else { "NOTICES_AFTER=3s" }),
-            // The least with which the first snapshot cuts the log.
-            has(|ailment| ailment == Ailment::DamagedSnapshot).then_some("RAFT_SNAPSHOT_ENTRIES=1400"),
+            // With bookings, the first snapshot then comes after up to 2,000 entries, and cuts the log.
+            has(|ailment| ailment == Ailment::DamagedSnapshot).then_some("RAFT_SNAPSHOT_ENTRIES=400"),
             self.without_explanations.then_some("NOTICES_EXPLANATIONS=false"),
         ];
         settings.into_iter().flatten().map(|setting| format!("PLANTAO_{setting}")).collect()

@@ -67,7 +67,8 @@ fn an_ordinary_week_causes_no_alarm_and_a_node_that_keeps_restarting_causes_one(
 #[test]
 #[ignore = "tier long"]
 fn every_node_tests_its_way_to_the_mail_server_and_the_monitor_hears_nothing_while_that_fails() {
-    let Some((site, smtp)) = clinic() else { return };
+    let Some((mut site, smtp)) = clinic() else { return };
+    let set = format!("plantao notice set --monitor http://{}:3001", site.address("centro"));
     assert_eq!(mails(&site), "", "the daily check sends no message");
     site.run(OFFICE, "plantao notice test");
     assert_eq!(mails(&site).matches("Teste de aviso").count(), 3);
@@ -78,7 +79,7 @@ fn every_node_tests_its_way_to_the_mail_server_and_the_monitor_hears_nothing_whi
     );
     monitor.word_after("Serving");
     site.until(OFFICE, "plantao notice set --monitor kuma.example/push", 2, "https://");
-    assert!(!site.run(OFFICE, "plantao notice set --monitor http://10.0.0.1:3001/first").contains("first"));
+    assert!(!site.run(OFFICE, &format!("{set}/first")).contains("first"));
     monitor.word_after("GET /first");
 
     drop(smtp);
@@ -87,10 +88,21 @@ fn every_node_tests_its_way_to_the_mail_server_and_the_monitor_hears_nothing_whi
     for report in ["status --check", "todo --check", "doctor"] {
         site.until(OFFICE, &format!("plantao {report}"), 4, "não consegue enviar e-mail");
     }
-    site.run(OFFICE, "plantao notice set --monitor http://10.0.0.1:3001/second");
+    site.run(OFFICE, &format!("{set}/second"));
     sleep(Duration::from_secs(4));
     assert!(!monitor.text().contains("/second"));
     let _smtp = mail_server(&site);
     expect(&site, "mail", &["holds"; 3]);
     monitor.word_after("GET /second");
+}
+
+#[test]
+#[ignore = "tier long"]
+fn a_voter_whose_log_was_deleted_under_it_is_no_spare() {
+    let site = Site::installed();
+    site.run("cofre", "mv data/log/*.wal .");
+    site.until(OFFICE, "plantao status --check", 4, "cofre: os arquivos da pasta log");
+    expect(&site, "spare", &["fails"]);
+    site.run("cofre", "mv *.wal data/log");
+    expect(&site, "spare", &["holds"]);
 }

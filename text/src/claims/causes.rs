@@ -68,6 +68,14 @@ table! {
     BAD_DISK() = Alarm,
         "o disco está cheio ou não grava\nveja o espaço e os erros do disco: plantao doctor",
         "its disk is full or takes no writes\nlook at the disk's space and errors: plantao doctor";
+    REFUSES_IMAGES() = Alarm,
+        "não consegue guardar imagens\nconfira o espaço, o disco e as permissões da pasta chunks; o motivo está em: plantao logs",
+        "cannot store images\ncheck the space, the disk and the permissions of its folder chunks; the cause is in: plantao logs";
+    LOG_DELETED() = Alarm,
+        "os arquivos da pasta log foram apagados, e o nó não vai iniciar de novo\n\
+         descubra o que os apagou, e substitua o nó enquanto os outros funcionam: plantao member replace --help",
+        "the files of its folder log were deleted, so the node will not start again\n\
+         find out what deleted them, and replace the node while the others work: plantao member replace --help";
     DISKS_FULL() = Alarm,
         "a maioria dos discos está cheia\nlibere espaço: plantao doctor",
         "most disks are full\nfree space: plantao doctor";
@@ -104,9 +112,9 @@ table! {
     PAGE_NAME_FAILS(address) = Alarm,
         "o nome da página, {address}, não tem endereço\nconfira o registro de DNS e o servidor de DNS da unidade",
         "the page's name {address} has no address\ncheck its DNS record, and the unit's name server";
-    PAGE_EXPIRED(address) = Alarm,
-        "o certificado da página {address} venceu\nrenove o arquivo de PLANTAO_WEB_CERTIFICATE",
-        "the certificate of the page {address} has expired\nrenew the file that PLANTAO_WEB_CERTIFICATE names";
+    PAGE_CERTIFICATE(address) = Alarm,
+        "o certificado da página {address} venceu ou é de outro nome\ntroque o arquivo de PLANTAO_WEB_CERTIFICATE",
+        "the certificate of the page {address} has expired, or is for another name\nreplace the file that PLANTAO_WEB_CERTIFICATE names";
     PAGE_UNCHECKED() = Limit,
         "a página não consegue conferir o próprio endereço",
         "the page cannot check its own address";
@@ -115,7 +123,7 @@ table! {
     NO_SPARE() = Remark, "se mais um parar, nada é confirmado", "if one more stops, nothing is confirmed";
     PAUSED() = Remark, "a troca automática está em pausa", "automatic failover is paused";
     FEW_VOTERS() = Limit, "há menos de três votantes", "there are fewer than three voters";
-    ONE_HUB() = Limit, "as unidades só se alcançam por um computador", "the units reach each other through one computer";
+    ONE_HUB() = Limit, "todas as conexões passam por um computador", "all links pass through one computer";
 
     // Its staff would go on. `door` has the sentences of the first two.
     NO_DOOR(case) = Limit, "{case}", "{case}";
@@ -128,8 +136,8 @@ table! {
         "a última conversa com o servidor de e-mail falhou\nveja o motivo: plantao notice test",
         "its last contact with the mail server failed\nsee why: plantao notice test";
     MAIL_FAILS() = Alarm,
-        "não consegue enviar e-mail\nveja o motivo: plantao notice test; o provedor de lá pode estar bloqueando a porta",
-        "cannot send e-mail\nsee why: plantao notice test; its provider may be blocking the port";
+        "não consegue enviar e-mail\nveja o motivo: plantao notice test",
+        "cannot send e-mail\nsee why: plantao notice test";
 
     // It can be brought back.
     NO_COPY() = Limit, "nenhum backup foi feito", "no backup was made";

@@ -76,7 +76,7 @@ pub fn answer(lang: Lang, standing: &str, age_ms: u64, left_ms: u64, why: &str) 
     let age = span(age_ms);
     let text = match standing {
         "holds" => holds(lang, age),
-        "limit" => why.to_owned(),
+        "limit" => limit(lang, why),
         "fails" => fails(lang, age, why),
         _ => unknown(lang, age, why),
     };
@@ -90,6 +90,7 @@ crate::sentences::sentences! {
     holds(age) = "sim, conferido há {age}", "yes, checked {age} ago";
     fails(age, why) = "NÃO, há {age}: {why}", "NO, for {age}: {why}";
     unknown(age, why) = "não se sabe, há {age}: {why}", "unknown, for {age}: {why}";
+    limit(why) = "sem garantia: {why}", "not assured: {why}";
     with_deadline(text, left) = "{text}; vale por mais {left}", "{text}; ends in {left}";
     unready_device(kind, person) =
         "o navegador de {person} ({kind}) não continua se o computador da unidade parar\n\

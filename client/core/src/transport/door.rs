@@ -80,10 +80,16 @@ pub async fn certificate_at(name: &str, port: u16) -> io::Result<Vec<u8>> {
     Ok(shown.map(|leaf| leaf.to_vec()).unwrap_or_default())
 }
 
-/// The last second of a certificate in DER, in Unix time.
+/// Whether a certificate in DER is for this host, and has not expired at this second of Unix time.
 #[must_use]
-pub fn certificate_end(der: &[u8]) -> Option<i64> {
-    Some(x509_parser::parse_x509_certificate(der).ok()?.1.validity().not_after.timestamp())
+pub fn certificate_fits(der: &[u8], host: &str, now: i64) -> bool {
+    let (leaf, name) = (CertificateDer::from(der), ServerName::try_from(host.trim_matches(['[', ']'])));
+    let names_host = ParsedCertificate::try_from(&leaf)
+        .ok()
+        .zip(name.ok())
+        .is_some_and(|(leaf, name)| rustls::client::verify_server_name(&leaf, &name).is_ok());
+    names_host
+        && x509_parser::parse_x509_certificate(der).is_ok_and(|(_, leaf)| now <= leaf.validity().not_after.timestamp())
 }
 
 /// Only for [`certificate_at`], which sends nothing over the connection.

@@ -40,7 +40,7 @@ pub use channel::{
 pub use clock::ClockFault;
 pub use credentials::{Credentials, CredentialsError, CredentialsFile, CredentialsPaths};
 pub use distrust::Distrust;
-pub use door::{DoorKey, DoorKeyError, certificate_at, certificate_end};
+pub use door::{DoorKey, DoorKeyError, certificate_at, certificate_fits};
 pub use gather::Gathered;
 pub use guard::Guarded;
 pub use line::Line;

@@ -149,6 +149,8 @@ impl App {
             requests: self.requests.clone(),
             outages,
             pages,
+            images: Arc::clone(self.keeper.figures()),
+            log: self.core.data.log(),
             mail: MailCheck::load(self.core.data.mail_check()),
             door,
             after: config.notices.after,

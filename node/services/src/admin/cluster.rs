@@ -16,6 +16,7 @@ use plantao_node_raft::consensus::{self, Link, Role};
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
 use plantao_proto::rpc;
+use plantao_text::claims::Claim;
 use plantao_text::warnings as table;
 use std::time::{Duration, Instant};
 use tonic::{Request, Response, Status};
@@ -174,7 +175,12 @@ impl rpc::admin::ClusterService for AdminServices {
         let status = self.requests.consensus().status();
         let described = self.requests.nodes().map_err(|error| status_of(&error))?;
         let me = status.node;
-        let unproved = self.about.claims.unproved(&status).map_err(|error| status_of(&error))?;
+        let mut unproved = self.about.claims.unproved(&status).map_err(|error| status_of(&error))?;
+        let claims = self.about.claims.all().map_err(|error| status_of(&error))?;
+        // Evidence may have arrived between the two looks.
+        unproved.retain(|node| {
+            claims.iter().any(|one| one.node_id == *node && one.kind == Claim::Saves.name() && !one.cause.is_empty())
+        });
         let members = status.members.iter().map(|member| {
             let described = described.iter().find(|(id, _)| id.0 == member.id).map(|(_, row)| &row.description);
             let behind = member.matched.map(|matched| self.timeline.behind(matched, Instant::now()));
@@ -221,7 +227,7 @@ impl rpc::admin::ClusterService for AdminServices {
             leader_contact_ms: contact.map_or(u64::MAX, |age| u64::try_from(age.as_millis()).unwrap_or(u64::MAX)),
             journal_backlog: self.requests.journal().backlog().borrow().waiting(),
             warnings: self.without_muted(self.warnings(&status, &links, &images)),
-            claims: self.about.claims.all().map_err(|error| status_of(&error))?,
+            claims,
             accepted_risks: Vec::from_iter(todo::accepted_ids(&self.requests)),
             links: links.iter().map(|link| links::wire(link, now_ms)).collect(),
             images: Some(convert::images(&images)),

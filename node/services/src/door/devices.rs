@@ -1,6 +1,6 @@
 //! Keeps the evidence that each browser in use could go on (`plantao_domain::door::devices`).
 
-use super::{Door, Lack, origin};
+use super::{Door, origin};
 use plantao_domain::door::devices::{Device, NoteDevice, NotePageMark, device, devices};
 use plantao_domain::{Command, rows};
 use plantao_node_data::requests::Error;
@@ -22,15 +22,9 @@ impl Door {
 
     /// Whether a manager has excused it.
     pub(crate) async fn note_device(&self, note: NoteDevice) -> Result<bool, Error> {
-        let (requests, known) = (self.requests(), device(self.requests().view(), &note.id)?);
+        let known = device(self.requests().view(), &note.id)?;
         // A browser is not to blame while nobody reaches an open door.
-        let is_door_down = |lack| matches!(lack, Lack::Gate | Lack::Certificate | Lack::Visit);
-        let own_lack = || {
-            Ok::<_, Error>(
-                self.readiness()?.into_iter().find(|unit| unit.node == requests.node().0).and_then(|unit| unit.lack),
-            )
-        };
-        if note.reach.is_none() && own_lack()?.is_some_and(is_door_down) {
+        if note.reach.is_none() && self.is_out_of_reach().await {
             return Err(Error::Busy);
         }
         self.propose_as_node(Command::NoteDevice(note)).await?;

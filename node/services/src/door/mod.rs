@@ -76,6 +76,8 @@ struct Inner {
     orders: tokio::sync::Mutex<()>,
     /// One first admission at a time, so that ten desks send one e-mail.
     admitting: tokio::sync::Mutex<()>,
+    /// Asks for a visit of the door before its time.
+    revisit: tokio::sync::Notify,
 }
 
 /// The row of an open door.
@@ -100,7 +102,14 @@ struct Memory {
 impl Door {
     pub fn new(parts: Parts) -> Self {
         let (open, memory) = (watch::Sender::new(None), Mutex::default());
-        Self(Arc::new(Inner { parts, open, memory, orders: Default::default(), admitting: Default::default() }))
+        Self(Arc::new(Inner {
+            parts,
+            open,
+            memory,
+            orders: Default::default(),
+            admitting: Default::default(),
+            revisit: Default::default(),
+        }))
     }
 
     /// Never returns.

@@ -81,11 +81,19 @@ impl Door {
             };
             tokio::select! {
                 () = sleep(pause) => {}
+                () = self.0.revisit.notified(), if failures == 0 => {}
                 _ = door.changed() => changed_at = Instant::now(),
                 // A new off-site node may stand behind another firewall.
                 () = self.until_gate_changes(mark), if can_answer && open.is_some() => {}
             }
         }
+    }
+
+    /// Whether an open door fails this unit too. The regular visits then begin at once, and warn if that lasts.
+    pub(super) async fn is_out_of_reach(&self) -> bool {
+        let Some(open) = self.open() else { return false };
+        self.0.revisit.notify_one();
+        !matches!(timeout(VISIT_TIME_MAX, certificate_at(&open.row.name, open.row.ports.pages)).await, Ok(Ok(_)))
     }
 
     async fn until_gate_changes(&self, mark: u64) {

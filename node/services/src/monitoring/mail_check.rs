@@ -28,10 +28,15 @@ pub(crate) enum Finding {
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Attempt {
+    /// The server has accepted a message.
+    Delivered,
+    /// It has accepted the login and a recipient.
     Accepted,
     Failed,
-    /// A refused password, or a refused message. Another check could lock the account, and would not send a message.
-    Refused,
+    /// Another login with the same password could lock the account.
+    LoginRefused,
+    /// A check without a message would not notice that.
+    MessageRefused,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
@@ -49,6 +54,9 @@ struct Record {
     /// The failure needs no second look.
     #[n(4)]
     is_certain: bool,
+    /// Since a refused message, only an accepted one is evidence, also under other settings.
+    #[n(5)]
+    needs_message: bool,
 }
 
 impl Record {
@@ -58,6 +66,7 @@ impl Record {
             _ if self.is_certain => Finding::Fails,
             (_, Some(since_ms)) if has_lasted(since_ms) => Finding::Fails,
             (_, Some(_)) => Finding::Retried,
+            _ if self.needs_message => Finding::Retried,
             (Some(at_ms), None) => Finding::Accepted { at_ms },
             (None, None) => Finding::Untried,
         }
@@ -67,6 +76,8 @@ impl Record {
         let since_ms = self.failed_ms.unwrap_or(now_ms);
         let failed = Self { failed_ms: Some(since_ms), ..self };
         match attempt {
+            Attempt::Delivered => Self { needs_message: false, ..self.after(Attempt::Accepted, now_ms) },
+            Attempt::MessageRefused => Self { needs_message: true, ..self.after(Attempt::LoginRefused, now_ms) },
             Attempt::Accepted => Self {
                 accepted_ms: Some(now_ms),
                 failed_ms: None,
@@ -77,7 +88,7 @@ impl Record {
             Attempt::Failed => {
                 Self { due_ms: now_ms + ((now_ms - since_ms) / 4).clamp(RETRY_MS_MIN, RETRY_MS_MAX), ..failed }
             }
-            Attempt::Refused => Self { due_ms: now_ms + DAY_MS, is_certain: true, ..failed },
+            Attempt::LoginRefused => Self { due_ms: now_ms + DAY_MS, is_certain: true, ..failed },
         }
     }
 }
@@ -120,7 +131,7 @@ impl MailCheck {
     /// An operator has seen this outcome, so no report may be more hopeful.
     pub(crate) fn note_test(&self, mail: &Mail, attempt: Attempt, now_ms: i64) {
         self.note(mail, attempt, now_ms);
-        self.known().record.is_certain = attempt != Attempt::Accepted;
+        self.known().record.is_certain = attempt != Attempt::Delivered;
     }
 
     /// A message has not reached the server, so the next check does not wait for tomorrow.
@@ -153,7 +164,7 @@ impl MailCheck {
         let (settings, mut known) = (crc32fast::hash(&codec::encode_row(&plain)), self.known());
         let former = known.password.replace(mail.password.clone());
         if known.record.settings != settings || former.is_some_and(|former| former != mail.password) {
-            known.record = Record { settings, ..Record::default() };
+            known.record = Record { settings, needs_message: known.record.needs_message, ..Record::default() };
         }
         known
     }
@@ -179,11 +190,20 @@ mod tests {
         assert_eq!([300_000, 301_000].map(|ms| failed.finding(ms)), [Finding::Retried, Finding::Fails]);
     }
 
+    #[test]
+    fn after_a_refused_message_only_an_accepted_message_is_evidence() {
+        let checked = Record::default().after(Attempt::MessageRefused, 0).after(Attempt::Accepted, 1);
+        assert_eq!(
+            [checked, checked.after(Attempt::Delivered, 2)].map(|it| it.finding(3)),
+            [Finding::Retried, Finding::Accepted { at_ms: 2 }]
+        );
+    }
+
     #[tokio::test]
     async fn a_refused_password_waits_for_the_next_day_or_for_another_password_also_after_a_restart() {
         let (folder, mail) = (tempfile::tempdir().unwrap(), Mail { server: "smtp:587".into(), ..Mail::default() });
         let first = MailCheck::load(folder.path().join("check"));
-        first.note(&mail, Attempt::Refused, 0);
+        first.note(&mail, Attempt::LoginRefused, 0);
         first.save().await;
         let check = MailCheck::load(first.file);
         check.doubt();

@@ -194,7 +194,7 @@ impl Page {
             Finding::Moved => Reach::LostAddress(causes::PAGE_MOVED.with([address, &local])),
             Finding::Blocked => Reach::LostAddress(causes::PAGE_BLOCKED.with([address])),
             Finding::NoSuchName => Reach::LostAddress(causes::PAGE_NAME_FAILS.with([address])),
-            Finding::CertificateExpired => Reach::LostAddress(causes::PAGE_EXPIRED.with([address])),
+            Finding::BadCertificate => Reach::LostAddress(causes::PAGE_CERTIFICATE.with([address])),
         }
     }
 }

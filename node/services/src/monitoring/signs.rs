@@ -39,6 +39,8 @@ pub(crate) enum Sign {
     MailAccepted = 1 << 14,
     MailRetried = 1 << 15,
     MailFails = 1 << 16,
+    RefusesImages = 1 << 28,
+    LogDeleted = 1 << 29,
 }
 
 #[derive(Clone, Copy, Default, Debug)]
@@ -78,7 +80,7 @@ impl Signs {
     pub(crate) fn mail_age(self, now_ms: i64) -> Duration {
         /// The other node's time may be this far ahead.
         const AHEAD_MS: i64 = 3_600_000;
-        let since_ms = now_ms + AHEAD_MS - i64::from(self.bits >> MINUTE_SHIFT) * 60_000;
+        let since_ms = now_ms + AHEAD_MS - i64::from(self.bits >> MINUTE_SHIFT) % MINUTES * 60_000;
         Duration::from_millis((since_ms.rem_euclid(MINUTES * 60_000) - AHEAD_MS).try_into().unwrap_or(0))
     }
 }

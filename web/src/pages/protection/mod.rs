@@ -94,11 +94,9 @@ impl Protection<'_> {
             copies::lacks_disk(report),
             self.spare().is_some_and(|spare| is_amber(spare.tone)),
         ];
-        let amber = self
-            .rows
-            .iter()
-            .map(rows::Row::needs_attention)
-            .chain(panels.into_iter().filter(|_| !self.rows.is_empty()))
+        let amber = panels
+            .into_iter()
+            .filter(|_| !self.rows.is_empty())
             .chain(
                 copies::rows(&self.visit.zone, report)
                     .into_iter()
@@ -106,7 +104,15 @@ impl Protection<'_> {
             )
             .chain(self.checks().into_iter().map(|line| !line.advice.is_empty()))
             .chain(self.computers.iter().map(|card| is_amber(card.tone)));
-        verdict::Verdict::of(report, &self.tasks, amber.filter(|is_amber| *is_amber).count())
+        // Most amber parts have a task, and count once.
+        let has_task = |name: &String| {
+            self.tasks.open.iter().any(|task| task.nodes.contains(name) || task.title.starts_with(name))
+        };
+        let rows = self.rows.iter().filter(|row| row.needs_attention() && !has_task(&row.place.name));
+        verdict::Verdict::of(
+            report,
+            self.tasks.open.len().max(amber.filter(|is_amber| *is_amber).count()) + rows.count(),
+        )
     }
 
     fn spare(&self) -> Option<Shown> {

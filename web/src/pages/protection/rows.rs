@@ -4,10 +4,11 @@ use super::{copies, days, door, locks};
 use crate::pages::claims::Shown;
 use crate::when::Zone;
 use plantao_proto::public::v1;
+use plantao_text::claims::Claim;
 
 pub(super) struct Row<'a> {
     pub(super) place: &'a v1::ProtectionPlace,
-    /// The claims first.
+    /// Those that the off-site node has too come first.
     pub(super) cells: Vec<Shown>,
     pub(super) days: days::Bar,
     /// What the cells have no room for.
@@ -43,6 +44,9 @@ impl<'a> Row<'a> {
             cells.extend(others.into_iter().filter_map(|(label, cell)| {
                 cell.map(|(tone, brief)| Shown { tone, label, title: label, answer: brief.clone(), brief })
             }));
+            cells.sort_by_key(|cell| {
+                ![Claim::Saves.label(), Claim::Mail.label(), "Dados", "Imagens"].contains(&cell.label)
+            });
             Self { place, cells, days: days::Bar::of(place, zone, report.now_ms), remarks }
         };
         report.places.iter().map(row).collect()

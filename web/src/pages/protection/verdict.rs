@@ -1,6 +1,5 @@
 //! The one answer at the top of *Proteção*. Pure.
 
-use super::tasks::Tasks;
 use plantao_proto::public::v1::{self, protection_place::State};
 
 /// The topic of the proof among the lines.
@@ -13,12 +12,12 @@ pub(super) struct Verdict {
 }
 
 impl Verdict {
-    /// `amber` counts the parts of the page below the list that are amber or red. Most of them have a task too.
-    pub(super) fn of(report: &v1::GetProtectionResponse, tasks: &Tasks, amber: usize) -> Self {
+    /// `count` is the number of things on the page that need attention.
+    pub(super) fn of(report: &v1::GetProtectionResponse, count: usize) -> Self {
         let is_out =
             |place: &&v1::ProtectionPlace| matches!(place.state(), State::Silent | State::CutOff | State::Unfit);
         let out = Vec::from_iter(report.places.iter().filter(is_out).map(|place| place.name.as_str()));
-        let count = tasks.open.len().max(amber);
+
         let is_unknown = report.claims.iter().any(|claim| claim.standing() == "unknown");
         let (tone, title, reason) = if report.stopped {
             (
@@ -58,7 +57,6 @@ impl Verdict {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::standing::Standing;
 
     #[test]
     fn an_empty_list_is_no_proof_of_the_copies() {
@@ -69,7 +67,7 @@ mod tests {
                 lines: vec![v1::ProtectionLine { topic, advice: advice.into(), ..Default::default() }],
                 ..Default::default()
             };
-            Verdict::of(&report, &Tasks::of(&report, Standing::Works), amber).tone
+            Verdict::of(&report, amber).tone
         };
         assert_eq!(
             [

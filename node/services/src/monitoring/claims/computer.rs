@@ -42,16 +42,18 @@ impl Computer {
         let Some(signs) = self.signs else {
             return (if network.has_majority { Fails } else { Unknown })(causes::SILENT.with([]));
         };
-        if self.is_verifying {
+        if self.is_verifying && !self.has_bad_disk {
             return Unknown(causes::STARTING.with([]));
         }
         let is_current = signs.has(Sign::Stores) && (signs.has(Sign::Confirmed) || !self.is_unit);
         let faults = [
             (self.has_bad_disk, causes::BAD_DISK),
+            (signs.has(Sign::LogDeleted), causes::LOG_DELETED),
             (network.has_full_disks, causes::DISKS_FULL),
             (!is_current && !network.has_majority, causes::NO_MAJORITY),
             (!is_current, causes::NOT_CURRENT),
             (self.is_unit && !signs.has(Sign::HasRootKey), causes::NO_KEY),
+            (signs.has(Sign::RefusesImages), causes::REFUSES_IMAGES),
         ];
         let fault = faults.into_iter().find(|(is_there, _)| *is_there).map(|(_, cause)| cause.with([]));
         fault.or_else(|| self.unsteady.clone()).map_or(State::from_evidence(Claim::Saves, signs.age), Fails)

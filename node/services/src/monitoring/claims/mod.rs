@@ -24,12 +24,14 @@ use computer::{Computer, Network};
 use plantao_domain::notices::Notice;
 use plantao_domain::rows;
 use plantao_domain::upgrade::LEVEL_EVIDENCE;
+use plantao_node_data::images::keeping::KeepingFigures;
 use plantao_node_data::requests::outbox::State as Outbox;
 use plantao_node_data::requests::{Error, Requests};
 use plantao_node_raft::consensus::{Consensus, Link, MemberStatus, Status};
 use plantao_text::claims::{Claim, causes};
 use state::duration;
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use steadiness::Recent;
@@ -45,6 +47,9 @@ pub struct Parts {
     pub pages: Pages,
     pub mail: MailCheck,
     pub door: Door,
+    pub images: Arc<KeepingFigures>,
+    /// The folder of the Raft log.
+    pub log: PathBuf,
     /// `notices.after`.
     pub after: Duration,
     /// `notices.explanations`.
@@ -52,7 +57,7 @@ pub struct Parts {
 }
 
 /// For each claim that does not hold, its cause and since when this node has seen that.
-type Onsets = BTreeMap<(Claim, u64, String), (&'static str, Instant)>;
+type Onsets = BTreeMap<(Claim, u64, String), (String, Instant)>;
 
 /// Cheap to clone.
 #[derive(Clone)]
@@ -65,7 +70,7 @@ impl Claims {
 
     /// Never returns.
     pub async fn run(self) {
-        tokio::join!(self.announce(), self.watch());
+        tokio::join!(self.witness(), self.watch());
     }
 
     pub(crate) fn mail(&self) -> &MailCheck {
@@ -227,7 +232,7 @@ impl Claims {
         let before = onsets.clone();
         onsets.retain(|(claim, ..), _| judged.iter().all(|one| one.claim != *claim));
         for one in &mut judged {
-            let Some(cause) = one.state.cause().map(|cause| cause.kind.name) else { continue };
+            let Some(cause) = one.state.cause().map(|cause| cause.values.concat() + cause.kind.name) else { continue };
             let key = (one.claim, one.node, one.subject.clone());
             let since =
                 before.get(&key).filter(|(known, _)| *known == cause).map_or_else(Instant::now, |(_, since)| *since);

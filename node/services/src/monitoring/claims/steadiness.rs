@@ -41,7 +41,9 @@ impl Recent {
         let closed = self.closed_at(|known| known == topic);
         let own = || self.outages.iter().filter(|one| one.node.0 == node && Some(one.during.start) > closed);
         let starts = Vec::from_iter(own().filter(|one| one.was_stopped).map(|one| one.during));
-        let alone = Vec::from_iter(own().filter(|one| !one.is_part_of(&self.stoppages)).map(|one| one.during));
+        let alone = Vec::from_iter(
+            own().filter(|one| !one.is_part_of(&self.stoppages)).map(|one| one.during).filter(is_noticed),
+        );
         let all = self.open_stoppages();
         let found = [
             (starts.len() > STARTS_MAX, starts, causes::RESTARTS),
@@ -61,13 +63,13 @@ impl Recent {
     /// The longest pause between the short stoppages of a network that comes and goes.
     pub(crate) fn turn(&self) -> Duration {
         let mut short = self.open_stoppages();
-        short.retain(|one| one.length_ms() >= NOTICED_MS && duration(one.length_ms()) < self.after);
+        short.retain(|one| duration(one.length_ms()) < self.after);
         short.windows(2).map(|pair| duration(pair[1].start.millis() - pair[0].end.millis())).max().unwrap_or_default()
     }
 
     fn open_stoppages(&self) -> Vec<Interval> {
         let closed = self.closed_at(|topic| topic.starts_with("alone-"));
-        self.stoppages.iter().copied().filter(|one| Some(one.start) > closed).collect()
+        self.stoppages.iter().copied().filter(is_noticed).filter(|one| Some(one.start) > closed).collect()
     }
 
     fn closed_at(&self, is_topic: impl Fn(&str) -> bool) -> Option<ClusterTime> {
@@ -75,9 +77,12 @@ impl Recent {
     }
 
     fn weigh(&self, times: &[Interval]) -> Duration {
-        let noticed = times.iter().map(|one| one.length_ms()).filter(|ms| *ms >= NOTICED_MS);
-        repeated(noticed.map(duration), self.after)
+        repeated(times.iter().map(|one| duration(one.length_ms())), self.after)
     }
+}
+
+fn is_noticed(outage: &Interval) -> bool {
+    outage.length_ms() >= NOTICED_MS
 }
 
 /// The sum of these outages, in which it takes at least three to exceed `limit`.

@@ -1,13 +1,19 @@
-//! Collects this node's evidence about itself, and announces it. It reads only memory, because the disk may be what hangs.
+//! Collects this node's evidence about itself, and announces it. The announcement reads only memory, because the disk may be what hangs.
 
 use super::Claims;
 use crate::monitoring::mail_check::Finding;
 use crate::monitoring::pages::Reach;
 use crate::monitoring::signs::Sign;
+use plantao_node_base::work::blocking;
+use std::collections::BTreeSet;
+use std::io::ErrorKind;
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 const ANNOUNCE_EVERY: Duration = Duration::from_millis(200);
+const LIST_LOG_EVERY: Duration = Duration::from_secs(3);
 /// Outlasts an election, and the lag that an import allows a slow voter.
 const CURRENT_FOR: Duration = Duration::from_secs(6);
 
@@ -22,10 +28,15 @@ struct Progress {
 }
 
 impl Claims {
-    pub(super) async fn announce(&self) {
+    pub(super) async fn witness(&self) {
+        let is_log_deleted = AtomicBool::new(false);
+        tokio::join!(self.announce(&is_log_deleted), watch_log(&self.0.log, &is_log_deleted));
+    }
+
+    async fn announce(&self, is_log_deleted: &AtomicBool) {
         let mut progress = Progress::default();
         loop {
-            let signs = self.0.door.own_signs().with(self.storing(&mut progress)).with(self.pages());
+            let signs = self.0.door.own_signs().with(self.storing(&mut progress, is_log_deleted)).with(self.pages());
             let signs = match self.0.mail.finding(self.consensus().time().millis()) {
                 Finding::Accepted { at_ms } => signs.with_mail_accepted(at_ms),
                 other => signs
@@ -36,7 +47,8 @@ impl Claims {
         }
     }
 
-    fn storing(&self, progress: &mut Progress) -> [(Sign, bool); 4] {
+    fn storing(&self, progress: &mut Progress, is_log_deleted: &AtomicBool) -> [(Sign, bool); 6] {
+        let is_log_deleted = is_log_deleted.load(Ordering::Relaxed);
         let (consensus, leader) = (self.consensus(), self.consensus().status().leader);
         if self.0.outages.condition().is_confirmed {
             progress.confirmed_at = Some(Instant::now());
@@ -49,7 +61,12 @@ impl Claims {
         };
         [
             (Sign::Attests, true),
-            (Sign::Stores, is_fresh(progress.current_at) && consensus.disk_fault(consensus.node()).is_none()),
+            (
+                Sign::Stores,
+                is_fresh(progress.current_at) && !is_log_deleted && consensus.disk_fault(consensus.node()).is_none(),
+            ),
+            (Sign::LogDeleted, is_log_deleted),
+            (Sign::RefusesImages, self.0.images.refuses()),
             (Sign::Confirmed, is_fresh(progress.confirmed_at)),
             (Sign::HasRootKey, !self.0.requests.keyring().is_sealed()),
         ]
@@ -79,5 +96,29 @@ impl Claims {
             .into_iter()
             .map(|(address, reach)| (address, if hears { reach } else { Reach::Awaited }))
             .collect()
+    }
+}
+
+/// Writes to an open file succeed after its deletion, and are lost at the next start. A later file does not bring them back.
+async fn watch_log(folder: &Path, is_deleted: &AtomicBool) {
+    let mut known = BTreeSet::new();
+    loop {
+        let folder = folder.to_owned();
+        let listing = blocking(move || {
+            std::fs::read_dir(folder)?.map(|entry| Ok(entry?.path())).collect::<std::io::Result<BTreeSet<_>>>()
+        });
+        let listed = listing
+            .await
+            .ok()
+            .filter(|listed| listed.as_ref().err().is_none_or(|error| error.kind() == ErrorKind::NotFound));
+        if let Some(mut files) = listed.map(Result::unwrap_or_default) {
+            files.retain(|file| file.extension().is_some_and(|end| end == "wal"));
+            let is_gone = files.is_empty() || (is_deleted.load(Ordering::Relaxed) && files.is_disjoint(&known));
+            is_deleted.store(is_gone && !known.is_empty(), Ordering::Relaxed);
+            if !is_gone {
+                known = files;
+            }
+        }
+        sleep(LIST_LOG_EVERY).await;
     }
 }

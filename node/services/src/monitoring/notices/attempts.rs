@@ -160,12 +160,13 @@ impl Attempts {
         let has_it = |to: &str| notice.has_served(to) || matches!(attempt(to), Some(Attempt::Accepted));
         let recipients = &notice.mail(current).to;
         let works = recipients.iter().any(|to| has_it(to));
-        let is_closed = |to: &str| match attempt(to) {
-            Some(Attempt::Failed { refusal: Refusal { is_permanent: true, is_of_server }, .. }) => {
-                notice.former_mail.is_some() || (works && !is_of_server)
-            }
-            _ => false,
-        };
+        let is_closed =
+            |to: &str| match attempt(to) {
+                Some(Attempt::Failed { refusal: Refusal { is_permanent: true, is_of_server }, .. }) => {
+                    if *is_of_server { notice.former_mail.is_some() } else { works }
+                }
+                _ => false,
+            };
         recipients.iter().filter(|to| has_it(to) || is_closed(to)).cloned().collect()
     }
 }
@@ -259,7 +260,7 @@ mod tests {
     #[test]
     fn a_former_server_holds_nothing_back_and_a_refused_password_is_not_repeated() {
         let outbox = [Notice { former_mail: Some(Box::new(mail())), ..notice("a") }, notice("b")];
-        for (refusal, is_dropped) in [(AWAY, false), (BAD_LOGIN, true)] {
+        for (refusal, is_dropped) in [(AWAY, false), (CLOSED, false), (BAD_LOGIN, true)] {
             let mut attempts = Attempts::default();
             let answer = |name: &str| Some(if name.starts_with('a') { Err(refusal) } else { Ok(()) });
             round(&mut attempts, &outbox, Instant::now(), answer);

@@ -37,7 +37,7 @@ impl Courier {
                     Err(_) => Err(Refusal { is_of_server: false, is_permanent: false }),
                 };
                 match (check, result) {
-                    (Some(check), Ok(())) => check.note(&mail, Attempt::Accepted, began_ms),
+                    (Some(check), Ok(())) => check.note(&mail, Attempt::Delivered, began_ms),
                     (Some(check), Err(refusal)) if refusal.is_of_server => check.doubt(),
                     _ => {}
                 }

@@ -49,8 +49,9 @@ impl Notices {
         let results = timeout(TEST_TIME_MAX, sending).await;
         let best = results.iter().flatten().min_by_key(|result| result.is_err());
         let outcome = match best {
-            Some(Ok(())) => Attempt::Accepted,
-            Some(Err(unsent)) if unsent.is_refused_login() || !unsent.refusal.is_of_server => Attempt::Refused,
+            Some(Ok(())) => Attempt::Delivered,
+            Some(Err(unsent)) if unsent.is_refused_login() => Attempt::LoginRefused,
+            Some(Err(unsent)) if !unsent.refusal.is_of_server => Attempt::MessageRefused,
             _ => Attempt::Failed,
         };
         self.claims.mail().note_test(&mail, outcome, self.now().millis());
@@ -87,7 +88,7 @@ impl Notices {
                 let probed = Box::pin(smtp::probe(&mail, self.identity.cluster().as_str())).await;
                 let outcome = probed.err().map_or(Attempt::Accepted, |unsent| {
                     warn!(refusal = ?unsent.refusal, "the mail server does not accept this node");
-                    if unsent.is_refused_login() { Attempt::Refused } else { Attempt::Failed }
+                    if unsent.is_refused_login() { Attempt::LoginRefused } else { Attempt::Failed }
                 });
                 // An operator's test may have overtaken this one.
                 if has_line() && settings() == mail && check.is_due(&mail, self.now().millis()) {

@@ -5,6 +5,7 @@ use super::stalled::{DeliveryWatch, Waiting};
 use crate::monitoring::claims::{Judged, State};
 use crate::monitoring::outages::earlier;
 use crate::monitoring::pages::Reach;
+use crate::monitoring::signs::Sign;
 use crate::monitoring::warnings::{self, Warning};
 use crate::monitoring::{links, mail_check, sources, todo, units};
 use plantao_domain::{NodeId, rows};
@@ -145,7 +146,14 @@ impl<'a> TroubleScan<'a> {
         let (notices, state) = (self.notices, &saves.state);
         // A replacement has the name of the lost computer, so the end of its wait would read as the return of that one.
         let joined_at = rows::node(notices.requests.view(), NodeId(saves.node))?.map(|row| row.joined_at);
-        let has_never_run = |one: &MemberStatus| !one.voter && one.matched.is_none_or(|index| index == 0);
+        let has_stored = notices
+            .requests
+            .consensus()
+            .reachability()
+            .offers(saves.node, std::time::Instant::now())
+            .is_some_and(|(signs, _)| signs & Sign::Stores as u32 != 0);
+        let has_never_run =
+            |one: &MemberStatus| !has_stored && !one.voter && one.matched.is_none_or(|index| index == 0);
         let is_new = joined_at > Some(earlier(notices.now(), FIRST_START_WITHIN))
             && self.status.member(saves.node).is_some_and(has_never_run);
         let is_stranded = links
