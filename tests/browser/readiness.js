@@ -60,6 +60,20 @@ await becomes("goes_on", "holds");
 await find(reception, "Este navegador não continua").waitFor({ state: "hidden" });
 await reception.context().close();
 
+step("a phone that moves to mobile data as the line fails does not vouch for its computer");
+const phone = await enter("eduardo");
+await ready(phone);
+await go(phone, chart);
+leaveTheClinic();
+drop("centro", "input", "iifname != lo");
+await sees(phone, "Se alguém trabalhou sem internet nesta unidade");
+await until(async () => (await go(phone, chart), /Se alguém trabalhou sem internet/.test(await phone.innerText(".alerts"))));
+await phone.context().close();
+returnToTheClinic();
+mend("centro");
+await becomes("reached", "holds");
+await until(() => succeeds("plantao status --check"));
+
 step("the computer gets another address");
 const desk = await enter("eduardo");
 await ready(desk);
@@ -82,22 +96,11 @@ assert.match(desk.url(), /entrar/);
 await go(manager, "/agenda");
 await sees(manager, "Renata Lima · ");
 assert.doesNotMatch(mails().slice(before), /Resolvido/);
-await Promise.all([desk, manager].map((page) => page.context().close()));
+await browser.close();
 returnToTheClinic();
 renumber(world.hosts.centro);
 await becomes("reached", "holds");
 await until(() => mails().includes("Resolvido: centro: o endereço"));
-
-step("a phone that moves to mobile data as the line fails does not vouch for its computer");
-const phone = await enter("eduardo");
-await ready(phone);
-await go(phone, chart);
-leaveTheClinic();
-drop("centro", "input", "iifname != lo");
-await sees(phone, "Se alguém trabalhou sem internet nesta unidade");
-await until(async () => (await go(phone, chart), /Se alguém trabalhou sem internet/.test(await phone.innerText(".alerts"))));
-await browser.close();
-mend("centro");
 
 step("a new root makes all evidence void");
 await becomes("goes_on", "holds");

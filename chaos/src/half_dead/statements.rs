@@ -42,6 +42,10 @@ pub(super) async fn judge(clinic: &mut Clinic, faults: &[Fault]) -> anyhow::Resu
     let mails = clinic.servers.mails();
     let (mut struck, mut broken) = (Instant::now(), Vec::new());
     for fault in faults {
+        // A machine whose disk hangs while it starts is wholly dead, not half.
+        if fault.ailment.is_of_disk() && faults.iter().any(|other| other.at == fault.at && other.ailment.restarts()) {
+            broken.extend(recovery(clinic).await?.err().map(|seen| format!("a restart does not end well: {seen}")));
+        }
         struck = Instant::now();
         if fault.ailment.comes_and_goes() {
             broken.extend(claims::come_and_go(clinic, *fault, faults).await?);
