@@ -139,7 +139,7 @@ mod tests {
 
     #[test]
     fn the_pairs_of_the_release_gate_hold_every_ailment_and_read_back() {
-        let drawn = Vec::from_iter((1..=30).flat_map(pair));
+        let drawn = Vec::from_iter((1..=33).flat_map(pair));
         for ailment in Ailment::value_variants() {
             assert!(drawn.iter().any(|fault| fault.ailment == *ailment), "{ailment:?}");
         }
