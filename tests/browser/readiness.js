@@ -4,14 +4,16 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { audit, browser, find, sees, submit } from "./chromium.js";
-import { Client, PASSWORD, managersLink, run, succeeds, until, world } from "./clinic.js";
-import { crash, drop, mend, on, ready } from "./computer.js";
+import { Client, PASSWORD, managersLink, run, seats, succeeds, until, world } from "./clinic.js";
+import { crash, drop, lead, mend, on, ready } from "./computer.js";
 import { enter, go, look, step } from "./locked.js";
 
 const renata = await new Client("centro").accept(managersLink, "renata", true);
 await renata.invite("julia", "Júlia Prado", "reception", "centro");
 await renata.invite("eduardo", "Eduardo Rocha", "clinician", "centro");
-const chart = `/prontuario?paciente=${await renata.register("Ana Prado")}`;
+const patient = await renata.register("Ana Prado");
+await renata.book(patient, seats("centro", [])[0], "08:00");
+const chart = `/prontuario?paciente=${patient}`;
 const claim = (name) => JSON.parse(run("plantao status -o json")).claims.find((one) => one.claim === name && one.subject === "centro");
 const becomes = (name, state) => until(() => claim(name).state === state).catch(() => assert.fail(run("plantao status")));
 const mails = () => readFileSync("../acme/mails", "utf8");
@@ -37,6 +39,8 @@ run(`sed -i -E '/^(public|admin|peer) =/s/${world.hosts.centro}/0.0.0.0/' ../cen
 run(`sed -i -E '/_NODE=/s/${world.hosts.centro}/127.0.0.1/' ../centro/web.env`);
 crash();
 await becomes("reached", "holds");
+// The leader makes the list of `todo`, and the off-site node cannot read names.
+await lead("jardins");
 await until(() => succeeds("plantao status --check"));
 
 step("one ready browser does not speak for reception's");
