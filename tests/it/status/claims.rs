@@ -106,3 +106,14 @@ fn a_voter_whose_log_was_deleted_under_it_is_no_spare() {
     site.run("cofre", "mv *.wal data/log");
     expect(&site, "spare", &["holds"]);
 }
+
+#[test]
+#[ignore = "tier long"]
+fn a_chunk_folder_that_takes_nothing_shows_before_the_next_image_and_so_does_its_repair() {
+    let site = Site::installed();
+    // Permissions would not stop root.
+    site.run("cofre", "mv data/chunks kept && ln -s chunks data/chunks");
+    site.until(OFFICE, "plantao status --check", 4, "cofre: não consegue guardar imagens");
+    site.run("cofre", "rm data/chunks && mv kept data/chunks");
+    expect(&site, "saves", &["holds"; 3]);
+}

@@ -149,7 +149,7 @@ impl App {
             requests: self.requests.clone(),
             outages,
             pages,
-            images: Arc::clone(self.keeper.figures()),
+            chunks: self.images.chunks().clone(),
             log: self.core.data.log(),
             mail: MailCheck::load(self.core.data.mail_check()),
             door,

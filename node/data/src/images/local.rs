@@ -13,8 +13,12 @@ use plantao_domain::{ChunkId, ClusterTime, NodeId, StoreIncarnation, UploadId, V
 use plantao_node_raft::disk_space::free_bytes;
 use plantao_node_store::chunks::{ChunkStore, GetError, PutError, disk_identity};
 use plantao_node_store::storage::state::StateStore;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
+use tokio::time::Instant;
+
+/// Repair tries again sooner, if the chunk is still wanted.
+const REFUSAL_COUNTS_FOR: Duration = Duration::from_secs(15 * 60);
 
 /// Where and when a chunk became durable.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -44,6 +48,7 @@ struct Inner {
     store: Option<ChunkStore>,
     state: Arc<dyn StateStore>,
     notes: Notes,
+    refused_at: Mutex<Option<Instant>>,
 }
 
 /// A handle to this node's chunk directory. Cheap to clone.
@@ -53,7 +58,7 @@ pub struct LocalChunks(Arc<Inner>);
 impl LocalChunks {
     /// `store` is `None` where the directory could not be opened: the node serves everything else.
     pub fn new(node: NodeId, store: Option<ChunkStore>, state: Arc<dyn StateStore>) -> Self {
-        Self(Arc::new(Inner { node, store, state, notes: Notes::default() }))
+        Self(Arc::new(Inner { node, store, state, notes: Notes::default(), refused_at: Mutex::default() }))
     }
 
     pub fn node(&self) -> NodeId {
@@ -91,6 +96,20 @@ impl LocalChunks {
         self.store().and_then(|store| free_bytes(store.directory().path())).is_some_and(|free| free >= bytes)
     }
 
+    /// Whether the directory has refused the last chunk, and did so lately.
+    pub fn has_refused(&self) -> bool {
+        self.refused_at().is_some_and(|at| at.elapsed() < REFUSAL_COUNTS_FOR)
+    }
+
+    /// The cause of the refusal has ended.
+    pub fn forget_refusal(&self) {
+        *self.refused_at() = None;
+    }
+
+    fn refused_at(&self) -> MutexGuard<'_, Option<Instant>> {
+        self.0.refused_at.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     /// Makes a chunk durable here; `of` is the upload that it belongs to, and its number in it.
     ///
     /// # Errors
@@ -105,7 +124,11 @@ impl LocalChunks {
         let (Some(incarnation), Some(store)) = (self.registered().map_err(KeepError::State)?, self.store()) else {
             return Err(KeepError::NoStore);
         };
-        let kept = store.put(id, sealed).await.map_err(KeepError::Put)?;
+        let kept = store.put(id, sealed).await;
+        if !matches!(kept, Err(PutError::Size { .. } | PutError::OtherBytes { .. })) {
+            *self.refused_at() = kept.is_err().then(Instant::now);
+        }
+        let kept = kept.map_err(KeepError::Put)?;
         if kept.incarnation != incarnation {
             // Renewed meanwhile: the new one is not registered yet.
             return Err(KeepError::NoStore);

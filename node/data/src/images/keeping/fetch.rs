@@ -127,9 +127,7 @@ impl Keeper {
                 Ok(sealed) => {
                     failing.note(node, false, Instant::now());
                     let length = sealed.len() as u64;
-                    let kept = self.chunks.put(id, sealed, None).await;
-                    self.figures.set_refused_at(matches!(kept, Err(KeepError::Put(_))).then(Instant::now));
-                    let receipt = kept.map_err(FetchError::Keep)?;
+                    let receipt = self.chunks.put(id, sealed, None).await.map_err(FetchError::Keep)?;
                     self.figures.fetched.fetch_add(1, Ordering::Relaxed);
                     self.figures.fetched_bytes.fetch_add(length, Ordering::Relaxed);
                     return Ok(receipt);

@@ -77,7 +77,6 @@ pub struct KeepingFigures {
     without_source: AtomicU64,
     unlinked: AtomicU64,
     bad_at: Mutex<Option<Instant>>,
-    refused_at: Mutex<Option<Instant>>,
 }
 
 impl KeepingFigures {
@@ -100,17 +99,6 @@ impl KeepingFigures {
     pub fn bad_lately(&self) -> bool {
         let at = *self.bad_at.lock().unwrap_or_else(PoisonError::into_inner);
         at.is_some_and(|at| at.elapsed() < BAD_LATELY)
-    }
-
-    /// Whether the directory has refused the last chunk that repair brought.
-    pub fn refuses(&self) -> bool {
-        /// Repair tries again sooner, if the chunk is still wanted.
-        const LATELY: Duration = Duration::from_secs(15 * 60);
-        self.refused_at.lock().unwrap_or_else(PoisonError::into_inner).is_some_and(|at| at.elapsed() < LATELY)
-    }
-
-    fn set_refused_at(&self, at: Option<Instant>) {
-        *self.refused_at.lock().unwrap_or_else(PoisonError::into_inner) = at;
     }
 
     fn note_bad(&self) {

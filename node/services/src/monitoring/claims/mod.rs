@@ -24,7 +24,7 @@ use computer::{Computer, Network};
 use plantao_domain::notices::Notice;
 use plantao_domain::rows;
 use plantao_domain::upgrade::LEVEL_EVIDENCE;
-use plantao_node_data::images::keeping::KeepingFigures;
+use plantao_node_data::images::LocalChunks;
 use plantao_node_data::requests::outbox::State as Outbox;
 use plantao_node_data::requests::{Error, Requests};
 use plantao_node_raft::consensus::{Consensus, Link, MemberStatus, Status};
@@ -47,7 +47,7 @@ pub struct Parts {
     pub pages: Pages,
     pub mail: MailCheck,
     pub door: Door,
-    pub images: Arc<KeepingFigures>,
+    pub chunks: LocalChunks,
     /// The folder of the Raft log.
     pub log: PathBuf,
     /// `notices.after`.

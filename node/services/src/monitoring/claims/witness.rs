@@ -5,6 +5,9 @@ use crate::monitoring::mail_check::Finding;
 use crate::monitoring::pages::Reach;
 use crate::monitoring::signs::Sign;
 use plantao_node_base::work::blocking;
+use plantao_node_data::images::LocalChunks;
+use rustix::fs::{Access, access};
+use rustix::io::Errno;
 use std::collections::BTreeSet;
 use std::io::ErrorKind;
 use std::path::Path;
@@ -13,7 +16,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 const ANNOUNCE_EVERY: Duration = Duration::from_millis(200);
-const LIST_LOG_EVERY: Duration = Duration::from_secs(3);
+const LOOK_AT_FOLDERS_EVERY: Duration = Duration::from_secs(3);
 /// Outlasts an election, and the lag that an import allows a slow voter.
 const CURRENT_FOR: Duration = Duration::from_secs(6);
 
@@ -27,16 +30,27 @@ struct Progress {
     goal: Option<(u64, Instant)>,
 }
 
+/// What the last look at the node's folders found.
+#[derive(Default)]
+struct Folders {
+    is_log_deleted: AtomicBool,
+    are_chunks_closed: AtomicBool,
+}
+
 impl Claims {
     pub(super) async fn witness(&self) {
-        let is_log_deleted = AtomicBool::new(false);
-        tokio::join!(self.announce(&is_log_deleted), watch_log(&self.0.log, &is_log_deleted));
+        let folders = Folders::default();
+        tokio::join!(
+            self.announce(&folders),
+            watch_log(&self.0.log, &folders.is_log_deleted),
+            watch_chunks(&self.0.chunks, &folders.are_chunks_closed)
+        );
     }
 
-    async fn announce(&self, is_log_deleted: &AtomicBool) {
+    async fn announce(&self, folders: &Folders) {
         let mut progress = Progress::default();
         loop {
-            let signs = self.0.door.own_signs().with(self.storing(&mut progress, is_log_deleted)).with(self.pages());
+            let signs = self.0.door.own_signs().with(self.storing(&mut progress, folders)).with(self.pages());
             let signs = match self.0.mail.finding(self.consensus().time().millis()) {
                 Finding::Accepted { at_ms } => signs.with_mail_accepted(at_ms),
                 other => signs
@@ -47,8 +61,8 @@ impl Claims {
         }
     }
 
-    fn storing(&self, progress: &mut Progress, is_log_deleted: &AtomicBool) -> [(Sign, bool); 6] {
-        let is_log_deleted = is_log_deleted.load(Ordering::Relaxed);
+    fn storing(&self, progress: &mut Progress, folders: &Folders) -> [(Sign, bool); 6] {
+        let is_log_deleted = folders.is_log_deleted.load(Ordering::Relaxed);
         let (consensus, leader) = (self.consensus(), self.consensus().status().leader);
         if self.0.outages.condition().is_confirmed {
             progress.confirmed_at = Some(Instant::now());
@@ -66,7 +80,7 @@ impl Claims {
                 is_fresh(progress.current_at) && !is_log_deleted && consensus.disk_fault(consensus.node()).is_none(),
             ),
             (Sign::LogDeleted, is_log_deleted),
-            (Sign::RefusesImages, self.0.images.refuses()),
+            (Sign::RefusesImages, folders.are_chunks_closed.load(Ordering::Relaxed) || self.0.chunks.has_refused()),
             (Sign::Confirmed, is_fresh(progress.confirmed_at)),
             (Sign::HasRootKey, !self.0.requests.keyring().is_sealed()),
         ]
@@ -99,6 +113,21 @@ impl Claims {
     }
 }
 
+/// Sees a read-only folder, and its repair, without waiting for the next image. The node makes a missing folder anew.
+async fn watch_chunks(chunks: &LocalChunks, are_closed: &AtomicBool) {
+    let Some(store) = chunks.store() else { return are_closed.store(true, Ordering::Relaxed) };
+    loop {
+        let folder = store.directory().path().to_owned();
+        if let Ok(answer) = blocking(move || access(folder, Access::WRITE_OK)).await {
+            let is_open = matches!(answer, Ok(()) | Err(Errno::NOENT));
+            if are_closed.swap(!is_open, Ordering::Relaxed) && is_open {
+                chunks.forget_refusal();
+            }
+        }
+        sleep(LOOK_AT_FOLDERS_EVERY).await;
+    }
+}
+
 /// Writes to an open file succeed after its deletion, and are lost at the next start. A later file does not bring them back.
 async fn watch_log(folder: &Path, is_deleted: &AtomicBool) {
     let mut known = BTreeSet::new();
@@ -119,6 +148,6 @@ async fn watch_log(folder: &Path, is_deleted: &AtomicBool) {
                 known = files;
             }
         }
-        sleep(LIST_LOG_EVERY).await;
+        sleep(LOOK_AT_FOLDERS_EVERY).await;
     }
 }
