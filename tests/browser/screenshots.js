@@ -109,6 +109,9 @@ function addRecord(patient, daysAgo, fhir) {
   software(`record add --patient ${patient} --unit centro --kind ${fhir.resourceType} --authored '${authored}' --document record.json`);
 }
 
+// This browser cannot reach the door of the demo, and each picture would say so.
+run("plantao door close --yes");
+
 // The manager accepts her invitation.
 run(`plantao notice set --contact '${CONTACT}'`);
 const manager = await open(centro + new URL(managersLink).pathname);
