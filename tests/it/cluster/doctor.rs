@@ -67,12 +67,16 @@ pub(crate) async fn the_doctor_finds_nothing_bad_in_a_healthy_network(world: &Wo
         Ok(())
     })
     .await;
-    let told = tool(network, &["doctor", "-o", "json"]).await;
-    assert!(matches!(code(&told), 0 | 4), "{told:?}");
-    let checks = json(&told)["checks"].as_array().unwrap().clone();
-    // On one machine: the keys lie on the disk of the data.
-    assert!(checks.iter().any(|check| check["id"] == "D15" && check["case"] == "with-data"), "{checks:?}");
-    assert!(checks.iter().any(|check| check["id"] == "D36" && check["case"] == "ok"), "{checks:?}");
+    // A voter counts as a spare only once the leader has seen it store entries.
+    until("a voter to spare", || async {
+        let told = tool(network, &["doctor", "-o", "json"]).await;
+        assert!(matches!(code(&told), 0 | 4), "{told:?}");
+        let checks = json(&told)["checks"].as_array().unwrap().clone();
+        let is = |id: &str, case: &str| checks.iter().any(|check| check["id"] == id && check["case"] == case);
+        // On one machine: the keys lie on the disk of the data.
+        if is("D15", "with-data") && is("D36", "ok") { Ok(()) } else { Err(format!("{checks:?}")) }
+    })
+    .await;
 }
 
 pub(crate) async fn health_and_endpoint_tell_who_works_and_who_leads(world: &World) {
