@@ -64,11 +64,11 @@ await becomes("goes_on", "holds");
 await find(reception, "Este navegador não continua").waitFor({ state: "hidden" });
 await reception.context().close();
 
-step("a phone that moves to mobile data as the line fails does not vouch for its computer");
+step("a phone whose VPN hides its move to mobile data does not vouch for its computer");
+leaveTheClinic();
 const phone = await enter("eduardo");
 await ready(phone);
 await go(phone, chart);
-leaveTheClinic();
 drop("centro", "input", "iifname != lo");
 await sees(phone, "Se alguém trabalhou sem internet nesta unidade");
 await until(async () => (await go(phone, chart), /Se alguém trabalhou sem internet/.test(await phone.innerText(".alerts"))));

@@ -18,7 +18,6 @@
  * @property {string} waiting How many changes the unit's computer held alone when it last said so.
  * @property {number} [heardAt] When that was, by this browser's clock.
  * @property {boolean} [sawStop] It had contact with the network then, and this browser found it out of service right afterwards.
- * @property {string} [home] Stands for the public address from which this browser reached the door while its computer worked.
  * @property {number} [doorAt] When the door last saved a form, by the stand-in's clock. 0 once the unit's computer has caught up.
  */
 /** `sendings` counts the tries that may have been served.
@@ -83,8 +82,6 @@ let wasInContact = false;
 let isReached = false;
 /** The door as the page names it now, and as it did when this worker reached it. */
 let [mark, reachedMark] = ["", ""];
-/** Becomes `home` with the next answer of the unit's page, which shows that the browser was still in the clinic. */
-let source = "";
 let isLocked = false;
 /** The last look found the computer locked and the door of no use, so only the card helps. */
 let needsCard = false;
@@ -145,8 +142,6 @@ function learn({ headers }, state) {
   desk = /** @type {Desk | null} */ (headers.get("plantao-desk")) ?? desk;
   isLocked = headers.has("plantao-locked");
   if (headers.has("plantao-mark")) followMark(headers.get("plantao-mark") ?? "");
-  if (source && headers.get("plantao-desk") === "works") note(state, { home: source });
-  source = "";
   const waiting = headers.get("plantao-waiting");
   if (waiting === null) return;
   // The time alone is not worth a write. An older one only makes the stand-in more careful.
@@ -186,7 +181,6 @@ async function reach() {
   if (tried !== mark) return;
   isReached = headers.has("plantao-door");
   reachedMark = mark.startsWith(`${SETTINGS.door} `) ? mark : "";
-  source = desk === "works" ? (headers.get("plantao-source") ?? "") : "";
   if (isReached) reachAgainAt = Date.now() + REACHED_FOR_MS;
 }
 
@@ -226,7 +220,6 @@ async function askDoor(ask, state, signal) {
     waiting: state.waiting,
     "heard-ago": Date.now() - (state.heardAt ?? 0),
     "saw-stop": Number(state.sawStop ?? false),
-    home: state.home ?? "",
   };
   for (const [name, value] of Object.entries(fields)) headers.set(`plantao-${name}`, String(value));
   const sending = send(SETTINGS.door, { method: "POST", headers, body: ask.body, credentials: "omit", referrerPolicy: "no-referrer", redirect: "error", signal });
@@ -234,8 +227,7 @@ async function askDoor(ask, state, signal) {
   refusal = await sending.then((answer) => REASONS[answer.headers.get("plantao-door") ?? ""] ?? "", () => "");
   const answer = await sending;
   // Over another line this browser saw nothing, also when it returns to the clinic's.
-  const from = answer.headers.get("plantao-source") ?? "0";
-  if (from !== "0" && from !== state.home) {
+  if (answer.headers.has("plantao-away")) {
     wasInContact = false;
     note(state, { sawStop: false });
   }

@@ -17,7 +17,7 @@ use crate::transport::RemotePort;
 use crate::{App, fhir, lock, pages};
 use axum::Router;
 use axum::extract::Request;
-use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::any;
 use plantao_proto::public::v1::{
@@ -71,6 +71,8 @@ pub(crate) struct Through {
     pub(crate) computer: Computer,
     /// The browser counts as outside the clinic.
     pub(crate) needs_code: bool,
+    /// The browser does not come from its unit's public address.
+    pub(crate) is_away: bool,
 }
 
 impl Through {
@@ -110,16 +112,14 @@ pub(super) fn routes(app: &Arc<App>) -> Router {
             Method::OPTIONS => StatusCode::NO_CONTENT.into_response(),
             Method::POST => {
                 let location = locate(&app, request.extensions().get().copied()).await;
-                let mut response = answer(&app, pages, request, &location).await.unwrap_or_else(refusal);
-                response.headers_mut().insert("plantao-source", location.source.into());
-                response
+                answer(&app, pages, request, &location).await.unwrap_or_else(refusal)
             }
             _ => (StatusCode::NOT_FOUND, "Esta é a porta do Plantão. Na clínica, use o endereço de sempre.\n")
                 .into_response(),
         };
-        response.headers_mut().extend(
-            CORS.map(|(name, value)| (axum::http::HeaderName::from_static(name), HeaderValue::from_static(value))),
-        );
+        response
+            .headers_mut()
+            .extend(CORS.map(|(name, value)| (HeaderName::from_static(name), HeaderValue::from_static(value))));
         response
     })
 }
@@ -155,6 +155,7 @@ async fn answer(app: &App, pages: Router, request: Request, location: &Location)
     let [desk_start, people_start] = [Cookie::Desk, Cookie::People].map(|cookie| cookie_start(&app.options, cookie));
     let cookies = format!("{desk_start}{ticket}; {people_start}{people}");
     let cookies = HeaderValue::try_from(cookies).or(Err("unknown"))?;
+    let away = through.is_away.then_some((HeaderName::from_static("plantao-away"), HeaderValue::from(1)));
     let Ok(mut response) = pages.oneshot(unwrap(request, browser, cookies.clone(), through).ok_or("unknown")?).await;
     let headers = response.headers_mut();
     // A sign-in sets new cookies, which come before the old ones.
@@ -164,6 +165,7 @@ async fn answer(app: &App, pages: Router, request: Request, location: &Location)
     headers.remove("set-cookie");
     add_pass(app, &open, browser, cookie_in(&set, &app.options, Cookie::Desk), headers);
     add_people(app, &open, browser, cookie_in(&set, &app.options, Cookie::People), headers);
+    headers.extend(away);
     headers.insert(OUTCOME, HeaderValue::from_static("served"));
     Ok(response)
 }
@@ -181,13 +183,16 @@ async fn admit(
     }
     let request = AdmitBrowserRequest { browser: browser.id(), token };
     let answer = own_node(&sight, ADMISSION_TIME_MAX).admit_browser(request).await.or(Err("wait"))?;
+    let is_away = !location.beside_node_ids.contains(&answer.node_id);
+    let report = LastHeard::of(headers);
     match answer.admission() {
         Admission::Unspecified => Err("unknown"),
         Admission::NotNeeded => Err("not-needed"),
         Admission::Suspended => Err("suspended"),
         admission @ (Admission::Granted | Admission::PageMoved) => Ok(Through {
-            needs_code: admission == Admission::PageMoved && !location.beside_node_ids.contains(&answer.node_id),
-            last_heard: app.door.last_heard(answer.node_name, LastHeard::of(headers, location.source)),
+            needs_code: admission == Admission::PageMoved && is_away,
+            is_away,
+            last_heard: app.door.last_heard(answer.node_name, if is_away { report.without_stop() } else { report }),
             unit: answer.unit,
             code: short_code(&browser.id()),
             origin: headers.get("origin").and_then(|origin| origin.to_str().ok()).unwrap_or_default().to_owned(),

@@ -56,15 +56,17 @@ impl Work {
 }
 
 impl LastHeard {
-    /// `source` stands for the public address from which the browser comes now.
-    pub(super) fn of(asked: &HeaderMap, source: u64) -> Self {
+    pub(super) fn of(asked: &HeaderMap) -> Self {
         let (waiting, now_ms) = (number_in(asked, WAITING).unwrap_or(0), when::now_ms());
         // A worker of version 0.3.0 sends only the count. Without its time, that can raise a doubt, and never end one.
         let undated_ms = if waiting > 0 { now_ms } else { 0 };
         let at_ms = number_in(asked, "plantao-heard-ago").map_or(undated_ms, |ms| now_ms.saturating_sub_unsigned(ms));
-        // A phone that has moved to mobile data also finds its computer silent. Only over the clinic's own line does that mean a stop.
-        let is_at_home = source != 0 && number_in(asked, "plantao-home") == Some(source);
-        Self { at_ms, waiting, saw_stop: is_at_home && number_in(asked, "plantao-saw-stop") == Some(1) }
+        Self { at_ms, waiting, saw_stop: number_in(asked, "plantao-saw-stop") == Some(1) }
+    }
+
+    /// A phone that has moved to mobile data also finds its computer silent. Only over the unit's own line does that mean a stop.
+    pub(super) fn without_stop(self) -> Self {
+        Self { saw_stop: false, ..self }
     }
 
     /// Whether a browser saw it hold nothing at the moment at which the network lost it.
@@ -121,20 +123,9 @@ mod tests {
 
     #[test]
     fn only_a_browser_that_saw_the_computer_stop_vouches_that_nothing_waits() {
-        let others = [ASLEEP, LastHeard { saw_stop: false, ..WITNESS }, LastHeard { waiting: 1, ..WITNESS }];
+        let others = [ASLEEP, WITNESS.without_stop(), LastHeard { waiting: 1, ..WITNESS }];
         assert!(WITNESS.stopped_empty(LOST_MS) && !others.iter().any(|heard| heard.stopped_empty(LOST_MS)));
-        assert!(!LastHeard::of(&HeaderMap::new(), 7).stopped_empty(LOST_MS));
-    }
-
-    #[test]
-    fn a_browser_that_has_changed_its_line_is_no_witness() {
-        let saw_stop = |home: u64, source| {
-            let mut asked = HeaderMap::new();
-            asked.insert("plantao-saw-stop", 1.into());
-            asked.insert("plantao-home", home.into());
-            LastHeard::of(&asked, source).saw_stop
-        };
-        assert_eq!([saw_stop(7, 7), saw_stop(7, 8), saw_stop(0, 0)], [true, false, false]);
+        assert!(!LastHeard::of(&HeaderMap::new()).stopped_empty(LOST_MS));
     }
 
     #[test]

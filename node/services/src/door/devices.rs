@@ -1,6 +1,6 @@
 //! Keeps the evidence that each browser in use could go on (`plantao_domain::door::devices`).
 
-use super::{Door, origin};
+use super::Door;
 use plantao_domain::door::devices::{Device, NoteDevice, NotePageMark, device, devices};
 use plantao_domain::{Command, rows};
 use plantao_node_data::requests::Error;
@@ -11,13 +11,14 @@ use tokio::time::sleep;
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 
 impl Door {
-    /// Stands for the door's name, and for the computers that answer under it.
+    /// Stands for the door's name, and for the computers that answer under it. Never 0.
     pub(crate) fn mark(&self) -> u64 {
         let name = self.open().map(|open| format!("{}:{}", open.row.name, open.row.ports.pages));
         let gates = self.requests().consensus().status().members.into_iter().filter(|one| !one.member.keyed);
-        origin::mark(&String::from_iter(
+        let text = String::from_iter(
             name.into_iter().chain(gates.map(|one| format!(" {} {}", one.id, one.member.peer_address))),
-        ))
+        );
+        blake3::hash(text.as_bytes()).as_bytes().first_chunk().map_or(1, |bytes| u64::from_be_bytes(*bytes).max(1))
     }
 
     /// Whether a manager has excused it.

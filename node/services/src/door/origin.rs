@@ -1,7 +1,7 @@
 //! From where a visitor has come to the door. Only the off-site node sees that, and tells the stand-in before the visitor's bytes.
 //!
 //! ```text
-//! 0x01 | source u64 | count u8 | node u64 …        big-endian; a visitor's own first byte is always 0x16
+//! 0x01 | count u8 | node u64 …        big-endian; a visitor's own first byte is always 0x16
 //! ```
 
 use std::collections::BTreeMap;
@@ -13,8 +13,6 @@ const MARK: u8 = 0x01;
 
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub(crate) struct Origin {
-    /// Stands for the public address. 0: unknown.
-    pub(crate) source: u64,
     /// The nodes that call from the same address.
     pub(crate) beside: Vec<u64>,
 }
@@ -27,24 +25,19 @@ pub(super) fn subscriber(address: IpAddr) -> IpAddr {
     }
 }
 
-/// A number other than 0 that changes with `text`.
-pub(super) fn mark(text: &str) -> u64 {
-    blake3::hash(text.as_bytes()).as_bytes().first_chunk().map_or(1, |bytes| u64::from_be_bytes(*bytes).max(1))
-}
-
 impl Origin {
     pub(super) fn of(visitor: IpAddr, nodes: &BTreeMap<u64, IpAddr>) -> Self {
         let is_beside = |address: &IpAddr| subscriber(*address) == subscriber(visitor);
         // Behind a proxy, the whole world comes from one address.
         let is_hidden = nodes.values().all(is_beside);
         let beside = nodes.iter().filter(|(_, address)| is_beside(address) && !is_hidden).map(|(node, _)| *node);
-        Self { source: mark(&subscriber(visitor).to_string()), beside: beside.collect() }
+        Self { beside: beside.collect() }
     }
 
     pub(super) fn bytes(&self) -> Vec<u8> {
         let count = u8::try_from(self.beside.len()).unwrap_or(u8::MAX);
         let nodes = self.beside.iter().take(count.into()).flat_map(|node| node.to_be_bytes());
-        [MARK].into_iter().chain(self.source.to_be_bytes()).chain([count]).chain(nodes).collect()
+        [MARK, count].into_iter().chain(nodes).collect()
     }
 
     /// Also gives the visitor's first byte. An off-site node of version 0.3.0 begins with that.
@@ -53,7 +46,6 @@ impl Origin {
         if first != MARK {
             return Ok((origin, first));
         }
-        origin.source = stream.read_u64().await?;
         for _ in 0..stream.read_u8().await? {
             origin.beside.push(stream.read_u64().await?);
         }

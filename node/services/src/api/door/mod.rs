@@ -62,7 +62,7 @@ impl rpc::public::DoorPageService for Door {
     ) -> Result<Response<v1::LocateVisitorResponse>, Status> {
         check_is_own_page(&request)?;
         let origin = self.origin(request.get_ref().port.try_into().unwrap_or(0));
-        Ok(Response::new(v1::LocateVisitorResponse { source: origin.source, beside_node_ids: origin.beside }))
+        Ok(Response::new(v1::LocateVisitorResponse { beside_node_ids: origin.beside }))
     }
 
     async fn check_browser(
