@@ -117,3 +117,19 @@ fn a_chunk_folder_that_takes_nothing_shows_before_the_next_image_and_so_does_its
     site.run("cofre", "rm data/chunks && mv kept data/chunks");
     expect(&site, "saves", &["holds"; 3]);
 }
+
+#[test]
+#[ignore = "tier long"]
+fn a_copy_that_a_check_found_damaged_does_not_count_until_it_is_repaired() {
+    let site = Site::installed();
+    site.run(OFFICE, "mkdir copia && plantao backup attach $PWD/copia --folder");
+    expect(&site, "restorable", &["holds"]);
+    site.run(
+        OFFICE,
+        "for f in copia/archive/*/snapshots/*.plt; do dd if=/dev/zero of=$f bs=1 seek=200 count=64 conv=notrunc; done",
+    );
+    site.run(OFFICE, "! plantao backup verify copia");
+    expect(&site, "restorable", &["fails"]);
+    site.run(OFFICE, "plantao backup attach $PWD/copia --folder && plantao backup verify copia");
+    expect(&site, "restorable", &["holds"]);
+}

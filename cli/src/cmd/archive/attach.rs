@@ -143,7 +143,9 @@ pub(super) async fn update(
     let mut tracked = buckets.filter(has_this_name).max_by_key(|copy| copy.seen_ms);
     let updating = async {
         let place = Place::open(job.place)?;
-        let opened = match ArchiveCopy::open(place.clone(), job.recheck).await {
+        // Names and lengths would call it whole again.
+        let recheck = if record::is_damaged(&place, known).await { Recheck::Content } else { job.recheck };
+        let opened = match ArchiveCopy::open(place.clone(), recheck).await {
             Err(error) if place.is_bucket() => return Err(Failure::from(error)),
             // A disk that cannot be opened may still give its id.
             opened => opened,

@@ -4,6 +4,7 @@ use crate::failure::Failure;
 use crate::session::Session;
 use plantao_client::AdminNode;
 use plantao_client::archive::names_a_bucket;
+use plantao_client::archive::{Error, Place};
 use plantao_proto::admin::v1::{self, ArchiveCopy, CopyKind, GetArchiveResponse};
 use plantao_text::disks as say;
 
@@ -40,6 +41,26 @@ fn without_kind(copy: &ArchiveCopy) -> ArchiveCopy {
     let (id, place) = (copy.id.clone(), format!("{}{mark}", copy.place));
     let ArchiveCopy { period, bytes, missing_chunks, .. } = *copy;
     ArchiveCopy { id, place, period, bytes, missing_chunks, ..ArchiveCopy::default() }
+}
+
+/// Ends the network's claim that this copy can be restored. A check also works without a network.
+pub(super) async fn damaged(place: &Place, session: &Session) {
+    let (Ok(Some(id)), Ok(archives)) = (place.copy_id().await, super::Archives::ask(session).await) else { return };
+    let (node, archive) = archives.best_unit();
+    if let Some(copy) = archive.copies.iter().find(|copy| copy.id == id.to_wire()) {
+        failed(&[node], copy, &damage(), session).await;
+    }
+}
+
+/// Whether a check has found this copy damaged since its last update.
+pub(super) async fn is_damaged(place: &Place, known: &[ArchiveCopy]) -> bool {
+    let mut damaged = known.iter().filter(|copy| copy.failure_code == damage().code()).peekable();
+    damaged.peek().is_some()
+        && place.copy_id().await.ok().flatten().is_some_and(|id| damaged.any(|copy| copy.id == id.to_wire()))
+}
+
+fn damage() -> Failure {
+    Error::Damaged { path: String::new() }.into()
 }
 
 /// Records that the backup to a known copy failed. A timer shows its exit code to nobody.

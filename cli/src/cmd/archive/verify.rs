@@ -81,7 +81,11 @@ impl Beside {
 
 pub(super) async fn run(args: VerifyArgs, session: &Session) -> Result<Exit, Failure> {
     let place = Place::open(&args.copy.place)?;
-    let found = read(&place, Recheck::Content, session).await?;
+    let found = read(&place, Recheck::Content, session).await;
+    if found.as_ref().map_or_else(|failure| failure.exit() == Exit::Integrity, |found| !found.damaged.is_empty()) {
+        Box::pin(super::record::damaged(&place, session)).await;
+    }
+    let found = found?;
     let chosen = match found.histories.choose(args.history.as_deref()) {
         Err(Undecided::NoSuchId) => {
             return Err(Failure::NotFound { what: Word::Id, text: args.history.unwrap_or_default() });

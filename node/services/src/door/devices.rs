@@ -11,9 +11,13 @@ use tokio::time::sleep;
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 
 impl Door {
-    /// Stands for the door's name, and for the computers that answer under it. Never 0.
+    /// Stands for the door's name, for a certificate of the operator's, and for the computers that answer under it. Never 0.
     pub(crate) fn mark(&self) -> u64 {
-        let name = self.open().map(|open| format!("{}:{}", open.row.name, open.row.ports.pages));
+        let name = self.open().map(|open| {
+            // Browsers may not trust it, or it may lack its intermediate. An authority renews with a whole chain.
+            let own = open.row.validity.filter(|_| open.row.account.is_empty()).map_or(0, |(from, _)| from.millis());
+            format!("{}:{} {own}", open.row.name, open.row.ports.pages)
+        });
         let gates = self.requests().consensus().status().members.into_iter().filter(|one| !one.member.keyed);
         let text = String::from_iter(
             name.into_iter().chain(gates.map(|one| format!(" {} {}", one.id, one.member.peer_address))),
@@ -54,6 +58,8 @@ impl Door {
     }
 
     async fn void_evidence(&self, page_mark: u64) -> Result<(), Error> {
+        // After a power cut, the rows may still lack the newest evidence.
+        self.requests().settle(plantao_node_data::requests::Consistency::Linearizable).await?;
         if devices(self.requests().view())?.iter().any(|device| device.predates(self.requests().node(), page_mark)) {
             self.propose_as_node(Command::NotePageMark(NotePageMark(page_mark))).await?;
         }
