@@ -71,6 +71,7 @@ await ready(phone);
 await go(phone, chart);
 drop("centro", "input", "iifname != lo");
 await sees(phone, "Se alguém trabalhou sem internet nesta unidade");
+await sees(phone, "caiu da rede ou parou");
 await until(async () => (await go(phone, chart), /Se alguém trabalhou sem internet/.test(await phone.innerText(".alerts"))));
 await phone.context().close();
 returnToTheClinic();

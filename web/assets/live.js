@@ -23,6 +23,7 @@ let silence = 0;
 let isStopped = false;
 /** The pulses that have failed in a row. A tab that wakes has one, however well its computer is. */
 let misses = 0;
+let [changedAt, gapLookedAt] = [Date.now(), Date.now()];
 /** The address that locks this desk, once the page has been emptied without the server. */
 let lock = "";
 /** The same while the server may still answer that form. */
@@ -74,12 +75,23 @@ function showTasks(id, title, count = 0) {
   tab.textContent = count ? `${title} · ${count}` : title;
 }
 
+/** A gap can end without a new version. The waits double, because each look is an audited read. @returns {boolean} */
+function isGapDue() {
+  if (!document.querySelector("[data-gap]")) return false;
+  const now = Date.now();
+  if (now - gapLookedAt < Math.max(RETRY_MS, gapLookedAt - changedAt)) return false;
+  gapLookedAt = now;
+  return true;
+}
+
 /** The value of `data-live` says what a page's content follows. @param {Beat} beat @returns {boolean} */
 function isOutdatedBy(beat) {
   const hasNewStanding = part("standing").textContent !== beat.word;
   switch (document.querySelector("[data-live]")?.getAttribute("data-live")) {
     case "":
-      return beat.version !== version;
+      if (beat.version === version) return isGapDue();
+      changedAt = gapLookedAt = Date.now();
+      return true;
     case "standing":
       return hasNewStanding;
     case "pending":

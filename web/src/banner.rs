@@ -179,9 +179,11 @@ impl Notice {
     }
 
     fn at_the_door(through: &Through) -> Self {
+        // From outside the clinic, a lost line looks the same.
+        let stopped = if through.is_away { "caiu da rede ou parou" } else { "parou" };
         let (what, next) = match through.computer {
-            Computer::Stopped => ("parou", "Avise a TI."),
-            Computer::Back => ("parou", "Ele já voltou, e a página volta sozinha."),
+            Computer::Stopped => (stopped, "Avise a TI."),
+            Computer::Back => (stopped, "Ele já voltou, e a página volta sozinha."),
             Computer::Moved => ("não atende no endereço de sempre", "Avise a TI."),
             Computer::Locked => ("está trancado", ""),
             Computer::Replaced => ("foi trocado", "Peça à TI o certificado do computador novo."),
