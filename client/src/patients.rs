@@ -18,6 +18,12 @@ pub fn called(who: &Demographics) -> &str {
     who.social_name.as_deref().filter(|name| !name.is_empty()).unwrap_or(&who.name)
 }
 
+/// The day of death as exact as it is known, or `unknown`.
+#[must_use]
+pub fn death(who: &Demographics) -> Option<String> {
+    crate::clinical::death(who.death.as_deref(), &who.document)
+}
+
 /// Whether the patient is expected at two of these bookings at once, and `one` is among the two.
 /// The rules refuse that, but a merge can join two registrations that were booked for one time.
 #[must_use]

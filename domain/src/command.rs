@@ -960,4 +960,7 @@ pub enum Command {
     /// A manager says whether an outage needs a device.
     #[n(204)]
     ExcuseDevice(#[n(0)] door::devices::ExcuseDevice),
+    /// Two similar registrations are two people.
+    #[n(205)]
+    TellApart(#[n(0)] patients::TellApart),
 }

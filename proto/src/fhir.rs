@@ -24,3 +24,6 @@ pub const RECORD_TYPES: [(&str, &str, &str); 15] = [
 pub const IDENTIFIERS_MAX: usize = 16;
 /// The longest value among them.
 pub const IDENTIFIER_BYTES_MAX: usize = 128;
+
+/// The kind of the records that name an allergy, or deny any.
+pub const ALLERGY: &str = "AllergyIntolerance";

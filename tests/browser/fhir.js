@@ -120,7 +120,7 @@ for (const program of [other, reader]) {
 }
 await (await renata.invite("julia", "Júlia Prado", "reception", "jardins")).book(ana.id, there, "11:00");
 assert.deepEqual(await other.ids("Patient"), [ana.id]);
-assert.deepEqual((await other.get(`AllergyIntolerance?patient=${ana.id}`)).entry.map(({ resource }) => resource.issue[0].code), ["incomplete"]);
+assert.deepEqual((await other.get(`Observation?patient=${ana.id}`)).entry.map(({ resource }) => resource.issue[0].code), ["incomplete"]);
 await app.put({ ...permission, status: "inactive" });
 await reader.get(`Binary/${picture.id}`, 403);
 await app.put({ ...(await app.get(path(picture))), status: "entered-in-error" });

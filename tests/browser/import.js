@@ -138,7 +138,7 @@ const doctor = await signIn("centro", "eduardo", { javaScriptEnabled: false });
 const [{ id: ana }] = patientsNamed("Ana Lúcia");
 await doctor.goto(`${origin("centro")}/prontuario?paciente=${ana}`);
 for (const text of ["Este prontuário pode estar incompleto", /Possível alergia: Dipirona/]) await sees(doctor, text);
-assert.doesNotMatch(await doctor.innerText("main"), /Nenhuma alergia registrada/);
+assert.doesNotMatch(await doctor.innerText("main"), /nega alergias/i);
 await Promise.all([doctor.waitForEvent("load"), doctor.getByRole("button", { name: "Incluir no prontuário" }).first().click()]);
 await upload(doctor, `${MARKUP}.zip`, clinic);
 await doctor.getByLabel("Campo 7").selectOption("phone");

@@ -64,7 +64,7 @@ async function play(size, name, hora, leader) {
   // The professional takes the consent with the first photograph.
   const room = await signIn("centro", "eduardo", SIZES[size]);
   await link(room, name);
-  await sees(room, "Nenhuma alergia registrada");
+  await sees(room, "Alergias: não perguntado");
   await sees(room, `hoje às ${hora}, Laser, chegou há`);
   await room.getByLabel("Alergia", { exact: true }).check();
   await submit(room, "Salvar", { texto: "Lidocaína\nanafilaxia" });

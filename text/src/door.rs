@@ -24,8 +24,11 @@ static LACKS: &[(&str, [(&str, &str); 2])] = &[
     (
         "no-off-site",
         [
-            ("o nó externo, onde fica a porta, não responde", "traga-o de volta: plantao status"),
-            ("the off-site node, which serves the door, does not answer", "bring it back: plantao status"),
+            ("falta contato com o nó externo, onde fica a porta", "confira esse nó e a internet: plantao status"),
+            (
+                "there is no contact with the off-site node, which serves the door",
+                "check that node and the line: plantao status",
+            ),
         ],
     ),
     (

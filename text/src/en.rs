@@ -32,6 +32,7 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::Authored => "authored",
         Word::AwaitsSite => "awaits 2nd site",
         Word::BirthDate => "born",
+        Word::Death => "died",
         Word::Booked => "booked",
         Word::Cancelled => "cancelled",
         Word::Certificate => "cert",

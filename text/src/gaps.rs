@@ -22,6 +22,12 @@ crate::sentences::sentences! {
     same_cpf() =
         "Há outro cadastro com este CPF, e os registros dele não aparecem aqui.",
         "Another registration has this CPF, and its records do not show here.";
+    duplicate() =
+        "Há um cadastro parecido, que pode ser da mesma pessoa. Os registros dele não aparecem aqui.",
+        "A similar registration may be of the same person. Its records do not show here.";
+    unindexed() =
+        "Este computador ainda não conseguiu procurar outros cadastros desta pessoa.",
+        "This node could not look for other registrations of this person yet.";
     own_unit(unit) =
         "Seu acesso vale só para {unit}. O que foi feito nas outras unidades não aparece aqui.",
         "Your access ends at {unit}. What was done in other units does not show here.";

@@ -33,6 +33,7 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::Authored => "data",
         Word::AwaitsSite => "aguarda 2º local",
         Word::BirthDate => "nascimento",
+        Word::Death => "óbito",
         Word::Booked => "agendado",
         Word::Call => "quando ligar",
         Word::Cancelled => "cancelado",

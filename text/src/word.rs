@@ -29,6 +29,7 @@ pub enum Word {
     Author,
     Authored,
     BirthDate,
+    Death,
     Certificate,
     /// How long a certificate is still good.
     CertificateLeft,

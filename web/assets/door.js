@@ -342,7 +342,7 @@ async function maySend(request, { method, sendings }) {
   if (path !== "/prontuario" && path !== "/entrar") return [...REPEATABLE, ...OF_DESK].includes(path);
   // A code counts once, and the declaration of an emergency has no id.
   const fields = new URLSearchParams(await request.clone().text());
-  return path === "/entrar" ? !fields.get("codigo") : fields.has("texto");
+  return path === "/entrar" ? !fields.get("codigo") : fields.has("texto") || fields.has("nega");
 }
 
 /** @param {FetchEvent} event @param {Ask} ask @param {Stored} state @returns {Promise<Response>} */

@@ -16,7 +16,7 @@ use crate::session::{Change, Session};
 use crate::when;
 use clap::{Args, Subcommand};
 use plantao_client::id::{Id, LabelKind};
-use plantao_client::patients::{called, overlaps_another, shown};
+use plantao_client::patients::{called, death, overlaps_another, shown};
 use plantao_client::words::fold;
 use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1::MergePatientsRequest;
@@ -179,6 +179,7 @@ impl Who {
             return Ok(Demographics {
                 name: self.name.unwrap_or_default(),
                 social_name: self.social_name,
+                death: None,
                 cpf: self.cpf.unwrap_or_default(),
                 phones: self.phone,
                 email: self.email.unwrap_or_default(),
@@ -198,6 +199,7 @@ impl Who {
         Ok(Demographics {
             name: file.name,
             social_name: file.social_name,
+            death: None,
             cpf: file.cpf,
             phones: file.phones,
             email: file.email,
@@ -220,6 +222,7 @@ impl Who {
                 .map_or(old.document, Into::into),
             name: old.name,
             social_name: self.social_name,
+            death: None,
         })
     }
 }
@@ -411,6 +414,7 @@ fn value(patient: &Patient) -> Value {
         "phones": who.phones,
         "email": who.email,
         "birth_date": who.birth_date,
+        "death": death(&who),
         "document_bytes": who.document.len(),
     })
 }
@@ -425,6 +429,10 @@ fn cpf(text: &str, lang: Lang) -> String {
     }
 }
 
+fn day_of_death(day: &str, lang: Lang) -> String {
+    if day == plantao_client::clinical::UNKNOWN_DAY { "?".to_owned() } else { when::birth_date_told(day, lang) }
+}
+
 fn patient_view(lang: Lang, at: Option<&AsOf>, patient: &Patient, names: &Names) -> Report {
     let who = shown(patient);
     let mut fields: Vec<(Word, Cell)> = vec![
@@ -432,6 +440,7 @@ fn patient_view(lang: Lang, at: Option<&AsOf>, patient: &Patient, names: &Names)
         (Word::Unit, names.of(&patient.unit_id).into()),
         (Word::Version, Cell::version(patient.version)),
     ];
+    fields.extend(death(&who).map(|day| (Word::Death, day_of_death(&day, lang).into())));
     fields.extend(who.social_name.map(|name| (Word::SocialName, name.into())));
     fields.extend([
         (Word::Name, who.name.into()),
@@ -455,7 +464,9 @@ fn find_view(lang: Lang, at: Option<&AsOf>, patients: &[Patient], more: bool) ->
     let rows = patients.iter().map(|one| {
         let who = shown(one);
         vec![
-            called(&who).into(),
+            death(&who)
+                .map_or_else(|| called(&who).to_owned(), |_| format!("{} ({})", called(&who), lang.word(Word::Death)))
+                .into(),
             cpf(&who.cpf, lang).into(),
             when::birth_date_told(&who.birth_date, lang).into(),
             who.phones.join(", ").into(),

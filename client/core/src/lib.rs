@@ -8,6 +8,7 @@
 //! which re-exports these modules. Nothing here decides a rule of the clinic, opens a data directory, or prints.
 
 pub mod archive;
+pub mod clinical;
 pub mod config;
 pub mod connect;
 pub mod country;

@@ -186,6 +186,10 @@ pub enum Fault {
     FutureStatus,
     #[error("the source marks the patient as deleted or dead, so the row waits")]
     MarkedPatient,
+    #[error("this column has marks, statuses, times or occasional dates, and may mean an allergy, a cancellation or a death")]
+    DoubtfulColumn,
+    #[error("the name or the values of this table contradict what its titles make of it")]
+    DoubtfulKind,
     #[error("the workbook has notes or struck-through text that cannot be read in this format")]
     MarksUnread,
     #[error("the file is older than one that this source has brought before, so nothing was imported")]
@@ -249,6 +253,7 @@ impl Fault {
                 | Self::MayBeCancelled
                 | Self::FutureStatus
                 | Self::MarkedPatient
+                | Self::DoubtfulColumn
                 | Self::OpenLine
         )
     }
@@ -342,7 +347,9 @@ impl Fault {
             Self::RivalColumns => (9323, "give one of the two the meaning keep with --columns; if a cell names another patient than the number, give its column the meaning name"),
             Self::MayBeCancelled => (9324, "give the column the meaning cancellation or keep with --columns; in a calendar, end the title with its status"),
             Self::FutureStatus => (9325, "correct the date or the status, or say what the status means with --columns"),
-            Self::MarkedPatient => (9326, "give the column the meaning keep or administrative with --columns, which imports these patients"),
+            Self::MarkedPatient => (9326, "give the column the meaning death, keep or administrative with --columns, which imports these patients"),
+            Self::DoubtfulColumn => (9338, "give the column its meaning, or keep, with --columns; add --update if its rows have gone in"),
+            Self::DoubtfulKind => (9339, "say what its rows are with kind in the file of --columns"),
             Self::MarksUnread => (9327, "save it as XLSX, or put notes = \"ignore\" and struck = \"import\" into the file of --columns"),
             Self::OlderExport => (9328, "export again; if the older state is the right one, repeat with --trust-export"),
             Self::Vanished => (9329, "cancel all such bookings with --missing cancel, or leave them with --missing keep"),

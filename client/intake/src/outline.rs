@@ -1,4 +1,4 @@
-//! What a first reading found out about a file. It holds no value of any row, except the words for statuses.
+//! What a first reading found out about a file. It holds no value of any row, except the words for statuses and a few samples.
 
 use crate::fault::Problem;
 use crate::item::{Phase, Status};
@@ -78,6 +78,21 @@ pub struct Questions {
     pub has_notes: bool,
     /// Some rows are struck through.
     pub has_struck_rows: bool,
+    /// The name or the values of the table contradict its kind.
+    pub is_kind_in_doubt: bool,
+    /// The questions that belong to no single row.
+    pub of_table: Vec<Problem>,
+    /// Those go to `todo`, and are no issues: see [`Corrections::defers_questions`](crate::Corrections::defers_questions).
+    pub are_deferred: bool,
+    /// Up to three different values of each column. They are personal data.
+    pub samples: Vec<Vec<String>>,
+}
+
+impl Questions {
+    /// The samples of a column, as one line.
+    pub fn samples_of(&self, column: usize) -> String {
+        self.samples.get(column).map(|samples| samples.join(" · ")).unwrap_or_default()
+    }
 }
 
 /// A program has about a dozen.
@@ -164,4 +179,6 @@ pub enum Meaning {
     Cancellation,
     /// It is only kept, and a person has said that it is not clinical. So reception may read it.
     Administrative,
+    /// The day of the patient's death, or a mark for it.
+    Death,
 }

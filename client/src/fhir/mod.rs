@@ -149,6 +149,13 @@ pub fn patient(id: Id, unit: &str, person: &Demographics, group: &[Id]) -> Value
         "managingOrganization": reference("Organization", unit),
         "link": links,
     });
+    match person.death() {
+        "" => {}
+        crate::clinical::UNKNOWN_DAY => {
+            (fields["deceasedBoolean"], fields["deceasedDateTime"]) = (true.into(), Value::Null)
+        }
+        day => (fields["deceasedBoolean"], fields["deceasedDateTime"]) = (Value::Null, day.into()),
+    }
     let was_duplicate = !kept("link", "type", &|kind| kind == "replaced-by").is_empty();
     if main.is_some() || was_duplicate {
         fields["active"] = main.is_none().into();
@@ -435,6 +442,7 @@ mod tests {
             email: String::new(),
             birth_date: String::new(),
             social_name: None,
+            death: None,
             document: document.to_string().into(),
         };
         let link = |kind: &str, other: Id| json!([{ "other": reference("Patient", other), "type": kind }]);

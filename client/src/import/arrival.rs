@@ -351,6 +351,11 @@ impl Arrival {
             self.set_cpf_aside();
         }
         let (mut ours, theirs) = (self.who.clone(), stored.demographics.unwrap_or_default());
+        let speaks_of_death = String::from_utf8_lossy(&ours.document).contains("\"deceased");
+        let death = crate::patients::death(&theirs).filter(|_| !speaks_of_death);
+        ours.death = death.map(|day| {
+            if day.parse::<jiff::civil::Date>().is_ok() { day } else { crate::clinical::UNKNOWN_DAY.to_owned() }
+        });
         for (ours, theirs) in
             [(&mut ours.cpf, theirs.cpf), (&mut ours.birth_date, theirs.birth_date), (&mut ours.email, theirs.email)]
         {

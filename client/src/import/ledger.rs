@@ -151,6 +151,8 @@ pub(super) struct Ledger<'a> {
     pub(super) report: ImportReport,
     /// The parts of which an item has gone in, each with whether the network had one of them before.
     pub(super) taken: std::collections::BTreeMap<u32, bool>,
+    /// The part, the column and the number of each question that is in the report.
+    asked: std::collections::BTreeSet<(u32, Option<u16>, u32)>,
     export: Arc<Export>,
     on_progress: OnProgress<'a>,
     progress: Progress,
@@ -170,15 +172,33 @@ impl<'a> Ledger<'a> {
         };
         let progress = Progress { phase: Phase::Organizations, done: 0, total: 0, rate: 0.0 };
         let (began, phase_began) = (Instant::now(), Instant::now());
-        let taken = Default::default();
-        let mut ledger = Self { report, taken, export: Arc::clone(&export), on_progress, progress, phase_began, began };
+        let (taken, asked) = Default::default();
+        let mut ledger =
+            Self { report, taken, asked, export: Arc::clone(&export), on_progress, progress, phase_began, began };
         for (part, outline) in (0..).zip(outlines) {
             if let Verdict::Unread(problem, line) = outline.verdict {
                 let issue = ledger.issue_of(Place { part, line }, problem);
                 ledger.report.issue(Issue { what: IssueKind::Unread, ..issue });
+            } else if let (Verdict::Read, Some(layout)) = (&outline.verdict, &outline.table) {
+                for problem in &layout.questions.of_table {
+                    let place = Place { part, line: layout.header_line };
+                    if layout.questions.are_deferred {
+                        ledger.asked.insert((part, problem.column, problem.fault.number()));
+                        ledger.set_aside(place, *problem);
+                    } else {
+                        ledger.remark(place, Trouble::Problem(*problem));
+                    }
+                }
             }
         }
         ledger
+    }
+
+    /// One answer settles all rows of a table, so only the first one asks. A wrong day needs its row corrected.
+    fn repeats_question(&mut self, place: Place, trouble: &Trouble) -> bool {
+        let Trouble::Problem(Problem { fault, column }) = trouble else { return false };
+        let is_of_table = fault.is_question() && *fault != Fault::FutureStatus && self.is_row(place);
+        is_of_table && !self.asked.insert((place.part, *column, fault.number()))
     }
 
     pub(super) fn begin(&mut self, phase: Phase) {
@@ -206,6 +226,7 @@ impl<'a> Ledger<'a> {
         };
         let agrees = matches!(trouble, Trouble::Unproven { agrees: true, .. });
         let column = if let Trouble::Problem(problem) = &trouble { problem.column } else { None };
+        let is_repeated = self.repeats_question(place, &trouble);
         let Some(issue) = self.explain(place, trouble) else { return };
         self.tally(kind, |tally| {
             tally.held_back += u64::from(issue.what == IssueKind::HeldBack);
@@ -217,7 +238,9 @@ impl<'a> Ledger<'a> {
             } += 1;
         });
         self.report.refused_rows.push(RefusedRow { place, column, code: issue.code });
-        self.report.issue(issue);
+        if !is_repeated {
+            self.report.issue(issue);
+        }
     }
 
     fn count_erased(&mut self, place: Place) {
@@ -242,7 +265,9 @@ impl<'a> Ledger<'a> {
 
     /// Reports a further trouble of an entry that is counted already.
     pub(super) fn remark(&mut self, place: Place, trouble: Trouble) {
-        if let Some(issue) = self.explain(place, trouble) {
+        if !self.repeats_question(place, &trouble)
+            && let Some(issue) = self.explain(place, trouble)
+        {
             self.report.issue(issue);
         }
     }

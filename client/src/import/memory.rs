@@ -19,6 +19,7 @@ use crate::error::Error;
 use crate::readable::column_key;
 use crate::services::LINEARIZABLE;
 use crate::time::unix_ms;
+use plantao_proto::imports::OPEN_QUESTIONS;
 use plantao_proto::limits::DOCUMENT_BYTES_MAX;
 use plantao_proto::public::v1;
 use serde::{Deserialize, Serialize};
@@ -39,6 +40,8 @@ struct Notes {
     corrections: Corrections,
     /// By [`name_pattern`].
     tables: BTreeMap<String, Table>,
+    /// No table is left whose values were never questioned, as under version 0.3.0.
+    has_asked_by_values: bool,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
@@ -52,6 +55,8 @@ struct Table {
     has_ended: bool,
     /// Some of its rows have gone in.
     is_taken: bool,
+    /// Whether a question about it waits in `todo`. `None` if only version 0.3.0 has read it.
+    has_deferred: Option<bool>,
 }
 
 #[derive(Default)]
@@ -88,7 +93,9 @@ async fn fetch(cluster: &Cluster, source: Option<&String>) -> Result<(v1::GetSou
 }
 
 pub(super) async fn corrections(cluster: &Cluster, options: &ImportOptions) -> Result<Corrections, Error> {
-    Ok(fetch(cluster, options.source.as_ref()).await?.1.corrections)
+    let (stored, mut notes) = fetch(cluster, options.source.as_ref()).await?;
+    notes.corrections.defers_questions = !stored.notes.is_empty() && !notes.has_asked_by_values;
+    Ok(notes.corrections)
 }
 
 /// The parts that say something about patients, by their pattern. The newest one stands for each.
@@ -217,6 +224,22 @@ impl Run<'_> {
             };
             request.shortfall = shortfall.filter(|it| *it != memory.stored.shortfall.unwrap_or_default());
             let notes = &mut memory.notes;
+            // A source may come in several commands, so each table keeps its own state.
+            for outline in self.export.outlines().iter().filter(|it| !matches!(it.verdict, Verdict::Unread(..))) {
+                let is_open = outline
+                    .table
+                    .as_ref()
+                    .is_some_and(|it| it.questions.are_deferred && !it.questions.of_table.is_empty());
+                notes.tables.entry(pattern(outline)).and_modify(|table| table.has_deferred = Some(is_open));
+            }
+            let has_deferred = notes.tables.values().any(|table| table.has_deferred == Some(true) && !table.has_ended);
+            notes.has_asked_by_values |=
+                memory.stored.notes.is_empty() || notes.tables.values().all(|table| table.has_deferred == Some(false));
+            match (has_deferred, memory.stored.open_titles.iter().any(|title| title == OPEN_QUESTIONS)) {
+                (true, false) => request.open_titles.push(OPEN_QUESTIONS.to_owned()),
+                (false, true) => request.close_titles.push(OPEN_QUESTIONS.to_owned()),
+                _ => {}
+            }
             notes.corrections = self.export.corrections_for_later().with_those_of(&notes.corrections);
             for outline in self.ledger.taken.keys().filter_map(|part| self.export.outlines().get(*part as usize)) {
                 notes.tables.entry(pattern(outline)).and_modify(|table| table.is_taken = true);
@@ -231,7 +254,11 @@ impl Run<'_> {
                 request.notes = bytes.into();
             }
         }
-        if request.notes.is_empty() && request.shortfall.is_none() && request.open_titles.is_empty() {
+        if request.notes.is_empty()
+            && request.shortfall.is_none()
+            && request.open_titles.is_empty()
+            && request.close_titles.is_empty()
+        {
             return Ok(());
         }
         match network.cluster.note_source(request).await {

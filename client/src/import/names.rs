@@ -1,11 +1,10 @@
 //! How alike two written names are. Accents, letter case, punctuation and words such as "da" tell nobody apart.
 
 use crate::words::fold;
+use plantao_client_core::clinical::KIN;
 
 const LINKS: [&str; 6] = ["de", "da", "do", "das", "dos", "e"];
 const COURTESIES: [&str; 3] = ["sr", "sra", "srta"];
-/// With one of these, a name is that of a relative.
-const KIN: [&str; 8] = ["filho", "filha", "junior", "neto", "neta", "sobrinho", "sobrinha", "bisneto"];
 /// A longer word before a full stop only ends a sentence.
 const ABBREVIATION_CHARS_MAX: usize = 4;
 /// An earlier export may have lost its accents: `Jo�o`.

@@ -122,7 +122,7 @@ impl Run<'_> {
         let is_shared = self.roster.is_shared(&patient.cpf, &label);
         let Patient { id, name, social_name, cpf, birth_date, phones, email, document, .. } = patient;
         let social_name = Some(social_name).filter(|name| !name.is_empty());
-        let who = v1::Demographics { name, cpf, phones, email, birth_date, document, social_name };
+        let who = v1::Demographics { name, cpf, phones, email, birth_date, document, social_name, death: None };
         let mut arrival = Arrival::new(place, self.labels.named(&label), unit, who);
         (arrival.label, arrival.key, arrival.decision, arrival.has_id) = (label, key, decision, !id.is_empty());
         arrival.ending = match self.ledger.is_open_line(place) {

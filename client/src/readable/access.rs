@@ -47,6 +47,9 @@ pub fn deed(entry: &v1::AuditEntry) -> String {
     if let Some(deed) = privacy_deed(entry) {
         return deed.to_owned();
     }
+    if entry.module() == v1::Module::Patients && entry.action == "review" {
+        return "decidiu sobre um cadastro parecido".to_owned();
+    }
     let object = if entry.object_kind == "many" { "lista" } else { told(&entry.object_kind) };
     format!("{}: {object}", told(&entry.action))
 }

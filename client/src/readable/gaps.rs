@@ -13,6 +13,8 @@ pub fn gap_sentences(lang: Lang, all: &[Gap], moment: &dyn Fn(i64) -> String) ->
         GapKind::AwaitsClinician => gaps::awaits_clinician(lang),
         GapKind::Pending => gaps::pending(lang),
         GapKind::SameCpf => gaps::same_cpf(lang),
+        GapKind::Duplicate => gaps::duplicate(lang),
+        GapKind::Unindexed => gaps::unindexed(lang),
         GapKind::OwnUnit => gaps::own_unit(lang, &gap.unit_name),
         GapKind::Separated => gaps::separated(lang, moment(gap.since_ms)),
         GapKind::Unspecified => gaps::unknown(lang),

@@ -1,6 +1,7 @@
 //! Stored values as plain Portuguese text, for the page and for the patient's copy. Nothing here writes or escapes HTML.
 
 pub mod access;
+mod allergies;
 mod gaps;
 mod patient;
 mod record;
@@ -8,9 +9,10 @@ mod record;
 mod tests;
 mod words;
 
+pub use allergies::AllergyAnswer;
 pub use gaps::gap_sentences;
 pub(crate) use patient::may_be_clinical;
-pub use patient::{column_key, is_plain_column, other_data};
+pub use patient::{column_key, contacts, death, is_plain_column, other_data};
 pub use record::{Fact, File, Summary, as_text};
 
 use jiff::Timestamp;

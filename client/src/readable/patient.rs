@@ -1,4 +1,4 @@
-//! What a patient's document says besides the fields of the registration: sex, address, and the columns that an import kept.
+//! What a patient's document says besides the fields of the registration: sex, address, contacts, and the columns that an import kept.
 
 use super::{Fact, joined, visible, words};
 use crate::import::intake::{is_administrative, values};
@@ -17,8 +17,27 @@ pub fn other_data(document: &[u8]) -> Vec<Fact> {
     let addresses = all(&patient["address"]).filter(|one| one["use"] != "old").map(|one| ("Endereço", address(one)));
     let columns = all(&patient["extension"]).filter(|one| one["url"] == COLUMN_URL);
     let columns = columns.map(|column| (part(column, "title"), part(column, "value").to_owned()));
-    let facts = sex.into_iter().chain(addresses).chain(columns).filter(|(_, value)| !value.is_empty());
+    let facts = sex
+        .into_iter()
+        .chain(addresses)
+        .chain(all(&patient["contact"]).map(|one| ("Contato", contact(one))))
+        .chain(columns)
+        .filter(|(_, value)| !value.is_empty());
     facts.map(|(label, value)| Fact { label: label.chars().filter_map(visible).collect(), value }).collect()
+}
+
+/// Whom to call for this patient, such as "Maria Reis · mãe · (11) 91234-5678".
+pub fn contacts(document: &[u8]) -> Vec<String> {
+    let patient: Value = serde_json::from_slice(document).unwrap_or_default();
+    all(&patient["contact"]).map(contact).filter(|text| !text.is_empty()).collect()
+}
+
+/// "Óbito em 01/03/2026"
+pub fn death(who: &plantao_proto::public::v1::Demographics) -> Option<String> {
+    crate::patients::death(who).map(|day| match day.as_str() {
+        crate::clinical::UNKNOWN_DAY => "Óbito registrado".to_owned(),
+        day => format!("Óbito em {}", super::day(day)),
+    })
 }
 
 /// Whether reception may read a column that nobody has judged. An allergy stays out of its sight, whichever column has it.
@@ -36,6 +55,19 @@ pub fn column_key(title: &str) -> String {
     let mut key = crate::import::intake::values::key(&title.chars().take(TITLE_CHARS_MAX).collect::<String>());
     key.truncate(key.floor_char_boundary(KEY_BYTES_MAX));
     key.trim_end().to_owned()
+}
+
+fn contact(one: &Value) -> String {
+    let name =
+        one["name"]["text"].as_str().map_or_else(|| crate::fhir::name_parts(&one["name"]).join(" "), str::to_owned);
+    let bond = &one["relationship"][0];
+    let about = [&bond["text"], &bond["coding"][0]["display"], &one["organization"]["display"]]
+        .into_iter()
+        .find_map(Value::as_str);
+    let is_number = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
+    let ways = all(&one["telecom"]).filter_map(|way| way["value"].as_str());
+    let ways = ways.map(|way| if is_number(way) { super::phone(way) } else { way.to_owned() });
+    joined([name].into_iter().chain(about.map(str::to_owned)).chain(ways), " · ").chars().filter_map(visible).collect()
 }
 
 fn address(address: &Value) -> String {

@@ -2,9 +2,11 @@
 //! technical, so a field that nobody foresaw appears under its FHIR name instead of vanishing.
 
 use super::{civil, joined, moment, words};
+use crate::clinical::Allergy;
 use data_encoding::BASE64;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
+use plantao_proto::fhir::ALLERGY;
 use serde_json::{Map, Value};
 
 /// Bookkeeping at any depth.
@@ -63,6 +65,8 @@ pub struct Summary {
     pub files: Vec<File>,
     /// It is an allergy or a medicine that no longer applies. In doubt, it applies.
     pub has_ended: bool,
+    /// What a record of that kind says.
+    pub allergy: Option<Allergy>,
     /// The indented JSON; empty for other documents.
     pub source: String,
 }
@@ -128,7 +132,16 @@ impl Summary {
             (_, Some(text)) => reader.add("", text.trim().to_owned()),
             _ => reader.summary.files.push(File { title: "Documento".to_owned(), bytes: document.to_vec() }),
         }
-        reader.summary
+        let mut summary = Self { allergy: (kind == ALLERGY).then(|| Allergy::of(document)), ..reader.summary };
+        summary.has_ended = summary.allergy.map_or(summary.has_ended, |says| says == Allergy::Ended);
+        if let Some(says @ (Allergy::Denied | Allergy::Remark)) = summary.allergy {
+            "Pergunta sobre alergias".clone_into(&mut summary.kind);
+            // Only the top of a chart knows whether it still counts.
+            if says == Allergy::Denied {
+                "Negou alergias nesta data".clone_into(&mut summary.title);
+            }
+        }
+        summary
     }
 }
 
@@ -158,6 +171,7 @@ impl Reader<'_> {
             self.summary.kind = words::kind(kind).to_owned();
         }
         self.read_states(&mut resource);
+        name_medicine(&mut resource);
         if let Some((field, title)) = TITLES.into_iter().find_map(|field| Some((field, resource.remove(field)?))) {
             self.summary.title = self.describe(field, &title);
         }
@@ -329,6 +343,24 @@ impl Reader<'_> {
         self.summary.files.push(File { title: title.to_owned(), bytes });
         String::new()
     }
+}
+
+/// Gives a reference to a medicine the name of the contained one, or else whatever tells it from others.
+fn name_medicine(resource: &mut Map<String, Value>) {
+    let Some(asked) =
+        resource.get("medicationReference").filter(|it| it.is_object() && it["display"].is_null()).cloned()
+    else {
+        return;
+    };
+    let id = asked["reference"].as_str().and_then(|reference| reference.strip_prefix('#'));
+    let mut contained = resource.get_mut("contained").and_then(Value::as_array_mut).into_iter().flatten();
+    let name = contained.find(|one| id.is_some() && one["id"].as_str() == id).and_then(|one| {
+        let fields = one.as_object_mut()?;
+        fields.remove("code").or_else(|| fields.remove("ingredient"))
+    });
+    let elsewhere = asked["identifier"]["value"].as_str().or(asked["reference"].as_str());
+    let elsewhere = elsewhere.map(|code| format!("medicamento sem nome ({code})").into());
+    resource.extend(name.or(elsewhere).map(|name| ("medicationReference".to_owned(), name)));
 }
 
 fn in_order(fields: &Map<String, Value>) -> Vec<(&str, &Value)> {

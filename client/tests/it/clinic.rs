@@ -297,6 +297,20 @@ impl v1::patient_service_server::PatientService for Clinic {
         find_patients(FindPatientsRequest) -> FindPatientsResponse;
     }
 
+    async fn list_duplicates(
+        &self,
+        _: Request<v1::ListDuplicatesRequest>,
+    ) -> Result<Response<v1::ListDuplicatesResponse>, Status> {
+        Err(Status::unimplemented("no import calls this"))
+    }
+
+    async fn tell_patients_apart(
+        &self,
+        _: Request<v1::TellPatientsApartRequest>,
+    ) -> Result<Response<v1::TellPatientsApartResponse>, Status> {
+        Err(Status::unimplemented("no import calls this"))
+    }
+
     async fn merge_patients(
         &self,
         _: Request<v1::MergePatientsRequest>,

@@ -23,4 +23,4 @@ pub use chain::{ChainFault, entry_digest, verify_chain};
 pub use commands::{READS_MAX, ReadNote};
 pub use opened::{OPENED_MS_MAX, agendas_showing};
 pub use run::AuditRun;
-pub use separation::mixed_since;
+pub use separation::{is_separated_since, mixed_since};

@@ -66,6 +66,20 @@ pub fn mixed_since(view: &dyn View, patient: PatientId) -> Result<Option<Cluster
     Ok(starts.into_iter().min())
 }
 
+/// Whether a merge of this registration may have been undone at this time or later.
+pub fn is_separated_since(view: &dyn View, patient: PatientId, since: ClusterTime) -> Result<bool, ViewFault> {
+    if view.get(&same_person_key(patient))?.is_none() {
+        return Ok(false);
+    }
+    let mut is_separated = false;
+    let is_told = walk_back(view, patient, &mut |_, entry| {
+        is_separated |= entry.action == Action::Separate && entry.at >= since;
+        // Only writes are in the order of time.
+        !is_separated && (entry.action == Action::Read || entry.at >= since)
+    })?;
+    Ok(is_separated || !is_told)
+}
+
 impl Separation {
     /// If staff changed the chart of `patient` as a joint one: the time of the merge, and the place from which the trail tells it.
     fn mixed(

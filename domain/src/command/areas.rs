@@ -188,6 +188,7 @@ impl Command {
             Self::NoteDevice(command) => ask(command),
             Self::NotePageMark(command) => ask(command),
             Self::ExcuseDevice(command) => ask(command),
+            Self::TellApart(command) => ask(command),
             Self::CountMinutes(command) => ask(command),
             Self::SetRetention(command) => ask(command),
             Self::SetHold(command) => ask(command),

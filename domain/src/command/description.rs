@@ -269,6 +269,7 @@ impl Command {
             | Self::NoteDevice(_)
             | Self::NotePageMark(_)
             | Self::ExcuseDevice(_)
+            | Self::TellApart(_)
             | Self::NoteLock(_)
             | Self::OrderLock(_)
             | Self::SettleTodo(_)

@@ -11,7 +11,7 @@ pub(crate) const fn scope(role: Role, action: Action) -> Scope {
         (Role::Reception | Role::Clinician | Role::Manager | Role::Integration | Role::Dpo, Read) => Scope::Network,
         (
             Role::Reception | Role::Clinician | Role::Manager | Role::Integration,
-            Create | Amend | Withdraw | Hold | Discard,
+            Create | Amend | Withdraw | Hold | Discard | Action::Review,
         ) => Scope::OwnUnit,
         (Role::Manager | Role::Integration, Action::Merge | Action::Separate) => Scope::OwnUnit,
         _ => Scope::Nowhere,

@@ -12,7 +12,7 @@ use super::manage::{check_oversees, check_units};
 use super::rows::{asserted_name_key, later};
 use crate::bounds::{contents, hold};
 use crate::id::{ActorId, UnitId};
-use crate::level::LEVEL_PROGRAMS;
+use crate::level::{LEVEL_EVIDENCE, LEVEL_PROGRAMS};
 use crate::members::abroad::{check_basis, is_country};
 use crate::notices::{Sensitive, announce};
 use crate::outcome::{Field, Rejection, What};
@@ -46,15 +46,27 @@ pub struct Grant {
     /// It changes nothing, whatever its role allows.
     #[n(2)]
     pub is_read_only: bool,
+    /// Whether it reads its patients' allergies in the other units too. `None` until a manager has decided, and below level 7.
+    #[n(3)]
+    pub all_allergies: Option<bool>,
 }
 
 impl Grant {
+    /// Whether it reads charts, and nobody has decided about the other units' allergies.
+    pub fn awaits_allergies(self) -> bool {
+        self.role == Role::Integration && self.unit.is_some() && self.all_allergies.is_none()
+    }
+
     /// Without the rights that `other` takes away. Of two different units, its own stays.
     fn narrowed_by(self, other: Self) -> Self {
         Self {
             role: if self.role == Role::Integration { other.role } else { self.role },
             unit: self.unit.or(other.unit),
             is_read_only: self.is_read_only || other.is_read_only,
+            all_allergies: match other.all_allergies {
+                Some(true) if self.unit.is_some() => self.all_allergies,
+                narrower => narrower,
+            },
         }
     }
 }
@@ -220,7 +232,7 @@ impl Rule for ManageProgram {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_PROGRAMS
+        if self.1.grant().is_some_and(|grant| grant.all_allergies.is_some()) { LEVEL_EVIDENCE } else { LEVEL_PROGRAMS }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -287,6 +299,7 @@ impl ManageProgram {
                 ProgramRow { proposal: propose(row.grant, Some(secret)), ..row }
             }
             (ProgramStep::Regrant(asked), Some(row)) => {
+                let asked = Grant { all_allergies: asked.all_allergies.or(row.grant.all_allergies), ..asked };
                 let grant = row.grant.narrowed_by(asked);
                 ProgramRow { grant, proposal: propose(asked, None).filter(|_| grant != asked), ..row }
             }

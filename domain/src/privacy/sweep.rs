@@ -101,5 +101,14 @@ fn separate(edit: &mut Edit<'_>, erased: PatientId) -> Result<(), ViewFault> {
     }
     staying.iter().for_each(|id| edit.put(patients::rows::same_person_key(*id), &staying));
     edit.delete(patients::rows::same_person_key(erased));
+    for other in patients::told_apart(edit, erased)? {
+        let mut others = patients::told_apart(edit, other)?;
+        others.retain(|id| *id != erased);
+        edit.put(patients::apart_key(other), &others);
+    }
+    // Below level 7, every version must make the same changes.
+    if edit.get(&patients::apart_key(erased))?.is_some() {
+        edit.delete(patients::apart_key(erased));
+    }
     Ok(())
 }

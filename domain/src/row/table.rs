@@ -43,6 +43,7 @@ macro_rules! with_table {
             PATIENT_VERSION = 0x31: (rows::PatientVersionRow, 1, Deleted);
             PATIENT_TOKEN = 0x32: (rows::PatientTokenRow, 1, Deleted);
             SAME_PERSON = 0x33: (Vec<PatientId>, 4, Deleted);
+            TOLD_APART = 0x34: (Vec<PatientId>, 7, Deleted);
 
             // Agenda
             APPOINTMENT = 0x40: (rows::AppointmentRow, 1, Deleted);

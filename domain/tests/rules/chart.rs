@@ -129,3 +129,22 @@ fn a_long_trail_does_not_end_the_warning_of_a_wrong_merge() {
     world.send_as(doctor, add_record(3, 7, 1));
     assert_eq!(warns(&world), [false, true]);
 }
+
+pub(crate) fn tell_apart(undo: bool) -> Command {
+    Command::TellApart(patients::TellApart { pair: [patient(1), patient(2)], undo })
+}
+
+#[test]
+fn two_people_stay_told_apart_until_an_undo_or_an_erasure() {
+    use crate::erasure::{clinic_at, destroy, done, sweep};
+    assert_eq!(clinic_at(6).send(tell_apart(false)), rejected(Rejection::LevelTooLow { needs: 7, level: 6 }));
+    let others = |world: &World| [1, 2].map(|n| patients::told_apart(&world.rows, patient(n)).unwrap()).concat();
+    let mut world = clinic_at(7);
+    done(&mut world, [tell_apart(false), tell_apart(true)]);
+    assert_eq!(others(&world), []);
+    done(&mut world, [tell_apart(false)]);
+    assert_eq!(others(&world), [patient(2), patient(1)]);
+    let number = destroy(&mut world, &[1]);
+    sweep(&mut world, number);
+    assert_eq!(others(&world), []);
+}

@@ -8,7 +8,7 @@ use plantao_domain::people::programs::{
 };
 use plantao_domain::{Command, Rejection, Role};
 
-const WIDE: Grant = Grant { role: Role::Integration, unit: None, is_read_only: false };
+const WIDE: Grant = Grant { role: Role::Integration, unit: None, is_read_only: false, all_allergies: None };
 const NARROW: Grant = Grant { role: Role::Reception, ..WIDE };
 
 fn step(step: ProgramStep) -> Command {

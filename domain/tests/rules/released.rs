@@ -122,7 +122,13 @@ fn released_stories() -> Vec<(World, Vec<Command>)> {
 
 /// All samples. Those of a level that is not released are added here.
 pub(crate) fn stories() -> Vec<(World, Vec<Command>)> {
-    released_stories().into_iter().chain([(World::begun_at(7), crate::devices::samples())]).collect()
+    released_stories()
+        .into_iter()
+        .chain([
+            (World::begun_at(7), crate::devices::samples()),
+            (World::begun_at(7), vec![crate::chart::tell_apart(false)]),
+        ])
+        .collect()
 }
 
 /// A node that replays a released log must reach the answers and the rows of the node that wrote it.

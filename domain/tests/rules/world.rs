@@ -204,7 +204,7 @@ pub(crate) fn entitled(command: &Command) -> Actor {
         SetMail(_) | EndImageWait(_) | GiveUpChunks(_) | DeclareStolen(_) => Role::Operator,
         OpenUpload { image, .. } if image.patient.is_none() => Role::Integration,
         WithdrawFile(_) | ReinstateFile(_) => Role::Integration,
-        MergePatients(_) | SetUnitZone(_) => Role::Manager,
+        MergePatients(_) | TellApart(_) | SetUnitZone(_) => Role::Manager,
         Rename(_) | Retire(_) | AmendPerson(_) | SettleDuties(_) => Role::Manager,
         ProposeRotation(_) | NotePaper(_) | CancelRotation(_) | DeclareDestroyed(_) => Role::Operator,
         NoteRoot(_) | SwitchKeys(_) | RewrapKeys(_) | NotePurged(_) | CountMinutes(_) => Role::Node,

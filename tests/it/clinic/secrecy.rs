@@ -94,6 +94,7 @@ async fn fill(world: &World) -> (Scanner, Documents) {
             email: emails.first().cloned().unwrap_or_default(),
             birth_date: value["birthDate"].as_str().unwrap_or_default().to_owned(),
             social_name: None,
+            death: None,
             document: line.clone().into_bytes().into(),
         };
         let patient: Id = value["id"].as_str().unwrap().parse().unwrap();

@@ -75,6 +75,7 @@ fn patient(world: &World, patient: Id) -> RegisterPatientRequest {
         email: String::new(),
         birth_date: "1980-02-29".to_owned(),
         social_name: None,
+        death: None,
         document: Vec::new().into(),
     };
     RegisterPatientRequest {
@@ -200,6 +201,7 @@ impl Load {
                     email: String::new(),
                     birth_date: "1980-02-29".to_owned(),
                     social_name: None,
+                    death: None,
                     document: Vec::new().into(),
                 };
                 let request = RegisterPatientRequest {

@@ -226,7 +226,7 @@ fn a_stock_client_that_knows_only_the_door_loses_and_doubles_no_write_and_a_new_
     site.run(OFFICE, "plantao pki issue --node 2 --days 3 --out ponte && mkdir -p ../cofre2 && mv ponte ../cofre2");
     let mut relaying = site.spawn("cofre2", "exec plantaod relay ponte/node-2.crt --host 203.0.113.3");
     site.until(OFFICE, "plantao status --check", 4, "PLT-2314");
-    site.until(OFFICE, "plantao door show", 0, "o nó externo, onde fica a porta, não responde");
+    site.until(OFFICE, "plantao door show", 0, "falta contato com o nó externo");
     let mut inviting = site.spawn(OFFICE, "plantao member replace cofre --invite --reason perdido --confirm cofre");
     relaying.answer(&format!("plantaod join {}", inviting.word_after("plantaod join")));
     inviting.answer(&relaying.word_after("Código"));
@@ -275,5 +275,16 @@ fn a_vendors_cloud_follows_every_change_over_fhir_and_survives_a_unit() {
         && let Some(clinic) = Clinic::new(86_400)
     {
         clinic.play("fhir_failover.js");
+    }
+}
+
+#[test]
+#[ignore = "tier long"]
+fn no_chart_or_copy_denies_an_allergy_however_it_came() {
+    if has_tools(BROWSER)
+        && crate::clinic::fhir::has_clients()
+        && let Some(clinic) = Clinic::new(86_400)
+    {
+        clinic.play("allergies.js");
     }
 }

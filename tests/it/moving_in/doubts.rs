@@ -68,6 +68,59 @@ pub(super) async fn a_possible_allergy_warns_in_its_chart_until_the_source_is_ex
     assert_eq!(state(&software, "Cândida").await, (1, vec![]));
 }
 
+pub(super) async fn a_table_of_allergies_asks_once_until_a_column_has_them(world: &World) {
+    let (software, options) = (world.through("centro"), of_source("tabela"));
+    let allergies =
+        "Código do paciente;Data;Descrição;Reação\n1;01/02/2020;Dipirona;Urticária\n1;02/02/2020;Látex;Edema\n";
+    let folder = Folder::with(&[
+        ("pacientes.csv", "Código;Nome;Nascimento\n1;Saturnino Bessa;01/02/1960\n"),
+        ("alergias.csv", allergies),
+    ]);
+    for answer in ["", "colunas = { \"Reação\" = \"guardar\" }"] {
+        assert_eq!(folder.import_corrected(&software, &options, answer).await.issue_count, 1);
+        assert_eq!(open(&software, "Saturnino").await.held.len(), 2);
+    }
+    assert!(
+        folder.import_corrected(&software, &options, "colunas = { \"Descrição\" = \"alergias\" }").await.is_clean()
+    );
+    assert_eq!(state(&software, "Saturnino").await.1, []);
+}
+
+pub(super) async fn a_source_of_the_last_release_keeps_its_exit_code_and_its_questions_wait(world: &World) {
+    let (software, options, name) = (world.through("centro"), of_source("antiga"), "antiga".to_owned());
+    let notes = v1::NoteSourceRequest { name: name.clone(), notes: "{\"tables\":{}}".into(), ..Default::default() };
+    software.note_source(notes).await.unwrap();
+    let folder = Folder::with(&[("pacientes.csv", "Código;Nome;Nascimento;Xpto\n1;Hildegarda Bessa;01/02/1960;✓\n")]);
+    let asked = v1::GetSourceRequest { read: Some(LINEARIZABLE), name, ..Default::default() };
+    for _night in 0..2 {
+        assert!(folder.import(&software, &options).await.is_clean());
+        assert_eq!(
+            software.get_source(asked.clone()).await.unwrap().open_titles,
+            [plantao_proto::imports::OPEN_QUESTIONS]
+        );
+    }
+    assert!(folder.import_corrected(&software, &options, "colunas = { Xpto = \"guardar\" }").await.is_clean());
+    assert!(software.get_source(asked).await.unwrap().open_titles.is_empty());
+    folder.replace("pacientes.csv", "Xpto", "Outra");
+    assert!(codes(&folder.import(&software, &options).await).contains(&9338));
+}
+
+pub(super) async fn a_death_outlasts_an_export_that_has_lost_it(world: &World) {
+    let (software, options) = (world.through("centro"), ImportOptions { is_update: true, ..of_source("obitos") });
+    for day in ["03/04/2025", ""] {
+        let folder = Folder::with(&[(
+            "pacientes.csv",
+            &format!("Código;Nome;Nascimento;Xpto\n1;Nicanor Prates;01/02/1931;{day}\n"),
+        )]);
+        assert!(folder.import_corrected(&software, &options, "colunas = { Xpto = \"obito\" }").await.is_clean());
+        let patient_id = patient(&software, "Nicanor").await.0.to_wire();
+        let found =
+            software.get_patient(v1::GetPatientRequest { read: Some(LINEARIZABLE), patient_id, version: 0 }).await;
+        let who = found.unwrap().patient.unwrap().demographics.unwrap();
+        assert_eq!(plantao_client::patients::death(&who).unwrap(), "2025-04-03");
+    }
+}
+
 pub(super) async fn a_note_in_doubt_warns_in_each_chart_that_it_may_belong_to(world: &World) {
     let (software, options) = (world.through("centro"), of_source("marias"));
     let patients = "Código;Nome;Nascimento\n1042;Marieta Aparecida Queluz;01/02/1950\n\

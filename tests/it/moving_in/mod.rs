@@ -37,6 +37,9 @@ async fn a_clinic_moves_in() {
     charts::a_held_patient_is_decided_once_and_for_all(&world).await;
     charts::no_pair_of_sources_puts_a_record_into_another_persons_chart(&world).await;
     doubts::a_possible_allergy_warns_in_its_chart_until_the_source_is_explained(&world).await;
+    doubts::a_table_of_allergies_asks_once_until_a_column_has_them(&world).await;
+    doubts::a_source_of_the_last_release_keeps_its_exit_code_and_its_questions_wait(&world).await;
+    doubts::a_death_outlasts_an_export_that_has_lost_it(&world).await;
     doubts::a_note_in_doubt_warns_in_each_chart_that_it_may_belong_to(&world).await;
     doubts::a_name_under_an_unknown_title_counts_without_a_table_of_patients(&world).await;
     doubts::a_resource_that_cannot_be_read_warns_in_its_chart(&world).await;

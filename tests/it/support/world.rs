@@ -76,6 +76,7 @@ impl World {
                 email: email.to_owned(),
                 birth_date: "1970-01-31".to_owned(),
                 social_name: None,
+                death: None,
                 document: Vec::new().into(),
             };
             let request = RegisterPatientRequest {

@@ -167,6 +167,7 @@ pub(super) mod typed_request {
                 email: "a@b.c".to_owned(),
                 birth_date: "1981-01-25".to_owned(),
                 social_name: Some("Tônia".to_owned()),
+                death: Some("2026-01-31".to_owned()),
                 document: b"{}".to_vec().into(),
             }),
             ..Default::default()

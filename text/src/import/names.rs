@@ -43,6 +43,7 @@ const MEANINGS: Names = &[
     ("consent_id", "código do consentimento", "consent's id"),
     ("cancellation", "cancelamento", "cancellation"),
     ("administrative", "não é clínico: a recepção vê", "not clinical: reception reads it"),
+    ("death", "óbito", "death"),
 ];
 
 const STATUSES: Names = &[

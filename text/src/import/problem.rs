@@ -57,13 +57,15 @@ const PAGE_REMEDIES: &[(u32, &str)] = &[
     (9323, "escolha “só guardar” para uma das duas colunas"),
     (9324, "escolha o que há nessa coluna; em um calendário, termine o título com a situação"),
     (9325, "corrija a data, ou escolha o que essa situação vira"),
-    (9326, "escolha “só guardar” para essa coluna, e esses pacientes entram"),
+    (9326, "escolha “óbito” ou “só guardar” para essa coluna, e esses pacientes entram"),
     (9327, "salve-a como XLSX, ou escolha ignorar as anotações e importar as linhas riscadas"),
     (9328, "exporte de novo; se o antigo é o certo, marque “Conferi este arquivo”"),
     (9329, "escolha, em Opções, cancelar ou manter os agendamentos que faltam"),
     (9330, "conserte a exportação; se a tabela acabou de vez, marque “Conferi este arquivo”"),
     (9333, "exporte de novo; se a linha está inteira, marque “Conferi este arquivo”"),
     (9336, "desfaça-a aqui também, em Importar, antes de retirar qualquer coisa à mão"),
+    (9338, "escolha o que há nessa coluna; se as linhas já entraram, marque também “Aplicar correções”"),
+    (9339, "escolha o que há nas linhas dessa tabela"),
 ];
 
 /// Code, Portuguese and English, for refusals of the network whose own remedy is meant for another command.

@@ -14,6 +14,11 @@ crate::sentences::sentences! {
     file_read(name, format, entries) = "{name}: {format}; itens: {entries}", "{name}: {format}; items: {entries}";
     files_of_format(format, count) = "arquivos de tipo {format}: {count}", "{format} files: {count}";
     columns_found(titles) = "colunas encontradas: {titles}", "columns found: {titles}";
+    rows_wait(count) =
+        "Agendamentos que podem estar cancelados e ficaram como estavam: {count} → responda à pergunta acima com --columns",
+        "Bookings that may be cancelled and were left as they are: {count} → answer the question above with --columns";
+    kept() = "só guardar", "only kept";
+    columns_of_unread(file) = "Colunas de {file}, que não foi lido:", "Columns of {file}, which was not read:";
     only_kept(titles) = "guardadas sem interpretar: {titles}", "only kept: {titles}";
     how_to_match() =
         "Se uma coluna foi entendida errado, gere um arquivo com --print-columns, corrija-o e use-o com --columns.",

@@ -115,6 +115,16 @@ crate::sentences::sentences! {
          um gestor mantém ou encerra cada acesso na página Pessoas",
         "people whose access is due for review: {count}\n\
          a manager keeps or ends each access on the page Pessoas";
+    program_allergies(count) =
+        "programas que não recebem as alergias registradas em outras unidades: {count}\n\
+         um gestor libera ou dispensa esse acesso em Pessoas, Programas, e outra pessoa confirma",
+        "programs that do not get the allergies of other units: {count}\n\
+         a manager grants or declines that right under Pessoas, Programas, and a second person confirms";
+    import_questions(source) =
+        "a importação de {source} tem perguntas sem resposta sobre colunas que podem indicar alergia, óbito ou cancelamento\n\
+         repita essa importação com --dry-run para ver as perguntas, e responda com --columns ou na página Importar",
+        "the import from {source} has open questions about columns that may mean an allergy, a death or a cancellation\n\
+         repeat that import with --dry-run to see the questions, and answer them with --columns or on the page Importar";
     emergencies(count) =
         "acessos de emergência a revisar: {count}\n\
          um gestor lê os motivos na página Pessoas",

@@ -60,7 +60,13 @@ pub(super) async fn history(program: &Program, query: &Query) -> Result<Reply, I
         let (address, request) = (format!("{}/{path}", program.base), json!({ "method": method, "url": path }));
         entry(&json!({ "fullUrl": address, "request": request, "response": { "status": status } }), resource)
     });
-    found.bundle("history", &format!("{}/_history", program.base), query, &Vec::from_iter(entries))
+    // Every entry of a history needs a request and a response.
+    let (request, response) = (json!({ "method": "GET", "url": "OperationOutcome/gaps" }), json!({ "status": "200" }));
+    let address = format!("{}/OperationOutcome/gaps", program.base);
+    let gaps = found
+        .outcome()
+        .map(|it| json!({ "fullUrl": address, "resource": it, "request": request, "response": response }).to_string());
+    found.bundle("history", &format!("{}/_history", program.base), query, &Vec::from_iter(entries.chain(gaps)))
 }
 
 fn bookings(program: &Program, query: &Query) -> Result<Selection, Issue> {
@@ -117,7 +123,7 @@ async fn select(program: &Program, selection: Selection, query: &Query) -> Resul
     // A later time would skip what changed behind the cursor meanwhile.
     let time = format_rfc3339(page.time_ms);
     for _ in 0..EMPTY_PAGES_MAX {
-        if page.objects.is_empty() && !page.next_page_token.is_empty() {
+        if page.objects.is_empty() && page.incomplete_patient_ids.is_empty() && !page.next_page_token.is_empty() {
             page = ask(page.next_page_token).await?;
         }
     }
@@ -132,10 +138,16 @@ async fn select(program: &Program, selection: Selection, query: &Query) -> Resul
     let other_forms = "The chart has more records of this kind in free text. \
         Search without code and category, and also search DocumentReference.";
     warnings.extend(page.has_other_forms.then(|| other_forms.to_owned()));
+    let incomplete = page.incomplete_patient_ids.iter().filter_map(|id| Id::from_wire(id).ok());
+    warnings.extend(
+        incomplete
+            .map(|id| format!("Your copy of the chart of Patient/{id} may be incomplete. Its $everything says why.")),
+    );
     Ok(Found {
         resources: resources(program, page.objects),
         next: page.next_page_token,
-        total: page.total,
+        // Stock clients drop the warning, and would take a total of 0 for "no allergy".
+        total: page.total.filter(|_| warnings.is_empty()),
         time,
         warnings,
     })
@@ -156,12 +168,14 @@ impl Found {
         let mut entries = Vec::from_iter(self.resources.iter().map(|(path, resource)| {
             entry(&json!({ "fullUrl": format!("{}/{path}", program.base), "search": { "mode": "match" } }), resource)
         }));
-        if !self.warnings.is_empty() {
-            let warning = |text| json!({ "severity": "warning", "code": "incomplete", "details": { "text": text } });
-            let outcome = json!({ "resourceType": "OperationOutcome", "issue": Vec::from_iter(self.warnings.iter().map(warning)) });
-            entries.push(json!({ "resource": outcome, "search": { "mode": "outcome" } }).to_string());
-        }
+        entries.extend(self.outcome().map(|it| json!({ "resource": it, "search": { "mode": "outcome" } }).to_string()));
         self.bundle("searchset", &format!("{}/{path}", program.base), query, &entries)
+    }
+
+    fn outcome(&self) -> Option<serde_json::Value> {
+        let warning = |text| json!({ "severity": "warning", "code": "incomplete", "details": { "text": text } });
+        let issues = Vec::from_iter(self.warnings.iter().map(warning));
+        (!issues.is_empty()).then(|| json!({ "resourceType": "OperationOutcome", "id": "gaps", "issue": issues }))
     }
 
     fn bundle(&self, kind: &str, address: &str, query: &Query, entries: &[String]) -> Result<Reply, Issue> {

@@ -26,6 +26,7 @@ const SECTIONS: &[(&str, &str)] = &[
     ("/importacao", "equipe/importar.html#conferir-a-prévia"),
     ("/importar", "equipe/importar.html"),
     ("/importar/desfazer", "equipe/importar.html#desfazer-uma-importação"),
+    ("/parecidos", "equipe/pacientes.html#cadastros-parecidos"),
     ("/juntar", "equipe/pacientes.html#o-paciente-tem-dois-cadastros"),
     ("/mudancas", "equipe/copiar-o-dia.html"),
     ("/paciente", "equipe/pacientes.html#cadastrar-um-paciente"),

@@ -3,6 +3,7 @@
 
 use super::agenda_view::View;
 use super::chart_cards::Cards;
+use super::chart_top::{PINNED, Top};
 use super::finish::finish;
 use super::held::Held;
 use super::notes::{self, Note};
@@ -18,26 +19,15 @@ use crate::problem::{ID_IN_USE, Problem};
 use crate::visit::Visit;
 use crate::when;
 use askama::Template;
+use axum::body::Bytes;
 use axum::http::StatusCode;
 use axum::response::IntoResponse as _;
 use data_encoding::HEXLOWER;
 use plantao_client::Id;
-use plantao_client::import::intake::values::{may_name_allergy, may_name_medicine};
-use plantao_client::readable::Fact;
 use plantao_client::services::LOCAL;
 use plantao_client::time::format_rfc3339;
 use plantao_proto::public::v1;
 
-const ALLERGY: &str = Note::Allergy.kind();
-/// What stands at the top whatever its age: the kind of record, its word and its tone. If a chart has too many, the
-/// last kinds are cut.
-const PINNED: [(&str, &str, &str); 4] = [
-    (ALLERGY, "Alergia", "bad"),
-    ("Flag", "Atenção", "bad"),
-    (Note::Medicine.kind(), "Em uso", "warn"),
-    ("MedicationRequest", "Prescrito", "warn"),
-];
-const POSSIBLE_ALLERGY: &str = "Possível alergia";
 const VISITS: Wanted = Wanted { coming: 4, past: 0, has_cancelled: false };
 /// The clocks of a browser's user and of this computer may differ by this much.
 const AHEAD_MS_MAX: i64 = 5 * 60_000;
@@ -52,20 +42,11 @@ struct Chart<'a> {
     patient: &'a Found,
     /// The booking that *Salvar e concluir* closes.
     unfinished: Option<&'a str>,
-    /// Word, tone and record.
-    alerts: Vec<(&'static str, &'static str, Entry)>,
-    has_more_alerts: bool,
-    has_pending: bool,
-    /// The ids of registrations that may be of the same person.
-    same_cpf: Vec<String>,
-    /// The other reasons why the chart may be incomplete.
-    gaps: Vec<String>,
-    /// Word and text of what may be an allergy or a medicine, with the part of the page that has it.
-    possible: Vec<(&'static str, String, &'static str)>,
+    top: Top,
+    /// The id of the record that a denial would be.
+    new_denial: String,
     held: Held,
     other_data: InChart,
-    /// "Nenhuma alergia registrada", and the same for medicines.
-    absences: Vec<&'static str>,
     entries: Vec<Entry>,
     older: String,
     cards: Cards<'a>,
@@ -117,41 +98,16 @@ async fn open(visit: &Visit) -> Answer {
 
     let held = Held::of(visit, &places, &patient.id, &mut chart);
     let entry = |record| Entry::of(visit, &places, record);
-    let applying = chart.pinned.into_iter().map(entry).filter(|entry| !entry.summary.has_ended);
-    let alerts: Vec<_> = applying
-        .filter_map(|entry| {
-            PINNED.iter().find(|(kind, ..)| *kind == entry.head.kind).map(|(_, word, tone)| (*word, *tone, entry))
-        })
-        .collect();
-    let possible = possible(&alerts, &held, &other_data);
-    // These two have sentences with links.
-    chart.gaps.retain(|gap| !matches!(gap.kind(), v1::GapKind::Pending | v1::GapKind::SameCpf));
-    let gaps = crate::gaps::for_staff(visit, &chart.gaps);
-    // A browser that saw its computer stop may only have lost its Wi-Fi. That is too little to deny an allergy.
-    let is_whole = chart.gaps.is_empty()
-        && gaps.is_empty()
-        && !chart.more_pinned
-        && !chart.has_pending
-        && chart.same_cpf_patient_ids.is_empty();
-    let may_have = |start: &str| possible.iter().any(|(word, ..)| (*word == POSSIBLE_ALLERGY) == (start == ALLERGY));
-    let lacks = |start: &str| {
-        is_whole && !may_have(start) && !alerts.iter().any(|(.., entry)| entry.head.kind.starts_with(start))
-    };
-    let absences = [(ALLERGY, "Nenhuma alergia registrada"), ("Medication", "Nenhum medicamento em uso registrado")];
+    let pinned = std::mem::take(&mut chart.pinned).into_iter().map(entry).collect();
     let page = Chart {
         fields,
         header: Header::new(visit, &patient, Tab::Chart).with_today(today.as_ref()),
         unfinished: today.as_ref().and_then(|today| today.unfinished.as_deref()),
         patient: &patient,
-        absences: absences.into_iter().filter(|(kind, _)| lacks(kind)).map(|(_, sentence)| sentence).collect(),
-        alerts,
-        gaps,
-        possible,
+        top: Top::of(visit, &chart, pinned, (&held, &other_data)),
+        new_denial: id_text(&fields.nth_new_id(u8::MAX)?),
         held,
         other_data,
-        has_more_alerts: chart.more_pinned,
-        has_pending: chart.has_pending,
-        same_cpf: chart.same_cpf_patient_ids.iter().map(|id| id_text(id)).collect(),
         entries: chart.records.into_iter().map(entry).collect(),
         older: HEXLOWER.encode(&chart.next_page_token),
         cards,
@@ -160,36 +116,9 @@ async fn open(visit: &Visit) -> Answer {
     visit.page("Pacientes", &page)
 }
 
-/// What held records and kept columns say that the alerts do not.
-fn possible(
-    alerts: &[(&str, &str, Entry)],
-    held: &Held,
-    other_data: &InChart,
-) -> Vec<(&'static str, String, &'static str)> {
-    let allergies = held.items.iter().filter(|item| item.kind == ALLERGY).filter_map(|item| item.summary.as_ref());
-    let mut all: Vec<_> = allergies.map(|summary| (POSSIBLE_ALLERGY, summary.title.clone(), "retidos")).collect();
-    for Fact { label, value } in other_data.columns.iter().map(|column| &column.fact) {
-        // Beside "X" or "sim", only the title says what it is about.
-        let is_mark = matches!(value.to_lowercase().as_str(), "x" | "s" | "sim" | "1");
-        let word = match () {
-            () if all.iter().any(|(_, text, _)| text == value && !is_mark)
-                || alerts.iter().any(|(.., it)| it.summary.title == *value) =>
-            {
-                continue;
-            }
-            () if may_name_allergy(label, value) => POSSIBLE_ALLERGY,
-            () if may_name_medicine(label, value) => "Possível medicamento",
-            () => continue,
-        };
-        let text = if is_mark { format!("{label}: {value}") } else { value.clone() };
-        all.push((word, text, "outros-dados"));
-    }
-    all
-}
-
-/// The open chart sends a note, and the closed one the reason of an emergency.
+/// The open chart sends a note or a denial of allergies, and the closed one the reason of an emergency.
 pub(super) async fn save(mut visit: Visit) -> Answer {
-    let is_note = visit.call.fields.all("texto").next().is_some();
+    let is_note = visit.call.fields.all("texto").next().is_some() || visit.call.fields.has("nega");
     let changed = if is_note { visit.change(write(&visit)).await } else { visit.change(declare(&visit)).await };
     match changed {
         Err(problem) if problem.code == Some(ID_IN_USE) => {
@@ -205,8 +134,10 @@ pub(super) async fn save(mut visit: Visit) -> Answer {
 
 async fn write(visit: &Visit) -> Result<String, Problem> {
     let fields = &visit.call.fields;
-    // A visit whose note was saved earlier ends without another one.
-    if fields.has("texto") || !fields.has("concluir") {
+    if fields.has("nega") {
+        add_denial(visit).await?;
+    } else if fields.has("texto") || !fields.has("concluir") {
+        // A visit whose note was saved earlier ends without another one.
         add_note(visit).await?;
     }
     if fields.has("concluir") {
@@ -219,21 +150,44 @@ async fn write(visit: &Visit) -> Result<String, Problem> {
     Ok(next)
 }
 
-async fn add_note(visit: &Visit) -> Result<(), Problem> {
-    let fields = &visit.call.fields;
-    let (patient, record_id): (Id, _) = (fields.parsed("paciente")?, fields.id("novo")?);
-    let (note, text) = (Note::chosen(fields.get("tipo")), record::typed_text(fields)?);
-    let authored_ms = authored_ms(visit)?;
+/// `document` gets the patient's id and the time.
+fn new_record(
+    visit: &Visit,
+    record_id: Bytes,
+    note: Note,
+    document: impl Fn(&str, &str) -> Vec<u8>,
+) -> Result<v1::AddRecordRequest, Problem> {
+    let (patient, authored_ms): (Id, _) = (visit.call.fields.parsed("paciente")?, authored_ms(visit)?);
     let time = format_rfc3339(authored_ms).ok_or_else(|| Problem::field("data"))?;
-    let request = v1::AddRecordRequest {
+    Ok(v1::AddRecordRequest {
         header: None,
-        record_id: record_id.clone(),
+        record_id,
         patient_id: patient.to_wire(),
         unit_id: visit.unit.id.clone(),
         kind: note.kind().to_owned(),
         authored_ms,
-        document: record::within_limit(note.document(&patient.to_string(), &time, text))?,
-    };
+        document: record::within_limit(document(&patient.to_string(), &time))?,
+    })
+}
+
+async fn add_denial(visit: &Visit) -> Result<(), Problem> {
+    match visit
+        .cluster
+        .add_record(new_record(visit, visit.call.fields.id("nega")?, Note::Allergy, notes::denial)?)
+        .await
+    {
+        // The button was pressed twice.
+        Err(error) if error.code() == Some(ID_IN_USE) => visit.catch_up().await,
+        written => _ = visit.note(written?),
+    }
+    Ok(())
+}
+
+async fn add_note(visit: &Visit) -> Result<(), Problem> {
+    let fields = &visit.call.fields;
+    let (patient, record_id): (Id, _) = (fields.parsed("paciente")?, fields.id("novo")?);
+    let (note, text) = (Note::chosen(fields.get("tipo")), record::typed_text(fields)?);
+    let request = new_record(visit, record_id.clone(), note, |patient, time| note.document(patient, time, text))?;
     let written = notes::text_of(&request.document);
     match visit.cluster.add_record(request).await.map(|written| visit.note(written)) {
         Ok(done) if done.changed => return Ok(()),

@@ -28,8 +28,7 @@ pub(super) struct Item {
     why: &'static str,
     /// "origem iclinic · 4 dez"
     about: String,
-    /// Of its record, like the next.
-    pub(super) kind: String,
+    /// Of its record.
     pub(super) summary: Option<Summary>,
 }
 
@@ -68,7 +67,6 @@ impl Item {
             why,
             about: source.into_iter().chain(day).collect::<Vec<_>>().join(" · "),
             summary: item.record.as_ref().map(|it| Summary::of(&it.kind, &it.document, it.authored_ms, &zone)),
-            kind: item.record.map(|it| it.kind).unwrap_or_default(),
         }
     }
 }

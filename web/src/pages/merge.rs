@@ -24,9 +24,9 @@ struct Search<'a> {
 
 #[derive(Template)]
 #[template(path = "merge.html")]
-struct Comparison {
-    main: Found,
-    other: Found,
+pub(super) struct Comparison {
+    pub(super) main: Found,
+    pub(super) other: Found,
 }
 
 impl Comparison {
@@ -35,7 +35,7 @@ impl Comparison {
     }
 
     /// A label, and what each registration says.
-    fn rows(&self) -> Vec<(&'static str, String, String)> {
+    pub(super) fn rows(&self) -> Vec<(&'static str, String, String)> {
         let (main, other) = (self.main.own(), self.other.own());
         let row = |label, value: fn(&v1::Demographics) -> String| (label, value(&main), value(&other));
         vec![
@@ -45,6 +45,7 @@ impl Comparison {
             row("CPF", |who| words::cpf(&who.cpf)),
             row("Telefones", |who| words::phones(&who.phones)),
             row("E-mail", |who| who.email.clone()),
+            row("Óbito", |who| plantao_client::readable::death(who).unwrap_or_default()),
         ]
     }
 
@@ -96,8 +97,20 @@ async fn merge(visit: &Visit) -> Result<String, Problem> {
         visit.acting_in(visit.units.iter().find(|unit| unit.id == main.stored.unit_id).unwrap_or(&visit.unit))?
     };
     let refused = |what, fix| Problem::new(StatusCode::UNPROCESSABLE_ENTITY, what, fix);
+    let apart = v1::TellPatientsApartRequest {
+        header: None,
+        patient_id: main_id.clone(),
+        other_id: duplicate_id.clone(),
+        undo: false,
+    };
     match cluster.merge_patients(v1::MergePatientsRequest { header: None, duplicate_id, main_id, undo }).await {
-        Ok(_) => Ok(format!("/paciente?id={}&salvo=1", main.id)),
+        Ok(_) => {
+            if undo {
+                // If this fails, both charts ask again.
+                let _ = cluster.tell_patients_apart(apart).await;
+            }
+            Ok(format!("/paciente?id={}&salvo=1", main.id))
+        }
         Err(error) if error.code() == Some(CPF_TAKEN) => {
             Err(refused("Os dois cadastros têm o mesmo CPF.", "Apague o CPF do cadastro errado e separe de novo."))
         }

@@ -7,10 +7,13 @@ mod booking;
 mod changes;
 mod chart;
 mod chart_cards;
+mod chart_top;
 mod claims;
 mod consents;
+mod death;
 mod directory;
 mod documents;
+mod duplicates;
 mod files;
 mod finish;
 mod grid;
@@ -111,6 +114,7 @@ pub(crate) fn all() -> Router<Arc<App>> {
         .route("/pendencia", get_post(pending::show, pending::resolve))
         .route("/pacientes", get_post(patients::search, patients::search))
         .route("/paciente", get_post(registration::form, registration::save))
+        .route("/parecidos", get_post(duplicates::show, duplicates::decide))
         .route("/juntar", get_post(merge::show, merge::save))
         .route("/prontuario", get_post(chart::show, chart::save))
         .route("/prontuario/retido", post(held::decide))

@@ -2,6 +2,7 @@
 //!
 //! A correction replaces single fields, so whatever else another program stored in the resource stays as it was written.
 
+use plantao_client::clinical::{NO_KNOWN_ALLERGY, SNOMED};
 use plantao_client::readable;
 use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Value, json};
@@ -72,6 +73,12 @@ impl Note {
     }
 }
 
+/// The record of a patient who has no known allergy.
+pub(super) fn denial(patient: &str, time: &str) -> Vec<u8> {
+    let code = json!({ "coding": [{ "system": SNOMED, "code": NO_KNOWN_ALLERGY }], "text": "Nega alergias" });
+    replace(&Note::Allergy.document(patient, time, ""), vec![("code", code)])
+}
+
 /// The text that a correction may change. `None` if the document has more structure than a text box can keep.
 pub(super) fn text_of(document: &[u8]) -> Option<String> {
     let Ok(resource @ Value::Object(_)) = serde_json::from_slice(document) else {
@@ -114,7 +121,7 @@ fn allergy_state(code: &str) -> Value {
 }
 
 /// The other fields keep their very text: in FHIR, 1.50 says more than 1.5.
-fn replace(document: &[u8], fields: Vec<(&str, Value)>) -> Vec<u8> {
+pub(super) fn replace(document: &[u8], fields: Vec<(&str, Value)>) -> Vec<u8> {
     let mut resource: BTreeMap<String, Box<RawValue>> = serde_json::from_slice(document).unwrap_or_default();
     for (field, value) in fields {
         resource.remove(field);

@@ -49,6 +49,13 @@ impl InChart {
         !self.of_bookings.is_empty() || self.columns.iter().any(|column| !column.is_open)
     }
 
+    /// The titles of those columns in which this patient has a mark. "APLV" with an X is an allergy that no list knows.
+    pub(super) fn marked(&self) -> String {
+        let facts = self.columns.iter().filter(|column| !column.is_open).map(|column| &column.fact);
+        let unknown = facts.filter(|fact| is_mark(&fact.value) && !values::may_name_allergy(&fact.label, &fact.value));
+        Vec::from_iter(unknown.map(|fact| fact.label.as_str())).join(", ")
+    }
+
     pub(super) async fn of(visit: &Visit, patient: &Found, visits: &Visits) -> Result<Self, Problem> {
         let mut duplicates = Vec::new();
         for id in &patient.stored.duplicate_ids {
@@ -68,6 +75,11 @@ impl InChart {
         let of_bookings = kept.filter(|(_, fact)| !is_plain(fact) && !OF_THE_SLOT.contains(&&*fact.label)).collect();
         Ok(Self { patient: patient.id.clone(), columns, of_bookings, may_decide: visit.works_fully() })
     }
+}
+
+/// Beside "X" or "sim", only the title says what it is about.
+pub(super) fn is_mark(value: &str) -> bool {
+    matches!(values::key(value).as_str(), "" | "x" | "s" | "sim" | "1")
 }
 
 fn is_plain(fact: &Fact) -> bool {

@@ -16,6 +16,7 @@ use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::find_patients_request::By;
 
+#[derive(Clone)]
 pub(super) struct Found {
     pub(super) id: String,
     /// The social name, or else the civil one.
@@ -127,6 +128,11 @@ pub(super) fn href(fields: &Fields, id: &str) -> String {
 impl Found {
     pub(super) const fn is_provisional(&self) -> bool {
         is_provisional(self.stored.version)
+    }
+
+    /// "Óbito em 01/03/2026"
+    pub(super) fn death(&self) -> Option<String> {
+        plantao_client::readable::death(&self.who)
     }
 
     /// What this registration says by itself.

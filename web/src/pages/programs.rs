@@ -39,7 +39,7 @@ struct Secret {
 pub(super) async fn list(visit: Visit) -> Answer {
     let fields = &visit.call.fields;
     let programs = visit.cluster.list_programs(v1::ListProgramsRequest { read: Some(LOCAL) }).await?.programs;
-    let narrowest = v1::ProgramGrant { role: ROLES[0].0.into(), unit_id: visit.unit.id.clone(), read_only: false };
+    let narrowest = v1::ProgramGrant { role: ROLES[0].0.into(), unit_id: visit.unit.id.clone(), ..Default::default() };
     visit.page("Pessoas", &Programs { visit: &visit, fields, programs, usual: grant(fields).unwrap_or(narrowest) })
 }
 
@@ -102,7 +102,12 @@ async fn manage(visit: &Visit, name: &str, step: Step) -> Result<(), Problem> {
 
 fn grant(fields: &Fields) -> Result<v1::ProgramGrant, Problem> {
     let unit_id = if fields.get("alcance") == "rede" { Bytes::new() } else { fields.id("alcance")? };
-    Ok(v1::ProgramGrant { role: fields.get("perfil").to_owned(), unit_id, read_only: fields.has("leitura") })
+    Ok(v1::ProgramGrant {
+        role: fields.get("perfil").to_owned(),
+        unit_id,
+        read_only: fields.has("leitura"),
+        all_allergies: fields.has("alergias").then(|| fields.get("alergias") == "todas"),
+    })
 }
 
 impl Programs<'_> {
@@ -123,8 +128,17 @@ impl Programs<'_> {
         let unit =
             self.visit.units.iter().find(|unit| unit.id == grant.unit_id).map_or("outra unidade", |unit| &unit.name);
         let reach = if grant.unit_id.is_empty() { "toda a rede" } else { unit };
-        format!("{role} · {reach} · {}", if grant.read_only { "só lê" } else { "lê e grava" })
+        let allergies = match grant.all_allergies {
+            _ if !reads_charts_of_a_unit(grant) => "",
+            Some(true) => ", com as alergias de todas as unidades",
+            _ => ", sem as alergias das outras unidades",
+        };
+        format!("{role} · {reach}{allergies} · {}", if grant.read_only { "só lê" } else { "lê e grava" })
     }
+}
+
+fn reads_charts_of_a_unit(grant: &v1::ProgramGrant) -> bool {
+    grant.role == ROLES[1].0 && !grant.unit_id.is_empty()
 }
 
 /// Word and class.

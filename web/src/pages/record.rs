@@ -96,8 +96,12 @@ impl Entry {
         notes::text_of(&self.document)
     }
 
+    fn is_denial(&self) -> bool {
+        self.summary.allergy == Some(plantao_client::clinical::Allergy::Denied)
+    }
+
     fn can_end(&self) -> bool {
-        notes::with_end(&self.document, true).is_some()
+        !self.is_denial() && notes::with_end(&self.document, true).is_some()
     }
 }
 

@@ -55,6 +55,8 @@ struct Known<'a> {
     /// It has more, which may be clinical.
     has_closed_data: bool,
     visits: Option<Visits>,
+    /// Whether a similar registration waits for a decision. `None` if there is none at all.
+    has_open_pair: Option<bool>,
 }
 
 pub(super) async fn form(mut visit: Visit) -> Answer {
@@ -81,6 +83,7 @@ pub(super) async fn form(mut visit: Visit) -> Answer {
     }
     let (header, fields) = (Header::new(&visit, &patient, Tab::Registration), &visit.call.fields);
     let (other_data, has_closed_data) = super::other_data::for_the_desk(&visit, edited).await;
+    let pairs = super::duplicates::list(&visit, patient.stored.id.clone(), 0).await.unwrap_or_default().pairs;
     let page = Known {
         visit: &visit,
         fields,
@@ -91,6 +94,7 @@ pub(super) async fn form(mut visit: Visit) -> Answer {
         other_data,
         has_closed_data,
         visits,
+        has_open_pair: pairs.first().map(|pair| !pair.told_apart),
     };
     visit.page("Pacientes", &page)
 }
@@ -106,6 +110,9 @@ fn new_form(mut visit: Visit, matches: Matches) -> Answer {
 
 pub(super) async fn save(visit: Visit) -> Answer {
     let fields = &visit.call.fields;
+    if fields.has("obito") {
+        return Box::pin(super::death::save(visit)).await;
+    }
     if fields.has("id") {
         return correct(visit).await;
     }
@@ -239,7 +246,7 @@ fn typed(fields: &Fields) -> v1::Demographics {
     let [name, cpf, email, birth_date] = ["nome", "cpf", "email", "nascimento"].map(|name| fields.get(name).to_owned());
     let social_name = fields.has("social").then(|| fields.get("social").to_owned());
     let phones = phones.map(str::to_owned).collect();
-    v1::Demographics { name, social_name, cpf, phones, email, birth_date, document: Bytes::new() }
+    v1::Demographics { name, social_name, cpf, phones, email, birth_date, ..Default::default() }
 }
 
 /// Catches slips that the node accepts, because imports have them. A value that is stored already may stay.

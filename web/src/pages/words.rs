@@ -54,7 +54,13 @@ pub(super) fn birth_date(who: &Demographics) -> String {
 
 /// What tells namesakes apart.
 pub(super) fn about(who: &Demographics) -> String {
-    let mut parts = vec![birth_date(who), phones(&who.phones)];
+    let mut parts =
+        vec![plantao_client::readable::death(who).unwrap_or_default(), birth_date(who), phones(&who.phones)];
     parts.retain(|part| !part.is_empty());
     parts.join(" · ")
+}
+
+/// A name in a list of people to telephone. The mark comes first, because a narrow card cuts the end.
+pub(super) fn with_death(name: &str, has_died: bool) -> String {
+    if has_died { format!("(Óbito) {name}") } else { name.to_owned() }
 }

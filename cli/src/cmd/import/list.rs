@@ -12,6 +12,7 @@ use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::Session;
 use crate::when::{self, Zone};
 use plantao_client::id::Id;
+use plantao_proto::imports::OPEN_QUESTIONS;
 use plantao_proto::public::v1::{
     GetSourceRequest, Import, ListImportsRequest, ListImportsResponse, NoteImportRequest, NoteSourceRequest, Page,
     RegularSource, Shortfall,
@@ -58,8 +59,10 @@ pub(super) async fn end_source(args: &FileArgs, session: &Session) -> Result<Exi
     let (calls, lang) = (session.decided_cluster()?, session.out.lang);
     let source = args.source.clone().unwrap_or_default();
     let asked = GetSourceRequest { read: Some(calls.read()), name: source.clone(), ..Default::default() };
-    let has_shortfall =
-        calls.client().get_source(asked).await.is_ok_and(|it| it.shortfall.unwrap_or_default() != Shortfall::default());
+    let has_shortfall = calls.client().get_source(asked).await.is_ok_and(|it| {
+        it.shortfall.unwrap_or_default() != Shortfall::default()
+            || it.open_titles.iter().any(|title| title == OPEN_QUESTIONS)
+    });
     // A mistyped name must not look like success.
     if !has_shortfall && !fetch(&calls, 1).await?.sources.iter().any(|expected| expected.name == source) {
         return Err(Failure::NotThere { why: "no such source is expected; see plantao import list".into() });
@@ -70,8 +73,12 @@ pub(super) async fn end_source(args: &FileArgs, session: &Session) -> Result<Exi
     }
     let said = say::source_ended(lang, source_name(&source, lang));
     if has_shortfall {
-        let request =
-            NoteSourceRequest { name: source.clone(), shortfall: Some(Shortfall::default()), ..Default::default() };
+        let request = NoteSourceRequest {
+            name: source.clone(),
+            shortfall: Some(Shortfall::default()),
+            close_titles: vec![OPEN_QUESTIONS.to_owned()],
+            ..Default::default()
+        };
         calls.client().note_source(request).await?;
     }
     let id = Id::in_order(SystemTime::now()).map_err(|error| Failure::Work { why: chain(&error) })?.to_wire();

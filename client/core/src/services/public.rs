@@ -59,6 +59,8 @@ writes! {
     amend_patient(AmendPatientRequest);
     /// Links two registrations of one person, or separates them.
     merge_patients(MergePatientsRequest);
+    /// Says that two similar registrations are two people.
+    tell_patients_apart(TellPatientsApartRequest);
     /// Sets the time zone of a unit.
     set_unit_zone(SetUnitZoneRequest);
     /// Renames a unit, a professional or a room.
@@ -132,6 +134,8 @@ reads! {
     find_patients(FindPatientsRequest) -> v1::FindPatientsResponse;
     /// One page of patients, ids only.
     list_patients(ListPatientsRequest) -> v1::ListPatientsResponse;
+    /// Registrations that are probably of one person, ids only.
+    list_duplicates(ListDuplicatesRequest) -> v1::ListDuplicatesResponse;
     /// The ids of patients by the labels of a source; `Error::Invalid` from nodes of earlier versions.
     resolve_patient_labels(ResolvePatientLabelsRequest) -> v1::ResolvePatientLabelsResponse;
     /// One booking.

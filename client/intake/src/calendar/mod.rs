@@ -12,7 +12,7 @@ mod tests;
 mod times;
 
 pub use known::{Named, named_in};
-pub(crate) use subject::Subject;
+pub(crate) use subject::{CALLED_OFF, Subject};
 
 use crate::fault::{Fault, Problem};
 use crate::item::{Booking, Doubt, Entry, Item, Mention, Phase, Place, Status};

@@ -45,7 +45,7 @@ const SERVICES: &[&str] = &[
 ];
 /// Whole words, because "Cancela" and "Faltin" are family names.
 #[rustfmt::skip]
-pub(super) const CALLED_OFF: &[&str] = &[
+pub(crate) const CALLED_OFF: &[&str] = &[
     "cancelado", "cancelada", "cancelou", "desmarcado", "desmarcada", "desmarcou", "desistiu", "faltou", "cancelled", "canceled",
 ];
 /// Like those above, these end a name.

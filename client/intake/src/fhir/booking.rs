@@ -65,8 +65,10 @@ fn moment(fields: &Object<'_>, field: &'static str) -> Result<Option<Moment>, Fa
 
 /// As a node derives it from a booking's document, so that the two compare equal.
 fn service(fields: &Object<'_>) -> String {
-    let text = fields.get("serviceType").first().get("text");
-    let text = if text.is_string() { text.text() } else { fields.text("description") };
+    let service = fields.get("serviceType").first();
+    let named =
+        [service.get("text"), service.get("coding").first().get("display")].into_iter().find(|it| it.is_string());
+    let text = named.map_or_else(|| fields.text("description"), |it| it.text());
     let shown: String = text.chars().take(SERVICE_CHARS_MAX).collect();
     let line = values::line(&shown, SERVICE_CHARS_MAX);
     if shown.trim_matches(' ') == line { shown } else { line }

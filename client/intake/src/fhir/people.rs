@@ -19,7 +19,7 @@ pub(super) fn patient(
     set_aside: &mut Vec<Problem>,
 ) -> Result<Patient, Fault> {
     let fields = &resource.fields;
-    let (id, name) = (resource.id()?, name(fields).ok_or(NO_NAME)?);
+    let (id, name) = (resource.id()?, best_name(fields, name_of_patient).ok_or(NO_NAME)?);
     let usual = fields.get("name").items().into_iter().find(|name| name.get("use").text() == "usual");
     let (cpfs, others): (Vec<_>, Vec<_>) = identifiers(fields).partition(Identifier::is_cpf);
     let mut or_set_aside = |value: Result<String, Fault>| {
@@ -29,7 +29,7 @@ pub(super) fn patient(
     let mut patient = Patient {
         id,
         aliases: others.iter().take(ALIASES_MAX).map(Identifier::alias).collect(),
-        social_name: usual.map(written_name).filter(|usual| *usual != name).unwrap_or_default(),
+        social_name: usual.map(name_of_patient).filter(|usual| *usual != name).unwrap_or_default(),
         name,
         cpf: or_set_aside(cpfs.first().map_or(Ok(String::new()), |cpf| values::cpf(&cpf.value))),
         birth_date: or_set_aside(values::birth_date(&fields.text("birthDate"), DateOrder::DayFirst)),
@@ -80,11 +80,15 @@ fn identifiers(fields: &Object<'_>) -> impl Iterator<Item = Identifier> {
 pub(super) fn who(fields: &Object<'_>) -> Option<Who> {
     let cpf = identifiers(fields).find(Identifier::is_cpf).and_then(|cpf| values::cpf(&cpf.value).ok());
     let birth_date = values::birth_date(&fields.text("birthDate"), DateOrder::DayFirst).unwrap_or_default();
-    Some(Who { name: name(fields)?, cpf: cpf.unwrap_or_default(), birth_date, ..Who::default() })
+    Some(Who { name: best_name(fields, name_of_patient)?, cpf: cpf.unwrap_or_default(), birth_date, ..Who::default() })
+}
+
+pub(super) fn name(fields: &Object<'_>) -> Option<String> {
+    best_name(fields, written_name)
 }
 
 /// The name that counts today: the official one, else the usual one, and a former one or a nickname only if there is no other.
-pub(super) fn name(fields: &Object<'_>) -> Option<String> {
+fn best_name(fields: &Object<'_>, write: fn(Json<'_>) -> String) -> Option<String> {
     let rank = |name: Json<'_>| match name.get("use").text().as_ref() {
         "official" => 0,
         "usual" => 1,
@@ -92,8 +96,19 @@ pub(super) fn name(fields: &Object<'_>) -> Option<String> {
         "old" | "maiden" | "nickname" | "anonymous" => 4,
         _ => 3,
     };
-    let names = fields.get("name").items().into_iter().map(|name| (rank(name), written_name(name)));
+    let names = fields.get("name").items().into_iter().map(|name| (rank(name), write(name)));
     names.filter(|(_, text)| !text.is_empty()).min_by_key(|(rank, _)| *rank).map(|(_, text)| text)
+}
+
+/// Only its suffix tells a son from his father.
+fn name_of_patient(name: Json<'_>) -> String {
+    let mut text = written_name(name);
+    for suffix in name.get("suffix").items().into_iter().map(Json::text) {
+        if !text.is_empty() && name.get("text").text().is_empty() && !text.ends_with(&*suffix) {
+            text = values::line(&format!("{text} {suffix}"), NAME_CHARS_MAX);
+        }
+    }
+    text
 }
 
 /// A `HumanName`, or a plain text.

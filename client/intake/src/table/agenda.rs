@@ -28,7 +28,7 @@ pub(super) fn read(fields: &mut Fields) -> Result<(), Problem> {
     let event = take_event(fields);
     let mut who = fields.take_who()?.or_else(|| event.as_ref()?.patient.clone());
     let status = fields.take(Meaning::Status);
-    let status_words = status.as_ref().map(|field| key(&field.text)).unwrap_or_default();
+    let status_words = status.as_ref().map(|field| values::key_or_symbol(&field.text)).unwrap_or_default();
     // A row with an id, a CPF or a birth date is about a person, whatever their name.
     let bare_name = who.as_ref().filter(|who| who.id.is_empty() && who.cpf.is_empty() && who.birth_date.is_empty());
     let name_words = bare_name.map(|who| key(&who.name)).unwrap_or_default();
@@ -50,7 +50,7 @@ pub(super) fn read(fields: &mut Fields) -> Result<(), Problem> {
         None => event.as_ref().and_then(|event| event.status).unwrap_or(Status::Booked),
     };
     if status == Status::Cancelled {
-        fields.doubt.take_if(|doubt| doubt.fault == Fault::MayBeCancelled);
+        fields.doubt.take_if(|doubt| matches!(doubt.fault, Fault::MayBeCancelled | Fault::DoubtfulColumn));
     }
     let is_all_day = take_flag(fields, Detail::AllDay).0 && who.is_none();
     let (start, end) = times::take_interval(fields, is_all_day)?;
@@ -171,7 +171,7 @@ fn take_service(fields: &mut Fields) -> String {
 }
 
 pub(super) fn status_of(table: &Table, text: &str) -> Option<Status> {
-    let words = key(text);
+    let words = values::key_or_symbol(text);
     // Two letters could mean anything in another program.
     let is_iclinic = || ["event blocked scheduling", "physician id"].iter().any(|title| table.has_titles(&[title]));
     let of_program = || match words.replace(' ', "").as_str() {

@@ -66,7 +66,8 @@ pub(super) fn number(cell: &str) -> Option<f64> {
 
 /// Yes or no, in the words of people and programs.
 pub(super) fn flag(cell: &str) -> Option<bool> {
-    match values::key(cell).as_str() {
+    match values::key_or_symbol(cell).trim_end_matches(['\u{fe0e}', '\u{fe0f}']) {
+        "✓" | "✔" | "✅" | "☑" | "√" => Some(true),
         "sim" | "s" | "yes" | "y" | "true" | "t" | "verdadeiro" | "1" | "x" => Some(true),
         "nao" | "n" | "no" | "false" | "f" | "falso" | "0" => Some(false),
         _ => None,
@@ -75,7 +76,17 @@ pub(super) fn flag(cell: &str) -> Option<bool> {
 
 /// Whether a cell has more than a no, or the zero date of a database.
 pub(super) fn says_something(cell: &str) -> bool {
-    cell.contains(|c: char| c.is_alphanumeric() && c != '0') && flag(cell) != Some(false)
+    values::is_symbol(cell) || (cell.contains(|c: char| c.is_alphanumeric() && c != '0') && flag(cell) != Some(false))
+}
+
+/// Whether only the title of its column says what a cell is about.
+pub(super) fn is_mark(cell: &str) -> bool {
+    values::is_symbol(cell) || flag(cell) == Some(true)
+}
+
+/// A cross, a dot or a question mark may be a yes or a no.
+pub(super) fn is_unclear(cell: &str) -> bool {
+    values::is_symbol(cell) && flag(cell).is_none()
 }
 
 /// Joins the letters of Portuguese with their accents, which macOS writes apart.

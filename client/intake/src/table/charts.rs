@@ -7,7 +7,7 @@ use super::titles::Detail;
 use super::{cells, consent, files, packed, times};
 use crate::DOCUMENT_BYTES_MAX;
 use crate::fault::Problem;
-use crate::item::{Attachment, Item, Location, Mention, Moment, Owner, Phase, Record, Who};
+use crate::item::{Attachment, Doubt, Item, Location, Mention, Moment, Owner, Phase, Record, Who};
 use crate::outline::Meaning;
 use crate::values::{self, key};
 use jiff::civil::Time;
@@ -36,6 +36,15 @@ pub(super) fn read(fields: &mut Fields) -> Result<(), Problem> {
         (_, id) => id,
     };
     let who = fields.take_who()?.ok_or_else(|| fields.missing_patient())?;
+    // Until a column is named, a row of a table of allergies is only a question. As a note, it would outlast the answer.
+    let is_open = |clue: &super::possible::Clue| {
+        matches!(clue.doubt, Doubt::Possible { problem: Problem { column: None, .. }, is_answered: false })
+    };
+    let is_of_allergies =
+        fields.table.headings.iter().any(|it| it.suspicion == Some(super::doubts::Suspicion::InAllergyTable));
+    if is_of_allergies && !fields.table.defers_questions && fields.table.clues(fields.row).iter().any(is_open) {
+        return Ok(());
+    }
     // A list of who came for what has no clinical text. Like an agenda, it may be all that a clinic has of its patients.
     let has = |meaning| fields.table.headings.iter().any(|heading| heading.meaning() == Some(meaning));
     let lists_visits = has(Meaning::Date) && has(Meaning::Service) && !has(Meaning::Allergies);
@@ -215,10 +224,12 @@ pub(crate) fn allergy_document(text: &str) -> Option<bytes::Bytes> {
     Some(record.document)
 }
 
-/// The cells that name an allergy. Denials are only kept.
+/// The cells that name an allergy. Denials and unclear marks are only kept.
 pub(super) fn take_allergies(fields: &mut Fields) -> Vec<String> {
-    let (denials, allergies): (Vec<_>, Vec<_>) =
-        fields.take_all(Meaning::Allergies).into_iter().partition(|field| values::denies_allergy(&field.text));
+    let (denials, allergies): (Vec<_>, Vec<_>) = fields
+        .take_all(Meaning::Allergies)
+        .into_iter()
+        .partition(|field| values::denies_allergy(&field.text) || cells::is_unclear(&field.text));
     denials.into_iter().for_each(|field| fields.keep(field));
-    allergies.into_iter().map(|field| field.text).collect()
+    allergies.iter().map(|field| fields.table.headings[field.column].allergy_text(&field.text)).collect()
 }

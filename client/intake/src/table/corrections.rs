@@ -33,6 +33,9 @@ pub struct Corrections {
     /// What the source's earlier imports were told, by [`values::name_pattern`].
     #[serde(skip)]
     earlier: BTreeMap<String, Section>,
+    /// The source was set up under version 0.3.0, so a question that it did not ask must not stop its imports.
+    #[serde(skip)]
+    pub defers_questions: bool,
 }
 
 /// The corrections of one table.
@@ -144,7 +147,7 @@ impl Corrections {
 
     /// Says what a word for a status means in a part.
     pub fn set_status(&mut self, part_name: &str, word: &str, status: Status) {
-        self.sections.entry(part_name.to_owned()).or_default().statuses.insert(key(word), status);
+        self.sections.entry(part_name.to_owned()).or_default().statuses.insert(values::key_or_symbol(word), status);
     }
 
     /// Says what happens to the notes on the cells of a part.
@@ -160,7 +163,7 @@ impl Corrections {
     /// These corrections, and `earlier` ones wherever these say nothing.
     #[must_use]
     pub fn over(mut self, earlier: Self) -> Self {
-        self.earlier = earlier.sections;
+        (self.earlier, self.defers_questions) = (earlier.sections, earlier.defers_questions);
         self
     }
 
@@ -307,7 +310,7 @@ impl Section {
                 for (word, value) in statuses {
                     let status =
                         values::status(&word_of(value)).ok_or((CorrectionsFault::UnknownStatus, value.span()))?;
-                    self.statuses.insert(key(word.get_ref()), status);
+                    self.statuses.insert(values::key_or_symbol(word.get_ref()), status);
                 }
             }
             _ => return Err((CorrectionsFault::UnknownKey, value.span())),

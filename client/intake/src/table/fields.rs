@@ -299,7 +299,9 @@ impl<'a> Fields<'a> {
             self.who.iter().flat_map(|who| self.table.possible_facts(self.row).into_iter().map(move |it| (who, it)))
         {
             let entry = Entry::new(self.place, Ok(possible.item(who)));
-            self.entries.push((Phase::Records, Entry { doubt: possible.doubt, ..entry }));
+            if self.entries.iter().all(|(_, certain)| certain.item != entry.item) {
+                self.entries.push((Phase::Records, Entry { doubt: possible.doubt, ..entry }));
+            }
         }
         for (_, entry) in &mut self.entries {
             if let Ok(Item::Record(record)) = &mut entry.item {

@@ -25,6 +25,8 @@ pub(super) struct Heading {
     /// A person has said what it means.
     pub(super) is_corrected: bool,
     pub(super) suspicion: Option<Suspicion>,
+    /// Of a kept column whose values raise a question.
+    pub(super) shape: Option<super::shapes::Shape>,
     /// Released versions only kept it.
     pub(super) is_of_contacts: bool,
 }
@@ -41,6 +43,7 @@ impl Heading {
             is_ours,
             is_corrected: false,
             suspicion: None,
+            shape: None,
             is_of_contacts: false,
         }
     }
@@ -52,6 +55,19 @@ impl Heading {
     /// Whether the title announces dates, as "Data de cadastro" does.
     pub(super) fn names_date(&self) -> bool {
         self.key.split(' ').any(|word| matches!(word, "data" | "date" | "dt"))
+    }
+
+    /// A cell of this column as the text of an allergy. Under "Alergia a dipirona", a tick alone would lose the substance.
+    pub(super) fn allergy_text(&self, cell: &str) -> String {
+        let needs_title = cells::is_unclear(cell) || (cells::is_mark(cell) && !titles::is_known(&self.title));
+        if needs_title { format!("{}: {cell}", self.label) } else { cell.to_owned() }
+    }
+
+    /// The meaning, unless only a person has called it a column of allergies. The question about a row must stay the same after
+    /// that answer, so that the importer finds it again and clears it.
+    pub(super) fn meaning_when_asked(&self, kind: TableKind) -> Option<Meaning> {
+        let is_listed = || titles::sense(&self.title, kind).is_some_and(|it| it.meaning == Meaning::Allergies);
+        self.meaning().filter(|meaning| *meaning != Meaning::Allergies || !self.is_corrected || is_listed())
     }
 
     pub(super) fn names_area_code(&self) -> bool {

@@ -1,6 +1,7 @@
 //! Tells from its columns what the rows of a table are. The name of the file or sheet decides only between kinds that fit.
 
 use super::corrections::Section;
+use super::doubts::{CANCELLATIONS, DEAD};
 use super::header::{self, Heading, Matching};
 use super::rows::Row;
 use super::titles::{self, Detail};
@@ -47,10 +48,45 @@ const EMPLOYEE_WORDS: &str = "salario cargo admissao salary";
 fn hint(part_name: &str) -> Option<Hint> {
     let file = part_name.rsplit('/').next().unwrap_or_default();
     // The sheet comes before its workbook.
-    file.rsplit('#').map(key).find_map(|name| {
-        let fits = |starts: &str| starts.split(' ').any(|start| name.split(' ').any(|word| word.starts_with(start)));
-        HINTS.iter().find(|(_, starts)| fits(starts)).map(|(hint, _)| *hint)
-    })
+    file.rsplit('#')
+        .map(key)
+        .find_map(|name| HINTS.iter().find(|(_, starts)| has_word(&name, starts)).map(|(hint, _)| *hint))
+}
+
+/// Whether the name of a table suggests another kind, in which its rows would say more.
+pub(super) fn is_named_otherwise(part_name: &str, kind: TableKind, matching: &Matching) -> bool {
+    let name = key(part_name.rsplit(['/', '#']).next().unwrap_or_default());
+    let is_named_so = HINTS.iter().any(|(hint, starts)| *hint == Hint::Kind(kind) && has_word(&name, starts));
+    match (hint(part_name), kind) {
+        (_, TableKind::Agenda) if CANCELLATIONS.iter().any(|word| has_word(&name, word)) => {
+            matching.count(&[Status, Cancellation]) == 0
+        }
+        (_, TableKind::Patients) if DEAD.iter().any(|word| has_word(&name, word)) => !matching.has(Death),
+        _ if is_named_so || header::is_calendar(&matching.headings) || header::is_address_book(&matching.headings) => {
+            false
+        }
+        // A plain list of patients may be called "agenda" or "prontuários".
+        (_, TableKind::Patients)
+            if matching
+                .headings
+                .iter()
+                .all(|it| it.sense.is_some() || it.is_ours || titles::is_administrative(&it.title))
+                && !matching.has_visits() =>
+        {
+            false
+        }
+        (Some(Hint::Kind(TableKind::Agenda)), TableKind::Patients) => true,
+        (Some(Hint::Kind(TableKind::Agenda)), TableKind::Records) => !matching.has(Text),
+        (Some(Hint::Kind(TableKind::Records)), TableKind::Patients) => {
+            matching.count(&[Text, Allergies]) == 0 && !values::is_allergy_title(&name)
+        }
+        (Some(Hint::Kind(TableKind::Patients | TableKind::Records) | Hint::Other), TableKind::Agenda) => true,
+        _ => false,
+    }
+}
+
+fn has_word(name: &str, starts: &str) -> bool {
+    starts.split(' ').any(|start| name.split(' ').any(|word| word.starts_with(start)))
 }
 
 /// The kind of a table, or why it has none: [`Fault::NoClinicalData`] or [`Fault::UnknownTable`].
@@ -63,12 +99,17 @@ pub(super) fn of(
     let [patients, practitioners, agenda, records, files] =
         TableKind::ALL.map(|kind| Matching::new(kind, headings, samples, corrections));
     let evidence = Evidence { hint: hint(part_name), headings, samples, patients, agenda, records };
+    let is_named_so = evidence.is_named(TableKind::Records)
+        && values::is_allergy_title(part_name.rsplit(['/', '#']).next().unwrap_or_default());
+    let lists_allergies = is_named_so && evidence.records.has_patient();
     if header::is_calendar(headings) {
         Ok(TableKind::Agenda)
     } else if header::is_address_book(headings) && evidence.patients.has(Name) {
         Ok(TableKind::Patients)
     } else if evidence.shows_files(&files) {
         Ok(TableKind::Files)
+    } else if lists_allergies && !evidence.patients.has(Name) {
+        Ok(TableKind::Records)
     } else if evidence.shows_agenda() {
         Ok(TableKind::Agenda)
     } else if evidence.shows_trade() {

@@ -5,7 +5,7 @@ use crate::values::key;
 use Meaning::*;
 
 /// In English and in Portuguese, in the order of the enum.
-const NAMES: [(Meaning, &str, &str); 37] = [
+const NAMES: [(Meaning, &str, &str); 38] = [
     (Id, "id", "id"),
     (PatientId, "patient_id", "id_do_paciente"),
     (Name, "name", "nome"),
@@ -43,6 +43,7 @@ const NAMES: [(Meaning, &str, &str); 37] = [
     (ConsentId, "consent_id", "id_do_consentimento"),
     (Cancellation, "cancellation", "cancelamento"),
     (Administrative, "administrative", "administrativo"),
+    (Death, "death", "obito"),
 ];
 
 impl Meaning {
@@ -78,7 +79,7 @@ impl Meaning {
         match kind {
             TableKind::Patients => &[
                 Id, PatientId, Name, SocialName, Cpf, BirthDate, Sex, Phone, Email, Address, Insurance, Allergies, ImageConsent,
-                Unit, PractitionerId, Practitioner, Date, Start, Service, Text, Remarks, Administrative,
+                Unit, PractitionerId, Practitioner, Date, Start, Service, Text, Remarks, Administrative, Death,
             ],
             TableKind::Practitioners => &[Id, Name, Unit],
             TableKind::Agenda => &[
@@ -111,7 +112,7 @@ impl Meaning {
 
     /// Whether its values may be dates.
     pub(super) const fn is_dated(self) -> bool {
-        matches!(self, BirthDate | Date | Start | End)
+        matches!(self, BirthDate | Date | Start | End | Death)
     }
 }
 

@@ -23,10 +23,12 @@ mod meanings;
 mod numbering;
 mod packed;
 mod people;
+mod possible;
 mod questions;
 mod refused;
 mod rows;
 mod rtf;
+mod shapes;
 mod survey;
 #[cfg(test)]
 mod tests;
@@ -89,6 +91,8 @@ pub(crate) struct Table {
     has_h_for_men: bool,
     /// The export has no table of patients.
     is_without_patients: bool,
+    /// As in its [`Corrections`].
+    defers_questions: bool,
 }
 
 impl Table {
@@ -108,12 +112,17 @@ impl Table {
             is_id_the_patients: false,
             has_h_for_men: false,
             is_without_patients: false,
+            defers_questions: false,
             numbering: Numbering::default(),
         }
     }
 
     pub(crate) fn kind(&self) -> TableKind {
         self.kind
+    }
+
+    fn has(&self, meaning: Meaning) -> bool {
+        self.headings.iter().any(|heading| heading.meaning() == Some(meaning))
     }
 
     fn has_titles(&self, keys: &[&str]) -> bool {

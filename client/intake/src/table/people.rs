@@ -2,7 +2,7 @@
 
 use super::document::{self, CPF_SYSTEM, Kept};
 use super::fields::{Fields, chart_alias};
-use super::{charts, consent};
+use super::{cells, charts, consent, doubts};
 use crate::DOCUMENT_BYTES_MAX;
 use crate::fault::Problem;
 use crate::item::{Item, Mention, Patient, Phase, Practitioner, Who};
@@ -158,6 +158,15 @@ fn patient_resource(fields: &mut Fields, patient: &Patient) -> Value {
     let filled = |value: &str, part: Value| if value.is_empty() { Value::Null } else { part };
     let contact = |system, value: &str| filled(value, json!({ "system": system, "value": value }));
     let phones = patient.phones.iter().map(|phone| contact("phone", phone));
+    let death = fields.take(Meaning::Death).filter(|field| cells::says_something(&field.text));
+    // A column of states has other words for the living.
+    let day = death
+        .as_ref()
+        .filter(|field| !cells::is_mark(&field.text))
+        .and_then(|field| values::birth_date(&field.text, fields.date_order()).ok());
+    let day = day.filter(|day| !day.is_empty());
+    let has_died = day.is_none() && death.as_ref().is_some_and(|field| doubts::says_dead(&field.text));
+    death.into_iter().filter(|_| day.is_none() && !has_died).for_each(|field| fields.keep(field));
     json!({
         "resourceType": "Patient",
         "identifier": [{ "value": patient.id }, filled(&patient.cpf, json!({ "system": CPF_SYSTEM, "value": patient.cpf }))],
@@ -166,6 +175,8 @@ fn patient_resource(fields: &mut Fields, patient: &Patient) -> Value {
             filled(&patient.social_name, json!({ "use": "usual", "text": patient.social_name })),
         ],
         "birthDate": patient.birth_date,
+        "deceasedDateTime": day,
+        "deceasedBoolean": has_died.then_some(true),
         "gender": take_gender(fields),
         "telecom": phones.chain([contact("email", &patient.email)]).collect::<Value>(),
         "address": [{ "text": fields.take(Meaning::Address).map(|field| field.text) }],

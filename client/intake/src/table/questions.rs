@@ -1,11 +1,14 @@
 //! What only all rows of a table together show: the questions for a person, and the habits of its program.
 
-use super::doubts::Suspicion;
+use super::doubts::{self, Suspicion};
 use super::rows::Row;
+use super::shapes::{Census, Shape};
+use super::titles;
 use super::{Table, agenda, cells};
+use crate::fault::Fault;
 use crate::item::Doubt;
 use crate::outline::{Meaning, Questions, STATUSES_MAX, StatusWord, TableKind};
-use crate::values::{self, key};
+use crate::values::{self, key, key_or_symbol};
 use std::collections::HashMap;
 
 const WORD_CHARS_MAX: usize = 60;
@@ -15,11 +18,17 @@ const IDS_MAX: usize = 10_000;
 pub(super) fn add(questions: &mut Questions, table: &Table, row: &Row) {
     questions.has_notes |= !row.marks.notes.is_empty();
     questions.has_struck_rows |= row.marks.is_struck;
-    let possible = table.possible_facts(row).into_iter().filter_map(|fact| match fact.doubt? {
-        Doubt::Possible { problem, is_answered: false } => Some(problem),
-        _ => None,
-    });
-    for column in table.doubts_about(row).chain(possible).filter_map(|problem| problem.column.map(usize::from)) {
+    let clues = table.clues(row);
+    for clue in &clues {
+        let Doubt::Possible { problem, is_answered: false } = clue.doubt else { continue };
+        questions.columns.insert(clue.column);
+        // Version 0.3.0 asked about each cell by itself, and without the title of a mark.
+        let is_new = || clues.len() > 1 || problem.column.is_none() || cells::is_mark(&doubts::cell(row, clue.column));
+        if table.defers_questions && !questions.of_table.contains(&problem) && is_new() {
+            questions.of_table.push(problem);
+        }
+    }
+    for column in table.doubts_about(row).filter_map(|problem| problem.column.map(usize::from)) {
         questions.columns.insert(column);
         if let Some(Suspicion::Rival(chosen)) = table.headings[column].suspicion {
             questions.columns.insert(chosen);
@@ -31,17 +40,53 @@ pub(super) fn add(questions: &mut Questions, table: &Table, row: &Row) {
     let Some(written) = value(table, row, Meaning::Status).filter(|_| table.kind == TableKind::Agenda) else { return };
     let (word, statuses) = (values::line(&written, WORD_CHARS_MAX), &mut questions.statuses);
     let same = statuses.iter().position(|known| known.word == word);
-    match same.or_else(|| statuses.iter().position(|known| key(&known.word) == key(&word))) {
+    match same.or_else(|| statuses.iter().position(|known| key_or_symbol(&known.word) == key_or_symbol(&word))) {
         Some(at) => statuses[at].rows += 1,
-        None if statuses.len() < STATUSES_MAX && agenda::is_status_word(&key(&word)) => {
+        None if statuses.len() < STATUSES_MAX && agenda::is_status_word(&key_or_symbol(&word)) => {
             statuses.push(StatusWord { status: agenda::status_of(table, &written), word, rows: 1 });
         }
         None => {}
     }
 }
 
+/// Asks about each kept column whose values may change what a row means, unless a row has asked about it already.
+pub(super) fn add_shapes(questions: &mut Questions, table: &mut Table, columns: &[Census]) {
+    let is_about_patients = matches!(table.kind, TableKind::Patients | TableKind::Agenda | TableKind::Records);
+    for (at, (heading, census)) in table.headings.iter_mut().zip(columns).enumerate() {
+        let is_open = heading.sense.is_none() && !heading.is_corrected && !heading.is_ours;
+        let is_unsuspected = matches!(heading.suspicion, None | Some(Suspicion::AfterAllergy));
+        // In an agenda, that row's question would leave the other statuses unseen.
+        let is_asked = questions.columns.contains(&at) && table.kind != TableKind::Agenda;
+        if is_about_patients && is_open && is_unsuspected && !is_asked {
+            // "Estado" is a part of an address, or a status.
+            heading.shape = census
+                .shape(table.kind)
+                .filter(|shape| *shape == Shape::Statuses || !titles::is_administrative(&heading.title));
+        }
+        if heading.shape.is_some() {
+            questions.columns.insert(at);
+            questions.of_table.push(doubts::problem(Fault::DoubtfulColumn, at));
+        }
+    }
+    let has_shape = |shape| table.headings.iter().any(|heading| heading.shape == Some(shape));
+    questions.is_kind_in_doubt |= match table.kind {
+        _ if table.corrections.kind.is_some() => false,
+        TableKind::Patients => has_shape(Shape::Times) && has_shape(Shape::Statuses),
+        // An illness has a start too.
+        TableKind::Agenda => {
+            table
+                .headings
+                .iter()
+                .zip(columns)
+                .any(|(it, census)| it.meaning() == Some(Meaning::Start) && census.has_only_days())
+                && !table.has(Meaning::Date)
+        }
+        _ => false,
+    };
+}
+
 fn value(table: &Table, row: &Row, meaning: Meaning) -> Option<String> {
-    let column = table.headings.iter().position(|heading| heading.is(meaning, super::titles::Detail::Plain))?;
+    let column = table.headings.iter().position(|heading| heading.is(meaning, titles::Detail::Plain))?;
     Some(cells::clean(row.cells.get(column)?)).filter(|value| !value.is_empty())
 }
 

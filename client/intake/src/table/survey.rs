@@ -5,6 +5,7 @@ use super::header::{self, Heading, Likeness, Matching};
 use super::numbering::Numbering;
 use super::questions::{self, Habits};
 use super::rows::{Origin, Row, Rows};
+use super::shapes::Census;
 use super::{Table, agenda, charts, doubts, kind, titles};
 use crate::fault::{Fault, Problem};
 use crate::outline::{Column, Layout, Meaning, Questions, TableKind, Verdict};
@@ -32,7 +33,7 @@ impl Survey {
 
 /// Reads the first rows, and then all of them. `name` is that of the part's outline.
 pub(crate) fn survey(name: &str, rows: &mut dyn Rows, corrections: &Corrections) -> io::Result<Survey> {
-    let (corrections, origin) = (corrections.of(name), rows.origin());
+    let (defers_questions, corrections, origin) = (corrections.defers_questions, corrections.of(name), rows.origin());
     let mut first = first_rows(rows)?;
     let is_hidden = matches!(origin, Origin::Sheet { is_hidden: true, .. }) && corrections.kind.is_none();
     let without_kind = |fault: Fault, line| match fault {
@@ -64,7 +65,7 @@ pub(crate) fn survey(name: &str, rows: &mut dyn Rows, corrections: &Corrections)
     let kind = match kind {
         Ok(kind) => kind,
         Err(fault) => {
-            let layout = Some(layout(None, header.line, &headings));
+            let layout = Some(layout(None, header.line, &headings, samples));
             let verdict = without_kind(fault, header.line);
             return Ok(Survey {
                 layout,
@@ -73,17 +74,20 @@ pub(crate) fn survey(name: &str, rows: &mut dyn Rows, corrections: &Corrections)
             });
         }
     };
-    let matching = Matching::new(kind, &headings, samples, &corrections);
+    let mut matching = Matching::new(kind, &headings, samples, &corrections);
+    doubts::suspect_by_name(name, kind, &mut matching.headings);
     let missing = missing_column(kind, &matching);
     let has_visits = kind == TableKind::Patients && matching.has_visits();
+    let is_named_otherwise = corrections.kind.is_none() && kind::is_named_otherwise(name, kind, &matching);
     headings = matching.headings;
-    doubts::suspect_by_name(name, &mut headings);
-    let mut layout = layout(Some(kind), header.line, &headings);
+    let mut layout = layout(Some(kind), header.line, &headings, samples);
+    (layout.questions.is_kind_in_doubt, layout.questions.are_deferred) = (is_named_otherwise, defers_questions);
     let has_practitioner =
         headings.iter().any(|it| matches!(it.meaning(), Some(Meaning::Practitioner | Meaning::PractitionerId)));
     let owner = agenda::owner(name, header::is_calendar(&headings)).filter(|_| !has_practitioner);
     let mut table = Table::new(kind, header.line, headings, corrections, has_visits);
     (table.series, table.owner) = (charts::series(name, &table.headings), owner);
+    table.defers_questions = defers_questions;
     let Section { notes, struck, .. } = table.corrections;
     let has_unread_marks =
         rows.has_unread_marks() && (notes, struck) != (Some(MarkAnswer::Ignore), Some(MarkAnswer::Import));
@@ -94,12 +98,19 @@ pub(crate) fn survey(name: &str, rows: &mut dyn Rows, corrections: &Corrections)
         None if has_unread_marks => Err(Verdict::Unread(Fault::MarksUnread.into(), 0)),
         None => match check_rows(&mut table, rows, &mut layout.questions)? {
             Some((problem, line)) => Err(Verdict::Unread(problem, line)),
+            None if layout.questions.is_kind_in_doubt && !defers_questions => {
+                Err(Verdict::Unread(Fault::DoubtfulKind.into(), header.line))
+            }
             None => Ok(table),
         },
     };
+    layout.questions.of_table.extend(layout.questions.is_kind_in_doubt.then(|| Problem::from(Fault::DoubtfulKind)));
     let open_line = table.as_ref().ok().and_then(|table| table.open_line);
-    let unread = as_records
-        .filter(|_| table.is_err() && matches!(kind, TableKind::Patients | TableKind::Records | TableKind::Files));
+    let unread = as_records.filter(|_| {
+        table.is_err()
+            && (layout.questions.is_kind_in_doubt
+                || matches!(kind, TableKind::Patients | TableKind::Records | TableKind::Files))
+    });
     Ok(Survey { layout: Some(Layout { open_line, ..layout }), table, unread })
 }
 
@@ -114,16 +125,28 @@ fn first_rows(rows: &mut dyn Rows) -> io::Result<Vec<Row>> {
     Ok(first)
 }
 
-fn layout(kind: Option<TableKind>, header_line: u32, headings: &[Heading]) -> Layout {
+fn layout(kind: Option<TableKind>, header_line: u32, headings: &[Heading], first: &[Row]) -> Layout {
+    let mut columns = vec![Census::default(); headings.len()];
+    first.iter().for_each(|row| count(&mut columns, headings, row));
     let is_shown = |heading: &Heading| heading.sense.is_some() || !(heading.title.is_empty() || heading.is_ours);
-    let width = headings.iter().rposition(is_shown).map_or(0, |last| last + 1);
+    let width = headings
+        .iter()
+        .zip(&columns)
+        .rposition(|(it, census)| is_shown(it) || !(it.is_ours || census.samples.is_empty()))
+        .map_or(0, |last| last + 1);
     let column = |heading: &Heading| Column { title: heading.title.clone(), meaning: heading.meaning() };
     Layout {
         kind,
         header_line,
         open_line: None,
-        questions: Questions::default(),
+        questions: Questions { samples: columns.into_iter().map(|it| it.samples).collect(), ..Questions::default() },
         columns: headings[..width].iter().map(column).collect(),
+    }
+}
+
+fn count(columns: &mut [Census], headings: &[Heading], row: &Row) {
+    for (at, (census, heading)) in columns.iter_mut().zip(headings).enumerate() {
+        census.add(row.cells.get(at).map_or("", |cell| cell), heading.sense.is_none() && !heading.is_corrected);
     }
 }
 
@@ -135,6 +158,14 @@ fn missing_column(kind: TableKind, matching: &Matching) -> Option<&'static str> 
             Some("patient")
         }
         TableKind::Agenda => (matching.count(&[Meaning::Date, Meaning::Start]) == 0).then_some("date"),
+        TableKind::Records
+            if matching
+                .headings
+                .iter()
+                .any(|it| it.suspicion == Some(doubts::Suspicion::InAllergyTable) && !it.is_corrected) =>
+        {
+            None
+        }
         TableKind::Records => {
             (matching.count(&[Meaning::Text, Meaning::Service, Meaning::Allergies]) == 0).then_some("text")
         }
@@ -145,7 +176,7 @@ fn missing_column(kind: TableKind, matching: &Matching) -> Option<&'static str> 
 /// Reads all rows for what makes the whole table unreadable. It also notes its questions and habits, and widens the table to the
 /// values of a sheet that have no title.
 fn check_rows(table: &mut Table, rows: &mut dyn Rows, questions: &mut Questions) -> io::Result<Option<(Problem, u32)>> {
-    let mut habits = Habits::default();
+    let (mut habits, mut columns) = (Habits::default(), vec![Census::default(); table.headings.len()]);
     let mut proofs = vec![Proofs::default(); table.headings.len()];
     let (mut width, mut second_header) = (table.headings.len(), None);
     let (mut numbering, mut open_line) = (Numbering::default(), None);
@@ -162,10 +193,13 @@ fn check_rows(table: &mut Table, rows: &mut dyn Rows, questions: &mut Questions)
         if row.fault.is_none() {
             questions::add(questions, table, &row);
             habits.add(table, &row);
+            count(&mut columns, &table.headings, &row);
             proofs.iter_mut().zip(&row.cells).for_each(|(proofs, cell)| proofs.add(cell, row.line));
         }
         ControlFlow::Continue(())
     })?;
+    questions::add_shapes(questions, table, &columns);
+    questions.samples = columns.into_iter().map(|census| census.samples).collect();
     (table.numbering, table.open_line) = (numbering, open_line);
     (table.is_id_the_patients, table.has_h_for_men) = (habits.is_id_the_patients(), habits.has_h_for_men());
     if rows.origin() != Origin::Text {

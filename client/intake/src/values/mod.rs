@@ -79,6 +79,17 @@ pub fn key(text: &str) -> String {
     key
 }
 
+/// Whether a text has only symbols, as "✓" and "?" do. A line that strikes out an empty field is none.
+pub(crate) fn is_symbol(text: &str) -> bool {
+    !text.contains(char::is_alphanumeric)
+        && text.contains(|c: char| !c.is_whitespace() && !is_invisible(c) && !"-–—_/:".contains(c))
+}
+
+/// As [`key`], but symbols stay what they are.
+pub(crate) fn key_or_symbol(text: &str) -> String {
+    if is_symbol(text) { text.trim().to_owned() } else { key(text) }
+}
+
 fn without_accent(c: char) -> char {
     match c {
         'à'..='å' | 'ª' => 'a',

@@ -11,8 +11,10 @@ use super::archive::Archive;
 use super::html::{Html, Section};
 use super::pages::{self, Place, Version};
 use super::{ExportError, Summary};
+use crate::clinical::Allergy;
 use crate::images::{document_ending, ending};
-use crate::readable::{self, access};
+use crate::import::intake::values::may_name_allergy;
+use crate::readable::{self, AllergyAnswer, access};
 use crate::time::{ZONE_DEFAULT, find_zone};
 use crate::{Error, Id, fhir, patients};
 use bytes::Bytes;
@@ -56,6 +58,10 @@ pub(super) struct Contents {
     summary: Summary,
     /// What the network could not reach while any page was read.
     gaps: Vec<v1::Gap>,
+    pub(super) denial: Option<v1::AllergyDenial>,
+    /// The titles of those that apply, by record.
+    allergies: BTreeMap<Bytes, String>,
+    has_possible_allergy: bool,
 }
 
 impl Contents {
@@ -86,6 +92,9 @@ impl Contents {
             originals: Vec::new(),
             summary: Summary::default(),
             gaps: Vec::new(),
+            denial: None,
+            allergies: BTreeMap::new(),
+            has_possible_allergy: false,
         }
     }
 
@@ -117,19 +126,33 @@ impl Contents {
             return Err(OUT_OF_ORDER.into());
         }
         self.end_record(archive)?;
+        let allergies = self.about_allergies();
         let mut sections = [self.registrations, self.bookings, self.chart, self.consents, self.files, self.accesses];
         sections.iter_mut().try_for_each(|section| section.write(&self.about, archive))?;
         let gaps = readable::gap_sentences(plantao_text::Lang::PtBr, &self.gaps, &|ms| {
             readable::moment(ms, &self.directory.home_zone)
         });
         self.summary.gaps = gaps.len() as u64;
-        archive
-            .add("index.html", [pages::index(&self.about, (&self.summary, &gaps), sections.each_ref()).as_bytes()])?;
+        archive.add(
+            "index.html",
+            [pages::index(&self.about, (&self.summary, &gaps), &allergies, sections.each_ref()).as_bytes()],
+        )?;
         for (list, resource) in self.directory.resources() {
             self.lists.add(list, resource, archive)?;
         }
         self.lists.finish(archive)?;
         Ok((self.summary, self.originals))
+    }
+
+    fn about_allergies(&self) -> String {
+        let answer = match self.has_possible_allergy {
+            _ if !self.allergies.is_empty() => {
+                return format!("Alergias: {}", Vec::from_iter(self.allergies.values().cloned()).join("; "));
+            }
+            true => AllergyAnswer::in_doubt(),
+            false => AllergyAnswer::of(self.denial.as_ref(), &self.directory.home_zone),
+        };
+        format!("{} · {}", answer.title, answer.detail)
     }
 
     fn own(&self, patient: &[u8]) -> Result<Id, Error> {
@@ -160,6 +183,8 @@ impl Contents {
             self.group.push(own);
         }
         let who = patient.demographics.clone().unwrap_or_default();
+        self.has_possible_allergy |=
+            readable::other_data(&who.document).iter().any(|it| may_name_allergy(&it.label, &it.value));
         self.lists.add("patients", fhir::patient(own, &unit.to_string(), &who, &self.group), archive)?;
         self.summary.registrations += 1;
         Ok(self.registrations.add(
@@ -242,6 +267,11 @@ impl Contents {
         let unit = self.directory.unit(&head.unit_id)?;
         let summary = readable::Summary::of(&head.kind, &document, head.authored_ms, self.directory.place(unit).zone);
         let body = body(&summary, &format!("{}-v{}", id(&head.id)?, head.version), archive)?;
+        self.allergies.remove(&head.id);
+        if summary.allergy == Some(Allergy::Present) && !head.withdrawn {
+            let title = Some(summary.title).filter(|title| !title.is_empty());
+            self.allergies.insert(head.id.clone(), title.unwrap_or_else(|| "veja o prontuário".to_owned()));
+        }
         self.versions.push(Version { head, kind: summary.kind, author_name, reason, body });
         self.document = document;
         Ok(())

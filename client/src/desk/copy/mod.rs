@@ -166,6 +166,7 @@ impl Export<'_> {
             let page = cluster.read_copy(request).await?;
             self.progress.items += page.items.len() as u64;
             contents.note_gaps(page.gaps);
+            contents.denial = page.denial;
             contents.add(page.names, page.items, &mut self.archive)?;
             self.report();
             page_token = page.next_page_token;

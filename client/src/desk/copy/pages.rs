@@ -79,11 +79,16 @@ impl Place<'_> {
 }
 
 /// `sections` are in the order of the counts below.
-pub(super) fn index(about: &str, (summary, gaps): (&Summary, &[String]), sections: [&Section; 6]) -> Html {
+pub(super) fn index(
+    about: &str,
+    (summary, gaps): (&Summary, &[String]),
+    allergies: &str,
+    sections: [&Section; 6],
+) -> Html {
     let Summary { registrations, bookings, records, consents, images, documents, accesses, .. } = *summary;
     let counts = [registrations, bookings, records, consents, images + documents, accesses];
     let mut html = Html::page("Cópia dos seus dados", about);
-    html.markup("<main>");
+    html.markup("<main>").element("p", allergies);
     if !gaps.is_empty() {
         html.markup(
             "<p><b>Esta cópia pode estar incompleta. Veja “O que não está aqui”, no fim desta página.</b></p>\n",
@@ -153,7 +158,7 @@ fn add_person<'a>(html: &'a mut Html, who: &v1::Demographics) -> &'a mut Html {
     let phones = who.phones.iter().map(|digits| readable::phone(digits)).collect::<Vec<_>>().join(", ");
     html.fact("Nome: ", &who.name).fact("Nome social: ", who.social_name());
     html.fact("CPF: ", &readable::cpf(&who.cpf)).fact("Nascimento: ", &readable::day(&who.birth_date));
-    html.fact("Telefones: ", &phones).fact("E-mail: ", &who.email)
+    html.fact("Telefones: ", &phones).fact("E-mail: ", &who.email).fact("", &readable::death(who).unwrap_or_default())
 }
 
 pub(super) fn earlier_booking(version: &v1::EarlierVersion, place: &Place<'_>, practitioner: &str, room: &str) -> Html {

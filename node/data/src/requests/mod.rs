@@ -23,6 +23,7 @@ pub use people::{caller, sessions};
 pub(crate) use pipeline::keys;
 pub use privacy::{accesses, oversight, patient_copy};
 
+pub use clinic::allergies::{Denial, Duplicate};
 pub use clinic::chart::{Chart, ChartRecord};
 pub use clinic::gaps::Gap;
 pub use people::caller::Caller;

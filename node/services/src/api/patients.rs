@@ -9,6 +9,7 @@ writes! {
     register_patient: RegisterPatientRequest -> RegisterPatientResponse, "RegisterPatient", convert::patient_draft;
     amend_patient: AmendPatientRequest -> AmendPatientResponse, "AmendPatient", convert::amend_patient_draft;
     merge_patients: MergePatientsRequest -> MergePatientsResponse, "MergePatients", convert::merge_draft;
+    tell_patients_apart: TellPatientsApartRequest -> TellPatientsApartResponse, "TellPatientsApart", convert::apart_draft;
     ;
     async fn get_patient(
         &self,
@@ -50,6 +51,21 @@ writes! {
         let patients = found.iter().map(|(id, row)| convert::patient_summary(&requests, *id, row)).collect();
         let as_of = convert::as_of(&reading, requests.node());
         Ok(Response::new(v1::ListPatientsResponse { as_of, patients, next_page_token }))
+    }
+
+    async fn list_duplicates(
+        &self,
+        request: Request<v1::ListDuplicatesRequest>,
+    ) -> Result<Response<v1::ListDuplicatesResponse>, Status> {
+        let (requests, (actor, reading)) = self.open(&request, request.get_ref().read.as_ref()).await?;
+        let asked = request.get_ref();
+        let of = convert::optional(&asked.patient_id, |id| convert::patient_id("patient_id", id)).map_err(refuse)?;
+        let (found, more) = requests.list_duplicates(&actor, of, asked.skip as usize).await.map_err(refuse)?;
+        let pairs = Vec::from_iter(found.into_iter().map(|pair| {
+            let [patient_id, other_id] = pair.ids.map(|id| convert::wire(id.as_bytes()));
+            v1::DuplicatePair { patient_id, other_id, told_apart: pair.is_told_apart }
+        }));
+        Ok(Response::new(v1::ListDuplicatesResponse { as_of: convert::as_of(&reading, requests.node()), pairs, more }))
     }
 
     async fn resolve_patient_labels(

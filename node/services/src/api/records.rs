@@ -59,7 +59,7 @@ writes! {
         let records = listed.map(|(id, row)| convert::record_head(&requests, *id, row));
         let records = records.collect::<Result<_, Error>>().map_err(refuse)?;
         let as_of = convert::as_of(&reading, requests.node());
-        let gaps = if after.is_none() { requests.gaps_of_chart(patient).map_err(refuse)? } else { Vec::new() };
+        let gaps = if after.is_none() { requests.gaps_of_chart(patient).await.map_err(refuse)? } else { Vec::new() };
         Ok(Response::new(v1::ListRecordsResponse { as_of, records, next_page_token, gaps: convert::gaps(gaps) }))
     }
 

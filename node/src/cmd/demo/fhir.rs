@@ -24,7 +24,8 @@ impl Sandbox {
             anyhow::Ok(all.into_iter().find(|one| one.name == NAME && !one.ended))
         };
         let secret = secret()?;
-        let grant = Some(v1::ProgramGrant { role: "integration".into(), unit_id: unit.to_wire(), read_only: false });
+        let grant =
+            Some(v1::ProgramGrant { role: "integration".into(), unit_id: unit.to_wire(), ..Default::default() });
         let step = match find().await? {
             Some(_) => Step::NewSecret(secret.clone()),
             None => Step::Register(v1::ProgramRegistration { country: "BR".into(), grant, secret: secret.clone() }),

@@ -18,8 +18,8 @@ pub(super) fn id(patient: PatientId) -> Id {
 }
 
 pub(super) fn demographics(person: &DemographicsContent) -> v1::Demographics {
-    let DemographicsContent { name, cpf, phones, email, birth_date, document, social_name } = person.clone();
-    v1::Demographics { name, cpf, phones, email, birth_date, document: document.into(), social_name }
+    let DemographicsContent { name, cpf, phones, email, birth_date, document, social_name, death } = person.clone();
+    v1::Demographics { name, cpf, phones, email, birth_date, document: document.into(), social_name, death }
 }
 
 /// `group` has all registrations of this person, the main one first.

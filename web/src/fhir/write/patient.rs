@@ -44,9 +44,13 @@ pub(super) fn change(planning: &Planning<'_>, mut said: Patient) -> Result<Chang
         let what = "this id is another person's: the name differs, and so does the birth date or the CPF";
         return Err(Issue::new(409, what, "check the id; staff can make such a correction").coded(NOT_ONE_PERSON));
     }
+    // A death that staff have recorded stays, until a program gives another day. Many send `deceasedBoolean: false` for everybody.
+    let recorded = stored.demographics.as_ref().and_then(|who| who.death.clone());
+    person.death = recorded.filter(|day| sent.get("deceasedDateTime").as_str().is_none_or(|sent| sent == day));
     let after = Content::Patient(v1::Patient { demographics: Some(person.clone()), ..stored.clone() });
-    // An absent social name would keep the stored one.
+    // An absent field would keep the stored one.
     person.social_name.get_or_insert_default();
+    person.death.get_or_insert_default();
     let amend =
         v1::AmendPatientRequest { header: None, patient_id, seen_version: stored.version, demographics: Some(person) };
     Ok(planning.unless_stored(Write::AmendPatient(amend), after))
@@ -55,7 +59,7 @@ pub(super) fn change(planning: &Planning<'_>, mut said: Patient) -> Result<Chang
 pub(super) fn demographics(said: Patient, document: Bytes) -> v1::Demographics {
     let Patient { name, social_name, cpf, birth_date, phones, email, .. } = said;
     let social_name = Some(social_name).filter(|name| !name.is_empty());
-    v1::Demographics { name, cpf, phones, email, birth_date, document, social_name }
+    v1::Demographics { name, cpf, phones, email, birth_date, document, social_name, death: None }
 }
 
 fn list(members: &Members, name: &str) -> Vec<Value> {

@@ -111,7 +111,11 @@ impl Card {
             href: if has_name { format!("{page}&vista={}", view.token()) } else { String::new() },
             check_in: is_awaited.then_some(booking.version),
             own_state,
-            title: if has_name { item.patient_name } else { "Paciente".to_owned() },
+            title: if has_name {
+                words::with_death(&item.patient_name, item.patient_has_died)
+            } else {
+                "Paciente".to_owned()
+            },
             service: item.service.chars().filter_map(visible).collect(),
             phones: item
                 .phones

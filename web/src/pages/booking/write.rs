@@ -98,6 +98,7 @@ fn amendment(visit: &Visit) -> Option<(&'static str, Amendment)> {
 /// Books each session whose time is free. The ids follow from the form's, so sending it again books nothing twice.
 async fn book(visit: &Visit) -> Result<String, Problem> {
     let fields = &visit.call.fields;
+    crate::pages::death::check_booking(visit).await?;
     let days = session_days(visit)?;
     let service = serde_json::json!({"resourceType": "Appointment", "description": fields.get("servico")});
     let document: Bytes = if fields.has("servico") { service.to_string().into() } else { Bytes::new() };

@@ -183,7 +183,10 @@ impl Part<'_> {
 
     /// The kind that the form shows. Choosing one for a table that was not read confirms it.
     fn kind(&self) -> Option<TableKind> {
-        self.layout.and_then(|layout| layout.kind).filter(|_| self.file.is_read)
+        self.layout
+            .filter(|layout| !layout.questions.is_kind_in_doubt)
+            .and_then(|layout| layout.kind)
+            .filter(|_| self.file.is_read)
     }
 
     pub(super) fn kinds(&self) -> Vec<Offer> {
@@ -192,7 +195,8 @@ impl Part<'_> {
             caption: words::table_kind(kind),
             is_chosen: Some(kind) == self.kind(),
         };
-        let unknown = self.file.needs_attention.then_some(Offer { value: "", ..Offer::unanswered() });
+        let unknown =
+            (self.kind().is_none() && !self.is_ignored()).then_some(Offer { value: "", ..Offer::unanswered() });
         let ignored = Offer { value: IGNORED, caption: "(não importar)", is_chosen: self.is_ignored() };
         unknown.into_iter().chain(TableKind::ALL.into_iter().map(offer)).chain([ignored]).collect()
     }
@@ -216,8 +220,8 @@ impl Part<'_> {
         asked.map(|(_, field, label, answers)| (field, label, offers(&MARKS, answers.get(&self.file.file)))).collect()
     }
 
-    /// Each column's title with what it can mean.
-    pub(super) fn columns(&self) -> Vec<(String, Vec<Offer>)> {
+    /// Each column's title, some of its values, and what it can mean.
+    pub(super) fn columns(&self) -> Vec<(String, String, Vec<Offer>)> {
         let Some(layout) = self.layout else { return Vec::new() };
         let possible: &[Meaning] = layout.kind.map_or(&Meaning::ALL[..], Meaning::of);
         let columns = layout.columns.iter().enumerate().map(|(at, column)| {
@@ -236,7 +240,7 @@ impl Part<'_> {
                 .chain([kept])
                 .chain(present.into_iter().chain(possible.iter().copied()).map(offer));
             let title = if column.title.is_empty() { format!("Coluna {}", at + 1) } else { column.title.clone() };
-            (title, offers.collect())
+            (title, layout.questions.samples_of(at), offers.collect())
         });
         columns.collect()
     }

@@ -131,7 +131,11 @@ impl Case<'_> {
 
     /// The unit's side, with the patient and their telephones.
     pub(super) fn own_side(&self) -> Side {
-        Side { name: self.content.patient_name.clone(), phones: self.content.phones.clone(), ..Side::default() }
+        Side {
+            name: crate::pages::words::with_death(&self.content.patient_name, self.content.patient_has_died),
+            phones: self.content.phones.clone(),
+            ..Side::default()
+        }
     }
 
     pub(super) const fn needs_approval(&self) -> bool {

@@ -258,6 +258,7 @@ fn side_of(who: &v1::Demographics) -> Side {
         &labelled("Nascimento:", words::birth_date(who)),
         &labelled("CPF", words::cpf(&who.cpf)),
         &who.email,
+        &plantao_client::readable::death(who).unwrap_or_default(),
     ]);
     Side { name: called(who).to_owned(), phones: who.phones.clone(), texts: vec![about], ..Side::default() }
 }

@@ -93,7 +93,6 @@ const GROUPS: [(&str, &[Tab]); 5] = [
 ];
 /// For the turn of a large download. A second click finds the first one ended within this time.
 const TURN_WAIT: Duration = Duration::from_secs(5);
-const LEVEL_TOO_LOW: u32 = 1731;
 const NOT_THIS_STEP: u32 = 1840;
 const INCOMPLETE_FILE: u32 = 1850;
 const NO_BASIS: u32 = 1851;
@@ -239,7 +238,6 @@ pub(super) fn problem(error: Error) -> Problem {
     let code = error.code();
     let (what, fix) = match code {
         _ if error.is_unknown_method() => return Problem::needs_upgrade(),
-        Some(LEVEL_TOO_LOW) => return Problem::needs_upgrade(),
         Some(NOT_THIS_STEP) => ("Isto já foi feito, ou a situação mudou.", "Confira abaixo como está agora."),
         Some(INCOMPLETE_FILE) => (
             "O incidente ainda está incompleto, ou já foi encerrado.",

@@ -25,6 +25,12 @@ pub(in crate::cmd::import) fn files(report: &ImportReport, lang: Lang) -> Vec<St
     if !lines.is_empty() {
         lines.insert(0, say::files_read(lang));
     }
+    for file in report.files.iter().filter(|file| file.needs_attention && report.is_dry_run) {
+        if let Some(layout) = &file.table {
+            lines.push(say::columns_of_unread(lang, &file.file));
+            lines.extend(with_samples(layout, lang).into_iter().map(|line| format!("    {line}")));
+        }
+    }
     let passed_over: u64 = report.files.iter().map(|file| file.passed_over).sum();
     if passed_over > 0 {
         lines.push(say::passed_over(lang, passed_over));
@@ -45,16 +51,11 @@ pub(in crate::cmd::import) fn files(report: &ImportReport, lang: Lang) -> Vec<St
 
 fn of_tables(files: &[&FileReport], report: &ImportReport, lang: Lang) -> Vec<String> {
     let is_dry_run = report.is_dry_run;
-    let Some(Layout { kind, columns, .. }) = &files[0].table else { return Vec::new() };
+    let Some(layout @ Layout { kind, .. }) = &files[0].table else { return Vec::new() };
     let (kind, entries) = (key(kind), files.iter().map(|file| file.entries).sum::<u64>());
     let mut lines = vec![format!("  {}", say::file_read(lang, names(files, lang), table_kind(lang, &kind), entries))];
-    let matched = columns.iter().filter_map(|column| Some((&column.title, key(column.meaning?))));
-    let mut explained = wrapped(matched.map(|(title, key)| format!("{title} → {}", meaning(lang, &key))));
-    let kept = columns.iter().filter(|column| column.meaning.is_none() && !column.title.is_empty());
-    let kept: Vec<&str> = kept.map(|column| column.title.as_str()).collect();
-    if !kept.is_empty() {
-        explained.push(say::only_kept(lang, some_of(&kept, KEPT_COLUMNS_SHOWN, lang)));
-    }
+    // The text of a nightly import ends up in logs, so only a dry run shows values.
+    let mut explained = if is_dry_run { with_samples(layout, lang) } else { titles(layout, lang) };
     let mut words: Vec<String> = Vec::new();
     for it in files.iter().filter_map(|file| file.table.as_ref()).flat_map(|layout| &layout.questions.statuses) {
         let word = format!("“{}” → {}", it.word, status(lang, &key(it.status)));
@@ -63,6 +64,29 @@ fn of_tables(files: &[&FileReport], report: &ImportReport, lang: Lang) -> Vec<St
     explained.extend(wrapped(words.into_iter()));
     lines.extend(explained.into_iter().map(|line| format!("    {line}")));
     lines
+}
+
+fn titles(Layout { columns, .. }: &Layout, lang: Lang) -> Vec<String> {
+    let matched = columns.iter().filter_map(|column| Some((&column.title, key(column.meaning?))));
+    let mut explained = wrapped(matched.map(|(title, key)| format!("{title} → {}", meaning(lang, &key))));
+    let kept = columns.iter().filter(|column| column.meaning.is_none() && !column.title.is_empty());
+    let kept: Vec<&str> = kept.map(|column| column.title.as_str()).collect();
+    if !kept.is_empty() {
+        explained.push(say::only_kept(lang, some_of(&kept, KEPT_COLUMNS_SHOWN, lang)));
+    }
+    explained
+}
+
+/// One line for each column: what it becomes, and some of its values.
+fn with_samples(Layout { columns, questions, .. }: &Layout, lang: Lang) -> Vec<String> {
+    let heads = Vec::from_iter(columns.iter().enumerate().map(|(at, column)| {
+        let title = if column.title.is_empty() { format!("#{}", at + 1) } else { column.title.clone() };
+        let becomes = column.meaning.map_or_else(|| say::kept(lang), |it| meaning(lang, &key(it)).to_owned());
+        format!("{title} → {becomes}{}", if questions.columns.contains(&at) { " (?)" } else { "" })
+    }));
+    let width = heads.iter().map(|head| head.chars().count()).max().unwrap_or(0).min(LINE_CHARS / 2);
+    let line = |(at, head)| format!("{head:width$}  {}", questions.samples_of(at)).trim_end().to_owned();
+    heads.iter().enumerate().map(line).collect()
 }
 
 fn of_format(files: &[&FileReport], lang: Lang) -> Vec<String> {

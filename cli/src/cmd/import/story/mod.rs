@@ -159,6 +159,7 @@ impl Outcome<'_> {
             (changes, problems) if report.is_dry_run => say::dry_run_with_problems(lang, changes, problems),
             (0, problems @ 1..) => say::nothing_imported(lang, problems),
             (_, problems @ 1..) => say::done_in_part(lang, problems),
+            _ if !report.refused_rows.is_empty() => say::rows_wait(lang, report.refused_rows.len()),
             _ if proofs.found_nothing_to_read() => say::nothing_to_read_back(lang),
             _ if !proofs.hold() => say::not_proven(lang),
             (0, _) if report.files.iter().all(|file| file.entries == 0) => say::nothing_to_import(lang),

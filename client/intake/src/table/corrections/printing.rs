@@ -26,7 +26,7 @@ impl Corrections {
 impl Section {
     fn write(&self, file: &mut String, part_name: &str, layout: &Layout) -> std::fmt::Result {
         let (name, Layout { kind, columns, questions, .. }) = (quoted(part_name), layout);
-        let kind = *kind;
+        let kind = kind.filter(|_| !questions.is_kind_in_doubt);
         writeln!(file, "\n[{name}]")?;
         match kind {
             _ if self.is_ignored => writeln!(file, "tipo = \"ignorar\"")?,

@@ -61,9 +61,10 @@ fn the_name_of_a_table_or_the_type_of_a_row_may_make_a_text_an_allergy() {
         doubts(read_corrected(name, &text, &Corrections::default()))
     };
     assert_eq!(found("prontuario.csv", ""), ["ClinicalImpression"]);
-    for found in [found("alergias.csv", ""), found("prontuario.csv", "Tipo;")] {
-        assert_eq!(found, ["ClinicalImpression", "AllergyIntolerance?"]);
-    }
+    assert_eq!(found("prontuario.csv", "Tipo;"), ["ClinicalImpression", "AllergyIntolerance?"]);
+    let untitled =
+        read_corrected("alergias.csv", "Código do paciente;Xa;Xb\n1;Dipirona;Edema\n", &Corrections::default());
+    assert_eq!([found("alergias.csv", ""), doubts(untitled)], [["AllergyIntolerance?"]; 2]);
 }
 
 #[test]
@@ -104,4 +105,52 @@ fn the_answers_about_a_table_hold_for_its_next_export() {
     let later = Corrections::default().over(given.for_later(&[outline]));
     assert_eq!(doubts(read_corrected("agenda-2077-06.csv", &text, &later)), ["Cancelled"]);
     assert_eq!(doubts(read_corrected("outra.csv", &text, &later)), ["waits: Status"]);
+}
+
+fn questions(name: &str, text: &str, corrections: &Corrections) -> Vec<Fault> {
+    read_corrected(name, text, corrections).layout.unwrap().questions.of_table.iter().map(|it| it.fault).collect()
+}
+
+#[test]
+fn the_values_of_a_kept_column_decide_whether_it_is_a_question() {
+    for (one, other, is_question) in [
+        ("✓", "", true),
+        ("Sim", "Não", true),
+        ("Faltou", "Atendido", true),
+        ("08:30", "09:00", true),
+        ("2025-04-03", "", true),
+        ("Não", "", false),
+        ("1", "3", false),
+        ("03/04/2025 10:41:07", "05/04/2025 08:12:55", false),
+        ("Instagram", "", false),
+        ("01310-100", "", false),
+    ] {
+        let text = format!("Nome;Nascimento;Xpto\nMaria Silva;15/03/1985;{one}\nRui Lins;15/03/1986;{other}\n");
+        assert_eq!(questions("dados.csv", &text, &Corrections::default()).len(), usize::from(is_question), "{one}");
+        assert_eq!(questions("dados.csv", &text, &Corrections::parse("colunas = { Xpto = \"guardar\" }").unwrap()), []);
+    }
+}
+
+#[test]
+fn no_mark_leaves_a_booking_live() {
+    for (title, value, expected) in [
+        ("Cancelado", "✓", "Cancelled"),
+        ("Cancelado", "pelo paciente", "waits: MayBeCancelled"),
+        ("Observações", "a mãe desmarcou", "waits: MayBeCancelled"),
+        ("Status", "❌", "waits: Status"),
+        ("Xpto", "●", "waits: DoubtfulColumn"),
+        ("Xpto", "Desmarcou", "waits: DoubtfulColumn"),
+    ] {
+        assert_eq!(doubts(read(&format!("{AGENDA};{title}\n{BOOKING};{value}\n"))), [expected], "{title}: {value}");
+    }
+}
+
+#[test]
+fn a_table_whose_name_or_values_contradict_its_kind_is_not_read() {
+    let text = "Paciente;Xa;Xb\nMaria Silva;2077-05-03 08:00;Confirmado\n";
+    for (name, text) in [("dados.csv", text), ("agendamentos.csv", "Paciente;Xa\nMaria Silva;abc\n")] {
+        let verdict = read_corrected(name, text, &Corrections::default()).entries.unwrap_err();
+        assert_eq!(verdict, Verdict::Unread(Fault::DoubtfulKind.into(), 1));
+        assert!(read_corrected(name, text, &Corrections::parse("tipo = \"pacientes\"").unwrap()).entries.is_ok());
+    }
 }

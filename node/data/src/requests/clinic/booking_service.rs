@@ -29,6 +29,8 @@ impl Requests {
 
 pub(in crate::requests) fn named_in(document: &[u8]) -> String {
     let fhir: serde_json::Value = serde_json::from_slice(document).unwrap_or_default();
-    let text = fhir["serviceType"][0]["text"].as_str().or(fhir["description"].as_str());
+    let (service, coding) = (&fhir["serviceType"][0], &fhir["serviceType"][0]["coding"][0]);
+    let text =
+        [&service["text"], &coding["display"], &fhir["description"]].into_iter().find_map(serde_json::Value::as_str);
     text.unwrap_or_default().chars().take(SERVICE_CHARS_MAX).collect()
 }

@@ -5,8 +5,10 @@
 use crate::requests::imports::OpenHeld;
 use crate::requests::outbox::Undecided;
 use crate::requests::pipeline::read::readable_registrations;
-use crate::requests::{Error, Gap, OpenRecord, Requests};
+use crate::requests::programs::ALLERGY;
+use crate::requests::{Denial, Duplicate, Error, Gap, OpenRecord, Requests};
 use futures_util::future::try_join_all;
+use plantao_client_core::clinical::Allergy;
 use plantao_domain::audit::{Module, Object};
 use plantao_domain::rows::{self, PAGE_ROWS_MAX, RecordCursor, RecordRow};
 use plantao_domain::view::Order;
@@ -30,6 +32,8 @@ pub struct Chart {
     pub has_more_pinned: bool,
     pub undecided: Undecided,
     pub gaps: Vec<Gap>,
+    pub denial: Option<Denial>,
+    pub duplicates: Vec<Duplicate>,
     /// The first of the items that imports hold, and how many there are.
     pub held: (Vec<OpenHeld>, usize),
 }
@@ -71,8 +75,8 @@ impl Requests {
         }
         let page = page.into_iter().map(|(id, row)| self.open_current(id, row)).collect::<Result<Vec<_>, _>>()?;
 
-        let (mut held, undecided) = (self.held_in_chart(patient)?, self.undecided(patient)?);
-        let (gaps, held_count) = (self.gaps_with(patient, &held, &undecided)?, held.len());
+        let (all_held, undecided) = (self.held_in_chart(patient)?, self.undecided(patient)?);
+        let mut held = all_held.clone();
         held.retain(|(_, row)| actor.through.is_some() || actor.unit.is_none_or(|own| own == row.unit));
         let held = self.open_held(held, pinned_kinds)?;
 
@@ -83,10 +87,26 @@ impl Requests {
         let notes = shown
             .into_iter()
             .map(|((id, version), patient)| self.note(actor, Object::Record(id), Some(patient), Some(version)));
-        try_join_all(notes.collect::<Vec<_>>()).await?;
+        // The search for duplicates runs while the notes wait for the disk.
+        let (_, gaps) =
+            tokio::try_join!(try_join_all(notes.collect::<Vec<_>>()), self.gaps_with(patient, &all_held, &undecided))?;
+        let duplicates = self.allergies_of_duplicates(Some(actor), &gaps, &undecided).await?;
+        let has_denial =
+            pinned.iter().any(|open| open.row.kind == ALLERGY && Allergy::of(&open.document) == Allergy::Denied);
+        let denial = if has_denial { self.denial(patient, &duplicates)? } else { None };
         let has_more_pinned = pinned.len() < count;
         let (records, pinned) = (self.with_authors(page)?, self.with_authors(pinned)?);
-        Ok(Chart { records, next, pinned, has_more_pinned, undecided, gaps, held: (held, held_count) })
+        Ok(Chart {
+            records,
+            next,
+            pinned,
+            has_more_pinned,
+            undecided,
+            gaps,
+            denial,
+            duplicates,
+            held: (held, all_held.len()),
+        })
     }
 
     /// Reads the head of every record of the person, and no content.
@@ -117,7 +137,7 @@ impl Requests {
         Ok(found)
     }
 
-    fn open_current(&self, id: RecordId, row: RecordRow) -> Result<OpenRecord, Error> {
+    pub(super) fn open_current(&self, id: RecordId, row: RecordRow) -> Result<OpenRecord, Error> {
         let version = row.version;
         self.open_record(id, row, version)
     }
@@ -138,6 +158,6 @@ impl Requests {
     }
 }
 
-fn cursor((id, row): &(RecordId, RecordRow)) -> RecordCursor {
+pub(super) fn cursor((id, row): &(RecordId, RecordRow)) -> RecordCursor {
     RecordCursor { authored_at: row.authored_at, record: *id }
 }

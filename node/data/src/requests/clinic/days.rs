@@ -20,11 +20,18 @@ pub struct Days {
     pub bookings: Vec<(Booking, String, Option<ClusterTime>)>,
     /// The bookings that an import made an encaixe.
     pub imported_encaixes: BTreeSet<AppointmentId>,
-    /// Name and phone numbers.
-    pub patients: BTreeMap<PatientId, (String, Vec<String>)>,
+    pub patients: BTreeMap<PatientId, Contact>,
     pub blocks: Vec<(Resource, Block, String)>,
     pub has_more: bool,
     pub gaps: Vec<Gap>,
+}
+
+/// What staff need before they telephone a patient.
+#[derive(Clone, Default)]
+pub struct Contact {
+    pub name: String,
+    pub phones: Vec<String>,
+    pub has_died: bool,
 }
 
 impl Requests {
@@ -68,12 +75,12 @@ impl Requests {
         Ok(open)
     }
 
-    pub(in crate::requests) fn contact_of(&self, patient: PatientId) -> Result<(String, Vec<String>), Error> {
+    pub(in crate::requests) fn contact_of(&self, patient: PatientId) -> Result<Contact, Error> {
         let main = rows::same_person(self.view(), patient)?.first().copied().unwrap_or(patient);
         let row = rows::patient(self.view(), main)?.ok_or(Error::Damaged)?;
         let open = self.open_with_duplicates(main, &row)?;
         let who = open.combined.unwrap_or(open.content);
-        Ok((who.called().to_owned(), who.phones))
+        Ok(Contact { name: who.called().to_owned(), has_died: who.day_of_death().is_some(), phones: who.phones })
     }
 
     /// The blocks of a unit's professionals and rooms, each with its reason.

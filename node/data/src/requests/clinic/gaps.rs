@@ -6,19 +6,40 @@ use plantao_domain::audit::mixed_since;
 use plantao_domain::rows::{self, HeldKey, HeldReason, HeldRow};
 use plantao_domain::{ClusterTime, NodeId, PatientId, UnitId};
 use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// After a large import, a chart opens with a gap rather than wait for the index.
+const INDEX_WAIT_MAX: Duration = Duration::from_secs(2);
 
 /// One reason; `common.proto` explains each.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Gap {
-    SilentUnit { unit: UnitId, name: String, since: ClusterTime },
-    Undelivered { unit: UnitId, name: String },
-    CutOff { since: ClusterTime },
+    SilentUnit {
+        unit: UnitId,
+        name: String,
+        since: ClusterTime,
+    },
+    Undelivered {
+        unit: UnitId,
+        name: String,
+    },
+    CutOff {
+        since: ClusterTime,
+    },
     HeldImport,
     AwaitsClinician,
     Pending,
     SameCpf,
-    OwnUnit { unit: UnitId, name: String },
-    Separated { since: ClusterTime },
+    OwnUnit {
+        unit: UnitId,
+        name: String,
+    },
+    Separated {
+        since: ClusterTime,
+    },
+    /// The main registrations, which no answer names without a check of the reader's right.
+    Duplicates(Vec<PatientId>),
+    Unindexed,
 }
 
 impl Requests {
@@ -26,11 +47,11 @@ impl Requests {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub fn gaps_of_chart(&self, patient: PatientId) -> Result<Vec<Gap>, Error> {
-        self.gaps_with(patient, &self.held_in_chart(patient)?, &self.undecided(patient)?)
+    pub async fn gaps_of_chart(&self, patient: PatientId) -> Result<Vec<Gap>, Error> {
+        self.gaps_with(patient, &self.held_in_chart(patient)?, &self.undecided(patient)?).await
     }
 
-    pub(super) fn gaps_with(
+    pub(super) async fn gaps_with(
         &self,
         patient: PatientId,
         held: &[(HeldKey, HeldRow)],
@@ -46,6 +67,13 @@ impl Requests {
         let mut gaps = self.gaps_of_network(None)?;
         gaps.extend(own.into_iter().filter_map(|(is_so, gap)| is_so.then_some(gap)));
         gaps.extend(mixed_since(self.view(), patient)?.map(|since| Gap::Separated { since }));
+        match tokio::time::timeout(INDEX_WAIT_MAX, Box::pin(self.pairs_of(patient))).await {
+            Ok(Ok(pairs)) => {
+                let others = Vec::from_iter(pairs.iter().filter(|pair| !pair.is_told_apart).map(|pair| pair.ids[1]));
+                gaps.extend((!others.is_empty()).then_some(Gap::Duplicates(others)));
+            }
+            _ => gaps.push(Gap::Unindexed),
+        }
         Ok(gaps)
     }
 
@@ -65,7 +93,9 @@ impl Requests {
             let since = ago(i64::try_from(lasting.as_millis()).unwrap_or(i64::MAX));
             gaps.push(Gap::SilentUnit { unit: *unit, name: self.unit_name(*unit)?, since });
         }
-        let nodes = self.consensus().reachability().with_undelivered();
+        let mut nodes = self.consensus().reachability().with_undelivered();
+        // A forecast shows the work that waits in this node.
+        nodes.retain(|node| NodeId(*node) != self.node() || !self.is_provisional());
         let units = nodes.into_iter().filter_map(|node| rows::home_unit(self.view(), NodeId(node)).transpose());
         for unit in units.collect::<Result<BTreeSet<_>, _>>()? {
             if is_asked(&unit) && !silent.contains_key(&unit) {

@@ -1,5 +1,6 @@
 //! Requests about the day of a clinic: agendas, charts, files, and the directory of units, professionals and rooms.
 
+pub(super) mod allergies;
 pub mod booking_service;
 pub(super) mod chart;
 pub mod computers;

@@ -122,7 +122,7 @@ fn is_by_person_in(entry: &AuditEntry, unit: UnitId) -> bool {
 fn is_worth_copying(entry: &AuditEntry) -> bool {
     entry.refusal == 0
         && match (entry.module, entry.action) {
-            (Module::Privacy, _) | (_, Action::Read | Action::Emergency | Action::Discard) => false,
+            (Module::Privacy, _) | (_, Action::Read | Action::Emergency | Action::Discard | Action::Review) => false,
             (Module::Agenda, _) => entry.object != Object::Many,
             (Module::Patients | Module::Records | Module::Consents, _) => true,
             // An upload has only begun until it is committed.

@@ -114,7 +114,7 @@ impl Requests {
         let since_index = self.consensus().progress().index;
         let mut draft = offer.draft.clone();
         if let Draft::Patient { content, .. } = &mut draft {
-            content.social_name.take_if(|name| name.is_empty());
+            content.drop_empty();
         }
         let after = self.translate_version(forecast, object, &mut draft)?;
         let mut request = envelope(self.node(), header, tag, actor, self.command(draft.clone()).await?);

@@ -204,7 +204,7 @@ impl Requests {
                     resource,
                     booking: Some((row.slot, row.booked_at)),
                     unit_name: self.unit_name(row.slot.unit)?,
-                    patient: name.map(|(name, _)| (row.patient, name)),
+                    patient: name.map(|contact| (row.patient, contact.name)),
                 }));
             }
             if !agenda::blocks(view, resource, slot.interval)?.is_empty() {

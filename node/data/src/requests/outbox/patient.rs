@@ -100,8 +100,9 @@ fn merged(seen: &DemographicsContent, unit: DemographicsContent, network: Demogr
     fn pick<T: PartialEq>(seen: &T, unit: T, network: T) -> T {
         if unit == *seen { network } else { unit }
     }
-    let seen_social_name = seen.social_name.clone().unwrap_or_default();
-    let social_name = unit.social_name.unwrap_or_else(|| seen_social_name.clone());
+    fn pick_optional(seen: Option<&str>, unit: Option<String>, network: Option<String>) -> Option<String> {
+        Some(unit.filter(|unit| unit != seen.unwrap_or_default()).or(network).unwrap_or_default())
+    }
     DemographicsContent {
         name: pick(&seen.name, unit.name, network.name),
         cpf: pick(&seen.cpf, unit.cpf, network.cpf),
@@ -109,6 +110,7 @@ fn merged(seen: &DemographicsContent, unit: DemographicsContent, network: Demogr
         email: pick(&seen.email, unit.email, network.email),
         birth_date: pick(&seen.birth_date, unit.birth_date, network.birth_date),
         document: pick(&seen.document, unit.document, network.document),
-        social_name: Some(pick(&seen_social_name, social_name, network.social_name.unwrap_or_default())),
+        social_name: pick_optional(seen.social_name.as_deref(), unit.social_name, network.social_name),
+        death: pick_optional(seen.death.as_deref(), unit.death, network.death),
     }
 }

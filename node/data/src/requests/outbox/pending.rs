@@ -35,8 +35,7 @@ pub struct Pending {
 #[derive(Default)]
 pub struct PendingContent {
     pub author_name: String,
-    pub patient_name: String,
-    pub phones: Vec<String>,
+    pub contact: crate::requests::clinic::days::Contact,
     pub steps: Vec<Entry>,
     pub wanted: Option<Wanted>,
     /// With its service.
@@ -135,7 +134,7 @@ impl Requests {
         if let Some(patient) = row.patient
             && rows::patient(self.view(), patient)?.is_some()
         {
-            (content.patient_name, content.phones) = or_erased(self.contact_of(patient))?;
+            content.contact = or_erased(self.contact_of(patient))?;
         }
         for step in &mut content.steps {
             match &mut step.work {

@@ -79,8 +79,8 @@ impl Requests {
             Draft::AmendPatient { id, content, .. } => match rows::patient(view, *id)? {
                 Some(row) => self.open_patient(*id, &row, row.version).map(|open| {
                     let mut asked = content.clone();
-                    asked.social_name =
-                        asked.social_name.or(open.content.social_name.clone()).filter(|name| !name.is_empty());
+                    asked.inherit(open.content.clone());
+                    asked.drop_empty();
                     open.content == asked
                 }),
                 None => Ok(false),

@@ -50,6 +50,9 @@ pub struct DemographicsContent {
     /// In the draft of an amendment, `None` keeps the stored name and an empty one removes it.
     #[n(6)]
     pub social_name: Option<String>,
+    /// A day, or `unknown`; never below level 7. A draft treats it as it treats the social name.
+    #[n(7)]
+    pub death: Option<String>,
 }
 
 impl DemographicsContent {
@@ -58,8 +61,34 @@ impl DemographicsContent {
         self.social_name.as_deref().unwrap_or(&self.name)
     }
 
+    /// As staff or the document say it.
+    pub fn day_of_death(&self) -> Option<String> {
+        plantao_client_core::clinical::death(self.death.as_deref(), &self.document)
+    }
+
+    /// Takes the optional fields that this draft leaves out, because a program that knows nothing of them must not remove them.
+    pub(in crate::requests) fn inherit(&mut self, stored: Self) {
+        self.social_name = self.social_name.take().or(stored.social_name);
+        self.death = self.death.take().or(stored.death);
+    }
+
+    /// In a later version, staff may have removed the suffix on purpose.
+    pub(in crate::requests) fn with_whole_name(self, version: u32) -> Self {
+        match plantao_client_core::clinical::lost_suffix(&self.name, &self.document) {
+            Some(suffix) if version == 1 => Self { name: format!("{} {suffix}", self.name), ..self },
+            _ => self,
+        }
+    }
+
+    /// An empty optional field is none.
+    pub(in crate::requests) fn drop_empty(&mut self) {
+        self.social_name.take_if(|name| name.is_empty());
+        self.death.take_if(|day| day.is_empty());
+    }
+
     /// Takes from another registration of this person what this one lacks.
     pub fn complete(&mut self, other: Self) {
+        self.death = self.death.take().or_else(|| other.day_of_death());
         for (ours, theirs) in
             [(&mut self.cpf, other.cpf), (&mut self.email, other.email), (&mut self.birth_date, other.birth_date)]
         {

@@ -250,7 +250,11 @@ impl Requests {
         for duplicate in rows::same_person(view, id)?.into_iter().skip(1) {
             let row = rows::patient(view, duplicate)?.ok_or(Error::Damaged)?;
             let other = or_erased(self.open_patient(duplicate, &row, row.version).map(|other| other.content))?;
-            let own = || DemographicsContent { document: Vec::new(), ..open.content.clone() };
+            let own = || DemographicsContent {
+                document: Vec::new(),
+                death: open.content.day_of_death(),
+                ..open.content.clone()
+            };
             open.combined.get_or_insert_with(own).complete(other);
             open.duplicates.push(duplicate);
         }
@@ -266,7 +270,7 @@ impl Requests {
         let Some(kept) = rows::patient_version(self.view(), id, version)? else {
             return self.check_not_erased(id).and(Err(Error::NotFound(What::Patient)));
         };
-        let content = self.open_demographics(id, version, &kept.content)?;
+        let content = self.open_demographics(id, version, &kept.content)?.with_whole_name(version);
         let merged_into = rows::same_person(self.view(), id)?.first().copied().filter(|main| *main != id);
         Ok(OpenPatient { id, unit: row.unit, version, content, merged_into, duplicates: Vec::new(), combined: None })
     }

@@ -150,13 +150,15 @@ impl Requests {
         Ok(find(self.view(), version)?)
     }
 
-    /// An empty social name is none. Any other needs level 5, because an older node would drop it at the next amendment.
-    fn settle_social_name(&self, content: &mut DemographicsContent) -> Result<(), Error> {
-        content.social_name.take_if(|name| name.is_empty());
-        if content.social_name.is_none() {
-            return Ok(());
-        }
-        let (needs, level) = (upgrade::LEVEL_HISTORIES, self.level()?);
+    /// Each needs its format level, because an older node would drop it at the next amendment.
+    fn settle_optional_fields(&self, content: &mut DemographicsContent) -> Result<(), Error> {
+        content.drop_empty();
+        let needs = match (&content.death, &content.social_name) {
+            (Some(_), _) => upgrade::LEVEL_EVIDENCE,
+            (None, Some(_)) => upgrade::LEVEL_HISTORIES,
+            (None, None) => return Ok(()),
+        };
+        let level = self.level()?;
         if level < needs {
             return Err(Error::Rejected(Rejection::LevelTooLow { needs, level }, self.consensus().progress().index));
         }
@@ -259,14 +261,13 @@ impl Requests {
             Draft::Patient { id, unit, content } => self.registration(id, unit, content, None)?,
             Draft::AmendPatient { id, seen_version, mut content, reason } => {
                 let key = self.existing_key(KeyOwner::Patient(id), What::Patient).await?;
-                if content.social_name.is_none() {
-                    // Programs that know nothing of social names must not remove one.
+                if content.social_name.is_none() || content.death.is_none() {
                     let seen = self.seen_row(seen_version, |view, version| rows::patient_version(view, id, version));
                     if let Some(seen) = seen.await? {
-                        content.social_name = self.open_demographics(id, seen_version, &seen.content)?.social_name;
+                        content.inherit(self.open_demographics(id, seen_version, &seen.content)?);
                     }
                 }
-                self.settle_social_name(&mut content)?;
+                self.settle_optional_fields(&mut content)?;
                 let tokens = self.tokens(&content)?;
                 let version = seen_version.saturating_add(1);
                 let content = self.seal_demographics(&key, id, version, &content);
@@ -351,7 +352,7 @@ impl Requests {
         mut content: DemographicsContent,
         made: Option<WrappedKey>,
     ) -> Result<Command, Error> {
-        self.settle_social_name(&mut content)?;
+        self.settle_optional_fields(&mut content)?;
         let (key, wrapped) = self.key_to_register(KeyOwner::Patient(id), made)?;
         let tokens = self.tokens(&content)?;
         let content = self.seal_demographics(&key, id, 1, &content);

@@ -154,12 +154,17 @@ impl Requests {
         Ok(all)
     }
 
-    /// What the copy may lack, for a caller whom [`Self::read_copy`] has answered.
+    /// What the copy may lack and what it says about allergies, for a caller whom [`Self::read_copy`] has answered.
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub fn gaps_of_copy(&self, number: u32) -> Result<Vec<Gap>, Error> {
-        matter::<CopyRow>(self.view(), number)?.map_or(Ok(Vec::new()), |row| self.gaps_of_chart(row.asked.patient))
+    pub async fn about_copy(&self, number: u32) -> Result<(Vec<Gap>, Option<crate::requests::Denial>), Error> {
+        let Some(patient) = matter::<CopyRow>(self.view(), number)?.map(|row| row.asked.patient) else {
+            return Ok(Default::default());
+        };
+        let gaps = self.gaps_of_chart(patient).await?;
+        let duplicates = self.allergies_of_duplicates(None, &gaps, &self.undecided(patient)?).await?;
+        Ok((gaps, self.denial(patient, &duplicates)?))
     }
 
     /// The row of a file of the copy. A withdrawn one is not part of it.

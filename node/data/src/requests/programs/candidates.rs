@@ -24,6 +24,8 @@ pub(super) enum Candidate {
     /// A booking of the caller's unit, which may have moved to another one since.
     OwnBooking(Object),
     Block(Resource, Block),
+    /// A change that may have opened a gap in this chart.
+    Chart(PatientId),
     /// It only moves the cursor.
     Passed,
 }

@@ -30,7 +30,8 @@ pub(super) fn step(
         }
         let rank = i64::try_from(entry.sequence).unwrap_or(i64::MAX);
         let end = Cursor { rank, id: [u8::MAX; 16] };
-        if entry.refusal == 0 && entry.action != Action::Read && entry.at >= since && after < Some(end) {
+        let is_change = entry.refusal == 0 && entry.action != Action::Read && entry.at >= since && after < Some(end);
+        if is_change {
             for object in changed_by(view, actor, &entry)? {
                 let is_own = entry.module == Module::Agenda && entry.unit == actor.unit && object == entry.object;
                 let candidate = if is_own { Candidate::OwnBooking(object) } else { Candidate::Object(object) };
@@ -38,7 +39,7 @@ pub(super) fn step(
                 objects += 1;
             }
         }
-        step.candidates.push((end, Candidate::Passed));
+        step.candidates.push((end, entry.patient.filter(|_| is_change).map_or(Candidate::Passed, Candidate::Chart)));
     }
     Ok(step)
 }

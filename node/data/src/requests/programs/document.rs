@@ -2,6 +2,7 @@
 
 use super::selection::{Chart, SearchToken, Type};
 use plantao_client_core::time::{format_rfc3339, parse_rfc3339};
+pub(in crate::requests) use plantao_proto::fhir::ALLERGY;
 use plantao_proto::fhir::{IDENTIFIER_BYTES_MAX, IDENTIFIERS_MAX, RECORD_TYPES};
 use serde::Deserialize;
 use serde_json::Value;

@@ -3,11 +3,13 @@
 
 use crate::requests::pipeline::read::readable_registrations;
 use crate::requests::privacy::patient_copy::all_pages;
+use crate::requests::programs::ALLERGY;
 use crate::requests::{Caller, Draft, Error, Requests};
 use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, Module, Object};
 use plantao_domain::imports::is_erased_or_hidden;
 use plantao_domain::outcome::What;
+use plantao_domain::people::programs::program;
 use plantao_domain::rows::{self, AgendaCursor, AgendaOf, AgendaShow, AppointmentRow, PAGE_ROWS_MAX};
 use plantao_domain::{Actor, AppointmentId, ClusterTime, Command, Interval, PatientId, UnitId, View, ViewFault};
 
@@ -20,12 +22,13 @@ pub(super) struct Head {
     pub(super) patient: PatientId,
     pub(super) unit: UnitId,
     pub(super) is_gone: bool,
+    pub(super) is_allergy: bool,
 }
 
 impl Head {
     /// `None` also for the objects of an erased patient, whose rows go a moment after the key.
     pub(super) fn of(view: &dyn View, object: Object) -> Result<Option<Self>, ViewFault> {
-        let head = |module, patient, unit, is_gone| Self { module, patient, unit, is_gone };
+        let head = |module, patient, unit, is_gone| Self { module, patient, unit, is_gone, is_allergy: false };
         let found = match object {
             Object::Patient(id) => {
                 rows::patient(view, id)?.map(|row| head(Module::Patients, id, row.unit, row.withdrawn_at.is_some()))
@@ -33,8 +36,10 @@ impl Head {
             Object::Appointment(id) => {
                 rows::appointment(view, id)?.map(|row| head(Module::Agenda, row.patient, row.slot.unit, false))
             }
-            Object::Record(id) => rows::record(view, id)?
-                .map(|row| head(Module::Records, row.patient, row.unit, row.withdrawn_in.is_some())),
+            Object::Record(id) => rows::record(view, id)?.map(|row| Self {
+                is_allergy: row.kind == ALLERGY,
+                ..head(Module::Records, row.patient, row.unit, row.withdrawn_in.is_some())
+            }),
             Object::Consent(id) => {
                 rows::consent(view, id)?.map(|row| head(Module::Consents, row.patient, row.unit, false))
             }
@@ -50,8 +55,11 @@ impl Head {
         })
     }
 
-    pub(super) fn is_in_role(self, actor: &Actor) -> bool {
-        decide(actor, self.module, Action::Read, Some(self.unit)) == Decision::Allowed
+    pub(super) fn is_in_role(self, view: &dyn View, actor: &Actor) -> Result<bool, ViewFault> {
+        let is_shared =
+            self.is_allergy && program(view, actor.id)?.is_some_and(|row| row.grant.all_allergies == Some(true));
+        let unit = actor.unit.filter(|_| is_shared).unwrap_or(self.unit);
+        Ok(decide(actor, self.module, Action::Read, Some(unit)) == Decision::Allowed)
     }
 }
 

@@ -6,7 +6,7 @@ use super::document::type_of_record;
 use super::reach::{Head, has_known, reaches};
 use super::selection::{Chart, Content, Extent, Page, Patients, Selected, Selection, Type, id_of};
 use super::walk::Walk;
-use crate::requests::{Caller, Error, ImageContent, Requests};
+use crate::requests::{Caller, Error, Gap, ImageContent, Requests};
 use futures_util::future::{BoxFuture, try_join_all};
 use plantao_domain::audit::{Module, Object};
 use plantao_domain::outcome::{Resource, What};
@@ -59,7 +59,7 @@ impl Requests {
     async fn permitted(&self, actor: &Actor, object: Object, what: What) -> Result<Head, Error> {
         let view = self.view();
         let head = Head::of(view, object)?.ok_or(Error::NotFound(what))?;
-        if head.is_in_role(actor)
+        if head.is_in_role(view, actor)?
             && (reaches(view, actor, head.patient)? || (head.is_gone && has_known(view, actor, head.patient)?))
         {
             return Ok(head);
@@ -76,7 +76,7 @@ impl Requests {
             }
             Selection::Chart(Chart { patient, only, .. }) => {
                 self.begin_list_of(&actor, *patient, only.map_or(Module::Records, |kind| kind.area().0)).await?;
-                page.gaps = self.gaps_of_chart(*patient)?;
+                page.gaps = self.gaps_for_program(&actor, *patient).await?;
             }
             Selection::Bookings(asked) => {
                 let mut unit = actor.unit;
@@ -92,10 +92,39 @@ impl Requests {
             Selection::Changes { since: Some(since) } if changes::is_recovered_since(self.view(), *since)? => {
                 return Ok(Page { is_recovered_since: true, ..page });
             }
+            Selection::Changes { .. } => page.gaps = self.gaps_of_network(None)?,
             _ => {}
         }
         let walk = Walk::new(self.clone(), actor, selection, indexed, page);
-        blocking(move || walk.run(extent)).await.map_err(|_| Error::Damaged)?
+        let mut page = blocking(move || walk.run(extent)).await.map_err(|_| Error::Damaged)??;
+        for (patient, is_lacking) in page.charts.iter_mut().filter(|(_, is_lacking)| !**is_lacking) {
+            let gaps = self.gaps_for_program(&actor, *patient).await?;
+            if gaps.contains(&Gap::Unindexed) {
+                page.gaps.push(Gap::Unindexed);
+                break;
+            }
+            *is_lacking = gaps
+                .iter()
+                .any(|gap| !matches!(gap, Gap::SilentUnit { .. } | Gap::Undelivered { .. } | Gap::CutOff { .. }));
+        }
+        Ok(page)
+    }
+
+    /// A program that could register a namesake must not learn who is a patient elsewhere.
+    async fn gaps_for_program(&self, actor: &Actor, patient: PatientId) -> Result<Vec<Gap>, Error> {
+        let mut gaps = Vec::new();
+        for gap in self.gaps_of_chart(patient).await? {
+            let is_known = match &gap {
+                Gap::Duplicates(others) => others
+                    .iter()
+                    .map(|id| reaches(self.view(), actor, *id))
+                    .collect::<Result<Vec<_>, _>>()?
+                    .contains(&true),
+                _ => true,
+            };
+            gaps.extend(is_known.then_some(gap));
+        }
+        Ok(gaps)
     }
 
     /// Even an empty list or a count says something about a patient, so it is a read.

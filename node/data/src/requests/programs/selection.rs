@@ -124,6 +124,8 @@ pub struct Page {
     pub gaps: Vec<Gap>,
     pub is_recovered_since: bool,
     pub has_other_forms: bool,
+    /// Of changes: the patients whose charts they touch, each with whether the program lacks something of it.
+    pub charts: std::collections::BTreeMap<PatientId, bool>,
 }
 
 pub struct Selected {

@@ -7,13 +7,16 @@ use super::reach::{Head, has_known, reaches};
 use super::selection::{Content, Cursor, Extent, Page, Patients, Selected, Selection, Type};
 use crate::requests::{Error, Gap, Requests};
 use plantao_domain::audit::{Module, Object};
-use plantao_domain::{Actor, ClusterTime, PatientId, UnitId};
+use plantao_domain::{Actor, ClusterTime, PatientId, Role};
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Keeps the pages of all programs together small in the memory of `plantao-web`.
 const PAGE_BYTES_MAX: usize = 256 << 10;
 /// Candidates that one page looks at. It then ends early.
 const LOOKED_AT_MAX: usize = 10_000;
+/// Charts whose gaps one page of changes looks for.
+const CHARTS_MAX: usize = 500;
 /// Candidates that a count looks at before it gives up.
 const COUNTED_MAX: usize = 100_000;
 /// A count this small tells who is a patient, as that of a CPF does. So it keeps its patients, for the trail.
@@ -58,7 +61,9 @@ impl Walk {
                 };
                 let is_full = size.is_some_and(|size| self.page.objects.len() >= size) || bytes >= PAGE_BYTES_MAX;
                 // Objects of two types may share an id and a date, and a page must not end between them.
-                if (looks == 0 || (is_full && found.is_some())) && after != Some(place) {
+                if (looks == 0 || self.page.charts.len() > CHARTS_MAX || (is_full && found.is_some()))
+                    && after != Some(place)
+                {
                     return Ok(Page { next: after.filter(|_| size.is_some()), ..self.page });
                 }
                 (after, looks, count) = (Some(place), looks.saturating_sub(1), count + u32::from(found.is_some()));
@@ -89,10 +94,16 @@ impl Walk {
             }
             (Selection::Chart(asked), _) => {
                 let all = candidates::chart(view, asked.patient, asked.only)?;
-                let is_elsewhere =
-                    |own: &UnitId| all.iter().any(|(dated, _)| dated.is_some_and(|(_, unit)| unit != *own));
-                if let Some(unit) = self.actor.unit.filter(is_elsewhere) {
-                    self.page.gaps.push(Gap::OwnUnit { unit, name: self.requests.unit_name(unit)? });
+                for (dated, object) in &all {
+                    let Some(unit) = self.actor.unit.filter(|own| dated.is_some_and(|(_, unit)| unit != *own)) else {
+                        continue;
+                    };
+                    if let Some(head) = Head::of(view, *object)?
+                        && !head.is_in_role(view, &self.actor)?
+                    {
+                        self.page.gaps.push(Gap::OwnUnit { unit, name: self.requests.unit_name(unit)? });
+                        break;
+                    }
                 }
                 let ranked = all.into_iter().filter_map(|(dated, object)| match (dated, asked.date) {
                     (None, _) => Some((i64::MIN, object)),
@@ -115,16 +126,20 @@ impl Walk {
                 let (id, content) = (*block.id.as_bytes(), Content::Block(resource, block));
                 return Ok(Some(Selected { kind: Type::Appointment, id, changed_at: None, content, read: None }));
             }
+            Candidate::Chart(patient) => return self.chart_of(patient).map(|_| None),
             Candidate::Passed => return Ok(None),
         };
-        let view = self.requests.view();
-        let Some(head) = Head::of(view, object)?.filter(|_| !self.listed.contains(&object)) else { return Ok(None) };
-        let is_reached = match self.reached.get(&head.patient) {
-            Some(known) => *known,
-            None => reaches(view, &self.actor, head.patient)?,
+        let Some(head) = Head::of(self.requests.view(), object)?.filter(|_| !self.listed.contains(&object)) else {
+            return Ok(None);
         };
-        self.reached.insert(head.patient, is_reached);
-        let is_visible = is_reached && head.is_in_role(&self.actor);
+        let is_visible = self.reaches(head.patient)? && head.is_in_role(self.requests.view(), &self.actor)?;
+        if !is_visible
+            && head.module == Module::Records
+            && let Some(is_lacking) = self.chart_of(head.patient)?
+        {
+            *is_lacking = true;
+        }
+        let view = self.requests.view();
         let is_wanted = match self.selection {
             Selection::Changes { .. } => {
                 is_visible
@@ -139,6 +154,19 @@ impl Walk {
         self.listed.insert(object);
         let found = self.requests.open_selected(object, Head { is_gone: head.is_gone || !is_visible, ..head })?;
         Ok(self.fits(&found).then_some(found))
+    }
+
+    fn reaches(&mut self, patient: PatientId) -> Result<bool, Error> {
+        Ok(match self.reached.entry(patient) {
+            Entry::Occupied(known) => *known.get(),
+            Entry::Vacant(unknown) => *unknown.insert(reaches(self.requests.view(), &self.actor, patient)?),
+        })
+    }
+
+    /// Its entry in [`Page::charts`], if the program follows that chart.
+    fn chart_of(&mut self, patient: PatientId) -> Result<Option<&mut bool>, Error> {
+        let follows = matches!(self.selection, Selection::Changes { .. }) && self.actor.role == Role::Integration;
+        Ok((follows && self.reaches(patient)?).then(|| self.page.charts.entry(patient).or_default()))
     }
 
     /// The part of a selection that needs the content.

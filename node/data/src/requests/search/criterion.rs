@@ -6,7 +6,7 @@
 use super::names::{Name, TYPO_LETTERS_MIN};
 use super::table::{Filter, Term};
 use crate::requests::DemographicsContent;
-use crate::requests::clinic::phones::{self, LINE_DIGITS};
+use crate::requests::clinic::phones;
 use crate::requests::programs::indexed_identifiers;
 use zeroize::Zeroizing;
 
@@ -16,9 +16,9 @@ const LAST_DIGITS: usize = 4;
 /// One line for each field, in one allocation: a network may have half a million of these in memory.
 pub(super) struct Traits(Zeroizing<Box<str>>);
 
-struct Fields<'a> {
-    has_cpf: bool,
-    birth_date: &'a str,
+pub(super) struct Fields<'a> {
+    pub(super) has_cpf: bool,
+    pub(super) birth_date: &'a str,
     phones: &'a str,
     civil_name: &'a str,
     social_name: &'a str,
@@ -37,7 +37,7 @@ impl Traits {
         Self(Zeroizing::new(lines.join("\n").into()))
     }
 
-    fn fields(&self) -> Fields<'_> {
+    pub(super) fn fields(&self) -> Fields<'_> {
         let mut lines = self.0.splitn(7, '\n');
         let [cpf, birth_date, phones, civil_name, social_name, identifiers, email] =
             [(); 7].map(|()| lines.next().unwrap_or(""));
@@ -53,6 +53,7 @@ impl Traits {
         terms.extend(fields.identifiers.split_terminator('\t').flat_map(Term::whole));
         for name in fields.names() {
             terms.extend(Term::pieces(name.letters()));
+            terms.extend(Term::whole(&name.bare_letters()));
             for word in name.words() {
                 terms.extend(Term::pieces(std::iter::once(EDGE).chain(word.chars()).chain([EDGE])));
             }
@@ -65,32 +66,17 @@ impl Traits {
 const EDGE: char = ' ';
 
 impl<'a> Fields<'a> {
-    fn names(&self) -> impl Iterator<Item = Name<'a>> + use<'a> {
+    pub(super) fn names(&self) -> impl Iterator<Item = Name<'a>> + use<'a> {
         let social = Some(self.social_name).filter(|name| !name.is_empty());
         [self.civil_name].into_iter().chain(social).map(Name::folded)
     }
 
-    fn phones(&self) -> impl Iterator<Item = &'a str> + use<'a> {
+    pub(super) fn phones(&self) -> impl Iterator<Item = &'a str> + use<'a> {
         self.phones.split_terminator(' ')
     }
 
     fn has_phone(&self, digits: &str) -> bool {
         self.phones().any(|phone| phones::finds(digits, phone))
-    }
-
-    /// Families share surnames and phones, and twins a birthday, so the first name must always agree.
-    fn is_like(&self, other: &Self) -> bool {
-        let agree = |test: fn(&Name<'a>, &Name<'a>) -> bool| {
-            self.names().any(|ours| other.names().any(|theirs| test(&ours, &theirs)))
-        };
-        if (self.has_cpf && other.has_cpf) || !agree(Name::has_first_name_of) {
-            return false;
-        }
-        let same_phone = other.phones().any(|phone| self.has_phone(&phone[phone.len().saturating_sub(LINE_DIGITS)..]));
-        if self.birth_date.is_empty() || other.birth_date.is_empty() {
-            return same_phone || agree(Name::is_same);
-        }
-        self.birth_date == other.birth_date && (same_phone || agree(Name::has_last_name_of))
     }
 }
 
@@ -150,8 +136,13 @@ impl Criterion {
             Self::BirthDate(text) | Self::Email(text) | Self::Identifier(text) => whole(text),
             Self::BornBetween(..) => Filter::All(Vec::new()),
             Self::Like(other) => {
-                let first_name = |name: Name<'_>| of_word(name.words().next().unwrap_or_default(), Spelling::Exact);
-                Filter::Any(other.fields().names().map(first_name).collect())
+                let other = other.fields();
+                let born = Some(other.birth_date).filter(|date| !date.is_empty()).map(whole);
+                let phones = other.lines().map(last_digits).map(whole);
+                // A name alone counts only where a birth date is missing.
+                let undated = || if other.birth_date.is_empty() { Filter::All(Vec::new()) } else { whole("") };
+                let names = other.names().map(|name| Filter::All(vec![whole(&name.bare_letters()), undated()]));
+                Filter::Any(born.into_iter().chain(phones).chain(names).collect())
             }
             Self::All(all) => Filter::All(all.iter().map(Self::filter).collect()),
             Self::Any(all) => Filter::Any(all.iter().map(Self::filter).collect()),

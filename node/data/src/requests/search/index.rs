@@ -143,12 +143,21 @@ impl Requests {
             found.extend(self.traits_of(*id)?.filter(|traits| criterion.fits(traits)).map(|_| *id));
             tokio::task::consume_budget().await;
         }
-        let searching = self.with_table(move |table| {
+        self.with_ready_table(move |table| {
             let filter = criterion.filter();
             let decided =
                 table.passing(&filter).filter(|(id, traits)| criterion.fits(traits) && !provisional.contains(id));
             found.into_iter().chain(decided.map(|(id, _)| id)).take(limit).collect()
-        });
+        })
+        .await
+    }
+
+    /// Refuses during a long first listing.
+    pub(super) async fn with_ready_table<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&Table) -> T + Send + 'static,
+    ) -> Result<T, Error> {
+        let searching = self.with_table(read);
         match self.0.index.awaited_until() {
             Some(deadline) => timeout_at(deadline, searching).await.unwrap_or(Err(Error::Indexing)),
             None => searching.await,

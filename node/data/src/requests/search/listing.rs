@@ -53,6 +53,8 @@ impl Requests {
         let version = rows::patient_version(scanned, id, head.version).ok()??;
         let wrapped = rows::data_key(scanned, KeyOwner::Patient(id)).ok()?.filter(|key| !key.is_erased())?;
         let key = self.keyring().data_key(KeyOwner::Patient(id), &wrapped).ok()?;
-        Some(Traits::of(&self.open_demographics_with(&key, id, head.version, &version.content).ok()?))
+        Some(Traits::of(
+            &self.open_demographics_with(&key, id, head.version, &version.content).ok()?.with_whole_name(head.version),
+        ))
     }
 }

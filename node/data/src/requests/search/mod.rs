@@ -1,8 +1,10 @@
 //! Finding patients. A CPF has a token in the rows. Everything else uses an index that lives in memory only.
 
 mod criterion;
+mod duplicates;
 mod for_program;
 mod index;
+mod likeness;
 mod listing;
 mod names;
 mod table;

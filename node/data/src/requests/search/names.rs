@@ -1,5 +1,6 @@
 //! Compares names as people spell them: D'Ávila, Dávila and D Avila are one name, and so are Villas-Boas and Villas Boas.
 
+use plantao_client_core::clinical::KIN;
 use plantao_client_core::words::fold;
 use std::borrow::Cow;
 
@@ -28,6 +29,11 @@ impl<'a> Name<'a> {
     /// "Joana de Ávila" becomes "Joana Ávila".
     pub(super) fn without_particles(&self) -> Name<'static> {
         Name(self.words().filter(|word| !PARTICLES.contains(word)).collect::<Vec<_>>().join(" ").into())
+    }
+
+    /// Its letters without particles and blanks.
+    pub(super) fn bare_letters(&self) -> String {
+        self.words().filter(|word| !PARTICLES.contains(word)).collect()
     }
 
     /// Takes what [`Name::as_str`] gave.
@@ -65,17 +71,42 @@ impl<'a> Name<'a> {
         letters(&self.0).eq(letters(&other.0))
     }
 
-    pub(super) fn has_first_name_of(&self, other: &Self) -> bool {
-        let begins =
-            |whole: &Self, part: &Self| begins_with(letters(&whole.0), part.words().next().unwrap_or_default().chars());
-        begins(self, other) && begins(other, self)
+    /// The first name without the differences between Thiago and Tiago, or Luiz and Luis. Mário is still no Maria.
+    pub(super) fn first_sound(&self) -> String {
+        let first = self.words().next().unwrap_or_default().replace("ph", "f");
+        let mut letters = Vec::from_iter(first.chars().filter_map(|letter| match letter {
+            'h' => None,
+            'k' => Some('c'),
+            'w' => Some('v'),
+            'y' => Some('i'),
+            'z' => Some('s'),
+            other => Some(other),
+        }));
+        letters.dedup();
+        String::from_iter(letters)
     }
 
-    pub(super) fn has_last_name_of(&self, other: &Self) -> bool {
-        let ends = |whole: &Self, part: &Self| {
-            begins_with(letters(&whole.0).rev(), part.words().next_back().unwrap_or_default().chars().rev())
-        };
-        ends(self, other) && ends(other, self)
+    /// Whether each word after the first name is in `other`, abbreviated or mistyped at worst.
+    pub(super) fn is_part_of(&self, other: &Self) -> bool {
+        let abbreviates = |short: &str, long: &str| short.len() == 1 && long.starts_with(short);
+        let is_like = |ours: &str, theirs: &str| abbreviates(ours, theirs) || abbreviates(theirs, ours);
+        self.later_words().all(|ours| {
+            other.later_words().any(|theirs| is_like(ours, theirs)) || (ours.len() > 1 && other.nearly_has(ours))
+        })
+    }
+
+    /// Maria Clara Reis and Maria Eduarda Reis differ in the second word, and share a later one.
+    pub(super) fn may_be_twin_of(&self, other: &Self) -> bool {
+        let (mut ours, mut theirs) = (self.later_words(), other.later_words());
+        ours.next() != theirs.next() && ours.any(|word| theirs.clone().any(|theirs| theirs == word))
+    }
+
+    pub(super) fn kin(&self) -> Option<&str> {
+        self.words().next_back().filter(|word| KIN.contains(word))
+    }
+
+    pub(super) fn later_words(&self) -> impl Iterator<Item = &str> + Clone {
+        self.words().skip(1).filter(|word| !PARTICLES.contains(word))
     }
 }
 
@@ -124,11 +155,10 @@ mod tests {
             for (typed, stored) in spellings.iter().flat_map(|one| spellings.iter().map(move |other| (one, other))) {
                 let [one, other] = [typed, stored].map(|surname| Name::new(&format!("Rita {surname}")));
                 assert!(finds(typed, &format!("Rita {stored} Reis")), "{typed} {stored}");
-                assert!(one.is_same(&other) && one.has_first_name_of(&other) && one.has_last_name_of(&other));
+                assert!(one.is_same(&other));
             }
         }
         assert!(!finds("ana", "Maria Nunes"));
-        assert!(!Name::new("Ana Reis").has_first_name_of(&Name::new("Anabela Reis")));
     }
 
     #[test]

@@ -126,6 +126,15 @@ impl Table {
         block.patients[at] = Some((id, traits));
     }
 
+    /// Every patient has a place below this number.
+    pub(super) fn capacity(&self) -> u32 {
+        (self.places.len() + self.free.len()) as u32
+    }
+
+    pub(super) fn at(&self, place: u32) -> Option<&(PatientId, Traits)> {
+        self.blocks.get(place as usize / BLOCK_PATIENTS)?.patients[place as usize % BLOCK_PATIENTS].as_ref()
+    }
+
     fn block_of(&mut self, place: u32) -> (&mut Block, usize) {
         let (number, at) = (place as usize / BLOCK_PATIENTS, place as usize % BLOCK_PATIENTS);
         if number == self.blocks.len() {

@@ -129,6 +129,7 @@ impl Requests {
         let mut content = self.old_patient(id, to)?;
         // An empty name removes a social name that was added since.
         content.social_name.get_or_insert_default();
+        content.death.get_or_insert_default();
         Ok(Draft::AmendPatient { id, seen_version, content, reason })
     }
 }

@@ -94,7 +94,7 @@ fn module_of(object: Object) -> Option<Module> {
 
 /// Most of a trail is reads, and what was refused changed nothing.
 fn is_change(entry: &AuditEntry, scope: &Scope) -> bool {
-    entry.action != Action::Read
+    !matches!(entry.action, Action::Read | Action::Review)
         && entry.refusal == 0
         // Of a booking that moved between units, each unit has an entry.
         && scope.unit.is_none_or(|unit| entry.unit == Some(unit))

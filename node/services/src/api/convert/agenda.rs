@@ -168,11 +168,12 @@ pub(crate) fn days(
     as_of: Option<v1::AsOf>,
 ) -> v1::OpenAgendaResponse {
     let items = bookings.into_iter().map(|((id, row), service, arrived_at)| {
-        let (patient_name, phones) = patients.get(&row.patient).cloned().unwrap_or_default();
+        let contact = patients.get(&row.patient).cloned().unwrap_or_default();
         v1::AgendaItem {
             appointment: Some(appointment(requests, id, &row, Vec::new())),
-            patient_name,
-            phones,
+            patient_name: contact.name,
+            phones: contact.phones,
+            patient_has_died: contact.has_died,
             service,
             arrived_ms: arrived_at.map_or(0, ClusterTime::millis),
             is_imported_encaixe: imported_encaixes.contains(&id),

@@ -28,6 +28,8 @@ pub(crate) fn gaps(gaps: Vec<Gap>) -> Vec<v1::Gap> {
         Gap::HeldImport => plain(v1::GapKind::HeldImport),
         Gap::AwaitsClinician => plain(v1::GapKind::AwaitsClinician),
         Gap::Pending => plain(v1::GapKind::Pending),
+        Gap::Duplicates(_) => plain(v1::GapKind::Duplicate),
+        Gap::Unindexed => plain(v1::GapKind::Unindexed),
         Gap::SameCpf => plain(v1::GapKind::SameCpf),
         Gap::OwnUnit { unit, name } => of_unit(v1::GapKind::OwnUnit, unit, name),
     };

@@ -18,6 +18,10 @@ fn demographics_content(demographics: Option<&v1::Demographics>) -> Checked<Demo
         birth_date: date("demographics.birth_date", &d.birth_date)?,
         document: document("demographics.document", &d.document, 0, DOCUMENT_BYTES_MAX)?,
         social_name: social_name.transpose()?,
+        death: match d.death.as_deref() {
+            None | Some(plantao_client_core::clinical::UNKNOWN_DAY) => d.death.clone(),
+            Some(day) => Some(date("demographics.death", day)?),
+        },
     })
 }
 
@@ -52,8 +56,8 @@ pub(crate) fn patient(requests: &Requests, open: OpenPatient) -> v1::Patient {
 }
 
 pub(crate) fn demographics(content: DemographicsContent) -> v1::Demographics {
-    let DemographicsContent { name, cpf, phones, email, birth_date, document, social_name } = content;
-    v1::Demographics { name, cpf, phones, email, birth_date, document: document.into(), social_name }
+    let DemographicsContent { name, cpf, phones, email, birth_date, document, social_name, death } = content;
+    v1::Demographics { name, cpf, phones, email, birth_date, document: document.into(), social_name, death }
 }
 
 pub(crate) fn patient_summary(requests: &Requests, id: PatientId, row: &rows::PatientRow) -> v1::PatientSummary {
@@ -146,6 +150,11 @@ pub(crate) fn last_digits(text: &str) -> Checked<String> {
     } else {
         invalid("by.phone", "needs the last 4 to 15 digits")
     }
+}
+
+pub(crate) fn apart_draft(request: &v1::TellPatientsApartRequest) -> Checked<Draft> {
+    let pair = [patient_id("patient_id", &request.patient_id)?, patient_id("other_id", &request.other_id)?];
+    Ok(Draft::Plain(Command::TellApart(plantao_domain::patients::TellApart { pair, undo: request.undo })))
 }
 
 pub(crate) fn merge_draft(request: &v1::MergePatientsRequest) -> Checked<Draft> {

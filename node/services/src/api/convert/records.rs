@@ -1,7 +1,7 @@
 //! Records.
 
 use super::*;
-use plantao_node_data::requests::{Chart, ChartRecord};
+use plantao_node_data::requests::{Chart, ChartRecord, Denial};
 
 const PINNED_KINDS_MAX: usize = 8;
 
@@ -61,8 +61,27 @@ pub(crate) fn chart(requests: &Requests, chart: Chart, as_of: Option<v1::AsOf>) 
         has_pending: chart.undecided.has_writing,
         same_cpf_patient_ids: chart.undecided.same_cpf.iter().map(|id| wire(id.as_bytes())).collect(),
         gaps: gaps(chart.gaps),
+        denial: chart.denial.map(denial),
+        takes_denial: requests.level().is_ok_and(|level| level >= plantao_domain::upgrade::LEVEL_EVIDENCE),
+        duplicates: Vec::from_iter(
+            chart
+                .duplicates
+                .into_iter()
+                .map(|(id, has_allergy)| v1::ProbableDuplicate { patient_id: wire(id.as_bytes()), has_allergy }),
+        ),
         held: chart.held.0.into_iter().map(held_item).collect(),
         held_count: u32::try_from(chart.held.1).unwrap_or(u32::MAX),
+    }
+}
+
+pub(crate) fn denial(denial: Denial) -> v1::AllergyDenial {
+    v1::AllergyDenial {
+        record_id: wire(denial.record.as_bytes()),
+        author_name: denial.author_name,
+        authored_ms: denial.authored_at.millis(),
+        imported: denial.is_imported,
+        over_a_year_old: denial.is_old,
+        doubted: denial.is_doubted,
     }
 }
 

@@ -168,17 +168,8 @@ pub(super) fn pending(requests: &Requests, item: Pending) -> Checked<v1::Pending
 }
 
 fn content(requests: &Requests, row: &rows::PendingRow, content: PendingContent) -> Checked<v1::PendingContent> {
-    let PendingContent {
-        author_name,
-        patient_name,
-        phones,
-        steps,
-        wanted,
-        current,
-        holder,
-        existing_patient,
-        wanted_patient,
-    } = content;
+    let PendingContent { author_name, contact, steps, wanted, current, holder, existing_patient, wanted_patient } =
+        content;
     let current_changed_ms = current.as_ref().map_or(0, |(row, _)| row.changed_at.millis());
     let current = current.zip(wanted.as_ref()).map(|((row, service), wanted)| v1::Appointment {
         service,
@@ -187,8 +178,9 @@ fn content(requests: &Requests, row: &rows::PendingRow, content: PendingContent)
     Ok(v1::PendingContent {
         author_name,
         patient_id: row.patient.map(|id| wire(id.as_bytes())).unwrap_or_default(),
-        patient_name,
-        phones,
+        patient_name: contact.name,
+        phones: contact.phones,
+        patient_has_died: contact.has_died,
         steps: steps.into_iter().map(|entry| step(requests, entry)).collect::<Checked<_>>()?,
         wanted: wanted.map(self::wanted),
         current,

@@ -115,12 +115,14 @@ pub(super) async fn page_of_copy(
             earlier: earlier.into_iter().map(wire_earlier).collect(),
         })
     };
+    let (gaps, denial) = requests.about_copy(request.number).await?;
     Ok(v1::ReadCopyResponse {
         as_of: None,
         items: found.into_iter().zip(earlier).map(item).collect::<Checked<_>>()?,
         next_page_token: next.map(|next| next.token().into()).unwrap_or_default(),
         names: names.into_values().flatten().collect(),
-        gaps: crate::api::convert::gaps(requests.gaps_of_copy(request.number)?),
+        gaps: convert::gaps(gaps),
+        denial: denial.map(convert::denial),
     })
 }
 

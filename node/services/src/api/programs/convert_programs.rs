@@ -17,7 +17,10 @@ pub(super) fn draft(requests: &Requests, request: &v1::ManageProgramRequest) -> 
     let (id, name) = requests.program_named(&line("name", request.name.trim(), 3, 60)?)?;
     let step = match &request.step {
         Some(Step::Register(new)) => {
-            let (grant, secret) = (grant(&new.grant.clone().unwrap_or_default())?, digest(&new.secret)?);
+            let (mut grant, secret) = (grant(&new.grant.clone().unwrap_or_default())?, digest(&new.secret)?);
+            if requests.level()? >= plantao_domain::upgrade::LEVEL_EVIDENCE {
+                grant.all_allergies.get_or_insert(true);
+            }
             ProgramStep::Register { name, country: known_country(&new.country)?, grant, secret }
         }
         Some(Step::NewSecret(secret)) => ProgramStep::NewSecret(digest(secret)?),
@@ -34,12 +37,22 @@ fn grant(asked: &v1::ProgramGrant) -> Checked<Grant> {
     let Some(role) = asked.role.parse().ok().and_then(role_of) else {
         return invalid("role", "must be integration or reception");
     };
-    Ok(Grant { role, unit: optional(&asked.unit_id, |id| unit_id("unit_id", id))?, is_read_only: asked.read_only })
+    Ok(Grant {
+        role,
+        unit: optional(&asked.unit_id, |id| unit_id("unit_id", id))?,
+        is_read_only: asked.read_only,
+        all_allergies: asked.all_allergies,
+    })
 }
 
 pub(super) fn wire_grant(grant: Grant) -> v1::ProgramGrant {
     let unit_id = grant.unit.map(|unit| wire(unit.as_bytes())).unwrap_or_default();
-    v1::ProgramGrant { role: role(grant.role).to_owned(), unit_id, read_only: grant.is_read_only }
+    v1::ProgramGrant {
+        role: role(grant.role).to_owned(),
+        unit_id,
+        read_only: grant.is_read_only,
+        all_allergies: grant.all_allergies,
+    }
 }
 
 pub(super) fn program(OpenProgram { row, name, proposer, has_access }: OpenProgram) -> v1::RegisteredProgram {

@@ -86,6 +86,12 @@ pub(super) fn page(requests: &Requests, page: Page) -> Checked<v1::SelectRespons
         gaps: convert::gaps(page.gaps),
         recovered_since: page.is_recovered_since,
         has_other_forms: page.has_other_forms,
+        incomplete_patient_ids: page
+            .charts
+            .iter()
+            .filter(|(_, is_lacking)| **is_lacking)
+            .map(|(id, _)| convert::wire(id.as_bytes()))
+            .collect(),
     })
 }
 

@@ -1,15 +1,16 @@
 //! The items that follow from the rows: the routine, and what a rotation or an erasure has left to do.
 
 use super::list::Urgency::{Risk, Soon, Today};
-use super::list::{List, OF_BROWSER};
+use super::list::{List, OF_BROWSER, OPEN_QUESTIONS};
 use crate::door::{Door, Lack};
 use crate::monitoring::backups::Backup;
 use crate::privacy::{PlaceState, Report, exposure_ended_at, left_at, rotated_at};
 use plantao_client_core::archive::DAY_MS;
 use plantao_domain::archive::{CopyKind, Verdict, restored_at};
+use plantao_domain::people::programs::programs;
 use plantao_domain::privacy::{FORMER_COMPUTER, Holder, Interruption, Stage as ErasureStage};
 use plantao_domain::todo::done_at;
-use plantao_domain::upgrade::{self, LEVEL_HISTORIES, LEVEL_UPKEEP, reached_at};
+use plantao_domain::upgrade::{self, LEVEL_EVIDENCE, LEVEL_HISTORIES, LEVEL_UPKEEP, reached_at};
 use plantao_domain::{ClusterTime, View, ViewFault, lock, rows};
 use plantao_node_data::drill::DRILLS_READ_MAX;
 use plantao_node_data::requests::Error;
@@ -53,6 +54,7 @@ pub(super) fn add(list: &mut List, view: &dyn View, now: ClusterTime, facts: &Fa
     if upgrade::level(view)? >= LEVEL_HISTORIES {
         add_removed_units(list, view)?;
     }
+    add_questions(list, view, now)?;
     add_rotation(list, view, &copies)?;
     for number in rows::privacy_head(view)?.hiding {
         list.add(format!("hidden-{number}"), Today, &say::hidden_patients(list.lang, number));
@@ -78,6 +80,20 @@ pub(super) fn add_door(list: &mut List, door: &Door) -> Result<(), Error> {
         let what = say::staff_would_stop(list.lang, what);
         let item = list.add_parts(format!("door-{}", lack.case()), Risk, &what, remedy);
         item.nodes.extend((lack == Lack::Browser).then(|| unit.name.clone()));
+    }
+    Ok(())
+}
+
+/// What an upgrade must not decide by itself for a program or a source that is in use.
+fn add_questions(list: &mut List, view: &dyn View, now: ClusterTime) -> Result<(), ViewFault> {
+    let count = programs(view)?.iter().filter(|row| row.has_access(now) && row.grant.awaits_allergies()).count();
+    if count > 0 && upgrade::level(view)? >= LEVEL_EVIDENCE {
+        list.add("program-allergies", Soon, &say::program_allergies(list.lang, count));
+    }
+    for (source, memory) in rows::source_memories(view)? {
+        if memory.open_titles.iter().any(|title| title == OPEN_QUESTIONS) {
+            list.add(format!("questions-{source}"), Soon, &say::import_questions(list.lang, source));
+        }
     }
     Ok(())
 }

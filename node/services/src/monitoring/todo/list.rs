@@ -1,6 +1,7 @@
 //! The list while it is collected: it joins equal items, notes acceptances, and sorts.
 
 pub(super) use plantao_proto::admin::v1::{TodoItem as Item, Urgency};
+pub(super) use plantao_proto::imports::OPEN_QUESTIONS;
 use plantao_text::warnings::{Kind, Mail};
 use plantao_text::{Lang, todo as say};
 

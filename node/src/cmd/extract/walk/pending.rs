@@ -115,9 +115,10 @@ impl Walk<'_> {
 }
 
 fn person(content: &DemographicsContent) -> Value {
-    let DemographicsContent { name, social_name, cpf, birth_date, phones, email, document: _ } = content;
+    let DemographicsContent { name, social_name, cpf, birth_date, phones, email, death, document: _ } = content;
     json!({
         "name": name, "social_name": social_name, "cpf": cpf, "birth_date": birth_date, "phones": phones, "email": email,
+        "death": death,
     })
 }
 

@@ -1,0 +1,148 @@
+//! The few facts in a FHIR document on which nodes and pages must agree: an allergy or its denial, and a death.
+
+use serde_json::Value;
+
+/// The system of SNOMED CT.
+pub const SNOMED: &str = "http://snomed.info/sct";
+/// Its code for "no known allergy".
+pub const NO_KNOWN_ALLERGY: &str = "716186003";
+/// Stands for the day of a death that nobody knows.
+pub const UNKNOWN_DAY: &str = "unknown";
+/// Last words of a name that tell a person from a relative, without accents.
+pub const KIN: [&str; 8] = ["filho", "filha", "junior", "neto", "neta", "sobrinho", "sobrinha", "bisneto"];
+
+/// The system in which the International Patient Summary says that something is absent or unknown.
+const IPS: &str = "http://hl7.org/fhir/uv/ips/CodeSystem/absent-unknown-uv-ips";
+/// No known allergy to drugs, food, the environment, latex (two codes), animals or insects; and "not asked".
+const NARROW_NEGATIONS: [&str; 8] =
+    ["409137002", "429625007", "428607008", "716184000", "1003774007", "716220001", "428197003", "1631000175102"];
+/// A text beside the code for no allergy has one of these words, unless somebody has typed an allergy over it.
+const NEGATIONS: [&str; 12] =
+    ["ausencia", "desconhece", "nao", "nega", "negou", "nenhuma", "sem", "denies", "nka", "nkda", "no", "none"];
+const ENDED: [&str; 4] = ["inactive", "resolved", "refuted", "entered-in-error"];
+
+/// What a record of the kind `AllergyIntolerance` says.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Allergy {
+    /// Also every document that is not understood.
+    Present,
+    /// An allergy or a denial that does not apply any more.
+    Ended,
+    /// The patient has no known allergy.
+    Denied,
+    /// It names no allergy, and does not deny them all.
+    Remark,
+}
+
+impl Allergy {
+    /// Only a code denies, because words such as "nega, exceto dipirona" cannot be trusted to a program.
+    pub fn of(document: &[u8]) -> Self {
+        let resource: Value = serde_json::from_slice(document).unwrap_or_default();
+        let [clinical, verified] = ["clinicalStatus", "verificationStatus"].map(|field| {
+            resource[field].as_str().or(resource[field]["coding"][0]["code"].as_str()).unwrap_or_default()
+        });
+        let codes = Vec::from_iter(
+            resource["code"]["coding"]
+                .as_array()
+                .into_iter()
+                .flatten()
+                .map(|coding| ["system", "code"].map(|field| coding[field].as_str().unwrap_or_default())),
+        );
+        let denies = |code: &[&str; 2]| matches!(*code, [SNOMED, NO_KNOWN_ALLERGY] | [IPS, "no-known-allergies"]);
+        let negates =
+            |it: &[&str; 2]| denies(it) || it[0] == IPS || (it[0] == SNOMED && NARROW_NEGATIONS.contains(&it[1]));
+        // A code of another system may be the sender's own for the same thing.
+        let known = || codes.iter().filter(|[system, _]| [SNOMED, IPS].contains(system));
+        let text = resource["code"]["text"].as_str().map(crate::words::fold);
+        let is_overwritten =
+            text.is_some_and(|text| !text.split(|c: char| !c.is_alphabetic()).any(|word| NEGATIONS.contains(&word)));
+        let has = |list: &str| !resource[list][0].is_null();
+        match () {
+            () if ENDED.contains(&clinical) || ENDED.contains(&verified) => Self::Ended,
+            () if known().next().is_none()
+                || !known().all(negates)
+                || has("reaction")
+                || (is_overwritten && known().any(denies)) =>
+            {
+                Self::Present
+            }
+            () if known().all(denies) && clinical == "active" && !has("category") && !has("note") => Self::Denied,
+            () => Self::Remark,
+        }
+    }
+}
+
+/// The day of death, as exact as it is known, or [`UNKNOWN_DAY`]. `recorded` is the field of the registration.
+pub fn death(recorded: Option<&str>, document: &[u8]) -> Option<String> {
+    if let Some(day) = recorded.filter(|day| !day.is_empty()) {
+        return Some(day.to_owned());
+    }
+    let patient = parsed_if_it_has("\"deceased", document)?;
+    match patient["deceasedDateTime"].as_str().filter(|time| !time.is_empty()) {
+        Some(time) => Some(time.chars().take("2026-01-31".len()).collect()),
+        None => (patient["deceasedBoolean"] == true).then(|| UNKNOWN_DAY.to_owned()),
+    }
+}
+
+/// The *Filho* or *Neto* that a patient's document puts behind this name. Version 0.3.0 stored names without it.
+pub fn lost_suffix(name: &str, document: &[u8]) -> Option<String> {
+    let patient = parsed_if_it_has("\"suffix\"", document)?;
+    let is_it = |one: &&Value| {
+        let parts = one["given"].as_array().into_iter().flatten().chain([&one["family"]]);
+        one["text"].is_null() && Vec::from_iter(parts.filter_map(Value::as_str)).join(" ") == name
+    };
+    let suffix = patient["name"].as_array()?.iter().find(is_it)?["suffix"][0].as_str()?;
+    let word = crate::words::fold(suffix.trim_end_matches('.'));
+    (!name.ends_with(suffix) && (word == "jr" || KIN.contains(&word.as_str()))).then(|| suffix.to_owned())
+}
+
+/// Few documents have these members, and an agenda opens hundreds.
+fn parsed_if_it_has(member: &str, document: &[u8]) -> Option<Value> {
+    serde_json::from_str(str::from_utf8(document).ok().filter(|text| text.contains(member))?).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn only_an_active_unrefuted_code_for_no_allergy_at_all_is_a_denial() {
+        let coded = |system: &str, code: &str| json!({ "coding": [{ "system": system, "code": code }] });
+        let both = json!({ "coding": [{ "system": SNOMED, "code": NO_KNOWN_ALLERGY }, { "system": SNOMED, "code": "91936005" }] });
+        for (field, value, expected) in [
+            ("id", json!("1"), Allergy::Denied),
+            ("code", coded(IPS, "no-known-allergies"), Allergy::Denied),
+            ("code", coded(IPS, "no-allergy-info"), Allergy::Remark),
+            ("code", coded(SNOMED, "409137002"), Allergy::Remark),
+            ("clinicalStatus", Value::Null, Allergy::Remark),
+            ("clinicalStatus", coded("", "inactive"), Allergy::Ended),
+            ("verificationStatus", coded("", "refuted"), Allergy::Ended),
+            ("code", coded("urn:own", NO_KNOWN_ALLERGY), Allergy::Present),
+            ("code", json!({ "text": "Nega alergias" }), Allergy::Present),
+            ("note", json!([{ "text": "exceto dipirona" }]), Allergy::Remark),
+            (
+                "code",
+                json!({ "coding": both["coding"].as_array().map(|all| &all[..1]), "text": "Dipirona" }),
+                Allergy::Present,
+            ),
+            ("code", both, Allergy::Present),
+            ("reaction", json!([{ "description": "urticária" }]), Allergy::Present),
+        ] {
+            let mut resource =
+                json!({ "clinicalStatus": coded("", "active"), "code": coded(SNOMED, NO_KNOWN_ALLERGY) });
+            resource[field] = value;
+            assert_eq!(Allergy::of(resource.to_string().as_bytes()), expected, "{resource}");
+        }
+        assert_eq!(Allergy::of(b"\xffdipirona"), Allergy::Present);
+    }
+
+    #[test]
+    fn a_son_gets_his_suffix_back_once() {
+        let document = br#"{"name":[{"given":["Nei"],"family":"Reis","suffix":["Filho"]}]}"#;
+        assert_eq!(
+            ["Nei Reis", "Nei Reis Filho"].map(|name| lost_suffix(name, document)),
+            [Some("Filho".to_owned()), None]
+        );
+    }
+}

@@ -1,0 +1,128 @@
+//! The texts of a row that only a person can confirm for the chart: a possible allergy, and notes on cells.
+
+use super::charts::Visit;
+use super::corrections::{MarkAnswer, Section};
+use super::document::Kept;
+use super::doubts::{REACTIONS, Suspicion, cell, problem};
+use super::header::{self, Heading};
+use super::rows::Row;
+use super::{Table, cells};
+use crate::fault::{Fault, Problem};
+use crate::item::{Doubt, Item, Who};
+use crate::outline::{Meaning, TableKind};
+use crate::values::{self, key};
+
+/// "Alergia medicamentosa" is a label. A longer text is none.
+const LABEL_BYTES_MAX: usize = 24;
+/// "B12" is a substance. A longer word with digits is a code, a date or an id.
+const NAME_WITH_DIGITS_BYTES_MAX: usize = 4;
+
+/// A text for the chart that only a person can confirm.
+pub(super) struct Possible {
+    text: String,
+    is_allergy: bool,
+    /// `None` if it is certain.
+    pub(super) doubt: Option<Doubt>,
+}
+
+impl Possible {
+    pub(super) fn item(&self, who: &Who) -> Item {
+        match self.is_allergy {
+            true => Visit::default().allergy(who, &self.text, &Kept::default()),
+            false => Visit::remark(who, &self.text),
+        }
+    }
+}
+
+/// A cell that may name an allergy.
+pub(super) struct Clue {
+    pub(super) column: usize,
+    text: String,
+    pub(super) doubt: Doubt,
+}
+
+impl Table {
+    /// All doubtful cells of a row are one possible allergy.
+    pub(super) fn possible_facts(&self, row: &Row) -> Vec<Possible> {
+        let mut all = Vec::new();
+        // The readers of patients and of records take these themselves.
+        if matches!(self.kind, TableKind::Agenda | TableKind::Files) {
+            let columns = self.headings.iter().enumerate().filter(|(_, it)| it.meaning() == Some(Meaning::Allergies));
+            let values = columns.map(|(at, heading)| (heading, cell(row, at)));
+            let named = values.filter(|(_, text)| !values::denies_allergy(text) && !cells::is_unclear(text));
+            all.extend(named.map(|(heading, text)| Possible {
+                text: heading.allergy_text(&text),
+                is_allergy: true,
+                doubt: None,
+            }));
+        }
+        let clues = self.clues(row);
+        let rank =
+            |doubt: &Doubt| if let Doubt::Possible { is_answered, .. } = doubt { u8::from(*is_answered) } else { 2 };
+        if let Some(doubt) = clues.iter().map(|clue| clue.doubt).min_by_key(rank) {
+            let text = Vec::from_iter(clues.iter().map(|clue| clue.text.as_str())).join(" · ");
+            all.push(Possible { text, is_allergy: true, doubt: Some(doubt) });
+        }
+        all.extend(row.marks.notes.iter().map(|note| of_note(note, &self.corrections)));
+        all
+    }
+
+    pub(super) fn clues(&self, row: &Row) -> Vec<Clue> {
+        let columns = self.headings.iter().enumerate().filter(|(_, heading)| !heading.is_ours);
+        let clues = columns.filter_map(|(column, heading)| {
+            let (doubt, text) = (self.doubt_of_cell(row, column, heading)?, cell(row, column));
+            (!values::denies_allergy(&text)).then(|| Clue { column, text: heading.allergy_text(&text), doubt })
+        });
+        clues.collect()
+    }
+
+    fn doubt_of_cell(&self, row: &Row, at: usize, heading: &Heading) -> Option<Doubt> {
+        let (is_of_table, is_answered) = (heading.suspicion == Some(Suspicion::InAllergyTable), heading.is_corrected);
+        let problem = if is_of_table { Fault::PossibleAllergy.into() } else { problem(Fault::PossibleAllergy, at) };
+        let is_by_title = match heading.suspicion {
+            Some(Suspicion::Allergy) => true,
+            Some(Suspicion::InAllergyTable) => {
+                let text = cell(row, at);
+                text.len() <= NAME_WITH_DIGITS_BYTES_MAX || !header::is_code(&text)
+            }
+            Some(Suspicion::AfterAllergy) => {
+                let text = cell(row, at);
+                cells::flag(&cell(row, at.saturating_sub(1))) == Some(true) && cells::flag(&text).is_none()
+            }
+            _ => false,
+        };
+        let describes_named_one =
+            || (is_of_table || REACTIONS.contains(&heading.key.as_str())) && self.has(Meaning::Allergies);
+        let is_possible = match heading.meaning() {
+            Some(Meaning::Allergies) if cells::is_unclear(&cell(row, at)) => true,
+            _ if is_by_title && (is_answered || describes_named_one()) => return Some(Doubt::Dismissed),
+            _ if is_by_title => true,
+            Some(Meaning::Text) => {
+                row.cells.iter().enumerate().any(|(other, it)| other != at && self.labels_row(other, it))
+            }
+            // A chart shows these, and every column of a record. The reader of a calendar's titles looks for itself.
+            Some(Meaning::Allergies | Meaning::Title | Meaning::File | Meaning::FileName) => false,
+            _ => self.kind != TableKind::Records && values::mentions_allergy(row.cells.get(at)?),
+        };
+        is_possible.then_some(Doubt::Possible { problem, is_answered })
+    }
+
+    /// Whether a cell says that its whole row is about an allergy, as "Alergia" does under "Tipo".
+    fn labels_row(&self, at: usize, cell: &str) -> bool {
+        let meaning = self.headings.get(at).and_then(Heading::meaning);
+        matches!(meaning, None | Some(Meaning::Title | Meaning::Service))
+            && cell.len() < LABEL_BYTES_MAX
+            && matches!(key(cell).split(' ').next(), Some("alergia" | "alergias" | "allergy"))
+    }
+}
+
+fn of_note(note: &str, corrections: &Section) -> Possible {
+    let is_allergy = values::mentions_allergy(note);
+    let problem = Problem::from(if is_allergy { Fault::PossibleAllergy } else { Fault::CellNote });
+    let doubt = match corrections.notes {
+        answer if is_allergy || answer.is_none() => Some(Doubt::Possible { problem, is_answered: answer.is_some() }),
+        Some(MarkAnswer::Import) => None,
+        _ => Some(Doubt::Dismissed),
+    };
+    Possible { text: cells::clean(note), is_allergy, doubt }
+}

@@ -1,0 +1,113 @@
+//! What the values of a column look like, whatever its title. A list of titles never knows the next program's.
+
+use super::cells;
+use crate::item::{Moment, Status};
+use crate::outline::TableKind;
+use crate::values::{self, DateOrder};
+use jiff::civil::Time;
+
+/// So many values of a column are read closely. The others are only counted.
+const JUDGED_MAX: u32 = 1_000;
+const SAMPLES_MAX: usize = 3;
+const SAMPLE_CHARS_MAX: usize = 30;
+/// No mark, status or time is longer.
+const VALUE_BYTES_MAX: usize = 60;
+/// A word that so many patients have, and none lacks, says that they are active. No allergy is that common.
+const CONSTANT_ROWS_MIN: u32 = 5;
+
+/// Values that may change what their rows mean.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Shape {
+    Marks,
+    Statuses,
+    /// Those that somebody has planned. A program's time stamp is rarely a multiple of five minutes.
+    Times,
+    /// Only some rows have one.
+    Dates,
+}
+
+/// Counts the values of one column.
+#[derive(Clone, Default)]
+pub(super) struct Census {
+    pub(super) samples: Vec<String>,
+    rows: u32,
+    /// Those that say more than no.
+    filled: u32,
+    marks: u32,
+    letters: u32,
+    statuses: u32,
+    times: u32,
+    stamps: u32,
+    days: u32,
+    has_cancelled: bool,
+}
+
+impl Census {
+    /// `is_kept`: the column has no meaning, so all its rows count.
+    pub(super) fn add(&mut self, cell: &str, is_kept: bool) {
+        if !is_kept && self.filled >= JUDGED_MAX {
+            return;
+        }
+        let value = cells::clean(cell);
+        if self.samples.len() < SAMPLES_MAX && !value.is_empty() {
+            let sample = values::line(&value, SAMPLE_CHARS_MAX);
+            self.samples.extend((!self.samples.contains(&sample)).then_some(sample));
+        }
+        self.rows += 1;
+        if value.len() > VALUE_BYTES_MAX || cells::says_something(&value) {
+            self.filled += 1;
+            if self.filled <= JUDGED_MAX && value.len() <= VALUE_BYTES_MAX {
+                self.judge(&value);
+            }
+        }
+    }
+
+    fn judge(&mut self, value: &str) {
+        if cells::is_mark(value) {
+            self.marks += 1;
+        } else if value.len() == 1 {
+            self.letters += u32::from(!cells::is_digits(value));
+        } else if let Some(status) = values::status(value) {
+            self.statuses += 1;
+            self.has_cancelled |= status == Status::Cancelled;
+        } else if let Some(time) = time_in(value) {
+            *match time {
+                _ if time == Time::midnight() => &mut self.days,
+                _ if time.second() == 0 && time.minute() % 5 == 0 => &mut self.times,
+                _ => &mut self.stamps,
+            } += 1;
+        }
+    }
+
+    pub(super) fn shape(&self, kind: TableKind) -> Option<Shape> {
+        let (judged, is_agenda) = (self.filled.min(JUDGED_MAX), kind == TableKind::Agenda);
+        let are_most = |count: u32| count * 2 > judged;
+        let is_constant = self.filled == self.rows && self.rows >= CONSTANT_ROWS_MIN && self.samples.len() == 1;
+        // Among other numbers, a 1 is no mark.
+        let has_numbers = self.samples.iter().any(|it| cells::is_digits(it) && cells::flag(it).is_none());
+        match () {
+            () if are_most(self.statuses) || (is_agenda && self.has_cancelled) => Some(Shape::Statuses),
+            () if is_agenda && are_most(self.marks + self.letters) && !has_numbers => Some(Shape::Marks),
+            () if are_most(self.marks) && !is_constant && !has_numbers => Some(Shape::Marks),
+            () if are_most(self.times) => Some(Shape::Times),
+            () if are_most(self.days + self.times + self.stamps) && self.filled < self.rows => Some(Shape::Dates),
+            () => None,
+        }
+    }
+
+    pub(super) fn has_only_days(&self) -> bool {
+        self.days > 0 && self.days == self.filled.min(JUDGED_MAX)
+    }
+}
+
+/// Midnight for a day. A bare number is neither, although a column of dates may hold one.
+fn time_in(value: &str) -> Option<Time> {
+    if !value.contains(['/', '-', ':', 'h', ' ']) && value.matches('.').count() != 2 {
+        return None;
+    }
+    match values::moment(value, DateOrder::DayFirst).or_else(|| values::moment(value, DateOrder::MonthFirst)) {
+        Some(Moment::Local(clock)) => Some(clock.time()),
+        Some(Moment::Instant(ms)) => Some(Time::midnight().wrapping_add(jiff::SignedDuration::from_millis(ms))),
+        None => values::time(value).filter(|_| value.contains([':', 'h'])),
+    }
+}

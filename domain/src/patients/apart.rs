@@ -1,0 +1,67 @@
+//! Two similar registrations that are two people, such as twins. Each has a row that names the others.
+
+use super::commands::check_active;
+use crate::bounds::hold;
+use crate::id::PatientId;
+use crate::level::LEVEL_EVIDENCE;
+use crate::outcome::{Field, Rejection};
+use crate::row::{key, prefix, put, read};
+use crate::rule::{About, Case, Done, Right, Rule, Ruling};
+use crate::trail::{Action, Module, Object};
+use crate::view::{Changes, View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// A registration that resembles more patients needs a birth date.
+const OTHERS_MAX: usize = 64;
+
+/// Ends the warning that two registrations may be one person.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct TellApart {
+    /// In any order.
+    #[n(0)]
+    pub pair: [PatientId; 2],
+    /// The warning returns.
+    #[n(1)]
+    pub undo: bool,
+}
+
+impl Rule for TellApart {
+    /// The person who sees the patient can tell, wherever the two were registered.
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        let right = Right::new(Module::Patients, Action::Review, Object::Patient(self.pair[1]));
+        Ok(Right { is_for_any_unit: true, patient: Some(self.pair[0]), ..right })
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_EVIDENCE
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        hold(self.pair[0] != self.pair[1], Field::Id)
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let ([one, other], mut changes, mut about) = (self.pair, Changes::new(), Vec::new());
+        for (id, other) in [(one, other), (other, one)] {
+            let (unit, mut others) = (check_active(case.view, id)?.unit, told_apart(case.view, id)?);
+            if others.contains(&other) != self.undo {
+                return Ok(Done::unchanged(0));
+            }
+            others.retain(|id| *id != other);
+            others.extend((!self.undo).then_some(other));
+            hold(others.len() <= OTHERS_MAX, Field::Content)?;
+            put(&mut changes, apart_key(id), &others);
+            about.push(About { object: Object::Patient(other), patient: Some(id), unit: Some(unit), version: None });
+        }
+        Ok(Done { about, ..Done::changed(0, changes) })
+    }
+}
+
+pub(crate) fn apart_key(id: PatientId) -> Vec<u8> {
+    key(prefix::TOLD_APART, &[id.as_bytes()])
+}
+
+/// The registrations that somebody has called another person than this one.
+pub fn told_apart(view: &dyn View, id: PatientId) -> Result<Vec<PatientId>, ViewFault> {
+    Ok(read(view, &apart_key(id))?.unwrap_or_default())
+}

@@ -1,0 +1,122 @@
+//! Whether a patient has denied allergies, and whether that still counts. Charts and patients' copies both ask here.
+//!
+//! The answer needs what no reader gets: withdrawn records, the marks of imports, and the charts of probable duplicates.
+
+use crate::requests::outbox::Undecided;
+use crate::requests::pipeline::read::readable_registrations;
+use crate::requests::privacy::patient_copy::all_pages;
+use crate::requests::programs::ALLERGY;
+use crate::requests::{Error, Gap, OpenRecord, Requests};
+use plantao_client_core::clinical::Allergy;
+use plantao_domain::audit::{Object, is_separated_since};
+use plantao_domain::imports::Subject;
+use plantao_domain::rows::{self, PAGE_ROWS_MAX};
+use plantao_domain::view::Order::Ascending;
+use plantao_domain::{Actor, ClusterTime, PatientId, RecordId, Role};
+
+const YEAR_MS: i64 = 365 * 86_400_000;
+/// A page stores a denial within this time of the click.
+const LATE_MS: i64 = 2 * 3_600_000;
+/// Each is an entry of the trail at every opening.
+const DUPLICATES_MAX: usize = 8;
+
+/// `records.proto` explains the fields.
+pub struct Denial {
+    pub record: RecordId,
+    pub author_name: String,
+    pub authored_at: ClusterTime,
+    pub is_imported: bool,
+    pub is_old: bool,
+    pub is_doubted: bool,
+}
+
+/// A registration that may be of the same person, with whether it may have an allergy. `None`: the reader may not know.
+pub type Duplicate = (PatientId, Option<bool>);
+
+impl Requests {
+    /// The caller has checked the right, and notes the read.
+    pub(in crate::requests) fn denial(
+        &self,
+        patient: PatientId,
+        duplicates: &[Duplicate],
+    ) -> Result<Option<Denial>, Error> {
+        let (all, now, mut standing) = (self.allergies(patient)?, self.time_of_day()?.millis(), Vec::new());
+        let is_doubted = duplicates.len() >= DUPLICATES_MAX
+            || duplicates.iter().any(|(_, has_allergy)| *has_allergy != Some(false))
+            || self.holds_allergy(patient)?;
+        for (open, _) in all.iter().filter(|(open, says)| *says == Allergy::Denied && !open.is_withdrawn) {
+            let first = self.open_record(open.id, open.row.clone(), 1)?;
+            let made_at = first.made_at.unwrap_or(first.written_at);
+            // A date in the future must not keep a denial fresh.
+            let authored_at = open.row.authored_at.min(made_at);
+            let ends_it = |(other, says): &(OpenRecord, Allergy)| match says {
+                Allergy::Present if !other.is_withdrawn => true,
+                Allergy::Present | Allergy::Ended => {
+                    let changed_at = other.made_at.unwrap_or(other.written_at);
+                    changed_at >= made_at || other.row.authored_at.min(changed_at) >= authored_at
+                }
+                Allergy::Denied | Allergy::Remark => false,
+            };
+            // After a wrong merge, the denial may be the other person's, and so may an allergy.
+            if !all.iter().any(ends_it) && !is_separated_since(self.view(), open.row.patient, made_at)? {
+                // A held record has no mark once a person has approved it, but it keeps the date of its source.
+                let is_approved = made_at.millis() - authored_at.millis() > LATE_MS
+                    && rows::person(self.view(), first.author)?.is_some();
+                standing.push(Denial {
+                    record: open.id,
+                    author_name: self.author_names([open.author].into_iter())?.remove(&open.author).unwrap_or_default(),
+                    authored_at,
+                    is_imported: is_approved || rows::import_mark(self.view(), Subject::Record(open.id))?.is_some(),
+                    is_old: now - authored_at.millis() > YEAR_MS,
+                    is_doubted,
+                });
+            }
+        }
+        Ok(standing.into_iter().max_by_key(|one| (!one.is_imported && !one.is_old, one.authored_at)))
+    }
+
+    /// Without a `reader`, the answers serve only [`Self::denial`]. A person could otherwise register a namesake to learn about a
+    /// stranger's health.
+    pub(in crate::requests) async fn allergies_of_duplicates(
+        &self,
+        reader: Option<&Actor>,
+        gaps: &[Gap],
+        undecided: &Undecided,
+    ) -> Result<Vec<Duplicate>, Error> {
+        let alike = gaps.iter().flat_map(|gap| if let Gap::Duplicates(ids) = gap { &ids[..] } else { &[] });
+        let others = undecided.same_cpf.iter().chain(alike.filter(|id| !undecided.same_cpf.contains(id)));
+        let mut found = Vec::new();
+        for other in Vec::from_iter(others.copied().take(DUPLICATES_MAX)) {
+            if let Some(reader) = reader {
+                let is_person = reader.through.is_some() && reader.role == Role::Clinician;
+                if !(if is_person { self.treats(reader, other)? } else { reader.unit.is_none() }) {
+                    found.push((other, None));
+                    continue;
+                }
+                self.note(reader, Object::Many, Some(other), Some(0)).await?;
+            }
+            let is_present =
+                self.allergies(other)?.iter().any(|(open, says)| *says == Allergy::Present && !open.is_withdrawn);
+            found.push((other, Some(is_present || self.holds_allergy(other)?)));
+        }
+        Ok(found)
+    }
+
+    fn holds_allergy(&self, patient: PatientId) -> Result<bool, Error> {
+        Ok(self.held_in_chart(patient)?.iter().any(|(_, row)| row.record.as_ref().is_some_and(|it| it.kind == ALLERGY)))
+    }
+
+    /// With withdrawn ones, and without their documents.
+    fn allergies(&self, patient: PatientId) -> Result<Vec<(OpenRecord, Allergy)>, Error> {
+        let (view, mut found) = (self.view(), Vec::new());
+        for registration in readable_registrations(view, patient)? {
+            let page = |after| rows::records_of_patient(view, registration, None, Ascending, after, PAGE_ROWS_MAX);
+            for (id, row) in all_pages(page, super::chart::cursor)?.into_iter().filter(|(_, row)| row.kind == ALLERGY) {
+                let mut open = self.open_current(id, row)?;
+                let says = Allergy::of(&std::mem::take(&mut open.document));
+                found.push((open, says));
+            }
+        }
+        Ok(found)
+    }
+}

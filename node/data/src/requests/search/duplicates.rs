@@ -1,0 +1,134 @@
+//! Finds the probable duplicates of one patient, or all pairs of the network. Nothing of this is stored, so a correction, a merge
+//! or an erasure ends a warning at once.
+
+use super::criterion::Criterion;
+use super::table::Table;
+use crate::requests::pipeline::read::readable_registrations;
+use crate::requests::{Error, Requests};
+use plantao_domain::audit::{Module, Object};
+use plantao_domain::imports::is_erased_or_hidden;
+use plantao_domain::patients::told_apart;
+use plantao_domain::{Actor, PatientId, rows};
+use plantao_node_base::work;
+use std::collections::BTreeSet;
+use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
+
+const PAGE_PAIRS: usize = 25;
+/// More than a patient's merged registrations and those that were told apart.
+const CANDIDATES_MAX: usize = 600;
+/// Places of the table in one turn at the index, so that charts open meanwhile.
+const TURN: usize = 4_096;
+
+/// Two main registrations.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Pair {
+    pub is_told_apart: bool,
+    pub ids: [PatientId; 2],
+}
+
+impl Requests {
+    /// One page, and whether there are more.
+    pub async fn list_duplicates(
+        &self,
+        actor: &Actor,
+        of: Option<PatientId>,
+        skip: usize,
+    ) -> Result<(Vec<Pair>, bool), Error> {
+        self.may_read(actor, Module::Patients, None, Object::Many, None).await?;
+        let _permit = self.admit()?;
+        let all = match of {
+            Some(patient) => self.pairs_of(patient).await?,
+            None => self.open_pairs(skip.saturating_add(PAGE_PAIRS + 1)).await?,
+        };
+        let mut rest = all.into_iter().skip(skip);
+        Ok((rest.by_ref().take(PAGE_PAIRS).collect(), rest.next().is_some()))
+    }
+
+    /// The open ones first. The patient is the first of each pair.
+    pub(in crate::requests) async fn pairs_of(&self, patient: PatientId) -> Result<Vec<Pair>, Error> {
+        let (mut criteria, mut pairs) = (Vec::new(), BTreeSet::new());
+        for id in readable_registrations(self.view(), patient)? {
+            criteria.extend(self.traits_of(id)?.map(Criterion::Like));
+        }
+        for other in self.fitting(Criterion::Any(criteria), CANDIDATES_MAX).await? {
+            pairs.extend(self.pair(patient, other)?);
+            tokio::task::consume_budget().await;
+        }
+        Ok(Vec::from_iter(pairs))
+    }
+
+    /// Sorts all patients by their keys, and compares those who share one.
+    async fn open_pairs(&self, most: usize) -> Result<Vec<Pair>, Error> {
+        let (mut keys, mut pairs, mut seen) = (Vec::new(), Vec::new(), BTreeSet::new());
+        for from in (0..self.with_ready_table(Table::capacity).await?).step_by(TURN) {
+            keys.extend(self.with_ready_table(move |table| keys_from(table, from)).await?);
+        }
+        for turn in work::blocking(move || turns(keys)).await.or(Err(Error::Damaged))? {
+            for [one, other] in self.with_ready_table(move |table| alike(table, &turn)).await? {
+                let Some(mut pair) = self.pair(one, other)?.filter(|pair| !pair.is_told_apart) else { continue };
+                pair.ids.sort();
+                pairs.extend(seen.insert(pair).then_some(pair));
+                if pairs.len() == most {
+                    return Ok(pairs);
+                }
+                tokio::task::consume_budget().await;
+            }
+        }
+        Ok(pairs)
+    }
+
+    /// What the rows say about two registrations that are alike. `None` if they are merged, or cannot be.
+    fn pair(&self, one: PatientId, other: PatientId) -> Result<Option<Pair>, Error> {
+        let view = self.view();
+        let (ours, theirs) = (rows::same_person(view, one)?, rows::same_person(view, other)?);
+        let ids = [ours.first().copied().unwrap_or(one), theirs.first().copied().unwrap_or(other)];
+        if ids[0] == ids[1] || is_erased_or_hidden(view, ids[1])? || (self.has_cpf(&ours)? && self.has_cpf(&theirs)?) {
+            return Ok(None);
+        }
+        // Only main registrations count, because those are what a person has compared, and can take back.
+        Ok(Some(Pair { is_told_apart: told_apart(view, ids[0])?.contains(&ids[1]), ids }))
+    }
+
+    fn has_cpf(&self, registrations: &[PatientId]) -> Result<bool, Error> {
+        let all = registrations.iter().map(|id| self.traits_of(*id)).collect::<Result<Vec<_>, _>>()?;
+        Ok(all.iter().flatten().any(|traits| traits.fields().has_cpf))
+    }
+}
+
+/// The checksum of a key, and the place of a patient who has it.
+type Key = (u32, u32);
+
+fn keys_from(table: &Table, from: u32) -> Vec<Key> {
+    let (hasher, mut keys) = (BuildHasherDefault::<DefaultHasher>::new(), Vec::new());
+    for (place, (_, traits)) in (from..).take(TURN).filter_map(|place| Some((place, table.at(place)?))) {
+        keys.extend(traits.fields().keys().map(|key| (hasher.hash_one(key) as u32, place)));
+    }
+    keys
+}
+
+/// The keys that several patients share, in order. No turn ends inside a key.
+fn turns(mut keys: Vec<Key>) -> Vec<Vec<Key>> {
+    keys.sort_unstable();
+    let mut turns: Vec<Vec<Key>> = Vec::new();
+    for group in keys.chunk_by(|one, other| one.0 == other.0).filter(|group| group.len() > 1) {
+        match turns.last_mut().filter(|turn| turn.len() < TURN) {
+            Some(turn) => turn.extend(group),
+            None => turns.push(group.to_vec()),
+        }
+    }
+    turns
+}
+
+fn alike(table: &Table, keys: &[Key]) -> Vec<[PatientId; 2]> {
+    let mut pairs = Vec::new();
+    for group in keys.chunk_by(|one, other| one.0 == other.0) {
+        // No name is that common, except in a test of load.
+        let patients = group.iter().take(TURN).filter_map(|(_, place)| table.at(*place));
+        let patients = Vec::from_iter(patients.map(|(id, traits)| (*id, traits.fields())));
+        for (at, (id, one)) in patients.iter().enumerate() {
+            let earlier = patients[..at].iter().filter(|(_, other)| one.is_like(other));
+            pairs.extend(earlier.take(PAGE_PAIRS).map(|(other, _)| [*other, *id]));
+        }
+    }
+    pairs
+}

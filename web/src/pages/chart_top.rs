@@ -1,0 +1,142 @@
+//! The top of a chart: the answer about allergies, what the chart may lack, and the medicines in one line.
+
+use super::held::Held;
+use super::notes::Note;
+use super::other_data::{InChart, is_mark};
+use super::record::Entry;
+use crate::fields::id_text;
+use crate::visit::Visit;
+use plantao_client::clinical::Allergy;
+use plantao_client::import::intake::values::{key, may_name_allergy, may_name_medicine};
+use plantao_client::readable::{AllergyAnswer, Fact};
+use plantao_proto::fhir::ALLERGY;
+use plantao_proto::public::v1::{self, GapKind};
+
+/// The kinds of records that stand at the top whatever their age, each with its word. If a chart has too many, the last kinds are cut.
+pub(super) const PINNED: [(&str, &str); 4] =
+    [(ALLERGY, "Alergia"), ("Flag", "Atenção"), (Note::Medicine.kind(), "Em uso"), ("MedicationRequest", "Prescrito")];
+
+#[derive(Default)]
+pub(super) struct Top {
+    /// Allergies and warnings, each with its word.
+    pub(super) alerts: Vec<(&'static str, Entry)>,
+    /// The text of each, with the part of the page that has it.
+    pub(super) possible_allergies: Vec<(String, &'static str)>,
+    /// `None` if an allergy is listed.
+    pub(super) answer: Option<AllergyAnswer>,
+    pub(super) denial_id: String,
+    pub(super) offers_denial: bool,
+    /// Negations that deny only some allergies.
+    pub(super) remarks: Vec<Entry>,
+    pub(super) duplicates: Vec<Duplicate>,
+    pub(super) has_more: bool,
+    pub(super) has_pending: bool,
+    /// The other reasons why the chart may be incomplete.
+    pub(super) gaps: Vec<String>,
+    /// The word and the newest record of each, and how many other records name it.
+    pub(super) medicines: Vec<(&'static str, Entry, usize)>,
+    pub(super) possible_medicines: Vec<String>,
+    pub(super) is_whole: bool,
+}
+
+pub(super) struct Duplicate {
+    pub(super) id: String,
+    pub(super) has_same_cpf: bool,
+    /// `None` if its chart is closed to the reader.
+    pub(super) has_allergy: Option<bool>,
+}
+
+impl Top {
+    pub(super) fn of(
+        visit: &Visit,
+        chart: &v1::OpenChartResponse,
+        pinned: Vec<Entry>,
+        (held, kept): (&Held, &InChart),
+    ) -> Self {
+        // These have sentences with links.
+        let has_own_line =
+            |gap: &v1::Gap| matches!(gap.kind(), GapKind::Pending | GapKind::SameCpf | GapKind::Duplicate);
+        let gaps =
+            crate::gaps::for_staff(visit, &Vec::from_iter(chart.gaps.iter().filter(|gap| !has_own_line(gap)).cloned()));
+        let mut top = Self {
+            duplicates: duplicates(chart),
+            has_more: chart.more_pinned,
+            has_pending: chart.has_pending,
+            is_whole: chart.gaps.is_empty() && gaps.is_empty() && !chart.more_pinned,
+            gaps,
+            ..Self::default()
+        };
+        pinned.into_iter().filter(|entry| !entry.summary.has_ended).for_each(|entry| top.add(entry));
+        top.add_possible(held, kept);
+        if !top.alerts.iter().any(|(_, entry)| entry.head.kind == ALLERGY) {
+            let may_have =
+                !top.possible_allergies.is_empty() || top.duplicates.iter().any(|it| it.has_allergy == Some(true));
+            let answer = if may_have {
+                AllergyAnswer::in_doubt()
+            } else {
+                AllergyAnswer::of(chart.denial.as_ref(), &visit.zone)
+            };
+            let is_fresh = chart.denial.as_ref().is_some_and(|it| !it.imported && !it.over_a_year_old);
+            top.offers_denial = chart.takes_denial && !may_have && !is_fresh && visit.is_clinician();
+            top.denial_id = chart.denial.as_ref().map(|it| id_text(&it.record_id)).unwrap_or_default();
+            top.answer = Some(answer);
+        } else {
+            // "No drug allergy" must not stand beside penicillin.
+            top.remarks.clear();
+        }
+        top
+    }
+
+    fn add(&mut self, entry: Entry) {
+        let Some((kind, word)) = PINNED.into_iter().find(|(kind, _)| *kind == entry.head.kind) else { return };
+        match entry.summary.allergy {
+            Some(Allergy::Denied) => {}
+            Some(Allergy::Remark) => self.remarks.push(entry),
+            _ if kind.starts_with("Medication") => {
+                let name = key(&entry.summary.title);
+                match self
+                    .medicines
+                    .iter_mut()
+                    .find(|(_, known, _)| !name.is_empty() && key(&known.summary.title) == name)
+                {
+                    Some((.., others)) => *others += 1,
+                    None => self.medicines.push((word, entry, 0)),
+                }
+            }
+            _ => self.alerts.push((word, entry)),
+        }
+    }
+
+    /// What held records and kept columns say that the records do not.
+    fn add_possible(&mut self, held: &Held, kept: &InChart) {
+        let summaries = held.items.iter().filter_map(|item| item.summary.as_ref());
+        let allergies = summaries.filter(|summary| summary.allergy == Some(Allergy::Present));
+        self.possible_allergies.extend(allergies.map(|summary| (summary.title.clone(), "retidos")));
+        let recorded = self.alerts.iter().map(|it| &it.1).chain(self.medicines.iter().map(|it| &it.1));
+        let shown = recorded.map(|it| &it.summary.title).chain(self.possible_allergies.iter().map(|(text, _)| text));
+        let shown = Vec::from_iter(shown.flat_map(|text| text.split(" · ").chain([text.as_str()])).map(key));
+        let mut of_columns = Vec::new();
+        for Fact { label, value } in kept.columns.iter().map(|column| &column.fact) {
+            let text = if is_mark(value) { format!("{label}: {value}") } else { value.clone() };
+            match () {
+                () if shown.contains(&key(&text)) => {}
+                () if may_name_allergy(label, value) => of_columns.push(text),
+                () if may_name_medicine(label, value) => self.possible_medicines.push(text),
+                () => {}
+            }
+        }
+        self.possible_allergies.extend((!of_columns.is_empty()).then(|| (of_columns.join(" · "), "outros-dados")));
+    }
+}
+
+/// A node of version 0.3.0 names only those with the same CPF.
+fn duplicates(chart: &v1::OpenChartResponse) -> Vec<Duplicate> {
+    let same_cpf = &chart.same_cpf_patient_ids;
+    let alike = chart.duplicates.iter().map(|one| &one.patient_id).filter(|id| !same_cpf.contains(id));
+    let all = same_cpf.iter().chain(alike).map(|id| Duplicate {
+        id: id_text(id),
+        has_same_cpf: same_cpf.contains(id),
+        has_allergy: chart.duplicates.iter().find(|one| one.patient_id == *id).and_then(|one| one.has_allergy),
+    });
+    all.collect()
+}

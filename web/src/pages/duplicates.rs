@@ -1,0 +1,57 @@
+//! *Cadastros parecidos*: the probable duplicates of one patient or of the network, and the answer that two are two people.
+
+use super::merge::Comparison;
+use super::patient_list::PatientList;
+use crate::call::Answer;
+use crate::fields::id_text;
+use crate::problem::Problem;
+use crate::visit::Visit;
+use askama::Template;
+use axum::body::Bytes;
+use plantao_client::identity::Kind;
+use plantao_client::services::LOCAL;
+use plantao_proto::public::v1;
+
+#[derive(Template)]
+#[template(path = "duplicates.html")]
+struct Page<'a> {
+    visit: &'a Visit,
+    /// Empty for the whole network.
+    patient: String,
+    /// Each with whether somebody has called them two people.
+    pairs: Vec<(Comparison, bool)>,
+    /// How many pairs the next page skips.
+    next: Option<usize>,
+}
+
+pub(super) async fn list(visit: &Visit, patient_id: Bytes, skip: u32) -> Result<v1::ListDuplicatesResponse, Problem> {
+    Ok(visit.cluster.list_duplicates(v1::ListDuplicatesRequest { read: Some(LOCAL), patient_id, skip }).await?)
+}
+
+pub(super) async fn show(visit: Visit) -> Answer {
+    let fields = &visit.call.fields;
+    let (patient, skip) = (fields.id("paciente").unwrap_or_default(), fields.parsed("depois").unwrap_or(0));
+    let found = list(&visit, patient.clone(), skip).await?;
+    let ids = found.pairs.iter().flat_map(|pair| [pair.patient_id.clone(), pair.other_id.clone()]);
+    let patients = PatientList::read(&visit, ids.collect()).await?;
+    let pairs = Vec::from_iter(found.pairs.iter().filter_map(|pair| {
+        let [main, other] = [&pair.patient_id, &pair.other_id].map(|id| patients.get(id).cloned());
+        Some((Comparison { main: main?, other: other? }, pair.told_apart))
+    }));
+    let next = found.more.then_some(skip as usize + found.pairs.len());
+    visit.page("Pacientes", &Page { visit: &visit, patient: id_text(&patient), pairs, next })
+}
+
+pub(super) async fn decide(visit: Visit) -> Answer {
+    let deciding = async {
+        let fields = &visit.call.fields;
+        let (patient_id, other_id, undo) = (fields.id("id")?, fields.id("outro")?, fields.get("acao") == "desfazer");
+        let request = v1::TellPatientsApartRequest { header: None, patient_id, other_id, undo };
+        visit.note(visit.cluster.tell_patients_apart(request).await?);
+        Ok(format!("/parecidos?paciente={}&salvo=1", id_text(&fields.id("paciente").unwrap_or_default())))
+    };
+    match visit.change_in_network(deciding).await {
+        Err(problem) => show(visit.with(problem)).await,
+        done => done,
+    }
+}
