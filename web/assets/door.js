@@ -277,7 +277,7 @@ async function choose(state) {
   const answer = await probe();
   // A proxy in front of a dead page answers too.
   if (answer?.ok || answer?.headers.has("plantao-locked")) learn(answer, state);
-  else [desk, isLocked, source] = ["silent", false, ""];
+  else [desk, isLocked] = ["silent", false];
   // To a browser outside the clinic, the page says nothing of itself.
   if (answer?.ok && !answer.headers.has("plantao-desk")) desk = "works";
   worksSince = desk === "works" ? worksSince || Date.now() : 0;

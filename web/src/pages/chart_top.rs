@@ -129,6 +129,12 @@ impl Top {
     }
 }
 
+/// What the record of an allergy says besides its substance and its danger. With eight allergies, it would fill the screen.
+pub(super) fn is_routine(entry: &Entry, fact: &Fact) -> bool {
+    let is_named = entry.summary.allergy == Some(Allergy::Present) && !entry.summary.title.is_empty();
+    is_named && matches!((&*fact.label, &*fact.value), ("Tipo", "alergia") | ("Categoria" | "Início" | "Registro", _))
+}
+
 /// A node of version 0.3.0 names only those with the same CPF.
 fn duplicates(chart: &v1::OpenChartResponse) -> Vec<Duplicate> {
     let same_cpf = &chart.same_cpf_patient_ids;
