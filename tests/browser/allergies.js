@@ -86,7 +86,8 @@ for (const cell of ["Cancelado", "✓", "01/03/2031"]) {
 }
 
 // A denial that is old, imported, narrow or overtaken is no answer, and a new one is.
-for (const [spoil, shown] of [
+/** @type {[(who: {id: string}) => unknown, RegExp][]} */
+const SPOILS = [
   [(who) => cloud.create(denial(who, { recordedDate: "2020-01-05" })), /é de 05\/01\/2020/],
   [(who) => assert(bring({ "records.ndjson": JSON.stringify(denial(who, { id: "a", recordedDate: TODAY })) })), /veio de outro programa/],
   [(who) => cloud.create(coded(who, "409137002", "No known drug allergy")), /não perguntado.*parcial: No known drug/],
@@ -100,7 +101,8 @@ for (const [spoil, shown] of [
     const verificationStatus = { coding: [{ system: "http://terminology.hl7.org/CodeSystem/allergyintolerance-verification", code: "entered-in-error" }] };
     await cloud.put({ ...(await cloud.create(allergy(who, "Iodo"))), clinicalStatus: undefined, verificationStatus });
   }, /não perguntado/],
-]) {
+];
+for (const [spoil, shown] of SPOILS) {
   const who = await arrive();
   await spoil(who);
   await until(async () => shown.test(await top(who)));

@@ -87,9 +87,12 @@ impl World {
             };
             software.register_patient(request).await.unwrap();
         }
-        // A node registers its chunk directory by itself, a moment after it is a member.
-        until("every chunk directory to count", || async {
+        // A node registers its chunk directory and shows that it stores entries, a moment after it is a member.
+        until("every node and chunk directory to count", || async {
             let status = network.status("centro").await.map_err(|error| error.to_string())?;
+            if status.members.iter().any(|member| member.lacks_evidence) {
+                return Err(format!("{:?}", status.members));
+            }
             let count = status.images.map_or(0, |images| images.nodes.len());
             if count == network.nodes().len() { Ok(()) } else { Err(format!("{count} directories")) }
         })
