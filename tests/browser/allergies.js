@@ -91,6 +91,7 @@ const SPOILS = [
   [(who) => cloud.create(denial(who, { recordedDate: "2020-01-05" })), /é de 05\/01\/2020/],
   [(who) => assert(bring({ "records.ndjson": JSON.stringify(denial(who, { id: "a", recordedDate: TODAY })) })), /veio de outro programa/],
   [(who) => cloud.create(coded(who, "409137002", "No known drug allergy")), /não perguntado.*parcial: No known drug/],
+  [async (who) => cloud.put({ ...(await cloud.create(allergy(who, "Iodo"))), ...denial(who) }), /não perguntado/],
   [async (who) => {
     const outro = (await arrive()).id;
     await deny(who);

@@ -113,7 +113,14 @@ impl Requests {
             let page = |after| rows::records_of_patient(view, registration, None, Ascending, after, PAGE_ROWS_MAX);
             for (id, row) in all_pages(page, super::chart::cursor)?.into_iter().filter(|(_, row)| row.kind == ALLERGY) {
                 let mut open = self.open_current(id, row)?;
-                let says = Allergy::of(&std::mem::take(&mut open.document));
+                let mut says = Allergy::of(&std::mem::take(&mut open.document));
+                // An allergy that a program has overwritten with a denial has only ended.
+                if matches!(says, Allergy::Denied | Allergy::Remark)
+                    && open.version > 1
+                    && Allergy::of(&self.open_record(id, open.row.clone(), 1)?.document) == Allergy::Present
+                {
+                    says = Allergy::Ended;
+                }
                 found.push((open, says));
             }
         }
