@@ -54,7 +54,7 @@ pub(super) async fn a_follower_and_a_leader_work_and_the_others_are_warned_withi
 }
 
 pub(super) async fn callers_who_do_not_opt_in_see_no_provisional_work(world: &World) {
-    let patient = new_patient(world).await;
+    let patient = patient_without_namesake(world).await;
     cut(world).await;
     let (desk, plain) = (desk(world), impatient(&world.through(ISLAND)));
     let booked = booking(patient, slot(world, 1, 0));
@@ -97,7 +97,7 @@ pub(super) async fn callers_who_do_not_opt_in_see_no_provisional_work(world: &Wo
 }
 
 pub(super) async fn charts_warn_of_a_unit_that_answers_and_cannot_deliver(world: &mut World) {
-    let patient = new_patient(world).await;
+    let patient = patient_without_namesake(world).await;
     let charts_show = async |world: &World, expected: &[wire::GapKind]| {
         until("a chart to say what it may lack", || async {
             let request = wire::ListRecordsRequest { patient_id: patient.to_wire(), ..Default::default() };
@@ -120,4 +120,11 @@ pub(super) async fn charts_warn_of_a_unit_that_answers_and_cannot_deliver(world:
     world.network.run_node(ISLAND).await;
     reconnect(world).await;
     charts_show(world, &[]).await;
+}
+
+/// A namesake would be one more gap.
+async fn patient_without_namesake(world: &World) -> plantao_client::Id {
+    let patient = id();
+    world.through("centro").register_patient(super::registration(world, patient, "Perpétua Valadares")).await.unwrap();
+    patient
 }
