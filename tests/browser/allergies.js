@@ -133,7 +133,7 @@ const penicillin = await cloud.create(allergy(visitor, "Penicilina"));
 await local.get(path(await cloud.create({ resourceType: "MedicationStatement", status: "active", subject: to(visitor), medicationCodeableConcept: { text: "Lítio" } })), 403);
 await local.put({ ...penicillin, code: { text: "Nada" } }, 403);
 assert.equal(await total(local, visitor), 1);
-assert.match(JSON.stringify(await local.get(`_history?_since=${since}`)), new RegExp(`^(?!.*Lítio).*Penicilina.*${path(visitor)} may be incomplete`));
+assert.match(JSON.stringify(await local.get(`_history?_since=${since}`)), new RegExp(`^(?!.*(Lítio|OperationOutcome))(?=.*Penicilina).*${path(visitor)} may be incomplete`));
 for (const alergias of ["unidade", "todas"]) {
   await renata.post("/programas", { acao: "alterar", programa: local.name, perfil: "integration", alcance: units.centro, alergias });
   assert.equal(await total(local, visitor), undefined);

@@ -100,7 +100,7 @@ export class Program {
 
   async follow(copy) {
     for await (const { entry = [], meta } of this.pages(`_history?_count=3&_since=${copy.since}`)) {
-      for (const { request, resource } of entry.filter(({ request }) => request.method !== "GET")) {
+      for (const { request, resource } of entry) {
         if (resource) copy.resources[request.url] = resource;
         else for (const [key, one] of Object.entries(copy.resources)) if (key === request.url || JSON.stringify(one).includes(request.url)) delete copy.resources[key];
       }

@@ -190,6 +190,8 @@ pub enum Fault {
     DoubtfulColumn,
     #[error("the name or the values of this table contradict what its titles make of it")]
     DoubtfulKind,
+    #[error("with this meaning, the column would make most rows dead or cancelled")]
+    MostlyEnded,
     #[error("the workbook has notes or struck-through text that cannot be read in this format")]
     MarksUnread,
     #[error("the file is older than one that this source has brought before, so nothing was imported")]
@@ -350,6 +352,7 @@ impl Fault {
             Self::MarkedPatient => (9326, "give the column the meaning death, keep or administrative with --columns, which imports these patients"),
             Self::DoubtfulColumn => (9338, "give the column its meaning, or keep, with --columns; add --update if its rows have gone in"),
             Self::DoubtfulKind => (9339, "say what its rows are with kind in the file of --columns"),
+            Self::MostlyEnded => (9340, "if yes means alive or active, choose keep or status; otherwise put the rows with yes into a file of their own"),
             Self::MarksUnread => (9327, "save it as XLSX, or put notes = \"ignore\" and struck = \"import\" into the file of --columns"),
             Self::OlderExport => (9328, "export again; if the older state is the right one, repeat with --trust-export"),
             Self::Vanished => (9329, "cancel all such bookings with --missing cancel, or leave them with --missing keep"),

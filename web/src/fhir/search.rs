@@ -60,13 +60,7 @@ pub(super) async fn history(program: &Program, query: &Query) -> Result<Reply, I
         let (address, request) = (format!("{}/{path}", program.base), json!({ "method": method, "url": path }));
         entry(&json!({ "fullUrl": address, "request": request, "response": { "status": status } }), resource)
     });
-    // Every entry of a history needs a request and a response.
-    let (request, response) = (json!({ "method": "GET", "url": "OperationOutcome/gaps" }), json!({ "status": "200" }));
-    let address = format!("{}/OperationOutcome/gaps", program.base);
-    let gaps = found
-        .outcome()
-        .map(|it| json!({ "fullUrl": address, "resource": it, "request": request, "response": response }).to_string());
-    found.bundle("history", &format!("{}/_history", program.base), query, &Vec::from_iter(entries.chain(gaps)))
+    found.bundle("history", &format!("{}/_history", program.base), query, &Vec::from_iter(entries))
 }
 
 fn bookings(program: &Program, query: &Query) -> Result<Selection, Issue> {
@@ -175,7 +169,7 @@ impl Found {
     fn outcome(&self) -> Option<serde_json::Value> {
         let warning = |text| json!({ "severity": "warning", "code": "incomplete", "details": { "text": text } });
         let issues = Vec::from_iter(self.warnings.iter().map(warning));
-        (!issues.is_empty()).then(|| json!({ "resourceType": "OperationOutcome", "id": "gaps", "issue": issues }))
+        (!issues.is_empty()).then(|| json!({ "resourceType": "OperationOutcome", "issue": issues }))
     }
 
     fn bundle(&self, kind: &str, address: &str, query: &Query, entries: &[String]) -> Result<Reply, Issue> {
@@ -188,6 +182,11 @@ impl Found {
         }
         if let Some(time) = &self.time {
             members["meta"] = json!({ "lastUpdated": time });
+        }
+        // A follower applies every entry to its copy, so a warning must be none.
+        if kind == "history" && !self.warnings.is_empty() {
+            let gaps = self.warnings.iter().map(|text| json!({ "url": "urn:plantao:incomplete", "valueString": text }));
+            members["meta"]["extension"] = gaps.collect();
         }
         Ok(bundle(members, entries))
     }

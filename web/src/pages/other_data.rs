@@ -56,6 +56,13 @@ impl InChart {
         Vec::from_iter(unknown.map(|fact| fact.label.as_str())).join(", ")
     }
 
+    /// The other unexplained columns, for a chart that lists no allergy. "RAM: Dipirona" must stand beside a denial.
+    pub(super) fn unexplained(&self) -> String {
+        let facts = self.columns.iter().filter(|column| !column.is_open).map(|column| &column.fact);
+        let texts = facts.filter(|fact| !is_mark(&fact.value) && !values::denies_allergy(&fact.value));
+        Vec::from_iter(texts.map(|Fact { label, value }| format!("{label}: {value}"))).join(" · ")
+    }
+
     pub(super) async fn of(visit: &Visit, patient: &Found, visits: &Visits) -> Result<Self, Problem> {
         let mut duplicates = Vec::new();
         for id in &patient.stored.duplicate_ids {

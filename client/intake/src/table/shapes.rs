@@ -14,6 +14,8 @@ const SAMPLE_CHARS_MAX: usize = 30;
 const VALUE_BYTES_MAX: usize = 60;
 /// A word that so many patients have, and none lacks, says that they are active. No allergy is that common.
 const CONSTANT_ROWS_MIN: u32 = 5;
+/// In a smaller table, most rows may be cancelled by chance.
+const MOSTLY_ROWS_MIN: u32 = 10;
 
 /// Values that may change what their rows mean.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -93,6 +95,11 @@ impl Census {
             () if are_most(self.days + self.times + self.stamps) && self.filled < self.rows => Some(Shape::Dates),
             () => None,
         }
+    }
+
+    /// As under "Ativo" or "Vivo".
+    pub(super) fn is_mostly_yes(&self) -> bool {
+        self.rows >= MOSTLY_ROWS_MIN && self.marks * 2 > self.rows && self.filled < self.rows
     }
 
     pub(super) fn has_only_days(&self) -> bool {

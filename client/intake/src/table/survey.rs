@@ -199,6 +199,10 @@ fn check_rows(table: &mut Table, rows: &mut dyn Rows, questions: &mut Questions)
         ControlFlow::Continue(())
     })?;
     questions::add_shapes(questions, table, &columns);
+    let ends_row =
+        |it: &Heading| it.is_corrected && matches!(it.meaning(), Some(Meaning::Death | Meaning::Cancellation));
+    let reversed = table.headings.iter().zip(&columns).position(|(it, census)| ends_row(it) && census.is_mostly_yes());
+    let reversed = reversed.map(|at| (super::doubts::problem(Fault::MostlyEnded, at), table.header_line));
     questions.samples = columns.into_iter().map(|census| census.samples).collect();
     (table.numbering, table.open_line) = (numbering, open_line);
     (table.is_id_the_patients, table.has_h_for_men) = (habits.is_id_the_patients(), habits.has_h_for_men());
@@ -207,7 +211,7 @@ fn check_rows(table: &mut Table, rows: &mut dyn Rows, questions: &mut Questions)
     }
     // The rows of a second table would be read under the titles of the first.
     let second_table = second_header.map(|line| (Fault::SecondHeader.into(), line));
-    Ok(second_table.or_else(|| doubt_about_dates(table, &proofs)))
+    Ok(second_table.or(reversed).or_else(|| doubt_about_dates(table, &proofs)))
 }
 
 fn is_header(row: &Row, corrections: &Section) -> bool {

@@ -19,7 +19,7 @@ fn is_among(words: &str, word: &str) -> bool {
 }
 
 /// "Nega alergias" is a denial. "Nega, exceto dipirona" is none.
-pub(crate) fn denies_allergy(text: &str) -> bool {
+pub fn denies_allergy(text: &str) -> bool {
     let text = super::key_or_symbol(text);
     let has_denial = text.split(' ').any(|word| is_among(DENIALS, word));
     text.is_empty()

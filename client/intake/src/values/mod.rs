@@ -8,8 +8,8 @@ mod statuses;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use allergies::{denies_allergy, is_allergy_title, mentions_allergy};
-pub use allergies::{may_name_allergy, may_name_medicine};
+pub use allergies::{denies_allergy, may_name_allergy, may_name_medicine};
+pub(crate) use allergies::{is_allergy_title, mentions_allergy};
 pub use contact::{PHONES_MAX, cpf, email, phones};
 pub(crate) use contact::{add_area_code, area_code};
 pub use dates::{DateOrder, birth_date, date, date_order, moment, time};

@@ -3,6 +3,7 @@
 use super::samples;
 use super::today::Unit;
 use plantao_client::Id;
+use plantao_client::clinical::{NO_KNOWN_ALLERGY, SNOMED};
 use plantao_client::images::{NewDocument, NewImage, PutOptions, upload_id};
 use plantao_client::time::unix_ms;
 use plantao_proto::public::v1;
@@ -53,6 +54,8 @@ pub(super) async fn write_ordinary(unit: &Unit, patient: Id, nth: usize) -> anyh
     add(unit, patient, 7, note(NOTES[nth % NOTES.len()])).await?;
     if let Some((substance, reaction)) = ALLERGIES.get(nth % (2 * ALLERGIES.len())) {
         add(unit, patient, 200, allergy(substance, reaction)).await?;
+    } else if nth % 2 == 1 {
+        add(unit, patient, 0, active(&json!({ "coding": [{ "system": SNOMED, "code": NO_KNOWN_ALLERGY }] }))).await?;
     }
     if nth < ILLUSTRATED_MAX { illustrate(unit, patient).await } else { Ok(()) }
 }
@@ -136,15 +139,22 @@ fn note(text: &str) -> Value {
 }
 
 fn allergy(substance: &str, reaction: &str) -> Value {
+    let mut allergy = active(&json!({ "text": substance }));
+    allergy["note"] = json!([{ "text": reaction }]);
+    allergy
+}
+
+fn active(code: &Value) -> Value {
     let system = "http://terminology.hl7.org/CodeSystem/allergyintolerance-clinical";
     json!({
         "resourceType": "AllergyIntolerance", "clinicalStatus": { "coding": [{ "system": system, "code": "active" }] },
-        "code": { "text": substance }, "note": [{ "text": reaction }],
+        "code": code,
     })
 }
 
-/// At 10:00 in São Paulo.
+/// At 10:00 in São Paulo, or now.
 fn days_ago(days: i64) -> i64 {
     const DAY_MS: i64 = 86_400_000;
-    (unix_ms(SystemTime::now()) / DAY_MS - days) * DAY_MS + 13 * 3_600_000
+    let now = unix_ms(SystemTime::now());
+    if days == 0 { now } else { (now / DAY_MS - days) * DAY_MS + 13 * 3_600_000 }
 }

@@ -154,3 +154,13 @@ fn a_table_whose_name_or_values_contradict_its_kind_is_not_read() {
         assert!(read_corrected(name, text, &Corrections::parse("tipo = \"pacientes\"").unwrap()).entries.is_ok());
     }
 }
+
+#[test]
+fn an_answer_that_would_bury_most_patients_is_refused() {
+    let is_read = |usual: &str, rare: &str| {
+        let row = |nth| format!("Maria Silva;15/03/19{nth};{}\n", if nth == 80 { rare } else { usual });
+        let text = format!("Nome;Nascimento;Zq\n{}", String::from_iter((80..92).map(row)));
+        read_corrected("dados.csv", &text, &Corrections::parse("colunas = { Zq = 'obito' }").unwrap()).entries.is_ok()
+    };
+    assert_eq!([is_read("Sim", "Não"), is_read("Não", "Sim"), is_read("Sim", "Sim")], [false, true, true]);
+}
