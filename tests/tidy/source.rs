@@ -59,7 +59,7 @@ const OWNERS: &[(&str, &[&str])] = &[
     ("object_store", &["client/core/src/archive/bucket/"]),
     ("reqwest", &["client/core/src/archive/bucket/", "node/services/src/door/acme.rs", "/notices/own_path.rs"]),
     ("instant_acme", &["node/services/src/door/acme.rs"]),
-    ("simple_dns", &["node/services/src/door/caa.rs"]),
+    ("hickory_resolver", &["node/services/src/door/caa.rs"]),
     ("argon2", &["node/store/src/crypto/"]),
     ("hkdf", &["node/store/src/crypto/"]),
     ("lettre", &["node/services/src/monitoring/notices/smtp.rs"]),

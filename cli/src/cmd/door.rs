@@ -15,7 +15,7 @@ use serde_json::{Map, Value, json};
 use std::path::PathBuf;
 
 const LETS_ENCRYPT: &str = "https://acme-v02.api.letsencrypt.org/directory";
-const PROGRAMS_PORT: u16 = 7404;
+const PROGRAMS_PORT: u32 = 7404;
 const FILE_BYTES_MAX: u64 = 16 << 10;
 
 #[derive(Debug, Subcommand)]
@@ -34,24 +34,30 @@ pub(crate) enum DoorCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct OpenArgs {
-    /// A DNS name of its own that leads to the off-site node
+    /// A DNS name of its own that leads to the off-site node; this and all other settings stay unless you give them
     #[arg(value_name = "NAME")]
-    name: String,
-    /// Also give programs one address; without it, that port closes
+    name: Option<String>,
+    /// Also give programs one address
     #[arg(long)]
     programs: bool,
+    /// Close the address for programs
+    #[arg(long, conflicts_with = "programs")]
+    no_programs: bool,
     /// Do not require the CAA record. A person who controls the off-site node could then read passwords
     #[arg(long, conflicts_with = "certificate")]
     without_caa: bool,
-    /// The port for browsers
-    #[arg(long, value_name = "PORT", default_value_t = 443)]
-    port: u16,
+    /// Require the CAA record again
+    #[arg(long, conflicts_with_all = ["certificate", "without_caa"])]
+    with_caa: bool,
+    /// The port for browsers; default: 443
+    #[arg(long, value_name = "PORT")]
+    port: Option<u16>,
     /// The port for programs; default: 7404
     #[arg(long, value_name = "PORT", requires = "programs")]
     programs_port: Option<u16>,
     /// The port at which the certificate authority checks the name; public ones use only 80
-    #[arg(long, value_name = "PORT", default_value_t = 80, conflicts_with = "certificate")]
-    challenge_port: u16,
+    #[arg(long, value_name = "PORT", conflicts_with = "certificate")]
+    challenge_port: Option<u16>,
     /// The ACME directory of another certificate authority than Let's Encrypt
     #[arg(long, value_name = "URL", conflicts_with = "certificate")]
     acme: Option<String>,
@@ -83,7 +89,10 @@ pub(crate) async fn run(command: DoorCommand, session: &Session) -> Result<Exit,
             node.close_door().await.map_err(Failure::of_order)?.door
         }
         DoorCommand::Open(args) => {
-            let (request, (node, status)) = (request(args)?, choose(&network).await?);
+            let (node, status) = choose(&network).await?;
+            // The settings of a door that never opened are those of a failed attempt.
+            let former = status.door.filter(|door| door.open || door.certificate_not_after_ms != 0);
+            let request = request(args, former.unwrap_or_default())?;
             session.out.remark(&say::opening(lang, status.node_name));
             let opened = node.open_door(request).await.map_err(Failure::of_lead)?;
             remarks.push(say::opened(lang));
@@ -110,21 +119,25 @@ async fn choose(network: &Cluster) -> Result<(AdminNode, GetStatusResponse), Fai
     chosen.map(|(admin, status)| (admin.clone(), status)).ok_or(Failure::Connect { why })
 }
 
-fn request(args: OpenArgs) -> Result<OpenDoorRequest, Failure> {
+fn request(args: OpenArgs, former: Door) -> Result<OpenDoorRequest, Failure> {
     let read = |file: Option<PathBuf>| file.map_or(Ok(String::new()), |file| input::text_file(&file, FILE_BYTES_MAX));
     let is_supplied = args.certificate.is_some();
     let certificate_pem = read(args.certificate)?;
     if is_supplied && certificate_pem.is_empty() {
         return Err(Failure::Invalid { why: "the file holds no certificate in PEM".to_owned() });
     }
+    let port = |given: Option<u16>, former, usual| given.map_or(if former == 0 { usual } else { former }, u32::from);
+    let has_programs = args.programs || (former.programs_port != 0 && !args.no_programs);
+    let was_supplied = former.certificate_not_after_ms != 0 && former.caa_record.is_empty();
+    let kept = Some(former.acme_directory).filter(|directory| was_supplied || !directory.is_empty());
     Ok(OpenDoorRequest {
-        name: args.name,
-        port: args.port.into(),
-        challenge_port: args.challenge_port.into(),
-        programs_port: if args.programs { args.programs_port.unwrap_or(PROGRAMS_PORT).into() } else { 0 },
-        acme_directory: args.acme.unwrap_or_else(|| LETS_ENCRYPT.to_owned()),
+        name: args.name.unwrap_or(former.name),
+        port: port(args.port, former.port, 443),
+        challenge_port: port(args.challenge_port, former.challenge_port, 80),
+        programs_port: if has_programs { port(args.programs_port, former.programs_port, PROGRAMS_PORT) } else { 0 },
+        acme_directory: args.acme.or(kept).unwrap_or_else(|| LETS_ENCRYPT.to_owned()),
         acme_roots_pem: read(args.acme_ca)?,
-        without_caa: args.without_caa,
+        without_caa: args.without_caa || (former.without_caa && !args.with_caa),
         certificate_pem,
         key_pem: read(args.certificate_key)?,
     })

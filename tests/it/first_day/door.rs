@@ -105,6 +105,14 @@ impl Clinic {
         )
     }
 
+    fn wait_for_renewal(&self, without: &str) {
+        let (before, deadline) = (self.serial(), Instant::now() + Duration::from_secs(90));
+        while self.serial() == before {
+            assert!(Instant::now() < deadline, "no renewal without {without}");
+            std::thread::sleep(Duration::from_secs(1));
+        }
+    }
+
     pub(super) fn play(mut self, scene: &str) {
         // Whichever node leads sends, and only its own computer may have a server without TLS.
         fs::write(self.site.path("acme/mail.py"), SERVER).unwrap();
@@ -171,13 +179,18 @@ fn the_door_opens_only_when_all_is_in_place_and_renews_its_certificate_with_eith
     let stranger = format!("curl --silent --noproxy '*' --cacert ../acme/root.crt https://{NAME}/entrar");
     assert!(!clinic.site.until(OFFICE, &stranger, 0, "porta do Plantão").contains("<form"));
 
+    // A mistyped authority and a mistyped name change nothing, and a bare command keeps every setting.
+    clinic.site.until(OFFICE, &format!("{OPEN} {}", PEBBLE.replace("/dir", "/dir?x")), 6, "PLT-2684");
+    clinic.run_long("! plantao door open ok.example --without-caa && plantao door open");
+    let shown = clinic.site.run(OFFICE, "plantao door show");
+    assert!(shown.contains(&record) && shown.contains(&format!("{NAME}:7404")), "{shown}");
+
+    clinic.site.run("centro", "ip route add prohibit 203.0.113.5");
+    clinic.wait_for_renewal("centro's way to the authority");
+    clinic.site.run("centro", "ip route del prohibit 203.0.113.5");
     for unit in ["centro", "jardins"] {
         clinic.site.stop(unit, Signal::KILL);
-        let (before, deadline) = (clinic.serial(), Instant::now() + Duration::from_secs(90));
-        while clinic.serial() == before {
-            assert!(Instant::now() < deadline, "no renewal without {unit}");
-            std::thread::sleep(Duration::from_secs(1));
-        }
+        clinic.wait_for_renewal(unit);
         clinic.site.start(unit);
         clinic.site.until(OFFICE, "plantao digest", 0, "");
     }

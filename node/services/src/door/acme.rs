@@ -5,10 +5,11 @@ use anyhow::{Context as _, bail, ensure};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use instant_acme::{
-    Account, AuthorizationStatus, BodyWrapper, BytesResponse, ChallengeType, HttpClient, Identifier, NewAccount,
-    NewOrder, OrderStatus, RetryPolicy, RevocationRequest,
+    Account, AuthorizationStatus, BodyWrapper, BytesResponse, CertificateIdentifier, ChallengeType, HttpClient,
+    Identifier, NewAccount, NewOrder, OrderStatus, RetryPolicy, RevocationRequest,
 };
-use plantao_client_core::transport::provider;
+use plantao_client_core::transport::{DoorKey, provider};
+use plantao_domain::ClusterTime;
 use plantao_node_data::requests::people::door::AcmeAccount;
 use std::time::Duration;
 
@@ -52,15 +53,29 @@ impl Session {
 
     /// The name under which the authority looks for itself in CAA records. If it states none, its host stands in.
     pub(super) async fn caa_identity(&self) -> anyhow::Result<String> {
-        let answer = self.http.0.get(&self.directory).send().await?;
+        let answer = self.http.0.get(&self.directory).send().await?.error_for_status()?;
         let host = answer.url().host_str().unwrap_or_default().to_owned();
         let directory: serde_json::Value = serde_json::from_slice(&body(answer).await?)?;
+        ensure!(directory["newOrder"].is_string(), "the answer is no ACME directory");
         Ok(directory["meta"]["caaIdentities"][0].as_str().map_or(host, str::to_owned))
     }
 
-    /// Returns the chain and its new key, both in PEM.
-    pub(super) async fn order(&self, name: &str) -> anyhow::Result<(String, String)> {
-        let mut order = self.account.new_order(&NewOrder::new(&[Identifier::Dns(name.to_owned())])).await?;
+    /// From when the authority wants this certificate renewed, and when to ask again (RFC 9773). `None` if it does not say.
+    pub(super) async fn renewal_advice(&self, key: &DoorKey) -> Option<(ClusterTime, Duration)> {
+        let (advice, pause) = self.account.renewal_info(&identifier(key)?).await.ok()?;
+        let from_ms = advice.suggested_window.start.unix_timestamp().saturating_mul(1_000);
+        Some((ClusterTime::saturating_from_millis(from_ms), pause))
+    }
+
+    /// Returns the chain and its new key, both in PEM. Authorities exempt an order from their limits if it names the `former`.
+    pub(super) async fn order(&self, name: &str, former: Option<&DoorKey>) -> anyhow::Result<(String, String)> {
+        let names = [Identifier::Dns(name.to_owned())];
+        let replacing =
+            async { self.account.new_order(&NewOrder::new(&names).replaces(identifier(former?)?)).await.ok() };
+        let mut order = match replacing.await {
+            Some(order) => order,
+            None => self.account.new_order(&NewOrder::new(&names)).await?,
+        };
         let mut authorizations = order.authorizations();
         while let Some(mut authorization) = authorizations.next().await.transpose()? {
             if authorization.status == AuthorizationStatus::Pending {
@@ -91,6 +106,10 @@ impl Session {
     }
 }
 
+fn identifier(key: &DoorKey) -> Option<CertificateIdentifier<'static>> {
+    CertificateIdentifier::try_from(&key.leaf().into()).ok()
+}
+
 /// Asks the door for a challenge, as the authority will. That costs none of the few failures which an authority allows.
 pub(super) async fn try_challenge(name: &str, port: u16, thumbprint: &str) -> anyhow::Result<()> {
     const TOKEN: &str = "plantao";
@@ -106,7 +125,10 @@ impl Http {
     fn new(roots_pem: &str) -> anyhow::Result<Self> {
         // The HTTP client takes the provider of the process. An error means that an earlier call installed it.
         let _ = (*provider()).clone().install_default();
-        let builder = reqwest::Client::builder().timeout(REQUEST_TIME_MAX).redirect(reqwest::redirect::Policy::none());
+        let builder = reqwest::Client::builder()
+            .user_agent("plantao")
+            .timeout(REQUEST_TIME_MAX)
+            .redirect(reqwest::redirect::Policy::none());
         Ok(Self(builder.tls_certs_merge(reqwest::Certificate::from_pem_bundle(roots_pem.as_bytes())?).build()?))
     }
 

@@ -7,7 +7,7 @@
 //! program ─► gate, port 7404 ═════════════════════► its public port
 //!            ▲ `offers`: each unit's link report says what it can do
 //! ```
-//! `opening` follows an operator's order, with `acme` and `caa`. Afterwards `upkeep` renews the certificate and visits the door,
+//! `opening` follows an operator's order, with `acme` and `caa`. Afterwards `renewal` renews the certificate, `upkeep` visits the door,
 //! and `readiness` says what the clinic can count on.
 
 mod acme;
@@ -21,6 +21,7 @@ mod opening;
 mod origin;
 mod own_page;
 mod readiness;
+mod renewal;
 mod upkeep;
 
 pub(crate) use browsers::{Admission, USE_NOTED_EVERY};

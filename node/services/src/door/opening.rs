@@ -1,13 +1,14 @@
 //! An operator's orders to open and to close the door.
 //!
 //! ```text
-//! name ─► account, kept at once ─► CAA record ─► ports open ─► certificate ─► a visit ─► the exposed certificate is revoked
-//!                                                 └── after a failure from here on, the door is as it was before ──┘
+//! name ─► account, kept aside ─► CAA record ─► certificate ─► new settings ─► a visit ─► the exposed certificate is revoked
 //! ```
-//! The account is kept even if its record is missing, so that the record which the refusal prints stays right.
+//! An open door keeps its name and certificate until the new certificate has come. New ports can be tried only by opening them,
+//! so a failure there puts the former settings back. A new account is kept even if its record is missing, so that the record
+//! which the refusal prints stays right.
 
 use super::acme::{self, Session};
-use super::upkeep::{is_renewal_due, validity};
+use super::renewal::{renewal_time, validity};
 use super::{Door, caa};
 use crate::monitoring::signs::Sign;
 use plantao_client_core::transport::{DoorKey, Network, certificate_at};
@@ -32,8 +33,17 @@ pub(crate) struct Wish {
 
 /// Where the certificate comes from.
 pub(crate) enum Source {
-    Acme { directory: String, roots_pem: String, needs_caa: bool },
-    Supplied { certificate_pem: String, key_pem: String },
+    Acme {
+        directory: String,
+        roots_pem: String,
+        needs_caa: bool,
+    },
+    Supplied {
+        certificate_pem: String,
+        key_pem: String,
+    },
+    /// The certificate that the operator supplied last.
+    Kept,
 }
 
 /// Why the door stays as it was.
@@ -45,6 +55,8 @@ pub(crate) enum Obstacle {
     Name(String),
     #[error("the DNS needs this record, and no other CAA record with issue for that name: {0}")]
     Caa(String),
+    #[error("the name servers give no answer about this record: {0}")]
+    Dns(String),
     #[error("the door does not answer at {0}: {1}")]
     Port(String, String),
     #[error("the certificate authority gave no certificate: {0:#}")]
@@ -62,9 +74,23 @@ struct Draft {
     secrets: DoorSecrets,
 }
 
+/// The account that an order uses.
+struct Account {
+    stored: AcmeAccount,
+    session: Session,
+    caa_record: String,
+}
+
 impl Draft {
     fn key(&self) -> Option<DoorKey> {
         DoorKey::from_pem(&self.row.name, &self.secrets.certificate_pem, &self.secrets.key_pem).ok()
+    }
+
+    fn adopt(&mut self, Account { stored, session, caa_record }: &Account) {
+        self.row.validity.take_if(|_| self.row.account != session.url());
+        (self.row.account, self.row.thumbprint) = (session.url().to_owned(), session.thumbprint().to_owned());
+        (self.row.caa_record, self.secrets.account) = (caa_record.clone(), Some(stored.clone()));
+        self.secrets.next_account.take_if(|next| next.credentials == stored.credentials);
     }
 
     fn closed(mut self) -> Self {
@@ -78,22 +104,23 @@ impl Door {
     pub(crate) async fn open_for(&self, operator: Actor, wish: Wish) -> Result<Option<String>, Obstacle> {
         let _turn = self.0.orders.lock().await;
         let mut before = self.prepare(&wish).await?;
-        let session = match &wish.source {
+        let account = match &wish.source {
             Source::Acme { directory, roots_pem, .. } => {
                 Some(self.keep_account(operator, &mut before, directory, roots_pem).await?)
             }
-            Source::Supplied { .. } => None,
+            Source::Supplied { .. } | Source::Kept => None,
         };
-        let mut next = self.draft(&before, wish).await?;
-        self.store(operator, &next).await?;
-        if let Err(obstacle) = self.finish(operator, &mut next, session.as_ref()).await {
-            // A door that was closed keeps a certificate that it has just got: authorities give few for one name.
-            let undone =
-                if before.row.is_open || before.secrets.exposed_account.is_some() { before } else { next.closed() };
-            self.store(operator, &undone).await?;
+        let mut next = self.draft(&before, account.as_ref(), wish).await?;
+        let exposed =
+            before.secrets.account.clone().filter(|own| own.generation != self.generation() && account.is_some());
+        let exposed = before.secrets.exposed_account.clone().or(exposed);
+        if let Err(obstacle) = self.finish(operator, &before, &mut next, account.as_ref().map(|it| &it.session)).await {
+            // A first certificate is kept, because authorities give few for one name.
+            let is_first = before.key().is_none() && next.key().is_some();
+            self.store(operator, &if is_first { next.closed() } else { before }).await?;
             return Err(obstacle);
         }
-        let Some(exposed) = &before.secrets.exposed_account else { return Ok(None) };
+        let Some(exposed) = &exposed else { return Ok(None) };
         let key = before.key();
         let retiring = async { Session::open(exposed).await?.retire(key.as_ref().map(DoorKey::leaf)).await };
         Ok(retiring.await.err().map(|error| format!("{error:#}")))
@@ -147,34 +174,36 @@ impl Door {
         door: &mut Draft,
         directory: &str,
         roots_pem: &str,
-    ) -> Result<Session, Obstacle> {
-        let (generation, secrets) = (self.generation(), &mut door.secrets);
-        let account = match secrets.account.take() {
-            Some(own) if own.directory == directory && own.generation == generation => {
-                AcmeAccount { roots_pem: roots_pem.to_owned(), ..own }
-            }
-            former => {
-                let exposed = former.filter(|former| former.generation != generation);
-                secrets.exposed_account = secrets.exposed_account.take().or(exposed);
-                Session::register(directory, roots_pem, generation).await.map_err(Obstacle::Authority)?
-            }
+    ) -> Result<Account, Obstacle> {
+        let generation = self.generation();
+        let mut own = door.secrets.account.iter().chain(&door.secrets.next_account);
+        let known = own.find(|own| own.directory == directory && own.generation == generation).cloned();
+        let former = known.as_ref().or(door.secrets.account.as_ref()).filter(|own| own.directory == directory);
+        let roots_pem = former.filter(|_| roots_pem.is_empty()).map_or(roots_pem, |own| &own.roots_pem).to_owned();
+        let opening = async {
+            let stored = match known.clone() {
+                Some(own) => AcmeAccount { roots_pem, ..own },
+                None => Session::register(directory, &roots_pem, generation).await?,
+            };
+            let session = Session::open(&stored).await?;
+            Ok(Account { caa_record: caa::record(&session.caa_identity().await?, session.url()), stored, session })
         };
-        let session = Session::open(&account).await.map_err(Obstacle::Authority)?;
-        secrets.account = Some(account);
-        if door.row.account != session.url() {
-            door.row.caa_record =
-                caa::record(&session.caa_identity().await.map_err(Obstacle::Authority)?, session.url());
-            (door.row.account, door.row.thumbprint) = (session.url().to_owned(), session.thumbprint().to_owned());
-            // The certificate in use is not this account's. It serves until the new one has come.
-            door.row.validity = door.row.validity.filter(|_| door.row.generation != generation);
+        let account = opening.await.map_err(Obstacle::Authority)?;
+        if known.is_none() {
+            door.secrets.next_account = Some(account.stored.clone());
+            if door.key().is_none() && door.secrets.account.is_none() {
+                door.adopt(&account);
+            }
             self.store(operator, door).await?;
         }
-        Ok(session)
+        Ok(account)
     }
 
     /// The open door that `wish` asks for, so far without a new certificate from an authority.
-    async fn draft(&self, before: &Draft, Wish { name, ports, source }: Wish) -> Result<Draft, Obstacle> {
-        let Draft { mut row, mut secrets } = before.clone();
+    async fn draft(&self, before: &Draft, account: Option<&Account>, wish: Wish) -> Result<Draft, Obstacle> {
+        let (Wish { name, ports, source }, mut next) = (wish, before.clone());
+        account.into_iter().for_each(|account| next.adopt(account));
+        let Draft { mut row, mut secrets } = next;
         let generation = self.generation();
         let is_exposed = row.generation != generation;
         if is_exposed || !row.is_open {
@@ -183,53 +212,63 @@ impl Door {
         if is_exposed || row.name != name {
             row.validity = None;
         }
-        match source {
+        let (certificate_pem, key_pem) = match source {
             Source::Acme { needs_caa, .. } => {
-                if needs_caa && !caa::binds(&name, &row.account).await.unwrap_or(false) {
-                    return Err(Obstacle::Caa(format!("{name}. CAA {}", row.caa_record)));
+                let record = || format!("{name}. CAA {}", row.caa_record);
+                if needs_caa && !caa::binds(&name, &row.caa_record).await.map_err(|_| Obstacle::Dns(record()))? {
+                    return Err(Obstacle::Caa(record()));
                 }
-                row.needs_caa = needs_caa;
+                return Ok(Draft { row: Row { is_open: true, name, ports, needs_caa, ..row }, secrets });
             }
-            Source::Supplied { certificate_pem, key_pem } => {
-                let key = DoorKey::from_pem(&name, &certificate_pem, &key_pem)
-                    .map_err(|error| Obstacle::Certificate(error.to_string()))?;
-                let (from, until) = validity(&key);
-                if !(from..until).contains(&self.requests().consensus().clock_time()) {
-                    return Err(Obstacle::Certificate("it is not valid today".to_owned()));
-                }
-                if is_exposed && key_pem == secrets.key_pem {
-                    return Err(Obstacle::Certificate(
-                        "a computer from before the key rotation has its key".to_owned(),
-                    ));
-                }
-                secrets = DoorSecrets { certificate_pem, key_pem, account: None, ..secrets };
-                (row.account, row.thumbprint, row.caa_record) = Default::default();
-                (row.needs_caa, row.validity) = (false, Some((from, until)));
+            Source::Supplied { certificate_pem, key_pem } => (certificate_pem, key_pem),
+            Source::Kept if row.account.is_empty() => (secrets.certificate_pem.clone(), secrets.key_pem.clone()),
+            Source::Kept => {
+                return Err(Error::Invalid { field: "acme_directory", why: "must begin with https://" }.into());
             }
+        };
+        let key = DoorKey::from_pem(&name, &certificate_pem, &key_pem)
+            .map_err(|error| Obstacle::Certificate(error.to_string()))?;
+        let (from, until) = validity(&key);
+        if !(from..until).contains(&self.requests().consensus().clock_time()) {
+            return Err(Obstacle::Certificate("it is not valid today".to_owned()));
         }
+        if is_exposed && key_pem == secrets.key_pem {
+            return Err(Obstacle::Certificate("a computer from before the key rotation has its key".to_owned()));
+        }
+        secrets = DoorSecrets { certificate_pem, key_pem, account: None, ..secrets };
+        (row.account, row.thumbprint, row.caa_record) = Default::default();
+        (row.needs_caa, row.validity) = (false, Some((from, until)));
         Ok(Draft { row: Row { is_open: true, name, ports, ..row }, secrets })
     }
 
     /// Tries the ports from this unit, gets the certificate if one is needed, and visits the door as a browser would.
-    async fn finish(&self, operator: Actor, door: &mut Draft, session: Option<&Session>) -> Result<(), Obstacle> {
+    async fn finish(
+        &self,
+        operator: Actor,
+        before: &Draft,
+        door: &mut Draft,
+        session: Option<&Session>,
+    ) -> Result<(), Obstacle> {
         let (name, ports) = (door.row.name.clone(), door.row.ports);
-        for port in [ports.pages, ports.programs].into_iter().filter(|port| *port != 0) {
-            let address = format!("{name}:{port}");
-            until_it_answers(&name, port, || async { Ok(Network::System.connect(&address, None).await.map(drop)?) })
-                .await?;
+        let mut meanwhile = if before.row.is_open { before.clone() } else { door.clone() };
+        if session.is_some() {
+            (meanwhile.row.thumbprint, meanwhile.row.ports.challenge) = (door.row.thumbprint.clone(), ports.challenge);
         }
+        if meanwhile.row != before.row {
+            self.store(operator, &meanwhile).await?;
+        }
+        let open = meanwhile.row.ports;
+        try_ports(&name, ports, |port| [open.pages, open.programs].contains(&port)).await?;
         if let Some(session) = session {
             until_it_answers(&name, ports.challenge, || {
                 acme::try_challenge(&name, ports.challenge, session.thumbprint())
             })
             .await?;
-            if door
-                .row
-                .validity
-                .is_none_or(|validity| is_renewal_due(validity, self.requests().consensus().clock_time()))
-            {
+            let (own, now) = (door.row.validity.and(door.key()), self.requests().consensus().clock_time());
+            let advice = async { session.renewal_advice(own.as_ref()?).await }.await.map(|(from, _)| from);
+            if door.row.validity.is_none_or(|validity| renewal_time(validity, advice) <= now) {
                 (door.secrets.certificate_pem, door.secrets.key_pem) =
-                    session.order(&name).await.map_err(Obstacle::Authority)?;
+                    session.order(&name, own.as_ref()).await.map_err(Obstacle::Authority)?;
             }
         }
         let key =
@@ -237,6 +276,7 @@ impl Door {
         (door.row.validity, door.row.generation) = (Some(validity(&key)), self.generation());
         door.secrets.exposed_account = None;
         self.store(operator, door).await?;
+        try_ports(&name, ports, |_| true).await?;
         // A network of programs alone has no page that could answer.
         if self.offering(&self.requests().consensus().status(), Sign::OwnStaff).is_empty() {
             return Ok(());
@@ -258,6 +298,17 @@ impl Door {
         self.read_row();
         Ok(())
     }
+}
+
+async fn try_ports(name: &str, ports: Ports, is_open: impl Fn(u16) -> bool) -> Result<(), Obstacle> {
+    for port in [ports.pages, ports.programs] {
+        if port != 0 && is_open(port) {
+            let address = format!("{name}:{port}");
+            until_it_answers(name, port, || async { Ok(Network::System.connect(&address, None).await.map(drop)?) })
+                .await?;
+        }
+    }
+    Ok(())
 }
 
 async fn until_it_answers<F>(name: &str, port: u16, attempt: impl Fn() -> F) -> Result<(), Obstacle>

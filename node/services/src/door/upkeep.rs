@@ -1,18 +1,10 @@
-//! What units do for an open door by themselves: each visits it every hour, and one renews its certificate.
+//! Each unit visits an open door every hour.
 
-use super::acme::Session;
 use super::{Door, Open, caa};
 use crate::monitoring::signs::Sign;
-use anyhow::Context as _;
 use plantao_client_core::transport::{DoorKey, certificate_at};
-use plantao_domain::command::Tag;
-use plantao_domain::door::RenewDoor;
-use plantao_domain::{ClusterTime, Command, digest};
-use plantao_node_data::requests::people::door::DoorSecrets;
-use plantao_node_data::requests::propose_as_node;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
-use tracing::{info, warn};
 
 const VISIT_EVERY: Duration = Duration::from_secs(3_600);
 const VISIT_TIME_MAX: Duration = Duration::from_secs(15);
@@ -24,9 +16,6 @@ const FAILURES_MIN: u32 = 5;
 /// The stand-in may show the former certificate for this long after a change.
 const SWITCH_TIME_MAX: Duration = Duration::from_secs(15);
 const LOOK_EVERY: Duration = Duration::from_secs(1);
-/// After a failed renewal. The pause doubles, and stays within the five failures in an hour that Let's Encrypt allows.
-const RETRY_AFTER: Duration = Duration::from_secs(120);
-const RETRY_AFTER_MAX: Duration = Duration::from_secs(6 * 3_600);
 
 /// What this unit's last visit found.
 #[derive(Clone, Copy, Default, Debug)]
@@ -40,16 +29,6 @@ pub(super) enum Fault {
     Unreachable,
     ForeignCertificate,
     NoCaaRecord,
-}
-
-pub(super) fn validity(key: &DoorKey) -> (ClusterTime, ClusterTime) {
-    let time = |seconds: i64| ClusterTime::saturating_from_millis(seconds.saturating_mul(1_000));
-    (time(key.validity.0), time(key.validity.1))
-}
-
-/// With a third of its life left, as authorities advise.
-pub(super) fn is_renewal_due((from, until): (ClusterTime, ClusterTime), now: ClusterTime) -> bool {
-    until.millis() - now.millis() < (until.millis() - from.millis()) / 3
 }
 
 impl Door {
@@ -101,47 +80,6 @@ impl Door {
             sleep(LOOK_EVERY).await;
         }
     }
-
-    pub(super) async fn renew(&self) {
-        let mut pause = RETRY_AFTER;
-        loop {
-            sleep(LOOK_EVERY).await;
-            let Some(open) = self.open().filter(|open| self.is_renewer(open)) else { continue };
-            let Err(error) = self.order_next(&open).await else {
-                info!("the door has a new certificate");
-                pause = RETRY_AFTER;
-                continue;
-            };
-            warn!(error = format!("{error:#}"), "the door's certificate was not renewed");
-            sleep(pause).await;
-            pause = (pause * 2).min(RETRY_AFTER_MAX);
-        }
-    }
-
-    /// The first unit that works renews. If two believe that they are the first, the rule keeps one result.
-    fn is_renewer(&self, Open { row, .. }: &Open) -> bool {
-        let consensus = self.requests().consensus();
-        let is_due = row.validity.is_some_and(|validity| is_renewal_due(validity, consensus.clock_time()));
-        is_due && !row.account.is_empty() && {
-            let status = consensus.status();
-            self.hears_gate(&status) && self.offering(&status, Sign::Writes).first() == Some(&status.node)
-        }
-    }
-
-    async fn order_next(&self, Open { row, secrets }: &Open) -> anyhow::Result<()> {
-        let (secrets, _) = secrets.as_ref().context("the door's secrets do not open")?;
-        let session = Session::open(secrets.account.as_ref().context("the door has no account")?).await?;
-        let (certificate_pem, key_pem) = session.order(&row.name).await?;
-        let validity = validity(&DoorKey::from_pem(&row.name, &certificate_pem, &key_pem)?);
-        // Wrong clocks would otherwise order a certificate every second.
-        anyhow::ensure!(!is_renewal_due(validity, self.requests().consensus().clock_time()), "the clocks are ahead");
-        let secrets = self.requests().seal_door(&DoorSecrets { certificate_pem, key_pem, ..secrets.clone() })?;
-        let renewal = RenewDoor { seen: Tag(digest::of_bytes(&row.secrets.0)), validity, secrets };
-        propose_as_node(self.requests(), &self.0.parts.identity, Command::RenewDoor(renewal)).await?.confirmed()?;
-        self.requests().up_to_date().await?;
-        self.read_row();
-        Ok(())
-    }
 }
 
 impl Findings {
@@ -158,7 +96,7 @@ async fn inspect(Open { row, .. }: &Open, key: &DoorKey) -> Result<(), Fault> {
         return Err(Fault::ForeignCertificate);
     }
     // A name server that fails says nothing about the record.
-    if row.needs_caa && !caa::binds(&row.name, &row.account).await.unwrap_or(true) {
+    if row.needs_caa && !caa::binds(&row.name, &row.caa_record).await.unwrap_or(true) {
         return Err(Fault::NoCaaRecord);
     }
     Ok(())

@@ -22,9 +22,12 @@ pub struct DoorSecrets {
     /// `None` if the operator supplies the certificate.
     #[n(3)]
     pub account: Option<AcmeAccount>,
-    /// The account from before a key rotation, until its certificate is replaced and revoked.
+    /// Here version 0.3.0 keeps the account from before a key rotation, until its certificate is replaced and revoked.
     #[n(4)]
     pub exposed_account: Option<AcmeAccount>,
+    /// A new account that waits for its CAA record or its first certificate.
+    #[n(5)]
+    pub next_account: Option<AcmeAccount>,
 }
 
 #[derive(Clone, Encode, Decode)]

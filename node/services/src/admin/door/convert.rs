@@ -17,7 +17,8 @@ pub(super) fn wish(request: v1::OpenDoorRequest) -> Result<Wish, Error> {
             why: "needs a DNS name such as porta.clinica.example, without https:// or a port",
         });
     }
-    let is_supplied = !request.certificate_pem.is_empty();
+    let is_kept = request.certificate_pem.is_empty() && request.acme_directory.is_empty();
+    let is_supplied = is_kept || !request.certificate_pem.is_empty();
     let port = |port: u32| u16::try_from(port).or(Err(Error::Invalid { field: "port", why: "is at most 65535" }));
     let challenge = if is_supplied { 0 } else { port(request.challenge_port)? };
     let ports = Ports { pages: port(request.port)?, challenge, programs: port(request.programs_port)? };
@@ -26,7 +27,9 @@ pub(super) fn wish(request: v1::OpenDoorRequest) -> Result<Wish, Error> {
     {
         return Err(Error::Invalid { field: "port", why: "must differ from 0 and from the door's other ports" });
     }
-    let source = if is_supplied {
+    let source = if is_kept {
+        Source::Kept
+    } else if is_supplied {
         Source::Supplied { certificate_pem: request.certificate_pem, key_pem: request.key_pem }
     } else if request.acme_directory.starts_with("https://") {
         Source::Acme {
@@ -60,8 +63,12 @@ pub(in crate::admin) fn door(door: &Door) -> Result<v1::Door, Error> {
     let Some(row) = door.row()? else {
         return Ok(v1::Door { units, risk_accepted: is_accepted, ..Default::default() });
     };
+    let account = door.requests().open_door(&row.secrets).ok().and_then(|secrets| secrets.account);
     Ok(v1::Door {
         open: row.is_open,
+        challenge_port: row.ports.challenge.into(),
+        without_caa: !row.account.is_empty() && !row.needs_caa,
+        acme_directory: account.map(|account| account.directory).unwrap_or_default(),
         risk_accepted: is_accepted && !row.is_open,
         port: row.ports.pages.into(),
         programs_port: row.ports.programs.into(),

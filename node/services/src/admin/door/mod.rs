@@ -42,6 +42,10 @@ fn refuse(obstacle: Obstacle) -> Status {
             (2683, "point the name at the off-site node in the DNS, wait until that holds, and repeat the command")
         }
         Obstacle::Caa(_) => (2684, "add the record, wait until the DNS gives it, and repeat the command"),
+        Obstacle::Dns(_) => (
+            2684,
+            "check the name servers of the unit and of the domain, add the record if it is missing, and repeat the command",
+        ),
         Obstacle::Port(..) => (
             2685,
             "check that the name leads to the off-site node, and that the port is free there and open in its firewall",

@@ -1,0 +1,100 @@
+//! Renews the door's certificate. The units take turns, because one of them may not reach the authority.
+
+use super::acme::Session;
+use super::{Door, Open};
+use crate::monitoring::signs::Sign;
+use anyhow::Context as _;
+use plantao_client_core::transport::DoorKey;
+use plantao_domain::command::Tag;
+use plantao_domain::door::RenewDoor;
+use plantao_domain::{ClusterTime, Command, digest};
+use plantao_node_data::requests::people::door::DoorSecrets;
+use plantao_node_data::requests::propose_as_node;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+use tracing::{info, warn};
+
+const LOOK_EVERY: Duration = Duration::from_secs(1);
+/// Let's Encrypt allows five failures in an hour. A short certificate gets shorter turns.
+const TURN_MAX: Duration = Duration::from_secs(15 * 60);
+/// Between two attempts of one unit, and between two questions for the authority's advice.
+const PAUSE_MAX: Duration = Duration::from_secs(6 * 3_600);
+const ADVICE_PAUSE_MIN: Duration = Duration::from_secs(60);
+
+pub(super) fn validity(key: &DoorKey) -> (ClusterTime, ClusterTime) {
+    let time = |seconds: i64| ClusterTime::saturating_from_millis(seconds.saturating_mul(1_000));
+    (time(key.validity.0), time(key.validity.1))
+}
+
+/// With a third of its life left, or earlier if the authority advises that, as it does for a revoked certificate.
+pub(super) fn renewal_time((from, until): (ClusterTime, ClusterTime), advice: Option<ClusterTime>) -> ClusterTime {
+    let usual = ClusterTime::saturating_from_millis(until.millis() - (until.millis() - from.millis()) / 3);
+    advice.map_or(usual, |advised| advised.min(usual))
+}
+
+impl Door {
+    pub(super) async fn renew(&self) {
+        // Also those that succeeded, in case the authority calls every new certificate due.
+        let mut attempts = 0;
+        loop {
+            sleep(LOOK_EVERY).await;
+            if let Some(open) = self.open().filter(|open| !open.row.account.is_empty()) {
+                self.renew_in_turn(&open, &mut attempts).await;
+            }
+        }
+    }
+
+    /// Returns when the door has changed. If two units order at once, the rule keeps one result.
+    async fn renew_in_turn(&self, open: &Arc<Open>, attempts: &mut u32) -> Option<()> {
+        let (validity, (secrets, key)) = (open.row.validity?, open.secrets.as_ref()?);
+        let turn = TURN_MAX.min(Duration::from_millis(validity.1.millis().abs_diff(validity.0.millis()) / 18));
+        let (consensus, mut advice) = (self.requests().consensus(), None);
+        let (mut ask_at, mut since) = (Instant::now(), Instant::now());
+        while Arc::ptr_eq(open, &self.open()?) {
+            if Instant::now() >= ask_at {
+                let asked =
+                    async { Session::open(secrets.account.as_ref()?).await.ok()?.renewal_advice(key).await }.await;
+                ask_at =
+                    Instant::now() + asked.map_or(PAUSE_MAX, |(_, pause)| pause.clamp(ADVICE_PAUSE_MIN, PAUSE_MAX));
+                advice = asked.map(|(from, _)| from).or(advice);
+            }
+            let status = consensus.status();
+            let units = self.offering(&status, Sign::Writes);
+            let is_due = renewal_time(validity, advice) <= consensus.clock_time() && self.hears_gate(&status);
+            let turns =
+                units.iter().filter(|unit| *attempts > 0 || **unit < status.node).map(|_| turn).sum::<Duration>();
+            if !is_due {
+                (since, *attempts) = (Instant::now(), 0);
+            } else if units.contains(&status.node)
+                && since.elapsed() >= (turns * 1.max(*attempts)).min(PAUSE_MAX.max(turns))
+            {
+                match self.order_next(open).await {
+                    Ok(()) => info!("the door has a new certificate"),
+                    Err(error) => warn!(error = format!("{error:#}"), "the door's certificate was not renewed"),
+                }
+                (since, *attempts) = (Instant::now(), *attempts + 1);
+            }
+            sleep(LOOK_EVERY).await;
+        }
+        None
+    }
+
+    async fn order_next(&self, Open { row, secrets }: &Open) -> anyhow::Result<()> {
+        let (secrets, former) = secrets.as_ref().context("the door's secrets do not open")?;
+        let session = Session::open(secrets.account.as_ref().context("the door has no account")?).await?;
+        let (certificate_pem, key_pem) = session.order(&row.name, Some(former)).await?;
+        let validity = validity(&DoorKey::from_pem(&row.name, &certificate_pem, &key_pem)?);
+        // Wrong clocks would otherwise order a certificate every second.
+        anyhow::ensure!(
+            self.requests().consensus().clock_time() < renewal_time(validity, None),
+            "the clocks are ahead"
+        );
+        let secrets = self.requests().seal_door(&DoorSecrets { certificate_pem, key_pem, ..secrets.clone() })?;
+        let renewal = RenewDoor { seen: Tag(digest::of_bytes(&row.secrets.0)), validity, secrets };
+        propose_as_node(self.requests(), &self.0.parts.identity, Command::RenewDoor(renewal)).await?.confirmed()?;
+        self.requests().up_to_date().await?;
+        self.read_row();
+        Ok(())
+    }
+}
