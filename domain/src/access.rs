@@ -79,7 +79,7 @@ mod tests {
         Module::Privacy,
         Module::Backups,
     ];
-    const ACTIONS: [Action; 27] = [
+    const ACTIONS: [Action; 28] = [
         Action::Read,
         Action::Create,
         Action::Amend,
@@ -107,6 +107,7 @@ mod tests {
         Action::Withdraw,
         Action::Hold,
         Action::Erase,
+        Action::Extend,
     ];
 
     fn print() -> String {

@@ -115,6 +115,9 @@ pub enum Action {
     /// A patient's key is destroyed, or a node has removed what was left of it.
     #[n(26)]
     Erase,
+    /// A manager extends provisional work.
+    #[n(27)]
+    Extend,
 }
 
 /// What an entry is about.

@@ -87,12 +87,12 @@ assert((await alerts(other)).includes(MISSING));
 await shows(other, "prontuario-incompleto", "bad", MISSING);
 await submit(other, "Salvar", { texto: "Escrita sem internet" });
 mend("centro-router");
-await shows(desk, "voltou", "good", "A internet voltou");
+await shows(desk, "voltou", "good", "A conexão voltou");
 await until(async () => !(await alerts(other)).includes("incompleto"));
 await sees(other, "Alergia: Lidocaína");
 
 cutLine();
-await shows(desk, "provisorio", "warn", "Sem internet desde");
+await shows(desk, "provisorio", "warn", "Sem contato com");
 await submit(other, "Salvar", { texto: "Presa no computador" });
 await sees(desk, "1 alteração está salva só nesta unidade");
 await other.context().close();

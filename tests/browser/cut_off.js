@@ -71,7 +71,7 @@ const afar = await signIn("centro", "marta", DESK);
 
 run(world.cut);
 within("the page is provisional", await sees(wall, "PODE TRABALHAR, PROVISÓRIO"), 15_000);
-await sees(second, /Pode trabalhar, em modo provisório. Sem internet desde/);
+await sees(second, /Pode trabalhar, em modo provisório. Sem contato com .* desde/);
 
 // A browser that the page has never seen signs in, registers, books and checks in.
 const desk = await signIn("jardins", "julia", DESK);
@@ -99,7 +99,7 @@ await sees(desk, "Chegou: Caio Almeida");
 assert.doesNotMatch(await desk.content(), /Desfazer|Bloquear|Trocar minha senha/);
 await look(desk, "agenda-provisoria");
 const block = { novo: randomUUID(), de: seat.profissional, dia: DAY, hora: "17:00", fim: "18:00", motivo: "Reunião" };
-assert.match((await julia.post("/bloqueio", block, 503)).text, /precisa de internet/);
+assert.match((await julia.post("/bloqueio", block, 503)).text, /precisa de conexão/);
 const taken = { novo: randomUUID(), paciente: ana, dia: DAY, hora: "15:30", minutos: 30, ...seat };
 assert.match((await julia.post("/agendamento", taken, 409)).text, /já tem neste horário: Caio Almeida/);
 const repeated = { novo: caio, nome: "Caio Almeida", telefones: "11 95000-0000" };
@@ -160,7 +160,7 @@ within("Centro has the patient, the note and the photograph", await until(arrive
 const photograph = (await colleague.get(`/fotos?paciente=${caio}`)).text.match(/foto\?id=([\w-]+)/)[1];
 const [sent, received] = await Promise.all([helena, colleague].map((client) => client.get(`/arquivo?id=${photograph}`)));
 assert(received.status === 200 && received.bytes.equals(sent.bytes));
-await sees(desk, /A internet voltou às \d\d:\d\d/);
+await sees(desk, /A conexão voltou às \d\d:\d\d/);
 await sees(desk, "Pendências · 1");
 await sees(desk, "Uma pendência precisa de você");
 await until(async () => !(await desk.innerText("#content")).includes("a confirmar"));
@@ -227,7 +227,7 @@ await submit(second, "Sair");
 await sees(second, "Seu acesso");
 
 run(world.mend);
-await sees(room, /A internet voltou às.*alterações foram confirmadas/s);
+await sees(room, /A conexão voltou às.*alterações foram confirmadas/s);
 await afar.waitForURL(/entrar/);
 await room.goto(`${here}/pendencias`);
 await look(room, "pendencias-de-todo-tipo");

@@ -294,7 +294,7 @@ await picture(wall, "provisorio", { ...SIZES.wall, height: 600 }, ["PODE TRABALH
 await sees(desk, "Caio Almeida");
 await desk.setViewportSize(SIZES.agenda);
 await desk.evaluate("document.querySelector('.grid').scrollTop = 0");
-await picture(desk, "agenda-provisoria", SIZES.agenda, ["Sem internet desde", "3 alterações estão salvas só nesta unidade", "a confirmar"]);
+await picture(desk, "agenda-provisoria", SIZES.agenda, ["Sem contato com", "3 alterações estão salvas só nesta unidade", "a confirmar"]);
 await desk.emulateMedia({ media: "print" });
 await desk.evaluate("document.body.style.padding = '1cm'");
 await picture(desk, "agenda-impressa", SIZES.paper, ["destrua após o uso", "(11) 95555-0101"]);

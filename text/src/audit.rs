@@ -52,6 +52,7 @@ const KEYS: &[(&str, &str)] = &[
     ("emergency", "abriu em emergência"),
     ("hold", "abriu pendência"),
     ("erase", "eliminou"),
+    ("extend", "prorrogou o modo provisório"),
     ("block", "alterou bloqueio"),
     ("person", "pessoa"),
     ("people", "pessoas"),

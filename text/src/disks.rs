@@ -15,8 +15,8 @@ crate::sentences::sentences! {
         "passwords and authenticators are those of that time too: a person who changed them later needs a new invitation (plantao \
          person reset)";
     outbox_left(count, place) =
-        "A caixa de saída deste nó tem {count} pedidos de trabalho provisório, que nenhuma restauração traz. Entregue-os depois: plantao outbox import {place}",
-        "This node's outbox has {count} requests of provisional work, which no restore brings. Deliver them afterwards: plantao outbox import {place}";
+        "A caixa de saída desta cópia tem {count} pedidos de trabalho provisório, que não foram conferidos. Depois de restaurar, entregue-os: plantao outbox import {place}",
+        "This copy's outbox has {count} requests of provisional work, which were not checked. After a restore, deliver them: plantao outbox import {place}";
     all_written() = "Nenhuma gravação está em andamento.", "Nothing is being written.";
     clone_found() =
         "Esta cópia foi duplicada de outra. A rede passa a acompanhar as duas, cada uma com o seu id.",

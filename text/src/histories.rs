@@ -40,7 +40,6 @@ pub enum HistorySay<'a> {
     Continuous,
     Gap { from: &'a str, to: &'a str },
     Filled { node: &'a str },
-    CutOff { node: &'a str },
     Repaired(u64),
     DamageRemains { files: usize, place: &'a str },
     LacksImages { chunks: u64, place: &'a str },
@@ -104,12 +103,6 @@ impl HistorySay<'_> {
             Self::Filled { node } => (
                 format!("O backup de {node} completou um intervalo que faltava."),
                 format!("The archive of {node} supplied a period that was missing."),
-            ),
-            Self::CutOff { node } => (
-                format!(
-                    "{node} está sem contato com o líder, então podem faltar alterações feitas em outras unidades."
-                ),
-                format!("{node} has no contact with a leader, so changes from other units may be missing."),
             ),
             Self::Repaired(files) => (
                 format!("Arquivos danificados que foram substituídos: {files}. Se isso se repetir, troque o disco."),

@@ -18,6 +18,7 @@ pub mod cases;
 mod certificates;
 pub mod claims;
 pub mod codes;
+pub mod deadlines;
 pub mod desk;
 pub mod disks;
 pub mod doctor;

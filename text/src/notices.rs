@@ -358,6 +358,18 @@ pub const PRUNING_ALLOWED: Step = [
     "Por até uma hora, esse computador pode apagar os próprios backups. O que ele apagar pode voltar por 30 dias.",
     "Se ninguém planejou essa limpeza, peça à TI que a desfaça com plantao computer undelete.",
 ];
+/// restic has tried to forget the last complete snapshot.
+pub const PRUNING_UNDONE: Step = [
+    "um computador tentou apagar o seu último backup completo",
+    "A rede recusou, encerrou a permissão de apagar e traz de volta o que foi apagado com ela.",
+    "Peça à TI para obter um backup completo antes de repetir a limpeza. Ela começa por: plantao computer list",
+];
+/// The network has learned of an extension.
+pub const WORK_EXTENDED: Step = [
+    "um gestor prorrogou o modo provisório de uma unidade",
+    "Isso ocorreu enquanto ela estava sem contato. Quem perdeu o acesso em outra unidade pôde continuar entrando nela.",
+    "Confira a página Pendências. A trilha de auditoria diz quem prorrogou e quando.",
+];
 /// The off-site node takes visitors from the internet.
 pub const DOOR_OPENED: Step = [
     "a TI abriu a porta",

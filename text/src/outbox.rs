@@ -156,6 +156,23 @@ crate::sentences::sentences! {
     accepting(node, since, until) =
         "▲ {node} está isolado desde {since} e aceita trabalho provisório até {until} → restabeleça a conexão e não apague o disco",
         "▲ {node} has been cut off since {since}, and takes provisional work until {until} → restore its link, and keep its disk";
+    accepting_without_end(node, since) =
+        "▲ {node} está isolado desde {since} e aceita trabalho provisório sem prazo → restabeleça a conexão e faça backup todo dia",
+        "▲ {node} has been cut off since {since}, and takes provisional work without a deadline → restore its link, and back up daily";
+    copied(count, node) =
+        "A cópia também tem a caixa de saída de {node}, criptografada. Pedidos de trabalho provisório: {count}.",
+        "The copy also has the outbox of {node}, encrypted. Requests of provisional work: {count}.";
+    not_copied(count, node) =
+        "▲ Faltam na cópia {count} alterações provisórias de {node} → faça backup em um disco, nessa unidade; um bucket não as guarda",
+        "▲ The copy lacks {count} provisional changes of {node} → back up to a disk, in that unit; a bucket does not take them";
+    still_on_copy(place) =
+        "▲ A cópia guarda trabalho provisório que a rede não tem → se aquele computador se perdeu: plantao outbox import {place}",
+        "▲ The copy holds provisional work that the network lacks → if that computer is lost: plantao outbox import {place}";
+    not_asked(node) =
+        "▲ {node} pode ter trabalho provisório que falta na cópia → se a falha durar, faça backup em um disco nessa unidade",
+        "▲ {node} may have provisional work that the copy lacks → if the outage lasts, back up to a disk in that unit";
+    written_without_all() =
+        "A cópia foi gravada, mas pode não ter todo o trabalho recente.", "The copy was written, but may lack recent work.";
     delivering(node) =
         "{node} está enviando o que guardou. Se os números não caírem: plantao explain PlantaoOutboxStalled",
         "{node} is delivering what it kept. If the numbers do not fall: plantao explain PlantaoOutboxStalled";
@@ -175,8 +192,8 @@ crate::sentences::sentences! {
         "▲ {node} usa uma cópia antiga dos dados e não aceita trabalho → plantao status; importe a caixa de saída antes de apagar os dados",
         "▲ {node} runs on an old copy of its data, and takes no work → plantao status; import its outbox before you delete the data";
     cut_off_too_long(node, since) =
-        "▲ {node} está isolado desde {since}, além de outbox.accept_for, e não aceita mais trabalho → restabeleça a conexão",
-        "▲ {node} has been cut off since {since}, longer than outbox.accept_for, and takes no more work → restore its link";
+        "▲ {node} está isolado desde {since}, além de outbox.accept_for, e não aceita mais trabalho → restabeleça a conexão; a página de lá diz se um gestor pode prorrogar",
+        "▲ {node} has been cut off since {since}, longer than outbox.accept_for, and takes no more work → restore its link; its page says whether a manager can extend the work";
     full(node) =
         "▲ A caixa de saída de {node} está cheia, ou o disco falha → restabeleça a conexão e confira o disco: plantao doctor",
         "▲ The outbox of {node} is full, or its disk fails → restore its link, and check the disk: plantao doctor";

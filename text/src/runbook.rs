@@ -4,6 +4,7 @@
 
 mod data;
 mod hub;
+mod pair;
 
 use super::pt_br::count;
 
@@ -85,8 +86,10 @@ impl Network {
 /// All pages, in the order in which they are read.
 pub fn pages(network: &Network) -> Vec<Page> {
     let mut pages = vec![first(network), notice(network), planned(network)];
-    let lost = |place: &Place| {
-        if Some(place.number) == network.hub { hub::lost(network, place) } else { lost(network, place) }
+    let lost = |place: &Place| match pair::partner(network, place) {
+        Some(other) => pair::lost(network, place, other),
+        None if Some(place.number) == network.hub => hub::lost(network, place),
+        None => lost(network, place),
     };
     pages.extend(network.places.iter().map(lost));
     pages.extend([majority(network), data::undo(network), data::everything_lost(network), data::ransomware(network)]);
@@ -140,7 +143,7 @@ fn kind(place: &Place) -> &'static str {
 /// What the network bears while this many voters are left.
 fn bears(left: usize, majority: usize) -> String {
     match left.saturating_sub(majority) {
-        0 => "se mais um votante parar, nada é gravado".to_owned(),
+        0 => "se mais um votante parar, o trabalho fica provisório".to_owned(),
         more => format!("a rede suporta a perda de mais {}", count(more as u64, "votante", "votantes")),
     }
 }
@@ -175,7 +178,7 @@ fn first(network: &Network) -> Page {
          ## Os nós desta rede\n\n\
          | nó | número | papel | local | país | mídia | endereço entre os nós |\n|---|---|---|---|---|---|---|\n{rows}\n\
          Líder: **{leader}**. Se ele parar, assume: **{}**.\n\
-         A rede tem {} e grava enquanto {} deles funcionarem: {}.\n\n\
+         A rede tem {} e confirma gravações enquanto {} deles funcionarem: {}.\n\n\
          ## Para quem ligar\n\n{}\n\
          ## Comece sempre por aqui\n\n\
          O comando `plantao` funciona no primeiro computador da rede, como root, e nos computadores dos operadores. Em \
@@ -212,7 +215,7 @@ fn notice(network: &Network) -> Page {
          1. **Espere dez segundos e tente uma vez de novo.** Quase sempre outra unidade já assumiu.\n\
          2. Se aparecer \"resultado desconhecido\", **não repita**: abra a agenda e veja se o horário ficou marcado.\n\
          3. Se a página diz **PODE TRABALHAR, PROVISÓRIO**, continue trabalhando: o que aparece como *a confirmar* segue para as \
-         outras unidades quando a conexão voltar.\n\
+         outras unidades quando a conexão voltar. Se há um prazo, a página o mostra, e diz se a gerência pode prorrogá-lo.\n\
          4. Se a página diz **SÓ CONSULTA**, ou não abre, por mais de dois minutos, anote em papel: nome, telefone, profissional, horário **e a hora da anotação**. \
          Diga \"vou confirmar por telefone\". Não prometa encaixes.\n\
          5. Ligue para quem está de plantão:\n\n{}\n\
@@ -268,7 +271,7 @@ fn lost(network: &Network, place: &Place) -> Page {
     let enough = left >= network.majority();
     let happens = match (leads, place.votes, enough) {
         (_, _, false) => {
-            "Sem ele não há maioria: **nada mais é gravado** até ele voltar. A agenda continua disponível para consulta."
+            "Sem ele não há maioria: **o trabalho fica provisório** até ele voltar. Se ele se perdeu, siga `maioria-perdida.md` em vez do passo 4."
                 .to_owned()
         }
         (true, _, true) => format!(
@@ -298,7 +301,7 @@ fn lost(network: &Network, place: &Place) -> Page {
     };
     let card =
         if place.keyed { " Se a página diz *Computador trancado*, digite nela o cartão da unidade." } else { "" };
-    let bears = if enough { bears(left, network.majority()) } else { "nada é gravado até ele voltar".to_owned() };
+    let bears = if enough { bears(left, network.majority()) } else { "nada é confirmado até ele voltar".to_owned() };
     let body = format!(
         "{} em **{}** ({}), mídia {}, endereço {}.\n\n\
          ## Quem age\nQuem está no local liga o computador e olha a tela; a operação decide.\n\n{}\n\
@@ -360,7 +363,7 @@ fn majority(network: &Network) -> Page {
     let revocation = |place: &Place| format!("   - {}: `plantao pki revoke {} --machine`\n", place.name, place.number);
     let revocations: String = network.places.iter().map(revocation).collect();
     let body = format!(
-        "A rede tem {} e só grava se pelo menos {} funcionarem. A agenda continua disponível para consulta em cada nó que \
+        "A rede tem {} e só confirma gravações se pelo menos {} funcionarem. O trabalho segue provisório em cada unidade cujo nó \
          funciona.\n\n{list}\n{hub}\
          ## Quem age\nDuas pessoas juntas: a operação e quem responde pela rede.\n\n{}\n\
          ## Tenha à mão\nO pendrive da autoridade certificadora e a senha de papel. Sem eles, nenhum computador novo entra na \

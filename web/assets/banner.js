@@ -67,10 +67,10 @@ export function followContent(page) {
   draw();
 }
 
-banner.addEventListener("click", async (event) => {
+document.addEventListener("click", async (event) => {
   const button = /** @type {Element} */ (event.target);
   if (button.matches("[data-print]")) print();
-  if (!button.matches("[data-copy]")) return;
+  if (!button.matches("#banner [data-copy]")) return;
   const isCopied = await navigator.clipboard?.writeText(typed()).then(() => true, () => false);
   if (!isCopied) [...document.querySelectorAll("textarea")].find(({ value }) => value)?.select();
   button.textContent = isCopied ? "Texto copiado" : "Texto selecionado: tecle Ctrl+C";

@@ -5,7 +5,7 @@
 
 use crate::call::{Call, Cookie};
 use crate::door::{Computer, Elsewhere, Through};
-use crate::sight::Sight;
+use crate::sight::{Sight, deadline_of};
 use crate::standing::Standing;
 use crate::visit::Visit;
 use crate::when::{self, Zone};
@@ -14,7 +14,7 @@ use askama::Template;
 use plantao_proto::public::v1::OutboxCondition;
 
 /// Long enough to call IT and to print the next day's agenda, also across a night.
-const END_IS_NEAR_MS: i64 = 16 * 3_600_000;
+const END_IS_NEAR_MS: i64 = 24 * 3_600_000;
 /// Afterwards, the count in the menu is all that remains of an outage.
 const RETURN_SHOWN_MS: i64 = 30 * 60_000;
 pub(crate) const CANNOT_SWITCH: &str =
@@ -72,24 +72,19 @@ impl Banner {
         let dormant = Notice::dormant(&call.sight.contact);
         let Some(visit) = visit else { return Self { shown: Vec::new(), dormant } };
         let (sight, zone, now_ms) = (&call.sight, &visit.zone, when::now_ms());
-        let mut shown = Vec::new();
+        let (mut shown, elsewhere) = (Vec::new(), gaps::work_elsewhere(visit));
+        // The line may have worked for most of the time in which this computer was off.
+        let cause = if elsewhere.is_some() { "Sem contato com a rede" } else { sight.cause() };
         match (visit.standing(), call.through(), sight.outbox_of(&visit.unit.id)) {
             (Standing::Works, Some(through), _) => shown.push(Notice::at_the_door(through)),
             (Standing::Works, None, outbox) => {
                 shown.extend(outbox.and_then(|outbox| Notice::returned(outbox, visit.unit.pending, zone, now_ms)));
             }
             (Standing::Provisional, None, Some(outbox)) => {
-                shown.push(Notice::provisional(outbox, zone));
-                shown.extend(Notice::provisional_ends(outbox, zone, now_ms));
+                shown.push(Notice::provisional(outbox, cause, zone));
+                shown.extend(Notice::provisional_ends(outbox, now_ms));
             }
             _ => shown.push(Notice::read_only(visit)),
-        }
-        let elsewhere = gaps::work_elsewhere(visit);
-        if sight.has_internet {
-            shown.iter_mut().for_each(|notice| notice.blame("A rede não confirma gravações"));
-        } else if elsewhere.is_some() {
-            // The line may have worked for most of the time in which this computer was off.
-            shown.iter_mut().for_each(|notice| notice.blame("Sem contato com a rede"));
         }
         shown.extend(elsewhere.map(Notice::work_elsewhere));
         shown.extend(Notice::clock(sight));
@@ -214,7 +209,7 @@ impl Notice {
     }
 
     fn work_elsewhere((elsewhere, title): (Elsewhere, String)) -> Self {
-        let step = "Isso aparece quando a internet voltar. Até lá, confirme horários e alergias com cada paciente.";
+        let step = "Isso aparece quando a conexão voltar. Até lá, confirme horários e alergias com cada paciente.";
         match elsewhere {
             Elsewhere::Certainly => Self::new(Topic::WorkElsewhere, "bad", &title, step),
             Elsewhere::Possibly => Self::new(Topic::PerhapsElsewhere, "warn", &title, step),
@@ -227,27 +222,23 @@ impl Notice {
         Some(Self::new(topic, "warn", &format!("{what}."), step))
     }
 
-    /// Names another cause than the line.
-    fn blame(&mut self, cause: &str) {
-        self.title = self.title.replace("Sem internet", cause).replace("A internet", "A rede");
-        self.step = self.step.replace("a internet voltar", "a rede voltar");
-    }
-
-    fn provisional(outbox: &OutboxCondition, zone: &Zone) -> Self {
+    fn provisional(outbox: &OutboxCondition, cause: &str, zone: &Zone) -> Self {
         let saved = match crate::sight::waiting_in(outbox) {
             0 => "O que você fizer fica salvo só nesta unidade e segue sozinho".to_owned(),
             1 => "1 alteração está salva só nesta unidade e segue sozinha".to_owned(),
             count => format!("{count} alterações estão salvas só nesta unidade e seguem sozinhas"),
         };
         let since = zone.recent_moment(outbox.cut_off_since_ms);
-        let title = format!("Pode trabalhar, em modo provisório. Sem internet desde {since}.");
-        Self::new(Topic::Provisional, "warn", &title, &format!("{saved} quando a internet voltar."))
+        let title = format!("Pode trabalhar, em modo provisório. {cause} desde {since}.");
+        Self::new(Topic::Provisional, "warn", &title, &format!("{saved}. {}", deadline_of(outbox).1))
     }
 
-    fn provisional_ends(outbox: &OutboxCondition, zone: &Zone, now_ms: i64) -> Option<Self> {
-        let title = format!("O modo provisório só vale até {}.", zone.weekday_moment(outbox.until_ms));
-        (outbox.until_ms - now_ms < END_IS_NEAR_MS)
-            .then(|| Self::new(Topic::ProvisionalEnds, "warn", &title, "Imprima a agenda e avise a TI."))
+    fn provisional_ends(outbox: &OutboxCondition, now_ms: i64) -> Option<Self> {
+        let ((end_ms, title), link) = (deadline_of(outbox), extension_link(outbox).filter(|_| outbox.full_ms == 0));
+        (end_ms - now_ms < END_IS_NEAR_MS).then(|| Self {
+            link,
+            ..Self::new(Topic::ProvisionalEnds, "warn", &title, "Imprima a agenda e avise a TI.")
+        })
     }
 
     /// `pending` counts the items that this person can resolve.
@@ -255,8 +246,8 @@ impl Notice {
         let (waiting, confirmed) = (crate::sight::waiting_in(outbox), outbox.confirmed);
         let total = confirmed.saturating_add(outbox.held);
         let title = match outbox.back_ms {
-            0 => "A internet voltou.".to_owned(),
-            back_ms => format!("A internet voltou às {}.", zone.clock(back_ms)),
+            0 => "A conexão voltou.".to_owned(),
+            back_ms => format!("A conexão voltou às {}.", zone.clock(back_ms)),
         };
         if waiting > 0 {
             let left = if waiting == 1 { "Falta 1".to_owned() } else { format!("Faltam {waiting}") };
@@ -286,12 +277,20 @@ impl Notice {
     fn read_only(visit: &Visit) -> Self {
         let sight = &visit.call.sight;
         let meaning = match sight.standing {
-            Standing::Provisional => "Sem internet, este computador só salva o trabalho da unidade em que ele fica.",
+            Standing::Provisional => {
+                "Sem contato com a rede, este computador só salva o trabalho da unidade em que ele fica.".to_owned()
+            }
             _ => sight.meaning(),
         };
-        let title = format!("Só consulta. Dados de {}, {}.", visit.zone.clock(sight.data_ms), when::ago(sight.data_ms));
-        Self::new(Topic::ReadOnly, "warn", &title, &format!("{meaning} {}", sight.contact))
+        let title =
+            format!("Só consulta. Dados de {}, {}.", visit.zone.recent_moment(sight.data_ms), when::ago(sight.data_ms));
+        let link = sight.outbox.as_ref().filter(|outbox| outbox.overdue).and_then(extension_link);
+        Self { link, ..Self::new(Topic::ReadOnly, "warn", &title, &format!("{meaning} {}", sight.contact)) }
     }
+}
+
+fn extension_link(outbox: &OutboxCondition) -> Option<(&'static str, String)> {
+    (outbox.extension_until_ms != 0).then(|| ("/prorrogar", "A gerência pode prorrogar.".to_owned()))
 }
 
 #[cfg(test)]
@@ -312,10 +311,14 @@ mod tests {
             files: 1,
             ..Default::default()
         };
-        let shown = Notice::provisional(&outbox, &Zone::named(""));
+        let shown = Notice::provisional(&outbox, "Sem internet", &Zone::named(""));
         assert!(shown.title.ends_with("09:00.") && shown.step.starts_with("37 alterações"));
-        let after = |hours: i64| Notice::provisional_ends(&outbox, &Zone::named(""), NINE_MS + hours * HOUR_MS);
-        assert!(after(50).is_none() && after(57).unwrap().title.contains("até sexta, 25 dez"));
+        let after = |hours: i64| Notice::provisional_ends(&outbox, NINE_MS + hours * HOUR_MS);
+        assert!(
+            shown.step.contains("25 dez")
+                && after(47).is_none()
+                && after(49).unwrap().title.contains("até sexta, 25 dez")
+        );
     }
 
     #[test]

@@ -77,7 +77,7 @@ impl Monitor {
             other_units: Vec::new(),
             disk: BackupDisk::Unspecified,
             outbox: None,
-            has_internet: false,
+            writes_stall: false,
             has_bad_disk: false,
             is_date_unchecked: false,
             node_id: 0,
@@ -258,7 +258,7 @@ impl Monitor {
             }
             if standing != Standing::Works {
                 // A leader reports that writes work again a moment before this node sees it.
-                sight.has_internet = answer.writes_stall || (sight.has_internet && !is_new);
+                sight.writes_stall = answer.writes_stall || (sight.writes_stall && !is_new);
             }
             (sight.has_bad_disk, sight.is_date_unchecked) = (answer.own_disk_fails, answer.date_unchecked);
             let has_new_outbox = sight.outbox != answer.outbox;

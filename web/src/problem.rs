@@ -65,8 +65,8 @@ impl Problem {
     pub(crate) fn needs_network() -> Self {
         Self::new(
             StatusCode::SERVICE_UNAVAILABLE,
-            "Isto precisa de internet, e a unidade está sem.",
-            "Nada foi alterado. Repita quando a internet voltar.",
+            "Isto precisa de conexão com a rede, e a unidade está sem.",
+            "Nada foi alterado. Repita quando a conexão voltar.",
         )
     }
 
@@ -104,12 +104,12 @@ impl From<Error> for Problem {
             _ if error.code() == Some(NEEDS_NETWORK) => Self::needs_network(),
             _ if error.code() == Some(OUTBOX_FULL) => Self::new(
                 StatusCode::SERVICE_UNAVAILABLE,
-                "Sem internet, o computador da unidade não conseguiu guardar mais isto.",
+                "O computador da unidade não conseguiu guardar mais isto.",
                 "Nada foi alterado, e o que já estava salvo continua salvo. Anote em papel, não apague fotos do aparelho e avise a TI.",
             ),
             _ if error.code() == Some(CUT_OFF_TOO_LONG) => Self::new(
                 StatusCode::SERVICE_UNAVAILABLE,
-                "A unidade está sem internet há tempo demais para continuar em modo provisório.",
+                "A unidade está sem contato há tempo demais para continuar em modo provisório.",
                 "Nada foi alterado, e o que já estava salvo continua salvo. Anote em papel e ligue para a TI.",
             ),
             (Error::Invalid(answer), _) => Self::invalid(&reasons::portuguese(&answer.message)),

@@ -22,7 +22,7 @@ pub(crate) struct Sight {
     /// Of the node that answers the pages. `None` if it never takes provisional work.
     pub(crate) outbox: Option<OutboxCondition>,
     /// The current or last outage is one of the network's disks, not of this unit's line.
-    pub(crate) has_internet: bool,
+    pub(crate) writes_stall: bool,
     /// The disk of the node that answers the pages hangs or refuses writes.
     pub(crate) has_bad_disk: bool,
     /// No other computer has confirmed the date since that node started.
@@ -65,7 +65,30 @@ impl Sight {
 
     /// Whether people without a session can get one.
     pub(crate) fn signs_in(&self) -> bool {
-        self.works_fully() || self.outbox.as_ref().is_some_and(|outbox| outbox.signs_in)
+        self.works_fully() || self.outbox.as_ref().is_some_and(|outbox| outbox.signs_in || outbox.overdue)
+    }
+
+    /// Whether provisional work has ended, and only the sheet of the day is left.
+    pub(crate) fn is_overdue(&self) -> bool {
+        self.outbox.as_ref().is_some_and(|outbox| outbox.overdue)
+    }
+
+    pub(crate) fn is_extended(&self) -> bool {
+        self.outbox.as_ref().is_some_and(|outbox| outbox.extended)
+    }
+
+    /// The deadline that a manager could set now.
+    pub(crate) fn extension(&self) -> Option<i64> {
+        self.outbox.as_ref().map(|outbox| outbox.extension_until_ms).filter(|ms| *ms != 0 && self.best == 0)
+    }
+
+    /// Why the node has no majority.
+    pub(crate) fn cause(&self) -> &str {
+        match &self.outbox {
+            _ if self.writes_stall => "A rede não está confirmando gravações",
+            Some(outbox) if !outbox.cause.is_empty() => &outbox.cause,
+            _ => "Sem contato com as outras unidades",
+        }
     }
 
     /// How many changes exist only on the node.
@@ -91,29 +114,24 @@ impl Sight {
     }
 
     /// The sentence below the standing's word.
-    pub(crate) fn meaning(&self) -> &'static str {
-        match self.standing {
-            Standing::Down if self.has_bad_disk => {
-                return "O disco deste computador não está funcionando. Anote os atendimentos em papel.";
+    pub(crate) fn meaning(&self) -> String {
+        let step = match (self.standing, self.outbox.as_ref().filter(|_| self.best == 0 && !self.writes_stall)) {
+            (Standing::Down, _) if self.has_bad_disk => {
+                return "O disco deste computador não está funcionando. Anote os atendimentos em papel.".to_owned();
             }
-            Standing::Provisional if self.has_internet => {
-                return "A rede não está confirmando gravações. O que você fizer fica salvo nesta unidade e segue sozinho depois.";
+            (Standing::Works | Standing::DisksFull | Standing::Down, _) => return self.standing.meaning().to_owned(),
+            _ if self.is_overdue() => {
+                "O prazo do modo provisório terminou. Consulte a agenda de hoje e anote as mudanças em papel."
             }
-            Standing::CutOff if self.has_internet => {
-                return "A rede não está confirmando gravações. Consulte a agenda, anote as mudanças em papel e avise a TI.";
+            (Standing::CutOff, Some(outbox)) if outbox.cut_off_since_ms == 0 => {
+                "Se continuar assim, você poderá trabalhar em modo provisório em instantes."
             }
-            _ => {}
-        }
-        match self.outbox.as_ref().filter(|_| self.standing == Standing::CutOff && self.best == 0) {
-            Some(outbox) if outbox.cut_off_since_ms == 0 => {
-                "Sem contato com as outras unidades. Se continuar assim, você poderá trabalhar em modo provisório em instantes."
-            }
-            Some(outbox) if outbox.signs_in => {
-                "Sem contato com as outras unidades, e este computador não consegue guardar mais alterações. \
-                 Anote as mudanças em papel e avise a TI."
+            (Standing::CutOff, Some(outbox)) if outbox.signs_in => {
+                "Este computador não consegue guardar mais alterações. Anote as mudanças em papel e avise a TI."
             }
             _ => self.standing.meaning(),
-        }
+        };
+        format!("{}. {step}", self.cause())
     }
 
     /// The warning that the day shown as today may be an earlier one. Empty if another computer has confirmed the date.
@@ -146,4 +164,14 @@ impl Sight {
 
 pub(crate) const fn waiting_in(outbox: &OutboxCondition) -> u32 {
     outbox.requests.saturating_add(outbox.files)
+}
+
+/// When provisional work ends, as a time and as a sentence.
+pub(crate) fn deadline_of(outbox: &OutboxCondition) -> (i64, String) {
+    let moment = |ms| when::Zone::named(&outbox.time_zone).weekday_moment(ms);
+    match (outbox.full_ms, outbox.until_ms) {
+        (0, 0) => (i64::MAX, "Não há prazo.".to_owned()),
+        (0, until_ms) => (until_ms, format!("O modo provisório vale até {}.", moment(until_ms))),
+        (full_ms, _) => (full_ms, format!("Neste ritmo, o espaço para isso acaba {}.", moment(full_ms))),
+    }
 }

@@ -26,7 +26,7 @@ impl Standing {
             _ if !node.unsealed || node.own_disk_fails => Self::Down,
             _ if node.own_disk_full && age_ms <= DATA_AGE_MS_MAX => Self::DisksFull,
             _ if outbox.is_some_and(|outbox| outbox.accepting) => Self::Provisional,
-            _ if outbox.is_some_and(|outbox| outbox.signs_in) => Self::CutOff,
+            _ if outbox.is_some_and(|outbox| outbox.signs_in || outbox.overdue) => Self::CutOff,
             ..ELECTION_MS if node.disks_full => Self::DisksFull,
             ..ELECTION_MS => Self::Works,
             ELECTION_MS..=DATA_AGE_MS_MAX => Self::CutOff,
@@ -55,13 +55,9 @@ impl Standing {
     pub(crate) const fn meaning(self) -> &'static str {
         match self {
             Self::Works => "Agenda e prontuários funcionam normalmente.",
-            Self::Provisional => {
-                "Sem internet. O que você fizer fica salvo nesta unidade e segue sozinho quando a internet voltar."
-            }
+            Self::Provisional => "O que você fizer fica salvo nesta unidade e segue sozinho quando a conexão voltar.",
             Self::DisksFull => "Falta espaço em disco. Consulte a agenda, anote as mudanças em papel e avise a TI.",
-            Self::CutOff => {
-                "Sem contato com as outras unidades. Consulte ou imprima a agenda e anote as mudanças em papel."
-            }
+            Self::CutOff => "Consulte ou imprima a agenda e anote as mudanças em papel.",
             Self::Down => "O sistema desta unidade não está funcionando. Anote os atendimentos em papel.",
         }
     }

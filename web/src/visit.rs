@@ -74,6 +74,10 @@ impl FromRequest<Arc<App>> for Visit {
         if call.sight.standing == Standing::Down {
             return Err(Redirect::to("/").into_response());
         }
+        // A form goes on, so that it comes back with what the person typed.
+        if call.sight.is_overdue() && call.head.method.is_safe() && call.head.uri.path() != "/agenda" {
+            return Err(Redirect::to("/agenda").into_response());
+        }
         let back =
             call.head.uri.path_and_query().filter(|back| back.path() == "/agenda").map_or("", |path| path.as_str());
         let sign_in = format!("/entrar?volta={}", form_urlencoded::byte_serialize(back.as_bytes()).collect::<String>());
@@ -98,7 +102,8 @@ impl Visit {
         // A retired unit opens only where the address names it.
         let is_in_use = |slug: &&str| units.iter().any(|unit| unit.slug == **slug && unit.retired_ms == 0);
         let usual = [desk.unit.as_str(), call.home()].into_iter().find(is_in_use);
-        let wishes = [call.fields.get("unidade"), usual.unwrap_or_default()];
+        let only = units.iter().find(|unit| call.sight.outbox_of(&unit.id).is_some_and(|outbox| outbox.overdue));
+        let wishes = [only.map_or("", |unit| &unit.slug), call.fields.get("unidade"), usual.unwrap_or_default()];
         let unit = wishes
             .iter()
             .find_map(|slug| units.iter().find(|unit| unit.slug == *slug))

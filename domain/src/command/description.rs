@@ -187,7 +187,7 @@ impl Command {
                 Change::Confirm | Change::Reset(_) | Change::Keep => Description::ALONE,
             }),
             Self::Authenticate(Authenticate(person, step)) => unmarked(match step {
-                Step::SignIn { .. } | Step::Fail | Step::SignOut(_) => {
+                Step::SignIn { .. } | Step::Extend { .. } | Step::Fail | Step::SignOut(_) => {
                     Description::provisional(Action::SignIn, Object::Person(*person))
                 }
                 Step::Enrol { .. } | Step::ChangePassword { .. } => Description::ALONE,

@@ -10,11 +10,11 @@ use super::snapshots::last_complete;
 use crate::archive;
 use crate::bounds::hold;
 use crate::images::{self, RESTORABLE_MS};
-use crate::level::{LEVEL_RESTORES, level};
+use crate::level::{LEVEL_EVIDENCE, LEVEL_RESTORES, level};
 use crate::notices::{Sensitive, announce_in};
 use crate::outcome::{Field, Rejection, What};
 use crate::row::{Edit, prefix};
-use crate::rule::{Case, Done, Rule, Ruling, Stop};
+use crate::rule::{Case, Done, Rule, Ruling};
 use crate::time::ClusterTime;
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -47,6 +47,12 @@ impl Rule for AllowPruning {
     fn decide(&self, case: &Case<'_>) -> Ruling {
         let mut row = in_use(case.view, &self.computer)?;
         let until = ClusterTime::saturating_from_millis(case.at.millis().saturating_add(self.for_ms.into()));
+        if self.for_ms > 0 && !row.may_prune(case.at) && level(case.view)? >= LEVEL_EVIDENCE {
+            if may_lack_data(case.view, &row)? {
+                row.damage.get_or_insert(Damage::default());
+            }
+            row.pruning_since = Some(case.at);
+        }
         row.pruning_until = (self.for_ms > 0).then_some(until);
         let mut edit = Edit::new(case.view);
         if self.for_ms > 0 && level(case.view)? >= LEVEL_RESTORES {
@@ -108,6 +114,11 @@ impl Rule for DeleteFile {
             return Ok(done(kind, edit));
         }
         if level(case.view)? >= LEVEL_RESTORES {
+            if kind == FileKind::Snapshot
+                && last_complete(case.view, &computer, 0..u64::MAX)?.is_some_and(|last| last.number == row.number)
+            {
+                return refuse_and_undo(case, computer);
+            }
             note_deletion(case.view, &mut computer, kind, row.number)?;
         }
         computer.deleted_files = computer.deleted_files.saturating_add(1);
@@ -121,12 +132,51 @@ impl Rule for DeleteFile {
     }
 }
 
-/// Refuses to delete the last complete snapshot, and follows whether the index may name a pack that is gone.
-fn note_deletion(view: &dyn View, computer: &mut ComputerRow, kind: FileKind, number: u64) -> Result<(), Stop> {
+/// `restic forget --prune` would go on after the refusal, and delete the data of the snapshot that it could not delete.
+fn refuse_and_undo(case: &Case<'_>, mut computer: ComputerRow) -> Ruling {
+    if level(case.view)? < LEVEL_EVIDENCE {
+        return Err(Rejection::AppendOnly.into());
+    }
+    let mut edit = Edit::new(case.view);
+    (computer.pruning_until, computer.undoing_since) = (None, computer.undoing_since.or(computer.pruning_since));
+    announce_in(case, &mut edit, Sensitive::PruningUndone)?;
+    Ok(Done { refusal: Some(Rejection::AppendOnly), ..go_on_undoing(edit, computer)? })
+}
+
+/// [`ExpireFiles`] continues with what one entry cannot bring back.
+fn go_on_undoing(mut edit: Edit<'_>, mut computer: ComputerRow) -> Ruling {
+    if let Some(since) = computer.undoing_since
+        && (bring_back(&mut edit, &mut computer, since)? as usize) < RESTORED_MAX
+    {
+        computer.undoing_since = None;
+    }
+    edit.put(rows::computer_key(&computer.name), &computer);
+    Ok(Done::changed(0, edit.into_changes()))
+}
+
+/// restic deletes snapshots, then the index, then packs. In the opposite order no snapshot is back before its data.
+fn bring_back(edit: &mut Edit<'_>, computer: &mut ComputerRow, since: ClusterTime) -> Result<u32, ViewFault> {
+    let mut restored = 0;
+    for file in rows::deleted(edit, computer.id, (since..ClusterTime::MAX, Order::Descending), RESTORED_MAX)? {
+        let row = rows::file(edit, computer.id, file)?;
+        reinstate(edit, computer, file, row.ok_or(ViewFault::Row { prefix: prefix::REPOSITORY_DELETED.byte() })?);
+        restored += 1;
+    }
+    Ok(restored)
+}
+
+/// Whether restic has pruned below format level 7, at a time when it may have tried to forget the last complete snapshot.
+pub(super) fn may_lack_data(view: &dyn View, row: &ComputerRow) -> Result<bool, ViewFault> {
+    let is_unguarded = row.pruning_since.is_none() && row.deletions == Some(Deletions::Index);
+    let Some(last) = last_complete(view, row, 0..u64::MAX)?.filter(|_| is_unguarded) else { return Ok(false) };
+    let later = rows::in_use(view, (row.id, FileKind::Snapshot), last.number + 1..u64::MAX, RESTORED_MAX)?;
+    let Some(since) = later.last() else { return Ok(false) };
+    Ok(!rows::deleted(view, row.id, (*since..ClusterTime::MAX, Order::Ascending), 1)?.is_empty())
+}
+
+/// Follows whether the index may name a pack that is gone.
+fn note_deletion(view: &dyn View, computer: &mut ComputerRow, kind: FileKind, number: u64) -> Result<(), ViewFault> {
     match kind {
-        FileKind::Snapshot if last_complete(view, computer, 0..u64::MAX)?.is_some_and(|last| last.number == number) => {
-            return Err(Rejection::AppendOnly.into());
-        }
         FileKind::Index => computer.deletions = Some(Deletions::Index),
         // No index names a pack that came after the last index file.
         FileKind::Pack
@@ -205,15 +255,7 @@ impl Rule for RestoreDeleted {
             return Err(Rejection::Unknown { what: What::Computer }.into());
         }
         let mut computer = ComputerRow { removed_at: None, pruning_until: None, ..before.clone() };
-        // restic deletes snapshots, then the index, then packs. In the opposite order no snapshot is back before its data.
-        let newest_first = (self.since.max(expired_before(at))..ClusterTime::MAX, Order::Descending);
-        let mut restored = 0;
-        for file in rows::deleted(case.view, computer.id, newest_first, RESTORED_MAX)? {
-            let row = rows::file(case.view, computer.id, file)?;
-            let row = row.ok_or(ViewFault::Row { prefix: prefix::REPOSITORY_DELETED.byte() })?;
-            reinstate(&mut edit, &mut computer, file, row);
-            restored += 1;
-        }
+        let restored = bring_back(&mut edit, &mut computer, self.since.max(expired_before(at)))?;
         if computer == before {
             return Ok(Done::unchanged(0));
         }
@@ -258,7 +300,9 @@ fn expired(view: &dyn View, computer: &ComputerRow, at: ClusterTime, limit: usiz
 /// The rows cannot be read.
 pub fn is_expiry_due(view: &dyn View, computer: &ComputerRow, at: ClusterTime) -> Result<bool, ViewFault> {
     let at = ageing(view, at)?;
-    Ok(is_gone(computer, at) || computer.deleted_files > 0 && !expired(view, computer, at, 1)?.is_empty())
+    Ok(computer.undoing_since.is_some()
+        || is_gone(computer, at)
+        || computer.deleted_files > 0 && !expired(view, computer, at, 1)?.is_empty())
 }
 
 /// Drops some files whose 30 days are over. A removed computer goes with its last file.
@@ -278,6 +322,9 @@ impl Rule for ExpireFiles {
 
     fn decide(&self, case: &Case<'_>) -> Ruling {
         let (mut computer, mut edit) = (known(case.view, &self.computer)?, Edit::new(case.view));
+        if computer.undoing_since.is_some() {
+            return go_on_undoing(edit, computer);
+        }
         let at = ageing(case.view, case.at)?;
         let files = expired(case.view, &computer, at, EXPIRED_MAX)?;
         for file in &files {

@@ -89,6 +89,12 @@ pub struct ComputerRow {
     /// What restic has deleted since an operator last allowed pruning; from format level 6 on.
     #[n(20)]
     pub deletions: Option<Deletions>,
+    /// When an operator last allowed pruning; from format level 7 on.
+    #[n(21)]
+    pub pruning_since: Option<ClusterTime>,
+    /// Set while the files come back that restic has deleted since this time.
+    #[n(22)]
+    pub undoing_since: Option<ClusterTime>,
 }
 
 /// restic takes a pack out of its index before it deletes that pack. So packs that go while every index file stays may be needed.

@@ -2,6 +2,7 @@
 
 use super::accounts::is_current;
 use super::copies::{copied, waiting};
+use super::deletion::may_lack_data;
 use super::rows::{self, ComputerRow, FileKind};
 use super::snapshots::last_complete;
 use crate::images::Holders;
@@ -46,7 +47,7 @@ impl Standing {
     pub fn of(view: &dyn View, holders: &Holders, row: &ComputerRow, now: ClusterTime) -> Result<Self, ViewFault> {
         let copied = copied(view, holders, row.id)?;
         let newest = |numbers| Ok::<_, ViewFault>(last_complete(view, row, numbers)?.map(|one| one.stored_at));
-        let is_damaged = row.damage.is_some() || row.missing_packs() > 0;
+        let is_damaged = row.damage.is_some() || row.missing_packs() > 0 || may_lack_data(view, row)?;
         let last_protected = if is_damaged { None } else { newest(row.repaired_from..copied.below)? };
         let state = if row.removed_at.is_some() {
             State::Removed

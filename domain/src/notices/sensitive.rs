@@ -112,6 +112,12 @@ pub enum Sensitive {
     /// A program's access was ended.
     #[n(23)]
     ProgramEnded,
+    /// A computer tried to delete its last complete backup.
+    #[n(24)]
+    PruningUndone,
+    /// A manager has extended a unit's provisional work.
+    #[n(25)]
+    WorkExtended,
 }
 
 /// As [`announce`], after the changes of `rows`.

@@ -35,12 +35,17 @@ pub fn may_open_chart(
 ) -> Result<bool, ViewFault> {
     let (at, now) = (now, time_of_day(view, now)?);
     let window = Interval { start: later(now, -reach_ms), end: later(now, reach_ms) };
-    let registrations = patients::same_person(view, patient)?;
-    for id in &registrations {
+    for id in &patients::same_person(view, patient)? {
         if has_booking(view, reader, *id, window)? || has_record(view, reader, *id, window)? {
             return Ok(true);
         }
     }
+    has_emergency(view, reader, patient, at)
+}
+
+/// Whether an emergency access of the reader opens this chart at this time.
+pub fn has_emergency(view: &dyn View, reader: &Actor, patient: PatientId, at: ClusterTime) -> Result<bool, ViewFault> {
+    let (now, registrations) = (time_of_day(view, at)?, patients::same_person(view, patient)?);
     // An access that is dated by clocks that were ahead has ended.
     let is_current = |row: &&EmergencyRow| now == at || row.at <= later(now, EMERGENCY_MS);
     Ok(rows::emergencies(view, later(now, -EMERGENCY_MS))?

@@ -27,7 +27,7 @@ pub(crate) use manage::sign_out_all;
 pub(crate) use rights::scope;
 
 pub use amend::{Amend, Column, Settle};
-pub use chart::{BreakGlass, ReviewEmergency, may_open_chart};
+pub use chart::{BreakGlass, ReviewEmergency, has_emergency, may_open_chart};
 pub use duties::{Duties, Proposal};
 pub use manage::{Change, Invite, Manage, NoteName, oversees};
 pub use rights::is_staff;

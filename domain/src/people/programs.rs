@@ -28,7 +28,7 @@ use minicbor::{Decode, Encode};
 /// For how long a token works.
 pub const TOKEN_MS: i64 = 3_600_000;
 /// As for the certificates of programs.
-const IDLE_DAYS_MAX: u32 = 90;
+pub const IDLE_DAYS_MAX: u32 = 90;
 /// Each of a vendor's servers may have its own. One more ends the oldest.
 const TOKENS_MAX: usize = 64;
 /// With those that have ended.

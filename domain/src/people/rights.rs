@@ -5,12 +5,12 @@ use crate::terms::Role;
 use crate::trail::Action;
 
 pub(crate) const fn scope(role: Role, action: Action) -> Scope {
-    use Action::{Amend, ChangeState, Confirm, Create, Discard, Read, Reset, Review, Revoke, SignIn, SignOut};
+    use Action::{Amend, ChangeState, Confirm, Create, Discard, Extend, Read, Reset, Review, Revoke, SignIn, SignOut};
     match (role, action) {
         (Role::Manager, Read | Create | ChangeState | Confirm | Discard | Reset | Review | Revoke)
         | (Role::Operator, Read | Create | ChangeState | Confirm | Discard | Reset | Revoke)
         | (Role::Dpo, Read | Confirm | Discard | Review)
-        | (Role::Node, Amend | SignIn | SignOut) => Scope::Network,
+        | (Role::Node, Amend | Extend | SignIn | SignOut) => Scope::Network,
         _ => Scope::Nowhere,
     }
 }

@@ -5,7 +5,8 @@ use super::rows::{self, Access, PersonRow, Ticket, later};
 use crate::bounds::{contents, hold};
 use crate::digest;
 use crate::id::ActorId;
-use crate::level::{LEVEL_DECLARATIONS, LEVEL_HISTORIES, LEVEL_PEOPLE, level};
+use crate::level::{LEVEL_DECLARATIONS, LEVEL_EVIDENCE, LEVEL_HISTORIES, LEVEL_PEOPLE, level};
+use crate::notices::{Sensitive, announce};
 use crate::outcome::{Field, Rejection};
 use crate::row::{put, read};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -69,6 +70,18 @@ pub enum Step {
         #[n(2)]
         session: Tag,
     },
+    /// A manager's sign-in that lets the unit work until `term_ms` after its last contact.
+    #[n(5)]
+    Extend {
+        #[n(0)]
+        checked: Tag,
+        #[n(1)]
+        factor: Factor,
+        #[n(2)]
+        session: Tag,
+        #[n(3)]
+        term_ms: i64,
+    },
 }
 
 /// What came with the password.
@@ -94,12 +107,17 @@ impl Rule for Authenticate {
             Step::Enrol { .. } | Step::ChangePassword { .. } => Action::Amend,
             Step::SignIn { .. } | Step::Fail => Action::SignIn,
             Step::SignOut(_) => Action::SignOut,
+            Step::Extend { .. } => Action::Extend,
         };
         Ok(Right::new(Module::People, action, Object::Person(self.0)))
     }
 
     fn level(&self) -> u32 {
-        if matches!(self.1, Step::ChangePassword { .. }) { LEVEL_HISTORIES } else { LEVEL_PEOPLE }
+        match self.1 {
+            Step::Extend { .. } => LEVEL_EVIDENCE,
+            Step::ChangePassword { .. } => LEVEL_HISTORIES,
+            _ => LEVEL_PEOPLE,
+        }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -109,11 +127,18 @@ impl Rule for Authenticate {
                 contents(&[secrets])
             }
             Step::ChangePassword { secrets, .. } => contents(&[secrets]),
-            Step::SignIn { .. } | Step::Fail | Step::SignOut(_) => Ok(()),
+            Step::SignIn { .. } | Step::Extend { .. } | Step::Fail | Step::SignOut(_) => Ok(()),
         }
     }
 
     fn decide(&self, case: &Case<'_>) -> Ruling {
+        if let Step::Extend { checked, factor, session, .. } = self.1 {
+            let mut done = Self(self.0, Step::SignIn { checked, factor, session }).decide(case)?;
+            if done.refusal.is_none() {
+                announce(case, &mut done.changes, Sensitive::WorkExtended)?;
+            }
+            return Ok(Done { changed: true, ..done });
+        }
         // A session that began while its unit was cut off lasts no longer for being delivered late.
         let at = time_of_day(case.view, case.made_at.unwrap_or(case.at))?;
         let row = rows::person(case.view, self.0)?;

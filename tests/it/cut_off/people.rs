@@ -7,7 +7,7 @@ use super::{
     restart, slot, wait_for_outbox,
 };
 use crate::cluster::machine::{FAKETIME, has_faketime};
-use crate::support::gallery::{consent, dicom, get, number, read_request};
+use crate::support::gallery::{consent, dicom, get, read_request};
 use crate::support::raw;
 use crate::support::world::{MINUTE, SOFTWARE, World, booking, code, id};
 use bytes::Bytes;
@@ -151,8 +151,8 @@ pub(super) async fn thirty_days_with_the_computer_off_do_not_count(world: &mut W
     provisional(reception.register_patient(request).await);
 
     restart_with_clock(world, "+793h", &[]).await;
-    assert_eq!(number(&sign_in_later(world, "vera", 30 * 24 + 73).await.unwrap_err()), Some("2112"));
-    assert!(reception.list_patients(wire::ListPatientsRequest::default()).await.is_err());
+    let reception = session(world, &sign_in_later(world, "vera", 30 * 24 + 73).await.unwrap());
+    assert_eq!(code(reception.get_patient(some_patient(world)).await), 2112);
 }
 
 /// It leaves the island cut off.
@@ -166,8 +166,10 @@ pub(super) async fn a_clock_that_is_set_back_does_not_extend_the_time(world: &mu
     cut_links(world).await;
     accepting(world).await;
     sign_in(world, "vera", PASSWORD).await.unwrap();
-    wait_for_outbox(world, "the time to end", PATIENCE, |outbox| !outbox.signs_in).await;
-    assert_eq!(code(sign_in(world, "vera", PASSWORD).await), 2112);
+    wait_for_outbox(world, "the time to end", PATIENCE, |outbox| outbox.overdue && outbox.extension_until_ms == 0)
+        .await;
+    let reception = session(world, &sign_in(world, "vera", PASSWORD).await.unwrap());
+    assert_eq!(code(reception.get_patient(some_patient(world)).await), 2112);
 
     // The node saves its running time every few seconds.
     until("the end to be on the disk", || async {
@@ -176,8 +178,13 @@ pub(super) async fn a_clock_that_is_set_back_does_not_extend_the_time(world: &mu
     })
     .await;
     restart_with_clock(world, "-60", &SHORT).await;
-    assert_eq!(code(sign_in(world, "vera", PASSWORD).await), 2112);
+    let reception = session(world, &sign_in(world, "vera", PASSWORD).await.unwrap());
+    assert_eq!(code(reception.get_patient(some_patient(world)).await), 2112);
     assert_eq!(code(desk(world).register_patient(registration(world, id(), "Telma Rios")).await), 2112);
+}
+
+fn some_patient(world: &World) -> wire::GetPatientRequest {
+    wire::GetPatientRequest { patient_id: world.patients[0].to_wire(), ..Default::default() }
 }
 
 async fn restart_with_clock(world: &mut World, offset: &str, settings: &[&str]) {

@@ -9,6 +9,7 @@ mod lock;
 mod lock_commands;
 mod lock_conversion;
 mod locked_page;
+mod long_outage;
 mod moving_in;
 mod nat;
 pub(crate) mod site;

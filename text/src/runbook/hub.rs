@@ -43,7 +43,7 @@ pub(super) fn lost(network: &Network, place: &Place) -> Page {
          ## Como saber\n```console\n$ plantao status\n```\n\
          O comando diz que o computador público não responde. As outras unidades também aparecem sem resposta, mesmo \
          funcionando.\n\n\
-         ## O que acontece sozinho\nSem ele **nada é confirmado**. Cada unidade trabalha em modo provisório, por até 72 horas, e \
+         ## O que acontece sozinho\nSem ele **nada é confirmado**. Cada unidade trabalha em modo provisório, até o prazo que a página dela mostra (72 horas, que um gestor pode prorrogar até 14 dias), e \
          não vê o trabalho das outras. Nada do que foi confirmado se perde. **Não use** `quorum recover`.\n\n\
          ## O que fazer\n\
          1. Tente ligá-lo de novo, no painel do provedor. Se ele voltar, não há mais nada a fazer.\n\

@@ -56,6 +56,7 @@ const SECTIONS: &[(&str, &str)] = &[
     ("/privacidade/revisao", "equipe/relatorios.html#assinar-a-revisão-de-acessos"),
     ("/privacidade/vencidos", "equipe/privacidade.html#eliminar-os-dados-com-prazo-vencido"),
     ("/prontuario", "equipe/prontuario.html"),
+    ("/prorrogar", "equipe/sem-internet.html#quando-a-falha-dura-dias"),
     ("/protecao", "equipe/protecao.html"),
     ("/registro", "equipe/prontuario.html#corrigir-um-registro"),
     ("/revogar", "equipe/fotos-e-documentos.html#registrar-ou-revogar-um-termo"),

@@ -221,7 +221,7 @@ fn provisional_line(deed: &str, count: u8) -> String {
         ("documento", ..=1) => ("Documento salvo".to_owned(), "Guarde o original por enquanto."),
         ("documento", _) => (format!("{count} documentos salvos"), "Guarde os originais por enquanto."),
         ("termo", _) => ("Termo salvo".to_owned(), "Aqui ele já vale."),
-        ("revogar", _) => ("Revogação salva".to_owned(), "Nas outras, ela só vale quando a internet voltar."),
+        ("revogar", _) => ("Revogação salva".to_owned(), "Nas outras, ela só vale quando a conexão voltar."),
         _ => return String::new(),
     };
     format!("{saved} só nesta unidade, a confirmar. {advice}")

@@ -14,6 +14,7 @@ mod death;
 mod directory;
 mod documents;
 mod duplicates;
+mod extension;
 mod files;
 mod finish;
 mod grid;
@@ -102,6 +103,7 @@ pub(crate) fn all() -> Router<Arc<App>> {
         .route("/inicio", get(sign_in::home))
         .route("/trocar", post(sign_in::lock))
         .route("/sair", post(sign_in::leave))
+        .route("/prorrogar", get_post(extension::form, extension::save))
         .route("/senha", get_post(password::form, password::save))
         .route("/presenca", get(status::pulse_of_person))
         .route("/convite/{token}", get_post(invitation::form, invitation::accept))

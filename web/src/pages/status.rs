@@ -42,6 +42,11 @@ impl Status<'_> {
             _ if self.call.through().is_some() => return None,
             BackupDisk::Unspecified => return None,
             BackupDisk::Copying => ("warn", "Backup em andamento", "Não desconecte o disco."),
+            BackupDisk::Done if !self.sight.works_fully() => (
+                "good",
+                "Backup desta unidade concluído",
+                "Ele tem o trabalho provisório daqui, mas não o que outras unidades fizeram sem contato. Pode desconectar o disco.",
+            ),
             BackupDisk::Done => ("good", "Backup concluído", "Pode desconectar o disco e guardá-lo."),
             BackupDisk::Failed => {
                 ("bad", "O backup falhou", "Desconecte o disco e conecte-o de novo. Se falhar outra vez, avise a TI.")

@@ -2,6 +2,7 @@
 
 use super::feed::feed_from_any;
 use super::identity::{self, Identity};
+use super::outboxes::{self, Outboxes};
 use super::target::{self, Remembered};
 use super::view::Reader;
 use super::{Archives, PlaceArgs, naming, record};
@@ -20,6 +21,7 @@ use plantao_proto::admin::v1::{self, CopyKind, GetArchiveResponse};
 use plantao_proto::public::v1::declare_country_request::Place as Declared;
 use plantao_text::archive::ArchiveSay;
 use plantao_text::disks as say;
+use serde_json::json;
 use std::path::Path;
 
 /// Where to, and from where.
@@ -179,6 +181,8 @@ async fn write(
 ) -> Result<Updated, Failure> {
     let (before, known_id) = (place.label().await?, if let Identity::Same(id) = identity { Some(id) } else { None });
     let name = naming::choose((known_id, &job.target), (job.name, before.name.clone()), &job.network.copies)?;
+    let asked = Vec::from_iter(nodes.iter().map(|(node, _)| node.clone()));
+    let delivered = outboxes::delivered(place, &asked).await?;
     let bar = session.out.progress(0, "{wide_bar} {bytes}/{total_bytes} {eta}");
     let fed = feed_from_any(&mut copy, nodes, job.others, &bar, session).await;
     bar.finish_and_clear();
@@ -196,6 +200,8 @@ async fn write(
     }
     let keys_from_ms = copy.keys_from_ms().await?;
     let holding = fed.check(place, session.out.lang).await?;
+    let delivered = if progress.missing_chunks == 0 { delivered.as_slice() } else { &[] };
+    let outboxes = Outboxes::update(place, &asked, delivered, session.out.lang).await?;
 
     let mut held = v1::ArchiveCopy {
         id: id.to_wire(),
@@ -217,11 +223,18 @@ async fn write(
     held.automatic = recorded.is_ok() && job.network.records_kinds && !held.volume.is_empty();
     super::bucket::warn(&place.protect(when::now_ms().min(catalog.head.until_ms)).await, session);
     let reader = Reader::of(session);
-    let mut report = holding.added_to(reader.attached(&held, progress, job.network), &reader);
+    let mut report = reader.attached(&held, progress, job.network);
+    if !outboxes.lacking.is_empty() && progress.missing_chunks == 0 {
+        report.table.footer[0] = plantao_text::outbox::written_without_all(session.out.lang);
+    }
+    report.table.footer.splice(..0, outboxes.lines);
+    report.head.insert("outbox_requests".to_owned(), outboxes.copied.into());
+    report.head.insert("outboxes_lacking".to_owned(), json!(outboxes.lacking));
+    let mut report = holding.added_to(report, &reader);
     report.table.footer.extend((identity == Identity::Duplicate).then(|| say::clone_found(session.out.lang)));
     let is_newly_named = name != before.name && held.kind() == CopyKind::Disk;
     report.table.footer.extend(is_newly_named.then(|| say::write_on_disk(session.out.lang, &held.name)));
     session.out.report(&report)?;
-    let exit = if progress.missing_chunks == 0 { Exit::Done } else { Exit::Partial };
+    let exit = if progress.missing_chunks == 0 && !outboxes.is_partial { Exit::Done } else { Exit::Partial };
     Ok(Updated { held, is_recorded: recorded.is_ok(), exit })
 }

@@ -281,7 +281,11 @@ impl Service<'_> {
         let updated = updated?;
         disk.copy = Some(updated.held.clone());
         handed_back?;
-        // A node that cannot record the copy is cut off, and may lack the other units' latest work.
-        Ok(if updated.exit == Exit::Done && updated.is_recorded { DiskState::Done } else { DiskState::Failed })
+        // A node that is cut off cannot record the copy, and its page says what the copy has.
+        Ok(if updated.exit == Exit::Done && (updated.is_recorded || !network.has_leader) {
+            DiskState::Done
+        } else {
+            DiskState::Failed
+        })
     }
 }

@@ -53,9 +53,7 @@ pub(super) async fn feed_from_any(
     for (nth, (node, archive)) in nodes.iter().enumerate() {
         match run.feed_with_retries(node, archive).await {
             Ok(Some((catalog, progress))) => {
-                let cut_off = HistorySay::CutOff { node: &archive.node_name };
-                let remarks = Vec::from_iter((!archive.has_leader).then(|| cut_off.say(session.out.lang)));
-                let fed = Fed { node: node.clone(), catalog, progress, remarks };
+                let fed = Fed { node: node.clone(), catalog, progress, remarks: Vec::new() };
                 return Ok(run.complete(fed, &nodes[nth + 1..]).await?);
             }
             Ok(None) => {}

@@ -8,6 +8,7 @@ mod holding;
 mod identity;
 mod mount;
 mod naming;
+mod outboxes;
 pub(crate) mod prune;
 mod record;
 pub(crate) mod restore_images;

@@ -133,6 +133,7 @@ impl Shown<'_> {
         let state = match outbox.state() {
             OutboxState::Unspecified => None,
             OutboxState::Ready => has_work(outbox).then(|| say::delivering(lang, node)),
+            OutboxState::Accepting if outbox.until_ms == 0 => Some(say::accepting_without_end(lang, node, since)),
             OutboxState::Accepting => Some(say::accepting(lang, node, since, self.zone.minute(outbox.until_ms, lang))),
             OutboxState::TurnedOff => Some(say::turned_off(lang, node)),
             OutboxState::LevelTooLow => Some(say::level_too_low(lang, node)),

@@ -7,6 +7,7 @@
 //!           snapshots/ log/ keys/ revoked/
 //!           spare/                     heads and lists once more: one bad sector must not cost all files
 //!       chunks/3f/3fa9…                sealed chunks of images, named by their digest
+//!       outbox/                        sealed provisional work that the network lacks; no head names it
 //! ```
 //! A place is a node's data directory, a removable disk or a bucket. No file ever changes (docs/decisions/archive.md).
 

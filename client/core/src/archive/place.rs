@@ -115,12 +115,12 @@ impl Place {
         Ok(!self.is_bucket() && self.read("identity").await?.is_some())
     }
 
-    /// If this is a node's data directory: the requests in its outbox, which no archive has.
+    /// The provisional requests that lie beside the archive, in a node's directory or on a backup disk.
     ///
     /// # Errors
     /// The place fails.
     pub async fn waiting_requests(&self) -> Result<usize, Error> {
-        if !self.is_data_directory().await? {
+        if self.is_bucket() {
             return Ok(0);
         }
         Ok(self.list("outbox").await?.keys().filter(|path| path.ends_with(".request")).count())

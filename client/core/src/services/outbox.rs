@@ -14,4 +14,8 @@ admin_calls! {
     outbox {GetOutboxRequest} -> GetOutboxResponse;
     /// Hands one request of another outbox to this node.
     import_outbox(ImportOutboxRequest) -> ImportOutboxResponse, IMPORT_TIME_MAX;
+    /// One sealed file of this node's outbox.
+    export_outbox(ExportOutboxRequest) -> ExportOutboxResponse, IMPORT_TIME_MAX;
+    /// Those of these files that the network has decided.
+    find_delivered(FindDeliveredRequest) -> FindDeliveredResponse, IMPORT_TIME_MAX;
 }

@@ -83,6 +83,30 @@ fn only_a_complete_snapshot_is_protected_and_pruning_keeps_the_last_one() {
 }
 
 #[test]
+fn a_refused_deletion_ends_the_permission_and_brings_back_what_it_deleted() {
+    let mut world = office_at(7);
+    store_and_copy(&mut world, &[(Pack, 1), (Index, 2), (Snapshot, 3)]);
+    done(&mut world, [allow_pruning(PRUNING_MS_MAX)]);
+    (10..310).for_each(|serial| done(&mut world, [promised(serial), delete(Snapshot, serial)]));
+    for command in [delete(Snapshot, 3), delete(Index, 2), delete(Pack, 1)] {
+        assert_eq!(world.send(command), rejected(Rejection::AppendOnly));
+    }
+    assert_eq!(row(&world).deleted_files, 44, "one entry brings back 256");
+    done(&mut world, [expire()]);
+    assert_eq!((row(&world).deleted_files, standing(&world).state), (0, State::Protected));
+}
+
+#[test]
+fn a_backup_that_an_earlier_version_may_have_pruned_is_not_protected() {
+    let mut world = office_at(6);
+    store_and_copy(&mut world, &[(Pack, 1), (Index, 2), (Snapshot, 3)]);
+    done(&mut world, [promised(4), allow_pruning(PRUNING_MS_MAX), delete(Index, 2), delete(Pack, 1)]);
+    assert_eq!(standing(&world).state, State::NeedsRepair);
+    done(&mut world, [undo(START)]);
+    assert_eq!(standing(&world).state, State::Protected);
+}
+
+#[test]
 fn below_level_6_a_failure_spoils_only_the_snapshot_of_its_own_run() {
     let mut world = office_at(5);
     store_and_copy(&mut world, &[(Snapshot, 1)]);

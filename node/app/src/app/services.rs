@@ -27,6 +27,7 @@ use plantao_node_services::join::JoinServer;
 use plantao_node_services::leases::Leases;
 use plantao_node_services::lock::{Locks, Parts as LockParts};
 use plantao_node_services::monitoring::claims::{Claims, Parts as ClaimParts};
+use plantao_node_services::monitoring::deadlines::Deadlines;
 use plantao_node_services::monitoring::health::{
     EventRing, HealthServices, Parts as HealthParts, Setup, Timeline, watch_events,
 };
@@ -277,7 +278,7 @@ impl App {
             timeline.clone(),
         );
         let health = self.watch_health(&about, &services, config, timeline);
-        let todo = self.todo(&about, services.clone(), health.clone(), outages.clone());
+        let todo = self.todo(config, &about, services.clone(), health.clone(), outages.clone());
         let notices = Notices {
             requests: self.requests.clone(),
             identity: self.core.tls.identity(),
@@ -335,7 +336,14 @@ impl App {
         Ok(notices)
     }
 
-    fn todo(&self, about: &About, status: AdminServices, health: HealthServices, outages: Outages) -> Todo {
+    fn todo(
+        &self,
+        config: &Config,
+        about: &About,
+        status: AdminServices,
+        health: HealthServices,
+        outages: Outages,
+    ) -> Todo {
         let findings = Findings {
             consensus: self.core.consensus.clone(),
             us: self.core.affiliation(),
@@ -348,7 +356,10 @@ impl App {
             processes: Processes::new(self.requests.clone(), about.pages.clone(), self.restart.clone()),
         };
         let protection = Protection::new(self.requests.clone(), about.clone(), self.prover());
-        Todo { requests: self.requests.clone(), protection, outages, findings, door: about.door.clone() }
+        let (requests, zone) = (self.requests.clone(), config.links.zone.clone());
+        let deadlines =
+            Deadlines { requests: requests.clone(), outages: outages.clone(), locks: about.locks.clone(), zone };
+        Todo { requests, deadlines, protection, outages, findings, door: about.door.clone() }
     }
 
     /// Begins to watch what happens here, and gives what tells of it.

@@ -153,7 +153,7 @@ impl Sources {
         self.newest_paper
     }
 
-    /// Each place that is a node's directory with requests in its outbox, and their number.
+    /// Each place with requests in its outbox, and their number.
     ///
     /// # Errors
     /// A place fails.

@@ -2,6 +2,7 @@
 
 use super::people::convert::may_see_protection;
 use super::{caller, refuse};
+use crate::monitoring::links;
 use crate::monitoring::outages::Outages;
 use crate::monitoring::pages::Pages;
 use crate::monitoring::todo::Todo;
@@ -45,6 +46,9 @@ impl rpc::public::ConditionService for ConditionServices {
         let mut outbox = super::outbox::condition(&self.requests).map_err(refuse)?;
         // This node takes no provisional work of the caller's unit.
         outbox.iter_mut().for_each(|outbox| outbox.accepting &= !passed_on);
+        for outbox in outbox.iter_mut().filter(|outbox| outbox.cut_off_since_ms != 0) {
+            outbox.cause = links::cause_of_outage(consensus, self.todo.findings.claims.mail().has_line());
+        }
         Ok(Response::new(v1::GetConditionResponse {
             index,
             outbox,

@@ -1,12 +1,12 @@
 //! A keeper: it takes the deposits of open units, answers closed ones, and counts their silence.
 
 use super::book::Book;
-use super::ledger::{Call, Circumstances, Deposit, ROUTERS_MAX};
+use super::ledger::{Call, Circumstances, Deposit, OPEN_WITHIN_MS, ROUTERS_MAX};
 use super::{Locks, Secret};
 use anyhow::ensure;
 use plantao_domain::lock::rows::lock;
 use plantao_domain::notices::Notice;
-use plantao_domain::{ClusterTime, NodeId};
+use plantao_domain::{ClusterTime, NodeId, ViewFault};
 use plantao_node_raft::consensus::is_removed;
 use plantao_text::lock::{Closure, mail};
 use std::sync::PoisonError;
@@ -41,6 +41,14 @@ impl Locks {
             }
             sleep(LOOK_EVERY).await;
         }
+    }
+
+    /// For how long keepers open this unit after its last contact, as far as this node knows the settings.
+    pub(crate) fn open_within_ms(&self, unit: NodeId) -> Result<Option<i64>, ViewFault> {
+        let of_unit = self.0.book.peek(|book| book.deposits.get(&unit)?.open_within_ms);
+        let within_ms =
+            of_unit.into_iter().chain(self.0.parts.settings.open_within_ms()).min().unwrap_or(OPEN_WITHIN_MS);
+        Ok(lock(self.view(), unit)?.filter(|row| !row.lock.keepers.is_empty()).map(|_| within_ms))
     }
 
     /// Forgets the secrets of units that were removed or have no such lock any more. Gives whether there were any.

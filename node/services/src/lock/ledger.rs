@@ -8,7 +8,7 @@ use plantao_text::lock::Closure;
 const HOUR_MS: i64 = 3_600_000;
 const DAY_MS: i64 = 24 * HOUR_MS;
 /// A long weekend.
-const OPEN_WITHIN_MS: i64 = 5 * DAY_MS;
+pub(super) const OPEN_WITHIN_MS: i64 = 5 * DAY_MS;
 /// A lost answer can be fetched again for this long.
 const REPEAT_MS: i64 = 10 * 60_000;
 /// Of each kind, so that refusals cannot push an opening out.

@@ -69,3 +69,14 @@ pub(crate) fn wire(link: &Link, now_ms: i64) -> admin::Link {
 fn voters(status: &Status) -> BTreeSet<u64> {
     status.members.iter().filter(|member| member.voter).map(|member| member.id).collect()
 }
+
+/// What a cut-off unit tells its staff. A silent peer alone does not say whose line has failed.
+pub(crate) fn cause_of_outage(consensus: &Consensus, has_line: Option<bool>) -> String {
+    let (status, reachability) = (consensus.status(), consensus.reachability());
+    let mut silent = Vec::from_iter(status.members.iter().filter(|one| reachability.silent_for(one.id).is_some()));
+    silent.sort_by_key(|one| one.member.keyed);
+    let (is_alone, relay) = (silent.len() + 1 == status.members.len(), reachability.lost_relay());
+    silent.retain(|one| relay.is_none_or(|relay| relay == one.id) && !consensus.writes_stall());
+    let silent = Vec::from_iter(silent.iter().map(|one| (one.member.name.as_str(), one.member.keyed)));
+    plantao_text::deadlines::cause(&silent, if is_alone { has_line } else { Some(true) })
+}

@@ -106,6 +106,7 @@ struct Known {
     saved: Record,
     password: Option<Password>,
     unreached_monitor: Option<String>,
+    has_line: Option<bool>,
 }
 
 impl MailCheck {
@@ -148,6 +149,18 @@ impl MailCheck {
             // Other tasks report a failing disk, and a lost file costs one more check.
             let _ = plantao_node_base::work::blocking(move || write_durably(&file, &codec::encode_row(&record))).await;
         }
+    }
+
+    /// Whether this cut-off node still reaches the mail server. `None` without evidence.
+    pub(crate) fn has_line(&self) -> Option<bool> {
+        self.known().has_line
+    }
+
+    /// A server that failed before the outage says nothing of the line.
+    pub(crate) fn note_line(&self, is_reached: Option<bool>) {
+        let mut known = self.known();
+        let has_worked = known.record.accepted_ms.is_some() && known.record.failed_ms.is_none();
+        known.has_line = is_reached.filter(|is_reached| *is_reached || has_worked);
     }
 
     pub(crate) fn unreached_monitor(&self) -> Option<String> {

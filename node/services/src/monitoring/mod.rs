@@ -10,6 +10,7 @@
 pub(crate) mod backups;
 pub mod claims;
 pub(crate) mod computers;
+pub mod deadlines;
 pub mod health;
 pub(crate) mod links;
 pub mod mail_check;

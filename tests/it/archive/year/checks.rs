@@ -83,6 +83,11 @@ impl Year {
             self.site.run(&self.office, &format!("plantao outbox import {data}"));
             self.ledger.patients.append(&mut provisional);
         }
+        if !disk.provisional.is_empty() {
+            assert!(said.contains("plantao outbox import"), "the restore does not name the disk's outbox: {said}");
+            self.site.run(&self.office, &format!("plantao outbox import /media/{number}"));
+            self.ledger.patients.extend(disk.provisional);
+        }
         self.reach_page();
         self.check_network();
         // The manual asks for empty disks after a restore.

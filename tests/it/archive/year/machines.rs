@@ -35,7 +35,7 @@ impl Year {
         self.people = Some(self.runtime.block_on(People::hire_at(page, &inviter, now)));
     }
 
-    /// The hub, a second unit and an off-site machine. Gives what `setup` said.
+    /// The hub, the other units and an off-site machine. Gives what `setup` said.
     pub(super) fn install(&mut self, flags: &str) -> String {
         let (hub, authority) = (self.name("machine"), self.name("/media/authority"));
         let (host, lock) = (self.site.address(&hub), self.lock_flags("centro", &hub));
@@ -60,14 +60,15 @@ impl Year {
             ),
         );
         self.add_machine("cofre", "plantao member add cofre --off-site");
-        self.add_machine("jardins", "plantao member add jardins");
+        self.others.iter().for_each(|unit| self.add_machine(unit, &format!("plantao member add {unit}")));
         said
     }
 
     fn add_machine(&mut self, node: &'static str, command: &str) {
         let machine = self.name("machine");
         let inviting = self.site.spawn(&self.office, command);
-        self.site.join(inviting, &machine, &format!("{SETTINGS} {}", self.lock_flags(node, &machine)));
+        let paper = if self.others.is_empty() && node == "centro" { "--recovery-file papel.txt" } else { "" };
+        self.site.join(inviting, &machine, &format!("{SETTINGS} {paper} {}", self.lock_flags(node, &machine)));
         self.overdue.remove(node);
         self.machines.insert(node, machine);
         let active = self.machines.len().to_string();
@@ -116,14 +117,13 @@ impl Year {
     }
 
     fn wait_for_majority(&self) {
-        if self.off.len() < 2 && !self.off.contains("centro") {
+        if self.off.len() < 2 && !self.is_cut_off() && !self.off.contains("centro") {
             self.found_patients();
         }
     }
 
     pub(super) fn cut_off(&mut self) {
-        self.switch_off("jardins");
-        self.switch_off("cofre");
+        self.others.iter().chain(&["cofre"]).for_each(|node| self.switch_off(node));
         self.write();
     }
 
@@ -164,6 +164,12 @@ impl Year {
 
     pub(super) fn lose_hub(&mut self) {
         self.power_off("centro");
+        if self.others.is_empty() {
+            let recover = format!("plantao quorum recover --keep cofre --reason queimou --confirm {NETWORK}");
+            self.site.until(&self.office, &recover, 0, "");
+            self.add_machine("centro", "plantao member add centro");
+            return self.reach_page();
+        }
         self.check_patients();
         self.add_machine("centro", "plantao member replace centro --invite --reason queimou --confirm centro");
         self.reach_page();

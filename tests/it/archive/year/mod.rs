@@ -19,6 +19,7 @@ use tokio::runtime::Runtime;
 
 const EVENTS: usize = 14;
 const DISKS: usize = 2;
+const UNITS: [&str; 4] = ["centro", "jardins", "moema", "santos"];
 
 /// Numbers are disks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -85,6 +86,7 @@ struct Ledger {
 struct Disk {
     ledger: Ledger,
     paper: usize,
+    provisional: BTreeSet<String>,
 }
 
 struct Year {
@@ -98,6 +100,8 @@ struct Year {
     /// The nodes that are switched off.
     off: BTreeSet<&'static str>,
     keys: Keys,
+    /// The units beside the hub.
+    others: &'static [&'static str],
     had_blackout: bool,
     /// The nodes that have not been opened since a blackout.
     overdue: BTreeSet<&'static str>,
@@ -122,6 +126,10 @@ struct Year {
 
 impl Year {
     fn live(keys: Keys, events: &[Event]) -> Self {
+        Self::with_units(2, keys, events)
+    }
+
+    fn with_units(units: usize, keys: Keys, events: &[Event]) -> Self {
         let mut year = Self {
             site: site_with_programs(),
             runtime: Runtime::new().unwrap(),
@@ -130,6 +138,7 @@ impl Year {
             machines: BTreeMap::new(),
             off: BTreeSet::new(),
             keys,
+            others: &UNITS[1..units],
             had_blackout: false,
             overdue: BTreeSet::new(),
             ledger: Ledger::default(),
@@ -152,7 +161,9 @@ impl Year {
     fn conditions(&self) -> impl Iterator<Item = &'static str> + use<> {
         let conditions = [
             ("the units are locked", self.keys == Keys::Locked),
-            ("a unit is absent", self.off.len() == 1),
+            ("there is one unit", self.others.is_empty()),
+            ("there are four units", self.others.len() == 3),
+            ("a unit is absent", self.off.len() == 1 && !self.is_cut_off()),
             ("the hub is cut off", self.is_cut_off()),
             ("an erasure waits", !self.erasing.is_empty()),
             ("a patient is erased", !self.ledger.erased.is_empty()),
@@ -168,9 +179,16 @@ impl Year {
         let name = format!("{event:?}");
         println!("{name}");
         match event {
-            Event::Write | Event::Check | Event::CutOff | Event::PowerCut | Event::Blackout | Event::LoseAll(..) => {}
-            Event::LoseHub => self.reconnect(&["cofre", "jardins"]),
-            _ => self.reconnect(&["cofre"]),
+            Event::Absence | Event::Theft if self.others.is_empty() => return,
+            Event::Attach(_)
+            | Event::Write
+            | Event::Check
+            | Event::CutOff
+            | Event::PowerCut
+            | Event::Blackout
+            | Event::LoseAll(..) => {}
+            Event::LoseHub => self.reconnect(&["cofre", "jardins", "moema", "santos"]),
+            _ => self.reconnect(&["cofre", "moema", "santos"]),
         }
         let kind = name.split('(').next().unwrap();
         self.pairs.extend(self.conditions().map(|condition| (condition, kind.to_owned())));
@@ -231,7 +249,12 @@ fn whatever_a_year_brings_each_entry_comes_back_or_is_named() {
         let keys = if seed % 2 == 1 { Keys::Locked } else { Keys::OnDisk };
         let end = [Attach(0), Check, LoseAll(0, HubDisk::Lost)];
         pairs.append(
-            &mut Year::live(keys, &[&[Write, Import, Backup, Attach(0), Attach(1)], &drawn[..], &end].concat()).pairs,
+            &mut Year::with_units(
+                [4, 2, 1][(seed % 3) as usize],
+                keys,
+                &[&[Write, Import, Backup, Attach(0), Attach(1)], &drawn[..], &end].concat(),
+            )
+            .pairs,
         );
     }
     for pairs in Vec::from_iter(pairs).chunk_by(|one, next| one.0 == next.0) {
@@ -250,6 +273,7 @@ fn a_former_paper_is_not_approved_for_a_newer_disk() {
 #[ignore = "tier long"]
 fn a_restore_names_the_work_that_a_cut_off_hub_took() {
     use Event::*;
+    Year::with_units(1, Keys::OnDisk, &[Write, CutOff, Attach(0), LoseAll(0, HubDisk::Lost)]);
     Year::live(Keys::OnDisk, &[Attach(0), CutOff, LoseAll(0, HubDisk::Readable)]);
 }
 

@@ -105,6 +105,7 @@ impl Year {
     pub(super) fn attach(&mut self, disk: usize) {
         self.note_erasures();
         self.site.run(&self.office, &format!("plantao backup attach /media/{disk}"));
-        self.disks[disk] = Some(Disk { ledger: self.ledger.clone(), paper: self.papers.1 });
+        self.disks[disk] =
+            Some(Disk { ledger: self.ledger.clone(), paper: self.papers.1, provisional: self.provisional.clone() });
     }
 }

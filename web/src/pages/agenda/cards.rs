@@ -28,6 +28,7 @@ pub(super) struct Card {
     /// The names of the professional and the room.
     pub(super) place: String,
     pub(super) room: Bytes,
+    pub(super) patient: Bytes,
     /// Empty for a booking that simply waits for its day.
     pub(super) state: &'static str,
     /// When the patient checked in, while they are in the clinic.
@@ -108,6 +109,7 @@ impl Card {
             _ => format!("/agendamento?id={id}"),
         };
         Self {
+            patient: booking.patient_id.clone(),
             href: if has_name { format!("{page}&vista={}", view.token()) } else { String::new() },
             check_in: is_awaited.then_some(booking.version),
             own_state,

@@ -1,6 +1,7 @@
 //! A day of all professionals or rooms, or a day or week of one. Screens show a grid; phones and paper show the same as a list.
 
 mod cards;
+mod sheet;
 
 use super::agenda_view::{self, View};
 use super::directory::{Directory, Entry};
@@ -71,6 +72,9 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
     if visit.is_clinician() && !visit.works_at_the_desk() && fields.find("dia").is_none() && view.only.is_none() {
         view = view.narrowed(&id_text(&visit.person.practitioner_id));
     }
+    if visit.call.sight.is_overdue() {
+        view = View { day: visit.zone.today(), is_week: false, ..view };
+    }
     let mut open = open(&visit, view).await?;
     // The banner says that already, and paper has the age of the data.
     open.gaps.retain(|gap| gap.kind() != v1::GapKind::CutOff);
@@ -87,6 +91,9 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
     view = view.narrowed(chosen.map_or("", |entry| &entry.id));
     let has_more = open.more;
     let mut cards = cards::of(open, &closures, &cards::Context { visit: &visit, directory: &directory, view });
+    if visit.call.sight.is_overdue() {
+        return Box::pin(sheet::show(&visit, cards)).await;
+    }
     let receipt = agenda_view::receipt(&visit).filter(|_| visit.call.problem.is_none());
     let changed_id = receipt.as_ref().map(|receipt| id_text(&receipt.booking)).unwrap_or_default();
     let changed = cards.iter().find(|card| card.id == changed_id).map(|card| (card.id.clone(), card.title.clone()));

@@ -26,9 +26,10 @@ use plantao_domain::computers::{
 };
 use plantao_domain::images::{CHUNK_BYTES, Copies, Holders};
 use plantao_domain::rows::{self, PAGE_ROWS_MAX, PartOf};
-use plantao_domain::{ClusterTime, Command, NodeId, Outcome, Rejection, UploadId};
+use plantao_domain::{ClusterTime, Command, ComputerId, NodeId, Outcome, Rejection, UploadId};
 use reports::Runs;
-use std::sync::Arc;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
@@ -63,12 +64,14 @@ pub struct Repositories {
     intake: Arc<Semaphore>,
     allowances: Arc<Allowances>,
     runs: Arc<Runs>,
+    /// The permissions to prune under which a deletion was refused. Below format level 7, the rules do not end them.
+    ended: Arc<Mutex<BTreeMap<ComputerId, Option<ClusterTime>>>>,
 }
 
 impl Repositories {
     pub fn new(images: Images, free_bytes_min: u64) -> Self {
         let intake = Arc::new(Semaphore::new(INTAKE_BYTES_MAX));
-        Self { images, free_bytes_min, intake, allowances: Arc::default(), runs: Arc::default() }
+        Self { images, free_bytes_min, intake, allowances: Arc::default(), runs: Arc::default(), ended: Arc::default() }
     }
 
     /// Records the page of this node, unless the rows have it already.
@@ -150,10 +153,19 @@ impl Repositories {
             return Ok(());
         }
         let is_allowed = may_prune || file.kind == FileKind::Lock;
-        if !is_allowed && !self.allowances.take(computer.id, Use::RefusedDeletion, Instant::now()) {
+        let ended = || self.ended.lock().unwrap_or_else(PoisonError::into_inner);
+        let has_ended =
+            may_prune && file.kind != FileKind::Lock && ended().get(&computer.id) == Some(&computer.pruning_until);
+        if has_ended || (!is_allowed && !self.allowances.take(computer.id, Use::RefusedDeletion, Instant::now())) {
             return Err(Rejection::AppendOnly.into());
         }
-        self.propose(&computer, Command::DeleteBackupFile(DeleteFile { computer: computer.name.clone(), file })).await
+        let deleted = self
+            .propose(&computer, Command::DeleteBackupFile(DeleteFile { computer: computer.name.clone(), file }))
+            .await;
+        if deleted.is_err() && file.kind == FileKind::Snapshot && computer.pruning_since.is_none() {
+            ended().insert(computer.id, computer.pruning_until);
+        }
+        deleted
     }
 
     fn requests(&self) -> &Requests {

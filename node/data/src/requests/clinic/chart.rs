@@ -55,7 +55,9 @@ impl Requests {
         after: Option<RecordCursor>,
         pinned_kinds: &[String],
     ) -> Result<Chart, Error> {
-        let page = self.records(actor, patient, Order::Descending, after, PAGE_RECORDS).await?;
+        let mut page = self.records(actor, patient, Order::Descending, after, PAGE_RECORDS).await?;
+        let is_overdue = self.is_overdue_for(actor);
+        page.retain(|_| !is_overdue);
         let next = page.last().filter(|_| page.len() == PAGE_RECORDS).map(cursor);
         let found = self.records_of_kinds(patient, pinned_kinds).await?;
         // A chart opens whole to a person. A program of one unit gets no chart that would silently lack a record.
@@ -77,6 +79,7 @@ impl Requests {
 
         let (all_held, undecided) = (self.held_in_chart(patient)?, self.undecided(patient)?);
         let mut held = all_held.clone();
+        held.retain(|(_, row)| !is_overdue || row.record.as_ref().is_some_and(|record| record.kind == ALLERGY));
         held.retain(|(_, row)| actor.through.is_some() || actor.unit.is_none_or(|own| own == row.unit));
         let held = self.open_held(held, pinned_kinds)?;
 

@@ -4,7 +4,7 @@ use super::entry::{Answer, Entry, Work};
 use super::forecast::Forecast;
 use super::queue::Waiting;
 use super::report::State;
-use super::shape::patient_of;
+use super::shape::{Action, patient_of};
 use crate::requests::pipeline::write::{Header, Written, envelope};
 use crate::requests::{Caller, Draft, Error, Late, Requests};
 use plantao_domain::audit::Object;
@@ -83,8 +83,8 @@ impl Requests {
         let Some(unit) = unit.filter(|_| self.is_queueing(state)) else { return self.pass(offer) };
         let object = offer.draft.shape().filter(|_| offer.actor.unit.is_none_or(|own| own == unit));
         let mut answer = None;
-        if let Some((_, object)) = object {
-            if state == State::CutOffTooLong {
+        if let Some((action, object)) = object {
+            if state == State::CutOffTooLong && action != Action::SignIn {
                 return Err(Error::CutOffTooLong);
             }
             let forecast = self.outbox().queue().forecast.clone().unwrap_or_else(|| self.empty_forecast());

@@ -1,6 +1,7 @@
 //! Whether this node has a majority, and for how long it has had none. The task that measures outages reports here.
 
 use super::settings::OFF_TIME_MAX;
+use super::term::millis;
 use super::{Requests, Round};
 use plantao_domain::ClusterTime;
 use std::time::Duration;
@@ -83,7 +84,6 @@ impl Requests {
     /// The time without a majority that counts towards `outbox.accept_for`: all running time, and the time with the computer
     /// off beyond [`OFF_TIME_MAX`].
     pub(in crate::requests) fn cut_off_ms(&self) -> i64 {
-        let millis = |time: Duration| i64::try_from(time.as_millis()).unwrap_or(i64::MAX);
         millis(self.running_unconfirmed()).max(self.data_age_ms().saturating_sub(millis(OFF_TIME_MAX)))
     }
 

@@ -16,6 +16,7 @@ mod contact;
 mod decisions;
 mod deliver;
 mod entry;
+mod export;
 mod forecast;
 mod load;
 mod parts;
@@ -27,6 +28,7 @@ mod resolve;
 mod settings;
 mod shape;
 mod silence;
+mod term;
 mod verdict;
 
 pub use booking::{Holder, Wanted};
@@ -40,6 +42,7 @@ pub use report::{Listed, Report, RequestState, Round, State};
 pub use resolve::Resolution;
 pub use settings::{OutboxSettings, PROVISIONAL_SPAN_MAX};
 pub use shape::Action;
+pub use term::USUAL_TERM_MS;
 pub use verdict::lost_before_restore;
 
 pub(super) use accept::{Offer, Taken};
@@ -47,6 +50,7 @@ pub(super) use entry::step_binding;
 pub(super) use forecast::Sight;
 pub(crate) use parts::Parts;
 pub(crate) use queue::Waiting;
+pub(super) use term::Phase;
 
 use super::{Error, Requests};
 use plantao_domain::RequestId;

@@ -22,8 +22,8 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// All files together.
-const FILE_BYTES_MAX: u64 = 2 << 30;
-const FILES_MAX: usize = 5_000;
+pub(super) const FILE_BYTES_MAX: u64 = 2 << 30;
+pub(super) const FILES_MAX: usize = 5_000;
 /// Files leave this much of the disk to requests, the journal of reads and the log.
 const FREE_BYTES_MIN: u64 = 512 << 20;
 /// The parts of a file whose sender does not come back are dropped.

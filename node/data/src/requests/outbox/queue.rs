@@ -1,10 +1,12 @@
 //! What waits, in memory. The files on disk are the truth, and a start reads this from them.
 
-use super::entry::Entry;
+use super::entry::{Answer, Entry};
 use super::forecast::Forecast;
 use super::parts::Arrival;
-use plantao_domain::RequestId;
+use crate::requests::Draft;
 use plantao_domain::audit::Object;
+use plantao_domain::people::{Authenticate, Step};
+use plantao_domain::{ClusterTime, Command, RequestId};
 use plantao_node_store::outbox::Name;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -72,6 +74,8 @@ pub(super) struct Queue {
     /// Of `requests`: those that are changes, and their bytes.
     pub(super) changes: u32,
     pub(super) change_bytes: u64,
+    /// When a manager last extended the work, and to which term.
+    pub(super) extension: Option<(ClusterTime, i64)>,
     /// `None` while nothing waits.
     pub(super) forecast: Option<Arc<Forecast>>,
     /// Grows whenever the forecast shows something else.
@@ -88,6 +92,12 @@ impl Queue {
             self.files.insert(waiting.place(), Arc::clone(waiting));
             return;
         }
+        if let Some(Draft::Plain(Command::Authenticate(Authenticate(_, Step::Extend { term_ms, .. })))) =
+            waiting.entry.draft()
+            && matches!(waiting.entry.answer, Answer::Changed)
+        {
+            self.extension = Some((waiting.entry.origin.made_at, *term_ms));
+        }
         self.requests.insert(waiting.place(), Arc::clone(waiting));
         if waiting.entry.is_change() {
             (self.changes, self.change_bytes) = (self.changes + 1, self.change_bytes + waiting.bytes);
@@ -97,6 +107,7 @@ impl Queue {
     pub(super) fn remove(&mut self, waiting: &Waiting) {
         self.by_request.remove(&waiting.entry.origin.request);
         self.files.remove(&waiting.place());
+        self.extension.take_if(|(made_at, _)| *made_at == waiting.entry.origin.made_at);
         if self.requests.remove(&waiting.place()).is_some() && waiting.entry.is_change() {
             (self.changes, self.change_bytes) = (self.changes - 1, self.change_bytes - waiting.bytes);
             self.delivered.insert(waiting.place(), waiting.entry.object());

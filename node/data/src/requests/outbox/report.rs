@@ -2,14 +2,20 @@
 
 use super::Mirror;
 use super::accept::CHANGE_BYTES_MAX;
+use super::parts::{FILE_BYTES_MAX, FILES_MAX};
 use super::queue::Queue;
 use super::settings::OutboxSettings;
 use super::shape::Action;
+use super::term::Phase;
 use crate::requests::{Error, Requests};
 use plantao_domain::rows::{self, Fate, ResultRow};
 use plantao_domain::upgrade::LEVEL_HISTORIES;
 use plantao_domain::{ClusterTime, RequestId, UnitId};
 use plantao_node_raft::consensus::is_removed;
+
+/// One busy hour says little about a day.
+const PACE_MS_MIN: i64 = 8 * 3_600_000;
+const FORECAST_MS_MAX: i64 = 90 * 86_400_000;
 
 /// Whether a node takes provisional work.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -42,8 +48,15 @@ pub struct Report {
     pub unit: Option<UnitId>,
     /// The last confirmation, while the node is cut off.
     pub cut_off_since: Option<ClusterTime>,
-    /// When work and sign-ins end, while the node is cut off and still has time.
+    /// When work ends or has ended, while the node is cut off. The network's only unit has no such time.
     pub until: Option<ClusterTime>,
+    /// The whole time from the last confirmation to `until`.
+    pub term_ms: i64,
+    pub is_extended: bool,
+    /// What `until` would become if a manager extended it now.
+    pub extension_until: Option<ClusterTime>,
+    /// When the outbox will be full at the pace of this outage, if that comes first.
+    pub full_at: Option<ClusterTime>,
     /// Changes, without files and sign-ins.
     pub requests: u32,
     pub files: u32,
@@ -88,6 +101,19 @@ impl Queue {
     pub(super) fn is_full(&self, settings: &OutboxSettings) -> bool {
         self.changes >= settings.requests_max || self.change_bytes >= CHANGE_BYTES_MAX
     }
+
+    /// How long the fullest limit lasts, if the work goes on as in the last `age_ms`.
+    fn room_ms(&self, settings: &OutboxSettings, age_ms: i64) -> Option<i64> {
+        let limits = [
+            (self.changes.into(), settings.requests_max.into()),
+            (self.change_bytes, CHANGE_BYTES_MAX),
+            (self.files.len() as u64, FILES_MAX as u64),
+            (self.files.values().map(|file| file.file_bytes()).sum(), FILE_BYTES_MAX),
+        ];
+        let pace_ms = age_ms.max(PACE_MS_MIN).unsigned_abs();
+        let lasts = |(used, max): (u64, u64)| pace_ms.saturating_mul(max.saturating_sub(used)).checked_div(used);
+        i64::try_from(limits.into_iter().filter_map(lasts).min()?).ok().filter(|ms| *ms <= FORECAST_MS_MAX)
+    }
 }
 
 impl Requests {
@@ -103,13 +129,11 @@ impl Requests {
             let queue = self.outbox().queue();
             (queue.is_loaded, queue.is_full(settings), !queue.requests.is_empty())
         };
-        // While requests wait, new ones are taken from the first moment of a start on. A restart must not bring more time.
-        let is_alone = self.is_cut_off() || (has_requests && !self.has_majority());
         // A peer that notices a restart late suspends this node for a moment. New writes must not overtake what waits meanwhile.
         let recognition = self.consensus().recognition();
         let is_refused =
             recognition.suspension().is_some() && !(has_requests && recognition.may_be_taken_for_a_clone());
-        let state = if settings.accept_for.is_zero() {
+        let state = if self.accept_for_ms() == Some(0) {
             State::TurnedOff
         } else if self.level()? < LEVEL_HISTORIES {
             State::LevelTooLow
@@ -119,7 +143,7 @@ impl Requests {
             State::Sealed
         } else if is_refused || is_removed(view, self.node().0) {
             State::OldCopy
-        } else if is_alone && self.cut_off_ms() > self.accept_for_ms() {
+        } else if self.phase() == Phase::Overdue {
             State::CutOffTooLong
         } else if is_full || (self.is_cut_off() && self.has_bad_disk()) {
             State::Full
@@ -135,27 +159,31 @@ impl Requests {
         self.consensus().disk_fault(self.node().0).is_some()
     }
 
-    pub(in crate::requests) fn accept_for_ms(&self) -> i64 {
-        i64::try_from(self.outbox().settings.accept_for.as_millis()).unwrap_or(i64::MAX)
-    }
-
     /// # Errors
     /// The state cannot be read.
     pub fn outbox_report(&self) -> Result<Report, Error> {
         let ((state, unit), round) = (self.outbox_state()?, self.outbox().contact().round);
         let (now_ms, age_ms) = (self.consensus().time().millis(), self.data_age_ms());
         let since_ms = self.is_cut_off().then_some(now_ms.saturating_sub(age_ms));
-        let has_time = since_ms.is_some() && matches!(state, State::Accepting | State::Full);
-        let until_ms = has_time.then(|| now_ms.saturating_sub(self.cut_off_ms()));
+        let start_ms = since_ms.filter(|_| state.is_able()).map(|_| now_ms.saturating_sub(self.cut_off_ms()));
+        let after =
+            |term_ms: Option<i64>| Some(ClusterTime::saturating_from_millis(start_ms?.saturating_add(term_ms?)));
+        let (term_ms, is_extended, next_ms) = (self.term_ms(), self.extended_ms().is_some(), self.next_term_ms()?);
         let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
         let queue = self.outbox().queue();
         let first_change = queue.requests.values().find(|waiting| waiting.entry.is_change());
         let files = queue.unheld_files().count();
+        let room_ms = queue.room_ms(&self.outbox().settings, age_ms).filter(|_| state == State::Accepting);
+        let full_at = room_ms.map(|ms| ClusterTime::saturating_from_millis(now_ms.saturating_add(ms)));
         Ok(Report {
             state,
             unit,
             cut_off_since: since_ms.map(ClusterTime::saturating_from_millis),
-            until: until_ms.map(|ms| ClusterTime::saturating_from_millis(ms.saturating_add(self.accept_for_ms()))),
+            until: after(term_ms),
+            term_ms: term_ms.unwrap_or(0),
+            is_extended,
+            extension_until: after(next_ms),
+            full_at: full_at.filter(|at| after(term_ms).is_none_or(|until| *at < until)),
             requests: queue.changes,
             files: count(files),
             file_bytes: queue.unheld_files().map(|file| file.file_bytes()).sum(),

@@ -1,6 +1,6 @@
 //! Settings of provisional work.
 
-use plantao_node_base::config::forms::{duration, number, path, text};
+use plantao_node_base::config::forms::{boolean, duration, number, path, text};
 use plantao_node_base::config::settings;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -9,8 +9,10 @@ use std::time::Duration;
 const ACCEPT_FOR_MAX: Duration = Duration::from_secs(7 * 86_400);
 /// So much time with the computer off, in all since the last contact, does not count towards `accept_for`. It covers any holiday.
 pub(super) const OFF_TIME_MAX: Duration = Duration::from_secs(30 * 86_400);
-/// No node takes provisional work for longer after its last contact.
-pub const PROVISIONAL_SPAN_MAX: Duration = ACCEPT_FOR_MAX.saturating_add(OFF_TIME_MAX);
+/// With all extensions, a unit that has others beside it works for this long.
+pub(super) const EXTENDED_MAX: Duration = Duration::from_secs(14 * 86_400);
+/// No such unit takes provisional work for longer after its last contact.
+pub const PROVISIONAL_SPAN_MAX: Duration = EXTENDED_MAX.saturating_add(OFF_TIME_MAX);
 
 settings! {
     /// What a unit may do while its node has no majority.
@@ -22,8 +24,10 @@ settings! {
         });
         /// The node takes provisional work once it has had no majority for this long.
         after: Duration = "after", default("\"10s\""), duration(Duration::from_secs(1)..=Duration::from_secs(3_600));
-        /// Provisional work and sign-ins end this long after the last majority, not counting up to 30 days with the computer off. 0s turns both off.
-        accept_for: Duration = "accept_for", default("\"72h\""), duration(Duration::ZERO..=ACCEPT_FOR_MAX);
+        /// Provisional work ends this long after the last majority, not counting up to 30 days with the computer off; 0s turns it off, and sign-ins too; absent: 72h, or never in the network's only unit.
+        accept_for: Option<Duration> = "accept_for", optional("\"72h\""), duration(Duration::ZERO..=ACCEPT_FOR_MAX);
+        /// Whether a manager may extend that time, up to 14 days in all; absent: only if `accept_for` is absent.
+        may_extend: Option<bool> = "may_extend", optional("true"), boolean();
         /// Requests that may wait.
         requests_max: u32 = "requests_max", default("20000"), number(1..=20_000);
         /// A directory on a second disk, for a copy of all that waits. Each node needs one of its own.

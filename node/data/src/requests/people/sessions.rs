@@ -16,7 +16,7 @@ use tokio::sync::Semaphore;
 use tokio::time::Instant;
 use zeroize::Zeroizing;
 
-/// A node that is cut off does not learn who has left. With provisional work, `outbox.accept_for` may allow more.
+/// A node that is cut off does not learn who has left. With provisional work, `outbox::term` sets the limits instead.
 const CUT_OFF_MS_MAX: i64 = 12 * 3_600_000;
 const CHECKS_AT_ONCE: usize = 2;
 /// The lockout of a node that cannot count failures in the log.
@@ -61,6 +61,8 @@ pub struct Attempt {
     pub claim: Claim,
     pub password: Zeroizing<String>,
     pub is_outside: bool,
+    /// The person also wants to extend provisional work.
+    pub extends: bool,
 }
 
 pub enum Claim {
@@ -78,8 +80,7 @@ pub struct Call<'a> {
 
 impl Requests {
     pub fn session(&self, token: &Token) -> Result<(PersonRow, Ticket), Error> {
-        let is_in_time =
-            self.data_age_ms() <= CUT_OFF_MS_MAX || (self.is_local() && self.cut_off_ms() <= self.accept_for_ms());
+        let is_in_time = self.data_age_ms() <= CUT_OFF_MS_MAX || self.is_local();
         let row = rows::person(self.view(), token.person)?.filter(|_| is_in_time);
         let now = self.time_of_day()?;
         row.and_then(|row| row.session(&token.digest, now).map(|session| (row, session))).ok_or(Error::NoSession)
@@ -130,7 +131,7 @@ impl Requests {
     }
 
     async fn check_sign_in(&self, call: Call<'_>, attempt: Attempt) -> Result<(Written, ActorId), Error> {
-        let Attempt { claim, password, is_outside } = attempt;
+        let Attempt { claim, password, is_outside, extends } = attempt;
         let id = match &claim {
             Claim::New { login, .. } => self.catch_up().await.and_then(|_| self.person_id("login", login))?,
             Claim::Unlock(token) => self.session(token)?.0.id,
@@ -151,16 +152,22 @@ impl Requests {
         };
         let fits = self.run_password_hash(move || secrets.fits(&password)).await?;
         let checked = Tag(digest::of_bytes(&sealed.0));
-        let step = factor.filter(|_| fits).map_or(Step::Fail, |factor| Step::SignIn { checked, factor, session });
+        let step = match (factor.filter(|_| fits), &row) {
+            (Some(factor), _) if !extends => Step::SignIn { checked, factor, session },
+            (Some(factor @ (Factor::Code(_) | Factor::Recovery(_))), Some(row)) => match self.extension_by(row) {
+                // Another answer would confirm the password, also during a lockout.
+                Err(Error::Denied) => Step::Fail,
+                term_ms => Step::Extend { checked, factor, session, term_ms: term_ms? },
+            },
+            _ => Step::Fail,
+        };
         let is_read_only = self.consensus().status().leader.is_none() || self.consensus().disks_stop_writes().is_some();
         let unlocking = row.filter(|_| matches!(claim, Claim::Unlock(_)));
         if let Some(row) = unlocking.as_ref().filter(|_| is_read_only && !self.is_local()) {
             return Ok((self.unlock_alone(row, &step), id));
         }
         match (self.authenticate(call, id, step.clone()).await, unlocking) {
-            (Err(Error::CutOffTooLong | Error::OutboxFull { .. }), Some(row)) => {
-                Ok((self.unlock_alone(&row, &step), id))
-            }
+            (Err(Error::OutboxFull { .. }), Some(row)) => Ok((self.unlock_alone(&row, &step), id)),
             (written, _) => Ok((written?, id)),
         }
     }

@@ -4,6 +4,7 @@
 use super::content::{DemographicsContent, DirectoryContent};
 use crate::deadline;
 use crate::requests::Caller;
+use crate::requests::outbox::Phase;
 use crate::requests::people::or_erased;
 use crate::requests::{Error, REQUEST_TIME_MAX, Requests};
 use futures_util::future::BoxFuture;
@@ -195,6 +196,12 @@ impl Requests {
     pub(in crate::requests) fn treats(&self, actor: &Actor, patient: PatientId) -> Result<bool, Error> {
         let reach_ms = i64::try_from(self.0.parts.treats_within.as_millis()).unwrap_or(0);
         let now = self.consensus().time();
+        if self.is_overdue_for(actor) {
+            return self.is_booked_today(actor, patient);
+        }
+        if self.phase() == Phase::Extended && !self.is_of_home_unit(actor, patient, reach_ms)? {
+            return Ok(plantao_domain::people::has_emergency(self.view(), actor, patient, now)?);
+        }
         Ok(plantao_domain::people::may_open_chart(self.view(), actor, patient, now, reach_ms)?
             || self.has_pending_booking(actor, patient, reach_ms)?)
     }
@@ -209,6 +216,10 @@ impl Requests {
     ) -> Result<(), Error> {
         if planted(Bug::ReadNotNoted) {
             return Ok(());
+        }
+        // All content passes here before it is shown.
+        if shown.is_some() && self.is_overdue_for(actor) && !self.stays_readable(actor, object, patient)? {
+            return Err(Error::CutOffTooLong);
         }
         let read = Read { actor: *actor, at: self.consensus().time(), object, patient, shown };
         Ok(self.journal().note(read).await?)

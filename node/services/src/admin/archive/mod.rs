@@ -55,6 +55,12 @@ impl ArchiveServices {
         Self { service: Some((node_actor(own), disk)), ..self }
     }
 
+    /// The same caller's way to the outbox.
+    pub fn outbox(&self) -> super::OutboxServices {
+        let services = super::OutboxServices::new(self.requests.clone(), self.about.clone());
+        super::OutboxServices { is_behind_socket: self.service.is_some(), ..services }
+    }
+
     /// An operator or the backup service.
     fn copier<T>(&self, request: &Request<T>) -> Result<convert::Actor, Status> {
         self.service.as_ref().map_or_else(|| self.operator(request), |(actor, _)| Ok(*actor))

@@ -9,7 +9,7 @@ use plantao_node_data::requests::{Error, Requests};
 use plantao_proto::admin::v1;
 
 /// Of entries, and of pending items.
-const LISTED_MAX: usize = 1_000;
+pub(super) const LISTED_MAX: usize = 1_000;
 
 pub(super) fn outbox(requests: &Requests, about: &About) -> Result<v1::GetOutboxResponse, Error> {
     let (report, view) = (requests.outbox_report()?, &**requests.state());
@@ -19,6 +19,9 @@ pub(super) fn outbox(requests: &Requests, about: &About) -> Result<v1::GetOutbox
         Mirror::Failing => v1::MirrorState::Failing,
     };
     let items = rows::pending_items(view, None, None, LISTED_MAX)?;
+    let (links, members) = (requests.consensus().reachability(), requests.consensus().status().members);
+    let may_have_work = |node| links.silent_for(node).is_some() || links.with_undelivered().contains(&node);
+    let elsewhere = members.into_iter().filter(|one| one.member.keyed && may_have_work(one.id));
     Ok(v1::GetOutboxResponse {
         node_id: about.node.node.0,
         node_name: about.node.name.clone(),
@@ -26,7 +29,8 @@ pub(super) fn outbox(requests: &Requests, about: &About) -> Result<v1::GetOutbox
         // The off-site node has no unit either, but that is nothing to remedy.
         state: state(if about.node.keyed { report.state } else { State::Sealed }).into(),
         cut_off_since_ms: report.cut_off_since.map_or(0, ClusterTime::millis),
-        until_ms: report.until.map_or(0, ClusterTime::millis),
+        waiting_elsewhere: elsewhere.map(|one| one.member.name).collect(),
+        until_ms: report.until.filter(|_| report.state != State::CutOffTooLong).map_or(0, ClusterTime::millis),
         requests: report.requests,
         files: report.files,
         file_bytes: report.file_bytes,

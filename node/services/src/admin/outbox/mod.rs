@@ -9,6 +9,7 @@ use crate::about::About;
 use crate::api::convert::status;
 use plantao_node_data::requests::Requests;
 use plantao_node_raft::transport::peer_identity;
+use plantao_node_store::outbox::Name;
 use plantao_proto::admin::v1;
 use plantao_proto::rpc;
 use tonic::{Request, Response, Status};
@@ -16,19 +17,49 @@ use tonic::{Request, Response, Status};
 /// The outbox service of one node.
 #[derive(Clone)]
 pub struct OutboxServices {
-    requests: Requests,
-    about: About,
+    pub(super) requests: Requests,
+    pub(super) about: About,
+    /// Its caller is the backup service, which has no certificate, and may export.
+    pub(super) is_behind_socket: bool,
 }
 
 impl OutboxServices {
     pub fn new(requests: Requests, about: About) -> Self {
-        Self { requests, about }
+        Self { requests, about, is_behind_socket: false }
     }
 }
 
 impl rpc::admin::OutboxService for OutboxServices {
     async fn get_outbox(&self, _: Request<v1::GetOutboxRequest>) -> Result<Response<v1::GetOutboxResponse>, Status> {
         convert::outbox(&self.requests, &self.about).map(Response::new).map_err(|error| status(&error))
+    }
+
+    async fn export_outbox(
+        &self,
+        request: Request<v1::ExportOutboxRequest>,
+    ) -> Result<Response<v1::ExportOutboxResponse>, Status> {
+        if !self.is_behind_socket {
+            self.requests.operator(&peer_identity(&request)?.identity).map_err(|error| status(&error))?;
+        }
+        let found = match Name::parse(&request.get_ref().name) {
+            Some(part @ Name::Part { .. }) => Some((part, Vec::new())),
+            after => self.requests.next_outbox_file(after),
+        };
+        let Some((name, parts)) = found else { return Ok(Response::new(v1::ExportOutboxResponse::default())) };
+        let content =
+            self.requests.read_outbox_file(name).await.map_err(|error| status(&error))?.unwrap_or_default().into();
+        let part_names = parts.iter().map(Name::to_string).collect();
+        Ok(Response::new(v1::ExportOutboxResponse { name: name.to_string(), content, part_names }))
+    }
+
+    async fn find_delivered(
+        &self,
+        request: Request<v1::FindDeliveredRequest>,
+    ) -> Result<Response<v1::FindDeliveredResponse>, Status> {
+        let is_delivered =
+            |name: &String| Name::parse(name).is_some_and(|name| self.requests.is_delivered(name).unwrap_or(false));
+        let names = request.into_inner().names.into_iter().take(convert::LISTED_MAX).filter(is_delivered).collect();
+        Ok(Response::new(v1::FindDeliveredResponse { names }))
     }
 
     async fn import_outbox(

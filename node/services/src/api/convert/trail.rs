@@ -70,6 +70,7 @@ fn action(action: Action) -> &'static str {
         Action::Withdraw => "withdraw",
         Action::Hold => "hold",
         Action::Erase => "erase",
+        Action::Extend => "extend",
     }
 }
 

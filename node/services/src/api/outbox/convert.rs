@@ -23,12 +23,22 @@ const RESULTS_MAX: usize = 500;
 pub(in crate::api) fn condition(requests: &Requests) -> Checked<Option<v1::OutboxCondition>> {
     let report = requests.outbox_report()?;
     let millis = |time: Option<ClusterTime>| time.map_or(0, ClusterTime::millis);
+    let signs_in = report.cut_off_since.is_some() && matches!(report.state, State::Accepting | State::Full);
     let condition = v1::OutboxCondition {
         unit_id: report.unit.map(|unit| wire(unit.as_bytes())).unwrap_or_default(),
         accepting: report.state == State::Accepting,
-        signs_in: report.until.is_some(),
+        signs_in,
+        overdue: report.state == State::CutOffTooLong,
+        extension_until_ms: millis(report.extension_until),
+        full_ms: millis(report.full_at),
+        cause: String::new(),
+        extended: report.is_extended,
+        time_zone: report
+            .unit
+            .map_or(Ok(None), |unit| plantao_domain::rows::unit_zone(requests.view(), unit))?
+            .unwrap_or_default(),
         cut_off_since_ms: millis(report.cut_off_since),
-        until_ms: millis(report.until),
+        until_ms: millis(report.until.filter(|_| signs_in)),
         requests: report.requests,
         files: report.files,
         revision: report.revision,

@@ -215,7 +215,12 @@ pub(super) fn attempt(request: &v1::SignInRequest) -> Result<Attempt, Error> {
         },
         session => Claim::Unlock(token(session)?),
     };
-    Ok(Attempt { claim, password: request.password.clone().into(), is_outside: request.outside })
+    Ok(Attempt {
+        claim,
+        password: request.password.clone().into(),
+        is_outside: request.outside,
+        extends: request.extend,
+    })
 }
 
 pub(super) fn signed_in(request: &v1::SignInRequest, written: Written, id: ActorId) -> v1::SignInResponse {

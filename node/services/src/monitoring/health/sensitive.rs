@@ -15,6 +15,7 @@ const ROTATION: u32 = 2355;
 const ERASURE: u32 = 2356;
 const COMPUTER: u32 = 2365;
 const DOOR: u32 = 2378;
+const WORK_EXTENDED: u32 = 2113;
 const PROGRAM: u32 = 2379;
 /// A node that joins or catches up must not report old changes as news.
 const RECENT: Duration = Duration::from_secs(3_600);
@@ -43,6 +44,8 @@ pub(super) fn recent(requests: &Requests) -> BTreeMap<u64, (u32, &'static str)> 
         Sensitive::HandedOver => (COMPUTER, "the passwords of a computer were handed over"),
         Sensitive::ComputerRemoved => (COMPUTER, "a computer was removed"),
         Sensitive::PruningAllowed => (COMPUTER, "an operator let a computer delete its backups"),
+        Sensitive::PruningUndone => (COMPUTER, "a computer tried to delete its last complete backup"),
+        Sensitive::WorkExtended => (WORK_EXTENDED, "a manager extended a unit's provisional work"),
         Sensitive::DoorOpened => (DOOR, "an operator opened the door"),
         Sensitive::DoorClosed => (DOOR, "an operator closed the door"),
         Sensitive::DoorUsed => (DOOR, "the staff of a unit went on through the door"),

@@ -8,6 +8,7 @@
 
 mod attempts;
 mod courier;
+mod deadlines;
 mod downtime;
 mod of_keeper;
 mod outbox;
@@ -85,6 +86,8 @@ impl Notices {
             self.deliver_for_keeper(),
             self.pages.run(),
             self.check_mail_server(),
+            self.check_line(),
+            self.announce_deadlines(),
             self.call_monitor()
         );
     }
@@ -140,6 +143,7 @@ impl Notices {
         for (last, incident, notice) in due {
             self.queue(last, incident, Some(notice)).await?;
         }
+        self.publish_term().await?;
         // After a start, the first majority would report the slowest node as missing.
         let is_settled = leads && condition.lasting >= self.after;
         if is_settled { self.queue_reminder().await.and(self.queue_report().await) } else { Ok(()) }
@@ -160,7 +164,11 @@ impl Notices {
         let moment = wording::moment(&self.zone, since);
         let (subject, body) = match trouble {
             Some(trouble) => {
-                (trouble.title.clone(), trouble.began(&moment) + if incident.is_relapse { say::UNSTABLE } else { "" })
+                let deadlines = self.deadlines_of(topic, since).unwrap_or_default();
+                (
+                    trouble.title.clone(),
+                    trouble.began(&moment) + &deadlines + if incident.is_relapse { say::UNSTABLE } else { "" },
+                )
             }
             None if self.has_left(topic) => say::node_left(&incident.title),
             None => match self.still_silent(&incident) {

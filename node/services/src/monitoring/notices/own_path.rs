@@ -6,11 +6,13 @@ use crate::monitoring::links;
 use crate::monitoring::mail_check::Attempt;
 use anyhow::{anyhow, ensure};
 use futures_util::{FutureExt as _, StreamExt as _, stream};
-use plantao_client_core::transport::provider;
+use plantao_client_core::transport::{Network, provider};
 use plantao_domain::notices::Notice;
 use plantao_domain::{Interval, rows};
+use plantao_node_base::config::address::is_loopback;
 use plantao_text::claims::causes;
 use plantao_text::notices as say;
+use std::io::ErrorKind::ConnectionRefused;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 use tracing::warn;
@@ -96,6 +98,27 @@ impl Notices {
                 }
             }
             check.save().await;
+        }
+    }
+
+    /// The mail server is the one host outside the network that a cut-off unit may call to test its line.
+    pub(super) async fn check_line(&self) {
+        let is_cut_off = || self.requests.outbox_report().is_ok_and(|report| report.cut_off_since.is_some());
+        loop {
+            let server = rows::mail(self.requests.view()).unwrap_or_default().server;
+            if !server.is_empty() && !is_loopback(&server) && is_cut_off() {
+                let called = timeout(CALL_TIME_MAX, Network::System.connect(&server, None)).await;
+                let is_reached =
+                    called.is_ok_and(|called| called.err().is_none_or(|it| it.kind() == ConnectionRefused));
+                self.claims.mail().note_line(Some(is_reached));
+                let due = Instant::now() + CALL_EVERY;
+                while Instant::now() < due && is_cut_off() {
+                    sleep(LOOK_EVERY).await;
+                }
+            } else {
+                self.claims.mail().note_line(None);
+                sleep(LOOK_EVERY).await;
+            }
         }
     }
 

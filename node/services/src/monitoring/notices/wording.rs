@@ -34,6 +34,8 @@ pub(crate) fn written(notice: Notice, zone: &Zone) -> Notice {
         Sensitive::HandedOver => say::step(say::HANDED_OVER, &at),
         Sensitive::ComputerRemoved => say::step(say::COMPUTER_REMOVED, &at),
         Sensitive::PruningAllowed => say::step(say::PRUNING_ALLOWED, &at),
+        Sensitive::PruningUndone => say::step(say::PRUNING_UNDONE, &at),
+        Sensitive::WorkExtended => say::step(say::WORK_EXTENDED, &at),
         Sensitive::DoorOpened => say::step(say::DOOR_OPENED, &at),
         Sensitive::DoorClosed => say::step(say::DOOR_CLOSED, &at),
         Sensitive::DoorUsed => say::step(say::DOOR_USED, &at),

@@ -4,6 +4,7 @@ use super::list::Urgency::{Risk, Soon, Today};
 use super::list::{List, OF_BROWSER, OPEN_QUESTIONS};
 use crate::door::{Door, Lack};
 use crate::monitoring::backups::Backup;
+use crate::monitoring::deadlines::Deadlines;
 use crate::privacy::{PlaceState, Report, exposure_ended_at, left_at, rotated_at};
 use plantao_client_core::archive::DAY_MS;
 use plantao_domain::archive::{CopyKind, Verdict, restored_at};
@@ -60,6 +61,22 @@ pub(super) fn add(list: &mut List, view: &dyn View, now: ClusterTime, facts: &Fa
         list.add(format!("hidden-{number}"), Today, &say::hidden_patients(list.lang, number));
     }
     Ok(add_erasures(list, view, now, &copies)?)
+}
+
+/// The limits that end within a week. Those of a unit that is silent wait for their last day, because most outages are short.
+pub(super) fn add_deadlines(list: &mut List, deadlines: &Deadlines, now: ClusterTime) -> Result<(), Error> {
+    let (lang, of_outage) =
+        (list.lang, deadlines.own(list.lang)?.into_iter().chain(deadlines.of_all_silent(list.lang)?));
+    for (one, days) in
+        of_outage.map(|one| (one, 1)).chain(deadlines.of_credentials(lang)?.into_iter().map(|one| (one, 7)))
+    {
+        if (0..one.notice_ms * if one.notice_ms < DAY_MS { 1 } else { days }).contains(&(one.at_ms - now.millis())) {
+            let (what, rest) = plantao_text::deadlines::dated(lang, &one.text, &deadlines.moment(lang, one.at_ms));
+            let id = format!("deadline-{}", one.id.split('.').next().unwrap_or_default());
+            list.add_parts(id, Soon, &what, &rest.replace('\n', " "));
+        }
+    }
+    Ok(())
 }
 
 /// Whatever else is missing has a warning, or ends by itself.

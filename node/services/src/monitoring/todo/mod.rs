@@ -18,6 +18,7 @@ pub(crate) use list::{for_owner, needs_reminder};
 
 use crate::door::Door;
 use crate::monitoring::claims::Wire;
+use crate::monitoring::deadlines::Deadlines;
 use crate::monitoring::outages::Outages;
 use crate::monitoring::protection::Protection;
 use list::{Item, List};
@@ -50,6 +51,7 @@ pub struct Todo {
     pub outages: Outages,
     pub findings: Findings,
     pub door: Door,
+    pub deadlines: Deadlines,
 }
 
 /// What the clinic's owner reads, in Portuguese.
@@ -129,6 +131,7 @@ impl Todo {
             duties::add_proof(&mut list, facts);
         }
         duties::add(&mut list, view, now, facts)?;
+        duties::add_deadlines(&mut list, &self.deadlines, now)?;
         if network.level >= LEVEL_UPKEEP {
             duties::add_door(&mut list, &self.door)?;
         }

@@ -1,0 +1,113 @@
+//! Puts provisional work beside the archive, where `plantao outbox import` finds it, and removes it once the archive has it.
+
+use crate::failure::Failure;
+use futures_util::future::join_all;
+use plantao_client::AdminNode;
+use plantao_client::archive::{Files as _, Place};
+use plantao_proto::admin::v1::{ExportOutboxRequest, ExportOutboxResponse, FindDeliveredRequest, GetOutboxResponse};
+use plantao_text::{Lang, outbox as say};
+use std::collections::BTreeSet;
+
+const FOLDER: &str = "outbox";
+const NAMES_AT_ONCE: usize = 1_000;
+/// More than an outbox holds, also after an import.
+const REQUESTS_MAX: usize = 200_000;
+
+/// The files on the copy whose work every one of these nodes has. Asked before one of them feeds the copy.
+pub(super) async fn delivered(place: &Place, nodes: &[AdminNode]) -> Result<Vec<String>, Failure> {
+    let paths = if place.is_bucket() { Default::default() } else { place.list(FOLDER).await? };
+    let all = Vec::from_iter(paths.keys().filter_map(|path| path.rsplit('/').next()).map(str::to_owned));
+    let mut delivered = BTreeSet::new();
+    for mut names in all.chunks(NAMES_AT_ONCE).map(<[String]>::to_vec) {
+        for node in nodes {
+            let found = node.find_delivered(FindDeliveredRequest { names: names.clone() }).await.unwrap_or_default();
+            names.retain(|name| found.names.contains(name));
+        }
+        delivered.extend(names);
+    }
+    let kept_parts = all.iter().filter(|name| !delivered.contains(*name)).filter_map(|name| name.rsplit_once('-'));
+    let needed = BTreeSet::from_iter(kept_parts.map(|(request, _)| format!("{request}.request")));
+    Ok(delivered.into_iter().filter(|name| name.split_once('-').is_none_or(|(_, end)| !needed.contains(end))).collect())
+}
+
+/// What a run did with the outboxes.
+#[derive(Default)]
+pub(super) struct Outboxes {
+    pub(super) copied: u32,
+    /// The nodes that have, or may have, work which the copy lacks.
+    pub(super) lacking: BTreeSet<String>,
+    /// One of them certainly has.
+    pub(super) is_partial: bool,
+    pub(super) lines: Vec<String>,
+}
+
+impl Outboxes {
+    pub(super) async fn update(
+        place: &Place,
+        nodes: &[AdminNode],
+        delivered: &[String],
+        lang: Lang,
+    ) -> Result<Self, Failure> {
+        for name in delivered {
+            place.remove(&format!("{FOLDER}/{name}")).await?;
+        }
+        let answers = nodes.iter().zip(join_all(nodes.iter().map(AdminNode::outbox)).await);
+        let answers = Vec::from_iter(answers.filter_map(|(node, answer)| Some((node, answer.ok()?))));
+        let elsewhere = answers.iter().flat_map(|(_, outbox)| &outbox.waiting_elsewhere);
+        let lacking = elsewhere.filter(|name| answers.iter().all(|(_, outbox)| outbox.node_name != **name));
+        let mut all = Self { lacking: lacking.cloned().collect(), ..Self::default() };
+        let silent =
+            nodes.iter().map(AdminNode::address).filter(|it| answers.iter().all(|(node, _)| node.address() != *it));
+        all.lacking.extend(silent.map(str::to_owned));
+        all.lines.extend(all.lacking.iter().map(|name| say::not_asked(lang, name)));
+        for (node, GetOutboxResponse { node_name, requests, files, held_files, .. }) in answers {
+            // A bucket's locks would keep the files after their delivery, and after an erasure.
+            let count = requests + files + if place.is_bucket() { 0 } else { held_files };
+            if count == 0 {
+                continue;
+            }
+            if !place.is_bucket() && copy(place, node).await? {
+                all.copied += count;
+                all.lines.push(say::copied(lang, count, node_name));
+            } else {
+                all.lines.push(say::not_copied(lang, count, &node_name));
+                all.is_partial |= all.lacking.insert(node_name);
+            }
+        }
+        if all.copied == 0 && place.waiting_requests().await? > 0 {
+            all.lines.push(say::still_on_copy(lang, place));
+        }
+        Ok(all)
+    }
+}
+
+/// Whether the node gave every file. Parts come before their request, as in the outbox itself.
+async fn copy(place: &Place, node: &AdminNode) -> Result<bool, Failure> {
+    let (mut name, mut is_whole) = (String::new(), true);
+    for _ in 0..REQUESTS_MAX {
+        let Ok(next) = node.export_outbox(ExportOutboxRequest { name }).await else { break };
+        if next.name.is_empty() {
+            return Ok(is_whole);
+        }
+        for name in next.part_names.clone() {
+            is_whole &=
+                write(place, &node.export_outbox(ExportOutboxRequest { name }).await.unwrap_or_default()).await?;
+        }
+        is_whole &= write(place, &next).await?;
+        name = next.name;
+    }
+    Ok(false)
+}
+
+async fn write(
+    place: &Place,
+    ExportOutboxResponse { name, content, .. }: &ExportOutboxResponse,
+) -> Result<bool, Failure> {
+    let (path, stem) = (format!("{FOLDER}/{name}"), name.strip_suffix(".request").or(name.strip_suffix(".part")));
+    let is_good =
+        !content.is_empty() && stem.is_some_and(|stem| stem.chars().all(|c| c.is_ascii_hexdigit() || c == '-'));
+    if is_good && place.read(&path).await?.as_ref() != Some(content) {
+        place.write(&path, content.clone()).await?;
+    }
+    Ok(is_good)
+}

@@ -1,0 +1,45 @@
+//! Gives a backup the files of the outbox, sealed as they are on the disk. `load` imports them again.
+
+use super::accept::disk_fails;
+use crate::requests::{Error, Requests};
+use plantao_domain::rows::{self, Fate};
+use plantao_node_store::outbox::Name;
+use std::ops::Bound::{Excluded, Unbounded};
+
+impl Requests {
+    /// The request after this one, with its parts.
+    pub fn next_outbox_file(&self, after: Option<Name>) -> Option<(Name, Vec<Name>)> {
+        let from = if let Some(Name::Request { position, request }) = after {
+            Excluded((position, request))
+        } else {
+            Unbounded
+        };
+        let queue = self.outbox().queue();
+        let firsts = [&queue.requests, &queue.files].map(|all| all.range((from, Unbounded)).next());
+        let (&(_, request), next) = firsts.into_iter().flatten().min_by_key(|(place, _)| **place)?;
+        let parts = (0..next.entry.file().map_or(0, |file| file.parts())).map(|number| Name::Part { request, number });
+        Some((next.name(), parts.collect()))
+    }
+
+    /// `None` if no copy of the file opens, so that damage never replaces a good backup.
+    pub async fn read_outbox_file(&self, name: Name) -> Result<Option<Vec<u8>>, Error> {
+        let (this, Some(waiting)) = (self.clone(), self.outbox().queue().get(name.request())) else { return Ok(None) };
+        let opens = move |bytes: &Vec<u8>| match (name, waiting.entry.file()) {
+            (Name::Part { number, .. }, Some(file)) => {
+                this.open_part(&super::Parts::of(&waiting.entry, file), number, bytes.clone()).is_ok()
+            }
+            _ => matches!(this.open_entry(bytes), Ok(Ok(_))),
+        };
+        self.outbox()
+            .on_disk(move |files| files.read(name, |bytes| Some(bytes).filter(&opens)))
+            .await?
+            .map_err(disk_fails)
+    }
+
+    /// A file that waits for a person, or for its upload, has its bytes only in its parts.
+    pub fn is_delivered(&self, name: Name) -> Result<bool, Error> {
+        let result = rows::request_result(&**self.state(), name.request())?;
+        Ok(result
+            .is_some_and(|row| !matches!((name, row.fate), (Name::Part { .. }, Fate::Held { .. } | Fate::Resolved))))
+    }
+}

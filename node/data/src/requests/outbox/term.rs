@@ -1,0 +1,148 @@
+//! For how long a unit works without a majority, and what its staff may read in each phase.
+//!
+//! ```text
+//! last contact ── usual ──► accept_for ── extended, by a manager ──► at most 14 days ── overdue ──►
+//!                 all that a role allows  other units' charts need an emergency          the day's agenda and allergies
+//! ```
+//! An extension is a request in the outbox. So it outlasts a restart, reaches the trail, and ends with its outage.
+
+use super::settings::EXTENDED_MAX;
+use crate::requests::programs::ALLERGY;
+use crate::requests::{Error, Requests};
+use plantao_client_core::archive::DAY_MS;
+use plantao_domain::audit::Object;
+use plantao_domain::command::AppointmentState;
+use plantao_domain::people::may_open_chart;
+use plantao_domain::rows::{self, AgendaOf, AgendaShow, PAGE_ROWS_MAX, PersonRow};
+use plantao_domain::upgrade::LEVEL_EVIDENCE;
+use plantao_domain::{Actor, ClusterTime, Interval, PatientId, Role};
+use std::time::Duration;
+
+/// A long weekend. It is the term without a setting, and the length of one extension.
+pub const USUAL_TERM_MS: i64 = 3 * DAY_MS;
+/// The node works in no time zone. Today lies within this distance from now in each.
+const TODAY_WITHIN_MS: i64 = 25 * 3_600_000;
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(in crate::requests) enum Phase {
+    Usual,
+    Extended,
+    Overdue,
+}
+
+pub(super) fn millis(time: Duration) -> i64 {
+    i64::try_from(time.as_millis()).unwrap_or(i64::MAX)
+}
+
+impl Requests {
+    /// What the operator has set on this node.
+    pub fn accept_for_ms(&self) -> Option<i64> {
+        self.outbox().settings.accept_for.map(millis)
+    }
+
+    /// The term of a unit with this setting. The only unit has none, because no other can dismiss anybody or take a time.
+    pub fn term_with(&self, accept_for_ms: Option<i64>) -> Option<i64> {
+        let units = || self.consensus().status().members.iter().filter(|one| one.member.keyed).count();
+        accept_for_ms.or_else(|| (units() != 1).then_some(USUAL_TERM_MS))
+    }
+
+    /// The term that managers have given in this outage.
+    pub(super) fn extended_ms(&self) -> Option<i64> {
+        let since = self.confirmed_at();
+        self.outbox().queue().extension.filter(|(made_at, _)| *made_at >= since).map(|(_, term_ms)| term_ms)
+    }
+
+    pub(super) fn term_ms(&self) -> Option<i64> {
+        Some(self.term_with(self.accept_for_ms())?.max(self.extended_ms().unwrap_or(0)))
+    }
+
+    pub(in crate::requests) fn phase(&self) -> Phase {
+        let has_requests = !self.outbox().queue().requests.is_empty();
+        // While requests wait, new ones are taken from the first moment of a start on. A restart must not bring more time.
+        let is_alone = self.is_cut_off() || (has_requests && !self.has_majority());
+        let is_past = |term_ms: Option<i64>| term_ms.is_some_and(|term_ms| term_ms > 0 && self.cut_off_ms() > term_ms);
+        match () {
+            () if !is_alone || !is_past(self.term_with(self.accept_for_ms())) => Phase::Usual,
+            () if is_past(self.term_ms()) => Phase::Overdue,
+            () => Phase::Extended,
+        }
+    }
+
+    /// The term that an extension would give now. A form that is sent twice extends once.
+    pub(super) fn next_term_ms(&self) -> Result<Option<i64>, Error> {
+        let (settings, used_ms) = (&self.outbox().settings, self.cut_off_ms());
+        let is_allowed =
+            settings.may_extend.unwrap_or(settings.accept_for.is_none()) && self.level()? >= LEVEL_EVIDENCE;
+        let term_ms = self.term_ms().filter(|term_ms| is_allowed && *term_ms > 0 && self.is_cut_off());
+        let is_near = |term_ms: &i64| self.extended_ms().is_none() || term_ms - used_ms <= 2 * DAY_MS;
+        let from_ms =
+            term_ms.filter(is_near).map(|term_ms| term_ms.max(used_ms)).filter(|ms| *ms < millis(EXTENDED_MAX));
+        Ok(from_ms.map(|from_ms| (from_ms + USUAL_TERM_MS).min(millis(EXTENDED_MAX))))
+    }
+
+    pub(in crate::requests) fn extension_by(&self, person: &PersonRow) -> Result<i64, Error> {
+        let is_here =
+            self.outbox_state()?.1.is_some_and(|home| person.units.is_empty() || person.units.contains(&home));
+        let may_extend = self.is_local() && is_here && person.duties().roles().contains(&Role::Manager);
+        self.next_term_ms()?.filter(|_| may_extend).ok_or(Error::Denied)
+    }
+
+    /// A provisional booking does not count, because a dismissed person could have made it.
+    pub(in crate::requests) fn is_of_home_unit(
+        &self,
+        actor: &Actor,
+        patient: PatientId,
+        reach_ms: i64,
+    ) -> Result<bool, Error> {
+        let (view, unit) = (self.view(), self.outbox_state()?.1);
+        for id in rows::same_person(view, patient)? {
+            if rows::patient(view, id)?.map(|row| row.unit) == unit {
+                return Ok(true);
+            }
+        }
+        Ok(may_open_chart(&**self.state(), &Actor { unit, ..*actor }, patient, self.consensus().time(), reach_ms)?)
+    }
+
+    pub(in crate::requests) fn is_booked_today(&self, actor: &Actor, patient: PatientId) -> Result<bool, Error> {
+        let home = self.outbox_state()?.1.filter(|home| actor.unit.is_none_or(|own| own == *home));
+        for id in rows::same_person(self.view(), patient)? {
+            let all =
+                rows::agenda(self.view(), AgendaOf::Patient(id), self.today()?, AgendaShow::All, None, PAGE_ROWS_MAX)?;
+            if all.iter().any(|(_, row)| Some(row.slot.unit) == home && row.state != AppointmentState::Cancelled) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// The term limits sessions. Programs read with their certificates, as on any node without a majority.
+    pub(in crate::requests) fn is_overdue_for(&self, actor: &Actor) -> bool {
+        actor.through.is_some_and(|through| !through.is_asserted) && self.phase() == Phase::Overdue
+    }
+
+    pub(in crate::requests) fn stays_readable(
+        &self,
+        actor: &Actor,
+        object: Object,
+        patient: Option<PatientId>,
+    ) -> Result<bool, Error> {
+        Ok(match (object, patient.filter(|_| actor.role == Role::Clinician)) {
+            (Object::Agenda { unit, days, .. }, _) => {
+                let today = self.today()?;
+                Some(unit) == self.outbox_state()?.1 && today.start <= days.start && days.end <= today.end
+            }
+            (Object::Record(id), _) if rows::record(self.view(), id)?.is_some_and(|row| row.kind != ALLERGY) => false,
+            (Object::Record(_) | Object::Patient(_) | Object::Many, Some(patient)) => {
+                self.is_booked_today(actor, patient)?
+            }
+            _ => false,
+        })
+    }
+
+    fn today(&self) -> Result<Interval, Error> {
+        let now_ms = self.time_of_day()?.millis();
+        let [start, end] =
+            [now_ms - TODAY_WITHIN_MS, now_ms + TODAY_WITHIN_MS].map(ClusterTime::saturating_from_millis);
+        Ok(Interval { start, end })
+    }
+}

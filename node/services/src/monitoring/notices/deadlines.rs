@@ -1,0 +1,110 @@
+//! An e-mail a day before each deadline, and one at its end. They matter most without a majority, so no row records them.
+//!
+//! A node sends only what is true now. So a unit that gets its line back sends no warning about a deadline that never came.
+
+use super::courier::Courier;
+use super::{LOOK_EVERY, Notices};
+use crate::monitoring::deadlines::{Deadline, term_topic};
+use plantao_client_core::archive::DAY_MS;
+use plantao_domain::notices::{Incident, Notice};
+use plantao_domain::{ClusterTime, NodeId, codec, rows};
+use plantao_node_data::requests::Error;
+use plantao_node_store::storage::fs::{read_bounded, write_durably};
+use plantao_text::Lang::PtBr;
+use plantao_text::deadlines as say;
+use tokio::time::Instant;
+
+/// An older end is no news.
+const ENDED_MS_MAX: i64 = 7 * DAY_MS;
+const SENT_MAX: usize = 1_000;
+const FILE_BYTES_MAX: u64 = 1 << 20;
+
+impl Notices {
+    pub(super) async fn announce_deadlines(&self) {
+        let (mut courier, file) = (Courier::default(), self.file.with_file_name("deadlines-sent"));
+        let saved = read_bounded(&file, FILE_BYTES_MAX).ok().and_then(|bytes| codec::decode_row(&bytes).ok());
+        let mut sent: Vec<String> = saved.unwrap_or_default();
+        loop {
+            courier.collect(LOOK_EVERY * 3, self.retry_pause()).await;
+            // Rows that cannot be read stop the node.
+            let Some(mail) = rows::mail(self.requests.view()).ok().filter(|mail| !mail.server.is_empty()) else {
+                continue;
+            };
+            let mut due = self.due_notices().unwrap_or_default();
+            due.retain(|notice| !sent.contains(&notice.id));
+            courier.attempts.follow(&due, Instant::now());
+            let (done, waiting): (Vec<_>, Vec<_>) =
+                due.iter().partition(|notice| courier.attempts.progress(notice, &mail, self.now()).is_done);
+            courier.start(self, &waiting, &mail);
+            if !done.is_empty() {
+                sent.extend(done.iter().map(|notice| notice.id.clone()));
+                sent.drain(..sent.len().saturating_sub(SENT_MAX));
+                let (file, bytes) = (file.clone(), codec::encode_row(&sent));
+                // A lost file repeats a message, with the same Message-ID.
+                let _ = plantao_node_base::work::blocking(move || write_durably(&file, &bytes)).await;
+            }
+        }
+    }
+
+    fn due_notices(&self) -> Result<Vec<Notice>, Error> {
+        let (deadlines, condition) = (&self.todo.deadlines, self.outages.condition());
+        // A node that has just started, or has just got its line back, does not know yet who is silent.
+        if condition.lasting < self.retry_pause() {
+            return Ok(Vec::new());
+        }
+        let (mut all, leads) = (deadlines.own(PtBr)?, condition.is_confirmed && self.requests.consensus().leads());
+        let (report, now) = (self.requests.outbox_report()?, self.now());
+        let notice = |id, (subject, body)| Notice { id, at: now, subject, body, ..Notice::default() };
+        let mut due =
+            Vec::from_iter(all.first().filter(|work| report.is_extended && work.at_ms > now.millis()).map(|work| {
+                let name = self.locks.name_of(self.requests.node());
+                notice(format!("{}.extended", work.id), say::extended(&name, &deadlines.moment(PtBr, work.at_ms)))
+            }));
+        if leads || (!condition.is_confirmed && report.unit.is_none()) {
+            all.extend(deadlines.of_all_silent(PtBr)?);
+        }
+        if leads || !condition.is_confirmed {
+            all.extend(deadlines.of_credentials(PtBr)?);
+        }
+        for one in all.iter().filter(|one| (-ENDED_MS_MAX..=one.notice_ms).contains(&(one.at_ms - now.millis()))) {
+            let has_ended = one.at_ms <= now.millis();
+            let id = format!("{}.{}", one.id, if has_ended { "ended" } else { "near" });
+            due.push(notice(id, say::mail(&one.text, &deadlines.moment(PtBr, one.at_ms), has_ended)));
+        }
+        Ok(due)
+    }
+
+    /// What the first e-mail of an incident says about the deadlines that begin with it.
+    pub(super) fn deadlines_of(&self, topic: &str, since: ClusterTime) -> Result<String, Error> {
+        let (deadlines, is_unit) = (&self.todo.deadlines, |node| rows::home_unit(self.requests.view(), node));
+        let all = match (topic.split('-').next(), super::nodes_of(topic).next().map(NodeId)) {
+            (Some("silent"), Some(node)) => deadlines.of_silent(PtBr, node, since)?,
+            (Some("alone"), Some(node)) if is_unit(node)?.is_none() => deadlines.of_all_silent(PtBr)?,
+            // It may not take provisional work yet.
+            (Some("alone"), Some(node)) if self.requests.outbox_report()?.cut_off_since.is_none() => {
+                deadlines.of_silent(PtBr, node, since)?
+            }
+            (Some("alone"), _) => deadlines.own(PtBr)?,
+            _ => return Ok(String::new()),
+        };
+        let line = |one: &Deadline| {
+            let (title, rest) = say::dated(PtBr, &one.text, &deadlines.moment(PtBr, one.at_ms));
+            format!("\nPrazo: {title}.\n{rest}\n")
+        };
+        let has_term = all.iter().any(|one| one.id.starts_with("unheard"))
+            || self.requests.term_with(self.requests.accept_for_ms()).is_some();
+        // The notice and its row share 16 KiB.
+        Ok(all.iter().take(10).map(line).chain((!has_term).then(|| format!("\n{}", say::NO_DEADLINE))).collect())
+    }
+
+    /// Other nodes announce this unit's deadline when it has no internet.
+    pub(super) async fn publish_term(&self) -> Result<(), Error> {
+        let (topic, now) = (term_topic(self.requests.node()), self.now());
+        let title = self.requests.accept_for_ms().map(|ms| ms.to_string()).unwrap_or_default();
+        let last = rows::incident(self.requests.view(), &topic)?;
+        if last.as_ref().map_or("", |last| &last.title) == title {
+            return Ok(());
+        }
+        self.queue(last, Incident { topic, title, since: now, ended: Some(now), is_relapse: false }, None).await
+    }
+}

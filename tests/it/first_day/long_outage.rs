@@ -1,0 +1,266 @@
+//! The off-site server is suspended for ten days, while all units are behind NAT. Each unit's desk is `curl` on its computer.
+
+use super::internet::{Internet, PRIVATE};
+use super::site::{Running, Site, eventually};
+use crate::cluster::machine::{FAKETIME, has_faketime};
+use crate::status::alerts::SERVER;
+use crate::support::world::id;
+use plantao_node::crypto::factors;
+use plantao_test_needs::{has_python, has_tools, skip};
+use rustix::process::Signal;
+use std::fs;
+
+const SOFTWARE: &str = "plantao --cert software.crt --key software.key -q";
+const PASSWORD: &str = "senha=cavalo azul na ponte";
+/// A clock that jumps looks like a computer that was off, and so many such hours do not count.
+const UNCOUNTED_HOURS: i64 = 30 * 24;
+
+struct Chain {
+    site: Site,
+    _mail: Vec<Running>,
+    /// The manager's recovery codes. Each cut-off unit counts the spent ones by itself.
+    codes: Vec<String>,
+    acknowledged: Vec<String>,
+}
+
+impl Chain {
+    fn of(units: &[&'static str]) -> Option<Self> {
+        if !has_tools("curl") || !has_python("socketserver") || !has_faketime() {
+            return None;
+        }
+        let Some(mut internet) = Internet::new() else {
+            skip("it needs root, iproute2, nftables and conntrack");
+            return None;
+        };
+        internet.public("cofre", 3);
+        internet.public("cofre2", 4);
+        units.iter().chain(&["centro2"]).zip(11..).for_each(|(unit, host)| internet.behind_nat(unit, host, PRIVATE));
+        let mut site = Site::on(internet);
+        fs::write(site.path("clock"), "+0").unwrap();
+        fs::create_dir_all(site.path("media")).unwrap();
+        site.environment = vec![
+            ("LD_PRELOAD", FAKETIME.into()),
+            ("FAKETIME_TIMESTAMP_FILE", site.path("clock").display().to_string()),
+            ("FAKETIME_CACHE_DURATION", "1".into()),
+            ("FAKETIME_DONT_FAKE_MONOTONIC", "1".into()),
+            ("PLANTAO_NOTICES_AFTER", "3s".into()),
+        ];
+        let flags = "--network clinica --name centro --authority /media/autoridade --recovery-file papel.txt";
+        let mut setup = site.spawn("centro", &format!("plantaod setup {flags} --host {PRIVATE} </dev/null"));
+        site.adopt("centro", &mut setup);
+        site.join(site.spawn("centro", "plantao member add cofre --off-site --call 203.0.113.3"), "cofre", "");
+        for unit in units {
+            if *unit != "centro" {
+                site.join(site.spawn("centro", &format!("plantao member add {unit}")), unit, "");
+            }
+            site.run("centro", &format!("plantao unit add {unit} --name {unit}"));
+        }
+        fs::write(site.path("mail.py"), SERVER).unwrap();
+        let mail = units
+            .iter()
+            .chain(&["cofre"])
+            .map(|node| site.spawn(node, "cd .. && exec python3 mail.py 127.0.0.1"))
+            .collect();
+        site.run(
+            "centro",
+            "plantao notice set --smtp 127.0.0.1:2525 --security none --from p@c.example --to dona@c.example &&
+             plantao pki issue --name software --role integration --out . &&
+             plantao room add sala --unit centro --name Sala && plantao practitioner add edu --unit centro --name Eduardo",
+        );
+        let mut chain = Self { site, _mail: mail, codes: Vec::new(), acknowledged: Vec::new() };
+        let invited = chain.site.json("centro", "plantao person invite renata --name 'Renata Lima' --role manager");
+        chain.codes = chain.enrol(invited["link"].as_str().unwrap());
+        chain.visit("centro", "/entrar", &["usuario=renata", PASSWORD, &format!("codigo={}", chain.codes[0])]);
+        let listed = chain.site.json("centro", &format!("{SOFTWARE} unit list"));
+        let all =
+            listed["units"].as_array().unwrap().iter().map(|unit| format!("unidades={}", unit["id"].as_str().unwrap()));
+        let form = Vec::from_iter(
+            all.chain(["acao=convidar", "usuario=edu", "nome=Eduardo Rocha", "perfil=clinician"].map(String::from)),
+        );
+        chain.enrol(&codes_in(&chain.visit("centro", "/pessoas", &Vec::from_iter(form.iter().map(String::as_str))))[0]);
+        Some(chain)
+    }
+
+    fn enrol(&self, link: &str) -> Vec<String> {
+        let path = &link[link.find("/convite/").unwrap()..];
+        let key =
+            eventually(|| codes_in(&self.visit("centro", path, &[])).into_iter().next().ok_or("no form".to_owned()));
+        let secret = data_encoding::BASE32_NOPAD.decode(key.as_bytes()).unwrap();
+        let code = format!("codigo={}", factors::code(&secret, jiff::Timestamp::now().as_millisecond()));
+        codes_in(&self.visit(
+            "centro",
+            path,
+            &[PASSWORD, &PASSWORD.replace("senha", "repetida"), &format!("chave={key}"), &code],
+        ))
+    }
+
+    /// Gives the page at the end of all redirections.
+    fn visit(&self, unit: &str, path: &str, form: &[&str]) -> String {
+        let (origin, form) =
+            (format!("https://{PRIVATE}:7443"), form.iter().map(|field| format!(" --data-urlencode '{field}'")));
+        let curl = format!("curl -sSLk --noproxy '*' -b jar -c jar -H 'Origin: {origin}'{}", String::from_iter(form));
+        self.site.until(unit, &format!("{curl} '{origin}{path}'"), 0, "")
+    }
+
+    #[track_caller]
+    fn sees(&self, unit: &str, path: &str, text: &str) -> String {
+        eventually(|| {
+            let page = self.visit(unit, path, &[]);
+            if page.contains(text) { Ok(page) } else { Err(format!("no {text} in {page}")) }
+        })
+    }
+
+    fn suspend_server(&mut self, units: &[&str]) {
+        self.site.until("centro", "plantao digest", 0, "");
+        self.site.stop("cofre", Signal::KILL);
+        units.iter().for_each(|unit| drop(self.sees(unit, "/", "o servidor externo cofre")));
+    }
+
+    fn set_clocks(&self, hours: i64) {
+        fs::write(self.site.path("clock.new"), format!("+{}h", UNCOUNTED_HOURS + hours)).unwrap();
+        fs::rename(self.site.path("clock.new"), self.site.path("clock")).unwrap();
+        // The programs read that file once a second, and the page asks its node as often.
+        std::thread::sleep(std::time::Duration::from_secs(3));
+    }
+
+    fn sign_in(&self, unit: &str) -> String {
+        self.visit(unit, "/entrar", &["usuario=edu", PASSWORD])
+    }
+
+    fn work(&mut self, unit: &str) {
+        let patient = id().to_string();
+        self.sees(unit, "/", "PODE TRABALHAR, PROVISÓRIO");
+        self.sign_in(unit);
+        let page = self.visit(unit, "/paciente", &[&format!("novo={patient}"), "nome=Ana Prado", "outra=1"]);
+        assert!(page.contains("salvos só nesta unidade"), "{page}");
+        self.acknowledged.push(patient);
+    }
+
+    fn extend(&self, unit: &str, login: &str, code: &str) -> bool {
+        self.visit(unit, "/prorrogar", &[&format!("usuario={login}"), PASSWORD, &format!("codigo={code}")])
+            .contains("prorrogado")
+    }
+
+    fn mailed(&self, subject: &str) {
+        self.site.until("centro", "cat ../mails", 0, subject);
+    }
+
+    fn has_everything_once(&self) {
+        let listed = eventually(|| {
+            let listed = self.site.until("centro", &format!("{SOFTWARE} patient list -o json"), 0, "");
+            if self.acknowledged.iter().all(|id| listed.contains(id)) { Ok(listed) } else { Err(listed) }
+        });
+        assert!(self.acknowledged.iter().all(|id| listed.matches(id).count() == 1));
+    }
+
+    /// Runs the commands of a printed page, and types what they ask for.
+    fn follow_runbook(&mut self, lost: &str, (machine, flags): (&str, &str)) {
+        let page = fs::read_to_string(self.site.path(&format!("centro/roteiros/queda-{lost}.md"))).unwrap();
+        assert!(page.contains("continua trabalhando em modo provisório"));
+        for command in page.lines().filter_map(|line| line.strip_prefix("$ ")) {
+            let line = command.replace("ENDEREÇO", &self.site.address(machine));
+            match command.split(' ').nth(1).unwrap() {
+                "member" => self.site.join(self.site.spawn("centro", &line), machine, flags),
+                "quorum" => self.site.until("centro", &format!("{line} --confirm clinica"), 0, ""),
+                "pki" => self.site.until("centro", &format!("{line} --yes"), 0, ""),
+                "status" | "todo" => self.site.spawn("centro", &line).end().1,
+                _ => self.site.until("centro", &line, 0, ""),
+            };
+        }
+        self.has_everything_once();
+    }
+}
+
+fn codes_in(page: &str) -> Vec<String> {
+    page.split("<code>").skip(1).map(|rest| rest.split('<').next().unwrap().to_owned()).collect()
+}
+
+#[test]
+#[ignore = "tier long"]
+fn the_only_unit_works_on_every_day_and_its_runbooks_replace_either_computer() {
+    let Some(mut chain) = Chain::of(&["centro"]) else { return };
+    chain.site.run("centro", "plantao runbook --out roteiros");
+    chain.suspend_server(&["centro"]);
+    for day in 0..=10 {
+        chain.set_clocks(day * 24);
+        chain.work("centro");
+    }
+    chain.sees("centro", "/", "Não há prazo");
+    let back_up = "plantao backup attach /media/backup --folder --country BR --lang en";
+    assert!(chain.site.run("centro", back_up).contains("provisional work: 11"));
+    chain.follow_runbook("cofre", ("cofre2", ""));
+    chain.site.until("centro", &format!("{back_up} && ! ls /media/backup/outbox/*"), 0, "up to date");
+
+    // The line fails, and then the unit's computer burns.
+    chain.site.stop("cofre2", Signal::KILL);
+    chain.work("centro");
+    chain.site.run("centro", back_up);
+    chain.site.cut_power("centro");
+    chain.site.start("cofre2");
+    chain.follow_runbook("centro", ("centro2", "--recovery-file papel.txt"));
+}
+
+#[test]
+#[ignore = "tier long"]
+fn four_units_hear_of_each_deadline_and_work_on_with_their_managers_extensions() {
+    const UNITS: [&str; 4] = ["centro", "jardins", "moema", "santos"];
+    let Some(mut chain) = Chain::of(&UNITS) else { return };
+    let at = |hours| jiff::Timestamp::now() + jiff::SignedDuration::from_hours(UNCOUNTED_HOURS + hours);
+    let book = |patient, hours| {
+        let start = at(hours).strftime("%FT%H:%M:00Z");
+        format!(
+            "agenda book --patient {patient} --unit centro --practitioner edu --room sala --start {start} --minutes 30"
+        )
+    };
+    let (booked, visitor) = (id(), id());
+    let record =
+        |kind, text| format!("record add --patient {booked} --unit centro --kind {kind} --document - <<<'{text}'");
+    for command in [
+        format!("patient register --unit centro --id {booked} --name 'Bia Lins'"),
+        format!("patient register --unit moema --id {visitor} --name 'Caio Reis'"),
+        record("AllergyIntolerance", r#"{"resourceType":"AllergyIntolerance","code":{"text":"Dipirona"}}"#),
+        record("Observation", "melasma"),
+        book(booked, 73),
+    ] {
+        chain.site.run("centro", &format!("{SOFTWARE} {command}"));
+    }
+    chain.suspend_server(&UNITS);
+    chain.sees("santos", "/", "O modo provisório vale até");
+    for day in 0..=10 {
+        chain.set_clocks(day * 24 + 1);
+        if day == 2 {
+            chain.mailed("o modo provisório de santos termina em");
+        } else if day == 3 {
+            chain.mailed("o modo provisório de centro terminou em");
+            chain.sign_in("centro");
+            let sheet = chain.sees("centro", &format!("/prontuario?paciente={booked}"), "Alergia: Dipirona");
+            assert!(sheet.contains("Bia Lins") && !sheet.contains("melasma"));
+            assert!(!chain.visit("centro", "/pacientes", &["busca=Caio"]).contains("Caio Reis"));
+            assert!(!chain.extend("centro", "renata", "") && !chain.extend("centro", "renata", &chain.codes[0]));
+        }
+        for unit in UNITS {
+            assert!(
+                ![3, 5, 8].contains(&day) || chain.extend(unit, "renata", &chain.codes[day as usize / 2]),
+                "{unit}, day {day}"
+            );
+            chain.work(unit);
+        }
+    }
+    chain.mailed("um gestor prorrogou o modo provisório de moema");
+    chain.site.stop("centro", Signal::KILL);
+    chain.site.start("centro");
+    chain.site.until("centro", &format!("{SOFTWARE} --provisional {}", book(visitor, 242)), 13, "");
+    chain.work("centro");
+    let chart = format!("/prontuario?paciente={visitor}");
+    chain.sees("centro", &format!("/prontuario?paciente={booked}"), "melasma");
+    chain.sees("centro", &chart, "Prontuário fechado");
+    assert!(chain.visit("centro", &chart, &["motivo=reação aguda"]).contains("Nova evolução"));
+    chain.set_clocks(14 * 24 + 1);
+    assert!(!chain.sees("centro", "/", "SÓ CONSULTA").contains("/prorrogar"));
+
+    chain.site.start("cofre");
+    chain.has_everything_once();
+    chain.site.run("centro", "plantao pki issue --name auditora --role auditor --out .");
+    let trail = "plantao --cert auditora.crt --key auditora.key audit list --limit 1000 -o json";
+    chain.site.until("centro", &format!("{trail} | grep -c '\"extend\"'"), 0, "13");
+}
