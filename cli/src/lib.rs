@@ -21,6 +21,7 @@ mod golden;
 mod help;
 mod ids;
 mod input;
+mod leader_list;
 mod long_line;
 mod machine_keys;
 mod names;
@@ -48,6 +49,7 @@ use std::process::ExitCode;
 
 /// Does what the command line says.
 pub fn main() -> ExitCode {
+    plantao_client::process::program::forbid_dumps();
     let arguments: Vec<OsString> = std::env::args_os().collect();
     let lang = plantao_text_help::language(&arguments).unwrap_or_default();
     let parse = |arguments: &[OsString]| {

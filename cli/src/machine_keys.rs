@@ -15,9 +15,12 @@ use plantao_client::identity::{Identity, Slug};
 use plantao_client::pki::{Authority, IssuedRecord, Request};
 use plantao_client::transport::{Distrust, unix_seconds};
 use plantao_proto::admin::v1::{Certificate, NodeStanding, Standing};
+use plantao_text::changes;
 use plantao_text::machines as say;
 use std::collections::BTreeSet;
-use std::time::SystemTime;
+use std::time::{Duration, Instant, SystemTime};
+
+const CLOSING_TIME_MAX: Duration = Duration::from_secs(20);
 
 /// What leaves with some machines.
 #[derive(Default)]
@@ -27,6 +30,10 @@ pub(crate) struct MachineKeys {
     pub(crate) certificates: Vec<Certificate>,
     /// Nodes whose own certificate the network cannot revoke, because it does not know it.
     unknown: Vec<u64>,
+    /// What else stops with them.
+    warnings: Vec<String>,
+    /// Those that answered a moment ago.
+    running: Vec<u64>,
 }
 
 /// The identities that an installation puts on this node's machine.
@@ -53,14 +60,29 @@ impl MachineKeys {
         nodes: Vec<NodeStanding>,
         authority: Option<&Authority>,
     ) -> Result<Self, Failure> {
-        let mut keys =
-            Self { unknown: nodes.iter().map(|node| node.node_id).collect(), nodes, certificates: Vec::new() };
+        let mut keys = Self { unknown: nodes.iter().map(|node| node.node_id).collect(), nodes, ..Self::default() };
         if keys.nodes.is_empty() {
             return Ok(keys);
         }
         let (network, _) = session.admin()?;
         let (leader, _) = network.leader().await.ok_or(Failure::NoLeader)?;
         let status = leader.get_status().await?;
+        let outboxes = crate::cmd::outbox::ask(session, None).await.map(|asked| asked.answers).unwrap_or_default();
+        for NodeStanding { node_id, name, .. } in keys.nodes.iter().filter(|node| node.member) {
+            let (lang, own) =
+                (session.out.lang, outboxes.iter().map(|(_, one)| one).find(|one| one.node_id == *node_id));
+            keys.running.extend(own.map(|one| one.node_id));
+            keys.warnings.extend(
+                own.filter(|one| one.requests + one.files + one.held_files > 0)
+                    .map(|_| changes::holds_work(lang, name)),
+            );
+            let units = status
+                .door
+                .iter()
+                .flat_map(|door| &door.units)
+                .filter(|unit| unit.node_name == *name && unit.browsers > 0);
+            keys.warnings.extend(units.map(|unit| changes::suspends_browsers(lang, name, unit.browsers)));
+        }
         let (Ok(cluster), true) = (status.cluster_name.parse::<Slug>(), status.format_level >= LEASES_LEVEL) else {
             return Ok(keys);
         };
@@ -93,6 +115,7 @@ impl MachineKeys {
 
     /// Names them, before the operator confirms.
     pub(crate) fn announce(&self, session: &Session) {
+        self.warnings.iter().for_each(|warning| session.advise(warning));
         if !self.certificates.is_empty() {
             session.out.remark(&say::will_revoke(session.out.lang, names(&self.certificates)));
         }
@@ -103,9 +126,11 @@ impl MachineKeys {
         own_among(session, &self.certificates).is_some()
     }
 
-    /// Ends them on every node, and says what remains valid.
-    pub(crate) async fn revoke(&self, session: &Session) -> Result<(), Failure> {
+    /// Ends them on every node, and says what remains valid. Gives the nodes that have confirmed that they have closed.
+    pub(crate) async fn revoke(&self, session: &Session) -> Result<Vec<u64>, Failure> {
         let lang = session.out.lang;
+        // This run can ask nothing after its own certificate has ended.
+        let early = if self.include_own(session) { Some(self.closed(session).await?) } else { None };
         if !self.certificates.is_empty() {
             context::follow_members(&session.global).await;
             revoke(session, self.certificates.clone()).await.inspect_err(|_| self.advise(session))?;
@@ -115,7 +140,27 @@ impl MachineKeys {
         for node in self.nodes.iter().filter(|node| node.keyed) {
             session.out.line(&say::root_key_stays(lang, &node.name));
         }
-        Ok(())
+        let closed = if let Some(closed) = early { closed } else { self.closed(session).await? };
+        for NodeStanding { node_id, name, .. } in &self.nodes {
+            let verdict = if closed.contains(node_id) { changes::closed } else { changes::may_be_open };
+            session.out.line(&verdict(lang, format!("{name} ({node_id})")));
+        }
+        Ok(closed)
+    }
+
+    /// Waits a little for the nodes that were running.
+    async fn closed(&self, session: &Session) -> Result<Vec<u64>, Failure> {
+        let (network, until, mut closed) = (session.admin()?.0, Instant::now() + CLOSING_TIME_MAX, Vec::new());
+        while !self.nodes.is_empty() {
+            let members = async { network.leader().await?.0.get_members().await.ok() }.await.unwrap_or_default().nodes;
+            closed = self.node_ids();
+            closed.retain(|id| members.iter().any(|one| one.node_id == *id && one.closed_ms != 0));
+            if self.running.iter().all(|id| closed.contains(id)) || Instant::now() >= until {
+                break;
+            }
+            tokio::time::sleep(Duration::from_millis(300)).await;
+        }
+        Ok(closed)
     }
 
     /// For a command that ends before it can revoke them.

@@ -16,6 +16,7 @@ pub mod archive;
 pub mod audit;
 pub mod cases;
 mod certificates;
+pub mod changes;
 pub mod claims;
 pub mod codes;
 pub mod deadlines;

@@ -370,6 +370,12 @@ pub const WORK_EXTENDED: Step = [
     "Isso ocorreu enquanto ela estava sem contato. Quem perdeu o acesso em outra unidade pôde continuar entrando nela.",
     "Confira a página Pendências. A trilha de auditoria diz quem prorrogou e quando.",
 ];
+/// A learner has replaced a silent voter.
+pub const VOTE_MOVED: Step = [
+    "o voto de um computador parado passou para outro",
+    "Assim a rede suporta mais uma falha. Quando voltar, ele continua atendendo a unidade dele, sem votar.",
+    "Nada. A TI vê quem vota em: plantao member list",
+];
 /// The off-site node takes visitors from the internet.
 pub const DOOR_OPENED: Step = [
     "a TI abriu a porta",

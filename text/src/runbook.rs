@@ -42,6 +42,8 @@ pub struct Network {
     pub hub: Option<u64>,
     /// By number.
     pub places: Vec<Place>,
+    /// Everything that has a holder.
+    pub inventory: Vec<String>,
 }
 
 /// A node, as the pages name it.
@@ -92,7 +94,13 @@ pub fn pages(network: &Network) -> Vec<Page> {
         None => lost(network, place),
     };
     pages.extend(network.places.iter().map(lost));
-    pages.extend([majority(network), data::undo(network), data::everything_lost(network), data::ransomware(network)]);
+    pages.extend([
+        majority(network),
+        data::undo(network),
+        data::everything_lost(network),
+        data::ransomware(network),
+        successor(network),
+    ]);
     pages
 }
 
@@ -197,6 +205,7 @@ fn first(network: &Network) -> Page {
          - Alguém cancelou ou alterou dados por engano: `desfazer.md`\n\
          - Não sobrou nenhum computador: `tudo-perdido.md`\n\
          - Arquivos criptografados, pedido de resgate ou invasor: `ransomware.md`\n\
+         - Quem guarda o quê, e como trocar de TI: `sucessor.md`\n\
          - O que dizer à equipe: `aviso-a-equipe.md`\n",
         next.unwrap_or_else(|| "–".to_owned()),
         count(network.voters() as u64, "votante", "votantes"),
@@ -206,6 +215,22 @@ fn first(network: &Network) -> Page {
         access = access(network.places.last()),
     );
     page("leia-primeiro.md".to_owned(), "Leia primeiro: roteiros de emergência".to_owned(), network, &body)
+}
+
+fn successor(network: &Network) -> Page {
+    let rows = String::from_iter(network.inventory.iter().map(|line| format!("| {line} | ____________________ |\n")));
+    let body = format!(
+        "Preencha à mão e guarde com a gerência. **Não escreva senhas nesta folha.** Para cada provedor, anote a empresa, o \
+         titular da conta e quem paga.\n\n| o quê | com quem, e onde |\n|---|---|\n{}\n\
+         ## Na troca de TI\n\
+         1. Confiram juntos cada linha, e passem as contas e as senhas de root para quem chega.\n\
+         2. Quem chega cria o próprio acesso, com o pendrive e a senha de papel: `{}`.\n\
+         3. Quem chega revoga o acesso de quem sai e troca a senha de papel, pela página *Operador desligado* do manual.\n\
+         4. Depois, `plantao todo` diz o que falta, e avisa quando esta folha fica desatualizada.",
+        if rows.is_empty() { "| **A rede não informou a lista. Gere esta folha de novo.** | |\n" } else { &rows },
+        access(network.places.iter().min_by_key(|place| place.keyed)),
+    );
+    page("sucessor.md".to_owned(), "Folha do sucessor".to_owned(), network, &body)
 }
 
 fn notice(network: &Network) -> Page {
@@ -288,7 +313,8 @@ fn lost(network: &Network, place: &Place) -> Page {
     };
     let (browsers, theft) = if place.keyed {
         (
-            " A página nova tem outro `raiz.crt`: instale-o nos navegadores da unidade.",
+            " A página nova tem outro `raiz.crt`: instale-o nos navegadores da unidade. Se a equipe está trabalhando pela porta, \
+             ela para até um gestor confirmar os navegadores em *Proteção*: avise-o antes.",
             "A chave raiz que estava nele continua válida: sem tranca nem disco criptografado, o ladrão lê todos os dados dos \
              pacientes. Se ele era trancado, bloqueie-o já na página *Proteção*; `plantao lock status` diz se ele foi aberto de \
              novo. Avise hoje o encarregado de dados. Troque as chaves com `plantao keys rotate`.",

@@ -119,6 +119,7 @@ impl App {
 /// The program passes [`embed_manual!`], so that an edit of the manual does not recompile this library.
 #[must_use]
 pub fn main(manual: plantao_manual::Embedded) -> ExitCode {
+    plantao_client::process::program::forbid_dumps();
     help::set_files(manual);
     let options = options::Options::parse();
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();

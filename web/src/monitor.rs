@@ -158,6 +158,15 @@ impl Monitor {
         self.sight.send_if_modified(|sight| std::mem::replace(&mut sight.disk, disk) != disk);
         if let Some(own) = answers[0].as_ref().filter(|own| !own.passed_on) {
             self.remember(own);
+            if own.removed {
+                // A new process has no desks and no keys, and knows no other unit.
+                let _ = std::fs::remove_file(&self.file);
+                crate::log(format_args!(
+                    "the page does not start anew: {}",
+                    plantao_client::process::program::start_anew()
+                ));
+                std::process::exit(1);
+            }
         }
         let needs_others = match &answers[0] {
             Some(own) => !((own.confirmed && own.unsealed) || holds_work(own)),

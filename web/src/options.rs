@@ -81,7 +81,14 @@ impl Options {
 
     /// The HTTPS address under the name that the browser used, if that is one of ours.
     pub(crate) fn origin(&self, asked: &str) -> String {
-        let hosts = self.hosts();
+        let mut hosts = self.hosts();
+        // After a new router, only the address that was asked for may still lead here. Any other name could be an attacker's.
+        let reached = asked
+            .parse::<std::net::SocketAddrV4>()
+            .ok()
+            .map(|it| *it.ip())
+            .filter(|ip| !ip.is_loopback() && !ip.is_unspecified());
+        hosts.extend(reached.filter(|ip| std::net::UdpSocket::bind((*ip, 0)).is_ok()).map(|ip| ip.to_string()));
         let known = hosts
             .iter()
             .find(|host| asked.strip_prefix(*host).is_some_and(|port| port.is_empty() || port.starts_with(':')));

@@ -40,6 +40,8 @@ pub(crate) struct MonthlyArgs {
 #[command(no_binary_name = true)]
 enum Step {
     #[command(subcommand)]
+    Keys(super::keys::KeysCommand),
+    #[command(subcommand)]
     Backup(ArchiveCommand),
     #[command(subcommand)]
     Drill(DrillCommand),
@@ -66,6 +68,15 @@ pub(crate) async fn run(args: MonthlyArgs, session: &Session) -> Result<Exit, Fa
             let verify = verify.chain(args.recovery_file.iter().flat_map(|file| ["--recovery-file", file]));
             routine.take(&Vec::from_iter(verify)).await;
         }
+    }
+    // The replay keeps the paper from the network, so it does not count as the half-yearly check.
+    if (args.ask_paper || args.recovery_file.is_some())
+        && crate::leader_list::ask(session)
+            .await
+            .is_some_and(|(_, list)| list.items.iter().any(|it| it.remedy.contains("check-paper")))
+    {
+        let file = args.recovery_file.iter().flat_map(|file| ["--recovery-file", file]);
+        routine.take(&Vec::from_iter(["keys", "check-paper"].into_iter().chain(file))).await;
     }
     for scenario in overdue_drills(session).await? {
         routine.take(&["drill", "run", &scenario]).await;
@@ -108,6 +119,7 @@ impl Routine {
         session.out.remark(&format!("\n$ {line}"));
         let ended = match Step::try_parse_from(words) {
             Ok(Step::Backup(command)) => Box::pin(archive::run(command, session)).await,
+            Ok(Step::Keys(command)) => Box::pin(super::keys::run(command, session)).await,
             Ok(Step::Drill(command)) => Box::pin(drill::run(command, session)).await,
             Ok(Step::Compliance(command)) => Box::pin(compliance::run(command, session)).await,
             Err(error) => Err(Failure::Work { why: error.to_string() }),

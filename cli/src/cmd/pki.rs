@@ -3,6 +3,7 @@
 
 mod issue;
 mod leases;
+mod legacy;
 mod nodes;
 mod pages;
 mod renew;

@@ -19,9 +19,11 @@ use crate::output::{Items, Report, Table, pages as output};
 use crate::session::Session;
 use crate::when;
 use clap::Args;
-use plantao_proto::admin::v1::{GetStatusResponse, Member, NodeRole};
+use plantao_proto::admin::v1::settle_todo_request::Decision;
+use plantao_proto::admin::v1::{GetStatusResponse, Member, NodeRole, SettleTodoRequest, StepDone};
 use plantao_text::Lang;
 use plantao_text::runbook::{self, Network, Place};
+use plantao_text::todo::RUNBOOKS;
 use serde_json::{Map, json};
 use std::path::PathBuf;
 
@@ -65,11 +67,20 @@ pub(crate) async fn run(args: RunbookArgs, session: &Session) -> Result<Exit, Fa
     network.label = label;
     network.contacts = contacts;
     network.made = session.zone.second(when::now_ms(), Lang::PtBr);
+    let listed = crate::leader_list::ask(session).await;
+    let lines = listed.iter().flat_map(|(_, list)| &list.inventory);
+    network.inventory = lines.map(|line| line.replace(|c: char| c.is_control() || "|`<>".contains(c), " ")).collect();
     let pages = runbook::pages(&network);
     match args.out {
         Some(directory) => session.out.report(&output::write("runbook", &directory, &pages, args.force)?)?,
         None if session.out.format.is_json() => session.out.report(&document(&pages))?,
         None => session.out.raw(joined(&pages).as_bytes())?,
+    }
+    if let Some((leader, _)) = listed.filter(|_| !network.inventory.is_empty()) {
+        // Only an operator's printing is recorded.
+        let _ = leader
+            .settle_todo(SettleTodoRequest { id: RUNBOOKS.to_owned(), decision: Some(Decision::Done(StepDone {})) })
+            .await;
     }
     Ok(Exit::Done)
 }
@@ -118,6 +129,7 @@ fn network(answers: &[GetStatusResponse]) -> Option<Network> {
         contacts: Vec::new(),
         leader: leading.map(|leader| leader.node_id),
         hub: None,
+        inventory: Vec::new(),
         places,
     })
 }

@@ -36,6 +36,8 @@ pub enum Request {
     Save,
     /// Only for the node. The text is the JSON of its keepers, if they have changed.
     Keepers(Option<String>),
+    /// Only for a node that was removed: takes the keys out of memory.
+    Close,
 }
 
 /// The answer to a card.

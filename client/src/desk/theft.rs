@@ -4,6 +4,7 @@ use crate::Cluster;
 use crate::retry::RetryPolicy;
 use plantao_proto::public::v1::{self, LockEventKind, LockState, LockVerdict};
 use plantao_text::Lang;
+use plantao_text::changes;
 use plantao_text::lock::theft as say;
 use std::time::Duration;
 
@@ -119,6 +120,7 @@ fn of_computer(
         }),
         (computer.state() == LockState::OldKeysMayRemain).then(|| say::old_keys_means(lang)),
         Some(say::card_unseen(lang)),
+        closing(lang, computer),
     ];
     let stayed_off = (1..=theft.since_ms).contains(&computer.last_open_ms)
         && recent.iter().all(|event| event.kind() == LockEventKind::Refused);
@@ -154,6 +156,16 @@ fn of_door(lang: Lang, theft: &v1::Theft, time: &dyn Fn(i64) -> String) -> Findi
         answer: if is_unused { say::no_visits(lang, since) } else { say::visits(lang, since) },
         events: theft.visits.iter().map(visit).collect(),
         remarks: remarks.into_iter().flatten().collect(),
+    }
+}
+
+/// Whether a computer that was removed or blocked is known to be closed.
+pub fn closing(lang: Lang, computer: &v1::ComputerLock) -> Option<String> {
+    let name = format!("{} ({})", computer.name, computer.node_id);
+    match computer {
+        v1::ComputerLock { closed_ms: 1.., .. } => Some(changes::closed(lang, name)),
+        v1::ComputerLock { is_removed: true, .. } => Some(changes::may_be_open(lang, name)),
+        _ => (computer.is_blocked && !computer.is_running).then(|| changes::open_while_powered(lang, name)),
     }
 }
 

@@ -39,7 +39,10 @@ impl Rule for Admit {
         let row = match rows::certificate(case.view, &self.0.serial)? {
             Some(row) if row.has_ended(&table.before) => return Err(Rejection::CertificateEnded.into()),
             Some(row) => row,
-            None => table.new_row(&self.0)?.ok_or(Rejection::TooManyCertificates)?,
+            None => CertificateRow {
+                admitted_by: (crate::level::level(case.view)? >= crate::level::LEVEL_EVIDENCE).then_some(case.actor.id),
+                ..table.new_row(&self.0)?.ok_or(Rejection::TooManyCertificates)?
+            },
         };
         table.put(&CertificateRow { used_day: table.clock.day, ..row });
         Ok(table.finish())
@@ -148,7 +151,12 @@ impl<'a> Table<'a> {
             }
         }
         self.added += 1;
-        Ok(Some(CertificateRow { certificate: certificate.clone(), used_day: self.clock.day, revoked_at: None }))
+        Ok(Some(CertificateRow {
+            certificate: certificate.clone(),
+            used_day: self.clock.day,
+            revoked_at: None,
+            admitted_by: None,
+        }))
     }
 
     fn put(&mut self, row: &CertificateRow) {

@@ -64,6 +64,9 @@ pub struct CertificateRow {
     /// Set once, never cleared.
     #[n(2)]
     pub revoked_at: Option<ClusterTime>,
+    /// The operator who brought it into the network, and so probably has its key; from format level 7 on.
+    #[n(3)]
+    pub admitted_by: Option<crate::id::ActorId>,
 }
 
 /// Whether nodes accept a certificate that has not expired.

@@ -14,6 +14,8 @@ use super::rows::{self, JoinTokenRow, NODES_MAX};
 use super::stores::retire;
 use crate::bounds::{hold, operators_reason, times};
 use crate::id::NodeId;
+use crate::level::{LEVEL_EVIDENCE, level};
+use crate::notices::{Sensitive, announce};
 use crate::outcome::{Field, Rejection, What};
 use crate::row::{delete, put};
 use crate::rule::{About, Case, Done, Right, Rule, Ruling};
@@ -193,6 +195,9 @@ impl Rule for SucceedMember<'_> {
         let decided = [MemberChange { node: new, to: takes }, MemberChange { node: old, to: of_old }];
         let reason = rows::standing(case.view, new)?.map(|row| row.reason).unwrap_or_default();
         let mut changed = Changes::new();
+        if *self.keep_old && is == Standing::Voter && level(case.view)? >= LEVEL_EVIDENCE {
+            announce(case, &mut changed, Sensitive::VoteMoved)?;
+        }
         for change in decided {
             set_standing(case, change, &reason, &mut changed)?;
         }

@@ -118,6 +118,9 @@ pub enum Sensitive {
     /// A manager has extended a unit's provisional work.
     #[n(25)]
     WorkExtended,
+    /// A learner has taken the vote of a silent voter.
+    #[n(26)]
+    VoteMoved,
 }
 
 /// As [`announce`], after the changes of `rows`.

@@ -153,7 +153,11 @@ fn take_effect(case: &Case<'_>, mut row: PersonRow, Proposal { duties, by, invit
         // From here on, the password alone opens nothing.
         row.access.sessions.retain(|session| session.has_second_factor);
         if !row.access.has_authenticator() {
-            row.access = Access { invitation: Some(ticket(invitation, case.at)), ..Access::default() };
+            row.access = Access {
+                invitation: Some(ticket(invitation, case.at)),
+                invited_by: (crate::level::level(case.view)? >= crate::level::LEVEL_EVIDENCE).then_some(by.id),
+                ..Access::default()
+            };
         }
     }
     let news = if by.id == row.id || case.actor.id == row.id {

@@ -255,7 +255,11 @@ fn invited(case: &Case<'_>, row: PersonRow, digest: Tag) -> Result<PersonRow, Vi
     let invitation = Some(ticket(digest, case.at));
     Ok(PersonRow {
         awaits_second_to: (!is_enough).then_some(case.actor),
-        access: Access { invitation, ..Access::default() },
+        access: Access {
+            invitation,
+            invited_by: (level(case.view)? >= crate::level::LEVEL_EVIDENCE).then_some(case.actor.id),
+            ..Access::default()
+        },
         ..row
     })
 }

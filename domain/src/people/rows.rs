@@ -87,6 +87,9 @@ pub struct Access {
     /// Set by a key rotation: the holder of the former keys may know the authenticator's key. Format level 5.
     #[n(7)]
     pub is_exposed: Option<bool>,
+    /// Who has the link of the invitation. Format level 7.
+    #[n(8)]
+    pub invited_by: Option<ActorId>,
 }
 
 /// A secret that somebody holds.

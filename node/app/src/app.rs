@@ -37,6 +37,7 @@ use plantao_node_raft::transport::{Acceptor, AcceptorOptions, Inlet, Inlets, Pla
 use plantao_node_services::api::Serving;
 use plantao_node_services::join::Invitations;
 use plantao_node_services::lead::ForcedElection;
+use plantao_node_services::lock::{Farewell, Locks};
 use plantao_node_services::members::Members;
 use plantao_node_services::processes::RestartOrder;
 use plantao_node_services::survivor::{Order, Survivors};
@@ -82,6 +83,8 @@ pub struct Addresses {
 
 /// A running node.
 pub struct App {
+    /// Set once the services run.
+    locks: Option<Locks>,
     core: Core,
     requests: Requests,
     images: Images,
@@ -247,6 +250,7 @@ impl App {
             members,
             giver,
             archive_peers,
+            locks: None,
             drills,
             addresses,
             listeners,
@@ -298,6 +302,11 @@ impl App {
     /// Its number.
     pub fn node(&self) -> NodeId {
         self.core.identity.node
+    }
+
+    /// Ends when the network has told this node that it was removed.
+    pub fn removal(&self) -> impl Future<Output = Farewell> + Send + use<> {
+        self.locks.clone().expect("a started node has its services").removal()
     }
 
     /// Ends when the node can no longer be trusted to go on: the process must exit then.

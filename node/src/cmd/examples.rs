@@ -55,6 +55,12 @@ pub const LOCK_ADD: &str = "Examples:
   plantaod lock add /etc/plantao/bucket.env
 Exit codes: 0 done, 1 refused or failed, 2 usage or configuration";
 
+/// Of `plantaod move`.
+pub const MOVE: &str = "Examples:
+  plantaod move 192.168.15.10
+  plantaod move 127.0.0.9 --config ensaio/plantaod.toml
+Exit codes: 0 done, 1 refused or failed, 2 usage or configuration";
+
 /// Of `plantaod unlock`.
 pub const UNLOCK: &str = "Examples:
   plantaod unlock

@@ -45,6 +45,9 @@ enum Command {
     /// Lock this unit's computer, so that a thief of it reads nothing.
     #[command(after_help = examples::LOCK)]
     Lock(lock::Lock),
+    /// Give the node and its page the new address of this computer.
+    #[command(after_help = examples::MOVE)]
+    Move(install::Move),
     /// Run the service that opens a locked computer after a power cut.
     #[command(after_help = examples::UNLOCK)]
     Unlock(unlock::Unlock),
@@ -99,7 +102,7 @@ impl Arguments {
     /// Scripts read the English of the older commands, so a pipe keeps it.
     fn console(&self) -> Console {
         let is_for_people = match &self.command {
-            Command::Setup(_) | Command::Relay(_) | Command::Lock(_) => true,
+            Command::Setup(_) | Command::Relay(_) | Command::Lock(_) | Command::Move(_) => true,
             Command::Join(join) => join.is_invited(),
             Command::Quorum(_) | Command::Verify(_) | Command::Extract(_) | Command::Restore(_) => {
                 std::io::stdout().is_terminal()
@@ -149,6 +152,7 @@ pub fn main() -> ExitCode {
         Command::Relay(arguments) => runtime.block_on(install::relay(arguments, console)),
         Command::Setup(arguments) => install::setup(arguments, console, runtime.handle()),
         Command::Lock(arguments) => runtime.block_on(lock::run(arguments, console)),
+        Command::Move(arguments) => install::move_to(arguments, console),
         Command::Unlock(arguments) => runtime.block_on(unlock::run(arguments)),
         Command::Probe(arguments) => probe::run(arguments),
         Command::Inspect(arguments) => inspect::inspect(arguments),

@@ -15,6 +15,8 @@ use tracing::{error, info, warn};
 
 /// As long as systemd waits for a stop.
 const STOP_TIME_MAX: Duration = Duration::from_secs(30);
+/// An empty file in the data directory.
+const REMOVED: &str = "removed";
 
 /// Runs the node of a configuration.
 #[derive(Debug, clap::Args)]
@@ -36,6 +38,12 @@ pub async fn run(arguments: &Run) -> anyhow::Result<()> {
     let file = arguments.config.config.clone();
     let config = arguments.config.load().map_err(|error| ownership::explain(error, &file))?;
     ownership::check(&config, &file)?;
+    let mark = config.node.data_dir.join(REMOVED);
+    anyhow::ensure!(
+        !mark.exists(),
+        "this node was removed from its network, as {} records: keep or erase its disk",
+        mark.display()
+    );
     if arguments.check {
         return check_start(&config, &Platform::default().clock);
     }
@@ -93,6 +101,7 @@ async fn node(config: Config, arguments: &ConfigArguments) -> anyhow::Result<()>
     let _ = std::io::stdout().lock().flush();
     // In a task: this future is polled by a thread of its own, which nothing but the end should wake.
     let fatal = tokio::spawn(app.fatal());
+    let removal = tokio::spawn(app.removal());
     let restarting = restart::agreed(app.take_restart_orders(), arguments, &config);
     tokio::select! {
         _ = terminate.recv() => info!(signal = "TERM", "stopping"),
@@ -102,6 +111,12 @@ async fn node(config: Config, arguments: &ConfigArguments) -> anyhow::Result<()>
             error!(reason = %stopped, "this node cannot go on safely and exits; its log says why");
             recent_log::save(&directory);
             return Err(stopped.into());
+        }
+        Ok(farewell) = removal => {
+            warn!(what_now = "keep or erase its disk", "this node was removed from its network, and closes");
+            let is_marked = crate::storage::fs::write_durably(&directory.join(REMOVED), &[]).is_ok();
+            farewell.close(async { tokio::time::timeout(STOP_TIME_MAX, app.stop()).await.is_ok() && is_marked }).await;
+            return Ok(());
         }
         () = restarting => {
             info!("restarting");

@@ -3,7 +3,7 @@
 //! ```text
 //! closed ─► asks each keeper in turn, or the page brings the card ─► open: the node and the page find their keys, and start
 //! ```
-//! Stopping this service, the node or the page closes nothing. Only the end of the power does.
+//! Stopping this service, the node or the page closes nothing. Only the end of the power does, and the node's removal.
 
 use super::ConfigArguments;
 use super::key_box::{Contents, KeyBox, OpenBox, Opener, Stage, check_active_swap};
@@ -148,9 +148,13 @@ impl Service {
             Request::Closure => json!((!self.key_box.is_open()).then(|| self.closure.borrow().word())),
             Request::Card(typed) => json!(self.key_box.try_card(&Zeroizing::new(typed), now_ms(&self.config))?),
             Request::Save => self.key_box.opened()?.save().map(|()| Value::Null)?,
+            Request::Keepers(_) | Request::Close
+                if user != DataDir::new(&self.config.node.data_dir).identity().metadata()?.uid() =>
+            {
+                anyhow::bail!("only the node may ask for the keepers' secrets")
+            }
+            Request::Close => self.key_box.opened()?.close().map(|()| Value::Null)?,
             Request::Keepers(keepers) => {
-                let identity = DataDir::new(&self.config.node.data_dir).identity();
-                ensure!(user == identity.metadata()?.uid(), "only the node may ask for the keepers' secrets");
                 let mut open = self.key_box.opened()?;
                 if let Some(keepers) = keepers {
                     open.sealed.set_keepers(&mut open.contents, serde_json::from_str(&keepers)?)?;
@@ -178,6 +182,7 @@ impl Service {
             seed: sealed.seed,
             keepers: keepers.collect(),
             routers: self.key_box.routers(),
+            has_portable_router: KeyBox::has_portable_router(),
             opening: open.opening,
             card_openings: contents.card_openings,
             card_checked_ms: contents.card_checked_ms,

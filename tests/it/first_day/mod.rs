@@ -1,6 +1,7 @@
 //! A network that was installed as the manual says, and what happens to it afterwards.
 
 mod bad_days;
+mod changes;
 mod cut_off;
 mod door;
 mod half_cut;

@@ -102,10 +102,10 @@ table! {
     PAGE_MOVED(old, new) = Alarm,
         "o endereço da página, {old}, deixou de levar a ela; o computador agora tem o endereço {new}\n\
          devolva ao computador o endereço anterior, com uma reserva no roteador, ou corrija o DNS; para ficar com o novo, \
-         altere PLANTAO_WEB_HOST em /etc/plantao/web.env e reinicie o plantao-web",
+         execute nele: plantaod move {new}",
         "the page's address {old} has stopped leading to it; its computer now has the address {new}\n\
          give the computer its former address again, with a reservation in the router, or correct the DNS; to keep the new \
-         one, change PLANTAO_WEB_HOST in /etc/plantao/web.env and restart plantao-web";
+         one, run there: plantaod move {new}";
     PAGE_BLOCKED(address) = Alarm,
         "a página não atende no endereço {address}\nconfira o firewall desse computador e PLANTAO_WEB_HTTPS em /etc/plantao/web.env",
         "the page does not answer at its address {address}\ncheck that computer's firewall, and PLANTAO_WEB_HTTPS in /etc/plantao/web.env";

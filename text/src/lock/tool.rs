@@ -55,8 +55,8 @@ crate::sentences::sentences! {
         "Os guardiões não conhecem o roteador de {name}, por isso não percebem se ele for levado para outro lugar.",
         "The keepers do not know the router of {name}, so they cannot tell if it is taken elsewhere.";
     not_opened(name, since) =
-        "{name}: não foi aberto pela rede desde {since}. Estava aberto até essa hora, ou até um minuto depois.",
-        "{name}: not opened by the network since {since}. It was open until then, or up to a minute longer.";
+        "{name}: não foi aberto pela rede desde {since}. Foi visto aberto pela última vez nessa hora.",
+        "{name}: not opened by the network since {since}. It was last seen open then.";
     never_opened(name) = "{name}: não foi aberto pela rede.", "{name}: not opened by the network.";
     last_opening(opening) = "Última vez: {opening}.", "Last time: {opening}.";
     by_keeper(at, address) = "aberto em {at}, do endereço {address}", "opened at {at} from {address}";

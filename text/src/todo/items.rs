@@ -4,9 +4,9 @@
 crate::sentences::sentences! {
     no_majority(node) =
         "{node} não alcança a maioria dos nós: por ele nada é confirmado, e uma unidade isolada só pode trabalhar em modo provisório\n\
-         confira a internet de {node} e ligue os computadores que não respondem; se eles se perderam de vez: plantao quorum show",
+         ligue os computadores que não respondem; se nenhum outro responde, confira a internet de {node}; se eles se perderam de vez: plantao quorum show",
         "{node} reaches no majority: nothing is confirmed through it, and a unit that is cut off can only work provisionally\n\
-         check the internet line of {node}, and start the computers that do not answer; if they are lost for good: plantao \
+         start the computers that do not answer; if no other answers, check the internet line of {node}; if they are lost for good: plantao \
          quorum show";
     paused() =
         "a troca automática de líder está em pausa: se o líder parar, nada é confirmado\n\
@@ -182,8 +182,9 @@ crate::sentences::sentences! {
         "o computador furtado de {name} (nó {node}) tinha a chave raiz que a rede ainda usa\nplantao keys rotate, sem --not-exposed",
         "the stolen computer of {name} (node {node}) had the root key that is still in use\nplantao keys rotate, without --not-exposed";
     unless_unopened() =
-        "; ele estava trancado, então basta conferir em plantao lock status que ninguém o abriu, se o cartão está seguro",
-        "; it was locked, so if its card is safe, it is enough that plantao lock status shows that nobody opened it";
+        "; ele estava trancado, então basta que o cartão esteja seguro, que ele tenha fechado ou ficado sem energia e que plantao lock status mostre que ninguém o abriu",
+        "; it was locked, so it is enough that its card is safe, that it has closed or lost its power, and that plantao lock status shows that nobody opened it";
+    may_be_open() = "; ele não confirmou que fechou, e ainda pode estar aberto", "; it has not confirmed that it has closed, and may still be open";
     two_roots() =
         "a troca da raiz dos certificados não terminou, e a raiz antiga ainda vale\n\
          plantao pki rotate-ca finish conclui a troca ou diz o que falta",

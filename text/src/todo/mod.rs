@@ -4,6 +4,8 @@ pub mod items;
 
 /// The id of the step that `plantao keys rotate` ticks off.
 pub const STICK: &str = "stick";
+/// The item that `plantao runbook` ends.
+pub const RUNBOOKS: &str = "runbooks";
 /// The id of the step that `plantao monthly` ticks off.
 pub const MONTHLY: &str = "monthly";
 

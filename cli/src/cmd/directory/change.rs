@@ -53,7 +53,15 @@ pub(super) async fn retire(kind: EntryKind, args: RetireArgs, session: &Session)
         EntryKind::Room => "room.retire",
         EntryKind::Unit | EntryKind::Unspecified => "unit.retire",
     };
-    session.written(Change { action, object: id }, &header, cluster.retire_entry(&header, request).await)
+    let exit = session.written(Change { action, object: id }, &header, cluster.retire_entry(&header, request).await)?;
+    if kind == EntryKind::Unit && !args.undo && exit == Exit::Done {
+        session.advise(&plantao_text::changes::what_remains(session.out.lang));
+        let items = crate::leader_list::ask(session).await.into_iter().flat_map(|(_, list)| list.items);
+        for item in items.filter(|item| item.id.starts_with("retired-")) {
+            session.advise(&format!("▲ {} → {}", item.what, item.remedy));
+        }
+    }
+    Ok(exit)
 }
 
 async fn find(cluster: &ClusterCalls, kind: EntryKind, text: &str) -> Result<Id, Failure> {

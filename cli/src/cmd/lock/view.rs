@@ -4,8 +4,10 @@ use super::ask::{Order, Ordered, silent_keepers};
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::Session;
 use crate::when::{self, Zone};
+use plantao_client::desk::theft::closing;
 use plantao_proto::admin::v1::Member;
 use plantao_proto::public::v1::{ComputerLock, LockEvent, LockEventKind, LockKeeper, LockState, LockVerdict};
+use plantao_text::changes;
 use plantao_text::lock::tool::{self as say, LockWord};
 use plantao_text::{Lang, Word};
 use serde_json::{Map, Value, json};
@@ -32,12 +34,16 @@ impl<'a> View<'a> {
             match computer {
                 ComputerLock { is_removed: true, .. } => {}
                 _ if computer.keepers.is_empty() => footer.push(say::no_keeper(lang, &computer.name)),
+                _ if computer.has_portable_router && computer.has_router => {
+                    footer.push(changes::portable_router(lang, &computer.name))
+                }
                 _ if silent_keepers(computer).is_empty() && !computer.has_router => {
                     footer.push(say::no_router(lang, &computer.name))
                 }
                 _ => {}
             }
         }
+        footer.extend(computers.iter().filter(|one| !one.keys_replaced).filter_map(|one| closing(lang, one)));
         if computers.iter().any(|computer| !is_locked(computer) && !computer.is_removed) {
             footer.push(say::how_to_lock(lang));
         }
@@ -192,6 +198,8 @@ pub(super) fn json(computer: &ComputerLock) -> Value {
         "name": computer.name,
         "state": state_key(computer.state()),
         "removed": computer.is_removed,
+        "closed_at": when::rfc3339_if_set(computer.closed_ms),
+        "router_portable": computer.has_portable_router,
         "keys_replaced": computer.keys_replaced,
         "running": is_locked(computer).then_some(computer.is_running),
         "blocked": computer.is_blocked,

@@ -165,8 +165,9 @@ pub(super) async fn decide(
     let decided = locks.settle(session, send(cluster, leader, request).await).await?;
     session.out.note(&Say::Members(MembersSay::Accepted { version: decided.layout_version }));
     let members = follow(cluster, session, decided.layout_version).await.inspect_err(|_| keys.advise(session))?;
-    keys.revoke(session).await?;
-    session.out.report(&locks.added_to(session, done(session, &decided, &members)))?;
+    let mut report = locks.added_to(session, done(session, &decided, &members));
+    report.head.insert("closed".to_owned(), json!(keys.revoke(session).await?));
+    session.out.report(&report)?;
     Ok(Exit::Done)
 }
 

@@ -33,6 +33,9 @@ pub(crate) struct RevokeArgs {
     /// WHOM is a node that is lost or removed: revoke every certificate of its machine
     #[arg(long, conflicts_with_all = ["dir", "push"])]
     machine: bool,
+    /// For an operator: also end the keys, invitations and rotation that it made
+    #[arg(long, conflicts_with = "dir")]
+    cascade: bool,
     /// Why
     #[arg(long, value_name = "REASON", default_value = "key-compromise", value_parser = ["key-compromise", "superseded", "cessation-of-operation",
         "affiliation-changed", "privilege-withdrawn"])]
@@ -88,7 +91,8 @@ pub(crate) async fn revoke(args: RevokeArgs, session: &Session) -> Result<Exit, 
         let done = nodes.push_lists(&lists.pem).await;
         if nodes.seen.iter().any(|one| one.status.leader_id != 0 && one.status.format_level >= LEASES_LEVEL) {
             // For nodes that are away or join later. The list alone decides the result: it works without a majority.
-            let _ = session.admin()?.0.revoke(certificates).await;
+            let _ = session.admin()?.0.revoke(certificates.clone()).await;
+            settle_legacy(&args, &certificates, session).await?;
         }
         return report(session, "revocation", head, &done);
     }
@@ -103,9 +107,20 @@ async fn revoke_in_network(args: &RevokeArgs, session: &Session) -> Result<Exit,
     let (certificates, machines): (Vec<Certificate>, _) =
         (found.iter().map(leases::of).collect(), leases::machines(&network).await);
     confirm(&certificates, args.yes, label, session)?;
-    machine_keys::revoke(session, certificates).await?;
+    machine_keys::revoke(session, certificates.clone()).await?;
+    settle_legacy(args, &certificates, session).await?;
     found.iter_mut().for_each(|known| known.revoked_ms = Some(when::now_ms()));
     session.list(&leases::view(session.out.lang, &session.zone, found, &machines))
+}
+
+/// The revocation has succeeded, and may have ended this very run's access. So only `--cascade` can fail the command.
+async fn settle_legacy(args: &RevokeArgs, revoked: &[Certificate], session: &Session) -> Result<(), Failure> {
+    let settled = super::legacy::settle(revoked, (args.cascade || args.yes).then_some(args.cascade), session).await;
+    if settled.is_err() && !args.cascade {
+        session.out.line(&plantao_text::changes::legacy_unknown(session.out.lang));
+        return Ok(());
+    }
+    settled
 }
 
 async fn revoke_machine(args: &RevokeArgs, session: &Session) -> Result<Exit, Failure> {
@@ -114,10 +129,11 @@ async fn revoke_machine(args: &RevokeArgs, session: &Session) -> Result<Exit, Fa
     let machines = leases::machines(&network).await;
     confirm(&keys.certificates, args.yes, label, session)?;
     keys.revoke(session).await?;
+    settle_legacy(args, &keys.certificates, session).await?;
     let revoked = |certificate| KnownCertificate {
         certificate: Some(certificate),
-        lease_days_left: None,
         revoked_ms: Some(when::now_ms()),
+        ..KnownCertificate::default()
     };
     let found = keys.certificates.into_iter().map(revoked).collect();
     session.list(&leases::view(session.out.lang, &session.zone, found, &machines))

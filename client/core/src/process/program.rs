@@ -42,6 +42,13 @@ pub async fn rehearse() -> Result<(), String> {
     Err(format!("{}: {why:.OBSTACLE_CHARS_MAX$}", path().display()))
 }
 
+/// For a program that holds passwords. A crash handler need not obey a limit on the size of core dumps.
+pub fn forbid_dumps() {
+    // It fails only for an unknown value.
+    #[cfg(target_os = "linux")]
+    let _ = rustix::process::set_dumpable_behavior(rustix::process::DumpableBehavior::NotDumpable);
+}
+
 /// Replaces this process. It returns only if that fails.
 pub fn start_anew() -> io::Error {
     command().exec()
@@ -56,6 +63,11 @@ fn command() -> Command {
 /// The name by which this process was started. Linux marks the name of a file that a package has replaced.
 fn path() -> PathBuf {
     let named = PathBuf::from(std::env::args_os().next().unwrap_or_default());
+    let folders = std::env::var_os("PATH").filter(|_| named.components().count() == 1).unwrap_or_default();
+    // That folder may be a link, which an upgrade changes.
+    let found =
+        std::env::split_paths(&folders).map(|folder| folder.join(&named)).find(|it| it.is_absolute() && it.is_file());
+    let named = found.unwrap_or(named);
     match std::env::current_exe() {
         Ok(own) if named.is_relative() => own.to_string_lossy().trim_end_matches(" (deleted)").into(),
         _ => named,

@@ -132,10 +132,12 @@ impl App {
             tls: Arc::clone(&self.core.tls),
             roots: config.tls.roots.clone(),
             settings: config.lock.clone(),
+            tls_key: config.tls.key.clone(),
             zone: config.links.zone.clone(),
             key_files: config.slots.storage.file().into_iter().chain([&config.tls.key]).cloned().collect(),
         };
         let locks = Locks::open(parts, self.core.data.kept_locks(), Arc::clone(&self.core.storage_seal));
+        self.locks = Some(locks.clone());
         // A simulated node has no box.
         if !plantao_client_core::work::is_inline() {
             let (others, own) = (locks.clone(), locks.clone());

@@ -85,7 +85,7 @@ impl Admissions {
             && self.known().invited.iter().any(|(key, until)| *key == leaf.key && *until > Instant::now())
     }
 
-    /// Lets the holder of this key through the handshake, to ask for the opening of its box and nothing else.
+    /// Lets the holder of this key through the handshake, to ask for the opening of its box or about its removal.
     pub fn pin_locked(&self, key: [u8; 32]) {
         self.known().locked.insert(key);
     }

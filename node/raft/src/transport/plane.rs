@@ -18,8 +18,8 @@ use tower::{Layer, Service};
 
 /// The one service of the peer plane for a node that has no number yet.
 const JOIN_SERVICE: &str = "/plantao.peer.v1.JoinService/";
-/// The one method for a locked computer, which may be in a thief's hands.
-const UNLOCK_METHOD: &str = "/plantao.peer.v1.KeeperService/Unlock";
+/// The methods for a locked or removed computer, which may be in a thief's hands. Each accepts only its own kind of key.
+const PINNED_METHODS: [&str; 2] = ["/plantao.peer.v1.KeeperService/Unlock", "/plantao.peer.v1.KeeperService/Farewell"];
 
 /// A listener, by whom it serves.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -154,7 +154,7 @@ impl PlaneLayer {
         }
         if self.tls.admissions().is_locked(&peer.leaf) {
             let refusal = || Status::permission_denied("a locked computer may only ask to be opened");
-            return (path == UNLOCK_METHOD).then_some(()).ok_or_else(refusal);
+            return PINNED_METHODS.contains(&path).then_some(()).ok_or_else(refusal);
         }
         if matches!(peer.identity, Identity::NewNode { .. }) && !path.starts_with(JOIN_SERVICE) {
             return Err(Status::permission_denied(

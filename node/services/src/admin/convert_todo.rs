@@ -2,7 +2,9 @@
 
 use super::convert::order;
 use crate::api::convert::status;
+use crate::monitoring::board::Fact;
 use crate::monitoring::todo::Todo;
+use crate::monitoring::todo::changes;
 use plantao_domain::Command;
 use plantao_domain::todo::{Decision, SettleTodo, remark};
 use plantao_proto::admin::v1::{self, settle_todo_request as asked};
@@ -13,7 +15,11 @@ use tonic::{Request, Response, Status};
 impl rpc::admin::TodoService for Todo {
     async fn list_todo(&self, request: Request<v1::ListTodoRequest>) -> Result<Response<v1::ListTodoResponse>, Status> {
         let lang = if request.get_ref().portuguese { Lang::PtBr } else { Lang::En };
-        Ok(Response::new(v1::ListTodoResponse { items: self.items(lang).await.map_err(|error| status(&error))? }))
+        let inventory = changes::inventory(&self.requests).map_err(|error| status(&error))?;
+        Ok(Response::new(v1::ListTodoResponse {
+            inventory,
+            items: self.items(lang).await.map_err(|error| status(&error))?,
+        }))
     }
 
     async fn settle_todo(
@@ -29,6 +35,13 @@ impl rpc::admin::TodoService for Todo {
             .await?;
         // The caller reads the list next.
         let _ = self.requests.up_to_date().await;
+        if request.get_ref().id == plantao_text::todo::RUNBOOKS {
+            let printed = changes::checksum(&self.requests).map_err(|error| status(&error))?;
+            Fact::Printed
+                .post(printed, &self.requests, &self.deadlines.locks.identity())
+                .await
+                .map_err(|error| status(&error))?;
+        }
         Ok(Response::new(v1::SettleTodoResponse { was_decided: former.is_some() }))
     }
 }

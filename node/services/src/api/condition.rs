@@ -43,6 +43,7 @@ impl rpc::public::ConditionService for ConditionServices {
         let changed =
             follows.then(|| self.requests.changed_units(after, index)).transpose().map_err(refuse)?.unwrap_or_default();
         let (passed_on, own_disk) = (self.pages.is_none(), consensus.disk_fault(self.node.node.0));
+        let removed = !passed_on && self.todo.deadlines.locks.has_left();
         let mut outbox = super::outbox::condition(&self.requests).map_err(refuse)?;
         // This node takes no provisional work of the caller's unit.
         outbox.iter_mut().for_each(|outbox| outbox.accepting &= !passed_on);
@@ -58,6 +59,7 @@ impl rpc::public::ConditionService for ConditionServices {
             writes_stall: consensus.writes_stall(),
             slow_voter: consensus.slow_voter().unwrap_or_default(),
             time_floor_ms: consensus.floor_ms().unwrap_or(0),
+            removed,
             date_unchecked: self.requests.is_date_unchecked(),
             watches_pages: self.pages.is_some(),
             page_address: self.pages.as_ref().and_then(|pages| pages.own_address(self.node.node.0)).unwrap_or_default(),
@@ -71,7 +73,7 @@ impl rpc::public::ConditionService for ConditionServices {
             network: self.node.cluster_name.clone(),
             confirmed: condition.is_confirmed,
             lasting_ms: u64::try_from(condition.lasting.as_millis()).unwrap_or(u64::MAX),
-            unsealed: !self.requests.keyring().is_sealed(),
+            unsealed: !removed && !self.requests.keyring().is_sealed(),
             disks_full: consensus.disks_stop_writes().is_some(),
             backup_disk: self.todo.protection.disk().get().into(),
             contact: self.requests.contact().map_err(refuse)?,

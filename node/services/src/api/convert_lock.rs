@@ -3,6 +3,7 @@
 use super::people::convert::may_see_protection;
 use super::{caller, refuse};
 use crate::lock::{EventKind, Locks, Survey, Verdict};
+use crate::monitoring::board::Fact;
 use crate::privacy::{exposure_ended_at, left_at};
 use plantao_domain::{Actor, NodeId, Role};
 use plantao_node_data::requests::{Caller, Error};
@@ -74,6 +75,8 @@ fn computer(locks: &Locks, unit: NodeId, survey: Option<Survey>) -> Result<v1::C
         name: locks.name_of(unit),
         state: state(locks, unit)?.into(),
         is_removed: is_removed(view, unit.0),
+        closed_ms: crate::lock::closed_at(view, unit)?.map_or(0, |at| at.millis()),
+        has_portable_router: Fact::PortableRouter(unit).read(view)?.is_some(),
         keys_replaced: left.is_some() && left <= rotated,
         ..v1::ComputerLock::default()
     };

@@ -1,9 +1,11 @@
 //! Both ends of the calls between units and keepers.
 
+use super::KeeperAddress;
 use super::Locks;
 use super::ledger::{Call, Deposit, Orders};
 use super::orders::Ledgers;
 use anyhow::Context as _;
+use plantao_client_core::transport::ClientTls;
 use plantao_domain::NodeId;
 use plantao_node_raft::peer::Caller;
 use plantao_node_raft::transport::{Lane, peer_identity};
@@ -13,6 +15,8 @@ use plantao_text::lock::Closure;
 use std::collections::BTreeMap;
 use tonic::transport::Channel;
 use tonic::{Request, Response, Status};
+
+const FAREWELL_TIME_MAX: std::time::Duration = std::time::Duration::from_secs(4);
 
 impl Locks {
     /// Enough for the orders about a thousand computers.
@@ -36,6 +40,20 @@ impl Locks {
         Ok(minicbor::decode(&rpc::call(channel, Request::new(request)).await?.ledgers)?)
     }
 
+    /// Succeeds only if that member of this network names this very node.
+    pub(super) async fn ask_if_removed(
+        &self,
+        member: &KeeperAddress,
+        tls: &ClientTls,
+        has_closed: bool,
+    ) -> anyhow::Result<()> {
+        let calling = rpc::call(member.channel(tls)?, Request::new(v1::FarewellRequest { has_closed }));
+        let (answer, us) = (tokio::time::timeout(FAREWELL_TIME_MAX, calling).await??, &self.0.parts.us);
+        let is_ours = answer.cluster_id == us.cluster.as_bytes()[..] && answer.incarnation >= us.incarnation;
+        anyhow::ensure!(is_ours && answer.removed_node_id == us.node);
+        Ok(())
+    }
+
     pub(super) async fn send_deposit(&self, to: NodeId, deposit: &Deposit) -> anyhow::Result<()> {
         let request = v1::DepositRequest {
             header: Some(self.0.parts.us.header(to.0)),
@@ -55,6 +73,14 @@ fn malformed<E>(_: E) -> Status {
 }
 
 impl rpc::peer::KeeperService for Locks {
+    async fn farewell(&self, request: Request<v1::FarewellRequest>) -> Result<Response<v1::FarewellResponse>, Status> {
+        let (key, us) = (peer_identity(&request)?.leaf.key.as_bytes(), &self.0.parts.us);
+        let removed =
+            self.answer_farewell(key, request.get_ref().has_closed).await.map_err(|error| failed(error.into()))?;
+        let (removed_node_id, cluster_id) = (removed.map_or(0, |node| node.0), us.cluster.as_bytes().to_vec().into());
+        Ok(Response::new(v1::FarewellResponse { removed_node_id, cluster_id, incarnation: us.incarnation }))
+    }
+
     async fn unlock(&self, request: Request<v1::UnlockRequest>) -> Result<Response<v1::UnlockResponse>, Status> {
         let peer = peer_identity(&request)?;
         let (kept, address) =

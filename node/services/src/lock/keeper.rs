@@ -36,6 +36,10 @@ impl Locks {
             if self.destroy_unwanted() || saved.is_none_or(|at| at.elapsed() >= SAVE_EVERY) {
                 saved = self.0.book.save().await.ok().map(|()| Instant::now());
             }
+            // Rows that cannot be read stop the node.
+            for (_, key) in self.farewell_keys().unwrap_or_default() {
+                self.0.parts.tls.server().admissions().pin_locked(key);
+            }
             if let Err(error) = self.pass_orders_on().await {
                 debug!(%error, "the orders about locked computers are logged later");
             }

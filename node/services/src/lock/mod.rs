@@ -9,6 +9,7 @@
 mod asking;
 mod book;
 mod convert;
+mod farewell;
 mod keeper;
 mod ledger;
 mod orders;
@@ -17,12 +18,15 @@ mod settings;
 mod warnings;
 
 pub use asking::{Asker, KeeperAddress};
+pub use farewell::Farewell;
+pub(crate) use farewell::closed_at;
 pub(crate) use ledger::{EventKind, Verdict};
 pub(crate) use orders::Survey;
 pub use own::BoxState;
 pub use settings::LockSettings;
 
 use crate::monitoring::outages::Outages;
+use plantao_client_core::identity::Identity;
 use plantao_client_core::lock::KeyFolder;
 use plantao_client_core::time::unix_ms;
 use plantao_domain::notices::Notice;
@@ -35,6 +39,7 @@ use plantao_node_store::chunks::zone::Zone;
 use plantao_node_store::crypto::StorageSeal;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex};
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -50,6 +55,7 @@ pub struct Parts {
     pub channels: PeerChannels,
     pub tls: Arc<TlsReloader>,
     pub roots: PathBuf,
+    pub tls_key: PathBuf,
     pub settings: LockSettings,
     pub zone: Zone,
     /// Of this computer's own box, if it has one.
@@ -66,6 +72,9 @@ struct Shared {
     /// When each closed box last asked.
     asked: Mutex<BTreeMap<NodeId, Instant>>,
     own: watch::Sender<own::Condition>,
+    has_left: AtomicBool,
+    /// The generation of the credentials whose farewell key is posted.
+    posted_for: AtomicU64,
 }
 
 impl Locks {
@@ -73,7 +82,14 @@ impl Locks {
     pub fn open(parts: Parts, file: PathBuf, seal: Arc<StorageSeal>) -> Self {
         let book = book::BookFile::load(file, seal);
         book.peek(|book| book.deposits.values().for_each(|one| parts.tls.server().admissions().pin_locked(one.key)));
-        Self(Arc::new(Shared { parts, book, asked: Mutex::default(), own: watch::Sender::default() }))
+        Self(Arc::new(Shared {
+            parts,
+            book,
+            asked: Mutex::default(),
+            own: watch::Sender::default(),
+            has_left: false.into(),
+            posted_for: u64::MAX.into(),
+        }))
     }
 
     pub(crate) fn requests(&self) -> &Requests {
@@ -93,6 +109,10 @@ impl Locks {
     /// `None` for a computer that is not locked.
     pub(crate) fn may_hold_old_keys(&self, node: u64) -> Result<Option<bool>, ViewFault> {
         Ok(lock::rows::lock(self.view(), NodeId(node))?.map(|row| row.lock.may_hold_old_keys))
+    }
+
+    pub(crate) fn identity(&self) -> Identity {
+        self.0.parts.tls.identity()
     }
 
     /// Also of a removed node.

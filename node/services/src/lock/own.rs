@@ -6,6 +6,7 @@
 
 use super::ledger::Deposit;
 use super::{Asker, KeeperAddress, Locks, Secret};
+use crate::monitoring::board::Fact;
 use futures_util::future::join_all;
 use plantao_client_core::lock::{KeyFolder, Request};
 use plantao_client_core::pki::locked_tls;
@@ -40,6 +41,9 @@ pub struct BoxState {
     pub seed: [u8; 32],
     pub keepers: Vec<(KeeperAddress, Secret)>,
     pub routers: Vec<String>,
+    /// A thief would take one of them along.
+    #[serde(default)]
+    pub has_portable_router: bool,
     /// Random for each opening.
     pub opening: u64,
     pub card_openings: u64,
@@ -106,6 +110,10 @@ impl Locks {
             let (keepers, operators) =
                 (chosen.iter().map(|keeper| NodeId(keeper.node)).collect(), state.operators.clone());
             self.note_own(Some(Lock { key: Tag(key), may_hold_old_keys: state.may_hold_old_keys, keepers, operators }))
+                .await?;
+            let portable = if state.has_portable_router { "yes" } else { "" };
+            Fact::PortableRouter(self.requests().node())
+                .post(portable.to_owned(), self.requests(), &self.identity())
                 .await?;
             if chosen != held {
                 state = self.ask_box(&folder, Some(serde_json::to_string(&chosen)?)).await?;

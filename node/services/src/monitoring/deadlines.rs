@@ -1,5 +1,6 @@
 //! Every limit that will end work by itself, with its time. `todo` lists them, and `notices` announces them.
 
+use super::board::Fact;
 use super::links;
 use super::outages::Outages;
 use crate::lock::Locks;
@@ -28,11 +29,6 @@ impl Deadline {
         let (id, at_ms) = (format!("{topic}.{since_ms}.{term_ms}"), since_ms.saturating_add(term_ms));
         Self { id, at_ms, notice_ms: DAY_MS.min(term_ms / 3), text }
     }
-}
-
-/// The topic of the row in whose title a unit publishes its `outbox.accept_for`, in milliseconds.
-pub(crate) fn term_topic(node: NodeId) -> String {
-    format!("term-{node}")
 }
 
 #[derive(Clone)]
@@ -65,7 +61,7 @@ impl Deadlines {
     /// Those of a unit that has been silent since then. Without internet, it cannot announce them itself.
     pub(crate) fn of_silent(&self, lang: Lang, node: NodeId, since: ClusterTime) -> Result<Vec<Deadline>, Error> {
         let (view, name) = (self.requests.view(), self.locks.name_of(node));
-        let set_ms = rows::incident(view, &term_topic(node))?.and_then(|row| row.title.parse().ok());
+        let set_ms = Fact::Term(node).read(view)?.and_then(|(ms, _)| ms.parse().ok());
         let term_ms = rows::home_unit(view, node)?.and(self.requests.term_with(set_ms));
         let all = [
             ("unheard", term_ms, say::silent_work(lang, &name)),

@@ -8,6 +8,7 @@
 //! `claims` reads no warning, so it also notices a fault that nobody has foreseen.
 
 pub(crate) mod backups;
+pub(crate) mod board;
 pub mod claims;
 pub(crate) mod computers;
 pub mod deadlines;

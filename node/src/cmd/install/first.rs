@@ -20,6 +20,7 @@ use plantao_client::pki::{Authority, KeyRequest, OperatorAccess, Passphrase, Req
 use plantao_client::transport::unix_seconds;
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_domain::upgrade::LEVEL_NEWEST;
+use plantao_text::changes;
 use plantao_text::{Lang, install as say, keys};
 use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
@@ -141,7 +142,7 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
                         machine.undo_on_failure(file.clone());
                     }
                 }
-                None => console.say(say::paper(lang, phrase.to_text().as_str())),
+                None => show_paper(&phrase, console)?,
             }
             let today = jiff::Zoned::now().with_time_zone(zone()?);
             let date = today.strftime(if lang == Lang::PtBr { "%d/%m/%Y" } else { "%Y-%m-%d" });
@@ -233,4 +234,17 @@ fn certify(
     let page = authority.answer(key.request_pem(), &Request::of_page(network, 1), now)?;
     machine.write_page(config, &key, &page.certificate_pem, authority.roots_pem())?;
     Ok(authority)
+}
+
+/// On a terminal, a wrong letter on the paper is found now, and not on the day of a restore.
+fn show_paper(phrase: &RecoveryPhrase, console: Console) -> anyhow::Result<()> {
+    console.say(say::paper(console.lang, phrase.to_text().as_str()));
+    while std::io::stdin().is_terminal() && std::io::stdout().is_terminal() {
+        let typed = zeroize::Zeroizing::new(rpassword::prompt_password(changes::type_paper_back(console.lang))?);
+        if crate::cmd::unseal::parse_phrase(&typed).is_ok_and(|typed| typed.to_text() == phrase.to_text()) {
+            break;
+        }
+        console.say(changes::other_paper(console.lang));
+    }
+    Ok(())
 }

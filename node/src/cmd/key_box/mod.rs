@@ -70,7 +70,7 @@ fn refuse_swap(plain: &[String]) -> anyhow::Result<()> {
     let swap = plain.join(", ");
     ensure!(
         swap.is_empty(),
-        "the swap {swap} is not encrypted, so keys could reach the disk: run swapoff -a, and remove its line from /etc/fstab"
+        "the swap {swap} is not encrypted, so keys could reach the disk: run swapoff -a, remove its line from /etc/fstab, and erase it with wipefs -a, or systemd may turn it on again"
     );
     Ok(())
 }
@@ -172,6 +172,17 @@ impl KeyBox {
 }
 
 impl OpenBox<'_> {
+    /// Empties the folder in memory. The box stays on the disk.
+    pub(super) fn close(mut self) -> anyhow::Result<()> {
+        if self.is_edited() {
+            self.save()?;
+        }
+        fs::remove_file(self.place.opening_file())?;
+        let users =
+            fs::read_dir(&self.place.folder.0)?.flatten().map(|entry| entry.path()).filter(|path| path.is_dir());
+        Ok(users.into_iter().try_for_each(fs::remove_dir_all)?)
+    }
+
     /// Writes the box, with the files as they are in memory now.
     pub(super) fn save(&mut self) -> anyhow::Result<()> {
         self.contents.files.values_mut().try_for_each(|file| file.refresh(&self.place.folder))?;

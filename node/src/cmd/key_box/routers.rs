@@ -8,6 +8,18 @@ use std::net::{Ipv4Addr, UdpSocket};
 const DISCARD_PORT: u16 = 9;
 
 impl KeyBox {
+    /// In a virtual machine the gateway may be the host, and behind a USB port it may be a modem.
+    pub(in crate::cmd) fn has_portable_router() -> bool {
+        let [processors, routes] =
+            ["/proc/cpuinfo", "/proc/net/route"].map(|file| fs::read_to_string(file).unwrap_or_default());
+        let interfaces = routes
+            .lines()
+            .filter(|route| gateways(route).next().is_some())
+            .filter_map(|route| route.split('\t').next());
+        let mut devices = interfaces.filter_map(|name| fs::canonicalize(format!("/sys/class/net/{name}")).ok());
+        processors.contains(" hypervisor") || devices.any(|device| device.to_string_lossy().contains("/usb"))
+    }
+
     /// Empty until a router has answered. A trial takes the words of the file `lock/router` instead.
     pub(in crate::cmd) fn routers(&self) -> Vec<String> {
         if self.is_trial() {

@@ -128,6 +128,9 @@ fn condition(visit: &Visit, computer: &v1::ComputerLock) -> Vec<String> {
         _ if computer.keepers.is_empty() => {
             facts.push("Depois de uma falta de energia, só o cartão o abre.".to_owned())
         }
+        "" if computer.has_portable_router => {
+            facts.push(plantao_text::changes::portable_router(plantao_text::Lang::PtBr, &computer.name))
+        }
         "" if computer.has_router => {}
         "" => facts.push("A rede não conhece o roteador dele, e não percebe se ele mudar de lugar.".to_owned()),
         names if computer.is_blocked => facts.push(format!("O bloqueio pode não ter chegado a: {names}.")),

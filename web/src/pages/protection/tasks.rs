@@ -122,7 +122,7 @@ fn of_id(id: &str) -> Words {
         ("mail", _) => (AS_LISTED, "Dê à TI os endereços que devem ser avisados."),
         ("backup", _) => ("Falta um backup desconectado da rede", "Peça à TI para preparar um disco de backup."),
         ("drill", _) => ("Falta um simulado de recuperação recente e dentro da meta", "Peça um à TI."),
-        ("deadline", _) => (AS_LISTED, TELL_IT),
+        ("deadline" | "even" | "moved" | "retired" | "runbooks", _) => (AS_LISTED, TELL_IT),
         ("monthly", _) => (AS_LISTED, "Entregue o disco de backup à TI."),
         ("certificates" | "roots" | "d08", _) => ("Há certificados a renovar", TELL_IT),
         ("reviews", _) => (AS_LISTED, "Mantenha ou encerre cada acesso."),

@@ -28,6 +28,7 @@ fn certificate(wire: &v1::Certificate) -> Result<Certificate, Error> {
 pub(super) fn known(view: &dyn View) -> Result<Vec<v1::KnownCertificate>, Error> {
     let clock = rows::lease_clock(view)?;
     let all = rows::certificates(view)?.into_iter().map(|row| v1::KnownCertificate {
+        admitted_by: row.admitted_by.map(|id| id.as_bytes().to_vec()).unwrap_or_default().into(),
         lease_days_left: row.days_left(&clock),
         revoked_ms: row.revoked_at.map(ClusterTime::millis),
         certificate: Some(v1::Certificate {

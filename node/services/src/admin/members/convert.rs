@@ -141,6 +141,7 @@ pub(super) fn nodes(view: &dyn View, seen: &Seen, members: &Members) -> Result<V
         let address = peer_address(seen, id, &row.description);
         let about = row.description;
         nodes.push(v1::NodeStanding {
+            closed_ms: crate::lock::closed_at(view, id)?.map_or(0, |at| at.millis()),
             node_id: id.0,
             name: about.name,
             site: about.site,

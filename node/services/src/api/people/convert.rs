@@ -245,6 +245,13 @@ pub(super) fn person(row: &PersonRow, profile: Profile, requests: &Requests) -> 
     Ok(v1::Person {
         id: wire(row.id.as_bytes()),
         login: profile.login,
+        invited_by: row
+            .access
+            .invitation
+            .filter(|it| now < it.until)
+            .and(row.access.invited_by)
+            .map(|id| wire(id.as_bytes()))
+            .unwrap_or_default(),
         name: profile.name,
         former_names: former_names(profile.former_names),
         role: role(row.role).to_owned(),

@@ -51,12 +51,17 @@ pub fn plain_swap_at_boot() -> Vec<String> {
         let is_used = !source.starts_with('#') && !source.starts_with("/dev/zram") && !options.contains("noauto");
         is_used.then(|| by_tag.unwrap_or_else(|| source.to_owned()))
     };
-    fs::read_to_string("/etc/fstab")
-        .unwrap_or_default()
-        .lines()
-        .filter_map(path)
-        .filter(|name| is_plain_swap(name))
-        .collect()
+    let table = fs::read_to_string("/etc/fstab").unwrap_or_default();
+    // systemd turns on the swap partitions of a GPT disk unless that file has a line for swap.
+    let is_automatic =
+        !table.lines().any(|line| !line.starts_with('#') && line.split_whitespace().nth(2) == Some("swap"));
+    let found = fs::read_dir("/sys/class/block").into_iter().flatten().flatten().filter_map(|device| {
+        let number = fs::read_to_string(device.path().join("dev")).ok()?;
+        let facts = fs::read_to_string(format!("/run/udev/data/b{}", number.trim())).ok()?;
+        let is_swap = facts.contains("ID_PART_ENTRY_TYPE=0657fd6d-") && facts.contains("ID_FS_TYPE=swap");
+        (is_automatic && is_swap).then(|| format!("/dev/{}", device.file_name().display()))
+    });
+    table.lines().filter_map(path).chain(found).filter(|name| is_plain_swap(name)).collect()
 }
 
 fn is_plain_swap(name: &str) -> bool {

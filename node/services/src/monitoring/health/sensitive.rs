@@ -16,6 +16,7 @@ const ERASURE: u32 = 2356;
 const COMPUTER: u32 = 2365;
 const DOOR: u32 = 2378;
 const WORK_EXTENDED: u32 = 2113;
+const VOTE_MOVED: u32 = 2114;
 const PROGRAM: u32 = 2379;
 /// A node that joins or catches up must not report old changes as news.
 const RECENT: Duration = Duration::from_secs(3_600);
@@ -46,6 +47,7 @@ pub(super) fn recent(requests: &Requests) -> BTreeMap<u64, (u32, &'static str)> 
         Sensitive::PruningAllowed => (COMPUTER, "an operator let a computer delete its backups"),
         Sensitive::PruningUndone => (COMPUTER, "a computer tried to delete its last complete backup"),
         Sensitive::WorkExtended => (WORK_EXTENDED, "a manager extended a unit's provisional work"),
+        Sensitive::VoteMoved => (VOTE_MOVED, "a silent voter's vote went to another node"),
         Sensitive::DoorOpened => (DOOR, "an operator opened the door"),
         Sensitive::DoorClosed => (DOOR, "an operator closed the door"),
         Sensitive::DoorUsed => (DOOR, "the staff of a unit went on through the door"),

@@ -4,9 +4,9 @@
 
 use super::courier::Courier;
 use super::{LOOK_EVERY, Notices};
-use crate::monitoring::deadlines::{Deadline, term_topic};
+use crate::monitoring::deadlines::Deadline;
 use plantao_client_core::archive::DAY_MS;
-use plantao_domain::notices::{Incident, Notice};
+use plantao_domain::notices::Notice;
 use plantao_domain::{ClusterTime, NodeId, codec, rows};
 use plantao_node_data::requests::Error;
 use plantao_node_store::storage::fs::{read_bounded, write_durably};
@@ -95,16 +95,5 @@ impl Notices {
             || self.requests.term_with(self.requests.accept_for_ms()).is_some();
         // The notice and its row share 16 KiB.
         Ok(all.iter().take(10).map(line).chain((!has_term).then(|| format!("\n{}", say::NO_DEADLINE))).collect())
-    }
-
-    /// Other nodes announce this unit's deadline when it has no internet.
-    pub(super) async fn publish_term(&self) -> Result<(), Error> {
-        let (topic, now) = (term_topic(self.requests.node()), self.now());
-        let title = self.requests.accept_for_ms().map(|ms| ms.to_string()).unwrap_or_default();
-        let last = rows::incident(self.requests.view(), &topic)?;
-        if last.as_ref().map_or("", |last| &last.title) == title {
-            return Ok(());
-        }
-        self.queue(last, Incident { topic, title, since: now, ended: Some(now), is_relapse: false }, None).await
     }
 }

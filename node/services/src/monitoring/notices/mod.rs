@@ -27,6 +27,7 @@ pub use settings::NoticeSettings;
 pub(crate) use troubles::Warnings;
 
 use crate::lock::Locks;
+use crate::monitoring::board::Fact;
 use crate::monitoring::claims::Claims;
 use crate::monitoring::links;
 use crate::monitoring::outages::{Outages, earlier};
@@ -75,7 +76,7 @@ impl Notices {
             let mut delivery = DeliveryWatch::default();
             loop {
                 sleep(LOOK_EVERY).await;
-                if let Err(error) = self.look(&mut seen, &mut alone, &mut delivery).await {
+                if let Err(error) = self.look(&mut seen, &mut alone, &mut delivery).await.and(self.post_facts().await) {
                     debug!(%error, "notices are queued later");
                 }
             }
@@ -143,10 +144,23 @@ impl Notices {
         for (last, incident, notice) in due {
             self.queue(last, incident, Some(notice)).await?;
         }
-        self.publish_term().await?;
         // After a start, the first majority would report the slowest node as missing.
         let is_settled = leads && condition.lasting >= self.after;
         if is_settled { self.queue_reminder().await.and(self.queue_report().await) } else { Ok(()) }
+    }
+
+    /// What the others must know to announce this unit's deadline, and to list what is left after its move.
+    async fn post_facts(&self) -> Result<(), Error> {
+        let (requests, node) = (&self.requests, self.requests.node());
+        if !self.outages.condition().is_confirmed {
+            return Ok(());
+        }
+        let term = requests.accept_for_ms().map(|ms| ms.to_string()).unwrap_or_default();
+        Fact::Term(node).post(term, requests, &self.identity).await?;
+        let (posted, _) = Fact::Page(node).read(requests.view())?.unwrap_or_default();
+        let former = posted.split(' ').next().unwrap_or_default();
+        let Some(address) = self.pages.own_address(node.0).filter(|address| address != former) else { return Ok(()) };
+        Fact::Page(node).post(format!("{address} {former}").trim().to_owned(), requests, &self.identity).await
     }
 
     /// The next row of a topic and its message, for trouble or calm that has lasted long enough. `None` if the row says so already.

@@ -170,6 +170,7 @@ fn add_removed_units(list: &mut List, view: &dyn View) -> Result<(), ViewFault> 
             // The keepers' notes of its openings are in no backup.
             let has_verdict = was_locked && restored_at(view)? < Some(left_at);
             text.extend(has_verdict.then(|| say::unless_unopened(lang)));
+            text.extend(crate::lock::closed_at(view, node)?.is_none().then(|| say::may_be_open(lang)));
             list.add(id, Today, &text).may_tick = has_verdict;
         }
     }

@@ -6,6 +6,7 @@
 //!                                          accepted risks ───┴─────► status, doctor and e-mails leave them out
 //! ```
 
+pub(crate) mod changes;
 mod duties;
 mod findings;
 mod list;
@@ -134,6 +135,7 @@ impl Todo {
         duties::add_deadlines(&mut list, &self.deadlines, now)?;
         if network.level >= LEVEL_UPKEEP {
             duties::add_door(&mut list, &self.door)?;
+            changes::add(&mut list, &self.requests)?;
         }
         for remark in remarks(view)? {
             if let Some((reason, until)) = remark.acceptance(now) {

@@ -35,7 +35,12 @@ pub(super) fn add(list: &mut List, network: &Network, heard: &[Heard]) {
     if network.has_majority && heard.iter().all(|one| one.found().is_some_and(|found| !found.leads)) {
         list.add("incomplete", Today, &say::unheard(lang, &network.asker));
     }
-    if heard.iter().filter(|one| one.is_voter).count() < 3 {
+    let voters = heard.iter().filter(|one| one.is_voter).count();
+    if let (2 | 4, Some(learner)) = (voters, heard.iter().find(|one| !one.is_voter && one.has_answered())) {
+        list.add("even-voters", Soon, &plantao_text::changes::even_voters(lang, voters, &learner.name)).may_accept =
+            true;
+    }
+    if voters < 3 {
         list.add("voters", Today, &say::few_voters(lang)).may_accept = true;
     }
     if heard.iter().all(|one| one.found().is_some_and(|found| found.format_level_max > network.level)) {

@@ -1,0 +1,68 @@
+//! What an operator has made, and what stays valid after the revocation of that operator's own certificate.
+
+use super::leases;
+use crate::failure::Failure;
+use crate::machine_keys::{self, short};
+use crate::session::Session;
+use plantao_client::identity::{Identity, Kind};
+use plantao_proto::admin::v1::Certificate;
+use plantao_proto::public::v1::{self, PersonChange, RotationStage};
+use plantao_text::changes as say;
+
+/// Names it, and ends it if the caller agrees. `--yes` alone ends nothing, because a released script does not expect that.
+pub(super) async fn settle(revoked: &[Certificate], ends: Option<bool>, session: &Session) -> Result<(), Failure> {
+    let who = |one: &Certificate| one.identity.parse::<Identity>().ok();
+    let operators = Vec::from_iter(revoked.iter().filter_map(who).filter(|who| who.kind() == Some(Kind::Operator)));
+    if operators.is_empty() {
+        return Ok(());
+    }
+    let (lang, calls) = (session.out.lang, session.cluster()?);
+    let is_theirs = |actor: &[u8]| operators.iter().any(|one| one.actor_id() == actor);
+    let mut known = session.admin()?.0.certificates().await?;
+    // Nodes and pages make their own keys.
+    let is_portable = |who: Identity| who.kind().is_some_and(|kind| kind != Kind::Web) && !operators.contains(&who);
+    known.retain(|one| one.revoked_ms.is_none() && who(&leases::of(one)).is_some_and(is_portable));
+    let [keys, unknown] = [&is_theirs as &dyn Fn(&[u8]) -> bool, &<[u8]>::is_empty]
+        .map(|fits| Vec::from_iter(known.iter().filter(|one| fits(&one.admitted_by)).map(leases::of)));
+    let unknown =
+        Vec::from_iter(unknown.iter().map(|one| short(&one.identity)).filter(|name| !name.starts_with("operator/")));
+    if !unknown.is_empty() {
+        session.out.line(&say::unknown_makers(lang, unknown.join(", ")));
+    }
+    let mut people = calls.client().list_people(v1::ListPeopleRequest::default()).await?.people;
+    people.retain(|person| is_theirs(&person.invited_by));
+    let is_open = |it: &v1::Rotation| {
+        matches!(it.stage(), RotationStage::AwaitsPaper | RotationStage::AwaitsManager | RotationStage::Waiting)
+    };
+    let rotation = calls
+        .privacy()
+        .await?
+        .keys
+        .and_then(|keys| keys.rotation)
+        .filter(|it| is_open(it) && is_theirs(&it.proposed_by));
+
+    let mut lines = Vec::from_iter(
+        keys.iter().map(|one| (say::its_key(lang, short(&one.identity)), format!("pki revoke {}", one.serial))),
+    );
+    lines.extend(people.iter().map(|one| (say::its_invitation(lang, &one.login), format!("person end {}", one.login))));
+    lines.extend(rotation.iter().map(|_| (say::its_rotation(lang), "keys cancel".to_owned())));
+    if lines.is_empty() {
+        return Ok(());
+    }
+    session.out.line(&say::left_by_operator(lang));
+    lines.iter().for_each(|(what, command)| session.out.line(&format!("  {what} → plantao {command}")));
+    if !ends.unwrap_or_else(|| session.confirm_text(false, &say::end_them(lang)).is_ok()) {
+        return Ok(());
+    }
+    if let Some(rotation) = rotation {
+        calls.client().cancel_rotation(v1::CancelRotationRequest { header: None, rotation_id: rotation.id }).await?;
+    }
+    for person in people {
+        let request =
+            v1::ManagePersonRequest { person_id: person.id, change: PersonChange::End.into(), ..Default::default() };
+        calls.client().manage_person(request).await?;
+    }
+    machine_keys::revoke(session, keys).await?;
+    session.out.line(&say::all_ended(lang));
+    Ok(())
+}

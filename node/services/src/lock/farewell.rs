@@ -1,0 +1,145 @@
+//! How a removed node learns of its removal (docs/decisions/member-changes.md).
+//!
+//! ```text
+//! node without a majority ── was I removed? ──► a member that it knows, by TLS
+//!        stops, closes its box ◄── yes ──────────┘
+//!                          ── closed ──────────► the board
+//! ```
+//! The node asks, so this works behind NAT and at any later time, and no call to a node can close it. Its certificate is revoked
+//! by then, so it calls with a key that it has posted as a member.
+
+use super::{KeeperAddress, Locks};
+use crate::monitoring::board::Fact;
+use data_encoding::HEXLOWER;
+use plantao_client_core::lock::Request;
+use plantao_client_core::pki::locked_tls;
+use plantao_client_core::transport::ClientTls;
+use plantao_domain::{ClusterTime, NodeId, View, ViewFault, rows};
+use plantao_node_base::work::blocking;
+use plantao_node_data::requests::Error;
+use plantao_node_raft::consensus::is_removed;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+use tokio::time::sleep;
+use tracing::{debug, error};
+use zeroize::Zeroizing;
+
+const LOOK_EVERY: Duration = Duration::from_secs(1);
+/// The pause between two questions grows with the outage.
+const ASK_EVERY_MAX: Duration = Duration::from_secs(20);
+/// The page asks its node several times in this time.
+const PAGE_LEARNS_WITHIN: Duration = Duration::from_secs(3);
+const CONFIRMATIONS_MAX: usize = 30;
+
+/// When a removed node confirmed that it has closed. After a restore, another computer may have had its number.
+pub(crate) fn closed_at(view: &dyn View, node: NodeId) -> Result<Option<ClusterTime>, ViewFault> {
+    let joined_at = rows::node(view, node)?.map(|row| row.joined_at);
+    Ok(Fact::Closed(node).read(view)?.map(|(_, at)| at).filter(|at| is_removed(view, node.0) && Some(*at) > joined_at))
+}
+
+/// This node was removed.
+pub struct Farewell {
+    locks: Locks,
+    tls: ClientTls,
+    members: Vec<KeeperAddress>,
+}
+
+impl Farewell {
+    /// Closes the box, tells the page, runs `stop`, and only then confirms.
+    pub async fn close(self, stop: impl Future<Output = bool>) {
+        let folder = self.locks.folder();
+        let closed = blocking(move || folder.map_or(Ok(()), |folder| folder.call(&Request::Close))).await;
+        self.locks.0.has_left.store(true, Ordering::Relaxed);
+        sleep(PAGE_LEARNS_WITHIN).await;
+        if !(stop.await && matches!(closed, Ok(Ok(())))) {
+            return error!(what_now = "switch this computer off", "this removed computer may still be open");
+        }
+        for _ in 0..CONFIRMATIONS_MAX {
+            if self.ask(true).await {
+                return;
+            }
+            sleep(LOOK_EVERY).await;
+        }
+    }
+
+    async fn ask(&self, has_closed: bool) -> bool {
+        let asking =
+            self.members.iter().map(|member| Box::pin(self.locks.ask_if_removed(member, &self.tls, has_closed)));
+        !self.members.is_empty() && futures_util::future::select_ok(asking).await.is_ok()
+    }
+}
+
+impl Locks {
+    pub(crate) fn has_left(&self) -> bool {
+        self.0.has_left.load(Ordering::Relaxed)
+    }
+
+    /// Keeps this node's key posted, and returns when a member says that this node was removed.
+    pub async fn removal(self) -> Farewell {
+        loop {
+            match self.look_for_removal().await {
+                Ok(Some(farewell)) => return farewell,
+                Ok(None) => {}
+                Err(error) => debug!(%error, "the question about a removal is repeated later"),
+            }
+            let outage = Some(self.0.parts.outages.condition()).filter(|it| !it.is_confirmed);
+            sleep(outage.map_or(LOOK_EVERY, |it| (it.lasting / 5).clamp(LOOK_EVERY, ASK_EVERY_MAX))).await;
+        }
+    }
+
+    async fn look_for_removal(&self) -> anyhow::Result<Option<Farewell>> {
+        let (parts, own) = (&self.0.parts, self.requests().node());
+        let (is_well, identity) = (self.is_current() && !is_removed(self.view(), own.0), parts.tls.identity());
+        if is_well && self.0.posted_for.load(Ordering::Relaxed) == parts.tls.server().generation() {
+            return Ok(None);
+        }
+        // It follows from the node's private key, so a thief of a closed box cannot confirm anything.
+        let (this, generation) = (self.clone(), parts.tls.server().generation());
+        let tls = blocking(move || {
+            let (parts, network) = (&this.0.parts, this.0.parts.tls.identity().cluster().to_string());
+            let seed =
+                blake3::derive_key("plantao 2027-01 farewell key", &Zeroizing::new(std::fs::read(&parts.tls_key)?));
+            locked_tls(&seed, &network, &parts.roots, parts.tls.floor().clone())
+        });
+        let tls = tls.await??.with_revocations(parts.tls.revocations().clone());
+        if is_well {
+            let key = HEXLOWER.encode(tls.credentials().leaf().key.as_bytes());
+            Fact::FarewellKey(own).post(key.clone(), self.requests(), &identity).await?;
+            if Fact::FarewellKey(own).read(self.view())?.is_some_and(|(posted, _)| posted == key) {
+                self.0.posted_for.store(generation, Ordering::Relaxed);
+            }
+            return Ok(None);
+        }
+        let others = self.requests().consensus().status().members.into_iter();
+        let others = others.filter(|one| one.id != own.0 && !is_removed(self.view(), one.id));
+        let members =
+            others.map(|one| KeeperAddress { node: one.id, name: one.member.name, address: one.member.peer_address });
+        let farewell = Farewell { locks: self.clone(), tls, members: members.collect() };
+        Ok((Fact::FarewellKey(own).read(self.view())?.is_some() && farewell.ask(false).await).then_some(farewell))
+    }
+
+    /// The keys that all nodes have posted, also the removed ones.
+    pub(super) fn farewell_keys(&self) -> Result<Vec<(NodeId, [u8; 32])>, ViewFault> {
+        let mut keys = Vec::new();
+        for (node, _) in rows::every_node(self.view())? {
+            let posted = Fact::FarewellKey(node).read(self.view())?;
+            keys.extend(
+                posted.and_then(|(key, _)| Some((node, HEXLOWER.decode(key.as_bytes()).ok()?.try_into().ok()?))),
+            );
+        }
+        Ok(keys)
+    }
+
+    /// The holder of this key, if it was removed. Until it has left the membership, it may have to vote on its own removal.
+    pub(super) async fn answer_farewell(&self, key: &[u8; 32], has_closed: bool) -> Result<Option<NodeId>, Error> {
+        let status = self.requests().consensus().status();
+        let has_left =
+            |node: &NodeId| is_removed(self.view(), node.0) && !status.changing && status.member(node.0).is_none();
+        let node =
+            self.farewell_keys()?.into_iter().rfind(|(_, own)| own == key).map(|(node, _)| node).filter(has_left);
+        if let Some(node) = node.filter(|_| has_closed) {
+            Fact::Closed(node).post(HEXLOWER.encode(key), self.requests(), &self.0.parts.tls.identity()).await?;
+        }
+        Ok(node)
+    }
+}

@@ -1,0 +1,109 @@
+//! What is left to do after a unit has moved or closed, and the inventory that the printed runbooks must match.
+
+use super::duties::is_done_since;
+use super::list::List;
+use super::list::Urgency::{Soon, Today};
+use crate::monitoring::backups::Backup;
+use crate::monitoring::board::Fact;
+use plantao_client_core::identity::{Identity, Kind};
+use plantao_domain::people::programs::programs;
+use plantao_domain::{NodeId, computers, door, lock, rows};
+use plantao_node_data::requests::{Error, Requests};
+use plantao_text::changes as say;
+use plantao_text::todo::RUNBOOKS;
+use std::collections::BTreeSet;
+
+pub(super) fn add(list: &mut List, requests: &Requests) -> Result<(), Error> {
+    let (view, lang) = (requests.view(), list.lang);
+    let mut retired = rows::units(view, None, rows::PAGE_ROWS_MAX)?;
+    retired.retain(|(_, row)| row.retired_at.is_some());
+    let mut people = rows::people(view)?;
+    people
+        .retain(|row| row.ended_at.is_none() && row.units.iter().all(|unit| retired.iter().any(|(id, _)| id == unit)));
+    for (unit, row) in &retired {
+        let (slug, count) = (&row.slug, people.iter().filter(|person| person.units.contains(unit)).count());
+        if count > 0 {
+            list.add(format!("retired-people-{slug}"), Today, &say::retired_people(lang, slug, count));
+        }
+        if !is_done_since(view, &format!("retired-{slug}"), row.retired_at.unwrap_or_default())? {
+            list.add(format!("retired-{slug}"), Soon, &say::retired_things(lang, slug)).may_tick = true;
+        }
+    }
+    for one in requests.consensus().status().members {
+        let (node, name) = (NodeId(one.id), &one.member.name);
+        let home = rows::home_unit(view, node)?;
+        if let Some((_, unit)) = retired.iter().find(|(id, _)| Some(*id) == home) {
+            list.add(format!("retired-computer-{node}"), Soon, &say::retired_computer(lang, &unit.slug, name))
+                .may_accept = true;
+        }
+        let (addresses, at) = Fact::Page(node).read(view)?.unwrap_or_default();
+        let Some((new, old)) = addresses.split_once(' ') else { continue };
+        if !is_done_since(view, &format!("moved-{node}"), at)? {
+            list.add(format!("moved-{node}"), Today, &say::moved_browsers(lang, name, old, new)).may_tick = true;
+        }
+        for row in
+            computers::rows::computers(view)?.iter().filter(|row| Some(row.unit) == home && row.removed_at.is_none())
+        {
+            if row.added_at < at && computers::snapshots(view, row, None)?.iter().all(|one| one.stored_at < at) {
+                list.add(format!("moved-backup-{}", row.name), Today, &say::moved_computer(lang, &row.name));
+            }
+        }
+    }
+    if let Some((printed, _)) = Fact::Printed.read(view)?
+        && printed != checksum(requests)?
+    {
+        list.add(RUNBOOKS, Soon, &say::reprint(lang));
+    }
+    Ok(())
+}
+
+pub(crate) fn checksum(requests: &Requests) -> Result<String, Error> {
+    Ok(format!("{:08x}", crc32fast::hash(inventory(requests)?.concat().as_bytes())))
+}
+
+/// Everything that has a holder, in Portuguese and without a secret.
+pub(crate) fn inventory(requests: &Requests) -> Result<Vec<String>, Error> {
+    let (view, now, mut all) = (requests.view(), requests.consensus().time(), BTreeSet::new());
+    all.extend(rows::cluster(view)?.map(|row| format!("Objeto: senha de papel nº {}", row.epoch)));
+    all.extend(["Objeto: pendrive da autoridade certificadora", "Objeto: pendrive de reserva"].map(str::to_owned));
+    for one in requests.consensus().status().members {
+        let (node, name, address) = (NodeId(one.id), &one.member.name, &one.member.peer_address);
+        let (page, _) = Fact::Page(node).read(view)?.unwrap_or_default();
+        let page = page.split_whitespace().next().map(|page| format!(", página https://{page}")).unwrap_or_default();
+        all.insert(format!("Senha de root: {name}, nó {node}, em {address}{page}"));
+        all.insert(format!(
+            "Provedor: {} {name}",
+            if one.member.keyed { "internet e roteador de" } else { "servidor" }
+        ));
+        all.extend(lock::rows::lock(view, node)?.map(|_| format!("Objeto: cartão de {name}, com todas as cópias")));
+    }
+    let copies = Backup::all(view, now)?;
+    all.extend(copies.iter().map(|copy| format!("Objeto: backup {}", copy.called(&copies))));
+    all.extend(
+        door::rows::door(view)?.filter(|row| row.is_open).map(|row| format!("Provedor: domínio e DNS de {}", row.name)),
+    );
+    let mail = rows::mail(view)?;
+    all.extend(
+        (!mail.server.is_empty())
+            .then(|| format!("Provedor: e-mail {} em {}, para {}", mail.from, mail.server, mail.to.join(", "))),
+    );
+    all.extend(mail.monitor.map(|_| "Provedor: monitor externo (plantao notice show)".to_owned()));
+    for row in
+        rows::certificates(view)?.iter().filter(|row| row.revoked_at.is_none() && now < row.certificate.not_after)
+    {
+        let is_held = row
+            .certificate
+            .identity
+            .parse()
+            .is_ok_and(|who: Identity| who.kind().is_some_and(|kind| kind != Kind::Web));
+        all.extend(
+            row.certificate.identity.splitn(5, '/').last().filter(|_| is_held).map(|name| format!("Chave: {name}")),
+        );
+    }
+    let count = programs(view)?.iter().filter(|row| row.has_access(now)).count();
+    all.extend((count > 0).then(|| format!("Chave: segredos de programas ({count}), listados em Pessoas, Programas")));
+    all.extend(rows::source_memories(view)?.iter().map(|(source, _)| format!("Tarefa: importação de {source}")));
+    let backed_up = computers::rows::computers(view)?.into_iter().filter(|row| row.removed_at.is_none());
+    all.extend(backed_up.map(|row| format!("Tarefa: backup do computador {}", row.name)));
+    Ok(all.into_iter().collect())
+}

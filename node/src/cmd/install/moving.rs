@@ -1,0 +1,65 @@
+//! `plantaod move`: gives the node, its page and this computer's own context a new address.
+
+use super::service;
+use crate::cmd::ConfigArguments;
+use crate::cmd::console::Console;
+use anyhow::{Context as _, ensure};
+use plantao_text::changes as say;
+use std::net::{IpAddr, Ipv4Addr, UdpSocket};
+use std::os::unix::fs::MetadataExt as _;
+use std::path::Path;
+use std::process::Command;
+
+#[derive(Debug, clap::Args)]
+pub(in crate::cmd) struct Move {
+    /// The address that this computer has now.
+    #[arg(value_name = "IP")]
+    address: Ipv4Addr,
+    #[command(flatten)]
+    config: ConfigArguments,
+}
+
+pub(in crate::cmd) fn move_to(Move { address: new, config }: &Move, console: Console) -> anyhow::Result<()> {
+    ensure!(
+        !new.is_unspecified() && UdpSocket::bind((*new, 0)).is_ok(),
+        "{new} is not an address of this computer: see ip address"
+    );
+    let (page, peer) = (config.config.with_file_name("web.env"), config.load()?.node.peer_address);
+    let settings = if page.exists() { std::fs::read_to_string(&page)? } else { String::new() };
+    let hosts = settings.lines().rev().find_map(|line| line.strip_prefix("PLANTAO_WEB_HOST=")).unwrap_or_default();
+    let first = |text: &str| text.trim().trim_matches('"').split([',', ':']).next()?.parse::<Ipv4Addr>().ok();
+    let old = first(hosts).or(first(&peer));
+    let old =
+        old.context("the settings name no IP address to replace: if this computer has a DNS name, correct its record")?;
+    let contexts = plantao_client::config::Contexts::default_path();
+    // The page comes last, so that a repeated command still finds the former address.
+    for file in contexts.iter().chain([&config.config, &page]).filter(|file| old != *new && file.exists()) {
+        replace_in(file, old.into(), (*new).into()).with_context(|| file.display().to_string())?;
+    }
+    if service::is_under_systemd(&config.config) {
+        let units = ["plantaod"].into_iter().chain(page.exists().then_some("plantao-web"));
+        let is_done = Command::new("systemctl").arg("restart").args(units).status()?.success();
+        ensure!(
+            is_done,
+            "the settings are changed, but the services do not restart: see journalctl -u plantaod -u plantao-web"
+        );
+    } else {
+        console.say(say::restart_by_hand(console.lang));
+    }
+    console.say(if old == *new { say::not_moved(console.lang, new) } else { say::moved(console.lang, old, new) });
+    Ok(())
+}
+
+/// Changes only that address, so that comments, the owner and the mode stay.
+fn replace_in(file: &Path, old: IpAddr, new: IpAddr) -> std::io::Result<()> {
+    let (file, is_end) = (file.canonicalize()?, |c: char| !c.is_ascii_digit() && c != '.');
+    let (text, was, next) = (std::fs::read_to_string(&file)?, file.metadata()?, file.with_extension("moved"));
+    let words = text.split_inclusive(is_end).map(|word| match word.trim_end_matches(is_end) {
+        address if address.parse() == Ok(old) => word.replace(address, &new.to_string()),
+        _ => word.to_owned(),
+    });
+    crate::storage::fs::write_durably(&next, String::from_iter(words).as_bytes()).map_err(std::io::Error::other)?;
+    std::os::unix::fs::chown(&next, Some(was.uid()), Some(was.gid()))?;
+    std::fs::set_permissions(&next, was.permissions())?;
+    crate::storage::fs::rename_durably(&next, &file).map_err(std::io::Error::other)
+}
