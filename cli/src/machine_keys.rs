@@ -67,10 +67,9 @@ impl MachineKeys {
         let (network, _) = session.admin()?;
         let (leader, _) = network.leader().await.ok_or(Failure::NoLeader)?;
         let status = leader.get_status().await?;
-        let outboxes = crate::cmd::outbox::ask(session, None).await.map(|asked| asked.answers).unwrap_or_default();
+        let outboxes = futures_util::future::join_all(network.admin_nodes().iter().map(|node| node.outbox())).await;
         for NodeStanding { node_id, name, .. } in keys.nodes.iter().filter(|node| node.member) {
-            let (lang, own) =
-                (session.out.lang, outboxes.iter().map(|(_, one)| one).find(|one| one.node_id == *node_id));
+            let (lang, own) = (session.out.lang, outboxes.iter().flatten().find(|one| one.node_id == *node_id));
             keys.running.extend(own.map(|one| one.node_id));
             keys.warnings.extend(
                 own.filter(|one| one.requests + one.files + one.held_files > 0)

@@ -159,6 +159,7 @@ def follow(work: Path, page: str) -> str:
                 terminal.answer(question, typed)
             terminal.answer("(s/n)", "n")
             paper = terminal.expect(PAPER)
+            terminal.answer("lendo do papel: ", paper)
         if "member add" in command:
             terminal.answer("[BR]:", "")
         if "member add" in command or "context setup" in command:

@@ -121,6 +121,7 @@ def set_up(machine: Machine, off_site: Path) -> tuple[str, str]:
     machine.answer("(s/n): ", "s")
     card = machine.type_card_back()
     paper = machine.expect(f"de novo:\\s+({PAPER})")
+    machine.answer("lendo do papel: ", paper)
     machine.end()
     machine.retry("plantao status | grep PLT-2382")
 

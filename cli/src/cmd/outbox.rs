@@ -66,15 +66,15 @@ pub(crate) async fn run(args: OutboxArgs, session: &Session) -> Result<Exit, Fai
 }
 
 /// What the nodes said.
-pub(crate) struct Asked {
+pub(super) struct Asked {
     /// By the nodes' numbers; never empty.
-    pub(crate) answers: Vec<(AdminNode, GetOutboxResponse)>,
+    pub(super) answers: Vec<(AdminNode, GetOutboxResponse)>,
     /// Each address without an answer, and why.
     silent: Vec<(String, String)>,
 }
 
 /// Asks all nodes at once. With `only`, it ends as soon as that node has answered.
-pub(crate) async fn ask(session: &Session, only: Option<&str>) -> Result<Asked, Failure> {
+pub(super) async fn ask(session: &Session, only: Option<&str>) -> Result<Asked, Failure> {
     let (cluster, _) = session.admin()?;
     let mut asking: FuturesUnordered<_> =
         cluster.admin_nodes().iter().map(|node| async move { (node, node.outbox().await) }).collect();

@@ -167,11 +167,12 @@ fn bring_back(edit: &mut Edit<'_>, computer: &mut ComputerRow, since: ClusterTim
 
 /// Whether restic has pruned below format level 7, at a time when it may have tried to forget the last complete snapshot.
 pub(super) fn may_lack_data(view: &dyn View, row: &ComputerRow) -> Result<bool, ViewFault> {
-    let is_unguarded = row.pruning_since.is_none() && row.deletions == Some(Deletions::Index);
+    let is_unguarded = row.pruning_since.is_none() && row.deleted_files > 0;
     let Some(last) = last_complete(view, row, 0..u64::MAX)?.filter(|_| is_unguarded) else { return Ok(false) };
     let later = rows::in_use(view, (row.id, FileKind::Snapshot), last.number + 1..u64::MAX, RESTORED_MAX)?;
     let Some(since) = later.last() else { return Ok(false) };
-    Ok(!rows::deleted(view, row.id, (*since..ClusterTime::MAX, Order::Ascending), 1)?.is_empty())
+    let deleted = rows::deleted(view, row.id, (*since..ClusterTime::MAX, Order::Descending), RESTORED_MAX)?;
+    Ok(deleted.iter().any(|file| matches!(file.kind, FileKind::Index | FileKind::Pack)))
 }
 
 /// Follows whether the index may name a pack that is gone.
@@ -327,6 +328,9 @@ impl Rule for ExpireFiles {
         }
         let at = ageing(case.view, case.at)?;
         let files = expired(case.view, &computer, at, EXPIRED_MAX)?;
+        if !files.is_empty() && level(case.view)? >= LEVEL_EVIDENCE && may_lack_data(case.view, &computer)? {
+            computer.damage.get_or_insert(Damage::default());
+        }
         for file in &files {
             drop_file(&mut edit, &mut computer, *file)?;
         }

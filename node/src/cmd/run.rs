@@ -7,6 +7,7 @@ use crate::health::disk_fault;
 use crate::survivor::Order;
 use crate::telemetry;
 use anyhow::Context;
+use plantao_client::lock::{KeyFolder, Request};
 use plantao_client::process::{program, recent_log};
 use std::io::Write;
 use std::time::Duration;
@@ -16,7 +17,7 @@ use tracing::{error, info, warn};
 /// As long as systemd waits for a stop.
 const STOP_TIME_MAX: Duration = Duration::from_secs(30);
 /// An empty file in the data directory.
-const REMOVED: &str = "removed";
+pub(super) const REMOVED: &str = "removed";
 
 /// Runs the node of a configuration.
 #[derive(Debug, clap::Args)]
@@ -39,6 +40,10 @@ pub async fn run(arguments: &Run) -> anyhow::Result<()> {
     let config = arguments.config.load().map_err(|error| ownership::explain(error, &file))?;
     ownership::check(&config, &file)?;
     let mark = config.node.data_dir.join(REMOVED);
+    if let Some(folder) = KeyFolder::of(&config.tls.key).filter(|_| mark.exists() && !arguments.check) {
+        // The last run may have ended before it could. A closed box refuses.
+        let _ = folder.call::<()>(&Request::Close);
+    }
     anyhow::ensure!(
         !mark.exists(),
         "this node was removed from its network, as {} records: keep or erase its disk",

@@ -111,6 +111,10 @@ impl Service {
     }
 
     async fn ask_keepers(&self, attempt: u64) -> Result<(), Closure> {
+        // A keeper that lags may not know of the removal.
+        if self.config.node.data_dir.join(super::run::REMOVED).exists() {
+            return Err(Closure::Removed);
+        }
         let failed = |error: anyhow::Error| {
             warn!(error = format!("{error:#}"), "no keeper can open this computer");
             Closure::NoAnswer

@@ -207,9 +207,9 @@ fn four_units_hear_of_each_deadline_and_work_on_with_their_managers_extensions()
     let Some(mut chain) = Chain::of(&UNITS) else { return };
     let at = |hours| jiff::Timestamp::now() + jiff::SignedDuration::from_hours(UNCOUNTED_HOURS + hours);
     let book = |patient, hours| {
-        let start = at(hours).strftime("%FT%H:%M:00Z");
+        let [start, end] = [hours, hours + 1].map(|hours| at(hours).strftime("%FT%H:%M:00Z"));
         format!(
-            "agenda book --patient {patient} --unit centro --practitioner edu --room sala --start {start} --minutes 30"
+            "agenda book --patient {patient} --unit centro --practitioner edu --room sala --start {start} --end {end}"
         )
     };
     let (booked, visitor) = (id(), id());

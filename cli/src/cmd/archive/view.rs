@@ -157,6 +157,8 @@ impl<'a> Reader<'a> {
             head: Map::from_iter([
                 ("written_files".to_owned(), json!(files)),
                 ("written_bytes".to_owned(), json!(bytes)),
+                ("outbox_requests".to_owned(), json!(0)),
+                ("outboxes_lacking".to_owned(), json!([])),
             ]),
             items: Items::One("copy", copy_value(copy)),
             table,

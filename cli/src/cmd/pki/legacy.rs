@@ -6,7 +6,7 @@ use crate::machine_keys::{self, short};
 use crate::session::Session;
 use plantao_client::identity::{Identity, Kind};
 use plantao_proto::admin::v1::Certificate;
-use plantao_proto::public::v1::{self, PersonChange, RotationStage};
+use plantao_proto::public::v1::{self, RotationStage};
 use plantao_text::changes as say;
 
 /// Names it, and ends it if the caller agrees. `--yes` alone ends nothing, because a released script does not expect that.
@@ -44,7 +44,9 @@ pub(super) async fn settle(revoked: &[Certificate], ends: Option<bool>, session:
     let mut lines = Vec::from_iter(
         keys.iter().map(|one| (say::its_key(lang, short(&one.identity)), format!("pki revoke {}", one.serial))),
     );
-    lines.extend(people.iter().map(|one| (say::its_invitation(lang, &one.login), format!("person end {}", one.login))));
+    lines.extend(
+        people.iter().map(|one| (say::its_invitation(lang, &one.login), format!("person reset {}", one.login))),
+    );
     lines.extend(rotation.iter().map(|_| (say::its_rotation(lang), "keys cancel".to_owned())));
     if lines.is_empty() {
         return Ok(());
@@ -57,10 +59,9 @@ pub(super) async fn settle(revoked: &[Certificate], ends: Option<bool>, session:
     if let Some(rotation) = rotation {
         calls.client().cancel_rotation(v1::CancelRotationRequest { header: None, rotation_id: rotation.id }).await?;
     }
-    for person in people {
-        let request =
-            v1::ManagePersonRequest { person_id: person.id, change: PersonChange::End.into(), ..Default::default() };
-        calls.client().manage_person(request).await?;
+    // A new link, which nobody gets, ends the former one. The person may have worked here for years.
+    for person in people.iter().filter_map(|person| plantao_client::Id::from_wire(&person.id).ok()) {
+        calls.client().reset(person).await?;
     }
     machine_keys::revoke(session, keys).await?;
     session.out.line(&say::all_ended(lang));

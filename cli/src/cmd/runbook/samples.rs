@@ -74,7 +74,7 @@ fn every_command_of_a_runbook_is_understood() {
             }
             assert!(page.text.starts_with(&format!("# {}\n", page.title)));
         }
-        assert_eq!(pages.len(), answers[0].members.len() + 7);
+        assert_eq!(pages.len(), answers[0].members.len() + 8);
     }
 }
 

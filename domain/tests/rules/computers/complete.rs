@@ -86,7 +86,7 @@ fn only_a_complete_snapshot_is_protected_and_pruning_keeps_the_last_one() {
 fn a_refused_deletion_ends_the_permission_and_brings_back_what_it_deleted() {
     let mut world = office_at(7);
     store_and_copy(&mut world, &[(Pack, 1), (Index, 2), (Snapshot, 3)]);
-    done(&mut world, [allow_pruning(PRUNING_MS_MAX)]);
+    done(&mut world, [set_quota(1 << 30), allow_pruning(PRUNING_MS_MAX)]);
     (10..310).for_each(|serial| done(&mut world, [promised(serial), delete(Snapshot, serial)]));
     for command in [delete(Snapshot, 3), delete(Index, 2), delete(Pack, 1)] {
         assert_eq!(world.send(command), rejected(Rejection::AppendOnly));

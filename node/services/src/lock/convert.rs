@@ -40,18 +40,18 @@ impl Locks {
         Ok(minicbor::decode(&rpc::call(channel, Request::new(request)).await?.ledgers)?)
     }
 
-    /// Succeeds only if that member of this network names this very node.
+    /// Whether that member of this network names this very node.
     pub(super) async fn ask_if_removed(
         &self,
         member: &KeeperAddress,
         tls: &ClientTls,
         has_closed: bool,
-    ) -> anyhow::Result<()> {
+    ) -> anyhow::Result<bool> {
         let calling = rpc::call(member.channel(tls)?, Request::new(v1::FarewellRequest { has_closed }));
         let (answer, us) = (tokio::time::timeout(FAREWELL_TIME_MAX, calling).await??, &self.0.parts.us);
         let is_ours = answer.cluster_id == us.cluster.as_bytes()[..] && answer.incarnation >= us.incarnation;
-        anyhow::ensure!(is_ours && answer.removed_node_id == us.node);
-        Ok(())
+        anyhow::ensure!(is_ours);
+        Ok(answer.removed_node_id == us.node)
     }
 
     pub(super) async fn send_deposit(&self, to: NodeId, deposit: &Deposit) -> anyhow::Result<()> {

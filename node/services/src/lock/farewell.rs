@@ -55,17 +55,16 @@ impl Farewell {
             return error!(what_now = "switch this computer off", "this removed computer may still be open");
         }
         for _ in 0..CONFIRMATIONS_MAX {
-            if self.ask(true).await {
+            if self.ask(true).await.contains(&true) {
                 return;
             }
             sleep(LOOK_EVERY).await;
         }
     }
 
-    async fn ask(&self, has_closed: bool) -> bool {
-        let asking =
-            self.members.iter().map(|member| Box::pin(self.locks.ask_if_removed(member, &self.tls, has_closed)));
-        !self.members.is_empty() && futures_util::future::select_ok(asking).await.is_ok()
+    async fn ask(&self, has_closed: bool) -> Vec<bool> {
+        let asking = self.members.iter().map(|member| self.locks.ask_if_removed(member, &self.tls, has_closed));
+        futures_util::future::join_all(asking).await.into_iter().flatten().collect()
     }
 }
 
@@ -115,7 +114,10 @@ impl Locks {
         let members =
             others.map(|one| KeeperAddress { node: one.id, name: one.member.name, address: one.member.peer_address });
         let farewell = Farewell { locks: self.clone(), tls, members: members.collect() };
-        Ok((Fact::FarewellKey(own).read(self.view())?.is_some() && farewell.ask(false).await).then_some(farewell))
+        let answers =
+            if Fact::FarewellKey(own).read(self.view())?.is_some() { farewell.ask(false).await } else { Vec::new() };
+        // One member's word does not count against another's.
+        Ok((answers.contains(&true) && !answers.contains(&false)).then_some(farewell))
     }
 
     /// The keys that all nodes have posted, also the removed ones.

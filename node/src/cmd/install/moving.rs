@@ -4,6 +4,7 @@ use super::service;
 use crate::cmd::ConfigArguments;
 use crate::cmd::console::Console;
 use anyhow::{Context as _, ensure};
+use plantao_client::config::Contexts;
 use plantao_text::changes as say;
 use std::net::{IpAddr, Ipv4Addr, UdpSocket};
 use std::os::unix::fs::MetadataExt as _;
@@ -31,7 +32,10 @@ pub(in crate::cmd) fn move_to(Move { address: new, config }: &Move, console: Con
     let old = first(hosts).or(first(&peer));
     let old =
         old.context("the settings name no IP address to replace: if this computer has a DNS name, correct its record")?;
-    let contexts = plantao_client::config::Contexts::default_path();
+    // In another network, the same private address is another computer.
+    let contexts = Contexts::default_path()
+        .ok()
+        .filter(|file| Contexts::load_or_empty(file).is_ok_and(|all| all.contexts.len() == 1));
     // The page comes last, so that a repeated command still finds the former address.
     for file in contexts.iter().chain([&config.config, &page]).filter(|file| old != *new && file.exists()) {
         replace_in(file, old.into(), (*new).into()).with_context(|| file.display().to_string())?;

@@ -59,7 +59,8 @@ impl Requests {
         let is_overdue = self.is_overdue_for(actor);
         page.retain(|_| !is_overdue);
         let next = page.last().filter(|_| page.len() == PAGE_RECORDS).map(cursor);
-        let found = self.records_of_kinds(patient, pinned_kinds).await?;
+        let mut found = self.records_of_kinds(patient, pinned_kinds).await?;
+        found.retain(|(_, row)| !is_overdue || row.kind == ALLERGY);
         // A chart opens whole to a person. A program of one unit gets no chart that would silently lack a record.
         let elsewhere = page.iter().chain(&found).find(|(_, row)| actor.unit.is_some_and(|unit| unit != row.unit));
         if let Some((id, row)) = elsewhere {
@@ -97,7 +98,7 @@ impl Requests {
         let has_denial =
             pinned.iter().any(|open| open.row.kind == ALLERGY && Allergy::of(&open.document) == Allergy::Denied);
         let denial = if has_denial { self.denial(patient, &duplicates)? } else { None };
-        let has_more_pinned = pinned.len() < count;
+        let has_more_pinned = pinned.len() < count || (is_overdue && pinned_kinds != [ALLERGY]);
         let (records, pinned) = (self.with_authors(page)?, self.with_authors(pinned)?);
         Ok(Chart {
             records,

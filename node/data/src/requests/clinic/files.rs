@@ -119,6 +119,9 @@ impl Requests {
             }
         };
         let unit = rows::patient(self.view(), patient)?.map(|row| row.unit);
+        if self.is_overdue_for(actor) {
+            return Err(Error::CutOffTooLong);
+        }
         self.may_read(actor, module, unit, Object::Many, Some(patient)).await?;
         unit.ok_or(Error::NotFound(What::Patient))?;
         self.check_not_erased(patient)?;
