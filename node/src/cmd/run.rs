@@ -106,7 +106,8 @@ async fn node(config: Config, arguments: &ConfigArguments) -> anyhow::Result<()>
     let _ = std::io::stdout().lock().flush();
     // In a task: this future is polled by a thread of its own, which nothing but the end should wake.
     let fatal = tokio::spawn(app.fatal());
-    let removal = tokio::spawn(app.removal());
+    // Not in a task, which would keep the state open during a quorum recovery.
+    let removal = Box::pin(app.removal());
     let restarting = restart::agreed(app.take_restart_orders(), arguments, &config);
     tokio::select! {
         _ = terminate.recv() => info!(signal = "TERM", "stopping"),
@@ -117,7 +118,7 @@ async fn node(config: Config, arguments: &ConfigArguments) -> anyhow::Result<()>
             recent_log::save(&directory);
             return Err(stopped.into());
         }
-        Ok(farewell) = removal => {
+        farewell = removal => {
             warn!(what_now = "keep or erase its disk", "this node was removed from its network, and closes");
             let is_marked = crate::storage::fs::write_durably(&directory.join(REMOVED), &[]).is_ok();
             farewell.close(async { tokio::time::timeout(STOP_TIME_MAX, app.stop()).await.is_ok() && is_marked }).await;
