@@ -258,9 +258,14 @@ fn four_units_hear_of_each_deadline_and_work_on_with_their_managers_extensions()
     chain.set_clocks(14 * 24 + 1);
     assert!(!chain.sees("centro", "/", "SÓ CONSULTA").contains("/prorrogar"));
 
+    assert_eq!(
+        chain.site.run("centro", "grep 'modo provisório de' ../mails | sort | uniq -d"),
+        "",
+        "each is sent once"
+    );
     chain.site.start("cofre");
     chain.has_everything_once();
     chain.site.run("centro", "plantao pki issue --name auditora --role auditor --out .");
     let trail = "plantao --cert auditora.crt --key auditora.key audit list --limit 1000 -o json";
-    chain.site.until("centro", &format!("{trail} | grep -c '\"extend\"'"), 0, "13");
+    chain.site.until("centro", &format!("{trail} | grep -c '\"extend\"'"), 0, "12");
 }

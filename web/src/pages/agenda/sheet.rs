@@ -55,6 +55,8 @@ async fn allergies(visit: &Visit, places: &Places, card: &Card) -> Result<Vec<St
     let mut lines = Vec::from_iter(top.alerts.iter().map(|(_, entry)| named(entry)));
     lines.extend(top.possible_allergies.iter().map(|(text, _)| format!("Possível alergia: {text}")));
     lines.extend(top.answer.map(|answer| format!("{} · {}", answer.title, answer.detail)));
+    let unknown = [kept.marked(), kept.unexplained()].into_iter().filter(|text| !text.is_empty());
+    lines.extend(unknown.map(|text| format!("De outro programa: {text:.160}")));
     if top.has_more || kept.may_be_clinical() || chart.gaps.iter().any(|gap| gap.kind() != GapKind::CutOff) {
         lines.push("Pode haver outras alergias. Confirme com o paciente.".to_owned());
     }

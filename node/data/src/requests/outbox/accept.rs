@@ -10,6 +10,7 @@ use crate::requests::{Caller, Draft, Error, Late, Requests};
 use plantao_domain::audit::Object;
 use plantao_domain::command::Tag;
 use plantao_domain::outcome::What;
+use plantao_domain::people::{Authenticate, Step};
 use plantao_domain::provisional::{Origin, VERSION_MIN};
 use plantao_domain::rows::{self, Fate};
 use plantao_domain::{Actor, Command, Outcome, Rejection, RequestId, UnitId, early_answer, foresee, stays_in};
@@ -138,6 +139,12 @@ impl Requests {
             Outcome::Confirmed { version, changed: false, .. } => self.unchanged(&draft, object, *version)?,
             _ => Answer::Changed,
         };
+        // Delivery believes a sign-in, so one that the rules refused here must arrive as a failure.
+        if let (Answer::SignInRefused, Draft::Plain(Command::Authenticate(Authenticate(_, step)))) =
+            (&answer, &mut draft)
+        {
+            *step = Step::Fail;
+        }
         let entry = Entry {
             origin: Origin { request: header.request_id, tag, unit, made_at: request.proposed_at, certificate },
             actor: request.actor,

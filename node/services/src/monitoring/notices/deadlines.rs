@@ -24,14 +24,18 @@ impl Notices {
         let (mut courier, file) = (Courier::default(), self.file.with_file_name("deadlines-sent"));
         let saved = read_bounded(&file, FILE_BYTES_MAX).ok().and_then(|bytes| codec::decode_row(&bytes).ok());
         let mut sent: Vec<String> = saved.unwrap_or_default();
+        let mut due = Vec::<Notice>::new();
         loop {
             courier.collect(LOOK_EVERY * 3, self.retry_pause()).await;
             // Rows that cannot be read stop the node.
             let Some(mail) = rows::mail(self.requests.view()).ok().filter(|mail| !mail.server.is_empty()) else {
                 continue;
             };
-            let mut due = self.due_notices().unwrap_or_default();
-            due.retain(|notice| !sent.contains(&notice.id));
+            let unsent = self.due_notices().unwrap_or_default().into_iter().filter(|notice| !sent.contains(&notice.id));
+            // The courier knows a notice by its id and its time.
+            let first_time =
+                |new: &Notice| due.iter().find(|known| known.id == new.id).map_or(new.at, |known| known.at);
+            due = unsent.map(|new| Notice { at: first_time(&new), ..new }).collect();
             courier.attempts.follow(&due, Instant::now());
             let (done, waiting): (Vec<_>, Vec<_>) =
                 due.iter().partition(|notice| courier.attempts.progress(notice, &mail, self.now()).is_done);
