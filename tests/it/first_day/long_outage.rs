@@ -199,6 +199,8 @@ fn the_only_unit_works_on_every_day_and_its_runbooks_replace_either_computer() {
     chain.site.run("centro", back_up);
     chain.site.cut_power("centro");
     chain.site.start("cofre2");
+    let access = "rm -f contexts.toml && plantao context setup 203.0.113.4 --dir /media/autoridade --name escritorio";
+    chain.site.until("centro", access, 0, "");
     chain.follow_runbook("centro", ("centro2", "--recovery-file papel.txt"));
 }
 
