@@ -75,6 +75,9 @@ fn malformed<E>(_: E) -> Status {
 impl rpc::peer::KeeperService for Locks {
     async fn farewell(&self, request: Request<v1::FarewellRequest>) -> Result<Response<v1::FarewellResponse>, Status> {
         let (key, us) = (peer_identity(&request)?.leaf.key.as_bytes(), &self.0.parts.us);
+        if !self.farewell_keys().unwrap_or_default().iter().any(|(_, posted)| posted == key) {
+            return Err(Status::permission_denied("this node keeps nothing for that key"));
+        }
         let removed =
             self.answer_farewell(key, request.get_ref().has_closed).await.map_err(|error| failed(error.into()))?;
         let (removed_node_id, cluster_id) = (removed.map_or(0, |node| node.0), us.cluster.as_bytes().to_vec().into());
