@@ -192,6 +192,8 @@ pub enum Fault {
     DoubtfulKind,
     #[error("with this meaning, the column would make most rows dead or cancelled")]
     MostlyEnded,
+    #[error("an earlier import read a column of this table as allergies or deaths, and those are still in the charts")]
+    FormerMeaning,
     #[error("the workbook has notes or struck-through text that cannot be read in this format")]
     MarksUnread,
     #[error("the file is older than one that this source has brought before, so nothing was imported")]
@@ -353,6 +355,7 @@ impl Fault {
             Self::DoubtfulColumn => (9338, "give the column its meaning, or keep, with --columns; add --update if its rows have gone in"),
             Self::DoubtfulKind => (9339, "say what its rows are with kind in the file of --columns"),
             Self::MostlyEnded => (9340, "if yes means alive or active, choose keep or status; otherwise put the rows with yes into a file of their own"),
+            Self::FormerMeaning => (9341, "undo that import with `plantao import undo`, and import again; if staff have corrected the charts, add --trust-export"),
             Self::MarksUnread => (9327, "save it as XLSX, or put notes = \"ignore\" and struck = \"import\" into the file of --columns"),
             Self::OlderExport => (9328, "export again; if the older state is the right one, repeat with --trust-export"),
             Self::Vanished => (9329, "cancel all such bookings with --missing cancel, or leave them with --missing keep"),

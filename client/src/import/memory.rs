@@ -11,6 +11,7 @@
 
 use super::intake::values::name_pattern;
 use super::intake::{Corrections, Export, Fault, Format, Meaning, Outline, Phase, Place, TableKind, Verdict};
+use super::labels::derived;
 use super::network::Network;
 use super::run::{Halt, Run};
 use super::{ImportOptions, Issue, MissingBookings};
@@ -42,6 +43,9 @@ struct Notes {
     tables: BTreeMap<String, Table>,
     /// No table is left whose values were never questioned, as under version 0.3.0.
     has_asked_by_values: bool,
+    /// A digest of table and title for each column that has gone in as allergies or deaths. No update takes those back.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    lasting_columns: BTreeSet<String>,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
@@ -125,11 +129,12 @@ impl Run<'_> {
     /// Compares the export with what the source was like, before anything is written.
     pub(super) async fn recall_source(&mut self) -> Result<(), Halt> {
         let (network, options) = (self.network, &self.network.options);
-        if !network.can.holds_items || options.source.is_none() {
+        if !network.can.holds_items {
             return Ok(());
         }
-        (self.memory.stored, self.memory.notes) = fetch(&network.cluster, options.source.as_ref()).await?;
-        if self.export.has_refused_rows() {
+        let name = options.source.clone().unwrap_or_default();
+        (self.memory.stored, self.memory.notes) = fetch(&network.cluster, Some(&name)).await?;
+        if name.is_empty() || self.export.has_refused_rows() {
             return Ok(());
         }
         let (export, known) = (&*self.export, &mut self.memory.notes.tables);
@@ -196,6 +201,26 @@ impl Run<'_> {
         table.is_some_and(|table| table.is_taken) && self.ledger.taken.get(&part) != Some(&true)
     }
 
+    /// Reports a column whose allergies or deaths are still in the charts, although it has another meaning tonight. After an undo,
+    /// its table repeats nothing.
+    pub(super) fn check_lasting_columns(&mut self) {
+        let (options, lasting) = (&self.network.options, &mut self.memory.notes.lasting_columns);
+        for (part, outline) in (0..).zip(self.export.outlines()) {
+            let (Some(table), Some(repeats)) = (&outline.table, self.ledger.taken.get(&part)) else { continue };
+            let digest = |title: &str| derived("column", &[pattern(outline).as_bytes(), column_key(title).as_bytes()]);
+            let lasts = |meaning| matches!(meaning, Some(Meaning::Allergies | Meaning::Death));
+            let tonight = Vec::from_iter(table.columns.iter().filter(|it| lasts(it.meaning)).map(|it| digest(&it.title)));
+            for column in table.columns.iter().map(|it| digest(&it.title)).filter(|it| !tonight.contains(it)) {
+                if lasting.remove(&column) && *repeats && !options.trusts_export {
+                    self.ledger.report.issue(Issue::of_fault(&outline.name, 0, Fault::FormerMeaning));
+                    // Sources without a name share one memory, so they hear it once.
+                    lasting.extend(options.source.is_some().then_some(column));
+                }
+            }
+            lasting.extend(tonight.into_iter().take(TITLES_MAX.saturating_sub(lasting.len())));
+        }
+    }
+
     /// Writes what the next import must know, and what status and e-mail are to say about this one.
     pub(super) async fn remember_source(&mut self) -> Result<(), Error> {
         let (network, options, memory) = (self.network, &self.network.options, &mut self.memory);
@@ -249,10 +274,11 @@ impl Run<'_> {
                     notes.tables.iter().min_by_key(|(_, table)| table.modified_ms).map(|(name, _)| name.clone());
                 notes.tables.remove(&oldest.unwrap_or_default());
             }
-            let bytes = serde_json::to_vec(notes).unwrap_or_default();
-            if report.stopped.is_none() && bytes.len() <= DOCUMENT_BYTES_MAX && bytes != memory.stored.notes {
-                request.notes = bytes.into();
-            }
+        }
+        let bytes = serde_json::to_vec(&memory.notes).unwrap_or_default();
+        let is_news = bytes != memory.stored.notes && !(memory.stored.notes.is_empty() && memory.notes == Notes::default());
+        if is_news && self.ledger.report.stopped.is_none() && bytes.len() <= DOCUMENT_BYTES_MAX {
+            request.notes = bytes.into();
         }
         if request.notes.is_empty()
             && request.shortfall.is_none()

@@ -121,6 +121,7 @@ pub(super) async fn import(
             run.ledger.report.issue(Issue::of_fault(&table.name, 0, Fault::Empty));
         }
     }
+    run.check_lasting_columns();
     let is_finished = run.ledger.report.stopped.is_none() && is_whole(&run.export);
     match network.finish(is_finished, run.ledger.report.issue_count).await {
         Ok(id) => run.ledger.report.id = id,

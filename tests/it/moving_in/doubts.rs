@@ -105,6 +105,17 @@ pub(super) async fn a_source_of_the_last_release_keeps_its_exit_code_and_its_que
     assert!(codes(&folder.import(&software, &options).await).contains(&9338));
 }
 
+pub(super) async fn a_corrected_answer_is_no_success_while_its_false_allergies_stay(world: &World) {
+    let (software, options) = (world.through("centro"), ImportOptions { is_update: true, ..of_source("vivos") });
+    let folder = Folder::with(&[("pacientes.csv", "Código;Nome;Nascimento;Vivo\n1;Oswaldina Prates;01/02/1941;✓\n")]);
+    assert!(folder.import_corrected(&software, &options, "colunas = { Vivo = \"alergias\" }").await.is_clean());
+    for _night in 0..2 {
+        assert_eq!(codes(&folder.import_corrected(&software, &options, "colunas = { Vivo = \"guardar\" }").await), [9341]);
+    }
+    assert!(folder.import(&software, &ImportOptions { trusts_export: true, ..options.clone() }).await.is_clean());
+    assert!(folder.import(&software, &options).await.is_clean());
+}
+
 pub(super) async fn a_death_outlasts_an_export_that_has_lost_it(world: &World) {
     let (software, options) = (world.through("centro"), ImportOptions { is_update: true, ..of_source("obitos") });
     for day in ["03/04/2025", ""] {

@@ -39,6 +39,7 @@ async fn a_clinic_moves_in() {
     doubts::a_possible_allergy_warns_in_its_chart_until_the_source_is_explained(&world).await;
     doubts::a_table_of_allergies_asks_once_until_a_column_has_them(&world).await;
     doubts::a_source_of_the_last_release_keeps_its_exit_code_and_its_questions_wait(&world).await;
+    doubts::a_corrected_answer_is_no_success_while_its_false_allergies_stay(&world).await;
     doubts::a_death_outlasts_an_export_that_has_lost_it(&world).await;
     doubts::a_note_in_doubt_warns_in_each_chart_that_it_may_belong_to(&world).await;
     doubts::a_name_under_an_unknown_title_counts_without_a_table_of_patients(&world).await;
