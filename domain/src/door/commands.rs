@@ -4,7 +4,7 @@ use super::rows::{self, BROWSERS_MAX, Browser, BrowserStanding, Door, VISITS_MAX
 use crate::bounds::{contents, hold, reason};
 use crate::digest;
 use crate::id::{ActorId, NodeId};
-use crate::level::LEVEL_DOOR;
+use crate::level::{LEVEL_DOOR, LEVEL_EVIDENCE};
 use crate::lock::rows::order_of;
 use crate::notices::{Sensitive, announce};
 use crate::outcome::{Field, Rejection};
@@ -66,6 +66,9 @@ pub struct RenewDoor {
     /// The secrets with the new certificate.
     #[n(2)]
     pub secrets: Sealed,
+    /// That of the account in these secrets, if an interrupted `door open` has left another.
+    #[n(3)]
+    pub thumbprint: Option<String>,
 }
 
 impl Rule for RenewDoor {
@@ -74,16 +77,17 @@ impl Rule for RenewDoor {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_DOOR
+        if self.thumbprint.is_some() { LEVEL_EVIDENCE } else { LEVEL_DOOR }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
+        self.thumbprint.as_deref().map_or(Ok(()), reason)?;
         contents(&[&self.secrets])
     }
 
     fn decide(&self, case: &Case<'_>) -> Ruling {
         let door = rows::door(case.view)?.filter(|door| digest::of_bytes(&door.secrets.0) == self.seen.0);
-        let renewed = door.map(|door| Door { validity: Some(self.validity), secrets: self.secrets.clone(), ..door });
+        let renewed = door.map(|door| Door { validity: Some(self.validity), secrets: self.secrets.clone(), thumbprint: self.thumbprint.clone().unwrap_or(door.thumbprint), ..door });
         Ok(renewed.map_or(Done::unchanged(1), |door| Done::row(rows::door_key(), &door)))
     }
 }

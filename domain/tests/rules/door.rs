@@ -27,7 +27,7 @@ pub(crate) fn set(is_open: bool) -> Command {
 
 fn renew(seen: &str, next: &str) -> Command {
     let (seen, validity) = (Tag(digest::of_bytes(&sealed(seen).0)), (time(START), time(START + 150 * DAY_MS)));
-    Command::RenewDoor(RenewDoor { seen, validity, secrets: sealed(next) })
+    Command::RenewDoor(RenewDoor { seen, validity, secrets: sealed(next), thumbprint: None })
 }
 
 pub(crate) fn know(id: Tag) -> Command {

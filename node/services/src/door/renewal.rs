@@ -83,6 +83,12 @@ impl Door {
     async fn order_next(&self, Open { row, secrets }: &Open) -> anyhow::Result<()> {
         let (secrets, former) = secrets.as_ref().context("the door's secrets do not open")?;
         let session = Session::open(secrets.account.as_ref().context("the door has no account")?).await?;
+        let seen = Tag(digest::of_bytes(&row.secrets.0));
+        if let Some(validity) = row.validity.filter(|_| row.thumbprint != session.thumbprint()) {
+            let thumbprint = Some(session.thumbprint().to_owned());
+            self.note_renewal(RenewDoor { seen, validity, secrets: row.secrets.clone(), thumbprint }).await?;
+            anyhow::bail!("an interrupted `door open` had left another account's answer; the next turn renews");
+        }
         let (certificate_pem, key_pem) = session.order(&row.name, Some(former)).await?;
         let validity = validity(&DoorKey::from_pem(&row.name, &certificate_pem, &key_pem)?);
         // Wrong clocks would otherwise order a certificate every second.
@@ -91,7 +97,10 @@ impl Door {
             "the clocks are ahead"
         );
         let secrets = self.requests().seal_door(&DoorSecrets { certificate_pem, key_pem, ..secrets.clone() })?;
-        let renewal = RenewDoor { seen: Tag(digest::of_bytes(&row.secrets.0)), validity, secrets };
+        self.note_renewal(RenewDoor { seen, validity, secrets, thumbprint: None }).await
+    }
+
+    async fn note_renewal(&self, renewal: RenewDoor) -> anyhow::Result<()> {
         propose_as_node(self.requests(), &self.0.parts.identity, Command::RenewDoor(renewal)).await?.confirmed()?;
         self.requests().up_to_date().await?;
         self.read_row();
