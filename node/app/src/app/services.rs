@@ -81,7 +81,7 @@ impl App {
         let pages = Pages::load(self.core.data.pages(), config.notices.page_silence);
         let door = self.keep_door(doorway, outages.clone(), pages.clone());
         let claims = self.keep_claims(config, outages.clone(), pages.clone(), door.clone());
-        let locks = self.keep_locks(config, outages.clone());
+        let locks = self.keep_locks(config, outages.clone(), pages.clone());
         let about = self.about(started, pages, door.clone(), locks.clone(), claims);
         let notices =
             self.serve_admin(survivors, join.clone(), certificates.clone(), outages.clone(), config, about)?;
@@ -122,8 +122,9 @@ impl App {
         door
     }
 
-    fn keep_locks(&mut self, config: &Config, outages: Outages) -> Locks {
+    fn keep_locks(&mut self, config: &Config, outages: Outages, pages: Pages) -> Locks {
         let parts = LockParts {
+pages,
             requests: self.requests.clone(),
             outages,
             us: self.core.affiliation(),

@@ -20,15 +20,14 @@ use plantao_node_data::requests::Error;
 use plantao_node_raft::consensus::is_removed;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 use tracing::{debug, error};
 use zeroize::Zeroizing;
 
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 /// The pause between two questions grows with the outage.
 const ASK_EVERY_MAX: Duration = Duration::from_secs(20);
-/// The page asks its node several times in this time.
-const PAGE_LEARNS_WITHIN: Duration = Duration::from_secs(3);
+const PAGE_LEARNS_WITHIN: Duration = Duration::from_secs(10);
 const CONFIRMATIONS_MAX: usize = 30;
 
 /// When a removed node confirmed that it has closed. After a restore, another computer may have had its number.
@@ -50,8 +49,8 @@ impl Farewell {
         let folder = self.locks.folder();
         let closed = blocking(move || folder.map_or(Ok(()), |folder| folder.call(&Request::Close))).await;
         self.locks.0.has_left.store(true, Ordering::Relaxed);
-        sleep(PAGE_LEARNS_WITHIN).await;
-        if !(stop.await && matches!(closed, Ok(Ok(())))) {
+        let is_page_told = timeout(PAGE_LEARNS_WITHIN, self.locks.0.parts.pages.next_calls()).await.is_ok();
+        if !(stop.await && is_page_told && matches!(closed, Ok(Ok(())))) {
             return error!(what_now = "switch this computer off", "this removed computer may still be open");
         }
         for _ in 0..CONFIRMATIONS_MAX {

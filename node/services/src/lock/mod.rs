@@ -25,6 +25,7 @@ pub(crate) use orders::Survey;
 pub use own::BoxState;
 pub use settings::LockSettings;
 
+use crate::monitoring::pages::Pages;
 use crate::monitoring::outages::Outages;
 use plantao_client_core::identity::Identity;
 use plantao_client_core::lock::KeyFolder;
@@ -52,6 +53,7 @@ pub struct Parts {
     pub outages: Outages,
     pub us: Affiliation,
     pub gate: Gate,
+    pub pages: Pages,
     pub channels: PeerChannels,
     pub tls: Arc<TlsReloader>,
     pub roots: PathBuf,
