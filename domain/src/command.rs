@@ -201,6 +201,9 @@ pub enum Command {
         /// Service, remarks; sealed under the patient's key.
         #[n(4)]
         content: Sealed,
+        /// Of the identifiers in the content.
+        #[n(5)]
+        tokens: crate::identifiers::Tokens,
     },
     /// Another time, room or professional for a booking.
     #[n(10)]
@@ -271,6 +274,9 @@ pub enum Command {
         /// The sender's bytes.
         #[n(3)]
         content: Sealed,
+        /// Another date; needs format level 7.
+        #[n(4)]
+        authored_at: Option<ClusterTime>,
     },
     /// A record leaves the chart with a reason, or returns to it.
     #[n(70)]

@@ -39,6 +39,7 @@ pub mod directory;
 pub mod door;
 mod erasures;
 pub mod id;
+pub mod identifiers;
 pub mod images;
 pub mod imports;
 mod keys;

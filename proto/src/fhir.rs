@@ -20,7 +20,7 @@ pub const RECORD_TYPES: [(&str, &str, &str); 15] = [
     ("ServiceRequest", "code", "category"),
 ];
 
-/// A search finds a patient by so many identifiers. Nodes keep them in memory.
+/// The identifiers by which a search finds a patient, a booking or a file. Nodes keep those of patients in memory.
 pub const IDENTIFIERS_MAX: usize = 16;
 /// The longest value among them.
 pub const IDENTIFIER_BYTES_MAX: usize = 128;

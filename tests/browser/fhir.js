@@ -45,7 +45,7 @@ await app.put({ ...hostile, text: undefined, status: "entered-in-error" });
 await app.get(path(hostile), 410);
 
 // Each parameter in /metadata works.
-const values = { _id: ana.id, patient: ana.id, practitioner: here.profissional, location: here.sala, date: "ge2020", birthdate: "1980-02", status: "booked", phone: "11912345678" };
+const values = { _id: ana.id, patient: ana.id, subject: ana.id, "location.organization": units.centro, practitioner: here.profissional, location: here.sala, date: "ge2020", birthdate: "1980-02", status: "booked", phone: "11912345678" };
 for (const { type, searchParam = [] } of (await app.get("metadata")).rest[0].resource)
   for (const { name } of searchParam) {
     const chart = name !== "_id" && searchParam.some((one) => one.name === "patient") ? { patient: ana.id } : {};
@@ -62,7 +62,6 @@ for (const time of [{ effectivePeriod: { start: "2018-01-01", end: "2019-06-01" 
   await app.create({ resourceType: "MedicationStatement", status: "active", subject: to(ana), medicationCodeableConcept: { text: "Ácido" }, ...time });
 for (const [filter, count] of Object.entries({ "date=2019-06-01": 3, "date=ge2019-06-02": 2, "date=2020": 1, "date=lt2017": 0 }))
   assert.equal((await app.ids(`MedicationStatement?patient=${ana.id}&${filter}`)).length, count, filter);
-await app.put({ ...(await app.create(note(ana, "Sem data"))), date: "2025-05-05" }, 422);
 const accented = await app.get(path(await app.create(note(ana, "Evolução"))));
 const escaped = JSON.stringify(accented).replace("ç", "\\u00e7");
 assert.equal((await app.expect(200, "PUT", path(accented), escaped)).meta.versionId, "1", "another spelling of the JSON is no correction");
@@ -87,10 +86,10 @@ assert.deepEqual((await app.expect(409, "POST", "", firstVisit(0))).issue[0].exp
 assert.deepEqual(await app.ids("Patient?name=dora"), []);
 const dora = (await app.expect(200, "POST", "", firstVisit(1))).entry[2].resource;
 assert.equal((await app.ids(`${path(dora)}/$everything?_count=1`)).length, 3);
-for (const dropped of [{ comment: "outro" }, { minutesDuration: 60 }]) await app.put({ ...visit, ...dropped }, 422);
+await app.put({ ...visit, minutesDuration: 60 }, 422);
 await app.put({ ...visit, ...slot(1), status: "arrived" }, 409);
 const moved = await app.put({ ...visit, ...slot(2), serviceType: [{ text: "Laser" }], status: "cancelled" });
-assert.deepEqual({ ...(await app.get(path(visit))), meta: { versionId: "4" } }, moved);
+assert.deepEqual({ ...(await app.get(path(visit))), meta: { versionId: "5" } }, moved);
 const mixed = await app.expect(200, "POST", "", bundle("batch", [entry(booking(bruno, here, 1)), entry(booking(bruno, here, 2)), { request: { method: "GET", url: path(ana) } }]));
 assert.deepEqual(mixed.entry.map(({ response }) => parseInt(response.status)), [409, 201, 200]);
 

@@ -85,6 +85,7 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::Lag => "lag",
         Word::Marketing => "marketing",
         Word::Publication => "publication of photographs",
+        Word::PersonalData => "handling of personal data",
         Word::Max => "max",
         Word::MediaType => "type",
         Word::Medium => "medium",

@@ -87,6 +87,7 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::Lag => "atraso",
         Word::Marketing => "divulgação",
         Word::Publication => "publicação de fotos",
+        Word::PersonalData => "uso de dados pessoais",
         Word::Max => "máx.",
         Word::MediaType => "formato",
         Word::Medium => "mídia",

@@ -169,6 +169,7 @@ pub enum Word {
     ClinicalImages,
     Marketing,
     Publication,
+    PersonalData,
     Research,
     Sharing,
     Treatment,

@@ -556,6 +556,7 @@ fn command(operation: &Operation) -> Option<Command> {
             seen_version: *seen,
             reason: sealed(),
             content: number(value),
+            authored_at: None,
         },
         Operation::Book { appointment, patient, slot } => Command::Book {
             appointment: AppointmentId::from_bytes(*appointment.as_bytes()),
@@ -563,6 +564,7 @@ fn command(operation: &Operation) -> Option<Command> {
             slot: place(slot),
             overlap: Overlap::Refuse,
             content: sealed(),
+            tokens: None,
         },
         Operation::Move { appointment, seen, slot } => Command::MoveAppointment {
             appointment: AppointmentId::from_bytes(*appointment.as_bytes()),

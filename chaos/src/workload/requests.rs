@@ -96,6 +96,7 @@ async fn send(
                 seen_version: *seen,
                 reason: name(),
                 document: document(*value),
+                authored_ms: None,
             };
             cluster.amend_record(request).await
         }

@@ -52,6 +52,7 @@ pub(crate) enum PurposeArg {
     Research,
     Marketing,
     Publication,
+    Privacy,
 }
 
 impl From<PurposeArg> for Purpose {
@@ -63,6 +64,7 @@ impl From<PurposeArg> for Purpose {
             PurposeArg::Research => Self::Research,
             PurposeArg::Marketing => Self::Marketing,
             PurposeArg::Publication => Self::Publication,
+            PurposeArg::Privacy => Self::Privacy,
         }
     }
 }
@@ -203,6 +205,7 @@ fn purposes(consent: &Consent) -> impl Iterator<Item = (&'static str, Option<Wor
         Purpose::Research => ("research", Some(Word::Research)),
         Purpose::Marketing => ("marketing", Some(Word::Marketing)),
         Purpose::Publication => ("publication", Some(Word::Publication)),
+        Purpose::Privacy => ("privacy", Some(Word::PersonalData)),
     })
 }
 

@@ -211,6 +211,7 @@ async fn amend(args: AmendArgs, session: &Session) -> Result<Exit, Failure> {
         seen_version: args.seen_version,
         reason: args.reason,
         document: document.into(),
+        authored_ms: None,
     };
     let written = cluster.amend_record(&header, request).await;
     session.written(Change { action: "record.amend", object }, &header, written)

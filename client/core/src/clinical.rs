@@ -101,6 +101,12 @@ fn parsed_if_it_has(member: &str, document: &[u8]) -> Option<Value> {
     serde_json::from_str(str::from_utf8(document).ok().filter(|text| text.contains(member))?).ok()
 }
 
+/// The file that a reference to a `DocumentReference` or a `Binary` names, with or without a base and a version.
+pub fn file_named_by(reference: &serde_json::Value) -> Option<crate::id::Id> {
+    let mut parts = reference.as_str()?.split('/').skip_while(|part| !matches!(*part, "DocumentReference" | "Binary"));
+    parts.nth(1)?.parse().ok()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -260,6 +260,7 @@ pub enum Purpose {
     Research,
     Marketing,
     Publication,
+    Privacy,
 }
 
 /// What a patient said.
@@ -284,6 +285,8 @@ pub struct Consent {
     pub answer: Answer,
     /// Sorted, never empty.
     pub purposes: Vec<Purpose>,
+    /// Nothing in it speaks of treatment, although `purposes` has that.
+    pub is_treatment_assumed: bool,
     /// A consent that is given has one.
     pub valid_from: Option<Moment>,
     /// The first instant after it.

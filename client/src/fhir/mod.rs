@@ -3,14 +3,19 @@
 //! A stored document is what its sender wrote on the first day. So where it is a resource, the rows overrule its ids, names,
 //! times and states, and its other fields stay.
 
+mod booking;
+mod consent;
 pub mod served;
+
+pub use booking::{Booking, appointment};
+pub use consent::{Consent, consent, objection, purpose_code};
 
 use crate::Id;
 use crate::import::intake::{CONFIRMED_URL, WRITTEN_URL};
-use crate::import::{PURPOSE_SYSTEM, is_cpf_system};
+use crate::import::is_cpf_system;
 use crate::time::{TIME_MS_MIN, format_rfc3339};
 use data_encoding::BASE64;
-use plantao_proto::public::v1::{AppointmentState, Demographics, Image, Purpose};
+use plantao_proto::public::v1::{Demographics, Image};
 use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
@@ -39,6 +44,24 @@ fn reference(kind: &str, id: impl std::fmt::Display) -> Value {
 fn stored(kind: &str, document: &[u8]) -> Option<Map<String, Value>> {
     let found: Map<String, Value> = serde_json::from_slice(document).ok()?;
     (found.get("resourceType")? == kind).then_some(found)
+}
+
+/// The sender's reference with its other members, leading to where the rows say.
+fn redirected(sent: &Value, kind: &str, id: impl std::fmt::Display) -> Value {
+    over(reference(kind, id), sent)
+}
+
+/// The members of `upper`, and those of `lower` that it lacks.
+fn over(mut upper: Value, lower: &Value) -> Value {
+    if !upper.is_object() {
+        return lower.clone();
+    }
+    for (name, value) in lower.as_object().into_iter().flatten() {
+        if upper[name].is_null() {
+            upper[name] = value.clone();
+        }
+    }
+    upper
 }
 
 /// `fields` over the stored resource. FHIR has no empty values, so one of them removes its field.
@@ -146,7 +169,7 @@ pub fn patient(id: Id, unit: &str, person: &Demographics, group: &[Id]) -> Value
         "identifier": Vec::from_iter(identifiers),
         "telecom": Vec::from_iter(telecom),
         "birthDate": person.birth_date,
-        "managingOrganization": reference("Organization", unit),
+        "managingOrganization": redirected(&before["managingOrganization"], "Organization", unit),
         "link": links,
     });
     match person.death() {
@@ -256,19 +279,24 @@ pub fn practitioner_role(practitioner: &str, unit: &str) -> Value {
 
 /// An image or a document whose bytes lie at `url`.
 pub fn file(id: &str, patient: Id, file: &Image, url: &str) -> Value {
-    let mut attachment = json!({ "contentType": crate::images::name(file.media_type()), "url": url });
+    let sent = Value::from(stored("DocumentReference", &file.document).unwrap_or_default());
+    let mut attachment = json!({ "contentType": served::content_type(file) });
     if !file.name.is_empty() {
         attachment["title"] = file.name.as_str().into();
     }
-    let fields = json!({
-        "status": "current",
+    let attachment = over(json!({ "url": url }), &over(sent["content"][0]["attachment"].clone(), &attachment));
+    let defaults = json!({
         "type": { "text": file.kind },
-        "subject": reference("Patient", patient),
         "date": (file.taken_ms > TIME_MS_MIN).then(|| time(file.taken_ms)),
         "description": file.remarks,
-        "content": [{ "attachment": attachment }],
     });
-    resource("DocumentReference", id, &[], fields)
+    let fields = json!({
+        "id": id,
+        "status": if file.replaced_by_id.is_empty() { "current" } else { "superseded" },
+        "subject": redirected(&sent["subject"], "Patient", patient),
+        "content": [over(json!({ "attachment": attachment }), &sent["content"][0])],
+    });
+    resource("DocumentReference", id, &[], over(fields, &over(sent, &defaults)))
 }
 
 /// FHIR demands one for each attachment, and the rows have none.
@@ -279,126 +307,6 @@ fn content_type(document: &[u8]) -> &'static str {
         Ok(_) => "text/plain; charset=utf-8",
         Err(_) => "application/octet-stream",
     }
-}
-
-fn concept(system: &str, code: &str) -> Value {
-    json!({ "coding": [{ "system": system, "code": code }] })
-}
-
-/// The code of a purpose in [`PURPOSE_SYSTEM`].
-pub const fn purpose_code(purpose: &Purpose) -> &'static str {
-    match purpose {
-        Purpose::Unspecified => "unknown",
-        Purpose::Treatment => "treatment",
-        Purpose::ClinicalImages => "clinical-images",
-        Purpose::Sharing => "sharing",
-        Purpose::Research => "research",
-        Purpose::Marketing => "marketing",
-        Purpose::Publication => "publication",
-    }
-}
-
-/// What the rows say about a consent.
-pub struct Consent<'a> {
-    /// The registration that gave it.
-    pub patient: Id,
-    /// What it permits.
-    pub purposes: &'a [Purpose],
-    /// When it begins.
-    pub from_ms: i64,
-    /// Its own end or its revocation, whichever is known and comes first.
-    pub end_ms: Option<i64>,
-    /// The patient took it back.
-    pub is_revoked: bool,
-}
-
-/// From the row alone: the signed document knows nothing of a revocation.
-pub fn consent(id: &str, row: &Consent<'_>) -> Value {
-    let mut period = json!({ "start": time(row.from_ms) });
-    if let Some(end) = row.end_ms {
-        // A consent may be revoked before it begins, and no period ends before its start.
-        period["end"] = time(end.max(row.from_ms)).into();
-    }
-    let purposes: Vec<Value> =
-        row.purposes.iter().map(|purpose| json!({ "system": PURPOSE_SYSTEM, "code": purpose_code(purpose) })).collect();
-    let scope = [Purpose::Treatment, Purpose::Research].iter().find(|purpose| row.purposes.contains(purpose));
-    let fields = json!({
-        "status": if row.is_revoked { "inactive" } else { "active" },
-        "patient": reference("Patient", row.patient),
-        "scope": concept("http://terminology.hl7.org/CodeSystem/consentscope", scope.map_or("patient-privacy", purpose_code)),
-        "category": [concept("http://loinc.org", "59284-0")],
-        // The outermost provision has no type in R4: this rule says that it permits.
-        "policyRule": concept("http://terminology.hl7.org/CodeSystem/v3-ActCode", "OPTIN"),
-        "provision": { "period": period, "purpose": purposes },
-    });
-    resource("Consent", id, &[], fields)
-}
-
-/// That an import met a consent of this patient that was not a plain yes. As a withdrawn consent, it keeps photographs without a
-/// consent out of the next network too, and takes no other consent back.
-pub fn objection(patient: Id) -> Value {
-    let fields = json!({
-        "status": "inactive",
-        "patient": reference("Patient", patient),
-        "scope": concept("http://terminology.hl7.org/CodeSystem/consentscope", "patient-privacy"),
-        "category": [concept("http://loinc.org", "59284-0")],
-        "policyRule": concept("http://terminology.hl7.org/CodeSystem/v3-ActCode", "OPTOUT"),
-    });
-    resource("Consent", &format!("objection-{patient}"), &[], fields)
-}
-
-/// One version of a booking.
-pub struct Booking<'a> {
-    /// The registration that has it.
-    pub patient: Id,
-    /// The id of a `Practitioner`.
-    pub practitioner: &'a str,
-    /// The id of a `Location`.
-    pub room: &'a str,
-    /// The first instant.
-    pub start_ms: i64,
-    /// The first instant after it.
-    pub end_ms: i64,
-    /// The state of this version.
-    pub state: AppointmentState,
-    /// The sender's own bytes.
-    pub document: &'a [u8],
-    /// If it was corrected.
-    pub service: Option<&'a [u8]>,
-}
-
-/// A booking. A document that is no `Appointment` becomes its comment.
-pub fn appointment(id: &str, booking: &Booking<'_>) -> Value {
-    let status = match booking.state {
-        AppointmentState::Unspecified | AppointmentState::Booked => "booked",
-        AppointmentState::Arrived => "arrived",
-        AppointmentState::Closed => "fulfilled",
-        AppointmentState::Cancelled => "cancelled",
-        AppointmentState::NoShow => "noshow",
-    };
-    let actors = [
-        reference("Patient", booking.patient),
-        reference("Practitioner", booking.practitioner),
-        reference("Location", booking.room),
-    ];
-    let mut fields = json!({
-        "status": status,
-        "start": time(booking.start_ms),
-        "end": time(booking.end_ms),
-        "minutesDuration": Some(booking.end_ms.saturating_sub(booking.start_ms) / 60_000).filter(|minutes| *minutes > 0),
-        "participant": actors.map(|actor| json!({ "actor": actor, "status": "accepted" })),
-    });
-    if !matches!(booking.state, AppointmentState::Cancelled | AppointmentState::NoShow) {
-        fields["cancelationReason"] = Value::Null;
-    }
-    if let Some(service) = booking.service.map(String::from_utf8_lossy) {
-        fields["serviceType"] = if service.is_empty() { Value::Null } else { json!([{ "text": service }]) };
-        fields["description"] = service.into();
-    }
-    if stored("Appointment", booking.document).is_none() {
-        fields["comment"] = String::from_utf8_lossy(booking.document).trim().into();
-    }
-    resource("Appointment", id, booking.document, fields)
 }
 
 #[cfg(test)]

@@ -139,8 +139,8 @@ pub fn members(kind: &str, content: &Content) -> Members {
         Content::Patient(stored) => patient(stored),
         Content::Appointment(stored) => appointment(stored),
         Content::Record(stored) => record(kind, stored),
-        Content::Consent(stored) => Members::default().updated(&consent(stored)),
-        Content::File(stored) => Members::default().updated(&file(stored)),
+        Content::Consent(stored) => Members::parse(&stored.document).updated(&consent(stored)),
+        Content::File(stored) => Members::parse(&stored.document).updated(&file(stored)),
         Content::Block(stored) => Members::default().updated(&block(stored)),
     };
     members.stamp(0, 0);
@@ -224,8 +224,6 @@ fn complete_contacts(contacts: &mut Vec<Value>, sent: &Value, first_email: &str)
 
 fn appointment(stored: &v1::Appointment) -> Members {
     let slot = stored.slot.clone().unwrap_or_default();
-    let is_as_sent =
-        matches!(read_alone(&stored.document), Ok((Item::Booking(said), _)) if said.service == stored.service);
     let booking = Booking {
         patient: id(&stored.patient_id),
         practitioner: &id(&slot.practitioner_id).to_string(),
@@ -234,7 +232,7 @@ fn appointment(stored: &v1::Appointment) -> Members {
         end_ms: slot.end_ms,
         state: stored.state(),
         document: &stored.document,
-        service: (!is_as_sent).then_some(stored.service.as_bytes()),
+        service: Some(stored.service.as_bytes()),
     };
     let appointment = super::appointment(&id(&stored.id).to_string(), &booking);
     Members::parse(&stored.document).updated(&super::confirmed(appointment, stored.confirmed))
@@ -256,6 +254,7 @@ fn consent(stored: &v1::Consent) -> Value {
         from_ms: stored.valid_from_ms,
         end_ms: [stored.valid_until_ms, stored.revoked_ms].into_iter().filter(|ms| *ms != 0).min(),
         is_revoked: stored.revoked,
+        document: &stored.document,
     };
     super::consent(&id(&stored.id).to_string(), &row)
 }
@@ -263,10 +262,8 @@ fn consent(stored: &v1::Consent) -> Value {
 fn file(stored: &v1::Image) -> Value {
     let own = id(&stored.id).to_string();
     let mut file = super::file(&own, id(&stored.patient_id), stored, &format!("Binary/{own}"));
-    let attachment = &mut file["content"][0]["attachment"];
-    attachment["contentType"] = content_type(stored).into();
     if let Ok(bytes) = i32::try_from(stored.bytes) {
-        attachment["size"] = bytes.into();
+        file["content"][0]["attachment"]["size"] = bytes.into();
     }
     file
 }

@@ -87,6 +87,7 @@ pub const fn wire(purpose: Purpose) -> v1::Purpose {
         Purpose::Research => v1::Purpose::Research,
         Purpose::Marketing => v1::Purpose::Marketing,
         Purpose::Publication => v1::Purpose::Publication,
+        Purpose::Privacy => v1::Purpose::Privacy,
     }
 }
 

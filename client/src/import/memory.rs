@@ -209,7 +209,8 @@ impl Run<'_> {
             let (Some(table), Some(repeats)) = (&outline.table, self.ledger.taken.get(&part)) else { continue };
             let digest = |title: &str| derived("column", &[pattern(outline).as_bytes(), column_key(title).as_bytes()]);
             let lasts = |meaning| matches!(meaning, Some(Meaning::Allergies | Meaning::Death));
-            let tonight = Vec::from_iter(table.columns.iter().filter(|it| lasts(it.meaning)).map(|it| digest(&it.title)));
+            let tonight =
+                Vec::from_iter(table.columns.iter().filter(|it| lasts(it.meaning)).map(|it| digest(&it.title)));
             for column in table.columns.iter().map(|it| digest(&it.title)).filter(|it| !tonight.contains(it)) {
                 if lasting.remove(&column) && *repeats && !options.trusts_export {
                     self.ledger.report.issue(Issue::of_fault(&outline.name, 0, Fault::FormerMeaning));
@@ -276,7 +277,8 @@ impl Run<'_> {
             }
         }
         let bytes = serde_json::to_vec(&memory.notes).unwrap_or_default();
-        let is_news = bytes != memory.stored.notes && !(memory.stored.notes.is_empty() && memory.notes == Notes::default());
+        let is_news =
+            bytes != memory.stored.notes && !(memory.stored.notes.is_empty() && memory.notes == Notes::default());
         if is_news && self.ledger.report.stopped.is_none() && bytes.len() <= DOCUMENT_BYTES_MAX {
             request.notes = bytes.into();
         }

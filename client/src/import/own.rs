@@ -96,8 +96,12 @@ impl Line {
             from_ms: stored.valid_from_ms,
             end_ms: Some(stored.valid_until_ms).filter(|until| *until != 0),
             is_revoked: false,
+            document: &[],
         };
-        Ok((fhir::consent(&self.id, &row) == self.resource).then_some(stored.document))
+        // Version 0.3.0 wrote it from the rows alone.
+        let lines =
+            [&stored.document[..], &[]].map(|document| fhir::consent(&self.id, &fhir::Consent { document, ..row }));
+        Ok(lines.contains(&self.resource).then_some(stored.document))
     }
 
     fn written(&self, part: &str) -> Option<&str> {

@@ -58,7 +58,8 @@ impl Record<'_> {
         if !finding.is_same {
             let (record_id, reason, document) =
                 (finding.id.clone(), REASON_CORRECTED.to_owned(), self.request.document.clone());
-            let request = v1::AmendRecordRequest { header: None, record_id, seen_version, reason, document };
+            let request =
+                v1::AmendRecordRequest { header: None, record_id, seen_version, reason, document, authored_ms: None };
             self.network.gather(Write::AmendRecord(request)).await?;
         }
         Ok(Change::Updated)

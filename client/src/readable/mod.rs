@@ -54,6 +54,7 @@ pub(crate) const fn purpose(purpose: Purpose) -> &'static str {
         Purpose::Research => Word::Research,
         Purpose::Marketing => Word::Marketing,
         Purpose::Publication => Word::Publication,
+        Purpose::Privacy => Word::PersonalData,
     })
 }
 

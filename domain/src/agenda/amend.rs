@@ -1,10 +1,11 @@
-//! Corrections of a booking that change neither its slot nor its state: the service, and whether the patient has confirmed.
+//! Corrections of a booking that change neither its slot nor its state: the service, the document, and whether the patient has confirmed.
 
 use super::commands::seen;
-use super::rows::{self, AppointmentRow, Service};
-use crate::bounds::hold;
+use super::rows::{self, AppointmentRow, Correction};
+use crate::bounds::{contents, hold};
 use crate::id::AppointmentId;
-use crate::level::LEVEL_HISTORIES;
+use crate::identifiers::{self, Tokens};
+use crate::level::{LEVEL_EVIDENCE, LEVEL_HISTORIES};
 use crate::outcome::{Field, Rejection};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::terms::{AppointmentState, Sealed};
@@ -38,6 +39,9 @@ pub enum Amendment {
     /// Whether the patient has promised to come. Only a booking that still waits for its patient takes it.
     #[n(1)]
     Confirmed(#[n(0)] bool),
+    /// The sender's bytes, sealed for the new version, and the tokens of their identifiers.
+    #[n(2)]
+    Document(#[n(0)] Sealed, #[n(1)] Tokens),
 }
 
 impl Rule for AmendAppointment {
@@ -51,13 +55,14 @@ impl Rule for AmendAppointment {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        if matches!(self.amendment, Amendment::Document(..)) { LEVEL_EVIDENCE } else { LEVEL_HISTORIES }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
         match &self.amendment {
             Amendment::Service(text) => hold(text.0.len() <= SERVICE_BYTES_MAX, Field::Content),
             Amendment::Confirmed(_) => Ok(()),
+            Amendment::Document(text, _) => contents(&[text]),
         }
     }
 
@@ -66,7 +71,8 @@ impl Rule for AmendAppointment {
         let version = before.version.saturating_add(1);
         let mut after = AppointmentRow { version, changed_at: case.at, changed_by: case.actor.id, ..before.clone() };
         match &self.amendment {
-            Amendment::Service(text) => after.service = Some(Service { version, text: text.clone() }),
+            Amendment::Service(text) => after.service = Some(Correction { version, text: text.clone() }),
+            Amendment::Document(text, _) => after.document = Some(Correction { version, text: text.clone() }),
             Amendment::Confirmed(is_confirmed) if *is_confirmed == before.confirmed_at.is_some() => {
                 return Ok(Done::unchanged(before.version));
             }
@@ -75,6 +81,11 @@ impl Rule for AmendAppointment {
             }
             Amendment::Confirmed(is_confirmed) => after.confirmed_at = is_confirmed.then_some(case.at),
         }
-        Ok(Done::changed(version, rows::write(case, self.appointment, Some(&before), &after)?))
+        let mut changes = rows::write(case, self.appointment, Some(&before), &after)?;
+        if let Amendment::Document(_, tokens) = &self.amendment {
+            crate::patients::check_active(case.view, after.patient)?;
+            identifiers::add(&mut changes, after.patient, self.appointment.as_bytes(), tokens)?;
+        }
+        Ok(Done::changed(version, changes))
     }
 }

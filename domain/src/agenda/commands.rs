@@ -5,7 +5,8 @@ use super::slot::{self, Overlap, Slot};
 use super::vacancy::{check_places, check_vacancy};
 use crate::bounds::{contents, ids};
 use crate::id::{AppointmentId, PatientId};
-use crate::level::{LEVEL_PEOPLE, level};
+use crate::identifiers::{self, Tokens};
+use crate::level::{LEVEL_EVIDENCE, LEVEL_PEOPLE, level};
 use crate::outcome::{Rejection, What};
 use crate::patients;
 use crate::planted::{Bug, planted};
@@ -22,6 +23,7 @@ pub(crate) struct Book<'a> {
     pub(crate) slot: &'a Slot,
     pub(crate) overlap: &'a Overlap,
     pub(crate) content: &'a Sealed,
+    pub(crate) tokens: &'a Tokens,
 }
 
 impl Rule for Book<'_> {
@@ -31,6 +33,10 @@ impl Rule for Book<'_> {
             patient: Some(*self.patient),
             ..right(encaixe_or(self.overlap, Action::Create), *self.appointment)
         })
+    }
+
+    fn level(&self) -> u32 {
+        identifiers::level(self.tokens)
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -66,8 +72,11 @@ impl Rule for Book<'_> {
             state_reason: None,
             service: None,
             confirmed_at: None,
+            document: None,
         };
-        Ok(Done::changed(row.version, rows::write(case, id, None, &row)?))
+        let mut changes = rows::write(case, id, None, &row)?;
+        identifiers::add(&mut changes, patient, id.as_bytes(), self.tokens)?;
+        Ok(Done::changed(row.version, changes))
     }
 }
 
@@ -146,10 +155,15 @@ impl Rule for ChangeAppointmentState<'_> {
         if before.state == state {
             return Ok(Done::unchanged(before.version));
         }
-        if (before.state, state) == (AppointmentState::NoShow, AppointmentState::Booked)
-            && level(case.view)? >= LEVEL_PEOPLE
-        {
-            // The no-show freed the slot.
+        let takes_slot_again = match (before.state, state) {
+            (AppointmentState::NoShow, AppointmentState::Booked) => level(case.view)? >= LEVEL_PEOPLE,
+            (AppointmentState::Cancelled, AppointmentState::Booked) if level(case.view)? >= LEVEL_EVIDENCE => {
+                patients::check_active(case.view, before.patient)?;
+                true
+            }
+            _ => false,
+        };
+        if takes_slot_again {
             check_places(case.view, &before.slot)?;
             check_vacancy(case.view, &before.slot, before.patient, &Overlap::with(before.encaixe.clone()), Some(id))?;
         } else if !is_step(before.state, state) {

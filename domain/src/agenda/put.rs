@@ -2,11 +2,12 @@
 //! does not bind it, because the source went through the steps.
 
 use super::amend::SERVICE_BYTES_MAX;
-use super::rows::{self, AppointmentRow, Occupancy, Service};
+use super::rows::{self, AppointmentRow, Correction, Occupancy};
 use super::slot::{self, Overlap, Slot};
 use super::vacancy::{check_places, check_vacancy};
 use crate::bounds::{contents, hold, ids};
 use crate::id::{AppointmentId, PatientId};
+use crate::identifiers::{self, Tokens};
 use crate::level::LEVEL_HISTORIES;
 use crate::outcome::{Field, Rejection, What};
 use crate::patients;
@@ -46,6 +47,9 @@ pub struct PutAppointment {
     /// The document of a new booking.
     #[n(8)]
     pub content: Sealed,
+    /// Of the identifiers in that document.
+    #[n(9)]
+    pub tokens: Tokens,
 }
 
 /// Whether a booking comes to hold a slot that it does not hold yet. Only then must the slot be free.
@@ -71,7 +75,7 @@ impl Rule for PutAppointment {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_HISTORIES.max(identifiers::level(&self.tokens))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -106,7 +110,9 @@ impl Rule for PutAppointment {
         if takes_slot {
             check_vacancy(case.view, &self.slot, self.patient, &Overlap::with(after.encaixe.clone()), Some(id))?;
         }
-        Ok(Done::changed(after.version, rows::write(case, id, before.as_ref(), &after)?))
+        let mut changes = rows::write(case, id, before.as_ref(), &after)?;
+        identifiers::add(&mut changes, self.patient, id.as_bytes(), &self.tokens)?;
+        Ok(Done::changed(after.version, changes))
     }
 }
 
@@ -124,7 +130,7 @@ impl PutAppointment {
 
     fn row(&self, case: &Case<'_>, before: Option<&AppointmentRow>) -> AppointmentRow {
         let version = before.map_or(0, |row| row.version).saturating_add(1);
-        let service = self.service.clone().map(|text| Service { version, text });
+        let service = self.service.clone().map(|text| Correction { version, text });
         let promised_at = before.filter(|row| row.slot.interval.start == self.slot.interval.start);
         AppointmentRow {
             patient: self.patient,
@@ -137,6 +143,7 @@ impl PutAppointment {
             changed_at: case.at,
             changed_by: case.actor.id,
             content: before.map_or(&self.content, |row| &row.content).clone(),
+            document: before.and_then(|row| row.document.clone()),
             state_reason: before.filter(|row| row.state == self.state).and_then(|row| row.state_reason.clone()),
             service: service.or_else(|| before.and_then(|row| row.service.clone())),
             confirmed_at: self.is_confirmed.then(|| promised_at.and_then(|row| row.confirmed_at).unwrap_or(case.at)),

@@ -130,7 +130,8 @@ impl Rule for ReturnAppointments<'_> {
             }
             let is_as_it_was = (before.slot, before.state, &before.encaixe, &before.state_reason)
                 == (then.slot, then.state, &then.encaixe, &then.reason)
-                && (&before.service, before.confirmed_at) == (&then.service, then.confirmed_at);
+                && (&before.service, &before.document, before.confirmed_at)
+                    == (&then.service, &then.document, then.confirmed_at);
             if !is_as_it_was {
                 after.write(rows::free(&after, id, &before)?);
                 leaving.push(Leaving { id, before, then });
@@ -147,6 +148,7 @@ impl Rule for ReturnAppointments<'_> {
                 state: then.state,
                 state_reason: then.reason.clone(),
                 service: then.service.clone(),
+                document: then.document.clone(),
                 confirmed_at: then.confirmed_at,
                 version: before.version.saturating_add(1),
                 changed_at: case.at,
@@ -210,7 +212,7 @@ fn earlier(
         }
         Earlier::Given(given) => {
             let GivenBooking { version, slot, state, encaixe, reason } = (**given).clone();
-            let unamended = AppointmentRow { service: None, confirmed_at: None, ..now.clone() };
+            let unamended = AppointmentRow { service: None, document: None, confirmed_at: None, ..now.clone() };
             let row = AppointmentRow { version, slot, state, encaixe, state_reason: reason, ..unamended };
             (AppointmentVersionRow::of(&row), Some(version))
         }

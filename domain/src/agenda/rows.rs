@@ -70,15 +70,25 @@ pub struct AppointmentRow {
     pub state_reason: Option<Sealed>,
     /// A corrected service, which overrules that of `content`.
     #[n(11)]
-    pub service: Option<Service>,
+    pub service: Option<Correction>,
     /// When the patient promised to come. A move to another time ends the promise.
     #[n(12)]
     pub confirmed_at: Option<ClusterTime>,
+    /// A corrected document, which overrules `content` in all but the service.
+    #[n(13)]
+    pub document: Option<Correction>,
 }
 
-/// What a patient comes for, as somebody corrected it.
+impl AppointmentRow {
+    /// The frame of a document, after the version that it is bound to. `corrected` is that of the wanted version.
+    pub fn document_frame<'a>(&'a self, corrected: Option<&'a Correction>) -> (u32, &'a Sealed) {
+        corrected.map_or((1, &self.content), |it| (it.version, &it.text))
+    }
+}
+
+/// The service or the document of a booking, as somebody corrected it.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct Service {
+pub struct Correction {
     /// The version of the booking that wrote the text: its frame is bound to that version.
     #[n(0)]
     pub version: u32,

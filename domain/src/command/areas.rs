@@ -51,8 +51,8 @@ impl Command {
             Self::AmendPatient { patient, seen_version, tokens, content, reason } => {
                 ask(&patients::AmendPatient { patient, seen_version, tokens, content, reason })
             }
-            Self::Book { appointment, patient, slot, overlap, content } => {
-                ask(&agenda::Book { appointment, patient, slot, overlap, content })
+            Self::Book { appointment, patient, slot, overlap, content, tokens } => {
+                ask(&agenda::Book { appointment, patient, slot, overlap, content, tokens })
             }
             Self::MoveAppointment { appointment, seen_version, slot, overlap } => {
                 ask(&agenda::MoveAppointment { appointment, seen_version, slot, overlap })
@@ -64,8 +64,8 @@ impl Command {
             Self::AddRecord { record, patient, unit, kind, authored_at, content } => {
                 ask(&records::AddRecord { record, patient, unit, kind, authored_at, content })
             }
-            Self::AmendRecord { record, seen_version, reason, content } => {
-                ask(&records::AmendRecord { record, seen_version, reason, content })
+            Self::AmendRecord { record, seen_version, reason, content, authored_at } => {
+                ask(&records::AmendRecord { record, seen_version, reason, content, authored_at })
             }
             Self::WithdrawRecord(command) => ask(command),
             Self::GrantConsent { consent, patient, unit, purposes, valid_from, valid_until, content } => {

@@ -4,7 +4,7 @@
 //! so that of a released command may change only with a format level.
 
 use super::Command;
-use crate::agenda::AmendAppointment;
+use crate::agenda::{AmendAppointment, Amendment};
 use crate::id::PatientId;
 use crate::imports::{Deed, Detail, Subject, Target};
 use crate::people::{Authenticate, Change, Manage, Step};
@@ -116,6 +116,15 @@ impl Command {
             }
             Self::ChangeAppointmentState { appointment, seen_version, .. } => {
                 unmarked(Description::change(Action::ChangeState, Object::Appointment(*appointment), *seen_version))
+            }
+            Self::AmendAppointment(AmendAppointment {
+                appointment,
+                seen_version,
+                amendment: Amendment::Document(..),
+            }) => {
+                let change =
+                    Description::change(Action::AmendBooking, Object::Appointment(*appointment), *seen_version);
+                unmarked(Description { outbox: None, ..change })
             }
             Self::AmendAppointment(AmendAppointment { appointment, seen_version, .. }) => {
                 unmarked(Description::change(Action::AmendBooking, Object::Appointment(*appointment), *seen_version))

@@ -3,7 +3,7 @@
 use super::rows::{self, ConsentRow, ConsentVersionRow, Purpose};
 use crate::bounds::{contents, hold, ids, times};
 use crate::id::{ConsentId, PatientId, UnitId};
-use crate::level::{LEVEL_DOUBTS, LEVEL_FIRST, level};
+use crate::level::{LEVEL_DOUBTS, LEVEL_EVIDENCE, LEVEL_FIRST, level};
 use crate::outcome::{Field, Rejection, What};
 use crate::row::{mark, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -14,7 +14,7 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use crate::{directory, patients};
 
-/// Purposes of one consent, besides [`Purpose::Publication`].
+/// Purposes of one consent, besides those of later format levels.
 pub const PURPOSES_MAX: usize = 5;
 
 /// Whether a consent covers a purpose at an instant: `valid_until` and the revocation are no longer inside.
@@ -56,12 +56,19 @@ impl Rule for GrantConsent<'_> {
     }
 
     fn level(&self) -> u32 {
-        if self.purposes.contains(&Purpose::Publication) { LEVEL_DOUBTS } else { LEVEL_FIRST }
+        if self.purposes.contains(&Purpose::Privacy) {
+            LEVEL_EVIDENCE
+        } else if self.purposes.contains(&Purpose::Publication) {
+            LEVEL_DOUBTS
+        } else {
+            LEVEL_FIRST
+        }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
         ids(&[self.consent.is_nil()])?;
-        let most = PURPOSES_MAX + usize::from(self.purposes.contains(&Purpose::Publication));
+        let most = PURPOSES_MAX
+            + [Purpose::Publication, Purpose::Privacy].iter().filter(|it| self.purposes.contains(it)).count();
         hold((1..=most).contains(&self.purposes.len()), Field::Purposes)?;
         times(&[*self.valid_from, self.valid_until.unwrap_or_default()])?;
         hold(self.valid_until.is_none_or(|until| until > *self.valid_from), Field::ValidUntil)?;

@@ -38,6 +38,9 @@ pub enum Purpose {
     /// Showing the patient's photographs in public. Needs format level 6.
     #[n(5)]
     Publication,
+    /// Handling personal data, as a term under the LGPD. Needs format level 7.
+    #[n(6)]
+    Privacy,
 }
 
 /// A consent: structure only. The signed document is in the row of version 1.

@@ -87,7 +87,12 @@ impl Rule for RenewDoor {
 
     fn decide(&self, case: &Case<'_>) -> Ruling {
         let door = rows::door(case.view)?.filter(|door| digest::of_bytes(&door.secrets.0) == self.seen.0);
-        let renewed = door.map(|door| Door { validity: Some(self.validity), secrets: self.secrets.clone(), thumbprint: self.thumbprint.clone().unwrap_or(door.thumbprint), ..door });
+        let renewed = door.map(|door| Door {
+            validity: Some(self.validity),
+            secrets: self.secrets.clone(),
+            thumbprint: self.thumbprint.clone().unwrap_or(door.thumbprint),
+            ..door
+        });
         Ok(renewed.map_or(Done::unchanged(1), |door| Done::row(rows::door_key(), &door)))
     }
 }

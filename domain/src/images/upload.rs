@@ -1,15 +1,18 @@
 //! The life of an upload until it is committed: intent, lease, parts of the manifest, and its end without an image.
 
 use super::consent::check_consent;
-use super::limits::{EXPIRED_MAX, OPEN_UPLOADS_MAX, UPLOAD_MS_MAX, check_content, check_lease, check_placement};
+use super::limits::{
+    EXPIRED_MAX, IMAGE_CONTENT_BYTES_MAX, OPEN_UPLOADS_MAX, UPLOAD_MS_MAX, check_lease, check_placement,
+};
 use super::manifest::{ChunkEntry, IMAGE_BYTES_MAX, MediaType, PART_CHUNKS_MAX, fits, part_digest};
 use super::placement;
 use super::rights::{upon, upon_upload};
 use super::rows::{self, ChunkRow, ImagesHead, PartOf, PartRow, UploadRow, UploadState};
 use super::shelf::Shelf;
-use crate::bounds::{hold, ids, is_kind, times};
+use crate::bounds::{contents, hold, ids, is_kind, times};
 use crate::id::*;
-use crate::level::{LEVEL_FIRST, LEVEL_HISTORIES};
+use crate::identifiers::{self, Tokens};
+use crate::level::{LEVEL_EVIDENCE, LEVEL_FIRST, LEVEL_HISTORIES};
 use crate::outcome::{Field, Rejection, What};
 use crate::planted::{Bug, planted};
 use crate::row::{delete, mark, put};
@@ -53,10 +56,13 @@ pub struct NewImage {
     /// When it was taken, as its author says.
     #[n(8)]
     pub taken_at: ClusterTime,
-    /// SHA-256 of the whole, name, remarks: sealed under its owner's key, at most 4 KiB. The digest of a photograph
+    /// SHA-256 of the whole, name, remarks: sealed under its owner's key, at most 4 KiB below level 7. The digest of a photograph
     /// is not in clear, because whoever has the photograph could find the patient by it.
     #[n(9)]
     pub content: Sealed,
+    /// Of its identifiers, and of the files that it replaces.
+    #[n(10)]
+    pub tokens: Tokens,
 }
 
 impl NewImage {
@@ -76,7 +82,7 @@ impl NewImage {
         hold(self.visit.is_none() || self.patient.is_some(), Field::Visit)?;
         hold((1..=IMAGE_BYTES_MAX).contains(&self.bytes), Field::Size)?;
         times(&[self.taken_at])?;
-        check_content(&self.content)
+        contents(&[&self.content])
     }
 }
 
@@ -115,6 +121,7 @@ impl Rule for OpenUpload<'_> {
 
     fn level(&self) -> u32 {
         match self.image.media_type {
+            _ if self.image.tokens.is_some() || self.image.content.0.len() > IMAGE_CONTENT_BYTES_MAX => LEVEL_EVIDENCE,
             _ if self.image.lacks_consent() => LEVEL_HISTORIES,
             MediaType::Jpeg | MediaType::Png | MediaType::Dicom | MediaType::Webp | MediaType::Heic => LEVEL_FIRST,
             MediaType::Document | MediaType::Tiff | MediaType::Bmp | MediaType::Backup => LEVEL_HISTORIES,
@@ -178,6 +185,7 @@ impl Rule for OpenUpload<'_> {
         mark(&mut changes, rows::upload_lease_key(row.lease_until, id));
         if let Some(patient) = new.patient {
             mark(&mut changes, rows::upload_by_patient_key(patient, id));
+            identifiers::add(&mut changes, patient, new.image.as_bytes(), &new.tokens)?;
         }
         Ok(Done::changed(0, changes))
     }

@@ -40,7 +40,7 @@ impl NewImage {
 
     /// Its row while it waits. It has no upload.
     pub fn waiting_row(self, sent_by: ActorId, at: ClusterTime, found: Sealed) -> ImageRow {
-        let Self { image: _, patient, unit, visit, consent, kind, media_type, bytes, taken_at, content } = self;
+        let Self { image: _, patient, unit, visit, consent, kind, media_type, bytes, taken_at, content, .. } = self;
         ImageRow {
             upload: UploadId::default(),
             patient,

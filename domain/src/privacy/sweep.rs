@@ -47,6 +47,7 @@ pub(super) fn sweep(
     sources: &mut BTreeSet<String>,
 ) -> Result<usize, ViewFault> {
     let held = imports::erase_held(edit, patient, limit, sources)?;
+    let held = held + crate::identifiers::erase(edit, patient, limit - held)?;
     let (limit, mut gone) = (limit - held, Vec::new());
     for (id, row) in agenda::agenda(edit, AgendaOf::Patient(patient), EVER, AgendaShow::All, None, limit)? {
         edit.write(agenda::erase(edit, id, &row)?);

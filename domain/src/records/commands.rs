@@ -3,10 +3,10 @@
 use super::rows::{self, RecordRow, RecordVersionRow};
 use crate::bounds::{contents, hold, ids, is_kind, times};
 use crate::id::{PatientId, RecordId, UnitId};
-use crate::level::LEVEL_HISTORIES;
+use crate::level::{LEVEL_EVIDENCE, LEVEL_FIRST, LEVEL_HISTORIES};
 use crate::outcome::{Field, Rejection, What};
 use crate::planted::{Bug, planted};
-use crate::row::{mark, put};
+use crate::row::{delete, mark, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
 use crate::terms::Sealed;
 use crate::time::ClusterTime;
@@ -62,6 +62,7 @@ impl Rule for AddRecord<'_> {
             content: self.content.clone(),
             withdrawn_in: None,
             made_at: case.made_at,
+            former_date: None,
         };
         let mut changes = Changes::new();
         put(&mut changes, rows::record_key(id), &row);
@@ -77,6 +78,7 @@ pub(crate) struct AmendRecord<'a> {
     pub(crate) seen_version: &'a u32,
     pub(crate) reason: &'a Sealed,
     pub(crate) content: &'a Sealed,
+    pub(crate) authored_at: &'a Option<ClusterTime>,
 }
 
 impl Rule for AmendRecord<'_> {
@@ -89,7 +91,12 @@ impl Rule for AmendRecord<'_> {
         })
     }
 
+    fn level(&self) -> u32 {
+        if self.authored_at.is_some() { LEVEL_EVIDENCE } else { LEVEL_FIRST }
+    }
+
     fn check_limits(&self) -> Result<(), Rejection> {
+        times(self.authored_at.as_slice())?;
         contents(&[self.reason, self.content])?;
         if self.reason.0.is_empty() { Err(Rejection::ReasonMissing) } else { Ok(()) }
     }
@@ -112,6 +119,7 @@ impl AmendRecord<'_> {
 
     fn next_version(&self, case: &Case<'_>, row: RecordRow) -> Done {
         let (id, next) = (*self.record, row.version.saturating_add(1));
+        let authored_at = self.authored_at.unwrap_or(row.authored_at);
         let version = RecordVersionRow {
             at: case.at,
             by: case.actor.id,
@@ -119,10 +127,15 @@ impl AmendRecord<'_> {
             content: self.content.clone(),
             withdrawn_in: row.withdrawn_in,
             made_at: case.made_at,
+            former_date: Some(row.authored_at).filter(|former| *former != authored_at),
         };
         let mut changes = Changes::new();
+        if let Some(former) = version.former_date {
+            delete(&mut changes, rows::record_by_patient_key(row.patient, former, id));
+            mark(&mut changes, rows::record_by_patient_key(row.patient, authored_at, id));
+        }
         put(&mut changes, rows::record_version_key(id, next), &version);
-        put(&mut changes, rows::record_key(id), &RecordRow { version: next, ..row });
+        put(&mut changes, rows::record_key(id), &RecordRow { version: next, authored_at, ..row });
         Done::changed(next, changes)
     }
 }
@@ -145,12 +158,15 @@ pub struct Withdraw {
     /// The record belongs in the chart after all.
     #[n(4)]
     pub undo: bool,
+    /// The date of the document, if an undo brings back one that had another.
+    #[n(5)]
+    pub authored_at: Option<ClusterTime>,
 }
 
 impl Withdraw {
     fn amendment(&self) -> AmendRecord<'_> {
-        let Self { record, seen_version, reason, content, .. } = self;
-        AmendRecord { record, seen_version, reason, content }
+        let Self { record, seen_version, reason, content, authored_at, .. } = self;
+        AmendRecord { record, seen_version, reason, content, authored_at }
     }
 }
 
@@ -161,7 +177,7 @@ impl Rule for Withdraw {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_HISTORIES.max(self.amendment().level())
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

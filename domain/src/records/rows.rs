@@ -57,6 +57,9 @@ pub struct RecordVersionRow {
     /// When a unit that was cut off took it; `at` is the time of its delivery.
     #[n(5)]
     pub made_at: Option<ClusterTime>,
+    /// What [`RecordRow::authored_at`] was before, if this version has changed it.
+    #[n(6)]
+    pub former_date: Option<ClusterTime>,
 }
 
 /// Key of a record's row.
@@ -77,6 +80,16 @@ pub fn record_version_key(id: RecordId, version: u32) -> Vec<u8> {
 /// One version of a record, from 1.
 pub fn record_version(view: &dyn View, id: RecordId, version: u32) -> Result<Option<RecordVersionRow>, ViewFault> {
     read(view, &record_version_key(id, version))
+}
+
+/// The date that a record had at `version`, if a later version has changed it.
+pub fn former_date(view: &dyn View, id: RecordId, version: u32) -> Result<Option<ClusterTime>, ViewFault> {
+    for later in version.saturating_add(1)..=record(view, id)?.map_or(0, |row| row.version) {
+        if let Some(date) = record_version(view, id, later)?.and_then(|row| row.former_date) {
+            return Ok(Some(date));
+        }
+    }
+    Ok(None)
 }
 
 /// Key of the mark by which a patient's records are found in order of time.

@@ -52,6 +52,8 @@ macro_rules! with_table {
             APPOINTMENT_VERSION = 0x43: (rows::AppointmentVersionRow, 3, Deleted);
             RESTORE = 0x44: (rows::RestoreRow, 3, Untouched);
             BLOCKS = 0x45: (Vec<agenda::Block>, 4, Untouched);
+            IDENTIFIER = 0x46: (Mark, 7, Deleted);
+            IDENTIFIER_BY_PATIENT = 0x47: (Mark, 7, Deleted);
 
             // Records and consents
             RECORD = 0x50: (rows::RecordRow, 1, Deleted);

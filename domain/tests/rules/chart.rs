@@ -6,7 +6,14 @@ use plantao_domain::*;
 
 fn withdraw(seen_version: u32, reason: &str, undo: bool) -> Command {
     let (reason, content) = (sealed(reason), sealed("document"));
-    Command::WithdrawRecord(records::Withdraw { record: record(1), seen_version, reason, content, undo })
+    Command::WithdrawRecord(records::Withdraw {
+        record: record(1),
+        seen_version,
+        reason,
+        content,
+        undo,
+        authored_at: None,
+    })
 }
 
 pub(crate) fn samples() -> Vec<Command> {
@@ -30,7 +37,7 @@ fn a_withdrawn_record_is_kept_and_returns_only_on_request() {
     assert_eq!(world.send(withdraw(1, "why", false)), confirmed(2, true));
     assert_eq!(world.send(withdraw(1, "why", true)), rejected(Rejection::StaleVersion { current: 2 }));
     let (reason, content) = (sealed("typo"), sealed("corrected"));
-    world.send(Command::AmendRecord { record: record(1), seen_version: 2, reason, content });
+    world.send(Command::AmendRecord { record: record(1), seen_version: 2, reason, content, authored_at: None });
     assert_eq!(withdrawn_in(&world), Some(2), "a correction does not bring it back");
     assert_eq!(world.send(withdraw(3, "right patient", true)), confirmed(4, true));
     assert_eq!(withdrawn_in(&world), None);

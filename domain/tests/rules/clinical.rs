@@ -87,6 +87,7 @@ fn a_corrected_record_keeps_what_it_said_before() {
         seen_version,
         reason: sealed(reason),
         content: sealed("corrected"),
+        authored_at: None,
     };
     assert_eq!(world.send(add_record(1, 1, 1)), confirmed(1, true));
     assert_eq!(world.send(add_record(1, 1, 1)), confirmed(1, false));

@@ -185,7 +185,10 @@ fn the_term_counts_from_the_last_entry_of_any_registration() {
     assert_eq!([4, 5].map(|n| until(&world, n)), [START + 20 * HOUR + TWENTY_YEARS; 2]);
     world.now += 10 * DAY;
     let (reason, content) = (sealed("why"), sealed("new"));
-    done(&mut world, [Command::AmendRecord { record: record(20), seen_version: 1, reason, content }]);
+    done(
+        &mut world,
+        [Command::AmendRecord { record: record(20), seen_version: 1, reason, content, authored_at: None }],
+    );
     assert_eq!(until(&world, 4), world.now + TWENTY_YEARS, "an amendment counts when it was written");
 
     let years = |years| Command::SetRetention(SetRetention(years));

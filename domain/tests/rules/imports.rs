@@ -45,6 +45,7 @@ fn putting(n: u8, seen_version: u32, slot: Slot, state: AppointmentState) -> Put
         service: None,
         overlap: Overlap::Refuse,
         content: sealed("document"),
+        tokens: None,
     }
 }
 
@@ -58,12 +59,18 @@ fn at(hour: i64) -> Slot {
 }
 
 fn amend_record(n: u8, seen_version: u32) -> Command {
-    Command::AmendRecord { record: record(n), seen_version, reason: sealed("why"), content: sealed("new") }
+    Command::AmendRecord {
+        record: record(n),
+        seen_version,
+        reason: sealed("why"),
+        content: sealed("new"),
+        authored_at: None,
+    }
 }
 
 fn withdraw_record(record: RecordId, seen_version: u32, undo: bool) -> Command {
     let (reason, content) = (sealed("why"), sealed("same"));
-    Command::WithdrawRecord(records::Withdraw { record, seen_version, reason, content, undo })
+    Command::WithdrawRecord(records::Withdraw { record, seen_version, reason, content, undo, authored_at: None })
 }
 
 fn amend_patient(patient: PatientId, seen_version: u32, tokens: Vec<command::Tag>) -> Command {
@@ -112,7 +119,13 @@ fn command_for(world: &World, fate: Fate) -> Option<Command> {
             let is_withdrawn =
                 |version| rows::record_version(&world.rows, id, version).unwrap().unwrap().withdrawn_in.is_some();
             if is_withdrawn(seen) == is_withdrawn(to) {
-                Command::AmendRecord { record: id, seen_version: seen, reason: sealed("why"), content: sealed("old") }
+                Command::AmendRecord {
+                    record: id,
+                    seen_version: seen,
+                    reason: sealed("why"),
+                    content: sealed("old"),
+                    authored_at: None,
+                }
             } else {
                 withdraw_record(id, seen, is_withdrawn(seen))
             }

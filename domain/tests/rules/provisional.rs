@@ -86,6 +86,7 @@ fn a_request_is_delivered_once_also_long_after_its_answer_is_forgotten() {
         seen_version,
         reason: sealed("why"),
         content: sealed("new"),
+        authored_at: None,
     };
     world.send(add_record(1, 1, 1));
     let envelope = world.envelope(deliver(1, amend(1)));

@@ -122,15 +122,33 @@ fn every_refusal_is_reached_and_changes_no_object() {
         (odd_record, invalid(Field::Kind)),
         (late_record, TimeOutOfRange),
         (
-            Command::AmendRecord { record: record(9), seen_version: 1, reason: sealed("w"), content: sealed("") },
+            Command::AmendRecord {
+                record: record(9),
+                seen_version: 1,
+                reason: sealed("w"),
+                content: sealed(""),
+                authored_at: None,
+            },
             Unknown { what: What::Record },
         ),
         (
-            Command::AmendRecord { record: record(1), seen_version: 1, reason: sealed(""), content: sealed("") },
+            Command::AmendRecord {
+                record: record(1),
+                seen_version: 1,
+                reason: sealed(""),
+                content: sealed(""),
+                authored_at: None,
+            },
             ReasonMissing,
         ),
         (
-            Command::AmendRecord { record: record(1), seen_version: 1, reason: sealed("w"), content: big() },
+            Command::AmendRecord {
+                record: record(1),
+                seen_version: 1,
+                reason: sealed("w"),
+                content: big(),
+                authored_at: None,
+            },
             invalid(Field::Content),
         ),
         (Command::RevokeConsent { consent: consent(2), seen_version: 2, reason: sealed("") }, Revoked),

@@ -110,7 +110,7 @@ pub(crate) fn create_cluster_at(begins: u32) -> Command {
 
 pub(crate) fn book(n: u8, whom: u8, slot: Slot, overlap: Overlap) -> Command {
     let content = sealed("service");
-    Command::Book { appointment: appointment(n), patient: patient(whom), slot, overlap, content }
+    Command::Book { appointment: appointment(n), patient: patient(whom), slot, overlap, content, tokens: None }
 }
 
 pub(crate) fn add_record(n: u8, whom: u8, at: u8) -> Command {
@@ -397,6 +397,7 @@ pub(crate) fn command_of(raw: [u8; 8]) -> Command {
             seen_version: version,
             reason: sealed(if b % 4 == 0 { "" } else { "why" }),
             content: sealed("corrected"),
+            authored_at: None,
         },
         13 => grant(a % 8, 1 + b % 5, 1 + c % 2),
         14 => Command::RevokeConsent { consent: consent(a % 8), seen_version: version, reason: sealed("") },
@@ -459,7 +460,13 @@ pub(crate) fn samples() -> Vec<Command> {
         },
         state(1, 2, AppointmentState::Arrived),
         add_record(1, 1, 1),
-        Command::AmendRecord { record: record(1), seen_version: 1, reason: sealed("why"), content: content.clone() },
+        Command::AmendRecord {
+            record: record(1),
+            seen_version: 1,
+            reason: sealed("why"),
+            content: content.clone(),
+            authored_at: None,
+        },
         grant(1, 1, 1),
         Command::RevokeConsent { consent: consent(1), seen_version: 1, reason: sealed("") },
         Command::NoteReads { node: NodeId(1), journal: journal(1), reads: vec![note(1), note(2)] },
@@ -515,6 +522,7 @@ pub(crate) fn open_upload(n: u8, becomes: u8, whom: u8) -> Command {
             bytes: u64::from(CHUNK_BYTES) + 1,
             taken_at: time(START + i64::from(becomes) * HOUR),
             content: sealed("digest"),
+            tokens: None,
         },
         placement: vec![NodeId(3), NodeId(1), NodeId(2)],
         lease_ms: 600_000,

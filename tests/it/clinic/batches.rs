@@ -56,8 +56,14 @@ async fn a_first_visit_goes_in_whole_or_not_at_all(world: &World) {
     software.book(booking(world.patients[0], world.centro.slot(0, START, 30))).await.unwrap();
     let visit = |start_ms| {
         let (reason, document) = ("correção".to_owned(), b"corrigido".to_vec().into());
-        let amend =
-            wire::AmendRecordRequest { header: None, record_id: record.to_wire(), seen_version: 1, reason, document };
+        let amend = wire::AmendRecordRequest {
+            header: None,
+            record_id: record.to_wire(),
+            seen_version: 1,
+            reason,
+            document,
+            authored_ms: None,
+        };
         batch(
             BatchMode::AllOrNothing,
             [
@@ -102,7 +108,14 @@ async fn a_write_does_not_outlive_the_refusal_of_its_base(world: &World) {
     let (software, record, other) = (world.through("centro"), id(), id());
     let amend = |seen_version, text: &'static str| {
         let (record_id, reason, document) = (record.to_wire(), "correção".to_owned(), text.as_bytes().into());
-        Write::AmendRecord(wire::AmendRecordRequest { header: None, record_id, seen_version, reason, document })
+        Write::AmendRecord(wire::AmendRecordRequest {
+            header: None,
+            record_id,
+            seen_version,
+            reason,
+            document,
+            authored_ms: None,
+        })
     };
     let send = async |writes| codes(&software.write_batch(batch(BatchMode::Each, writes)).await.unwrap());
     let add = |record, patient: usize| Write::AddRecord(world.record(record, world.patients[patient]));

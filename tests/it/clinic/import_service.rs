@@ -88,7 +88,14 @@ async fn register(world: &World, cluster: &Cluster, patient: Id, name: &str, cpf
 async fn amend(cluster: &Cluster, record: Id, seen_version: u32, document: &'static [u8]) {
     let (record_id, reason, document) = (record.to_wire(), "correção".to_owned(), Bytes::from_static(document));
     cluster
-        .amend_record(wire::AmendRecordRequest { header: None, record_id, seen_version, reason, document })
+        .amend_record(wire::AmendRecordRequest {
+            header: None,
+            record_id,
+            seen_version,
+            reason,
+            document,
+            authored_ms: None,
+        })
         .await
         .unwrap();
 }

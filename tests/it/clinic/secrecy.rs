@@ -148,6 +148,7 @@ async fn fill(world: &World) -> (Scanner, Documents) {
         seen_version: 1,
         reason: "laudo retificado".to_owned(),
         document: second.clone().into(),
+        authored_ms: None,
     };
     software.amend_record(request).await.unwrap();
     documents.insert(format!("records/{record}"), second);

@@ -104,6 +104,7 @@ pub(crate) async fn whoever_reads_a_record_is_in_the_trail(world: &World) {
         seen_version: 1,
         reason: "outra leitura".to_owned(),
         document: document.clone().into(),
+        authored_ms: None,
     };
     software.amend_record(amended).await.unwrap();
     let clinician = world.network.client("centro/clinician/consultorio-7", &["centro"]);

@@ -107,6 +107,7 @@ pub(crate) async fn amend(software: &Cluster, record: Id) {
         seen_version: 1,
         reason: "x".into(),
         document: b"XXXX".to_vec().into(),
+        authored_ms: None,
     };
     software.amend_record(request).await.unwrap();
 }

@@ -161,6 +161,7 @@ pub(super) async fn corrections_on_both_sides_are_applied_or_discarded(world: &m
                 seen_version: 1,
                 reason: "correção".to_owned(),
                 document: format!("texto de {side}").into(),
+                authored_ms: None,
             };
             node.amend_record(request).await.unwrap();
         }
@@ -207,7 +208,8 @@ pub(super) async fn an_item_shows_what_applying_it_gives(world: &World) {
     let withdraw = wire::WithdrawRecordRequest { header: None, record_id, seen_version: 1, reason, undo: false };
     centro.withdraw_record(withdraw).await.unwrap();
     let (record_id, reason, document) = (allergy.record_id.clone(), "nova reação".to_owned(), "penicilina".into());
-    let amend = wire::AmendRecordRequest { header: None, record_id, seen_version: 1, reason, document };
+    let amend =
+        wire::AmendRecordRequest { header: None, record_id, seen_version: 1, reason, document, authored_ms: None };
     provisional(desk.amend_record(amend).await);
 
     new_booking(world, patient, slot(world, 41, 0)).await;

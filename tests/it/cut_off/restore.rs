@@ -21,6 +21,7 @@ pub(super) async fn open_items_and_results_come_back_from_the_archive(world: &mu
         seen_version: 1,
         reason: "correção".to_owned(),
         document: document.to_owned().into(),
+        authored_ms: None,
     };
     cut(world).await;
     let [free, taken] = [0, 1].map(|nth| booking(patient, slot(world, 30, nth)));

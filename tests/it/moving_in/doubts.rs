@@ -110,7 +110,10 @@ pub(super) async fn a_corrected_answer_is_no_success_while_its_false_allergies_s
     let folder = Folder::with(&[("pacientes.csv", "Código;Nome;Nascimento;Vivo\n1;Oswaldina Prates;01/02/1941;✓\n")]);
     assert!(folder.import_corrected(&software, &options, "colunas = { Vivo = \"alergias\" }").await.is_clean());
     for _night in 0..2 {
-        assert_eq!(codes(&folder.import_corrected(&software, &options, "colunas = { Vivo = \"guardar\" }").await), [9341]);
+        assert_eq!(
+            codes(&folder.import_corrected(&software, &options, "colunas = { Vivo = \"guardar\" }").await),
+            [9341]
+        );
     }
     assert!(folder.import(&software, &ImportOptions { trusts_export: true, ..options.clone() }).await.is_clean());
     assert!(folder.import(&software, &options).await.is_clean());

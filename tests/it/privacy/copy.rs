@@ -108,7 +108,8 @@ impl Chart {
             software.add_record(request).await.unwrap();
         }
         let (record_id, reason, document) = (corrected.to_wire(), "erro de digitação".into(), "dose de 5 mg".into());
-        let request = wire::AmendRecordRequest { header: None, record_id, seen_version: 1, reason, document };
+        let request =
+            wire::AmendRecordRequest { header: None, record_id, seen_version: 1, reason, document, authored_ms: None };
         software.amend_record(request).await.unwrap();
         let (record_id, reason) = (withdrawn.to_wire(), "outra paciente".into());
         let request = wire::WithdrawRecordRequest { header: None, record_id, seen_version: 1, reason, undo: false };

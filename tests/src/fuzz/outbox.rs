@@ -15,7 +15,13 @@ pub(super) mod outbox_request {
         let (request, unit) = (RequestId::from_bytes([1; 16]), UnitId::from_bytes([2; 16]));
         let origin = Origin { request, tag: world::tag(3), unit, made_at: ClusterTime::MAX, certificate: "0a".into() };
         let id = RecordId::from_bytes([4; 16]);
-        let draft = Draft::AmendRecord { id, seen_version: 1, reason: "lado".into(), document: b"{}".to_vec() };
+        let draft = Draft::AmendRecord {
+            id,
+            seen_version: 1,
+            reason: "lado".into(),
+            document: b"{}".to_vec(),
+            authored_at: None,
+        };
         // An array of nine. It ends with a time limit, an index, no earlier request, no key, and the answer "changed".
         let entry = [
             vec![0x89],

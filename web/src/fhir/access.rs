@@ -7,12 +7,12 @@ use super::program::{Program, Surroundings};
 use plantao_client::Cluster;
 use plantao_client::images::sha256_of;
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::{Duration, Instant};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// Requests of one program that run, and as many that wait.
-const RUNNING_MAX: usize = 16;
+/// Requests of one program that run or wait.
+const UNDER_WAY_MAX: usize = 32;
 const WAIT_MAX: Duration = Duration::from_secs(20);
 /// After this time, the page asks again for a program's unit.
 const FRESH: Duration = Duration::from_secs(5);
@@ -21,25 +21,32 @@ const TOKENS_MAX: usize = 1_024;
 pub(crate) struct Access {
     /// By the digest of a token.
     known: Mutex<HashMap<[u8; 32], Known>>,
-    /// Secrets and tokens that the node has yet to judge.
-    pub(super) strangers: Queue,
+    requests: Lanes,
+    /// Secrets and tokens that the node has yet to judge, by the program that they name.
+    pub(super) strangers: Lanes,
+    pub(super) medium_bodies: Lanes,
     /// Each takes up to 60 MiB for a moment.
-    pub(super) large_bodies: Queue,
+    pub(super) large_bodies: Lanes,
     /// Each holds up to 7 MiB.
-    pub(super) downloads: Queue,
+    pub(super) downloads: Lanes,
 }
 
 #[derive(Clone)]
 struct Known {
     surroundings: Arc<Surroundings>,
     asked: Instant,
-    queue: Queue,
 }
 
 impl Default for Access {
     fn default() -> Self {
-        let (strangers, large_bodies, downloads) = (Queue::new(8, 120), Queue::new(1, 31), Queue::new(4, 28));
-        Self { known: Mutex::default(), strangers, large_bodies, downloads }
+        Self {
+            known: Mutex::default(),
+            requests: Lanes::new(16, TOKENS_MAX, "send at most 16 at a time"),
+            strangers: Lanes::new(4, 8, "reuse your token"),
+            medium_bodies: Lanes::new(2, 8, "send one file at a time"),
+            large_bodies: Lanes::new(1, 2, "send one file at a time"),
+            downloads: Lanes::new(2, 6, "download two files at a time"),
+        }
     }
 }
 
@@ -50,11 +57,11 @@ impl Access {
         let mut known = match remembered {
             Some(known) => known,
             None => {
-                let _turn = self.strangers.enter().await?;
+                let _turn = self.strangers.enter(token.split('.').next().unwrap_or_default().as_bytes()).await?;
                 self.ask(&cluster, digest).await?
             }
         };
-        let turn = known.queue.enter().await?;
+        let turn = self.requests.enter(&known.surroundings.program_id).await?;
         if known.asked.elapsed() > FRESH {
             known = self.ask(&cluster, digest).await?;
         }
@@ -70,13 +77,11 @@ impl Access {
             asked => Arc::new(asked?),
         };
         let mut all = self.known();
-        let sibling = all.values().find(|known| known.surroundings.program_id == surroundings.program_id);
-        let queue = sibling.map_or_else(|| Queue::new(RUNNING_MAX, RUNNING_MAX), |known| known.queue.clone());
         if all.len() >= TOKENS_MAX {
             let oldest = all.values().map(|known| known.asked).min();
             all.retain(|_, known| Some(known.asked) != oldest);
         }
-        let known = Known { surroundings, asked: Instant::now(), queue };
+        let known = Known { surroundings, asked: Instant::now() };
         all.insert(digest, known.clone());
         Ok(known)
     }
@@ -86,29 +91,47 @@ impl Access {
     }
 }
 
-#[derive(Clone)]
-pub(super) struct Queue {
-    admitted: Arc<Semaphore>,
-    running: Arc<Semaphore>,
+/// A program waits in its own lane first, so it never holds all the turns that programs share.
+pub(super) struct Lanes {
+    own: Mutex<HashMap<Vec<u8>, Weak<Semaphore>>>,
+    turns_of_each: usize,
+    shared: Arc<Semaphore>,
+    advice: &'static str,
 }
 
 /// It ends when it is dropped.
 pub(super) type Turn = [OwnedSemaphorePermit; 2];
 
-impl Queue {
-    fn new(running: usize, waiting: usize) -> Self {
-        Self { admitted: Arc::new(Semaphore::new(running + waiting)), running: Arc::new(Semaphore::new(running)) }
+impl Lanes {
+    fn new(turns_of_each: usize, turns_of_all: usize, advice: &'static str) -> Self {
+        Self { own: Mutex::default(), turns_of_each, shared: Arc::new(Semaphore::new(turns_of_all)), advice }
     }
 
-    pub(super) async fn enter(&self) -> Result<Turn, Issue> {
-        let Ok(place) = Arc::clone(&self.admitted).try_acquire_owned() else {
+    pub(super) async fn enter(&self, program: &[u8]) -> Result<Turn, Issue> {
+        let busy =
+            || Issue::new(429, "too many of your requests are under way, and this one was not done", self.advice);
+        let Some(lane) = self.lane(program) else {
             // A sender that repeats at once would keep the page busy with refusals.
             tokio::time::sleep(Duration::from_millis(200)).await;
-            return Err(Issue::busy());
+            return Err(busy());
         };
-        match tokio::time::timeout(WAIT_MAX, Arc::clone(&self.running).acquire_owned()).await {
-            Ok(Ok(turn)) => Ok([place, turn]),
-            _ => Err(Issue::busy()),
+        let take =
+            |turns: Arc<Semaphore>| async { tokio::time::timeout(WAIT_MAX, turns.acquire_owned()).await.ok()?.ok() };
+        let own = take(lane).await.ok_or_else(busy)?;
+        let others =
+            || Issue::new(503, "this unit is busy with other programs, and nothing was done", "repeat the request");
+        Ok([own, take(Arc::clone(&self.shared)).await.ok_or_else(others)?])
+    }
+
+    /// `None` if it is full. Each request that runs or waits holds one reference.
+    fn lane(&self, program: &[u8]) -> Option<Arc<Semaphore>> {
+        let mut own = self.own.lock().unwrap_or_else(PoisonError::into_inner);
+        own.retain(|_, lane| lane.strong_count() > 0);
+        if let Some(lane) = own.get(program).and_then(Weak::upgrade) {
+            return (Arc::strong_count(&lane) <= UNDER_WAY_MAX).then_some(lane);
         }
+        let lane = (own.len() < TOKENS_MAX).then(|| Arc::new(Semaphore::new(self.turns_of_each)))?;
+        own.insert(program.to_vec(), Arc::downgrade(&lane));
+        Some(lane)
     }
 }

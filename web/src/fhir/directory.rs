@@ -10,10 +10,14 @@ use axum::body::Bytes;
 use futures_util::TryStreamExt as _;
 use plantao_client::id::LabelKind;
 use plantao_client::services::LINEARIZABLE;
+use plantao_client::time::ZONE_DEFAULT;
 use plantao_client::words::fold;
 use plantao_client::{Id, fhir};
 use plantao_proto::public::v1;
-use serde_json::Value;
+use serde_json::{Value, json};
+
+const ZONE_URL: &str = "urn:plantao:time-zone";
+const UNIT_URL: &str = "urn:plantao:unit";
 
 struct Entry {
     id: Bytes,
@@ -54,6 +58,9 @@ async fn all(program: &Program, kind: LabelKind) -> Result<Vec<Entry>, Issue> {
     let (cluster, read) = (&program.cluster, Some(LINEARIZABLE));
     let unit = |one: v1::Unit| {
         let resource = fhir::organization(&id_text(&one.id), &one.name, &one.document);
+        let zone = program.surroundings.zones.iter().find(|zone| zone.unit_id == one.id);
+        let resource =
+            extended(resource, json!({ "url": ZONE_URL, "valueCode": zone.map_or(ZONE_DEFAULT, |it| &it.name) }));
         Entry::new(resource, one.id.clone(), one.id, &one.name, one.retired_ms)
     };
     let room = |one: v1::Room| {
@@ -62,6 +69,8 @@ async fn all(program: &Program, kind: LabelKind) -> Result<Vec<Entry>, Issue> {
     };
     let practitioner = |one: v1::Practitioner| {
         let resource = fhir::practitioner(&id_text(&one.id), &one.name, &one.document);
+        let unit = json!({ "reference": format!("Organization/{}", id_text(&one.unit_id)) });
+        let resource = extended(resource, json!({ "url": UNIT_URL, "valueReference": unit }));
         Entry::new(resource, one.id, one.unit_id, &one.name, one.retired_ms)
     };
     Ok(match kind {
@@ -74,4 +83,10 @@ async fn all(program: &Program, kind: LabelKind) -> Result<Vec<Entry>, Issue> {
             cluster.practitioners(request).map_ok(practitioner).try_collect().await?
         }
     })
+}
+
+fn extended(mut resource: Value, extension: Value) -> Value {
+    let others = resource["extension"].as_array().into_iter().flatten().filter(|one| one["url"] != extension["url"]);
+    resource["extension"] = others.chain([&extension]).cloned().collect();
+    resource
 }

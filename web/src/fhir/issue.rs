@@ -58,12 +58,12 @@ impl Issue {
         Self::new(410, "this resource was withdrawn or erased", "delete your copy")
     }
 
-    pub(super) fn busy() -> Self {
-        Self::new(429, "too many requests are under way, and this one was not done", "send at most 16 at a time")
-    }
-
     pub(super) fn unavailable() -> Self {
-        Self::new(503, "this unit cannot reach a majority of the network, and nothing was done", "repeat the request")
+        Self::new(
+            503,
+            "this unit is overloaded or cannot reach a majority of the network, and nothing was done",
+            "repeat the request",
+        )
     }
 
     pub(super) fn unchangeable(member: &str, fix: &str) -> Self {
@@ -121,10 +121,10 @@ impl From<Error> for Issue {
                 return Self::new(501, "a node is too old for FHIR", "ask the clinic to upgrade");
             }
             Error::Unknown { .. } => return unknown_outcome(),
-            Error::Invalid(answer) if answer.message.contains("too large for one log entry") => {
+            Error::Invalid(answer) if answer.message.contains("too large") => {
                 return Self::new(
                     413,
-                    "the transaction is larger than 64 KiB once it is encrypted",
+                    "the write is larger than 64 KiB once it is encrypted",
                     "split it, or send a batch",
                 );
             }

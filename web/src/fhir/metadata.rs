@@ -6,7 +6,9 @@ use serde_json::{Value, json};
 
 const OAUTH_ADDRESSES: &str = "http://fhir-registry.smarthealthit.org/StructureDefinition/oauth-uris";
 /// When this statement last changed.
-const DATE: &str = "2026-12-31";
+const DATE: &str = "2027-01-02";
+/// The reference has the same list, and a test compares the two.
+const LEFT_OUT: &str = include_str!("left_out.txt");
 
 #[derive(Clone, Copy)]
 pub(super) struct Type {
@@ -52,12 +54,24 @@ impl Type {
     /// The parameters of its search.
     pub(super) fn filters(self) -> Vec<&'static str> {
         match self.family {
-            Family::Patient => vec!["_id", "identifier", "name", "phone", "birthdate"],
-            Family::Appointment => vec!["_id", "patient", "practitioner", "location", "date", "status"],
-            Family::Consent | Family::Document => vec!["_id", "patient"],
+            Family::Patient => vec!["_id", "identifier", "name", "given", "family", "phone", "birthdate"],
+            Family::Appointment => vec![
+                "_id",
+                "patient",
+                "practitioner",
+                "location",
+                "location.organization",
+                "date",
+                "status",
+                "identifier",
+            ],
+            Family::Consent => vec!["_id", "patient", "identifier", "status"],
+            Family::Document => vec!["_id", "patient", "subject", "identifier", "status", "date"],
             Family::Record { has_code, has_category } => {
                 let coded = has_code.then_some("code").into_iter().chain(has_category.then_some("category"));
-                ["_id", "patient", "date"].into_iter().chain(coded).collect()
+                let status =
+                    if matches!(self.name, "AllergyIntolerance" | "Condition") { "clinical-status" } else { "status" };
+                ["_id", "patient", "subject", "identifier", "date", status].into_iter().chain(coded).collect()
             }
             Family::Directory(_) => vec!["_id", "name"],
         }
@@ -66,12 +80,10 @@ impl Type {
     const fn limits(self) -> &'static str {
         match self.family {
             Family::Patient => "A conditional create names one identifier. Only staff merge patients.",
-            Family::Appointment => {
-                "A search needs patient, practitioner or location. An update changes slot, status and service."
-            }
+            Family::Appointment => "A search needs date, identifier, patient, practitioner or location.",
             Family::Consent => "A search needs patient. Only plain permissions. An update can only revoke.",
             Family::Document => {
-                "A search needs patient. One inline file of at most 16 MiB. An update can only withdraw."
+                "A search needs patient or identifier. One inline file of at most 16 MiB. An update can only withdraw."
             }
             Family::Record { .. } => "A search needs patient. At most 48 KiB. entered-in-error withdraws it.",
             Family::Directory(_) => "Only staff change these.",
@@ -81,9 +93,9 @@ impl Type {
     fn capability(self) -> Value {
         let filter = |name| {
             let kind = match name {
-                "name" => "string",
+                "name" | "given" | "family" => "string",
                 "date" | "birthdate" => "date",
-                "patient" | "practitioner" | "location" => "reference",
+                "patient" | "subject" | "practitioner" | "location" | "location.organization" => "reference",
                 _ => "token",
             };
             json!({ "name": name, "type": kind })
@@ -124,7 +136,7 @@ pub(super) fn statement(base: &str) -> Value {
         "format": ["json"],
         "rest": [{
             "mode": "server",
-            "documentation": "_id stands alone. _history lists each changed resource as it is now, oldest change first.",
+            "documentation": LEFT_OUT,
             "security": {
                 "extension": [{ "url": OAUTH_ADDRESSES, "extension": [{ "url": "token", "valueUri": format!("{base}/token") }] }],
                 "service": [{ "coding": [oauth] }],
@@ -134,4 +146,12 @@ pub(super) fn statement(base: &str) -> Value {
             "interaction": interactions(&["transaction", "batch", "history-system"]),
         }],
     })
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_reference_names_what_the_statement_leaves_out() {
+        assert!(include_str!("../../../docs/integrate/fhir-reference.md").contains(super::LEFT_OUT));
+    }
 }

@@ -42,8 +42,11 @@ use std::time::Duration;
 use tokio::time::timeout;
 
 const PATHS: [&str; 3] = ["/fhir", "/fhir/", "/fhir/{*path}"];
-/// Larger bodies are read one at a time.
+/// Larger bodies wait for a turn.
 const SMALL_BODY_BYTES_MAX: usize = 256 << 10;
+/// Most reports, which so never wait behind a scan.
+const MEDIUM_BODY_BYTES_MAX: usize = 2 << 20;
+const FORM_BYTES_MAX: usize = 16 << 10;
 /// The largest file in Base64, with line breaks.
 const BODY_BYTES_MAX: usize = 23 << 20;
 /// Enough for the largest body at 1 Mbit/s.
@@ -93,19 +96,36 @@ async fn answer(app: &App, head: &Parts, body: &mut BodyDataStream) -> Result<Re
     let token = credentials(head, "bearer").ok_or_else(Issue::no_token)?;
     let (program, turn) = app.fhir.admit(&nodes(app)?, token, base).await?;
     if let (&Method::GET, Some(id)) = (&head.method, path.strip_prefix("Binary/")) {
-        return binary::download(&program, id, head, (turn, app.fhir.downloads.enter().await?)).await;
+        return binary::download(
+            &program,
+            id,
+            head,
+            (turn, app.fhir.downloads.enter(&program.surroundings.program_id).await?),
+        )
+        .await;
     }
-    check_formats(head)?;
-    let mut interaction = Interaction::new(head.method.as_str(), path, head.uri.query().unwrap_or_default())?;
+    let (is_form, mut query) = (
+        head.method == Method::POST && path.ends_with("/_search"),
+        head.uri.query().unwrap_or_default().as_bytes().to_vec(),
+    );
+    check_formats(head, if is_form { "application/x-www-form-urlencoded" } else { "json" })?;
+    query.push(b'&');
+    if is_form && !read_up_to(body, &mut query, FORM_BYTES_MAX).await? {
+        return Err(Issue::new(413, "the search is larger than 16 KiB", "split it"));
+    }
+    let mut interaction = Interaction::new(head.method.as_str(), path, &String::from_utf8_lossy(&query))?;
     interaction.if_match = header(head, "if-match").to_owned();
     interaction.if_none_exist = header(head, "if-none-exist").to_owned();
     let mut large = None;
-    if head.method != Method::GET {
+    if head.method != Method::GET && !is_form {
         let mut bytes = Vec::new();
         interaction.resource = Some(if read_up_to(body, &mut bytes, SMALL_BODY_BYTES_MAX).await? {
             Checked::new(&bytes)?
         } else {
-            large = Some(app.fhir.large_bodies.enter().await?);
+            let is_medium =
+                header(head, "content-length").parse().is_ok_and(|bytes: usize| bytes <= MEDIUM_BODY_BYTES_MAX);
+            let lanes = if is_medium { &app.fhir.medium_bodies } else { &app.fhir.large_bodies };
+            large = Some(lanes.enter(&program.surroundings.program_id).await?);
             large_resource(head, body, bytes).await?
         });
     }
@@ -135,17 +155,18 @@ fn credentials<'a>(head: &'a Parts, scheme: &str) -> Option<&'a str> {
     named.eq_ignore_ascii_case(scheme).then(|| credentials.trim())
 }
 
-fn check_formats(head: &Parts) -> Result<(), Issue> {
+fn check_formats(head: &Parts, expected: &str) -> Result<(), Issue> {
     let (accepted, sent) = (header(head, "accept"), header(head, "content-type").to_ascii_lowercase());
     if accepted.contains("xml") && !accepted.contains("json") && !accepted.contains('*') {
         return Err(Issue::new(406, "this server writes only JSON", "accept application/fhir+json"));
     }
-    let is_plain_json = sent.contains("json") && matches!(header(head, "content-encoding"), "" | "identity");
-    if [Method::POST, Method::PUT].contains(&head.method) && !is_plain_json {
+    let is_readable = (sent.contains(expected) || header(head, "content-length") == "0")
+        && matches!(header(head, "content-encoding"), "" | "identity");
+    if [Method::POST, Method::PUT].contains(&head.method) && !is_readable {
         return Err(Issue::new(
             415,
-            "this server reads only uncompressed JSON",
-            "send Content-Type: application/fhir+json",
+            "this server reads only uncompressed JSON, and a form at _search",
+            "send Content-Type: application/fhir+json or application/x-www-form-urlencoded",
         ));
     }
     Ok(())

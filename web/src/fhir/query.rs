@@ -132,6 +132,22 @@ impl Query {
         }
     }
 
+    /// Empty if the search names none.
+    pub(super) fn patient(&self) -> Result<Bytes, Issue> {
+        match [self.id("patient", "Patient", None)?, self.id("subject", "Patient", None)?] {
+            [one, other] | [other, one] if other.is_empty() || one == other => Ok(one),
+            _ => Err(invalid("subject", "names another patient", "give patient or subject")),
+        }
+    }
+
+    pub(super) fn is_newest_first(&self) -> Result<bool, Issue> {
+        match self.get("_sort") {
+            None | Some("date") => Ok(false),
+            Some("-date") => Ok(true),
+            Some(_) => Err(invalid("_sort", "can only be date or -date", "sort by other members yourself")),
+        }
+    }
+
     /// The time that fits all values of a parameter.
     pub(super) fn range(&self, name: &str, zone: &Zone) -> Result<Option<v1::TimeRange>, Issue> {
         let no_date = || {
@@ -155,8 +171,13 @@ impl Query {
     }
 
     pub(super) fn patients(&self) -> Result<v1::PatientSelection, Issue> {
-        let mut asked =
-            v1::PatientSelection { name: self.text("name")?, phone: self.text("phone")?, ..Default::default() };
+        let mut asked = v1::PatientSelection {
+            name: self.text("name")?,
+            phone: self.text("phone")?,
+            given: self.text("given")?,
+            family: self.text("family")?,
+            ..Default::default()
+        };
         if let Some(born) = self.range("birthdate", &Zone::named("UTC").unwrap_or_default())? {
             let day =
                 |ms| time::format_rfc3339(ms).map_or_else(|| "9999-12-31".into(), |at| at.chars().take(10).collect());
@@ -196,7 +217,7 @@ mod tests {
         #![proptest_config(ProptestConfig { rng_seed: proptest::test_runner::RngSeed::Fixed(73), ..ProptestConfig::default() })]
 
         #[test]
-        fn no_filter_becomes_a_list_of_everybody(text in r"(name|phone|identifier|birthdate)=(ge|cpf|1980|-02|%20|[|,\\ é7]){0,5}") {
+        fn no_filter_becomes_a_list_of_everybody(text in r"(name|given|family|phone|identifier|birthdate)=(ge|cpf|1980|-02|%20|[|,\\ é7]){0,5}") {
             if let Ok(asked) = Query::parse(&text).and_then(|query| query.patients()) {
                 prop_assert_ne!(asked, v1::PatientSelection::default());
             }

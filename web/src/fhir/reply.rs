@@ -18,11 +18,13 @@ pub(super) struct Reply {
     pub(super) resource: String,
     /// `TYPE/ID` and the version, if the resource is a stored one.
     stored: Option<(String, u32)>,
+    /// 0 if it is not known.
+    pub(super) changed_ms: i64,
 }
 
 impl Reply {
     pub(super) const fn of(resource: String) -> Self {
-        Self { status: StatusCode::OK, resource, stored: None }
+        Self { status: StatusCode::OK, resource, stored: None, changed_ms: 0 }
     }
 
     pub(super) fn stored(program: &Program, kind: &str, id: Id, stored: &Stored) -> Self {
@@ -35,13 +37,19 @@ impl Reply {
             members.hide_columns();
         }
         members.stamp(version, stored.changed_ms);
-        Self { stored: Some((format!("{kind}/{id}"), version)), ..Self::of(members.json()) }
+        Self {
+            stored: Some((format!("{kind}/{id}"), version)),
+            changed_ms: stored.changed_ms,
+            ..Self::of(members.json())
+        }
     }
 
     /// Keeps `turn` until a large answer has left, so that a slow reader cannot pile them up.
     pub(super) fn respond(self, base: &str, turn: impl Send + 'static) -> Response {
         let mut headers =
             vec![("content-type", FHIR_JSON.to_owned()), ("content-length", self.resource.len().to_string())];
+        headers
+            .extend(self.changed().map(|at| ("last-modified", at.strftime("%a, %d %b %Y %H:%M:%S GMT").to_string())));
         if let Some((path, version)) = self.stored {
             headers.extend([("etag", etag(version)), ("location", format!("{base}/{path}/_history/{version}"))]);
         }
@@ -57,12 +65,19 @@ impl Reply {
         (self.status, AppendHeaders(headers), body).into_response()
     }
 
+    fn changed(&self) -> Option<jiff::Timestamp> {
+        jiff::Timestamp::from_millisecond(self.changed_ms).ok().filter(|_| self.changed_ms != 0)
+    }
+
     /// In the answer to a batch or a transaction.
     pub(super) fn entry(&self) -> String {
         let mut response = json!({ "status": self.status.to_string() });
         if let Some((path, version)) = &self.stored {
             (response["etag"], response["location"]) =
                 (etag(*version).into(), format!("{path}/_history/{version}").into());
+        }
+        if let Some(at) = self.changed() {
+            response["lastModified"] = at.to_string().into();
         }
         entry(&json!({ "response": response }), &self.resource)
     }

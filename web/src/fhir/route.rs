@@ -42,7 +42,7 @@ impl Route {
         };
         match (method, &Vec::from_iter(path.splitn(5, '/'))[..]) {
             ("GET", ["_history"]) => Ok(Self::History),
-            ("GET", [kind]) => named(kind).map(Self::Search),
+            ("GET", [kind]) | ("GET" | "POST", [kind, "_search"]) => named(kind).map(Self::Search),
             ("GET", [_, "_history"] | [_, _, "_history"]) => {
                 Err(Issue::new(404, "only the whole server has a history", "ask /fhir/_history"))
             }

@@ -19,6 +19,8 @@ use serde_json::json;
 
 /// Clients take an empty page for the end, so the page skips so many of them.
 const EMPTY_PAGES_MAX: usize = 100;
+const LEVEL_7_PARAMETERS: [&str; 7] =
+    ["_sort", "given", "family", "identifier", "status", "clinical-status", "location.organization"];
 
 /// One page of an answer.
 #[derive(Default)]
@@ -32,7 +34,13 @@ pub(super) struct Found {
 }
 
 pub(super) async fn of_type(program: &Program, kind: Type, query: &Query) -> Result<Reply, Issue> {
-    query.allow_with_paging(&kind.filters())?;
+    let sort = kind.filters().contains(&"patient").then_some("_sort");
+    query.allow_with_paging(&Vec::from_iter(kind.filters().into_iter().chain(sort)))?;
+    let is_older =
+        |name| matches!((kind.family, name), (Family::Patient, "identifier") | (Family::Appointment, "status"));
+    for name in LEVEL_7_PARAMETERS.into_iter().filter(|name| query.get(name).is_some() && !is_older(*name)) {
+        program.require_upgrade(400, name)?;
+    }
     let found = match kind.family {
         Family::Directory(label) => directory::search(program, kind.name, label, query).await?,
         _ if query.get("_id").is_some() => by_id(program, kind.name, query).await?,
@@ -72,23 +80,50 @@ fn bookings(program: &Program, query: &Query) -> Result<Selection, Issue> {
         "noshow" => Ok(AppointmentState::NoShow.into()),
         _ => Err(Issue::new(400, "no booking has this status", "use booked, arrived, fulfilled, cancelled or noshow")),
     };
-    let asked = v1::BookingSelection {
+    let mut asked = v1::BookingSelection {
         patient_id: query.id("patient", "Patient", None)?,
         practitioner_id: query.id("practitioner", "Practitioner", Some(LabelKind::Practitioner))?,
         room_id: query.id("location", "Location", Some(LabelKind::Room))?,
         start: query.range("date", &program.own_zone())?,
         states: query.tokens("status").iter().map(state).collect::<Result<_, _>>()?,
+        unit_id: query.id("location.organization", "Organization", Some(LabelKind::Unit))?,
+        identifiers: query.tokens("identifier"),
+        newest_first: query.is_newest_first()?,
+        start_by_unit: Vec::new(),
     };
-    if asked.patient_id.is_empty() && asked.practitioner_id.is_empty() && asked.room_id.is_empty() {
-        return Err(Issue::new(400, "this search names no agenda", "add patient, practitioner or location"));
+    let unit = Some(asked.unit_id.clone()).filter(|id| !id.is_empty()).or(program.unit());
+    let units = program.surroundings.zones.iter().map(|zone| &zone.unit_id).filter(|_| program.is_upgraded());
+    for id in units.filter(|id| unit.as_ref().is_none_or(|only| only == *id)) {
+        let range = query.range("date", &program.zone(id))?;
+        asked.start_by_unit.extend(range.is_some().then(|| v1::UnitTimeRange { unit_id: id.clone(), range }));
+    }
+    let widen = |one: v1::TimeRange, other: v1::TimeRange| v1::TimeRange {
+        from_ms: one.from_ms.min(other.from_ms),
+        to_ms: one.to_ms.max(other.to_ms),
+    };
+    asked.start = asked.start_by_unit.iter().filter_map(|unit| unit.range).reduce(widen).or(asked.start);
+    if [&asked.patient_id, &asked.practitioner_id, &asked.room_id].iter().all(|id| id.is_empty())
+        && asked.identifiers.is_empty()
+        && asked.start_by_unit.is_empty()
+    {
+        program.require_upgrade(400, "a search without patient, practitioner or location")?;
+        let fix = "add date, identifier, patient, practitioner or location, and choose a unit from /Organization";
+        return Err(Issue::new(400, "this search names no agenda", fix));
     }
     Ok(Selection::Bookings(asked))
 }
 
 fn chart(program: &Program, kind: &str, query: &Query) -> Result<Selection, Issue> {
-    query.get("patient").ok_or_else(|| Issue::new(400, "this search names no chart", "add patient=ID"))?;
+    let (patient_id, identifiers) = (query.patient()?, query.tokens("identifier"));
+    if patient_id.is_empty() && (kind != "DocumentReference" || identifiers.is_empty()) {
+        return Err(Issue::new(400, "this search names no chart", "add patient=ID"));
+    }
     Ok(Selection::Chart(v1::ChartSelection {
-        patient_id: query.id("patient", "Patient", None)?,
+        patient_id,
+        identifiers,
+        statuses: query.tokens("status"),
+        clinical_statuses: query.tokens("clinical-status"),
+        newest_first: query.is_newest_first()?,
         r#type: kind.to_owned(),
         date: query.range("date", &program.own_zone())?,
         codes: query.tokens("code"),
@@ -130,7 +165,7 @@ async fn select(program: &Program, selection: Selection, query: &Query) -> Resul
     }
     let mut warnings = gap_sentences(Lang::En, &page.gaps, &|ms| format_rfc3339(ms).unwrap_or_default());
     let other_forms = "The chart has more records of this kind in free text. \
-        Search without code and category, and also search DocumentReference.";
+        Search without code, category and status, and also search DocumentReference.";
     warnings.extend(page.has_other_forms.then(|| other_forms.to_owned()));
     let incomplete = page.incomplete_patient_ids.iter().filter_map(|id| Id::from_wire(id).ok());
     warnings.extend(

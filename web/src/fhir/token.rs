@@ -36,10 +36,12 @@ pub(super) async fn answer(
     }
     let basic =
         credentials(head, "basic").and_then(|text| String::from_utf8(BASE64.decode(text.as_bytes()).ok()?).ok());
-    let posted = (fields.get("client_id"), fields.get("client_secret"));
-    let (id, sent) = basic.as_deref().and_then(|pair| pair.split_once(':')).unwrap_or(posted);
+    // RFC 6749 form-encodes both parts.
+    let basic = basic.map(|pair| format!("client_id={}", pair.replacen(':', "&client_secret=", 1)));
+    let fields = basic.map_or(fields, |form| Fields::parse(form.as_bytes(), ""));
+    let (id, sent) = (fields.get("client_id"), fields.get("client_secret"));
     let token = format!("{id}.{}", secret()?);
-    let _turn = access.strangers.enter().await?;
+    let _turn = access.strangers.enter(id.as_bytes()).await?;
     let request = v1::IssueTokenRequest { secret: format!("{id}.{sent}"), token: token.clone() };
     match nodes.issue_token(request).await.map_err(Issue::from) {
         Ok(issued) => {

@@ -14,18 +14,21 @@ use axum::body::Bytes;
 use futures_util::TryStreamExt as _;
 use jiff::civil::{Date, Time};
 use plantao_client::Id;
+use plantao_client::clinical::file_named_by;
 use plantao_client::id::{LabelKind, id_for_label};
 use plantao_client::images::{KIND_OF_TERM, NewDocument};
+use plantao_client::readable::Summary;
 use plantao_client::services::{FRESHEST, LOCAL};
 use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1::{self, Purpose, list_files_request::Of};
 use std::collections::BTreeSet;
 
 /// Purpose, its value in forms, and its caption.
-const PURPOSES: [(Purpose, &str, &str); 6] = [
+const PURPOSES: [(Purpose, &str, &str); 7] = [
     (Purpose::Treatment, "tratamento", "Tratamento"),
     (Purpose::ClinicalImages, "fotos", "Fotos para o tratamento"),
     (Purpose::Publication, "publicacao", "Publicar fotos, como as de antes e depois"),
+    (Purpose::Privacy, "dados", "Uso de dados pessoais (LGPD)"),
     (Purpose::Sharing, "unidades", "Compartilhar entre as unidades"),
     (Purpose::Research, "pesquisa", "Pesquisa e ensino"),
     (Purpose::Marketing, "divulgacao", "Mensagens de divulgação"),
@@ -40,6 +43,8 @@ struct Row {
     state: &'static str,
     tone: &'static str,
     terms: Vec<Shown>,
+    /// The titles of the files inside its document.
+    inline_terms: Vec<String>,
     /// Only the unit that keeps a consent adds its term. The patient may withdraw it in any unit.
     may_attach: bool,
     may_revoke: bool,
@@ -115,12 +120,25 @@ impl Row {
         if consent.valid_until_ms != 0 {
             period += &format!(" até {}", files::day(visit, consent.valid_until_ms - 1));
         }
-        let is_its_term = |file: &&v1::File| file.stored.as_ref().is_some_and(|it| it.consent_id == consent.id);
+        let sent: serde_json::Value = serde_json::from_slice(&consent.document).unwrap_or_default();
+        let source = [&sent["sourceAttachment"]["url"], &sent["sourceReference"]["reference"]]
+            .into_iter()
+            .find_map(file_named_by);
+        let is_its_term = |file: &&v1::File| {
+            file.stored
+                .as_ref()
+                .is_some_and(|it| it.consent_id == consent.id || source.is_some_and(|id| it.id == id.to_wire()))
+        };
         let (state, tone) = state(&consent);
         Self {
             id: id_text(&consent.id),
             purposes: named.map(|(.., caption)| *caption).collect::<Vec<_>>().join(" · "),
             terms: documents.iter().filter(is_its_term).map(|file| Shown::of(visit, file.clone())).collect(),
+            inline_terms: Summary::of("", &consent.document, 0, &visit.zone)
+                .files
+                .into_iter()
+                .map(|it| it.title)
+                .collect(),
             may_revoke: !consent.revoked && visit.is_clinician() && visit.can_write(),
             may_attach: !consent.revoked && visit.is_clinician() && files::may_write_in(visit, &consent.unit_id),
             period,
@@ -200,7 +218,14 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
 
 async fn page(visit: &Visit) -> Answer {
     let (fields, patient_id) = (&visit.call.fields, visit.call.fields.id("paciente")?);
-    let consents = list(visit, patient_id.clone(), LOCAL).await?;
+    let mut consents = list(visit, patient_id.clone(), LOCAL).await?;
+    for consent in &mut consents {
+        match document(visit, consent.id.clone()).await {
+// Another unit keeps it.
+Err(problem) if problem.status == axum::http::StatusCode::FORBIDDEN => {}
+found => consent.document = found?,
+}
+    }
     let patient = patients::get(visit, patient_id.clone()).await?;
     let of = Some(Of::DocumentsOfPatientId(patient_id));
     let request = v1::ListFilesRequest { read: Some(LOCAL), of, ..Default::default() };
@@ -213,6 +238,15 @@ async fn page(visit: &Visit) -> Answer {
         rows: consents.into_iter().map(|consent| Row::of(visit, consent, &documents)).collect(),
     };
     visit.page("Pacientes", &page)
+}
+
+async fn document(visit: &Visit, consent_id: Bytes) -> Result<Bytes, Problem> {
+    let found = visit.cluster.get_consent(v1::GetConsentRequest { read: Some(LOCAL), consent_id }).await?;
+    Ok(found.consent.unwrap_or_default().document)
+}
+
+pub(super) async fn inline_term(visit: Visit) -> Answer {
+    super::record::download(&visit, &document(&visit, visit.call.fields.id("id")?).await?)
 }
 
 /// Takes a new consent or, if the form names one, adds its signed term.

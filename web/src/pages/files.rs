@@ -81,6 +81,10 @@ impl Shown {
         matches!(self.stored.media_type(), MediaType::Tiff | MediaType::Bmp | MediaType::Dicom)
     }
 
+    pub(super) fn replacement(&self) -> Option<Id> {
+        Id::from_wire(&self.stored.replaced_by_id).ok()
+    }
+
     pub(super) fn title(&self) -> &str {
         if self.stored.name.is_empty() { &self.kind } else { &self.stored.name }
     }

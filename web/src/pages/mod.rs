@@ -129,6 +129,7 @@ pub(crate) fn all() -> Router<Arc<App>> {
         .route("/documentos", get_post(documents::show, documents::add))
         .route("/documento", get(viewer::show))
         .route("/arquivo", get_post(images::download, files::change))
+        .route("/termos/arquivo", get(consents::inline_term))
         .route("/termos", get_post(consents::show, consents::add))
         .route("/revogar", post(consents::revoke))
         .route("/importar", get_post(import::show, import::receive))

@@ -196,7 +196,14 @@ async fn write(visit: &Visit) -> Result<String, Problem> {
     }
     let (corrected, reason) = (corrected(visit, &head, &document)?, typed_reason(fields, "motivo")?);
     if corrected != document {
-        let request = v1::AmendRecordRequest { header: None, record_id, seen_version, reason, document: corrected };
+        let request = v1::AmendRecordRequest {
+            header: None,
+            record_id,
+            seen_version,
+            reason,
+            document: corrected,
+            authored_ms: None,
+        };
         visit.note(cluster.amend_record(request).await?);
     } else if head.version == seen_version {
         return Err(Problem::invalid("A correção é igual ao que já está no prontuário."));
@@ -236,11 +243,13 @@ pub(super) fn within_limit(document: Vec<u8>) -> Result<Bytes, Problem> {
     Ok(document.into())
 }
 
-/// Always a download: nothing that was stored in a record may run as a page.
 pub(super) async fn file(visit: Visit) -> Answer {
-    let fields = &visit.call.fields;
-    let record = version(&visit, fields.parsed("versao")?).await?;
-    let files = Summary::of("", &record.document, 0, &visit.zone).files;
+    download(&visit, &version(&visit, visit.call.fields.parsed("versao")?).await?.document)
+}
+
+/// One attachment of a document. Always a download: nothing that a sender has stored may run as a page.
+pub(super) fn download(visit: &Visit, document: &[u8]) -> Answer {
+    let (fields, files) = (&visit.call.fields, Summary::of("", document, 0, &visit.zone).files);
     let file = files.into_iter().nth(fields.parsed("n")?).ok_or_else(Problem::not_found)?;
     let (media_type, ending) = file.format();
     let disposition = format!("attachment; filename=registro.{ending}");

@@ -76,7 +76,7 @@ pub(super) async fn show(visit: Visit) -> Answer {
     let (earlier, later) = (neighbour(-1), neighbour(1));
     let with_remarks = |file: Shown| {
         let stored = opened.iter().find(|image| image.id == file.stored.id)?.clone();
-        Some(Shown { stored, ..file })
+        Some(Shown { stored: v1::Image { replaced_by_id: file.stored.replaced_by_id.clone(), ..stored }, ..file })
     };
     let mut files: Vec<Shown> = all.into_iter().filter_map(with_remarks).collect();
     // Photographs with a typed date have no order within their day.

@@ -164,7 +164,7 @@ pub(in crate::cmd) async fn store(
     let calls = session.cluster()?;
     // With the digest in its intent, an upload that was interrupted cannot be continued with another file.
     let sha256 = images::digest(&paper.source).await.map_err(|error| put_failure(&paper.path, error.into()))?;
-    let options = PutOptions { patience, sha256: Some(sha256), is_there: false };
+    let options = PutOptions { patience, sha256: Some(sha256), is_there: false, document: Default::default() };
     let bar = Bar::new(session, paper.source.bytes());
     let is_taken = |error: &PutError| error.code().is_some_and(|code| CODES_OF_TAKEN_ID.contains(&code));
     let mut nth = 0;

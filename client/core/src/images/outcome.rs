@@ -19,12 +19,14 @@ pub struct PutOptions {
     pub sha256: Option<[u8; 32]>,
     /// `upload_id` is that of the image, which is there: only its SHA-256 is compared, on the node.
     pub is_there: bool,
+    /// A FHIR `DocumentReference` to keep with the file; may be empty.
+    pub document: bytes::Bytes,
 }
 
 impl Default for PutOptions {
     /// Two minutes outlast a failover and the restart of a node.
     fn default() -> Self {
-        Self { patience: Duration::from_secs(120), sha256: None, is_there: false }
+        Self { patience: Duration::from_secs(120), sha256: None, is_there: false, document: bytes::Bytes::new() }
     }
 }
 

@@ -111,6 +111,7 @@ impl Cluster {
             taken_ms: image.taken_ms,
             name: image.name.clone(),
             remarks: image.remarks.clone(),
+            document: options.document.clone(),
             ..Default::default()
         };
         let file = Described { id: image.image_id, first_upload: image.upload_id, description };
@@ -138,6 +139,7 @@ impl Cluster {
             taken_ms: document.date_ms,
             name: document.name.clone(),
             remarks: document.remarks.clone(),
+            document: options.document.clone(),
             ..Default::default()
         };
         let file = Described { id: document.id, first_upload: upload_id(document.id), description };

@@ -31,7 +31,7 @@ pub(super) fn consent(resource: &Resource<'_>, index: &Index, document: Bytes) -
     let start =
         [period.text("start"), fields.text("dateTime"), fields.text("date")].into_iter().find(|it| !it.is_empty());
     let (valid_from, valid_until) = (start.as_deref().and_then(start_of), end_of(&period.text("end")));
-    let Reading { mut purposes, is_in_words, is_unclear } = purposes(fields, &provision);
+    let Reading { mut purposes, is_in_words, is_unclear, assumed } = purposes(fields, &provision);
     let id = resource.id();
     let answer = match fields.text("status").as_ref() {
         "inactive" => Answer::Withdrawn,
@@ -51,12 +51,23 @@ pub(super) fn consent(resource: &Resource<'_>, index: &Index, document: Bytes) -
     if is_in_words && matches!(answer, Answer::Doubtful(_)) && !is_only_treatment(&purposes) {
         purposes.push(Purpose::ClinicalImages);
     }
+    let treatments = purposes.iter().filter(|purpose| **purpose == Purpose::Treatment).count();
+    let is_treatment_assumed = purposes.is_empty() || (assumed > 0 && assumed == treatments);
     if purposes.is_empty() {
         purposes.push(Purpose::Treatment);
     }
     purposes.sort_unstable();
     purposes.dedup();
-    Ok(Consent { id: id.unwrap_or_default(), patient, answer, purposes, valid_from, valid_until, document })
+    Ok(Consent {
+        id: id.unwrap_or_default(),
+        patient,
+        answer,
+        purposes,
+        is_treatment_assumed,
+        valid_from,
+        valid_until,
+        document,
+    })
 }
 
 fn has_limits(fields: &Object<'_>, provision: &Object<'_>) -> bool {
@@ -129,7 +140,7 @@ fn purposes(fields: &Object<'_>, provision: &Object<'_>) -> Reading {
     }
     // Words say what the patient signed. The scope beside them is only there because FHIR demands one.
     if reading.is_in_words && !scope.is_in_words {
-        scope.purposes.clear();
+        (scope.purposes, scope.assumed) = (Vec::new(), 0);
     }
     reading.and(scope)
 }

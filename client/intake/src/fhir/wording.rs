@@ -67,6 +67,8 @@ pub(super) struct Reading {
     pub(super) purposes: Vec<Purpose>,
     pub(super) is_in_words: bool,
     pub(super) is_unclear: bool,
+    /// How often `purposes` has treatment only for the scope `patient-privacy`.
+    pub(super) assumed: usize,
 }
 
 impl Reading {
@@ -74,6 +76,7 @@ impl Reading {
         self.purposes.extend(other.purposes);
         self.is_in_words |= other.is_in_words;
         self.is_unclear |= other.is_unclear;
+        self.assumed += other.assumed;
         self
     }
 }
@@ -86,12 +89,13 @@ pub(super) fn read_code(code: &str) -> Option<Reading> {
         "sharing" => Purpose::Sharing,
         "research" | "HRESCH" => Purpose::Research,
         "publication" => Purpose::Publication,
+        "privacy" => Purpose::Privacy,
         "HMARKT" | "marketing" | "marketing-images" => Purpose::Marketing,
         // LOINC's "patient consent" and "privacy policy acknowledgement", and HL7's "notice of privacy practices".
         "59284-0" | "57016-8" | "npp" => return Some(Reading::default()),
         _ => return None,
     };
-    Some(Reading { purposes: vec![purpose], ..Reading::default() })
+    Some(Reading { purposes: vec![purpose], assumed: usize::from(code == "patient-privacy"), ..Reading::default() })
 }
 
 pub(super) fn read_words(text: &str) -> Reading {
@@ -110,7 +114,7 @@ pub(super) fn read_words(text: &str) -> Reading {
         purposes.push(Purpose::Treatment);
     }
     is_unclear |= purposes.is_empty() && !words.0.split_whitespace().all(|word| GENERAL.contains(&word));
-    Reading { is_in_words: !purposes.is_empty(), purposes, is_unclear }
+    Reading { is_in_words: !purposes.is_empty(), purposes, is_unclear, assumed: 0 }
 }
 
 /// Whether a code or a text refuses, withdraws or restricts.

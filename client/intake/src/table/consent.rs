@@ -118,7 +118,16 @@ pub(super) fn take(fields: &mut Fields, who: &Who) -> Option<Item> {
     let id = if who.id.is_empty() || id.len() > ID_BYTES_MAX || !is_registration { String::new() } else { id };
     let document = kept.append_to(&document::to_bytes(consent_resource(who, answer, valid_from)));
     let purposes = vec![Purpose::ClinicalImages];
-    Some(Item::Consent(Consent { id, patient: who.clone(), answer, purposes, valid_from, valid_until: None, document }))
+    Some(Item::Consent(Consent {
+        id,
+        patient: who.clone(),
+        answer,
+        purposes,
+        is_treatment_assumed: false,
+        valid_from,
+        valid_until: None,
+        document,
+    }))
 }
 
 /// "Não autoriza fotos" in a column of free text. The first such sentence counts.

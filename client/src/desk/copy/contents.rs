@@ -242,6 +242,7 @@ impl Contents {
             from_ms: consent.valid_from_ms,
             end_ms: Some(consent.valid_until_ms).filter(|ms| *ms != 0),
             is_revoked: consent.revoked,
+            document: &consent.document,
         };
         self.lists.add("records", fhir::consent(&own.to_string(), &row), archive)?;
         let place = self.directory.place(unit);

@@ -5,9 +5,9 @@
 //! 43 appointment[16] | version u32    AppointmentVersionRow
 //! 44 restore[16]                      RestoreRow
 //! ```
-//! The document is in the booking alone, because it never changes.
+//! The first document is in the booking alone.
 
-use super::{AppointmentRow, Service};
+use super::{AppointmentRow, Correction};
 use crate::agenda::Slot;
 use crate::id::{ActorId, AppointmentId, RestoreId, UnitId};
 use crate::level;
@@ -54,13 +54,16 @@ pub struct AppointmentVersionRow {
     pub from_version: Option<u32>,
     /// The service, if it was corrected up to this version.
     #[n(9)]
-    pub service: Option<Service>,
+    pub service: Option<Correction>,
     /// When the patient promised to come.
     #[n(10)]
     pub confirmed_at: Option<ClusterTime>,
     /// When a unit that was cut off took the change; `at` is the time of its delivery.
     #[n(11)]
     pub made_at: Option<ClusterTime>,
+    /// The document, if it was corrected up to this version.
+    #[n(12)]
+    pub document: Option<Correction>,
 }
 
 impl AppointmentVersionRow {
@@ -82,6 +85,7 @@ impl AppointmentVersionRow {
             service: row.service.clone(),
             confirmed_at: row.confirmed_at,
             made_at: None,
+            document: row.document.clone(),
         }
     }
 }

@@ -36,7 +36,7 @@ fn commands_of([kind, whom, n, a, b]: [u8; 5]) -> (u8, Vec<Command>) {
         2 => vec![Command::MoveAppointment { appointment: appointment(n), seen_version, slot, overlap: encaixe() }],
         3 => vec![state(n, seen_version, [AppointmentState::Arrived, AppointmentState::Cancelled][usize::from(a % 2)])],
         4 | 5 => vec![add_record(n, whom, 1)],
-        6 => vec![Command::AmendRecord { record: record(n), seen_version, reason, content }],
+        6 => vec![Command::AmendRecord { record: record(n), seen_version, reason, content, authored_at: None }],
         7 => vec![grant(n, whom, 1)],
         8 => vec![Command::RevokeConsent { consent: consent(n), seen_version, reason }],
         9 => vec![Command::AmendPatient {

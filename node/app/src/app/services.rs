@@ -124,7 +124,7 @@ impl App {
 
     fn keep_locks(&mut self, config: &Config, outages: Outages, pages: Pages) -> Locks {
         let parts = LockParts {
-pages,
+            pages,
             requests: self.requests.clone(),
             outages,
             us: self.core.affiliation(),

@@ -274,6 +274,7 @@ mod tests {
             bytes: 1,
             taken_at: at(NOW),
             content: Sealed(vec![1]),
+            tokens: None,
         };
         Command::OpenUpload { upload: upload(1), image, placement: placement.to_vec(), lease_ms: 60_000 }
     }

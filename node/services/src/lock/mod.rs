@@ -25,8 +25,8 @@ pub(crate) use orders::Survey;
 pub use own::BoxState;
 pub use settings::LockSettings;
 
-use crate::monitoring::pages::Pages;
 use crate::monitoring::outages::Outages;
+use crate::monitoring::pages::Pages;
 use plantao_client_core::identity::Identity;
 use plantao_client_core::lock::KeyFolder;
 use plantao_client_core::time::unix_ms;

@@ -118,7 +118,10 @@ impl Pages {
 
     /// Returns when each page that is running has called again, and has had time to act on the answer.
     pub(crate) async fn next_calls(&self) {
-        let (before, running) = { let known = self.known(); (known.calls, known.states()) };
+        let (before, running) = {
+            let known = self.known();
+            (known.calls, known.states())
+        };
         for (address, _) in running.iter().filter(|(_, state)| *state == PageState::Calling) {
             while self.known().pages.get(address).is_some_and(|page| page.last_call <= before) {
                 sleep(TICK).await;

@@ -45,6 +45,7 @@ pub(super) async fn write_featured(here: &Unit, there: &Unit, patient: Id) -> an
         seen_version: 1,
         reason: "lado trocado".into(),
         document: about(patient, session("esquerda")).into(),
+        authored_ms: None,
     };
     there.clinician.amend_record(correction).await?;
     illustrate(here, patient).await

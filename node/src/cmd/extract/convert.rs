@@ -1,9 +1,12 @@
 //! Rows and opened content as the values that the client library turns into FHIR and tables.
 
 use crate::requests::DemographicsContent;
+use crate::requests::ImageContent;
 use plantao_client::time::format_rfc3339;
 use plantao_client::{Id, fhir};
+use plantao_domain::ImageId;
 use plantao_domain::command::{AppointmentState, Purpose};
+use plantao_domain::rows::ImageRow;
 use plantao_domain::rows::{ConsentRow, RecordRow};
 use plantao_domain::{ClusterTime, PatientId};
 use plantao_proto::public::v1;
@@ -32,7 +35,7 @@ pub(super) fn record(record: &str, row: &RecordRow, document: &[u8]) -> String {
     fhir::record(record, &row, document)
 }
 
-pub(super) fn consent(consent: &str, row: &ConsentRow) -> Value {
+pub(super) fn consent(consent: &str, row: &ConsentRow, document: &[u8]) -> Value {
     let purposes: Vec<_> = row.purposes.iter().map(purpose).collect();
     let row = fhir::Consent {
         patient: id(row.patient),
@@ -40,8 +43,22 @@ pub(super) fn consent(consent: &str, row: &ConsentRow) -> Value {
         from_ms: row.valid_from.millis(),
         end_ms: row.revoked_at.into_iter().chain(row.valid_until).min().map(ClusterTime::millis),
         is_revoked: row.revoked_at.is_some(),
+        document,
     };
     fhir::consent(consent, &row)
+}
+
+/// `path` leads to its bytes.
+pub(super) fn file(file: ImageId, row: &ImageRow, about: &ImageContent, newer: Option<ImageId>, path: &str) -> Value {
+    let described = v1::Image {
+        kind: row.kind.clone(),
+        taken_ms: row.taken_at.millis(),
+        name: about.name.clone(),
+        document: about.document().to_vec().into(),
+        replaced_by_id: newer.map(|newer| newer.as_bytes().to_vec().into()).unwrap_or_default(),
+        ..Default::default()
+    };
+    fhir::file(&file.to_string(), id(row.patient.unwrap_or_default()), &described, path)
 }
 
 pub(super) const fn purpose(purpose: &Purpose) -> v1::Purpose {
@@ -52,6 +69,7 @@ pub(super) const fn purpose(purpose: &Purpose) -> v1::Purpose {
         Purpose::Research => v1::Purpose::Research,
         Purpose::Marketing => v1::Purpose::Marketing,
         Purpose::Publication => v1::Purpose::Publication,
+        Purpose::Privacy => v1::Purpose::Privacy,
     }
 }
 

@@ -20,7 +20,7 @@ use plantao_client::id::{LabelKind, id_for_label};
 use plantao_client::import::essence;
 use plantao_client::import::{Carried, NETWORK_LABEL, is_fhir_id};
 use plantao_client::time::TIME_MS_MIN;
-use plantao_domain::command::{AppointmentState, Sealed, Slot};
+use plantao_domain::command::{AppointmentState, Sealed};
 use plantao_domain::imports::Subject;
 use plantao_domain::outcome::Resource;
 use plantao_domain::rows::{
@@ -257,12 +257,13 @@ impl<'a> Walk<'a> {
             (self.plain.view(), row.patient, row.slot, AppointmentId::from_bytes(id));
         let (person, _) =
             self.person(patient, rows::patient(view, patient)?.context("the patient is missing")?.version)?;
-        let stored = self.plain.of_patient(patient, &id, 1, Kind::Appointment, &row.content)?;
-        let resource = |walk: &Self, slot: Slot, state, corrected: Option<&rows::Service>| {
-            let open = |service: &rows::Service| {
-                walk.plain.of_patient(patient, &id, service.version, Kind::Appointment, &service.text)
-            };
-            let service = corrected.map(open).transpose()?;
+        let open = |walk: &Self, (version, frame): (u32, &Sealed)| {
+            walk.plain.of_patient(patient, &id, version, Kind::Appointment, frame)
+        };
+        let stored = open(self, row.document_frame(row.document.as_ref()))?;
+        let resource = |walk: &Self, then: &rows::AppointmentVersionRow| {
+            let slot = then.slot;
+            let service = then.service.as_ref().map(|it| open(walk, (it.version, &it.text))).transpose()?;
             let practitioner = &walk.named(prefix::PRACTITIONER, slot.practitioner.as_bytes())?.fhir_id;
             let room = &walk.named(prefix::ROOM, slot.room.as_bytes())?.fhir_id;
             let booking = fhir::Booking {
@@ -271,15 +272,15 @@ impl<'a> Walk<'a> {
                 room,
                 start_ms: slot.interval.start.millis(),
                 end_ms: slot.interval.end.millis(),
-                state: convert::state(state),
-                document: &stored,
+                state: convert::state(then.state),
+                document: &open(walk, row.document_frame(then.document.as_ref()))?,
                 service: service.as_deref().map(Vec::as_slice),
             };
             anyhow::Ok(fhir::appointment(&uuid(id), &booking))
         };
         let (document, now) = (
             Document { folder: "appointments", id, patient, kind: "Appointment", version: row.version },
-            fhir::confirmed(resource(self, slot, row.state, row.service.as_ref())?, row.confirmed_at.is_some())
+            fhir::confirmed(resource(self, &rows::AppointmentVersionRow::of(row))?, row.confirmed_at.is_some())
                 .to_string(),
         );
         self.current(&document, if stored.is_empty() { now.as_bytes() } else { &stored })?;
@@ -320,11 +321,7 @@ impl<'a> Walk<'a> {
             let Some(then) = rows::appointment_version(view, appointment, version)? else { continue };
             let change =
                 Change { at: then.at, by: then.by, reason: Some(then.reason_version).zip(then.reason.as_ref()) };
-            self.version(
-                &Document { version, ..document },
-                &change,
-                resource(self, then.slot, then.state, then.service.as_ref())?.to_string().as_bytes(),
-            )?;
+            self.version(&Document { version, ..document }, &change, resource(self, &then)?.to_string().as_bytes())?;
         }
         Ok(())
     }
@@ -340,7 +337,7 @@ impl<'a> Walk<'a> {
         if let Some(imported) = self.imported(Subject::Consent(ConsentId::from_bytes(id)))? {
             self.origin(Subject::Consent(ConsentId::from_bytes(id)), imported, None, &[Sha256::digest(&bytes).into()])?;
         }
-        Ok(self.out.line("records.ndjson", convert::consent(&uuid(id), row))?)
+        Ok(self.out.line("records.ndjson", convert::consent(&uuid(id), row, &bytes))?)
     }
 
     fn record(&mut self, id: [u8; 16], row: &RecordRow) -> Result<()> {

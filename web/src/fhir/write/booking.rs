@@ -1,21 +1,20 @@
-//! An `Appointment` as the steps that lead to it: book, move, change the service, confirm, and change the state.
+//! An `Appointment` as the steps that lead to it: book, move, change the service, confirm, change the state, and keep the rest.
 
 use super::{Change, Planning, REASON, check_same_patient, patient_id};
 use crate::fhir::issue::Issue;
 use plantao_client::fhir::served::{self, Members};
 use plantao_client::id::{LabelKind, id_of};
 use plantao_client::import::booking_state;
-use plantao_client::import::intake::{Booking, CONFIRMED_URL, Mention, Status, values};
+use plantao_client::import::intake::{Booking, Mention, Status, values};
 use plantao_client::time::parse_rfc3339;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::AppointmentState;
 use plantao_proto::public::v1::amend_appointment_request::Amendment;
 use plantao_proto::public::v1::batch_write::Write;
 use plantao_proto::public::v1::selected::Content;
-use serde_json::Value;
 
-/// The members that the rows hold. The others stay as they were booked.
-const IN_ROWS: [&str; 7] = ["meta", "status", "start", "end", "minutesDuration", "participant", "cancelationReason"];
+/// Version 0.3.0 ignored a change of these, so a network that is not yet upgraded must not refuse one.
+const ONCE_IGNORED: [&str; 5] = ["meta", "participant", "cancelationReason", "serviceType", "description"];
 const REASON_CHARS_MAX: usize = 500;
 
 /// A booking, as the writes so far leave it.
@@ -66,6 +65,10 @@ pub(super) async fn change(planning: &Planning<'_>, said: Booking) -> Result<Cha
             "set the status to cancelled",
         ));
     }
+    let is_over = |state| matches!(state, AppointmentState::Cancelled | AppointmentState::NoShow);
+    if is_over(steps.booking.state()) && !is_over(state) {
+        steps.enter(AppointmentState::Booked, REASON);
+    }
     steps.move_to(slot);
     if said.service != steps.booking.service {
         steps.amend(Amendment::Service(said.service));
@@ -78,14 +81,10 @@ pub(super) async fn change(planning: &Planning<'_>, said: Booking) -> Result<Cha
         steps.enter(AppointmentState::Arrived, REASON);
     }
     steps.enter(state, sent.get("cancelationReason")["text"].as_str().unwrap_or(REASON));
-    let after = Content::Appointment(steps.booking);
     if let Some(before) = planning.current {
-        check_other_members(
-            &Members::parse(&planning.document),
-            [before, &after].map(|one| served::members("Appointment", one)),
-        )?;
+        steps.keep_other_members(planning, &served::members("Appointment", before))?;
     }
-    Ok(Change { writes: steps.writes, after })
+    Ok(Change { writes: steps.writes, after: Content::Appointment(steps.booking) })
 }
 
 fn other_participants() -> Issue {
@@ -111,29 +110,6 @@ async fn slot(planning: &Planning<'_>, said: &Booking) -> Result<v1::Slot, Issue
     let (practitioner_id, room_id) =
         (id_of(LabelKind::Practitioner, practitioner).to_wire(), id_of(LabelKind::Room, room).to_wire());
     Ok(v1::Slot { unit_id: planning.program.unit_of_room(&room_id).await?, practitioner_id, room_id, start_ms, end_ms })
-}
-
-/// Each member must be sent as it reads before or after the update. Anything else would be dropped.
-fn check_other_members(sent: &Members, readings: [Members; 2]) -> Result<(), Issue> {
-    let member = |members: &Members, name| match members.get(name) {
-        Value::Array(items) => Vec::from_iter(items.into_iter().filter(|item| item["url"] != CONFIRMED_URL)),
-        Value::Null => Vec::new(),
-        value => vec![value],
-    };
-    // A corrected service replaces both of its members, with their codes.
-    let [before, after] = readings.each_ref().map(|reading| reading.get("serviceType"));
-    let is_service_echo = |name| match name {
-        "serviceType" => before != after || sent.raw(name).is_none(),
-        _ => name == "description" && sent.raw(name).is_none(),
-    };
-    let mut names =
-        sent.names().chain(readings[0].names()).filter(|name| !IN_ROWS.contains(name) && !is_service_echo(*name));
-    match names.find(|name| readings.iter().all(|reading| member(reading, name) != member(sent, name))) {
-        Some(name) => {
-            Err(Issue::unchangeable(name, "change only start, end, participant, status and serviceType.text"))
-        }
-        None => Ok(()),
-    }
 }
 
 impl Steps {
@@ -162,11 +138,32 @@ impl Steps {
         match &amendment {
             Amendment::Service(service) => self.booking.service.clone_from(service),
             Amendment::Confirmed(is_confirmed) => self.booking.confirmed = *is_confirmed,
+            Amendment::Document(document) => self.booking.document.clone_from(document),
         }
         let (appointment_id, seen_version) = self.next();
         let request =
             v1::AmendAppointmentRequest { header: None, appointment_id, seen_version, amendment: Some(amendment) };
         self.writes.push(Write::AmendAppointment(request));
+    }
+
+    /// Replaces the document, unless the booking already reads as it was sent.
+    fn keep_other_members(&mut self, planning: &Planning<'_>, before: &Members) -> Result<(), Issue> {
+        let mut sent = Members::parse(&planning.document);
+        // A description that only repeats the former service must not contradict the new one.
+        if sent.get("description").as_str().is_some_and(|text| before.get("serviceType")[0]["text"] == text) {
+            sent.set("description", &Some(self.booking.service.as_str()).filter(|it| !it.is_empty()).into());
+        }
+        let document = axum::body::Bytes::from(sent.json());
+        let [kept, wanted] = [self.booking.document.clone(), document.clone()].map(|document| {
+            served::members("Appointment", &Content::Appointment(v1::Appointment { document, ..self.booking.clone() }))
+        });
+        let counts = |name: &&str| planning.program.is_upgraded() || !ONCE_IGNORED.contains(name);
+        let changed = kept.names().chain(wanted.names()).filter(counts).find(|name| kept.get(name) != wanted.get(name));
+        if let Some(name) = changed {
+            planning.program.require_upgrade(422, &format!("a change of {name}"))?;
+            self.amend(Amendment::Document(document));
+        }
+        Ok(())
     }
 
     fn enter(&mut self, state: AppointmentState, reason: &str) {

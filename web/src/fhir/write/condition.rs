@@ -1,15 +1,18 @@
 //! The conditional create of a patient: it finds the one who has an identifier, or derives the id that racing requests share.
+//! An erasure leaves only the id, so a derived id also keeps a program that sends all its patients again from bringing one back.
 
 use super::{NOT_ONE_PERSON, Sent, Target, patient, sent};
 use crate::fhir::issue::Issue;
 use crate::fhir::program::{Program, Stored};
 use data_encoding::HEXLOWER;
+use futures_util::future::try_join_all;
 use plantao_client::Id;
 use plantao_client::images::sha256_of;
 use plantao_client::import::intake::Item;
-use plantao_client::import::{SharedKey, is_same_person};
+use plantao_client::import::{SharedKey, is_cpf_system, is_same_person};
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::words::fold;
+use plantao_proto::fhir::IDENTIFIERS_MAX;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::select_request::Selection;
 use plantao_proto::public::v1::selected::Content;
@@ -18,22 +21,19 @@ use serde_json::{Value, json};
 /// How many patients may have had one identifier, one after another.
 const HOLDERS_MAX: u32 = 8;
 
-/// What the id of a new patient follows from.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Label {
-    Identifier,
-    /// A transaction writes its records before it learns who won a race. They must not reach the chart of another person.
-    IdentifierAndPerson,
+pub(super) enum Form {
+    Alone,
+    Transaction,
 }
 
 pub(super) async fn target(
     program: &Program,
     sent: &Sent,
     asked: &v1::PatientSelection,
-    label: Label,
+    form: Form,
 ) -> Result<Target, Issue> {
-    let Item::Patient(said) = sent::item(sent.members.json().as_bytes())? else { return Err(Issue::not_found()) };
-    let person = patient::demographics(said, Default::default());
+    let person = person_of(sent)?;
     let identifier = own_identifier(sent, &person, asked).ok_or_else(|| {
         Issue::new(
             400,
@@ -41,26 +41,62 @@ pub(super) async fn target(
             "add it, so that a repetition finds the patient",
         )
     })?;
-    let who = (label == Label::IdentifierAndPerson).then(|| [fold(&person.name), person.birth_date.clone()]);
-    let digest = sha256_of(json!([program.unit().as_deref(), identifier, who]).to_string().as_bytes());
+    // A node of version 0.3.0 writes a transaction's records also after a lost race, so they must not share an id with another person.
+    let who = (form == Form::Transaction && !program.is_upgraded()).then_some(&person);
     for holder in 0..HOLDERS_MAX {
         if let Some(found) = search(program, &person, asked).await? {
             return Ok(found);
         }
-        let labels = [format!("fhir#{}#{holder}", HEXLOWER.encode(&digest[..16]))];
-        let id = program.cluster.patient_ids(&labels, LINEARIZABLE).await?.pop().ok_or_else(Issue::unavailable)?;
-        match program.find("Patient", id).await {
-            Ok(None) => return Ok(Target { id, stored: None }),
-            Ok(Some(_)) => {}
-            // A program that sends all its patients again must not bring an erased one back.
-            Err(issue) if issue.status == 410 => {
-                let fix = "delete your copy; if the person has returned, register them with a PUT and a new UUID";
-                return Err(Issue::new(410, "the patient who had this identifier was erased", fix));
-            }
-            Err(issue) => return Err(issue),
+        if let Some(id) = free_id(program, sent, &person, label(program, &identifier, who, holder)).await? {
+            return Ok(Target { id, stored: None });
         }
     }
     Err(Issue::new(422, "too many patients have had this identifier", "create this one with a PUT"))
+}
+
+/// Without a condition, an identifier may be a whole family's. So the id also follows from the person.
+pub(super) async fn unconditional(program: &Program, sent: &Sent) -> Result<Target, Issue> {
+    let person = person_of(sent)?;
+    let Some(first) = identifiers(sent, &person).into_iter().next() else { return Target::fresh() };
+    let id = free_id(program, sent, &person, label(program, &first, Some(&person), 0)).await?;
+    id.map_or_else(Target::fresh, |id| Ok(Target { id, stored: None }))
+}
+
+fn person_of(sent: &Sent) -> Result<v1::Demographics, Issue> {
+    let Item::Patient(said) = sent::item(sent.members.json().as_bytes())? else { return Err(Issue::not_found()) };
+    Ok(patient::demographics(said, Default::default()))
+}
+
+fn identifiers(sent: &Sent, person: &v1::Demographics) -> Vec<Value> {
+    let listed = sent.members.get("identifier");
+    let listed = listed.as_array().into_iter().flatten().take(IDENTIFIERS_MAX);
+    let own = listed
+        .filter(|one| !one["system"].as_str().is_some_and(is_cpf_system))
+        .map(|one| json!([one["system"], one["value"]]));
+    own.chain((!person.cpf.is_empty()).then(|| json!(["cpf", person.cpf]))).collect()
+}
+
+fn label(program: &Program, identifier: &Value, person: Option<&v1::Demographics>, holder: u32) -> String {
+    let who = person.map(|person| [fold(&person.name), person.birth_date.clone()]);
+    let digest = sha256_of(json!([program.unit().as_deref(), identifier, who]).to_string().as_bytes());
+    format!("fhir#{}#{holder}", HEXLOWER.encode(&digest[..16]))
+}
+
+/// The id of `own`, unless a patient has it. Refuses if any id that another form of this request would have given is erased.
+async fn free_id(program: &Program, sent: &Sent, person: &v1::Demographics, own: String) -> Result<Option<Id>, Issue> {
+    let others = identifiers(sent, person)
+        .into_iter()
+        .flat_map(|one| [None, Some(person)].map(|who| label(program, &one, who, 0)));
+    let labels = Vec::from_iter(others.filter(|other| *other != own).chain([own.clone()]));
+    let ids = program.cluster.patient_ids(&labels, LINEARIZABLE).await?;
+    match try_join_all(ids.iter().map(|id| program.find("Patient", *id))).await {
+        Ok(found) => Ok(ids.last().copied().filter(|_| matches!(found.last(), Some(None)))),
+        Err(issue) if issue.status == 410 => {
+            let fix = "delete your copy; if the person has returned, register them with a PUT and a new UUID";
+            Err(Issue::new(410, "the patient who had this identifier was erased", fix))
+        }
+        Err(issue) => Err(issue),
+    }
 }
 
 /// The system and the value of the identifier that fulfils the condition.

@@ -3,15 +3,20 @@
 use super::{Change, Planning, REASON, check_same_patient, patient_id, sent};
 use crate::fhir::issue::Issue;
 use crate::when;
-use plantao_client::import::intake::{Answer, Consent, Fault};
+use plantao_client::import::intake::{Answer, Consent, Fault, Purpose};
 use plantao_client::import::wire_purpose;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::batch_write::Write;
 use plantao_proto::public::v1::selected::Content;
 
-pub(super) async fn change(planning: &Planning<'_>, said: Consent) -> Result<Change, Issue> {
+pub(super) async fn change(planning: &Planning<'_>, mut said: Consent) -> Result<Change, Issue> {
     let patient = patient_id(&said.patient)?;
     match (said.answer, planning.current) {
+        (Answer::Given, Some(same @ Content::Consent(stored)))
+            if stored.document == planning.document && !stored.revoked =>
+        {
+            return Ok(Change { writes: Vec::new(), after: same.clone() });
+        }
         (Answer::Given, _) => {}
         (Answer::Withdrawn | Answer::Doubtful(Fault::EnteredInError), Some(Content::Consent(stored))) => {
             check_same_patient(&stored.patient_id, patient)?;
@@ -25,6 +30,13 @@ pub(super) async fn change(planning: &Planning<'_>, said: Consent) -> Result<Cha
             ));
         }
         (Answer::Doubtful(fault), _) => return Err(sent::refusal(422, fault)),
+    }
+    if said.is_treatment_assumed {
+        said.purposes.retain(|purpose| *purpose != Purpose::Treatment);
+    }
+    if said.purposes.is_empty() {
+        planning.program.require_upgrade(422, "a consent that names no purpose but privacy")?;
+        said.purposes.push(Purpose::Privacy);
     }
     let unit_id = planning.unit_of_chart(patient).await?;
     let zone = planning.program.zone(&unit_id);
@@ -41,10 +53,17 @@ pub(super) async fn change(planning: &Planning<'_>, said: Consent) -> Result<Cha
         document: planning.document.clone(),
     };
     let (id, patient_id, purposes) = (planning.id.to_wire(), patient.to_wire(), grant.purposes.clone());
-    let after =
-        Content::Consent(v1::Consent { id, patient_id, purposes, valid_from_ms, valid_until_ms, ..Default::default() });
+    let after = Content::Consent(v1::Consent {
+        id,
+        patient_id,
+        purposes,
+        valid_from_ms,
+        valid_until_ms,
+        document: grant.document.clone(),
+        ..Default::default()
+    });
     if planning.current.is_some() && !planning.is_stored(&after) {
-        return Err(Issue::unchangeable("what a consent permits", "set it to inactive, and create another"));
+        return Err(Issue::unchangeable("a consent", "set it to inactive, and create another"));
     }
     Ok(planning.unless_stored(Write::GrantConsent(grant), after))
 }

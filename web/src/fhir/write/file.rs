@@ -1,7 +1,7 @@
 //! A `DocumentReference` as a document or a photograph, or as the withdrawal of one. Its bytes stay in memory until two sites
 //! have them.
 
-use super::condition::Label;
+use super::condition::Form;
 use super::{REASON, Sent, Target, check_same_patient, patient_id, record, sent};
 use crate::fhir::issue::Issue;
 use crate::fhir::program::Program;
@@ -10,14 +10,17 @@ use crate::{upload, when};
 use axum::body::Bytes;
 use data_encoding::BASE64;
 use plantao_client::Id;
-use plantao_client::fhir::served::{self, DOCUMENT_TYPES};
-use plantao_client::images::{self, NewDocument, NewImage};
-use plantao_client::import::Zone;
-use plantao_client::import::intake::Item;
+use plantao_client::clinical::file_named_by;
+use plantao_client::fhir::served::{self, DOCUMENT_TYPES, Members};
+use plantao_client::id::{LabelKind, id_for_label};
+use plantao_client::images::{self, KIND_OF_TERM, NewDocument, NewImage, PutOptions};
+use plantao_client::import::intake::fhir::span_of;
+use plantao_client::import::intake::{DOCUMENT_BYTES_MAX, Item};
+use plantao_proto::fhir::IDENTIFIERS_MAX;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::select_request::Selection;
 use plantao_proto::public::v1::selected::Content;
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::sync::Arc;
 
 const FILE_BYTES_MAX: usize = 16 << 20;
@@ -27,56 +30,142 @@ const PHOTO_KINDS: [&str; 3] = ["exam", "before", "after"];
 const NO_CONSENT: u32 = 1302;
 
 pub(super) async fn write(program: &Program, mut sent: Sent) -> Result<Reply, Issue> {
-    let content = sent.members.get("content");
+    let mut content = sent.members.get("content");
+    let data = content.pointer_mut("/0/attachment").and_then(take_data);
     sent.members.set("content", &Value::Null);
     let Item::Record(said) = sent::item(sent.members.json().as_bytes())? else { return Err(Issue::not_found()) };
-    let (patient, target) = (patient_id(&said.patient)?, Target::of(program, &sent, Label::Identifier).await?);
+    let (patient, target) = (patient_id(&said.patient)?, Target::of(program, &sent, Form::Alone).await?);
     sent.check_version(target.current())?;
     let is_withdrawn = said.is_entered_in_error || sent.members.get("docStatus") == "entered-in-error";
     if let Some(current) = target.current().filter(|_| is_withdrawn) {
         sent.require_version()?;
         return withdraw(program, patient, current).await;
     }
+    sent.members.set("content", &content);
+    if let Some(current) = target.current() {
+        tokio::task::block_in_place(|| check_repetition(&sent, (patient, data), current))?;
+        return Ok(target.reply(program, &sent, current.clone(), &[]));
+    }
     if is_withdrawn || sent.members.get("status") != "current" {
         return Err(Issue::new(
             422,
-            "a file has the status current",
+            "a new file has the status current",
             "to withdraw one, update it with the status entered-in-error",
         ));
     }
-    let taken_ms = said.authored.map(|date| Zone::default().instant(date));
-    let file = tokio::task::block_in_place(|| describe(&sent, content, target.id, patient));
-    let after = match (target.current(), file) {
-        (None, file) => {
-            let (file, bytes) = file?;
-            let file = v1::Image { taken_ms: taken_ms.unwrap_or_else(when::now_ms), ..file };
-            Box::pin(store(program, target.id, patient, &file, bytes)).await?;
-            file
-        }
-        (Some(Content::File(stored)), Ok((file, _)))
-            if is_same(stored, &file) && taken_ms.is_none_or(|ms| ms == stored.taken_ms) =>
-        {
-            stored.clone()
-        }
-        _ => return Err(Issue::unchangeable("a file", "set it to entered-in-error, and create another")),
-    };
-    Ok(target.reply(program, &sent, Content::File(after), &[]))
-}
-
-fn is_same(one: &v1::Image, other: &v1::Image) -> bool {
-    [&one.patient_id, &one.sha256] == [&other.patient_id, &other.sha256]
-        && [&one.kind, &one.name, &one.remarks] == [&other.kind, &other.name, &other.remarks]
-}
-
-fn describe(sent: &Sent, mut content: Value, id: Id, patient: Id) -> Result<(v1::Image, Bytes), Issue> {
-    let mut attachment = content[0]["attachment"].take();
-    let (Value::String(data), None) = (attachment["data"].take(), content.get(1)) else {
+    let (Some(data), None) = (data, content.get(1)) else {
         return Err(Issue::new(
             422,
             "a DocumentReference holds exactly one file",
             "send it in content[0].attachment.data",
         ));
     };
+    let attachment = &content[0]["attachment"];
+    let (mut file, bytes) = tokio::task::block_in_place(|| describe(&sent.members, attachment, data))?;
+    let date = said.authored.or_else(|| Some(span_of(attachment["creation"].as_str()?)?.0));
+    file.taken_ms = date.map_or_else(when::now_ms, |date| program.own_zone().instant(date));
+    (file.id, file.patient_id) = (target.id.to_wire(), patient.to_wire());
+    if program.is_upgraded() {
+        file.document = sent.document(target.id).into();
+    }
+    if file.document.len() > DOCUMENT_BYTES_MAX {
+        return Err(Issue::new(413, "without its file, the resource is larger than 48 KiB", "shorten its narrative"));
+    }
+    check_replaced(program, &sent.members, patient).await?;
+    Box::pin(store(program, target.id, patient, &file, bytes)).await?;
+    Ok(target.reply(program, &sent, Content::File(file), &[]))
+}
+
+fn take_data(attachment: &mut Value) -> Option<String> {
+    if let Value::String(data) = attachment.as_object_mut()?.remove("data")? { Some(data) } else { None }
+}
+
+/// An update may repeat the create, or say what a read says.
+fn check_repetition(sent: &Sent, (patient, data): (Id, Option<String>), current: &Content) -> Result<(), Issue> {
+    let refusal =
+        || Issue::unchangeable("a file", "create another whose relatesTo replaces it, or set it to entered-in-error");
+    let Content::File(stored) = current else { return Err(refusal()) };
+    check_same_patient(&stored.patient_id, patient)?;
+    let file =
+        data.map(|data| describe(&sent.members, &sent.members.get("content")[0]["attachment"], data)).transpose()?;
+    let resent = Content::File(v1::Image { document: sent.members.json().into(), ..stored.clone() });
+    let [kept, wanted] = [current, &resent].map(|one| served::members(sent.kind.name, one));
+    let reads_so = kept.names().chain(wanted.names()).all(|name| kept.get(name) == wanted.get(name));
+    let is_same = match file {
+        // Version 0.3.0 has kept no more than this.
+        Some((file, _)) if stored.document.is_empty() => {
+            (&file.sha256, &file.kind, &file.name, &file.remarks)
+                == (&stored.sha256, &stored.kind, &stored.name, &stored.remarks)
+        }
+        file => reads_so && file.is_none_or(|(file, _)| file.sha256 == stored.sha256),
+    };
+    let agrees = sent.members.get("status") == kept.get("status") && sent.members.get("content").get(1).is_none();
+    if is_same && agrees { Ok(()) } else { Err(refusal()) }
+}
+
+/// Staff must see each replaced report as replaced, so it has to be a file of this chart.
+async fn check_replaced(program: &Program, sent: &Members, patient: Id) -> Result<(), Issue> {
+    let relations = sent.get("relatesTo");
+    let replaced = relations.as_array().into_iter().flatten().filter(|one| one["code"] == "replaces");
+    for (nth, relation) in replaced.enumerate() {
+        program.require_upgrade(422, "a file that replaces another")?;
+        let unknown = || {
+            Issue::new(
+                422,
+                "relatesTo replaces no file of this patient",
+                "refer to at most 16 files as DocumentReference/ID",
+            )
+        };
+        let id =
+            file_named_by(&relation["target"]["reference"]).filter(|_| nth < IDENTIFIERS_MAX).ok_or_else(unknown)?;
+        let former = match program.find("DocumentReference", id).await {
+            // No list shows a withdrawn file.
+            Err(issue) if issue.status == 410 => continue,
+            found => found?.map(|stored| stored.content),
+        };
+        let (Some(Content::File(former)), Content::Patient(own)) =
+            (former, program.read("Patient", patient).await?.content)
+        else {
+            return Err(unknown());
+        };
+        if ![own.id, own.merged_into_id].iter().chain(&own.duplicate_ids).any(|id| *id == former.patient_id) {
+            return Err(unknown());
+        }
+    }
+    Ok(())
+}
+
+/// A consent's `sourceAttachment` that becomes a file of its own.
+pub(super) struct Term {
+    id: Id,
+    file: v1::Image,
+    bytes: Bytes,
+}
+
+impl Term {
+    /// Leaves the file's address in place of its data. A repeated PUT of `consent` gets the same address.
+    pub(super) fn take(members: &mut Members, consent: Option<Id>) -> Result<Option<Self>, Issue> {
+        let (mut attachment, mut about) = (members.get("sourceAttachment"), Members::default());
+        let Some(data) = take_data(&mut attachment) else { return Ok(None) };
+        about.set("type", &json!({ "text": KIND_OF_TERM }));
+        let (file, bytes) = tokio::task::block_in_place(|| describe(&about, &attachment, data))?;
+        let consent =
+            consent.map_or_else(|| Id::in_order(when::now()), Ok).map_err(plantao_client::Error::Randomness)?;
+        let id = id_for_label(LabelKind::Consent, &format!("{KIND_OF_TERM} {consent} {}", bytes.len()));
+        attachment["url"] = format!("Binary/{id}").into();
+        members.set("sourceAttachment", &attachment);
+        Ok(Some(Self { id, file, bytes }))
+    }
+
+    /// Before the consent, so that no consent names a term that is not there.
+    pub(super) async fn store(&self, program: &Program, consent: &v1::Consent) -> Result<(), Issue> {
+        let patient = Id::from_wire(&consent.patient_id).map_err(|_| Issue::unavailable())?;
+        let file = v1::Image { taken_ms: consent.valid_from_ms, ..self.file.clone() };
+        store(program, self.id, patient, &file, self.bytes.clone()).await
+    }
+}
+
+fn describe(sent: &Members, attachment: &Value, data: String) -> Result<(v1::Image, Bytes), Issue> {
     let mut data = data.into_bytes();
     data.retain(|byte| !byte.is_ascii_whitespace());
     let bytes =
@@ -87,15 +176,13 @@ fn describe(sent: &Sent, mut content: Value, id: Id, patient: Id) -> Result<(v1:
     if attachment["size"].as_u64().is_some_and(|size| size != bytes.len() as u64) {
         return Err(Issue::new(422, "attachment.size is not the size of the data", "send the whole file"));
     }
-    let (named, description) = (sent.members.get("type"), sent.members.get("description"));
+    let (named, description) = (sent.get("type"), sent.get("description"));
     let named = named["text"].as_str().or(named["coding"][0]["display"].as_str()).unwrap_or_default();
     // The picture of a paper is a document, and needs no consent.
     let picture = images::guess(&bytes).filter(|_| !DOCUMENT_KINDS[1..].contains(&named));
     let kinds: &[_] = if picture.is_some() { &PHOTO_KINDS } else { &DOCUMENT_KINDS };
     let (kind, own_kind) = if kinds.contains(&named) { (named, "") } else { (kinds[0], named) };
     let mut file = v1::Image {
-        id: id.to_wire(),
-        patient_id: patient.to_wire(),
         kind: kind.to_owned(),
         media_type: picture.unwrap_or(v1::MediaType::Document).into(),
         bytes: bytes.len() as u64,
@@ -117,7 +204,8 @@ fn describe(sent: &Sent, mut content: Value, id: Id, patient: Id) -> Result<(v1:
 async fn store(program: &Program, id: Id, patient: Id, file: &v1::Image, bytes: Bytes) -> Result<(), Issue> {
     let unit_id = Id::from_wire(&program.unit_of_chart(patient).await?).map_err(|_| Issue::unavailable())?;
     let v1::Image { kind, name, remarks, taken_ms, .. } = file.clone();
-    let (media_type, source, options) = (file.media_type(), Arc::new(bytes), upload::options());
+    let (media_type, source, options) =
+        (file.media_type(), Arc::new(bytes), PutOptions { document: file.document.clone(), ..upload::options() });
     if media_type == v1::MediaType::Document {
         let document = NewDocument {
             id,

@@ -73,8 +73,11 @@ pub(super) async fn one(program: &Program, sent: Sent) -> Result<Reply, Issue> {
 }
 
 async fn attempt(program: &Program, sent: &Sent) -> Result<Reply, Issue> {
-    let target = Target::of(program, sent, condition::Label::Identifier).await?;
+    let target = Target::of(program, sent, condition::Form::Alone).await?;
     let Change { writes, after } = target.change(program, sent, sent.document(target.id), &[]).await?;
+    if let (Some(term), Content::Consent(consent @ v1::Consent { revoked: false, .. })) = (&sent.term, &after) {
+        Box::pin(term.store(program, consent)).await?;
+    }
     let written = commit(program, writes).await.map_err(|(_, issue)| issue)?;
     if target.has_lost_race(&written) {
         return Err(Issue::new(409, "another resource has this id", "choose a new UUID"));
@@ -101,12 +104,19 @@ async fn commit(program: &Program, writes: Vec<Write>) -> Result<Vec<Written>, (
 }
 
 impl Target {
-    async fn of(program: &Program, sent: &Sent, label: condition::Label) -> Result<Self, Issue> {
+    async fn of(program: &Program, sent: &Sent, form: condition::Form) -> Result<Self, Issue> {
         match (sent.id, &sent.condition) {
             (Some(id), _) => Ok(Self { id, stored: program.find(sent.kind.name, id).await? }),
-            (None, Some(asked)) => Box::pin(condition::target(program, sent, asked, label)).await,
-            (None, None) => Ok(Self { id: Id::in_order(when::now()).map_err(Error::Randomness)?, stored: None }),
+            (None, Some(asked)) => Box::pin(condition::target(program, sent, asked, form)).await,
+            (None, None) if sent.kind.family == Family::Patient => {
+                Box::pin(condition::unconditional(program, sent)).await
+            }
+            (None, None) => Self::fresh(),
         }
+    }
+
+    fn fresh() -> Result<Self, Issue> {
+        Ok(Self { id: Id::in_order(when::now()).map_err(Error::Randomness)?, stored: None })
     }
 
     fn current(&self) -> Option<&Content> {
@@ -158,6 +168,9 @@ impl Target {
         let changed_ms = self.stored.as_ref().filter(|_| written.is_empty()).map_or(0, |stored| stored.changed_ms);
         let mut reply =
             Reply::versioned(program, sent.kind.name, self.id, &Stored { content: after, changed_ms }, version);
+        if changed_ms == 0 {
+            reply.changed_ms = when::now_ms();
+        }
         if self.stored.is_none() {
             reply.status = StatusCode::CREATED;
         }

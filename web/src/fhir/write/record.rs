@@ -17,12 +17,12 @@ pub(super) async fn change(planning: &Planning<'_>, said: Record) -> Result<Chan
     if said.is_entered_in_error {
         return Ok(Change { writes: vec![withdrawal(&head)], after });
     }
-    // The date of the first version orders the chart for good.
     let zone = planning.program.zone(&head.unit_id);
     let is_kept =
         matches!(read_alone(&stored.document), Ok((Item::Record(first), _)) if first.authored == said.authored);
-    if !is_kept && said.authored.is_some_and(|date| zone.instant(date) != head.authored_ms) {
-        return Err(Issue::unchangeable("the date of a record", "set it to entered-in-error, and create another"));
+    let authored_ms = said.authored.map(|date| zone.instant(date)).filter(|ms| !is_kept && *ms != head.authored_ms);
+    if authored_ms.is_some() {
+        planning.program.require_upgrade(422, "another date")?;
     }
     let amend = v1::AmendRecordRequest {
         header: None,
@@ -30,6 +30,7 @@ pub(super) async fn change(planning: &Planning<'_>, said: Record) -> Result<Chan
         seen_version: head.version,
         reason: REASON.into(),
         document,
+        authored_ms,
     };
     Ok(planning.unless_stored(Write::AmendRecord(amend), after))
 }

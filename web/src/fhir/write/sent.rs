@@ -20,6 +20,8 @@ pub(in crate::fhir) struct Sent {
     /// Without the id and the server's part of `meta`.
     pub(super) members: Members,
     pub(super) condition: Option<v1::PatientSelection>,
+    /// The signed term of a consent that has no room for it.
+    pub(super) term: Option<super::file::Term>,
     if_match: Option<String>,
     version_id: Option<String>,
 }
@@ -43,7 +45,13 @@ impl Sent {
         members.set("id", &serde_json::Value::Null);
         let bytes_max =
             if kind.family == Family::Appointment { APPOINTMENT_DOCUMENT_BYTES_MAX } else { DOCUMENT_BYTES_MAX };
-        if kind.family != Family::Document && members.json().len() + ID_BYTES > bytes_max {
+        let is_large = |members: &Members| members.json().len() + ID_BYTES > bytes_max;
+        let term = if kind.family == Family::Consent && is_large(&members) {
+            super::file::Term::take(&mut members, id)?
+        } else {
+            None
+        };
+        if kind.family != Family::Document && is_large(&members) {
             let what = format!("the resource is larger than {} KiB", bytes_max >> 10);
             return Err(Issue::new(413, what, "send its attachments as DocumentReference"));
         }
@@ -57,11 +65,11 @@ impl Sent {
         condition.allow(&["identifier"])?;
         let condition = (!condition.is_empty()).then(|| condition.patients()).transpose()?;
         let if_match = (!if_match.is_empty()).then(|| if_match.trim_start_matches("W/").trim_matches('"').to_owned());
-        Ok(Self { kind, id, members, condition, if_match, version_id })
+        Ok(Self { kind, id, members, condition, term, if_match, version_id })
     }
 
     pub(super) const fn is_repeatable(&self) -> bool {
-        self.id.is_some() || self.condition.is_some()
+        self.id.is_some() || matches!(self.kind.family, Family::Patient)
     }
 
     /// As the node stores it.

@@ -1,7 +1,7 @@
 //! Several resources as one all-or-nothing batch of writes.
 
-use super::condition::Label;
-use super::{Change, EXISTS, Sent, Target, commit};
+use super::condition::Form;
+use super::{Change, DEPENDS, EXISTS, Sent, Target, commit};
 use crate::fhir::issue::Issue;
 use crate::fhir::metadata::Family;
 use crate::fhir::program::Program;
@@ -15,7 +15,7 @@ type Entry = (Option<String>, Sent);
 
 pub(in crate::fhir) async fn transaction(program: &Program, entries: &[Entry]) -> Result<Vec<Reply>, Issue> {
     match attempt(program, entries).await {
-        Err(issue) if EXISTS.contains(&issue.code) => attempt(program, entries).await,
+        Err(issue) if EXISTS.contains(&issue.code) || issue.code == DEPENDS => attempt(program, entries).await,
         done => done,
     }
 }
@@ -53,12 +53,17 @@ async fn attempt(program: &Program, entries: &[Entry]) -> Result<Vec<Reply>, Iss
 async fn targets(program: &Program, entries: &[Entry]) -> Result<Vec<Target>, Issue> {
     let mut targets = Vec::<Target>::new();
     for (index, (full_url, sent)) in entries.iter().enumerate() {
+        if sent.term.is_some() {
+            return Err(Issue::new(413, "the consent is larger than 48 KiB", "send it by itself").in_entry(index));
+        }
         if sent.kind.family == Family::Document {
             return Err(Issue::new(422, "a transaction takes no files", "send each DocumentReference by itself")
                 .in_entry(index));
         }
-        let target =
-            Target::of(program, sent, Label::IdentifierAndPerson).await.map_err(|issue| issue.in_entry(index))?;
+        let mut target = Target::of(program, sent, Form::Transaction).await.map_err(|issue| issue.in_entry(index))?;
+        if sent.id.is_none() && sent.condition.is_none() && targets.iter().any(|earlier| earlier.id == target.id) {
+            target = Target::fresh()?;
+        }
         let is_repeated = entries.iter().zip(&targets).any(|((other_url, other), earlier)| {
             earlier.id == target.id
                 || (full_url.is_some() && other_url == full_url)

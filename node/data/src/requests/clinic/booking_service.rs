@@ -3,19 +3,25 @@
 use crate::requests::people::or_erased;
 use crate::requests::{Error, Requests};
 use plantao_domain::AppointmentId;
-use plantao_domain::rows::{AppointmentRow, Service};
+use plantao_domain::rows::{AppointmentRow, Correction};
 use plantao_node_store::crypto::Kind;
 
 /// A card of the agenda has no room for more.
 pub const SERVICE_CHARS_MAX: usize = 80;
 
 impl Requests {
+    /// As it is now. The caller has checked the right and noted the read.
+    pub(in crate::requests) fn document_of(&self, id: AppointmentId, row: &AppointmentRow) -> Result<Vec<u8>, Error> {
+        let (version, frame) = row.document_frame(row.document.as_ref());
+        self.open_of_patient(row.patient, id.as_bytes(), version, Kind::Appointment, frame)
+    }
+
     /// `corrected` is that of the version in question. The caller has checked the right and noted the read.
     pub(in crate::requests) fn service_of(
         &self,
         id: AppointmentId,
         row: &AppointmentRow,
-        corrected: Option<&Service>,
+        corrected: Option<&Correction>,
     ) -> Result<String, Error> {
         let open = |version, frame| {
             or_erased(self.open_of_patient(row.patient, id.as_bytes(), version, Kind::Appointment, frame))

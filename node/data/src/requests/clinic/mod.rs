@@ -9,6 +9,7 @@ pub(super) mod directory;
 pub mod files;
 pub mod former_names;
 pub(super) mod gaps;
+mod identifiers;
 pub(super) mod images;
 pub(super) mod merges;
 pub(super) mod patient_labels;

@@ -101,6 +101,7 @@ impl Requests {
                     is_confirmed,
                     service: is_other.then(|| self.seal_text(&key, binding(seen_version.saturating_add(1)), &service)),
                     overlap: self.overlap(slot.unit, id, encaixe_reason).await?,
+                    tokens: if has_document { self.tokens_of(&document)? } else { None },
                     content: if has_document { self.seal(&key, binding(1), &document) } else { Sealed::default() },
                 }))
             }

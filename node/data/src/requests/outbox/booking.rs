@@ -10,7 +10,6 @@ use plantao_domain::command::{AppointmentState, Slot};
 use plantao_domain::outcome::Resource;
 use plantao_domain::rows::{self, AppointmentRow, Occupancy, PendingRow};
 use plantao_domain::{AppointmentId, ClusterTime, Command, PatientId, RequestId};
-use plantao_node_store::crypto::Kind;
 
 const SAME_VISIT_MS: u64 = 12 * 3_600_000;
 
@@ -80,6 +79,7 @@ impl Wanted {
             | Draft::AmendPerson(..)
             | Draft::Rename(..)
             | Draft::BreakGlass(..)
+            | Draft::BookingDocument { .. }
             | Draft::Hold(..)
             | Draft::Block(..) => {}
         }
@@ -175,8 +175,7 @@ impl Requests {
             (Some(first), Some(row)) => {
                 let seen = rows::appointment_version(self.view(), id, first.seen_version().unwrap_or(row.version))?;
                 let seen = seen.unwrap_or_else(|| rows::AppointmentVersionRow::of(&row));
-                let document =
-                    or_erased(self.open_of_patient(row.patient, id.as_bytes(), 1, Kind::Appointment, &row.content))?;
+                let document = or_erased(self.document_of(id, &row))?;
                 Wanted {
                     state: seen.state,
                     service: self.service_of(id, &row, seen.service.as_ref())?,

@@ -178,6 +178,7 @@ fn beside_the_other(item: &PendingRow, mut draft: Draft) -> Draft {
         | Draft::AmendPerson(..)
         | Draft::Rename(..)
         | Draft::BreakGlass(..)
+        | Draft::BookingDocument { .. }
         | Draft::Hold(..)
         | Draft::Block(..) => {}
     }

@@ -42,6 +42,7 @@ impl Draft {
             | Self::AmendPerson(..)
             | Self::Rename(..)
             | Self::BreakGlass(..)
+            | Self::BookingDocument { .. }
             | Self::Hold(..)
             | Self::Block(..) => None,
         }
@@ -76,6 +77,7 @@ impl Draft {
             | Self::AmendPerson(..)
             | Self::Rename(..)
             | Self::BreakGlass(..)
+            | Self::BookingDocument { .. }
             | Self::Hold(..)
             | Self::Block(..) => {}
         }
@@ -157,11 +159,14 @@ mod tests {
             Command::AmendAppointment(amend) if matches!(amend.amendment, Amendment::Service(_)) => {
                 Draft::Service { id: amend.appointment, seen_version: amend.seen_version, service: String::new() }
             }
+            Command::AmendAppointment(amend) if matches!(amend.amendment, Amendment::Document(..)) => {
+                Draft::BookingDocument { id: amend.appointment, seen_version: amend.seen_version, document }
+            }
             Command::AddRecord { record: id, patient, unit, kind, authored_at, .. } => {
                 Draft::Record { id, patient, unit, kind, authored_at, document }
             }
             Command::AmendRecord { record: id, seen_version, .. } => {
-                Draft::AmendRecord { id, seen_version, reason, document }
+                Draft::AmendRecord { id, seen_version, reason, document, authored_at: None }
             }
             Command::WithdrawRecord(Withdraw { record: id, seen_version, undo, .. }) => {
                 Draft::WithdrawRecord { id, seen_version, reason, undo, document_of: seen_version }

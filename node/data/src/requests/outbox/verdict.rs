@@ -111,6 +111,7 @@ impl Requests {
             | Draft::AmendPerson(..)
             | Draft::Rename(..)
             | Draft::BreakGlass(..)
+            | Draft::BookingDocument { .. }
             | Draft::Hold(..)
             | Draft::Block(..) => Ok(false),
         };

@@ -5,15 +5,16 @@
 //! If the node foresees that the earlier write is refused, it refuses the later one itself.
 
 use super::write::{envelope, tag};
+use crate::requests::caller::Named;
 use crate::requests::imports::ImportDraft;
 use crate::requests::outbox::derived_request;
 use crate::requests::{Caller, Draft, Error, Header, Requests, Written, node_envelope};
 use futures_util::future::{BoxFuture, try_join_all};
 use plantao_domain::audit::Object;
 use plantao_domain::command::{Batch, Grouping, Part};
-use plantao_domain::outcome::Field;
+use plantao_domain::outcome::{Field, What};
 use plantao_domain::upgrade::LEVEL_HISTORIES;
-use plantao_domain::{Actor, Command, Envelope, ImportId, Outcome, Rejection, codec};
+use plantao_domain::{Actor, Command, Envelope, ImportId, Outcome, Rejection, codec, rows};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// One validated write of a batch.
@@ -84,7 +85,7 @@ impl Requests {
             let tag = self.with_keys(|| tag(self.keyring(), &actor, "WriteBatch", &caller.canonical(canonical)))?;
             let empty = Command::Batch(Batch { grouping, parts: Vec::new() });
             let mut outer = envelope(self.node(), header, tag, actor, empty);
-            let mut answers = self.send_batch(&outer, grouping, drafts.iter().collect(), caller.import).await?;
+            let mut answers = self.send_batch(&outer, grouping, drafts.iter().collect(), caller).await?;
 
             // A rotation has ended the epoch of a new patient's key. What failed goes again, under an id that a retry of
             // the caller finds too. Other refusals go along, because they hold back the writes that build on them.
@@ -99,7 +100,7 @@ impl Requests {
                 outer.request_id = derived_request("batch after a rotation", &[header.request_id.as_bytes()]);
                 let drafts = again.iter().map(|at| &drafts[*at]).collect();
                 // Other writes of the batch may be done, so no failure here is certain.
-                let second = self.send_batch(&outer, grouping, drafts, caller.import).await.or(Err(Error::Unknown))?;
+                let second = self.send_batch(&outer, grouping, drafts, caller).await.or(Err(Error::Unknown))?;
                 again.into_iter().zip(second).for_each(|(at, answer)| answers[at] = answer);
             }
             Ok(answers)
@@ -111,7 +112,7 @@ impl Requests {
         outer: &Envelope,
         grouping: Grouping,
         drafts: Vec<&BatchDraft>,
-        import: Option<ImportId>,
+        caller: &Caller,
     ) -> Result<Vec<Written>, Error> {
         // Once for all writes, instead of once for each that names something unknown.
         self.catch_up().await?;
@@ -122,8 +123,14 @@ impl Requests {
         for (at, draft) in (0_u16..).zip(drafts) {
             let sealed = if draft.needs().any(|object| refused.contains(&object)) {
                 Err(Error::Rejected(Rejection::BatchBroken, 0))
+            } else if let (Some(Named::Program(_)), BatchDraft::Write(Draft::Patient { id, .. })) =
+                (&caller.person, draft)
+                && rows::patient(self.view(), *id)?.is_some()
+            {
+                // Another request has won a race for this id. It may be about another person, whose chart must get nothing.
+                Err(Error::Rejected(Rejection::Exists { what: What::Patient }, 0))
             } else {
-                sketch.seal_part(draft.clone(), import).await
+                sketch.seal_part(draft.clone(), caller.import).await
             };
             let command = match sealed {
                 Err(Error::Rejected(rejection, _)) => {

@@ -118,6 +118,20 @@ pub struct ImageContent {
     #[n(2)]
     #[cbor(with = "minicbor::bytes")]
     pub sha256: Vec<u8>,
+    /// A FHIR `DocumentReference` without the file's bytes; never below level 7.
+    #[n(3)]
+    pub document: Option<minicbor::bytes::ByteVec>,
+}
+
+impl ImageContent {
+    /// Empty if there is none.
+    pub fn document(&self) -> &[u8] {
+        self.document.as_ref().map_or(&[], |bytes| bytes.as_slice())
+    }
+
+    pub fn is_preliminary(&self) -> bool {
+        serde_json::from_slice::<serde_json::Value>(self.document()).is_ok_and(|it| it["docStatus"] == "preliminary")
+    }
 }
 
 /// What the node that took an image found in its bytes.

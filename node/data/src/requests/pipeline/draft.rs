@@ -131,6 +131,17 @@ pub enum Draft {
         #[n(2)]
         service: String,
     },
+    /// Another document for a booking.
+    #[n(31)]
+    BookingDocument {
+        #[n(0)]
+        id: AppointmentId,
+        #[n(1)]
+        seen_version: u32,
+        #[n(2)]
+        #[cbor(with = "minicbor::bytes")]
+        document: Vec<u8>,
+    },
     /// A document about a patient.
     #[n(9)]
     Record {
@@ -165,6 +176,9 @@ pub enum Draft {
         #[n(3)]
         #[cbor(with = "minicbor::bytes")]
         document: Vec<u8>,
+        /// Another date.
+        #[n(4)]
+        authored_at: Option<ClusterTime>,
     },
     /// A record leaves the chart, or returns to it.
     #[n(11)]
@@ -258,6 +272,9 @@ impl Draft {
             Self::State { id, seen_version, .. } => change(Action::ChangeState, Object::Appointment(id), seen_version),
             Self::Service { id, seen_version, .. } => {
                 change(Action::AmendBooking, Object::Appointment(id), seen_version)
+            }
+            Self::BookingDocument { id, seen_version, .. } => {
+                Description { outbox: None, ..change(Action::AmendBooking, Object::Appointment(id), seen_version) }
             }
             Self::Record { id, patient, .. } => {
                 creation(Action::AddRecord, Object::Record(id), patient).imported(&[Write])

@@ -23,7 +23,7 @@ use zeroize::Zeroizing;
 
 /// Rows with their keys. Each method fails if the rows cannot be read or a frame does not open.
 pub struct Plaintext<'a> {
-    keyring: &'a Keyring,
+    pub(in crate::requests) keyring: &'a Keyring,
     view: &'a dyn View,
 }
 
@@ -104,7 +104,7 @@ impl<'a> Plaintext<'a> {
         &self,
         id: AppointmentId,
         row: &rows::AppointmentRow,
-        corrected: Option<&rows::Service>,
+        corrected: Option<&rows::Correction>,
     ) -> Result<String, Error> {
         let open = |version, frame| self.of_patient(row.patient, id.as_bytes(), version, Kind::Appointment, frame);
         Ok(match corrected {

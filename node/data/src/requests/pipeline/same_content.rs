@@ -78,6 +78,7 @@ impl Requests {
             | Draft::AmendPerson(..)
             | Draft::Rename(..)
             | Draft::BreakGlass(..)
+            | Draft::BookingDocument { .. }
             | Draft::Hold(..)
             | Draft::Block(..)
             | Draft::WithdrawFile(..)

@@ -280,7 +280,7 @@ impl Requests {
                 let binding = of_patient(patient, id.as_bytes(), 1, Kind::Appointment);
                 let content = if document.is_empty() { Sealed::default() } else { self.seal(&key, binding, &document) };
                 let overlap = self.overlap(slot.unit, id, encaixe_reason).await?;
-                Command::Book { appointment: id, patient, slot, overlap, content }
+                Command::Book { appointment: id, patient, slot, overlap, content, tokens: self.tokens_of(&document)? }
             }
             Draft::Move { id, seen_version, slot, encaixe_reason } => {
                 let overlap = self.overlap(slot.unit, id, encaixe_reason).await?;
@@ -294,25 +294,25 @@ impl Requests {
                 Command::ChangeAppointmentState { appointment: id, seen_version, state, reason }
             }
             Draft::Service { id, seen_version, service } => {
-                let row = self.patient_of(What::Appointment, |view| rows::appointment(view, id)).await?;
-                let key = self.existing_key(KeyOwner::Patient(row.patient), What::Patient).await?;
-                let binding = of_patient(row.patient, id.as_bytes(), seen_version.saturating_add(1), Kind::Appointment);
-                let amendment = agenda::Amendment::Service(self.seal_text(&key, binding, &service));
-                Command::AmendAppointment(agenda::AmendAppointment { appointment: id, seen_version, amendment })
+                self.amend_booking((id, seen_version), service.as_bytes(), agenda::Amendment::Service).await?
+            }
+            Draft::BookingDocument { id, seen_version, document } => {
+                let tokens = self.tokens_of(&document)?;
+                self.amend_booking((id, seen_version), &document, |it| agenda::Amendment::Document(it, tokens)).await?
             }
             Draft::Record { id, patient, unit, kind, authored_at, document } => {
                 let key = self.existing_key(KeyOwner::Patient(patient), What::Patient).await?;
                 let content = self.seal(&key, of_patient(patient, id.as_bytes(), 1, Kind::Record), &document);
                 Command::AddRecord { record: id, patient, unit, kind, authored_at, content }
             }
-            Draft::AmendRecord { id, seen_version, reason, document } => {
+            Draft::AmendRecord { id, seen_version, reason, document, authored_at } => {
                 let row = self.patient_of(What::Record, |view| rows::record(view, id)).await?;
                 let key = self.existing_key(KeyOwner::Patient(row.patient), What::Patient).await?;
                 let version = seen_version.saturating_add(1);
                 let binding = |kind| of_patient(row.patient, id.as_bytes(), version, kind);
                 let reason = self.seal_text(&key, binding(Kind::Reason), &reason);
                 let content = self.seal(&key, binding(Kind::Record), &document);
-                Command::AmendRecord { record: id, seen_version, reason, content }
+                Command::AmendRecord { record: id, seen_version, reason, content, authored_at }
             }
             Draft::WithdrawRecord { id, seen_version, reason, undo, document_of } => {
                 let row = self.patient_of(What::Record, |view| rows::record(view, id)).await?;
@@ -327,7 +327,15 @@ impl Requests {
                 let version = seen_version.saturating_add(1);
                 let reason = self.seal_text(&key, binding(version, Kind::Reason), &reason);
                 let content = self.seal(&key, binding(version, Kind::Record), &document);
-                Command::WithdrawRecord(records::Withdraw { record: id, seen_version, reason, content, undo })
+                let authored_at = rows::former_date(self.view(), id, document_of)?;
+                Command::WithdrawRecord(records::Withdraw {
+                    record: id,
+                    seen_version,
+                    reason,
+                    content,
+                    undo,
+                    authored_at,
+                })
             }
             Draft::Consent { id, patient, unit, purposes, valid_from, valid_until, document } => {
                 let key = self.existing_key(KeyOwner::Patient(patient), What::Patient).await?;
@@ -342,6 +350,19 @@ impl Requests {
                 Command::RevokeConsent { consent: id, seen_version, reason: self.seal_text(&key, binding, &reason) }
             }
         })
+    }
+
+    async fn amend_booking(
+        &self,
+        (id, seen_version): (AppointmentId, u32),
+        text: &[u8],
+        amendment: impl FnOnce(Sealed) -> agenda::Amendment,
+    ) -> Result<Command, Error> {
+        let row = self.patient_of(What::Appointment, |view| rows::appointment(view, id)).await?;
+        let key = self.existing_key(KeyOwner::Patient(row.patient), What::Patient).await?;
+        let binding = of_patient(row.patient, id.as_bytes(), seen_version.saturating_add(1), Kind::Appointment);
+        let amendment = amendment(if text.is_empty() { Sealed::default() } else { self.seal(&key, binding, text) });
+        Ok(Command::AmendAppointment(agenda::AmendAppointment { appointment: id, seen_version, amendment }))
     }
 
     /// A patient who is registered again keeps their key. A new one gets `made`, or a fresh key.

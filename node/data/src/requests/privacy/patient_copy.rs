@@ -244,7 +244,7 @@ impl Requests {
             Section::Bookings => {
                 let id = AppointmentId::from_bytes(id);
                 let row = rows::appointment(view, id)?.ok_or(Error::Erased)?;
-                let document = self.open_of_patient(row.patient, id.as_bytes(), 1, Kind::Appointment, &row.content)?;
+                let document = self.document_of(id, &row)?;
                 let service = self.service_of(id, &row, row.service.as_ref())?;
                 let size = document.len() + EARLIER_BYTES * EARLIER_MAX.min(row.version as usize);
                 (CopyItem::Booking(id, row, document, service), size)

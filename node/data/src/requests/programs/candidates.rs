@@ -1,9 +1,10 @@
 //! The objects that may belong to a selection, in its order. Nothing here opens content or checks a right.
 
 use super::reach::bookings_of;
-use super::selection::{Bookings, Cursor, Type};
+use super::selection::{Bookings, Cursor, SearchToken, Type};
 use crate::requests::pipeline::read::{of_person, readable_registrations};
 use crate::requests::privacy::patient_copy::all_pages;
+use crate::requests::{Error, Requests};
 use plantao_domain::agenda::{Block, blocks};
 use plantao_domain::audit::Object;
 use plantao_domain::command::AppointmentState;
@@ -12,11 +13,14 @@ use plantao_domain::rows::{
     self, AgendaCursor, AgendaOf, AgendaShow, AppointmentRow, ImageCursor, ImageRow, PAGE_ROWS_MAX, RecordCursor,
     RecordRow,
 };
-use plantao_domain::view::Order::Ascending;
+use plantao_domain::view::Order::{self, Ascending};
 use plantao_domain::{AppointmentId, ClusterTime, ImageId, PatientId, RecordId, UnitId, View, ViewFault};
+use std::collections::BTreeSet;
 
 /// Rows that one step of a long list reads.
 pub(super) const STEP: usize = 256;
+/// An agenda can only be read forwards, so the newest come first only after all are read.
+const REVERSED_MAX: usize = 10_000;
 
 #[derive(Clone)]
 pub(super) enum Candidate {
@@ -42,6 +46,14 @@ impl Step {
             objects.into_iter().map(|(rank, object)| (Cursor::of(rank, object), Candidate::Object(object)));
         Self { candidates: candidates.collect(), is_last }
     }
+
+    /// Of a whole list.
+    pub(super) fn in_order(mut self, order: Order) -> Self {
+        if order != Ascending {
+            self.candidates.iter_mut().for_each(|(place, _)| place.rank = place.rank.saturating_neg());
+        }
+        self
+    }
 }
 
 pub(super) fn all_patients(view: &dyn View, after: Option<Cursor>) -> Result<Step, ViewFault> {
@@ -49,8 +61,38 @@ pub(super) fn all_patients(view: &dyn View, after: Option<Cursor>) -> Result<Ste
     Ok(Step::of(ids.iter().map(|id| (0, Object::Patient(*id))), ids.len() < STEP))
 }
 
-pub(super) fn bookings(view: &dyn View, asked: &Bookings, after: Option<Cursor>) -> Result<Step, ViewFault> {
-    let after = after.map(|Cursor { rank, id }| AgendaCursor {
+pub(super) fn bookings(requests: &Requests, asked: &Bookings, after: Option<Cursor>) -> Result<Step, Error> {
+    let mut all = next_bookings(requests, asked, after.filter(|_| asked.order == Ascending))?;
+    while asked.order != Ascending && !all.is_last {
+        if all.candidates.len() > REVERSED_MAX {
+            return Err(Error::Invalid { field: "_sort", why: "reverses at most 10,000 bookings: narrow the dates" });
+        }
+        let last = all.candidates.iter().map(|(place, _)| *place).max();
+        let Step { candidates, is_last } = next_bookings(requests, asked, last)?;
+        all.candidates.extend(candidates.into_iter().filter(|(place, _)| Some(*place) > last));
+        all.is_last = is_last;
+    }
+    Ok(all.in_order(asked.order))
+}
+
+fn identified(requests: &Requests, identifiers: &[SearchToken]) -> Result<BTreeSet<[u8; 16]>, Error> {
+    let found = identifiers.iter().map(|one| requests.identified_by(&one.value)).collect::<Result<Vec<_>, _>>()?;
+    Ok(found.into_iter().flatten().collect())
+}
+
+pub(super) fn identified_files(requests: &Requests, identifiers: &[SearchToken]) -> Result<Vec<Dated>, Error> {
+    let mut found = Vec::new();
+    for id in identified(requests, identifiers)?.into_iter().map(ImageId::from_bytes) {
+        found.extend(
+            rows::image(requests.view(), id)?.map(|row| (Some((row.taken_at, row.unit)), row.shelf().object(id))),
+        );
+    }
+    Ok(found)
+}
+
+fn next_bookings(requests: &Requests, asked: &Bookings, last: Option<Cursor>) -> Result<Step, Error> {
+    let view = requests.view();
+    let after = last.map(|Cursor { rank, id }| AgendaCursor {
         start: ClusterTime::saturating_from_millis(rank),
         appointment: AppointmentId::from_bytes(id),
     });
@@ -62,11 +104,24 @@ pub(super) fn bookings(view: &dyn View, asked: &Bookings, after: Option<Cursor>)
     {
         (Some(patient), _) => of_person(view, patient, (Ascending, STEP), |id| list(AgendaOf::Patient(id)), place)?,
         (None, Some(of)) => list(of)?,
-        (None, None) => Vec::new(),
+        (None, None) => {
+            let mut found = Vec::new();
+            for id in identified(requests, &asked.identifiers)?.into_iter().map(AppointmentId::from_bytes) {
+                found.extend(rows::appointment(view, id)?.map(|row| (id, row)).filter(|one| Some(place(one)) > last));
+            }
+            for unit in asked.start_by_unit.keys().filter(|_| asked.identifiers.is_empty()) {
+                found.extend(list(AgendaOf::Unit(*unit))?);
+            }
+            found.sort_by_key(place);
+            found.truncate(STEP);
+            found
+        }
     };
     let has_state = |state| asked.states.is_empty() || asked.states.contains(&state);
     let fits = |row: &AppointmentRow| {
-        row.slot.interval.start >= asked.start.start
+        let start = asked.start_by_unit.get(&row.slot.unit).unwrap_or(&asked.start);
+        (start.start..start.end).contains(&row.slot.interval.start)
+            && asked.unit.is_none_or(|id| id == row.slot.unit)
             && has_state(row.state)
             && asked.practitioner.is_none_or(|id| id == row.slot.practitioner)
             && asked.room.is_none_or(|id| id == row.slot.room)

@@ -3,6 +3,7 @@
 
 use super::candidates::{Candidate, STEP, Step, chart};
 use super::selection::{Cursor, Type};
+use crate::requests::{Error, Requests};
 use plantao_domain::audit::{Action, AuditEntry, Module, Object};
 use plantao_domain::rows::{self, AuditFrom, PAGE_ROWS_MAX};
 use plantao_domain::{Actor, ClusterTime, View, ViewFault};
@@ -14,11 +15,12 @@ pub(super) fn is_recovered_since(view: &dyn View, since: ClusterTime) -> Result<
 }
 
 pub(super) fn step(
-    view: &dyn View,
+    requests: &Requests,
     actor: &Actor,
     since: ClusterTime,
     after: Option<Cursor>,
-) -> Result<Step, ViewFault> {
+) -> Result<Step, Error> {
+    let view = requests.view();
     let entries = match after {
         Some(after) => rows::audit_from_sequence(view, after.rank.unsigned_abs(), PAGE_ROWS_MAX)?,
         None => rows::audit(view, AuditFrom::Index(rows::audit_index_at(view, since)?), u64::MAX, PAGE_ROWS_MAX)?,
@@ -32,7 +34,13 @@ pub(super) fn step(
         let end = Cursor { rank, id: [u8::MAX; 16] };
         let is_change = entry.refusal == 0 && entry.action != Action::Read && entry.at >= since && after < Some(end);
         if is_change {
-            for object in changed_by(view, actor, &entry)? {
+            let mut changed = changed_by(view, actor, &entry)?;
+            if let Object::Image(file) | Object::Document(file) = entry.object {
+                for former in requests.replaced_by(file)? {
+                    changed.extend(rows::image(view, former)?.map(|row| row.shelf().object(former)));
+                }
+            }
+            for object in changed {
                 let is_own = entry.module == Module::Agenda && entry.unit == actor.unit && object == entry.object;
                 let candidate = if is_own { Candidate::OwnBooking(object) } else { Candidate::Object(object) };
                 step.candidates.push((Cursor::of(rank, object), candidate));

@@ -1,7 +1,11 @@
 //! The little that a node reads in a stored document, so that it can filter before it audits. Any other shape says nothing.
 
-use super::selection::{Chart, SearchToken, Type};
+use super::selection::{Chart, Patients, SearchToken, Type};
+use crate::requests::DemographicsContent;
+use plantao_client_core::clinical::file_named_by;
 use plantao_client_core::time::{format_rfc3339, parse_rfc3339};
+use plantao_client_core::words::fold;
+use plantao_domain::ImageId;
 pub(in crate::requests) use plantao_proto::fhir::ALLERGY;
 use plantao_proto::fhir::{IDENTIFIER_BYTES_MAX, IDENTIFIERS_MAX, RECORD_TYPES};
 use serde::Deserialize;
@@ -45,13 +49,61 @@ struct Identifier {
     value: String,
 }
 
-/// Those of a patient's document.
 fn identifiers(document: &[u8]) -> Vec<Identifier> {
+    /// A few types have at most one.
     #[derive(Deserialize)]
-    struct Patient {
-        identifier: Vec<Identifier>,
+    #[serde(untagged)]
+    enum Member {
+        List(Vec<Identifier>),
+        One(Identifier),
     }
-    serde_json::from_slice(document).map(|patient: Patient| patient.identifier).unwrap_or_default()
+    #[derive(Default, Deserialize)]
+    #[serde(rename_all = "camelCase")]
+    struct Resource {
+        master_identifier: Option<Member>,
+        identifier: Option<Member>,
+    }
+    let Resource { master_identifier, identifier } = serde_json::from_slice(document).unwrap_or_default();
+    let listed = |member| match member {
+        Member::List(all) => all,
+        Member::One(one) => vec![one],
+    };
+    master_identifier.into_iter().chain(identifier).flat_map(listed).collect()
+}
+
+/// The values by which a search finds a booking or a file.
+pub(in crate::requests) fn identifier_values(document: &[u8]) -> impl Iterator<Item = String> {
+    identifiers(document).into_iter().map(|one| one.value).filter(|value| !value.is_empty()).take(IDENTIFIERS_MAX)
+}
+
+pub(in crate::requests) fn replaced_files(document: &[u8]) -> Vec<ImageId> {
+    #[derive(Deserialize)]
+    #[serde(rename_all = "camelCase")]
+    struct File {
+        relates_to: Vec<Value>,
+    }
+    let relations = serde_json::from_slice(document).map(|file: File| file.relates_to).unwrap_or_default();
+    let targets = relations.iter().filter(|one| one["code"] == "replaces").map(|one| &one["target"]["reference"]);
+    targets.filter_map(file_named_by).map(|id| ImageId::from_bytes(*id.as_bytes())).take(IDENTIFIERS_MAX).collect()
+}
+
+/// The index has compared the whole name. Where no sender has divided it, only its first and last word have a certain part.
+pub(super) fn has_name_parts(asked: &Patients, person: &DemographicsContent) -> bool {
+    if asked.given.is_empty() && asked.family.is_empty() {
+        return true;
+    }
+    let words = |text: &str| {
+        Vec::from_iter(fold(text).split(|c: char| !c.is_alphanumeric()).filter(|it| !it.is_empty()).map(str::to_owned))
+    };
+    let has = |part: &[String], asked| words(asked).iter().all(|start| part.iter().any(|word| word.starts_with(start)));
+    let resource: Value = serde_json::from_slice(&person.document).unwrap_or_default();
+    [person.name.as_str(), person.called()].into_iter().map(words).any(|name| {
+        let sent = resource["name"].as_array().into_iter().flatten().map(|one| words(&one["given"].to_string()));
+        let given = sent.filter(|given| name.starts_with(given)).map(|given| given.len()).next();
+        let (end, start) = (given.unwrap_or(name.len().saturating_sub(1).max(1)), given.unwrap_or(1));
+        has(name.get(..end).unwrap_or_default(), &asked.given)
+            && has(name.get(start..).unwrap_or_default(), &asked.family)
+    })
 }
 
 /// The values by which a search finds a patient, besides the CPF.
@@ -72,11 +124,15 @@ pub(super) fn type_of_record(kind: &str, document: &[u8]) -> Type {
 }
 
 /// `None` if the record has only words, or nothing, where the search compares codes.
-pub(super) fn has_codes(asked: &Chart, kind: &str, document: &[u8]) -> Option<bool> {
-    if asked.codes.is_empty() && asked.categories.is_empty() {
+pub(super) fn has_codes(asked: &Chart, kind: Type, document: &[u8]) -> Option<bool> {
+    if [&asked.codes, &asked.categories, &asked.statuses, &asked.clinical_statuses].iter().all(|it| it.is_empty()) {
         return Some(true);
     }
-    let (_, code, category) = RECORD_TYPES.into_iter().find(|(name, ..)| *name == kind)?;
+    let Some((_, code, category)) = RECORD_TYPES.into_iter().find(|(name, ..)| *name == kind.name()) else {
+        let own = serde_json::from_slice::<Value>(document).ok().filter(|it| it["resourceType"] == kind.name());
+        let status = own.map_or_else(|| "current".into(), |mut own| own["status"].take());
+        return Some(asked.statuses.iter().any(|token| token.is_in(&status)));
+    };
     let resource: Value = serde_json::from_slice(document).ok()?;
     let reactions = resource["reaction"].as_array().into_iter().flatten();
     // R4 also finds an allergy by the substance of a reaction.
@@ -85,10 +141,13 @@ pub(super) fn has_codes(asked: &Chart, kind: &str, document: &[u8]) -> Option<bo
         let fits = tokens.is_empty() || tokens.iter().any(|token| members.iter().any(|member| token.is_in(member)));
         (fits || members.iter().any(|member| is_coded(member))).then_some(fits)
     };
-    match [has(&asked.codes, &codes), has(&asked.categories, &[&resource[category]])] {
-        [Some(false), _] | [_, Some(false)] => Some(false),
-        [one, other] => one.and(other),
-    }
+    let all = [
+        has(&asked.codes, &codes),
+        has(&asked.categories, &[&resource[category]]),
+        has(&asked.statuses, &[&resource["status"]]),
+        has(&asked.clinical_statuses, &[&resource["clinicalStatus"]]),
+    ];
+    if all.contains(&Some(false)) { Some(false) } else { (!all.contains(&None)).then_some(true) }
 }
 
 /// Whether the time of a record that began earlier reaches `from_ms`: a period, or a whole day, month or year.

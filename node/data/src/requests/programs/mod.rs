@@ -12,7 +12,7 @@ mod select;
 mod selection;
 mod walk;
 
-pub(in crate::requests) use document::{ALLERGY, indexed_identifiers};
+pub(in crate::requests) use document::{ALLERGY, identifier_values, indexed_identifiers, replaced_files};
 pub use selection::{Bookings, Chart, Content, Cursor, Extent, Page, Patients, SearchToken, Selected, Selection, Type};
 
 use crate::requests::caller::Named;

@@ -112,9 +112,12 @@ impl Requests {
                 Object::Patient(*patient)
             }
             Some(Draft::AmendPatient { id, .. }) => Object::Patient(*id),
-            Some(Draft::Move { id, .. } | Draft::State { id, .. } | Draft::Service { id, .. }) => {
-                Object::Appointment(*id)
-            }
+            Some(
+                Draft::Move { id, .. }
+                | Draft::State { id, .. }
+                | Draft::Service { id, .. }
+                | Draft::BookingDocument { id, .. },
+            ) => Object::Appointment(*id),
             Some(Draft::Plain(Command::AmendAppointment(amend))) => Object::Appointment(amend.appointment),
             Some(Draft::AmendRecord { id, .. } | Draft::WithdrawRecord { id, .. }) => Object::Record(*id),
             Some(Draft::RevokeConsent { id, .. }) => Object::Consent(*id),

@@ -74,12 +74,17 @@ impl Requests {
             Selection::Patients(asked) if *asked != Patients::default() => {
                 indexed = Some(self.patients_for_program(asked).await?)
             }
-            Selection::Chart(Chart { patient, only, .. }) => {
+            Selection::Chart(Chart { patient: None, .. }) => {
+                self.may_read(&actor, Module::Documents, actor.unit, Object::Many, None).await?;
+                page.gaps = self.gaps_of_network(actor.unit)?;
+            }
+            Selection::Chart(Chart { patient: Some(patient), only, .. }) => {
                 self.begin_list_of(&actor, *patient, only.map_or(Module::Records, |kind| kind.area().0)).await?;
                 page.gaps = self.gaps_for_program(&actor, *patient).await?;
             }
             Selection::Bookings(asked) => {
-                let mut unit = actor.unit;
+                let mut unit = asked.unit.or(actor.unit);
+                self.may_read(&actor, Module::Agenda, unit, Object::Many, None).await?;
                 for resource in candidates::resources(asked) {
                     unit = Some(self.unit_of_resource(resource)?);
                     self.may_read(&actor, Module::Agenda, unit, Object::Many, None).await?;
@@ -160,7 +165,7 @@ impl Requests {
             }
             Object::Appointment(id) => {
                 let row = rows::appointment(view, id)?.ok_or(Error::Erased)?;
-                let document = self.open_of_patient(row.patient, id.as_bytes(), 1, Kind::Appointment, &row.content)?;
+                let document = self.document_of(id, &row)?;
                 let service = self.service_of(id, &row, row.service.as_ref())?;
                 (Type::Appointment, row.version, row.changed_at, Content::Booking { row, document, service })
             }
@@ -173,12 +178,15 @@ impl Requests {
             Object::Consent(id) => {
                 let row = rows::consent(view, id)?.ok_or(Error::Erased)?;
                 let at = rows::consent_version(view, id, row.version)?.ok_or(Error::Erased)?.at;
-                (Type::Consent, row.version, at, Content::Consent(row))
+                let frame = rows::consent_version(view, id, 1)?.ok_or(Error::Erased)?.content;
+                let document = self.open_of_patient(row.patient, id.as_bytes(), 1, Kind::Consent, &frame)?;
+                (Type::Consent, row.version, at, Content::Consent(row, document))
             }
             Object::Image(id) | Object::Document(id) => {
                 let row = rows::image(view, id)?.ok_or(Error::Erased)?;
                 let content = self.description_if_open(id, &row)?;
-                (Type::Document, 1, row.committed_at, Content::File(row, content))
+                let newer = self.replacement_of(id, &row)?.map(|newer| rows::image(view, newer)).transpose()?.flatten();
+                (Type::Document, 1, newer.as_ref().unwrap_or(&row).committed_at, Content::File(row, content))
             }
             _ => return Err(Error::Denied),
         };

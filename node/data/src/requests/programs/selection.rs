@@ -6,7 +6,9 @@ use plantao_domain::audit::{Module, Object};
 use plantao_domain::command::AppointmentState;
 use plantao_domain::outcome::{Resource, What};
 use plantao_domain::rows::{AppointmentRow, ConsentRow, ImageRow};
-use plantao_domain::{ClusterTime, Interval, PatientId, PractitionerId, RoomId};
+use plantao_domain::view::Order;
+use plantao_domain::{ClusterTime, Interval, PatientId, PractitionerId, RoomId, UnitId};
+use std::collections::BTreeMap;
 
 #[derive(Clone)]
 pub enum Selection {
@@ -22,6 +24,8 @@ pub struct Patients {
     pub cpf: String,
     pub identifier: Option<SearchToken>,
     pub name: String,
+    pub given: String,
+    pub family: String,
     pub phone: String,
     pub born: Option<(String, String)>,
 }
@@ -32,16 +36,24 @@ pub struct Bookings {
     pub practitioner: Option<PractitionerId>,
     pub room: Option<RoomId>,
     pub start: Interval,
+    pub start_by_unit: BTreeMap<UnitId, Interval>,
+    pub unit: Option<UnitId>,
+    pub identifiers: Vec<SearchToken>,
+    pub order: Order,
     pub states: Vec<AppointmentState>,
 }
 
 #[derive(Clone)]
 pub struct Chart {
-    pub patient: PatientId,
+    pub patient: Option<PatientId>,
     pub only: Option<Type>,
     pub date: Option<Interval>,
     pub codes: Vec<SearchToken>,
     pub categories: Vec<SearchToken>,
+    pub identifiers: Vec<SearchToken>,
+    pub statuses: Vec<SearchToken>,
+    pub clinical_statuses: Vec<SearchToken>,
+    pub order: Order,
 }
 
 /// A code or an identifier that a search asks for.
@@ -125,7 +137,7 @@ pub struct Page {
     pub is_recovered_since: bool,
     pub has_other_forms: bool,
     /// Of changes: the patients whose charts they touch, each with whether the program lacks something of it.
-    pub charts: std::collections::BTreeMap<PatientId, bool>,
+    pub charts: BTreeMap<PatientId, bool>,
 }
 
 pub struct Selected {
@@ -143,18 +155,25 @@ pub enum Content {
     Booking { row: AppointmentRow, document: Vec<u8>, service: String },
     Block(Resource, Block),
     Record(OpenRecord),
-    Consent(ConsentRow),
+    Consent(ConsentRow, Vec<u8>),
     File(ImageRow, Option<ImageContent>),
 }
 
 impl Content {
+    /// The sender's bytes.
+    pub(super) fn document(&self) -> &[u8] {
+        match self {
+            Self::Patient(open) => &open.content.document,
+            Self::Booking { document, .. } | Self::Record(OpenRecord { document, .. }) | Self::Consent(_, document) => {
+                document
+            }
+            Self::File(_, content) => content.as_ref().map_or(&[], ImageContent::document),
+            Self::Gone | Self::Block(..) => &[],
+        }
+    }
+
     /// About how much of an answer it takes.
     pub(super) fn bytes(&self) -> usize {
-        match self {
-            Self::Patient(open) => open.content.document.len(),
-            Self::Booking { document, .. } | Self::Record(OpenRecord { document, .. }) => document.len(),
-            Self::File(row, _) => row.content.0.len(),
-            Self::Gone | Self::Block(..) | Self::Consent(_) => 0,
-        }
+        if let Self::File(row, _) = self { row.content.0.len() } else { self.document().len() }
     }
 }

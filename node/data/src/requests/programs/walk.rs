@@ -2,12 +2,12 @@
 
 use super::candidates::{self, Candidate, Step};
 use super::changes;
-use super::document::{has_codes, lasts_until};
+use super::document::{has_codes, has_name_parts, lasts_until};
 use super::reach::{Head, has_known, reaches};
-use super::selection::{Content, Cursor, Extent, Page, Patients, Selected, Selection, Type};
+use super::selection::{Content, Cursor, Extent, Page, SearchToken, Selected, Selection, Type};
 use crate::requests::{Error, Gap, Requests};
 use plantao_domain::audit::{Module, Object};
-use plantao_domain::{Actor, ClusterTime, PatientId, Role};
+use plantao_domain::{Actor, ClusterTime, ImageId, PatientId, Role};
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -88,13 +88,17 @@ impl Walk {
         Ok(match (&self.selection, self.indexed.take()) {
             (_, Some(ids)) => Step::of(ids.into_iter().map(|id| (0, Object::Patient(id))), true),
             (Selection::Patients(_), None) => candidates::all_patients(view, after)?,
-            (Selection::Bookings(asked), _) => candidates::bookings(view, asked, after)?,
+            (Selection::Bookings(asked), _) => candidates::bookings(&self.requests, asked, after)?,
             (Selection::Changes { since }, _) => {
-                changes::step(view, &self.actor, since.unwrap_or(ClusterTime::MIN), after)?
+                changes::step(&self.requests, &self.actor, since.unwrap_or(ClusterTime::MIN), after)?
             }
             (Selection::Chart(asked), _) => {
-                let all = candidates::chart(view, asked.patient, asked.only)?;
-                for (dated, object) in &all {
+                let all = match asked.patient {
+                    Some(patient) => candidates::chart(view, patient, asked.only)?,
+                    None => candidates::identified_files(&self.requests, &asked.identifiers)?,
+                };
+                // A gap would tell that another unit has a file with this number.
+                for (dated, object) in all.iter().filter(|_| asked.patient.is_some()) {
                     let Some(unit) = self.actor.unit.filter(|own| dated.is_some_and(|(_, unit)| unit != *own)) else {
                         continue;
                     };
@@ -112,7 +116,7 @@ impl Walk {
                     (Some((at, _)), Some(date)) if at < date.start && !matches!(object, Object::Record(_)) => None,
                     (Some((at, _)), _) => Some((at.millis(), object)),
                 });
-                Step::of(ranked, true)
+                Step::of(ranked, true).in_order(asked.order)
             }
             (Selection::One(..), _) => Step::of([], true),
         })
@@ -124,7 +128,8 @@ impl Walk {
             Candidate::OwnBooking(object) => (object, true),
             Candidate::Block(resource, block) => {
                 let (id, content) = (*block.id.as_bytes(), Content::Block(resource, block));
-                return Ok(Some(Selected { kind: Type::Appointment, id, changed_at: None, content, read: None }));
+                let found = Selected { kind: Type::Appointment, id, changed_at: None, content, read: None };
+                return Ok(self.fits(&found)?.then_some(found));
             }
             Candidate::Chart(patient) => return self.chart_of(patient).map(|_| None),
             Candidate::Passed => return Ok(None),
@@ -153,7 +158,7 @@ impl Walk {
         }
         self.listed.insert(object);
         let found = self.requests.open_selected(object, Head { is_gone: head.is_gone || !is_visible, ..head })?;
-        Ok(self.fits(&found).then_some(found))
+        Ok(self.fits(&found)?.then_some(found))
     }
 
     fn reaches(&mut self, patient: PatientId) -> Result<bool, Error> {
@@ -170,24 +175,38 @@ impl Walk {
     }
 
     /// The part of a selection that needs the content.
-    fn fits(&mut self, found: &Selected) -> bool {
-        match (&self.selection, &found.content) {
-            (Selection::Patients(Patients { cpf, identifier: Some(token), .. }), Content::Patient(open)) => {
-                (!cpf.is_empty() && open.content.cpf == *cpf) || token.identifies(&open.content.document)
+    fn fits(&mut self, found: &Selected) -> Result<bool, Error> {
+        let is_identified = |tokens: &[SearchToken]| {
+            tokens.is_empty() || tokens.iter().any(|token| token.identifies(found.content.document()))
+        };
+        let is_among = |tokens: &[SearchToken], status| tokens.is_empty() || tokens.iter().any(|it| it.value == status);
+        Ok(match (&self.selection, &found.content) {
+            (Selection::Patients(asked), Content::Patient(open)) => {
+                ((!asked.cpf.is_empty() && open.content.cpf == asked.cpf) || is_identified(asked.identifier.as_slice()))
+                    && has_name_parts(asked, &open.content)
+            }
+            (Selection::Bookings(asked), _) => is_identified(&asked.identifiers),
+            (Selection::Chart(asked), _) if !is_identified(&asked.identifiers) => false,
+            (Selection::Chart(asked), Content::Consent(row, _)) => {
+                is_among(&asked.statuses, if row.revoked_at.is_some() { "inactive" } else { "active" })
+            }
+            (Selection::Chart(asked), Content::File(row, _)) => {
+                let newer = self.requests.replacement_of(ImageId::from_bytes(found.id), row)?;
+                is_among(&asked.statuses, if newer.is_some() { "superseded" } else { "current" })
             }
             (Selection::Chart(asked), Content::Record(open)) => {
                 let is_over =
                     |from: ClusterTime| open.row.authored_at < from && !lasts_until(&open.document, from.millis());
                 if asked.date.is_some_and(|date| is_over(date.start)) {
-                    return false;
+                    return Ok(false);
                 }
                 let is_of_type = asked.only.is_none_or(|only| only == found.kind);
-                let fits = if is_of_type { has_codes(asked, &open.row.kind, &open.document) } else { Some(false) };
+                let fits = if is_of_type { has_codes(asked, found.kind, &open.document) } else { Some(false) };
                 // An allergy in free text must not look like no allergy.
                 self.page.has_other_forms |= fits.is_none() || (!is_of_type && found.kind == Type::Document);
                 fits == Some(true)
             }
             _ => true,
-        }
+        })
     }
 }

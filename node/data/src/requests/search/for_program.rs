@@ -7,13 +7,14 @@ use crate::requests::{Error, Requests};
 use plantao_domain::PatientId;
 
 impl Requests {
-    /// In any order. The caller still compares the system of an identifier.
+    /// In any order. The caller still compares the system of an identifier, and the parts of the name.
     pub(in crate::requests) async fn patients_for_program(&self, asked: &Patients) -> Result<Vec<PatientId>, Error> {
-        if !asked.name.is_empty() && Name::new(&asked.name).words().next().is_none() {
+        let words = format!("{} {} {}", asked.name, asked.given, asked.family).trim().to_owned();
+        if !words.is_empty() && Name::new(&words).words().next().is_none() {
             return Ok(Vec::new());
         }
         let with = |identifier: Option<Criterion>| {
-            let name = (!asked.name.is_empty()).then(|| Criterion::Words(Name::new(&asked.name), Spelling::Exact));
+            let name = (!words.is_empty()).then(|| Criterion::Words(Name::new(&words), Spelling::Exact));
             let phone = (!asked.phone.is_empty()).then(|| Criterion::Phone(asked.phone.clone()));
             let born = asked.born.clone().map(|(first, last)| Criterion::BornBetween(first, last));
             Criterion::All([identifier, name, phone, born].into_iter().flatten().collect())

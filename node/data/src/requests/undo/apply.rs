@@ -111,7 +111,13 @@ impl Requests {
     ) -> Result<Draft, Error> {
         let was_withdrawn = self.was_withdrawn(id, to)?;
         Ok(if was_withdrawn == self.was_withdrawn(id, seen_version)? {
-            Draft::AmendRecord { id, seen_version, reason, document: self.old_record(patient, id, to)? }
+            Draft::AmendRecord {
+                id,
+                seen_version,
+                reason,
+                document: self.old_record(patient, id, to)?,
+                authored_at: plantao_domain::rows::former_date(self.view(), id, to)?,
+            }
         } else {
             Draft::WithdrawRecord { id, seen_version, reason, undo: !was_withdrawn, document_of: to }
         })

@@ -45,7 +45,8 @@ pub(super) fn compare(
         Target::Version { to, later } => {
             let kept = rows::appointment_version(view, id, to)?;
             let is_amended = kept.as_ref().is_some_and(|kept| {
-                kept.service != row.service || kept.confirmed_at.is_some() != row.confirmed_at.is_some()
+                (&kept.service, &kept.document) != (&row.service, &row.document)
+                    || kept.confirmed_at.is_some() != row.confirmed_at.is_some()
             });
             match kept.as_ref().map(Place::from) {
                 None => (Step::Leave(Obstacle::NotKept), None, None),

@@ -80,6 +80,11 @@ pub(crate) fn amendment_draft(request: &v1::AmendAppointmentRequest) -> Checked<
         Some(Wire::Service(text)) => {
             Ok(Draft::Service { id, seen_version, service: line("service", text, 0, SERVICE_CHARS_MAX)? })
         }
+        Some(Wire::Document(bytes)) => Ok(Draft::BookingDocument {
+            id,
+            seen_version,
+            document: document("document", bytes, 0, APPOINTMENT_DOCUMENT_BYTES_MAX)?,
+        }),
         Some(Wire::Confirmed(is_confirmed)) => {
             let amend =
                 AmendAppointment { appointment: id, seen_version, amendment: Amendment::Confirmed(*is_confirmed) };

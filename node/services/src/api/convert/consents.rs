@@ -13,6 +13,7 @@ pub(crate) fn consent_draft(request: &v1::GrantConsentRequest) -> Checked<Draft>
         Ok(v1::Purpose::Research) => Ok(command::Purpose::Research),
         Ok(v1::Purpose::Marketing) => Ok(command::Purpose::Marketing),
         Ok(v1::Purpose::Publication) => Ok(command::Purpose::Publication),
+        Ok(v1::Purpose::Privacy) => Ok(command::Purpose::Privacy),
         Ok(v1::Purpose::Unspecified) | Err(_) => invalid("purposes", "has one that this version does not know"),
     });
     Ok(Draft::Consent {
@@ -45,6 +46,7 @@ pub(crate) fn consent(requests: &Requests, id: ConsentId, row: &rows::ConsentRow
         command::Purpose::Research => v1::Purpose::Research.into(),
         command::Purpose::Marketing => v1::Purpose::Marketing.into(),
         command::Purpose::Publication => v1::Purpose::Publication.into(),
+        command::Purpose::Privacy => v1::Purpose::Privacy.into(),
     });
     v1::Consent {
         id: wire(id.as_bytes()),

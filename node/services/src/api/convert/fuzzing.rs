@@ -20,7 +20,12 @@ pub fn typed(kind: u8, bytes: &[u8]) -> Option<(Vec<String>, Vec<Vec<u8>>)> {
         _ => revoke_consent_draft(&v1::RevokeConsentRequest::decode(bytes).ok()?),
     };
     Some(match draft.ok()? {
-        Draft::Plain(_) | Draft::Invite(..) | Draft::BreakGlass(..) | Draft::Hold(..) | Draft::Block(..) => {
+        Draft::Plain(_)
+        | Draft::Invite(..)
+        | Draft::BreakGlass(..)
+        | Draft::BookingDocument { .. }
+        | Draft::Hold(..)
+        | Draft::Block(..) => {
             return None;
         }
         Draft::AmendPerson(_, name) => (Vec::from_iter(name), Vec::new()),

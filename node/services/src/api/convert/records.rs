@@ -26,6 +26,7 @@ pub(crate) fn record_draft(request: &v1::AddRecordRequest) -> Checked<Draft> {
 
 pub(crate) fn amend_record_draft(request: &v1::AmendRecordRequest) -> Checked<Draft> {
     Ok(Draft::AmendRecord {
+        authored_at: request.authored_ms.map(|ms| time("authored_ms", ms)).transpose()?,
         id: record_id("record_id", &request.record_id)?,
         seen_version: request.seen_version,
         reason: line("reason", &request.reason, 1, REASON_CHARS_MAX)?,

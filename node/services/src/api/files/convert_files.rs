@@ -2,11 +2,11 @@
 
 use crate::api::check::{REASON_CHARS_MAX, line};
 use crate::api::convert::{self, Checked};
-use crate::api::images::convert::{cursor, wire_image};
+use crate::api::images::convert::{cursor, whole_image};
 use plantao_domain::images::{Reinstate, Withdraw};
-use plantao_domain::{ClusterTime, Command, View};
-use plantao_node_data::requests::Draft;
+use plantao_domain::{ClusterTime, Command};
 use plantao_node_data::requests::files::{FilesOf, FilesQuery, ListedFile};
+use plantao_node_data::requests::{Draft, Requests};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::list_files_request::Of;
 
@@ -37,7 +37,7 @@ pub(super) fn query(request: &v1::ListFilesRequest) -> Checked<FilesQuery> {
     Ok(FilesQuery { of, withdrawn: request.withdrawn, order, after: cursor(&token)?, limit })
 }
 
-pub(super) fn wire_file(file: ListedFile, view: &dyn View) -> Checked<v1::File> {
+pub(super) fn wire_file(file: ListedFile, requests: &Requests) -> Checked<v1::File> {
     let ListedFile { id, row, content, closed, sender, withdrawer, reason } = file;
     let withdrawal = row.withdrawal.as_ref().map(|withdrawal| v1::FileWithdrawal {
         at_ms: withdrawal.at.millis(),
@@ -46,7 +46,7 @@ pub(super) fn wire_file(file: ListedFile, view: &dyn View) -> Checked<v1::File> 
         restorable_until_ms: row.restorable_until().map_or(0, ClusterTime::millis),
     });
     Ok(v1::File {
-        stored: Some(wire_image(id, &row, content.as_ref(), view)?),
+        stored: Some(v1::Image { document: Default::default(), ..whole_image(id, &row, content.as_ref(), requests)? }),
         sender_name: sender,
         closed_code: closed.map_or(0, |rejection| rejection.code().into()),
         withdrawal,

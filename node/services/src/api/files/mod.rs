@@ -21,7 +21,7 @@ writes! {
         let (requests, (actor, reading)) = self.open(&request, request.get_ref().read.as_ref()).await?;
         let query = query(request.get_ref()).map_err(refuse)?;
         let page = requests.files(&actor, query).await.map_err(refuse)?;
-        let files = page.files.into_iter().map(|file| wire_file(file, requests.view()));
+        let files = page.files.into_iter().map(|file| wire_file(file, &requests));
         let next = page.next.map(|next| convert::place_token(next.at, next.image.as_bytes()));
         Ok(Response::new(v1::ListFilesResponse {
             as_of: convert::as_of(&reading, requests.node()),

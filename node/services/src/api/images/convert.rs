@@ -1,6 +1,6 @@
 //! Converts image requests between protobuf messages and domain types.
 
-use crate::api::check::{NAME_CHARS_MAX, line};
+use crate::api::check::{NAME_CHARS_MAX, document, line};
 use crate::api::convert::{
     Checked, as_of, consent_id, error_status, image_id, invalid, optional, outcome, patient_id, place, place_token,
     rejection, time, unit_id, upload_id, wire,
@@ -14,6 +14,7 @@ use plantao_domain::{AppointmentId, ImageId, ImportId, View};
 use plantao_node_data::images::{Begin, Class, CopyReport, Error, Finished, Reader, UploadView, Variant};
 use plantao_node_data::requests::{self, ImageContent, Reading};
 use plantao_node_store::chunks::content_type::ContentType;
+use plantao_proto::limits::DOCUMENT_BYTES_MAX;
 use plantao_proto::public::v1;
 use tonic::{Code, Status};
 
@@ -90,6 +91,8 @@ pub(in crate::api) fn begin(request: &v1::BeginUploadRequest, import: Option<Imp
         name: line("name", &request.name, 0, NAME_CHARS_MAX)?,
         remarks: line("remarks", &request.remarks, 0, REMARKS_CHARS_MAX)?,
         sha256: digest.map(|digest| digest.to_vec()).unwrap_or_default(),
+        document: optional(&request.document, |bytes| document("document", bytes, 0, DOCUMENT_BYTES_MAX))?
+            .map(Into::into),
     };
     if content.name.len() + content.remarks.len() > CONTENT_BYTES_MAX {
         return invalid("remarks", "are too long together with the name");
@@ -109,6 +112,7 @@ pub(in crate::api) fn begin(request: &v1::BeginUploadRequest, import: Option<Imp
         bytes: request.bytes,
         taken_at: time("taken_ms", request.taken_ms)?,
         content: Sealed::default(),
+        tokens: None,
     };
     Ok(Begin { upload: upload_id("upload_id", &request.upload_id)?, image, content })
 }
@@ -204,6 +208,9 @@ pub(in crate::api) fn wire_image(
     Ok(v1::Image {
         id: wire(id.as_bytes()),
         provisional: row.is_waiting(),
+        document: Bytes::new(),
+        replaced_by_id: Bytes::new(),
+        preliminary: content.is_some_and(ImageContent::is_preliminary),
         upload_id: wire(row.upload.as_bytes()),
         patient_id: row.patient.map(|patient| wire(patient.as_bytes())).unwrap_or_default(),
         unit_id: wire(row.unit.as_bytes()),
@@ -257,4 +264,18 @@ pub(super) fn copy(report: CopyReport) -> v1::ImageCopy {
         bad: report.bad,
         unknown: report.unknown,
     }
+}
+
+/// As [`wire_image`], with its sender's document and the file that replaces it.
+pub(in crate::api) fn whole_image(
+    id: ImageId,
+    row: &ImageRow,
+    content: Option<&ImageContent>,
+    requests: &requests::Requests,
+) -> Checked<v1::Image> {
+    Ok(v1::Image {
+        document: content.map(|content| Bytes::copy_from_slice(content.document())).unwrap_or_default(),
+        replaced_by_id: requests.replacement_of(id, row)?.map(|newer| wire(newer.as_bytes())).unwrap_or_default(),
+        ..wire_image(id, row, content, requests.view())?
+    })
 }

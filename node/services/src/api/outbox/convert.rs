@@ -263,6 +263,7 @@ fn step(requests: &Requests, entry: Entry) -> Checked<v1::PendingStep> {
             | Draft::Invite(..)
             | Draft::AmendPerson(..)
             | Draft::Rename(..)
+            | Draft::BookingDocument { .. }
             | Draft::Hold(..)
             | Draft::Block(..) => {}
         },

@@ -4,7 +4,7 @@ use super::OversightServices as Desk;
 use super::convert_access::with_access;
 use super::convert_desk::{name, page_of, time_or_now};
 use crate::api::convert::{self, Checked, actor_id, invalid, matter_id, patient_id, role, wire};
-use crate::api::images::convert::wire_image;
+use crate::api::images::convert::whole_image;
 use crate::oversight::duties::Deadlines;
 use plantao_domain::access::{Scope, scope};
 use plantao_domain::audit::{Action, Module};
@@ -163,7 +163,7 @@ fn wire_item(requests: &Requests, item: CopyItem) -> Checked<Item> {
         CopyItem::Consent(id, row, document) => Item::Consent(convert::consent(requests, id, &row, document)),
         CopyItem::Record(record) => Item::Record(convert::chart_record(requests, record)),
         CopyItem::File(id, row, content) => {
-            let file = wire_image(id, &row, Some(&content), requests.view())?;
+            let file = whole_image(id, &row, Some(&content), requests)?;
             if row.shelf() == Shelf::Images { Item::Image(file) } else { Item::Document(file) }
         }
     })

@@ -2,8 +2,8 @@
 
 use crate::api::check::{NAME_CHARS_MAX, line};
 use crate::api::convert::{self, Checked, bytes16, invalid, optional, patient_id, wire};
-use crate::api::images::convert::wire_image;
-use plantao_domain::{AppointmentId, ClusterTime, ConsentId, ImageId, Interval};
+use crate::api::images::convert::whole_image;
+use plantao_domain::{AppointmentId, ClusterTime, ConsentId, ImageId, Interval, UnitId};
 use plantao_node_data::requests::Requests;
 use plantao_node_data::requests::programs::{
     Bookings, Chart, Content, Cursor, Extent, Page, Patients, SearchToken, Selected, Selection, Type,
@@ -21,6 +21,8 @@ pub(super) fn selection(request: &v1::SelectRequest) -> Checked<(Selection, Exte
             cpf: line("cpf", &asked.cpf, 0, 11)?,
             identifier: tokens(asked.identifier.as_slice())?.pop(),
             name: line("name", &asked.name, 0, NAME_CHARS_MAX)?,
+            given: line("given", &asked.given, 0, NAME_CHARS_MAX)?,
+            family: line("family", &asked.family, 0, NAME_CHARS_MAX)?,
             phone: if asked.phone.is_empty() { String::new() } else { convert::last_digits(&asked.phone)? },
             born: (!asked.born_from.is_empty()).then(|| (asked.born_from.clone(), asked.born_to.clone())),
         }),
@@ -29,14 +31,22 @@ pub(super) fn selection(request: &v1::SelectRequest) -> Checked<(Selection, Exte
             practitioner: optional(&asked.practitioner_id, |id| convert::practitioner_id("practitioner", id))?,
             room: optional(&asked.room_id, |id| convert::room_id("location", id))?,
             start: range(asked.start.unwrap_or(v1::TimeRange { from_ms: i64::MIN, to_ms: i64::MAX }))?,
+            start_by_unit: asked.start_by_unit.iter().map(unit_range).collect::<Checked<_>>()?,
+            unit: optional(&asked.unit_id, |id| convert::unit_id("organization", id))?,
+            identifiers: tokens(&asked.identifiers)?,
+            order: convert::order(asked.newest_first),
             states: asked.states.iter().take(TOKENS_MAX).copied().map(convert::state).collect::<Checked<_>>()?,
         }),
         Some(Asked::Chart(asked)) => Selection::Chart(Chart {
-            patient: patient_id("patient", &asked.patient_id)?,
+            patient: optional(&asked.patient_id, |id| patient_id("patient", id))?,
             only: (!asked.r#type.is_empty()).then(|| named(&asked.r#type)).transpose()?,
             date: asked.date.map(range).transpose()?,
             codes: tokens(&asked.codes)?,
             categories: tokens(&asked.categories)?,
+            identifiers: tokens(&asked.identifiers)?,
+            statuses: tokens(&asked.statuses)?,
+            clinical_statuses: tokens(&asked.clinical_statuses)?,
+            order: convert::order(asked.newest_first),
         }),
         Some(Asked::Changes(asked)) => {
             Selection::Changes { since: asked.since_ms.map(ClusterTime::saturating_from_millis) }
@@ -55,6 +65,10 @@ fn named(name: &str) -> Checked<Type> {
 fn range(range: v1::TimeRange) -> Checked<Interval> {
     let [start, end] = [range.from_ms, range.to_ms].map(ClusterTime::saturating_from_millis);
     if start < end { Ok(Interval { start, end }) } else { invalid("date", "ends before it begins") }
+}
+
+fn unit_range(one: &v1::UnitTimeRange) -> Checked<(UnitId, Interval)> {
+    Ok((convert::unit_id("unit_id", &one.unit_id)?, range(one.range.unwrap_or_default())?))
 }
 
 fn tokens(asked: &[v1::SearchToken]) -> Checked<Vec<SearchToken>> {
@@ -111,11 +125,11 @@ fn selected(requests: &Requests, Selected { kind, id, changed_at, content, .. }:
             let head = Some(convert::open_record_head(requests, &open));
             Some(Wire::Record(v1::ChartRecord { head, document: open.document.into(), ..Default::default() }))
         }
-        Content::Consent(row) => {
-            Some(Wire::Consent(convert::consent(requests, ConsentId::from_bytes(id), &row, Vec::new())))
+        Content::Consent(row, document) => {
+            Some(Wire::Consent(convert::consent(requests, ConsentId::from_bytes(id), &row, document)))
         }
         Content::File(row, content) => {
-            Some(Wire::File(wire_image(ImageId::from_bytes(id), &row, content.as_ref(), requests.view())?))
+            Some(Wire::File(whole_image(ImageId::from_bytes(id), &row, content.as_ref(), requests)?))
         }
     };
     let changed_ms = changed_at.map_or(0, ClusterTime::millis);

@@ -39,7 +39,11 @@ impl rpc::public::ProgramService for PublicServices {
     async fn get_grant(&self, request: Request<v1::GetGrantRequest>) -> Answer<v1::GetGrantResponse> {
         let program = self.program(&any_caller(&request)?).await?;
         let grant = Some(convert_programs::wire_grant(program.grant));
-        Ok(Response::new(v1::GetGrantResponse { program_id: convert::wire(program.id.as_bytes()), grant }))
+        Ok(Response::new(v1::GetGrantResponse {
+            program_id: convert::wire(program.id.as_bytes()),
+            grant,
+            format_level: self.0.level().map_err(refuse)?,
+        }))
     }
 
     async fn locate_chart(&self, request: Request<v1::LocateChartRequest>) -> Answer<v1::LocateChartResponse> {

@@ -3,7 +3,7 @@
 
 use super::super::convert;
 use super::super::output::{DOCUMENTS_TABLE, IMAGES_TABLE, WITHDRAWN_TABLE};
-use super::Walk;
+use super::{Document, Walk};
 use crate::archive::chunks_of_image;
 use crate::images::content_type;
 use anyhow::Result;
@@ -43,6 +43,15 @@ impl Walk<'_> {
         }
         if row.withdrawal.is_none() && row.shelf() != Shelf::Images && self.is_by_content(id, &by_content)? {
             self.carry(&Carried::FileByContent { id: file.to_string() })?;
+        }
+        let newer = self.plain.replacement_of(file, row)?;
+        if let Some(patient) = row.patient.filter(|_| about.document.is_some() || newer.is_some()) {
+            let folder = if row.withdrawal.is_some() { folder } else { "records" };
+            let resource = convert::file(file, row, &about, newer, &path).to_string();
+            self.current(
+                &Document { folder, id, patient, kind: "DocumentReference", version: 1 },
+                resource.as_bytes(),
+            )?;
         }
 
         let patient = row.patient.map(|patient| patient.to_string()).unwrap_or_default();

@@ -98,6 +98,7 @@ impl Walk<'_> {
             | Draft::Invite(..)
             | Draft::AmendPerson(..)
             | Draft::Rename(..)
+            | Draft::BookingDocument { .. }
             | Draft::Hold(..)
             | Draft::Block(..) => json!({}),
         }
@@ -144,6 +145,7 @@ fn document(draft: &Draft) -> &[u8] {
         | Draft::AmendPerson(..)
         | Draft::Rename(..)
         | Draft::BreakGlass(..)
+        | Draft::BookingDocument { .. }
         | Draft::Hold(..)
         | Draft::Block(..) => &[],
     }

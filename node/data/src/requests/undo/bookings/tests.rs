@@ -187,7 +187,7 @@ impl Clinic {
         let command = match rows::appointment(&self.view, id).unwrap().map(|row| row.version) {
             None => {
                 let patient = patient(deed.booking);
-                Command::Book { appointment: id, patient, slot, overlap, content: Sealed::default() }
+                Command::Book { appointment: id, patient, slot, overlap, content: Sealed::default(), tokens: None }
             }
             Some(seen_version) if deed.what < 6 => {
                 Command::MoveAppointment { appointment: id, seen_version, slot, overlap }

@@ -1,0 +1,102 @@
+//! Consents as FHIR. The rows say what is permitted, from when and until when.
+
+use super::{over, redirected, reference, resource, stored, time};
+use crate::Id;
+use crate::import::intake::fhir::read_alone;
+use crate::import::intake::{Answer, Item, Moment};
+use crate::import::{PURPOSE_SYSTEM, Zone};
+use plantao_proto::public::v1::Purpose;
+use serde_json::{Value, json};
+
+/// A day without an offset was read in its unit's zone, which is not known here.
+const ZONES_APART_MS_MAX: u64 = 12 * 60 * 60 * 1_000;
+
+fn concept(system: &str, code: &str) -> Value {
+    json!({ "coding": [{ "system": system, "code": code }] })
+}
+
+/// The code of a purpose in [`PURPOSE_SYSTEM`].
+pub const fn purpose_code(purpose: &Purpose) -> &'static str {
+    match purpose {
+        Purpose::Unspecified => "unknown",
+        Purpose::Treatment => "treatment",
+        Purpose::ClinicalImages => "clinical-images",
+        Purpose::Sharing => "sharing",
+        Purpose::Research => "research",
+        Purpose::Marketing => "marketing",
+        Purpose::Publication => "publication",
+        Purpose::Privacy => "privacy",
+    }
+}
+
+/// What the rows say about a consent.
+pub struct Consent<'a> {
+    /// The registration that gave it.
+    pub patient: Id,
+    /// What it permits.
+    pub purposes: &'a [Purpose],
+    /// When it begins.
+    pub from_ms: i64,
+    /// Its own end or its revocation, whichever is known and comes first.
+    pub end_ms: Option<i64>,
+    /// The patient took it back.
+    pub is_revoked: bool,
+    /// The sender's own bytes.
+    pub document: &'a [u8],
+}
+
+/// A document that is no plain permission stays out, because it would contradict the rows.
+pub fn consent(id: &str, row: &Consent<'_>) -> Value {
+    let (mut sent, from, until) = match (stored("Consent", row.document), read_alone(row.document)) {
+        (Some(sent), Ok((Item::Consent(said), _))) if said.answer == Answer::Given => {
+            (sent.into(), said.valid_from, said.valid_until)
+        }
+        _ => (json!({}), None, None),
+    };
+    let provision = sent["provision"].take();
+    let mut period = provision["period"].as_object().cloned().unwrap_or_default();
+    // A consent may be revoked before it begins, and no period ends before its start.
+    for (name, said, ms) in
+        [("start", from, Some(row.from_ms)), ("end", until, row.end_ms.map(|end| end.max(row.from_ms)))]
+    {
+        let agrees = match said.zip(ms) {
+            Some((Moment::Instant(said), ms)) => said == ms,
+            Some((day, ms)) => Zone::default().instant(day).abs_diff(ms) <= ZONES_APART_MS_MAX,
+            None => false,
+        };
+        let text = period.remove(name).filter(|_| agrees).or(ms.map(|ms| time(ms).into()));
+        period.extend(text.map(|text| (name.to_owned(), text)));
+    }
+    let mut lacking = Vec::from_iter(row.purposes.iter().map(purpose_code));
+    let mut purposes = provision["purpose"].as_array().cloned().unwrap_or_default();
+    purposes.retain(|one| one["system"] != PURPOSE_SYSTEM || lacking.iter().any(|code| one["code"] == *code));
+    lacking.retain(|code| !purposes.iter().any(|one| one["system"] == PURPOSE_SYSTEM && one["code"] == *code));
+    purposes.extend(lacking.into_iter().map(|code| json!({ "system": PURPOSE_SYSTEM, "code": code })));
+    let scope = [Purpose::Treatment, Purpose::Research].iter().find(|purpose| row.purposes.contains(purpose));
+    let fields = json!({
+        "id": id,
+        "status": if row.is_revoked { "inactive" } else { "active" },
+        "patient": redirected(&sent["patient"], "Patient", row.patient),
+        "provision": over(json!({ "period": period, "purpose": purposes }), &provision),
+    });
+    let defaults = json!({
+        "scope": concept("http://terminology.hl7.org/CodeSystem/consentscope", scope.map_or("patient-privacy", purpose_code)),
+        "category": [concept("http://loinc.org", "59284-0")],
+        // The outermost provision has no type in R4: this rule says that it permits.
+        "policyRule": concept("http://terminology.hl7.org/CodeSystem/v3-ActCode", "OPTIN"),
+    });
+    resource("Consent", id, &[], over(fields, &over(sent, &defaults)))
+}
+
+/// That an import met a consent of this patient that was not a plain yes. As a withdrawn consent, it keeps photographs without a
+/// consent out of the next network too, and takes no other consent back.
+pub fn objection(patient: Id) -> Value {
+    let fields = json!({
+        "status": "inactive",
+        "patient": reference("Patient", patient),
+        "scope": concept("http://terminology.hl7.org/CodeSystem/consentscope", "patient-privacy"),
+        "category": [concept("http://loinc.org", "59284-0")],
+        "policyRule": concept("http://terminology.hl7.org/CodeSystem/v3-ActCode", "OPTOUT"),
+    });
+    resource("Consent", &format!("objection-{patient}"), &[], fields)
+}

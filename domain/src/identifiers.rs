@@ -1,0 +1,57 @@
+//! Finds bookings and files by the numbers that other programs gave them.
+//!
+//! ```text
+//! 46 token[32] | object[16]                  mark
+//! 47 patient[16] | token[32] | object[16]    mark, by which an erasure finds the first
+//! ```
+//! A token is a keyed digest. Only an erasure deletes a mark, so that an undo needs none restored. A reader therefore opens each
+//! object that it finds, and compares.
+
+use crate::bounds::hold;
+use crate::id::PatientId;
+use crate::level::{LEVEL_EVIDENCE, LEVEL_FIRST};
+use crate::outcome::{Field, Rejection};
+use crate::row::{Edit, KeyRange, PAGE_ROWS_MAX, key, last_id, mark, prefix};
+use crate::terms::Tag;
+use crate::view::{Changes, Order, View, ViewFault};
+
+/// Sixteen identifiers, and as many files that it replaces.
+const TOKENS_MAX: usize = 32;
+
+/// `None` below format level 7, and for an object that has none.
+pub type Tokens = Option<Vec<Tag>>;
+
+pub(crate) const fn level(tokens: &Tokens) -> u32 {
+    if tokens.is_some() { LEVEL_EVIDENCE } else { LEVEL_FIRST }
+}
+
+pub(crate) fn add(
+    changes: &mut Changes,
+    patient: PatientId,
+    object: &[u8; 16],
+    tokens: &Tokens,
+) -> Result<(), Rejection> {
+    hold(tokens.as_ref().map_or(0, Vec::len) <= TOKENS_MAX, Field::Tokens)?;
+    for Tag(token) in tokens.iter().flatten() {
+        mark(changes, key(prefix::IDENTIFIER, &[token, object]));
+        mark(changes, key(prefix::IDENTIFIER_BY_PATIENT, &[patient.as_bytes(), token, object]));
+    }
+    Ok(())
+}
+
+/// The objects that have had this token, at most [`PAGE_ROWS_MAX`].
+pub fn objects(view: &dyn View, token: Tag) -> Result<Vec<[u8; 16]>, ViewFault> {
+    let range = KeyRange::with_start(key(prefix::IDENTIFIER, &[&token.0]));
+    view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?.iter().map(|(key, _)| last_id(key)).collect()
+}
+
+/// Deletes at most `limit` tokens, and gives how many.
+pub(crate) fn erase(edit: &mut Edit<'_>, patient: PatientId, limit: usize) -> Result<usize, ViewFault> {
+    let range = KeyRange::with_start(key(prefix::IDENTIFIER_BY_PATIENT, &[patient.as_bytes()]));
+    let found = edit.range(&range.from, &range.to, Order::Ascending, limit)?;
+    for (own, _) in &found {
+        edit.delete(key(prefix::IDENTIFIER, &[own.get(range.from.len()..).unwrap_or_default()]));
+        edit.delete(own.to_vec());
+    }
+    Ok(found.len())
+}
