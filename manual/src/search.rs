@@ -7,7 +7,10 @@ use std::collections::{BTreeMap, HashMap};
 
 /// The search ignores the rest of a query. A pasted error message fits.
 pub const QUERY_CHARS_MAX: usize = 300;
-const HITS_MAX: usize = 10;
+/// For staff, and as many for operators.
+const HITS_MAX: usize = 5;
+/// A staff guide that scores below this share of the best section only shares a word with an operator's question.
+const STAFF_SHARE_MIN: f32 = 0.5;
 /// One page never fills the first three places.
 const HITS_PER_PAGE_MAX: usize = 2;
 const EXCERPT_CHARS_MAX: usize = 220;
@@ -36,6 +39,8 @@ pub struct Hit {
     pub title: String,
     /// The passage that has most words of the query.
     pub excerpt: String,
+    /// It is in the staff's guides, or explains the code that was asked for. These come first.
+    pub is_for_staff: bool,
 }
 
 pub(crate) struct Index {
@@ -121,12 +126,18 @@ impl Index {
         ranked.retain(|(entry, _)| {
             *shown.entry(entry.page).and_modify(|count| *count += 1).or_insert(1) <= HITS_PER_PAGE_MAX
         });
-        let hit = |(entry, _): (&Entry, f32)| Hit {
+        let score_min = ranked.first().map_or(0.0, |(_, best)| best * STAFF_SHARE_MIN);
+        let (mut staff, others): (Vec<_>, Vec<_>) =
+            ranked.into_iter().partition(|(entry, score)| entry.address.starts_with("equipe/") || score.is_infinite());
+        staff.retain(|(_, score)| *score >= score_min);
+        let hit = |entry: &Entry, is_for_staff| Hit {
             address: entry.address.clone(),
             title: entry.title.clone(),
             excerpt: excerpt(&entry.text, &words),
+            is_for_staff,
         };
-        ranked.into_iter().take(HITS_MAX).map(hit).collect()
+        let first = staff.into_iter().take(HITS_MAX).map(|(entry, _)| hit(entry, true));
+        first.chain(others.into_iter().take(HITS_MAX).map(|(entry, _)| hit(entry, false))).collect()
     }
 
     fn alternatives<'a>(&'a self, typed: &'a [String]) -> Vec<Alternatives<'a>> {

@@ -15,8 +15,14 @@ static MANUAL: LazyLock<Manual> = LazyLock::new(|| {
     Manual::new(FILES.iter().map(|&(path, bytes)| (path.into(), bytes.into())).collect(), &Vec::from_iter(codes))
 });
 
+/// Of the staff's guides, and of the rest.
 fn first_three(query: &str) -> Vec<String> {
-    MANUAL.search(query).iter().take(3).map(|hit| hit.address.replace(".html", "")).collect()
+    MANUAL
+        .search(query)
+        .chunk_by(|one, other| one.is_for_staff == other.is_for_staff)
+        .flat_map(|hits| hits.iter().take(3))
+        .map(|hit| hit.address.replace(".html", ""))
+        .collect()
 }
 
 fn exists(section: &str) -> bool {
@@ -41,6 +47,19 @@ fn eighteen_of_twenty_questions_find_their_section_among_the_first_three() {
     }
     println!("{} of 20; missed: {missed:#?}", 20 - missed.len());
     assert!(missed.len() <= 2);
+}
+
+#[test]
+fn reception_finds_its_own_guides_first() {
+    for (question, section) in [
+        ("como imprimir a agenda de amanhã", "equipe/agenda#imprimir-a-agenda"),
+        ("acabou a luz", "equipe/computador-parou#se-acabou-a-luz"),
+        ("marquei no horário errado", "equipe/agenda#remarcar"),
+        ("paciente morreu", "equipe/pacientes#registrar-um-óbito"),
+    ] {
+        let found = first_three(question);
+        assert!(found[0].starts_with("equipe/") && found.iter().any(|one| one == section), "{question}: {found:?}");
+    }
 }
 
 #[test]

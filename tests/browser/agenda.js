@@ -106,10 +106,13 @@ assert.match((await julia.post("/agendamento", booking(beatriz, { dia: "0027-01-
 
 // Repeated sessions name the date that was taken, are booked once, and go together.
 await julia.book(carlos, first, "14:00", { dia: later(DAY, 14) });
-const weekly = booking(beatriz, { hora: "14:00", vezes: 4, cada: 2 });
+/** @param {Form} form */
+const previewed = async (form, client = julia) => ({ ...form, datas: field((await client.post("/agendamento", form, 200)).text, "datas") });
+const weekly = await previewed(booking(beatriz, { hora: "14:00", vezes: 4, cada: 2, sala: "" }));
+await julia.post("/agendamento", { ...weekly, vezes: 5 }, 200);
 await change("/agendamento", weekly);
 const series = await change("/agendamento", weekly);
-assert(series.line.includes("3 sessões") && series.line.includes(`ocupado: ${written(later(DAY, 14))}`), series.line);
+assert(series.line.includes("3 de 4 sessões") && series.line.includes(`${written(later(DAY, 14))} (o profissional está ocupado)`), series.line);
 const sessions = () => JSON.parse(run(`${world.software} agenda list --patient ${beatriz} --from ${DAY} --to ${later(DAY, 60)} -o json`));
 assert.deepEqual(sessions().appointments.map((one) => one.state), ["booked", "booked", "booked"]);
 await series.undo();
@@ -117,8 +120,8 @@ assert.deepEqual(sessions().appointments.map((one) => one.state), ["cancelled", 
 
 // The reason of an encaixe holds for the first session, whose conflict the person has seen.
 await julia.book(carlos, first, "14:00", { dia: later(DAY, 7) });
-const squeezed = await change("/agendamento", booking(helena, { dia: later(DAY, 7), hora: "14:00", vezes: 2, cada: 1, encaixe: "Dor" }), eduardo);
-assert(squeezed.line.includes(`ocupado: ${written(later(DAY, 14))}`), squeezed.line);
+const squeezed = await change("/agendamento", await previewed(booking(helena, { dia: later(DAY, 7), hora: "14:00", vezes: 2, cada: 1, encaixe: "Dor" }), eduardo), eduardo);
+assert(squeezed.line.includes(`${written(later(DAY, 14))} (o profissional está ocupado)`), squeezed.line);
 await squeezed.undo();
 
 // Lunch blocks one hour of each chosen day, and a holiday the whole unit.

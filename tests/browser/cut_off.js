@@ -101,7 +101,7 @@ await look(desk, "agenda-provisoria");
 const block = { novo: randomUUID(), de: seat.profissional, dia: DAY, hora: "17:00", fim: "18:00", motivo: "Reunião" };
 assert.match((await julia.post("/bloqueio", block, 503)).text, /precisa de conexão/);
 const taken = { novo: randomUUID(), paciente: ana, dia: DAY, hora: "15:30", minutos: 30, ...seat };
-assert.match((await julia.post("/agendamento", taken, 409)).text, /já tem neste horário: Caio Almeida/);
+assert.match((await julia.post("/agendamento", taken, 409)).text, /neste horário: Caio Almeida/);
 const repeated = { novo: caio, nome: "Caio Almeida", telefones: "11 95000-0000" };
 await julia.post("/paciente", repeated);
 assert.match((await julia.post("/paciente", { ...repeated, nome: "Inês Ramos" }, 422)).text, /Este cadastro já tinha sido salvo/);

@@ -57,7 +57,7 @@ await click(manager, "Salvar");
 await sees(manager, "Novo agendamento");
 await manager.fill("#panel [name=hora]", "08:15");
 await click(manager, "Agendar");
-await sees(manager, /já tem neste horário: Ana Lúcia Prado.*08:00–08:30/);
+await sees(manager, /neste horário: Ana Lúcia Prado.*08:00–08:30/);
 await inspect(manager, "conflito");
 await manager.fill("[name=encaixe]", "dor forte");
 within("a booking appears in another unit", (await Promise.all([sees(desk, "Maria Aparecida"), submit(manager, "Agendar")]))[0], 1_000);

@@ -20,7 +20,7 @@ async function says(words) {
 
 // A new network knows nothing of the days before it, and each button and the help lead somewhere.
 await until(() => succeeds("plantao switchover --to centro --reason teste --yes") || /centro.*líder/.test(run("plantao member list")));
-await says(/Se centro parar, (jardins ou cofre|cofre ou jardins) assume/);
+await says(/Se o computador centro parar, outro assume em segundos: (jardins ou cofre|cofre ou jardins)/);
 assert.match(await page.innerText("#todo"), /Falta um simulado/);
 assert.deepEqual((await days("cofre")).slice(0, 28), Array(28).fill("mute"));
 const links = await page.locator("#todo a, a[href^='/ajuda']").evaluateAll((all) => all.map((link) => link.getAttribute("href")));

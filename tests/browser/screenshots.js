@@ -214,7 +214,7 @@ const slot = new URLSearchParams({ paciente: patients["Maria Silva"], dia, hora:
 await manager.goto(`${centro}/agendamento?${slot}`);
 await submit(manager, "Agendar");
 await fill(manager, { encaixe: "Dor forte depois do procedimento" });
-await picture(manager, "encaixe", SIZES.form, [/já tem neste horário: Caio Reis/, "Motivo do encaixe (só para horário ocupado)"]);
+await picture(manager, "encaixe", SIZES.form, [/neste horário: Caio Reis/, "Motivo do encaixe (só para horário ocupado)"]);
 await submit(manager, "Agendar");
 await desk.goto(agenda);
 await desk.evaluate("document.querySelector('.grid').scrollTop = 0");

@@ -56,7 +56,7 @@ await desk.locator("#matches a").first().click();
 await fill(desk, { servico: "Peeling" });
 await desk.fill("#panel [name=hora]", "16:00");
 await press(desk, "Agendar");
-await sees(desk, "já tem neste horário: Zuleica Brandão");
+await sees(desk, "neste horário: Zuleica Brandão");
 await inspectAll(desk, "painel-conflito");
 await desk.route("**/agendamento*", (route) => route.abort(), { times: 1 });
 await press(desk, "Agendar");

@@ -17,3 +17,14 @@ fn a_node_that_ends_by_itself_ends_the_demo_with_its_reason() {
     let (code, said) = demo.end();
     assert!(code == 1 && said.contains("cofre parou sozinho") && said.contains("SIGKILL"), "{code}: {said}");
 }
+
+#[test]
+#[ignore = "tier long"]
+fn each_button_of_the_control_room_does_to_the_nodes_what_it_says() {
+    if plantao_test_needs::has_tools("node chromium playwright-core script curl ps") {
+        let (site, scene) = (Site::new(), plantao_tidy::root().join("tests/browser/control_room.js"));
+        let mut playing = site.spawn(OFFICE, &format!("timeout 900 node '{}'", scene.display()));
+        playing.wait();
+        println!("{}", playing.succeed());
+    }
+}

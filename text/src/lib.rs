@@ -20,6 +20,7 @@ pub mod changes;
 pub mod claims;
 pub mod codes;
 pub mod deadlines;
+pub mod demo;
 pub mod desk;
 pub mod disks;
 pub mod doctor;

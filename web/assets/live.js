@@ -256,14 +256,14 @@ addEventListener("locking", (event) => {
 const now = /** @type {HTMLElement | null} */ (document.querySelector(".slot.next") ?? document.querySelector(".now"));
 const day = part("content").querySelector("h1")?.textContent;
 const scrolled = sessionStorage.day === day ? Number(sessionStorage.scroll) : (now?.offsetTop ?? 0) - PAST_PIXELS;
-document.querySelector(".grid")?.scrollTo(0, scrolled);
+document.querySelector(".grid")?.scrollTo(sessionStorage.day === day ? Number(sessionStorage.across) : 0, scrolled);
 for (const chosen of document.querySelectorAll(".slot.changed, .slot.next, main nav:is(.chips, .tabs) [aria-current]")) {
   chosen.scrollIntoView({ block: "nearest", inline: "nearest" });
 }
 (document.querySelector(".day .next") ?? document.querySelector(".day .changed"))?.scrollIntoView({ block: "center" });
 addEventListener("pagehide", ({ persisted }) => {
   const grid = document.querySelector(".grid");
-  if (grid) Object.assign(sessionStorage, { day, scroll: grid.scrollTop });
+  if (grid) Object.assign(sessionStorage, { day, scroll: grid.scrollTop, across: grid.scrollLeft });
   if (persisted) hidePatients();
 });
 // A bookmark may name no unit. From now on this tab keeps its own, whatever other tabs choose.

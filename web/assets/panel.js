@@ -39,6 +39,7 @@ function show(page, address) {
   content.querySelector("h1")?.setAttribute("tabindex", "-1");
   /** @type {HTMLElement | null} */ (content.querySelector("[autofocus], [name=nome]") ?? content.querySelector("h1"))?.focus();
   panel.scrollTo(0, 0);
+  content.querySelector("#series")?.scrollIntoView();
 }
 
 /** @param {string} address @param {URLSearchParams | undefined} body @param {AbortSignal} signal @returns {Promise<void>} */

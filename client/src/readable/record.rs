@@ -228,6 +228,9 @@ impl Reader<'_> {
                 self.summary.states.push(told);
             }
         }
+        if resource.get("intent").is_some_and(|intent| intent == "order") {
+            resource.remove("intent");
+        }
         if resource.get("doNotPerform").is_some_and(|is_so| *is_so == true) {
             resource.remove("doNotPerform");
             self.summary.states.push("não realizar".to_owned());

@@ -121,6 +121,10 @@ fn only_a_check_in_by_another_person_opens_the_chart_of_the_readers_own_booking(
     }
 }
 
+pub(crate) fn samples_of_level_7() -> Vec<Command> {
+    vec![booking(1, 9), document(1, "new")]
+}
+
 fn document(seen_version: u32, text: &str) -> Command {
     amend(seen_version, Amendment::Document(sealed(text), Some(vec![tag(7)])))
 }
@@ -132,9 +136,9 @@ fn a_corrected_document_needs_level_7_is_found_by_its_tokens_and_goes_with_an_un
     for (version, command) in (1..).zip([booking(1, 9), document(1, "new"), move_to(2, 1, 11)]) {
         assert_eq!(world.send(command), confirmed(version, true));
     }
-    let corrected = |world: &World| rows::appointment(&world.view, appointment(1)).unwrap().unwrap().document;
+    let corrected = |world: &World| rows::appointment(&world.rows, appointment(1)).unwrap().unwrap().document;
     assert_eq!(corrected(&world), Some(rows::Correction { version: 2, text: sealed("new") }));
-    assert_eq!(identifiers::objects(&world.view, tag(7)).unwrap(), [*appointment(1).as_bytes()]);
+    assert_eq!(identifiers::objects(&world.rows, tag(7)).unwrap(), [*appointment(1).as_bytes()]);
     world.send(back(3, 1));
     assert_eq!(corrected(&world), None);
 }

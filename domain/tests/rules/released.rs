@@ -127,6 +127,7 @@ pub(crate) fn stories() -> Vec<(World, Vec<Command>)> {
         .chain([
             (World::begun_at(7), crate::devices::samples()),
             (World::begun_at(7), vec![crate::chart::tell_apart(false)]),
+            (World::begun_at(7), crate::amendments::samples_of_level_7()),
         ])
         .collect()
 }

@@ -98,6 +98,13 @@ fn language(name: &str) -> Result<Lang, &'static str> {
     Lang::named(name).ok_or("pt-br or en")
 }
 
+/// In the order of GNU gettext.
+fn system_speaks_portuguese() -> bool {
+    let mut settings =
+        ["LANGUAGE", "LC_ALL", "LC_MESSAGES", "LANG"].into_iter().filter_map(|name| std::env::var(name).ok());
+    settings.find(|value| !value.is_empty()).is_some_and(|value| value.starts_with("pt"))
+}
+
 impl Arguments {
     /// Scripts read the English of the older commands, so a pipe keeps it.
     fn console(&self) -> Console {
@@ -107,6 +114,7 @@ impl Arguments {
             Command::Quorum(_) | Command::Verify(_) | Command::Extract(_) | Command::Restore(_) => {
                 std::io::stdout().is_terminal()
             }
+            Command::Demo(_) => std::io::stdout().is_terminal() && system_speaks_portuguese(),
             _ => false,
         };
         if matches!(self.command, Command::Setup(_) | Command::Extract(_) | Command::Restore(_) | Command::Verify(_))
@@ -167,7 +175,7 @@ pub fn main() -> ExitCode {
         Command::Completion(arguments) => manual::completion(arguments, Arguments::command()),
         Command::Man(arguments) => manual::man(arguments, Arguments::command()),
         Command::Demo(options) => {
-            return runtime.block_on(demo::run(options.clone())).unwrap_or_else(|error| report(&error));
+            return runtime.block_on(demo::run(options.clone(), console.lang)).unwrap_or_else(|error| report(&error));
         }
     };
     // A node that was told to stop, or failed, while it read its rows must not stay until all are read.

@@ -12,15 +12,33 @@ pub(crate) fn has_clients() -> bool {
     has_tools("node curl proto-loader-gen-types") && has_python("fhirpy, fhirclient")
 }
 
-#[test]
-#[ignore = "tier long"]
-fn stock_fhir_clients_work_within_their_rights_and_races_have_one_winner() {
+fn play(scene: &str) {
     if has_clients() {
         let mut site = Site::new();
         site.environment = vec![("PLANTAO_PRIVACY_MINUTE", "1ms".into())];
         site.follow(include_str!("../../../docs/operacao/instalar.md"));
-        play_on(site, "fhir.js", json!({}));
+        let examples = plantao_tidy::root().join("../shared/data/fhir-examples/examples.ndjson");
+        let world = json!({ "examples": examples, "paper": site.path("papel.txt") });
+        play_on(site, scene, world);
     }
+}
+
+#[test]
+#[ignore = "tier long"]
+fn stock_fhir_clients_work_within_their_rights_and_races_have_one_winner() {
+    play("fhir.js");
+}
+
+#[test]
+#[ignore = "tier long"]
+fn fhir_answers_a_vendors_daily_questions() {
+    play("fhir_daily.js");
+}
+
+#[test]
+#[ignore = "tier long"]
+fn each_resource_is_refused_or_comes_back_with_every_member() {
+    play("fhir_members.js");
 }
 
 #[test]

@@ -56,6 +56,12 @@ fn a_browser_adds_photographs_consents_and_documents_and_twenty_phones_fit_in_me
 }
 
 #[test]
+#[ignore = "tier long"]
+fn a_series_finds_its_rooms_and_the_keyboard_keeps_its_place() {
+    play("series.js", BROWSER);
+}
+
+#[test]
 fn webkit_signs_in_books_writes_a_note_and_adds_a_photograph() {
     play("webkit_visit.js", WEBKIT);
 }

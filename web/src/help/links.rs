@@ -11,6 +11,7 @@ const SECTIONS: &[(&str, &str)] = &[
     ("/acessos", "equipe/encarregado.html#ver-quem-acessou-os-dados-de-um-paciente"),
     ("/agenda", "equipe/agenda.html"),
     ("/agendamento", "equipe/agenda.html#agendar"),
+    ("/agendamento/cancelar", "equipe/agenda.html#cancelar"),
     ("/arquivo", "equipe/fotos-e-documentos.html#arquivo-no-paciente-errado"),
     ("/bloqueio", "equipe/encaixes-e-bloqueios.html#bloquear-um-horário"),
     ("/cartao", "equipe/computador-trancado.html"),

@@ -44,6 +44,8 @@ struct Screen {
     hits: Vec<Hit>,
     /// `None` for a search, and for a path that the manual does not have.
     page: Option<Page>,
+    /// The table of contents after its first section, which is the staff's.
+    folded_html: String,
 }
 
 pub(crate) fn set_files(files: Embedded) {
@@ -69,11 +71,19 @@ async fn show(uri: Uri) -> Answer {
 }
 
 impl Screen {
+    /// The hits for staff, and the others.
+    fn groups(&self) -> (&[Hit], &[Hit]) {
+        self.hits.split_at(self.hits.partition_point(|hit| hit.is_for_staff))
+    }
+
     fn of(path: &str, query: String) -> Self {
         if query.is_empty() {
-            Self { page: MANUAL.page(ROOT, path), hits: Vec::new(), query }
+            let mut page = MANUAL.page(ROOT, path);
+            let contents = page.as_mut().filter(|_| path.is_empty()).map(|page| &mut page.body_html);
+            let folded = contents.and_then(|html| Some(html.split_off(html.match_indices("<h2").nth(1)?.0)));
+            Self { page, folded_html: folded.unwrap_or_default(), hits: Vec::new(), query }
         } else {
-            Self { page: None, hits: MANUAL.search(&query), query }
+            Self { page: None, folded_html: String::new(), hits: MANUAL.search(&query), query }
         }
     }
 }

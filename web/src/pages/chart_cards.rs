@@ -76,8 +76,10 @@ impl<'a> Cards<'a> {
                 (label, "Revogado, a confirmar", "bad")
             } else if given().any(|one| one.revoked) {
                 (label, "Revogado", "bad")
+            } else if given().next().is_some() {
+                (label, "Fora da validade", "mute")
             } else {
-                (label, "Não autorizado", "mute")
+                (label, "Sem termo", "mute")
             }
         };
         Some(PURPOSES.map(term).to_vec())

@@ -221,10 +221,10 @@ async fn page(visit: &Visit) -> Answer {
     let mut consents = list(visit, patient_id.clone(), LOCAL).await?;
     for consent in &mut consents {
         match document(visit, consent.id.clone()).await {
-// Another unit keeps it.
-Err(problem) if problem.status == axum::http::StatusCode::FORBIDDEN => {}
-found => consent.document = found?,
-}
+            // Another unit keeps it.
+            Err(problem) if problem.status == axum::http::StatusCode::FORBIDDEN => {}
+            found => consent.document = found?,
+        }
     }
     let patient = patients::get(visit, patient_id.clone()).await?;
     let of = Some(Of::DocumentsOfPatientId(patient_id));

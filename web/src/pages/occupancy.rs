@@ -6,36 +6,39 @@ use crate::problem::Problem;
 use crate::visit::Visit;
 use axum::body::Bytes;
 use axum::http::StatusCode;
+use futures_util::future::join_all;
 use futures_util::{StreamExt as _, TryStreamExt as _};
-use plantao_client::Error;
 use plantao_client::services::{FRESHEST, LOCAL};
+use plantao_client::{Cluster, Error};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::AppointmentState::{Cancelled, NoShow};
 use std::ops::Range;
 
 /// Months of a busy unit. Beyond them, the node still refuses a conflict.
 const BOOKINGS_MAX: usize = 20_000;
+/// The form of a booking replaces this with what is free.
+pub(super) const OTHER_TIME: &str = "Nada foi alterado. Escolha outro horário.";
 
 /// A conflict names what holds the slot, as far as this person may see it. `during` is the time that was asked for.
 pub(super) async fn explain(visit: &Visit, error: Error, during: Range<i64>) -> Problem {
     let Some(held) = (if let Error::Refused(refusal) = &error { refusal.held } else { None }) else {
         return error.into();
     };
-    let busy = match held.kind {
-        v1::ResourceKind::Room => "A sala",
-        v1::ResourceKind::Patient => "O paciente",
-        _ => "O profissional",
+    Problem::new(StatusCode::CONFLICT, &conflict(visit, held.kind, held.holder.to_wire(), during).await, OTHER_TIME)
+}
+
+pub(super) async fn conflict(visit: &Visit, kind: v1::ResourceKind, holder_id: Bytes, during: Range<i64>) -> String {
+    let busy = match kind {
+        v1::ResourceKind::Room => "A sala está ocupada",
+        v1::ResourceKind::Patient => "O paciente já tem agendamento",
+        _ => "O profissional está ocupado",
     };
     let blocks = blocks(visit, during).await.unwrap_or_default();
-    let holder = match blocks.iter().find(|block| block.id == held.holder.to_wire()) {
+    let holder = match blocks.iter().find(|block| block.id == holder_id) {
         Some(block) => format!("bloqueio “{}” até {}", block.reason, visit.zone.moment(block.end_ms)),
-        None => holder(visit, held.holder.to_wire()).await,
+        None => holder(visit, holder_id).await,
     };
-    Problem::new(
-        StatusCode::CONFLICT,
-        &format!("{busy} já tem neste horário: {holder}"),
-        "Nada foi alterado. Escolha outro horário.",
-    )
+    format!("{busy} neste horário: {holder}")
 }
 
 /// The patient, time and place of a booking that stands in the way.
@@ -65,14 +68,29 @@ pub(super) async fn bookings(visit: &Visit, during: Range<i64>) -> Result<Vec<v1
     Ok(all)
 }
 
+/// Also those of the person's other units, where a professional or a patient may be.
+pub(super) async fn bookings_in_all_units(visit: &Visit, during: Range<i64>) -> Result<Vec<v1::Appointment>, Error> {
+    let others = visit.units.iter().filter(|unit| unit.id != visit.unit.id);
+    let others = others.map(|unit| async { list(&visit.acting_in(unit)?, &unit.id, during.clone()).await });
+    // A unit that is cut off reads no other agenda.
+    let mut all = Vec::from_iter(join_all(Vec::from_iter(others)).await.into_iter().flatten().flatten());
+    all.retain(|booking| !matches!(booking.state(), Cancelled | NoShow));
+    all.extend(bookings(visit, during).await?);
+    Ok(all)
+}
+
 /// Also those that have freed their time.
 pub(super) async fn all_bookings(visit: &Visit, during: Range<i64>) -> Result<Vec<v1::Appointment>, Error> {
+    list(&visit.cluster, &visit.unit.id, during).await
+}
+
+async fn list(cluster: &Cluster, unit: &Bytes, during: Range<i64>) -> Result<Vec<v1::Appointment>, Error> {
     let request = v1::ListAppointmentsRequest {
         read: Some(LOCAL),
-        of: Some(v1::list_appointments_request::Of::UnitId(visit.unit.id.clone())),
+        of: Some(v1::list_appointments_request::Of::UnitId(unit.clone())),
         from_ms: during.start,
         to_ms: during.end,
         page: None,
     };
-    visit.cluster.appointments(request).take(BOOKINGS_MAX).try_collect().await
+    cluster.appointments(request).take(BOOKINGS_MAX).try_collect().await
 }

@@ -38,6 +38,8 @@ pub(super) struct Visits {
     pub(super) more_coming: usize,
     /// Names the person's units, if the network has others.
     pub(super) only_in: String,
+    /// The page that cancels several of them.
+    pub(super) cancelling: Option<String>,
 }
 
 pub(super) struct Today {
@@ -50,8 +52,8 @@ pub(super) struct Today {
 }
 
 pub(super) struct Row {
-    booking: v1::Appointment,
-    slot: v1::Slot,
+    pub(super) booking: v1::Appointment,
+    pub(super) slot: v1::Slot,
     pub(super) address: String,
     pub(super) time: String,
     /// With its year, for paper.
@@ -89,6 +91,8 @@ impl Visits {
         Ok(Self {
             past: rows.split_off(coming.len().min(wanted.coming)),
             coming: rows,
+            cancelling: (coming.len() > 1 && visit.can_book())
+                .then(|| format!("/agendamento/cancelar?paciente={}", id_text(patient))),
             more_coming: coming.len().saturating_sub(wanted.coming),
             only_in: if visit.units.len() < places.count() { own_units() } else { String::new() },
         })

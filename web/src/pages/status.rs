@@ -67,7 +67,7 @@ pub(super) async fn show(call: Call) -> Answer {
 
 /// A navigation cannot carry the worker's secret, so `live.js` asks for the page again once a worker runs.
 async fn readiness(call: &Call) -> String {
-    const NOT_READY: &str = "Se este computador parar, este navegador não continua";
+    const NOT_READY: &str = "Se o computador do Plantão parar, este navegador não continua";
     if let Some(through) = call.through() {
         return format!("Este navegador ({}) está usando outra unidade, pela internet.", through.code);
     }
@@ -88,7 +88,7 @@ async fn readiness(call: &Call) -> String {
         Ok(answer) if !answer.known => unknown,
         Ok(answer) if answer.lack.is_empty() => {
             format!(
-                "Se este computador parar, este navegador ({}) continua por meio de outra unidade.",
+                "Se o computador do Plantão parar, este navegador ({}) continua por meio de outra unidade.",
                 door::short_code(&browser.id())
             )
         }

@@ -32,11 +32,25 @@ fn commands_of([kind, whom, n, a, b]: [u8; 5]) -> (u8, Vec<Command>) {
     let chunks = two_chunks(n, n + 8);
     let commit = commit_whole(n, chunks.clone(), vec![receipt(n, &chunks, 1, 1, 0), receipt(n, &chunks, 2, 2, 0)]);
     let commands = match kind % 16 {
-        0 | 1 => vec![book(n, whom, slot, encaixe())],
+        0 => vec![book(n, whom, slot, encaixe())],
+        1 => vec![Command::Book {
+            appointment: appointment(n),
+            patient: patient(whom),
+            slot,
+            overlap: encaixe(),
+            content,
+            tokens: Some(vec![tag(a % 3)]),
+        }],
         2 => vec![Command::MoveAppointment { appointment: appointment(n), seen_version, slot, overlap: encaixe() }],
         3 => vec![state(n, seen_version, [AppointmentState::Arrived, AppointmentState::Cancelled][usize::from(a % 2)])],
         4 | 5 => vec![add_record(n, whom, 1)],
-        6 => vec![Command::AmendRecord { record: record(n), seen_version, reason, content, authored_at: None }],
+        6 => vec![Command::AmendRecord {
+            record: record(n),
+            seen_version,
+            reason,
+            content,
+            authored_at: (a % 2 == 0).then_some(slot.interval.start),
+        }],
         7 => vec![grant(n, whom, 1)],
         8 => vec![Command::RevokeConsent { consent: consent(n), seen_version, reason }],
         9 => vec![Command::AmendPatient {
@@ -70,7 +84,7 @@ proptest! {
 
     #[test]
     fn an_erasure_deletes_all_rows_of_its_person_and_no_other(steps in prop::collection::vec(any::<[u8; 5]>(), 0..80)) {
-        let mut world = clinic();
+        let mut world = clinic_at(7);
         let (import, source) = (import(), "antigo".to_owned());
         let note = NoteImport { import, source, is_update: true, exported_at: None, every_ms: None, is_finished: false, problems: 0 };
         done(&mut world, [Command::NoteImport(note), register_patient(5, 1, vec![]).within(Some(import)), grant(5, 5, 1), merge(5, 3, false)]);
@@ -117,7 +131,7 @@ proptest! {
 
 #[test]
 fn a_large_chart_takes_several_entries_and_the_purge_comes_after_the_last() {
-    let mut world = clinic();
+    let mut world = clinic_at(7);
     done(&mut world, (1..=250).map(|n| add_record(n, 3 + n % 2, 1)));
     done(&mut world, (1..=10).map(|n| booking(n, 4, n.into())));
     world.now += TWENTY_YEARS + 100 * DAY;

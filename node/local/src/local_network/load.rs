@@ -198,6 +198,11 @@ impl Load {
         self.shared.with(|ledger| ledger.clone())
     }
 
+    /// How many writes were acknowledged so far.
+    pub fn acknowledged_count(&self) -> usize {
+        self.shared.with(|ledger| ledger.acknowledged.len())
+    }
+
     /// Begins no write while it rests; those under way go on.
     pub fn rest(&self, resting: bool) {
         self.shared.resting.store(resting, Ordering::Relaxed);

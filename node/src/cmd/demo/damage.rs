@@ -29,17 +29,17 @@ const NAME_CHARS: usize = 64;
 
 /// What one node has of all images.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-struct Copies {
+pub(super) struct Copies {
     chunks: u64,
     good: u64,
-    bad: u64,
+    pub(super) bad: u64,
     unknown: u64,
     /// Images of which it has no receipt that counts.
     unreceipted: u64,
 }
 
 impl Copies {
-    fn is_whole(&self) -> bool {
+    pub(super) fn is_whole(&self) -> bool {
         self.chunks > 0 && self.good == self.chunks && (self.bad, self.unknown, self.unreceipted) == (0, 0, 0)
     }
 }
@@ -78,8 +78,8 @@ async fn healed(cluster: &Cluster, images: &[v1::Image], node: u64) -> anyhow::R
 }
 
 /// The last unit is damaged, the first one is asked.
-struct Stage {
-    at: usize,
+pub(super) struct Stage {
+    pub(super) at: usize,
     node: u64,
     unit: String,
     chunks: PathBuf,
@@ -89,7 +89,7 @@ struct Stage {
 }
 
 impl Stage {
-    async fn new(network: &LocalNetwork, cluster: &Cluster) -> anyhow::Result<Self> {
+    pub(super) async fn new(network: &LocalNetwork, cluster: &Cluster) -> anyhow::Result<Self> {
         let keyed = |it: &&crate::local_network::Node| it.spec().keyed;
         let at = network.nodes().iter().rposition(|it| keyed(&it)).context("there is no unit")?;
         let node = network.nodes().get(at).context("there is no unit")?;
@@ -104,6 +104,31 @@ impl Stage {
             damaged: through(node.public())?,
             images: all_images(cluster).await?,
         })
+    }
+
+    /// Gives the number of damaged files, and what the proof finds afterwards.
+    pub(super) async fn flip_bits(&self, files_max: usize) -> anyhow::Result<(u64, Copies)> {
+        let files = chunk_files(&self.chunks)?;
+        let spread = files.iter().step_by((files.len() / files_max).max(1)).take(files_max);
+        let flipped = spread.map(|file| flip(file)).collect::<anyhow::Result<Vec<_>>>()?;
+        Ok((flipped.len() as u64, copies(&self.asked, &self.images, self.node).await?))
+    }
+
+    /// A read in the damaged unit gets the right bytes, and makes the unit replace its bad copy.
+    pub(super) async fn repair(&self) -> anyhow::Result<Copies> {
+        for image in &self.images {
+            let variants = [Some(v1::ImageVariant::Original), image.thumbnail.then_some(v1::ImageVariant::Thumbnail)];
+            for variant in variants.into_iter().flatten() {
+                let request = v1::ReadImageRequest {
+                    read: Some(LINEARIZABLE),
+                    image_id: image.id.clone(),
+                    variant: variant.into(),
+                    ..v1::ReadImageRequest::default()
+                };
+                self.damaged.read_image(request, |_| Ok(())).await?;
+            }
+        }
+        Box::pin(healed(&self.asked, &self.images, self.node)).await
     }
 }
 
@@ -146,31 +171,14 @@ pub(super) async fn rot(network: &LocalNetwork, cluster: &Cluster, account: &mut
     // None but good copies: what is found afterwards is what was done here.
     let before = Box::pin(healed(&stage.asked, &stage.images, stage.node)).await?;
     let aside_before = aside(&stage.chunks)?;
-    let files = chunk_files(&stage.chunks)?;
-    // Spread over all of them.
-    let step = (files.len() / ROTTEN).max(1);
-    let flipped = files.iter().step_by(step).take(ROTTEN).map(|file| flip(file)).collect::<anyhow::Result<Vec<_>>>()?;
-    let rotten = copies(&stage.asked, &stage.images, stage.node).await?;
+    let (count, rotten) = stage.flip_bits(ROTTEN).await?;
     let begun = Instant::now();
-    // Whoever reads there gets the right bytes all the same, and what was bad is put right.
-    for image in &stage.images {
-        let variants = [Some(v1::ImageVariant::Original), image.thumbnail.then_some(v1::ImageVariant::Thumbnail)];
-        for variant in variants.into_iter().flatten() {
-            let request = v1::ReadImageRequest {
-                read: Some(LINEARIZABLE),
-                image_id: image.id.clone(),
-                variant: variant.into(),
-                ..v1::ReadImageRequest::default()
-            };
-            stage.damaged.read_image(request, |_| Ok(())).await?;
-        }
-    }
-    let now = Box::pin(healed(&stage.asked, &stage.images, stage.node)).await?;
+    let now = stage.repair().await?;
     let took = begun.elapsed();
     let set_aside = aside(&stage.chunks)?.saturating_sub(aside_before);
     let text = format!(
         "{} bits mudados em {unit}: {} achados pela prova, {} postos de lado, {} de {} blocos bons outra vez em {}",
-        flipped.len(),
+        count,
         rotten.bad,
         set_aside,
         grouped(now.good),
@@ -178,7 +186,6 @@ pub(super) async fn rot(network: &LocalNetwork, cluster: &Cluster, account: &mut
         seconds(took)
     );
     account.teller.line(&format!("   {text}"));
-    let count = flipped.len() as u64;
     let holds = before.is_whole() && count > 0 && set_aside >= count && now.is_whole();
     account.figures.claim("rot_found_and_healed", holds, text);
     account.found.rot = Some(Damage {

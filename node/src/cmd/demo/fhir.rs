@@ -36,12 +36,14 @@ impl Sandbox {
         Ok(Self { id: Id::from_wire(&program.id)?, secret })
     }
 
-    /// The commands wait for the pages, which may still be starting.
     pub(super) fn what_to_try(&self, door: &Door) -> String {
+        format!("\nFHIR, como o programa \"{NAME}\" (docs/integrate/fhir.md):\n{}", self.commands(door))
+    }
+
+    /// They wait for the pages, which may still be starting.
+    pub(super) fn commands(&self, door: &Door) -> String {
         format!(
-            r#"
-FHIR, como o programa "{NAME}" (docs/integrate/fhir.md):
-  export FHIR={}/fhir FHIR_CA='{}'
+            r#"  export FHIR={}/fhir FHIR_CA='{}'
   export CLIENT_ID={} CLIENT_SECRET={}
   TOKEN=$(curl -sf --retry 6 --retry-all-errors --cacert "$FHIR_CA" -u "$CLIENT_ID:$CLIENT_SECRET" -d grant_type=client_credentials "$FHIR/token" | cut -d'"' -f4)
   curl --cacert "$FHIR_CA" -H "Authorization: Bearer $TOKEN" "$FHIR/Patient?_count=1""#,

@@ -2,6 +2,7 @@
 //! somebody kills is started again, and a unit can be cut off ([`super::internet`]).
 
 use super::internet::Switches;
+use super::room::{Guide, Room};
 use super::teller::{Teller, grouped, seconds};
 use super::{DemoOptions, Interrupts, SYNTHETIC, clinic, ended_by_itself, name, profile_flag, start};
 use crate::local_network::{Error, LocalNetwork, NodeSpec};
@@ -10,6 +11,7 @@ use plantao_client::import::Importer;
 use plantao_client::services::LOCAL;
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_proto::public::v1;
+use plantao_text::{Lang, demo as say};
 use rustix::process::Signal;
 use std::collections::BTreeMap;
 use std::os::unix::process::ExitStatusExt;
@@ -27,8 +29,9 @@ const LOOK: Duration = Duration::from_millis(250);
 
 /// What a visitor uses beside the nodes.
 pub(super) struct Stage {
-    switches: Switches,
-    pages: Vec<super::pages::Page>,
+    pub(super) switches: Switches,
+    pub(super) pages: Vec<super::pages::Page>,
+    guide: Guide,
 }
 
 /// Starts the network, imports, and prints what to try.
@@ -40,6 +43,7 @@ pub(super) async fn prepare(
     teller: &Teller,
 ) -> anyhow::Result<Stage> {
     let begun = Instant::now();
+    teller.room_lang.into_iter().for_each(|lang| Teller::print(&say::starting(lang)));
     teller.line("Plantão: uma rede de demonstração nesta máquina (centro, jardins e cofre, externo)");
     start(network, missing).await?;
     let new = !missing.is_empty();
@@ -65,8 +69,16 @@ pub(super) async fn prepare(
     let door = super::door::open(network).await;
     let sandbox = welcome.as_ref().ok().and_then(super::people::Welcome::sandbox);
     let pages = super::pages::start(network, day.as_deref(), welcome, teller)?;
+    let mut guide = Guide {
+        tool: tool(network),
+        page: pages.first().map(|page| format!("https://{}", page.address)),
+        has_manager: is_invented,
+        browser_flags: super::pages::browser_flags(network, &pages, door.as_ref().ok()).into(),
+        ..Guide::default()
+    };
     if let (Some(sandbox), Ok(door), false) = (sandbox, &door, pages.is_empty()) {
         teller.line(&sandbox.what_to_try(door));
+        guide.fhir = sandbox.commands(door);
     }
     let switches = Switches::new(network)?;
     // A kept network of an older format has no door.
@@ -83,14 +95,22 @@ pub(super) async fn prepare(
         teller.line(&format!("\nO simulado de recuperação não começou: {error:#}"));
     }
     teller.line(&what_to_try(network, day.as_deref(), &switches));
-    Ok(Stage { switches, pages })
+    Ok(Stage { switches, pages, guide: Guide { printed: teller.take_kept(), ..guide } })
 }
 
 /// Keeps the nodes running. Ends only by an error: Ctrl-C is for the caller.
 pub(super) async fn stay(network: &mut LocalNetwork, mut stage: Stage, teller: &Teller) -> anyhow::Result<ExitCode> {
     let mut returns = BTreeMap::new();
+    let mut room = None;
+    if let Some(lang) = teller.room_lang {
+        let room = room.insert(Room::open(network, lang, std::mem::take(&mut stage.guide)).await?);
+        Teller::print(&say::ready(lang, room.address()));
+    }
     loop {
         tokio::time::sleep(LOOK).await;
+        if let Some(room) = &room {
+            Box::pin(room.follow(network, &mut stage, teller)).await;
+        }
         stage.switches.follow(network, teller)?;
         stage.pages.iter_mut().try_for_each(|page| page.follow(AWAY))?;
         for (at, reason) in network.fallen_with_reasons().await {
@@ -125,7 +145,9 @@ pub(super) async fn stop(
     interrupts: &mut Interrupts,
     teller: &Teller,
 ) -> Result<(), Error> {
-    teller.line("\nParando em ordem (Ctrl-C de novo: já).");
+    Teller::print(&say::stopping(teller.room_lang.unwrap_or(Lang::PtBr)));
+    // A node that a visitor has hung would not stop.
+    network.nodes().iter().for_each(|node| drop(super::room::signal(node, Signal::CONT)));
     let stopped = tokio::select! {
         stopped = network.stop_all() => stopped,
         () = interrupts.next() => Ok(()),
@@ -156,13 +178,18 @@ async fn first_day(cluster: &Cluster) -> Option<String> {
     plantao_client::time::format_rfc3339(start_ms)?.get(..10).map(str::to_owned)
 }
 
-fn what_to_try(network: &LocalNetwork, day: Option<&str>, switches: &Switches) -> String {
+/// How a visitor calls `plantao` for this network.
+fn tool(network: &LocalNetwork) -> String {
     let beside = std::env::current_exe().ok().map(|program| program.with_file_name("plantao"));
     let tool = match beside.filter(|tool| tool.is_file()) {
         Some(tool) => tool.display().to_string(),
         None => format!("cargo run{} --bin plantao --", profile_flag()),
     };
-    let plantao = format!("{tool} --config {}", network.contexts_file().display());
+    format!("{tool} --config {}", network.contexts_file().display())
+}
+
+fn what_to_try(network: &LocalNetwork, day: Option<&str>, switches: &Switches) -> String {
+    let plantao = tool(network);
     let day = day.map(|day| format!(" --day {day}")).unwrap_or_default();
     let mut text = String::from("\nA rede está no ar. Em outro terminal, experimente:\n");
     for (command, meaning) in [

@@ -66,7 +66,7 @@ impl Switches {
         Ok(())
     }
 
-    fn file(&self, node: &Node) -> PathBuf {
+    pub(super) fn file(&self, node: &Node) -> PathBuf {
         self.folder.join(node.name())
     }
 }

@@ -1,5 +1,6 @@
 //! `plantaod demo`: a whole network on this computer, as processes of this program. Without `--once` it stays up until
-//! Ctrl-C and prints what to try ([`foreground`]); with it, it tells the whole story and ends ([`story`]).
+//! Ctrl-C and prints what to try ([`foreground`]), or on a terminal serves a [`room`].
+//! With it, it tells the whole story and ends ([`story`]).
 //!
 //! What is told goes to standard output in Portuguese, progress to standard error. Only what a
 //! broken disk does to a node's files is done to them here ([`damage`]); otherwise the network is driven as an operator and
@@ -19,6 +20,7 @@ mod internet;
 mod pages;
 mod people;
 mod proof;
+mod room;
 mod samples;
 mod story;
 mod teller;
@@ -27,6 +29,8 @@ mod today;
 use crate::local_network::{Error, LocalNetwork, NetworkOptions, NodeSpec, Timers};
 use anyhow::Context;
 use plantao_client::synthetic::{self, SyntheticOptions};
+use plantao_text::Lang;
+use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
@@ -71,10 +75,10 @@ pub struct DemoOptions {
 ///
 /// # Errors
 /// When the network cannot be made or asked; a promise that did not hold is no error but the exit code 10.
-pub async fn run(options: DemoOptions) -> anyhow::Result<ExitCode> {
+pub async fn run(options: DemoOptions, lang: Lang) -> anyhow::Result<ExitCode> {
     let mut interrupts = Interrupts::new().context("cannot wait for signals")?;
     let place = Place::new(options.dir.as_deref()).context("cannot make the directory of the network")?;
-    let teller = Teller::new();
+    let teller = Teller::new((!options.once && std::io::stdout().is_terminal()).then_some(lang));
     let mut network = None;
     let told = tokio::select! {
         told = Box::pin(show(&options, place.path(), &mut network, &teller)) => Some(told),
@@ -87,7 +91,7 @@ pub async fn run(options: DemoOptions) -> anyhow::Result<ExitCode> {
         None => Ok(()),
     };
     drop(network);
-    place.close(&teller).await;
+    place.close().await;
     let code = match told {
         Some(told) => told?,
         None if options.once => ExitCode::from(EXIT_INTERRUPTED),
@@ -204,7 +208,7 @@ impl Place {
         }
     }
 
-    async fn close(self, teller: &Teller) {
+    async fn close(self) {
         let Self::Temporary(directory) = self else { return };
         let path = directory.keep();
         for _ in 0..REMOVALS {
@@ -214,7 +218,7 @@ impl Place {
                 Err(_) => tokio::time::sleep(REMOVAL_PAUSE).await,
             }
         }
-        teller.line(&format!("Não foi possível remover {}; remova à mão.", path.display()));
+        Teller::print(&format!("Não foi possível remover {}; remova à mão.", path.display()));
     }
 }
 

@@ -14,19 +14,33 @@ use tokio::process::{Child, Command};
 /// One unit's page. It ends when it is dropped.
 pub(super) struct Page {
     /// The position of its node.
-    at: usize,
+    pub(super) at: usize,
     command: Command,
     child: Child,
     /// When it starts again, after a visitor has killed it.
     returns: Option<Instant>,
     key_pin: String,
-    address: String,
+    pub(super) address: String,
+    is_unplugged: bool,
 }
 
 impl Page {
+    pub(super) async fn unplug(&mut self) -> std::io::Result<()> {
+        self.is_unplugged = true;
+        self.child.kill().await
+    }
+
+    pub(super) fn plug_in(&mut self) -> std::io::Result<()> {
+        self.is_unplugged = false;
+        self.follow(Duration::ZERO)
+    }
+
     /// Starts the page again when it has been away for so long.
     pub(super) fn follow(&mut self, away: Duration) -> std::io::Result<()> {
-        if self.child.try_wait()?.is_some() && *self.returns.get_or_insert(Instant::now() + away) <= Instant::now() {
+        if !self.is_unplugged
+            && self.child.try_wait()?.is_some()
+            && *self.returns.get_or_insert(Instant::now() + away) <= Instant::now()
+        {
             (self.child, self.returns) = (self.command.spawn()?, None);
         }
         Ok(())
@@ -35,23 +49,31 @@ impl Page {
 
 /// How to see a desk go on without its computer. Only a browser that accepts the certificates installs the door's worker.
 pub(super) fn what_to_try(network: &LocalNetwork, pages: &[Page], door: &Door) -> Option<String> {
-    let (page, profile) = (pages.first()?, network.directory().join("chromium"));
-    let pins = Vec::from_iter(pages.iter().map(|page| page.key_pin.as_str()).chain([door.key_pin.as_str()])).join(",");
+    let page = pages.first()?;
     let node = network.nodes().get(page.at)?;
     Some(format!(
         "\nDerrube o computador de {}: a recepção continua na mesma aba, pela porta.\n  \
          # entre como julia neste navegador, que aceita só os certificados da demonstração\n  \
-         chromium --user-data-dir={} --ignore-certificate-errors-spki-list={pins} https://{}/agenda\n  \
+         chromium {} https://{}/agenda\n  \
          # o nó e a página caem; continue agendando\n  \
          kill -9 {} {}\n  \
          # o endereço único para programas é {}",
         node.name(),
-        profile.display(),
+        browser_flags(network, pages, Some(door)).join(" "),
         page.address,
         node.pid()?,
         page.child.id()?,
         door.programs
     ))
+}
+
+/// They give Chromium a profile of its own, which accepts only the certificates of the demonstration besides the usual ones.
+pub(super) fn browser_flags(network: &LocalNetwork, pages: &[Page], door: Option<&Door>) -> [String; 2] {
+    let pins = Vec::from_iter(pages.iter().map(|page| page.key_pin.as_str()).chain(door.map(|it| it.key_pin.as_str())));
+    [
+        format!("--user-data-dir={}", network.directory().join("chromium").display()),
+        format!("--ignore-certificate-errors-spki-list={}", pins.join(",")),
+    ]
 }
 
 pub(super) fn start(
@@ -87,8 +109,19 @@ pub(super) fn start(
         command.args(["--other-page", &format!("http://{}", addresses[next].0)]);
         // The page would make the same certificates itself, a moment later.
         let key_pin = BrowserCertificates::open(&node.directory().join("web"), &[], SystemTime::now())?.key_pin()?;
+        if teller.room_lang.is_some() {
+            command.stderr(std::fs::File::create(node.directory().join("web.log"))?);
+        }
         let child = command.stdout(Stdio::null()).kill_on_drop(true).spawn()?;
-        pages.push(Page { at: *at, command, child, returns: None, key_pin, address: https.clone() });
+        pages.push(Page {
+            at: *at,
+            command,
+            child,
+            returns: None,
+            key_pin,
+            address: https.clone(),
+            is_unplugged: false,
+        });
         teller
             .line(&format!("  {:<8} Posso atender? http://{http}   Agenda: https://{https}/agenda{day}", node.name()));
     }

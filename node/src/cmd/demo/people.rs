@@ -13,7 +13,7 @@ use plantao_proto::public::v1;
 use std::time::SystemTime;
 
 pub(super) const PAGE_IDENTITY: &str = "pagina";
-const PASSWORD: &str = "sexta de plantao";
+pub(super) const PASSWORD: &str = "sexta de plantao";
 /// Login, name and role of those who sign in with the password alone.
 const STAFF: [(&str, &str, Kind); 3] = [
     ("julia", "Júlia Prado", Kind::Reception),
@@ -30,7 +30,7 @@ const OFFICE: [(&str, &str, Kind); 5] = [
     ("tiago", "Tiago Farias", Kind::Operator),
 ];
 /// With a digit, a recovery code of each of them, so that a visitor needs no authenticator app.
-const CODE: &str = "demo-codigo-";
+pub(super) const CODE: &str = "demo-codigo-";
 /// With it, the demonstration signs them in again in a kept network.
 const AUTHENTICATOR_KEY: &[u8; 20] = b"plantao demonstracao";
 
@@ -80,7 +80,8 @@ pub(super) async fn invite(network: &LocalNetwork, is_invented: bool) -> anyhow:
     let invite = async |(login, name, role): (&str, &str, Kind), second_person: &Cluster| {
         let works_in = |unit: &&v1::Unit| match login {
             "helena" if is_invented => unit.slug == "jardins",
-            _ => is_staff(role),
+            // A kept network has the units of the control room's writes.
+            _ => is_staff(role) && !unit.slug.starts_with("carga-"),
         };
         let request = v1::InvitePersonRequest {
             login: login.into(),

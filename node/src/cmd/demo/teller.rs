@@ -1,6 +1,7 @@
 //! How the demonstration speaks: lines on standard output, progress on standard error, figures as Brazilians write them.
 
 use plantao_client::import::{Phase, Progress};
+use plantao_text::Lang;
 use std::io::{IsTerminal, Write};
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
@@ -13,6 +14,9 @@ const PROGRESS_PAUSE: Duration = Duration::from_millis(100);
 pub(super) struct Teller {
     terminal: bool,
     shown: Mutex<Shown>,
+    /// The visitor's language, if a control room shows the lines and the terminal only its address.
+    pub(super) room_lang: Option<Lang>,
+    kept: Mutex<String>,
 }
 
 /// What progress was shown.
@@ -25,12 +29,23 @@ struct Shown {
 }
 
 impl Teller {
-    pub(super) fn new() -> Self {
-        Self { terminal: std::io::stderr().is_terminal(), shown: Mutex::default() }
+    pub(super) fn new(room_lang: Option<Lang>) -> Self {
+        Self { terminal: std::io::stderr().is_terminal(), shown: Mutex::default(), room_lang, kept: Mutex::default() }
     }
 
     /// One line, or several.
     pub(super) fn line(&self, text: &str) {
+        match self.kept.lock() {
+            Ok(mut kept) if self.room_lang.is_some() => kept.extend([text, "\n"]),
+            _ => Self::print(text),
+        }
+    }
+
+    pub(super) fn take_kept(&self) -> String {
+        self.kept.lock().map(|mut kept| std::mem::take(&mut *kept)).unwrap_or_default()
+    }
+
+    pub(super) fn print(text: &str) {
         let mut out = std::io::stdout().lock();
         let _ = writeln!(out, "{text}").and_then(|()| out.flush());
     }
@@ -43,7 +58,7 @@ impl Teller {
     /// For [`plantao_client::import::OnProgress`]; on a terminal one line that changes, else one at the end of a phase.
     pub(super) fn progress(&self, what: &str, progress: Progress) {
         let ended = progress.done >= progress.total;
-        if !self.due(ended) {
+        if self.room_lang.is_some() || !self.due(ended) {
             return;
         }
         let text = format!(

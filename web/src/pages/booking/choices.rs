@@ -1,22 +1,21 @@
 //! What the form of a booking offers beyond the unit's own directory: visiting professionals, a room, and free times.
 
+pub(in crate::pages) use super::vacancy::Around;
+use super::vacancy::Vacancy;
 use crate::fields::id_text;
 use crate::pages::directory::{Directory, Entry};
+use crate::pages::occupancy;
 use crate::pages::places::Places;
-use crate::pages::{grid, occupancy};
 use crate::problem::Problem;
 use crate::visit::Visit;
 use crate::when;
-use axum::body::Bytes;
 use futures_util::TryStreamExt as _;
-use jiff::civil::Date;
+use jiff::civil::{Date, Time};
 use plantao_client::services::LOCAL;
 use plantao_client::words::fold;
 use plantao_proto::public::v1;
-use std::ops::Range;
 
-/// Free times are offered on the half hour, and wherever a gap begins.
-const STEP_MINUTES: i64 = 30;
+const NEAREST_MAX: usize = 3;
 
 #[derive(Default)]
 pub(in crate::pages) struct Choices {
@@ -25,21 +24,10 @@ pub(in crate::pages) struct Choices {
     /// "Eduardo Rocha, terça, 22 de dezembro"; empty until a professional is chosen.
     pub(in crate::pages) free_of: String,
     pub(in crate::pages) free: Vec<String>,
-}
-
-/// What the unit's own agenda does not tell about free times.
-pub(in crate::pages) struct Around {
-    /// A booking that is being moved does not stand in its own way. Empty for none.
-    pub(in crate::pages) moved: Bytes,
-    /// A booking that is known to stand in the way, perhaps in another unit.
-    pub(in crate::pages) elsewhere: Option<v1::Slot>,
-}
-
-/// Minutes of the day in which a professional or a room is taken.
-struct Busy {
-    professional: String,
-    room: String,
-    minutes: Range<i64>,
+    /// The form may leave the room open.
+    pub(in crate::pages) finds_room: bool,
+    /// After a conflict: the id and the name of each other room that is free at the typed time.
+    pub(in crate::pages) other_rooms: Vec<(String, String)>,
 }
 
 impl Choices {
@@ -50,9 +38,10 @@ impl Choices {
         day: Date,
         around: &Around,
     ) -> Result<Self, Problem> {
-        let mut choices = Self { guests: guests(visit).await?, ..Self::default() };
+        let finds_room = !visit.call.fields.has("id");
+        let mut choices = Self { guests: guests(visit).await?, finds_room, ..Self::default() };
         // A year that the node refuses must not cost the person the form.
-        let busy = busy(visit, day, around).await.unwrap_or_default();
+        let Ok(vacancy) = Vacancy::of(visit, day, around).await else { return Ok(choices) };
         let fields = &mut visit.call.fields;
         if let [only] = directory.professionals.as_slice()
             && !fields.has("profissional")
@@ -60,18 +49,32 @@ impl Choices {
             fields.replace("profissional", &only.id);
         }
         let professional = fields.get("profissional").to_owned();
+        let length = i64::from(fields.parsed::<u16>("minutos").unwrap_or(30));
+        let start =
+            fields.parsed("hora").map_or(0, |time: Time| i64::from(time.hour()) * 60 + i64::from(time.minute()));
+        let typed = start..start + length;
+        let rooms = vacancy.ranked(&directory.rooms, &professional, &typed);
         if !directory.rooms.iter().any(|room| room.has_id(fields.get("sala"))) {
-            fields.replace("sala", likely_room(&directory.rooms, &professional, &busy));
+            fields.replace("sala", rooms.first().filter(|_| !finds_room).map_or("", |room| &room.id));
         }
         let Some(entry) = directory.professionals.iter().chain(&choices.guests).find(|one| one.id == professional)
         else {
             return Ok(choices);
         };
         choices.free_of = format!("{}, {}", entry.name, visit.zone.spoken(day));
-        let length = i64::from(fields.parsed::<u16>("minutos").unwrap_or(30));
-        let open = grid::hours_left(&visit.zone, day);
-        choices.free =
-            free(open, busy, [&professional, fields.get("sala")], length).into_iter().map(when::clock).collect();
+        let (people, room) = ([professional.as_str(), fields.get("paciente")], fields.get("sala"));
+        let allowed =
+            Vec::from_iter(rooms.iter().map(|one| one.id.as_str()).filter(|id| room.is_empty() || *id == room));
+        let mut starts = vacancy.starts(&people, &allowed, length);
+        if let Some(problem) = visit.call.problem.as_mut().filter(|problem| problem.fix == occupancy::OTHER_TIME) {
+            let is_free = |id: &str| vacancy.holder(id, &typed).is_none();
+            let others =
+                rooms.iter().filter(|other| !is_free(room) && people.into_iter().all(is_free) && is_free(&other.id));
+            choices.other_rooms = others.map(|other| (other.id.clone(), other.name.clone())).collect();
+            starts.retain(|other| *other != start);
+            problem.fix = remedy(&choices.other_rooms, starts.clone(), start);
+        }
+        choices.free = starts.into_iter().map(when::clock).collect();
         Ok(choices)
     }
 }
@@ -84,13 +87,22 @@ pub(in crate::pages) async fn free_starts(
     around: &Around,
 ) -> Result<Vec<i64>, Problem> {
     let (professional, room) = (id_text(&like.practitioner_id), id_text(&like.room_id));
-    let (busy, length) = (busy(visit, day, around).await?, (like.end_ms - like.start_ms) / 60_000);
-    Ok(free(grid::hours_left(&visit.zone, day), busy, [&professional, &room], length))
+    Ok(Vacancy::of(visit, day, around).await?.starts(
+        &[&professional],
+        &[&room],
+        (like.end_ms - like.start_ms) / 60_000,
+    ))
 }
 
-fn free(open: Range<i64>, busy: Vec<Busy>, [professional, room]: [&str; 2], length: i64) -> Vec<i64> {
-    let taken = busy.into_iter().filter(|one| one.professional == professional || one.room == room);
-    grid::gaps(open, taken.map(|one| one.minutes).collect()).into_iter().flat_map(|gap| starts(gap, length)).collect()
+fn remedy(rooms: &[(String, String)], mut starts: Vec<i64>, wanted: i64) -> String {
+    starts.sort_by_key(|start| start.abs_diff(wanted));
+    starts.truncate(NEAREST_MAX);
+    starts.sort_unstable();
+    match (rooms.first(), Vec::from_iter(starts.into_iter().map(when::clock)).join(", ")) {
+        (Some((_, room)), _) => format!("Nada foi alterado. {room} está livre neste horário."),
+        (None, times) if times.is_empty() => "Nada foi alterado. Escolha outro dia ou outro profissional.".to_owned(),
+        (None, times) => format!("Nada foi alterado. Horários livres mais próximos: {times}."),
+    }
 }
 
 async fn guests(visit: &Visit) -> Result<Vec<Entry>, Problem> {
@@ -108,49 +120,4 @@ async fn guests(visit: &Visit) -> Result<Vec<Entry>, Problem> {
     }
     guests.sort_by_cached_key(|entry| fold(&entry.name));
     Ok(guests)
-}
-
-async fn busy(visit: &Visit, day: Date, around: &Around) -> Result<Vec<Busy>, Problem> {
-    let during = visit.zone.days(day, 1)?;
-    let minutes = |start_ms, end_ms| visit.zone.minute(day, start_ms)..visit.zone.minute(day, end_ms);
-    let mut busy = Vec::new();
-    let bookings = occupancy::bookings(visit, during.clone()).await?;
-    let staying = bookings.into_iter().filter(|booking| booking.id != around.moved).filter_map(|booking| booking.slot);
-    for slot in staying.chain(around.elsewhere.clone()) {
-        let (professional, room) = (id_text(&slot.practitioner_id), id_text(&slot.room_id));
-        busy.push(Busy { professional, room, minutes: minutes(slot.start_ms, slot.end_ms) });
-    }
-    for block in occupancy::blocks(visit, during).await? {
-        let (resource, minutes) = (block.resource.unwrap_or_default(), minutes(block.start_ms, block.end_ms));
-        let id = id_text(&resource.id);
-        busy.push(match resource.kind() {
-            v1::ResourceKind::Room => Busy { professional: String::new(), room: id, minutes },
-            _ => Busy { professional: id, room: String::new(), minutes },
-        });
-    }
-    Ok(busy)
-}
-
-/// The room in which the professional works that day, else the one that is taken least.
-fn likely_room(rooms: &[Entry], professional: &str, busy: &[Busy]) -> String {
-    let rank = |room: &&Entry| {
-        let uses: Vec<&Busy> = busy.iter().filter(|one| one.room == room.id).collect();
-        let is_usual = !professional.is_empty() && uses.iter().any(|one| one.professional == professional);
-        (!is_usual, uses.iter().map(|one| one.minutes.end - one.minutes.start).sum::<i64>())
-    };
-    rooms.iter().min_by_key(rank).map(|room| room.id.clone()).unwrap_or_default()
-}
-
-/// The minutes at which a booking of this length can begin in the gap.
-fn starts(gap: Range<i64>, length: i64) -> impl Iterator<Item = i64> {
-    let next = |start: &i64| Some(start + STEP_MINUTES - start % STEP_MINUTES);
-    std::iter::successors(Some(gap.start), next).take_while(move |start| start + length.max(1) <= gap.end)
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn a_free_time_is_offered_only_if_the_booking_fits() {
-        assert_eq!(super::starts(495..600, 45).collect::<Vec<_>>(), [495, 510, 540]);
-    }
 }

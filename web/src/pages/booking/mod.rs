@@ -1,6 +1,9 @@
 //! The page of one booking: a form for a new one, or its state, its steps and its history. `write` makes the changes.
 
+pub(super) mod cancel;
 pub(super) mod choices;
+mod series;
+mod vacancy;
 pub(super) mod write;
 
 use super::agenda_view::View;
@@ -25,6 +28,7 @@ use plantao_client::services::LOCAL;
 use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::AppointmentState::{self, Arrived, Booked, Cancelled, Closed, NoShow};
+use series::Series;
 
 /// What a form says about a booking. After a colleague's change, none of it may be sent again.
 const TYPED: [&str; 8] = ["dia", "hora", "minutos", "profissional", "sala", "servico", "encaixe", "livre"];
@@ -38,6 +42,7 @@ struct Page<'a> {
     choices: Choices,
     patient: patients::Found,
     booking: Option<Booking>,
+    series: Option<Series>,
     odd_day: Option<OddDay>,
     silent: Option<Warning>,
     /// The way here led through the registration of the patient.
@@ -57,7 +62,11 @@ struct Booking {
     lines: Vec<Line>,
 }
 
-pub(super) async fn form(mut visit: Visit) -> Answer {
+pub(super) async fn form(visit: Visit) -> Answer {
+    show(visit, None).await
+}
+
+async fn show(mut visit: Visit, series: Option<Series>) -> Answer {
     let mut found = None;
     if visit.call.fields.has("id") {
         let id = visit.call.fields.id("id")?;
@@ -99,6 +108,7 @@ pub(super) async fn form(mut visit: Visit) -> Answer {
         choices,
         patient,
         booking,
+        series,
         odd_day: odd_day::of(&visit, day).filter(|_| is_sent && own_day != Some(day)),
         silent,
         is_new_patient,
@@ -112,7 +122,18 @@ pub(super) async fn save(mut visit: Visit) -> Answer {
     if visit.call.fields.has("livre") || visit.call.fields.has("consultar") || silent_units::must_ask(&visit).await {
         return form(visit).await;
     }
-    match visit.change(write::change(&visit)).await {
+    if let Some(room) = visit.call.fields.find("outra_sala").map(str::to_owned) {
+        visit.call.fields.replace("sala", room);
+    }
+    let done = if visit.call.fields.has("id") {
+        visit.change(write::change(&visit)).await
+    } else {
+        match Series::plan(&visit).await {
+            Ok(series) if series.needs_preview(&visit) => return show(visit, Some(series)).await,
+            planned => visit.change(async { write::book(&visit, &planned?).await }).await,
+        }
+    };
+    match done {
         Err(problem) if problem.code == Some(ID_IN_USE) => {
             visit.call.fields.remove("novo");
             let what = "Este agendamento já tinha sido salvo, com outros dados.";
@@ -184,10 +205,7 @@ impl Booking {
             place: history::joined(&[names.name(&slot.practitioner_id), names.name(&slot.room_id), &visit.unit.name]),
             waiting: found.arrived_ms().map(when::ago),
             is_ahead: visit.zone.day(slot.start_ms) > visit.zone.today(),
-            return_visit: format!(
-                "/agendamento?paciente={patient}&profissional={professional}&sala={}",
-                id_text(&slot.room_id)
-            ),
+            return_visit: format!("/agendamento?paciente={patient}&profissional={professional}"),
             lines: found.lines(visit, names),
         }
     }
@@ -229,7 +247,8 @@ impl Page<'_> {
     /// The cursor begins in the first field that still needs the person.
     fn attributes(&self, name: &str, attributes: &str) -> String {
         let first = if self.fields.has("hora") { "servico" } else { "hora" };
-        let has_focus = name == first && self.booking.is_none() && self.visit.call.problem.is_none();
+        let has_focus =
+            name == first && self.booking.is_none() && self.series.is_none() && self.visit.call.problem.is_none();
         format!("{attributes}{}", if has_focus { " autofocus" } else { "" })
     }
 }

@@ -1,5 +1,6 @@
 //! The changes that the page of a booking makes. Each ends at the agenda, with a receipt.
 
+use super::series::Series;
 use crate::pages::agenda_view::View;
 use crate::pages::{history, occupancy, odd_day, undo, words};
 use crate::problem::{Problem, STALE_VERSION};
@@ -7,7 +8,6 @@ use crate::receipts::{Receipt, Step, Undo};
 use crate::visit::Visit;
 use axum::body::Bytes;
 use axum::http::StatusCode;
-use jiff::Span;
 use jiff::civil::Date;
 use plantao_client::Error;
 use plantao_client::error::CODE_SLOT_TAKEN;
@@ -15,16 +15,9 @@ use plantao_client::services::{LOCAL, Written};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::amend_appointment_request::Amendment;
 
-/// A year of weekly sessions.
-const SESSIONS_MAX: u8 = 52;
-const WEEKS_APART_MAX: u8 = 26;
-
 /// The button that was pressed decides what is done.
 pub(super) async fn change(visit: &Visit) -> Result<String, Problem> {
     let fields = &visit.call.fields;
-    if !fields.has("id") {
-        return book(visit).await;
-    }
     let (appointment_id, seen_version) = (fields.id("id")?, fields.parsed("versao")?);
     if fields.has("voltar") {
         let step = Step { booking: appointment_id, seen: seen_version, to: fields.parsed("voltar")? };
@@ -96,15 +89,19 @@ fn amendment(visit: &Visit) -> Option<(&'static str, Amendment)> {
 }
 
 /// Books each session whose time is free. The ids follow from the form's, so sending it again books nothing twice.
-async fn book(visit: &Visit) -> Result<String, Problem> {
+pub(super) async fn book(visit: &Visit, series: &Series) -> Result<String, Problem> {
     let fields = &visit.call.fields;
     crate::pages::death::check_booking(visit).await?;
-    let days = session_days(visit)?;
     let service = serde_json::json!({"resourceType": "Appointment", "description": fields.get("servico")});
     let document: Bytes = if fields.has("servico") { service.to_string().into() } else { Bytes::new() };
     let (mut booked, mut steps, mut taken) = (Vec::new(), Vec::new(), Vec::new());
-    for (nth, day) in (0..=u8::MAX).zip(days) {
-        let (id, slot) = (fields.nth_new_id(nth)?, typed_slot(visit, day)?);
+    let date = |slot: &v1::Slot| visit.zone.day(slot.start_ms).strftime("%d/%m/%Y").to_string();
+    for (nth, session) in series.sessions.iter().enumerate() {
+        let (id, slot) = (session.id.clone(), session.slot.clone());
+        if session.stays_out {
+            taken.push((Problem::new(StatusCode::CONFLICT, &session.conflict, occupancy::OTHER_TIME), slot));
+            continue;
+        }
         let request = v1::BookRequest {
             header: None,
             appointment_id: id.clone(),
@@ -123,16 +120,16 @@ async fn book(visit: &Visit) -> Result<String, Problem> {
                 steps.push(Step { booking: id.clone(), seen: if is_provisional { version } else { 1 }, to: 0 });
                 booked.push((id, slot));
             }
-            Err(error) if error.code() == Some(CODE_SLOT_TAKEN) => taken.push((error, slot)),
+            Err(error) if error.code() == Some(CODE_SLOT_TAKEN) => {
+                taken.push((occupancy::explain(visit, error, slot.start_ms..slot.end_ms).await, slot))
+            }
             Err(error) if booked.is_empty() => return Err(error.into()),
             Err(error) => return Err(interrupted(booked.len(), &error)),
         }
     }
     let Some((first_id, first)) = booked.first() else {
-        let (error, slot) = taken.into_iter().next().ok_or_else(|| Problem::field("vezes"))?;
-        return Err(occupancy::explain(visit, error, slot.start_ms..slot.end_ms).await);
+        return Err(taken.into_iter().next().map_or_else(|| Problem::field("vezes"), |(problem, _)| problem));
     };
-    let date = |slot: &v1::Slot| visit.zone.day(slot.start_ms).strftime("%d/%m/%Y").to_string();
     let mut receipt = Receipt {
         deed: "Agendado",
         booking: first_id.clone(),
@@ -140,12 +137,19 @@ async fn book(visit: &Visit) -> Result<String, Problem> {
         undo: Some(Undo::Bookings(steps)),
         ..Receipt::default()
     };
-    if let [_, .., (_, last)] = booked.as_slice() {
-        receipt.detail = format!("{} · {} sessões, até {}", receipt.detail, booked.len(), date(last));
+    match (series.sessions.as_slice(), booked.last()) {
+        ([_, _, ..], Some((_, last))) => {
+            let wanted = if taken.is_empty() { String::new() } else { format!(" de {}", series.sessions.len()) };
+            receipt.detail += &format!(" · {}{wanted} sessões, até {}", booked.len(), date(last));
+        }
+        ([only], _) if !fields.has("sala") => receipt.detail += &format!(" · {}", only.room),
+        _ => {}
     }
     if !taken.is_empty() {
-        let dates: Vec<String> = taken.iter().map(|(_, slot)| date(slot)).collect();
-        receipt.caveat = format!("Sem agendamento, porque o horário está ocupado: {}.", dates.join(", "));
+        // A receipt names no patient.
+        let cause = |problem: &Problem| problem.what.split(" neste horário").next().unwrap_or_default().to_lowercase();
+        let dates = Vec::from_iter(taken.iter().map(|(problem, slot)| format!("{} ({})", date(slot), cause(problem))));
+        receipt.caveat = format!("Sem agendamento: {}.", dates.join(", "));
     }
     View::of(fields, visit.zone.day(first.start_ms)).confirm(visit, receipt)
 }
@@ -156,22 +160,6 @@ async fn check_repetition(visit: &Visit, id: &Bytes, document: &Bytes) -> Result
     let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: true };
     let stored = visit.cluster.get_appointment(request).await?.appointment.unwrap_or_default();
     if stored.document == document { Ok(()) } else { Err(Problem::id_in_use()) }
-}
-
-fn session_days(visit: &Visit) -> Result<Vec<Date>, Problem> {
-    let fields = &visit.call.fields;
-    let first: Date = fields.parsed("dia")?;
-    odd_day::check(visit, first)?;
-    if !fields.has("vezes") {
-        return Ok(vec![first]);
-    }
-    let within =
-        |name: &'static str, most: u8| fields.parsed::<u8>(name).ok().filter(|number| (1..=most).contains(number));
-    let (Some(sessions), Some(weeks)) = (within("vezes", SESSIONS_MAX), within("cada", WEEKS_APART_MAX)) else {
-        let limits = format!("Repita até {SESSIONS_MAX} sessões, a cada 1 a {WEEKS_APART_MAX} semanas");
-        return Err(Problem::invalid(&limits));
-    };
-    Ok((0..i64::from(sessions)).map(|nth| first.saturating_add(Span::new().weeks(nth * i64::from(weeks)))).collect())
 }
 
 fn interrupted(booked: usize, error: &Error) -> Problem {
@@ -189,7 +177,7 @@ pub(in crate::pages) fn typed_slot(visit: &Visit, day: Date) -> Result<v1::Slot,
     Ok(v1::Slot {
         unit_id: visit.unit.id.clone(),
         practitioner_id: fields.id("profissional")?,
-        room_id: fields.id("sala")?,
+        room_id: if fields.has("sala") { fields.id("sala")? } else { Bytes::new() },
         start_ms,
         end_ms: start_ms + i64::from(fields.parsed::<u16>("minutos")?) * 60_000,
     })

@@ -122,7 +122,8 @@ fn succession(places: &[v1::ProtectionPlace]) -> Vec<String> {
         return vec!["Daqui, não dá para saber se algum computador coordena a rede.".to_owned()];
     }
     let sentences = [
-        (!successors.is_empty()).then(|| format!("Se {leader} parar, {successors} assume em segundos.")),
+        (!successors.is_empty())
+            .then(|| format!("Se o computador {leader} parar, outro assume em segundos: {successors}.")),
         (!needed.is_empty()).then(|| format!("Se {needed} parar agora, o trabalho deixa de ser confirmado.")),
     ];
     sentences.into_iter().flatten().collect()

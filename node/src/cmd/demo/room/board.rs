@@ -1,0 +1,208 @@
+//! What the control room shows. The picture is made of the nodes' own answers, and knows nothing of the buttons.
+
+use super::super::people::{CODE, PASSWORD};
+use crate::local_network::LocalNetwork;
+use crate::local_network::load::Load;
+use plantao_client::AdminNode;
+use plantao_proto::admin::v1::{GetStatusResponse, NodeRole};
+use plantao_text::Lang;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::time::{Duration, Instant};
+use tokio::time::{sleep, timeout};
+
+const ASK_EVERY: Duration = Duration::from_millis(250);
+const SILENT_AFTER: Duration = Duration::from_millis(1_500);
+/// A browser wakes a hidden tab once a minute.
+const WATCHED_FOR: Duration = Duration::from_secs(90);
+const EVENTS_MAX: usize = 20;
+
+/// Where the room leads.
+#[derive(Default, Serialize)]
+pub(in crate::cmd::demo) struct Guide {
+    pub tool: String,
+    pub fhir: String,
+    /// The origin of the first unit's page.
+    pub page: Option<String>,
+    pub has_manager: bool,
+    #[serde(skip)]
+    pub browser_flags: Vec<String>,
+    /// What the demonstration prints into a pipe.
+    pub printed: String,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Fault {
+    Plug,
+    Cut,
+    Hang,
+    Rot,
+}
+
+#[derive(Clone, Copy, Serialize)]
+pub(super) struct Order {
+    pub(super) fault: Fault,
+    /// Each node is named by its position.
+    pub(super) at: usize,
+    pub(super) mends: bool,
+}
+
+#[derive(Serialize)]
+pub(super) struct Event {
+    pub(super) order: Order,
+    pub(super) outcome: Result<Proof, String>,
+}
+
+#[derive(Serialize)]
+pub(super) struct Proof {
+    pub(super) former_leader: Option<usize>,
+    pub(super) leader: Option<usize>,
+    pub(super) pause_ms: u64,
+    /// Each of `readers` has returned all of these writes.
+    pub(super) confirmed: u64,
+    pub(super) readers: Vec<usize>,
+}
+
+pub(super) struct Board {
+    pub(super) port: u16,
+    pub(super) guide: Guide,
+    pub(super) load: OnceLock<Load>,
+    lang: Lang,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    nodes: Vec<Seen>,
+    looked_at: Option<Instant>,
+    /// It waits, or is being carried out.
+    order: Option<Order>,
+    /// The newest first.
+    events: VecDeque<Event>,
+}
+
+struct Seen {
+    id: u64,
+    description: Value,
+    status: Option<(Instant, GetStatusResponse)>,
+}
+
+impl Board {
+    pub(super) fn new(network: &LocalNetwork, port: u16, lang: Lang, guide: Guide) -> Self {
+        let nodes = network.nodes().iter().map(|node| Seen {
+            id: node.id(),
+            description: json!({ "name": node.name(), "is_unit": node.spec().keyed, "address": node.public() }),
+            status: None,
+        });
+        Self {
+            port,
+            guide,
+            lang,
+            load: OnceLock::new(),
+            state: Mutex::new(State { nodes: nodes.collect(), ..State::default() }),
+        }
+    }
+
+    pub(super) fn address(&self) -> String {
+        format!("http://127.0.0.1:{}", self.port)
+    }
+
+    pub(super) async fn watch(self: Arc<Self>, node: AdminNode) {
+        loop {
+            if let Ok(Ok(status)) = timeout(SILENT_AFTER, node.get_status()).await
+                && let Some(seen) = self.state().nodes.iter_mut().find(|seen| seen.id == status.node_id)
+            {
+                seen.status = Some((Instant::now(), status));
+            }
+            sleep(ASK_EVERY).await;
+        }
+    }
+
+    pub(super) fn is_watched(&self) -> bool {
+        self.state().looked_at.is_some_and(|at| at.elapsed() < WATCHED_FOR)
+    }
+
+    pub(super) fn leader(&self) -> Option<usize> {
+        self.state().leader()
+    }
+
+    pub(super) fn order(&self) -> Option<Order> {
+        self.state().order
+    }
+
+    /// `None` mends the last fault. Gives `false` if that is not the next step.
+    pub(super) fn place(&self, fault: Option<(Fault, usize)>) -> bool {
+        let mut state = self.state();
+        state.order = match (state.order, state.fault(), fault) {
+            (None, None, Some((fault, at))) if at < state.nodes.len() => Some(Order { fault, at, mends: false }),
+            (None, Some(open), None) => Some(Order { mends: true, ..open }),
+            _ => return false,
+        };
+        true
+    }
+
+    pub(super) fn finish(&self, event: Event) {
+        let mut state = self.state();
+        state.order = None;
+        state.events.push_front(event);
+        state.events.truncate(EVENTS_MAX);
+    }
+
+    /// What stays the same.
+    pub(super) fn introduction(&self) -> Value {
+        json!({
+            "lang": if self.lang == Lang::PtBr { "pt-BR" } else { "en" },
+            "nodes": Vec::from_iter(self.state().nodes.iter().map(|seen| &seen.description)),
+            "guide": self.guide,
+            "password": PASSWORD,
+            "code": CODE,
+            "has_browser": super::server::chromium().is_some(),
+        })
+    }
+
+    pub(super) fn look(&self) -> Value {
+        let mut state = self.state();
+        state.looked_at = Some(Instant::now());
+        let reached_by = |from: &Seen| {
+            let links = &from.fresh()?.links;
+            let reaches = |to: &Seen| {
+                links.iter().any(|it| (it.from_node_id, it.to_node_id, it.reachable) == (from.id, to.id, true))
+            };
+            Some(Vec::from_iter(state.nodes.iter().map(reaches)))
+        };
+        json!({
+            "reaches": Vec::from_iter(state.nodes.iter().map(reached_by)),
+            "leader": state.leader(),
+            "confirmed": self.load.get().map_or(0, Load::acknowledged_count),
+            "order": state.order,
+            "fault": state.fault(),
+            "events": state.events,
+        })
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl State {
+    /// A leader that is cut off may still call itself one, so a majority must name it.
+    fn leader(&self) -> Option<usize> {
+        let followers = |id| self.nodes.iter().filter_map(Seen::fresh).filter(|status| status.leader_id == id).count();
+        let leads = |seen: &Seen| seen.fresh().is_some_and(|status| status.role() == NodeRole::Leader);
+        self.nodes.iter().position(|seen| leads(seen) && followers(seen.id) * 2 > self.nodes.len())
+    }
+
+    fn fault(&self) -> Option<Order> {
+        self.events.front().map(|event| event.order).filter(|order| !order.mends)
+    }
+}
+
+impl Seen {
+    fn fresh(&self) -> Option<&GetStatusResponse> {
+        self.status.as_ref().filter(|(at, _)| at.elapsed() < SILENT_AFTER).map(|(_, status)| status)
+    }
+}

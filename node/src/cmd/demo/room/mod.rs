@@ -1,0 +1,147 @@
+//! The control room: a page on loopback whose buttons break and mend the demonstration's network, one fault at a time.
+//!
+//! ```text
+//! button ─► server ─► Board.order ─► Room::follow: the fault ─► writes flow again ─► all are read back ─► Board.events
+//! ```
+
+mod board;
+mod server;
+
+pub(super) use board::Guide;
+
+use super::damage;
+use super::figures::millis;
+use super::foreground::Stage;
+use super::teller::Teller;
+use crate::local_network::checks::look_for;
+use crate::local_network::load::{Load, LoadOptions, Work};
+use crate::local_network::{LocalNetwork, Node};
+use anyhow::{Context as _, ensure};
+use board::{Board, Event, Fault, Order, Proof};
+use plantao_client::{Cluster, ConnectOptions};
+use plantao_text::Lang;
+use rustix::process::{Pid, Signal, kill_process};
+use std::net::Ipv4Addr;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tokio::net::TcpListener;
+use tokio::task::JoinSet;
+
+const USUAL_PORT: u16 = 7_490;
+/// Often enough to measure a pause to a tenth of a second.
+const LOAD: LoadOptions = LoadOptions { work: Work::Ordinary, every: Duration::from_millis(100), in_flight_max: 512 };
+/// Writes after a change which show that the network works. Fewer may have been under way before it.
+const FLOWING: usize = 20;
+
+pub(super) struct Room {
+    board: Arc<Board>,
+    cluster: Cluster,
+    /// They end with the room.
+    _tasks: JoinSet<()>,
+}
+
+impl Room {
+    pub(super) async fn open(network: &LocalNetwork, lang: Lang, guide: Guide) -> anyhow::Result<Self> {
+        let port = super::pages::free_port(USUAL_PORT)?;
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await.context("the control room has no port")?;
+        let (board, mut tasks) = (Arc::new(Board::new(network, port, lang, guide)), JoinSet::new());
+        for node in Cluster::open(&network.context("operador"), &ConnectOptions::default())?.admin_nodes() {
+            tasks.spawn(Arc::clone(&board).watch(node.clone()));
+        }
+        tasks.spawn(server::serve(listener, Arc::clone(&board)));
+        Ok(Self { board, cluster: network.connect(&ConnectOptions::default())?, _tasks: tasks })
+    }
+
+    pub(super) fn address(&self) -> String {
+        self.board.address()
+    }
+
+    /// Carries out the order that waits. The room writes only while somebody looks, so a forgotten demonstration fills no disk.
+    pub(super) async fn follow(&self, network: &mut LocalNetwork, stage: &mut Stage, teller: &Teller) {
+        let order = self.board.order();
+        let is_needed = order.is_some() || self.board.is_watched();
+        // Without a majority, the next round tries again.
+        if is_needed
+            && self.board.load.get().is_none()
+            && let Ok(load) = Load::start(&self.cluster, &LOAD).await
+        {
+            self.board.load.get_or_init(|| load);
+        }
+        let Some(load) = self.board.load.get() else { return };
+        load.rest(!is_needed);
+        let Some(mut order) = order else { return };
+        let outcome = async {
+            load.acknowledged_after(Instant::now(), usize::from(!order.mends)).await?;
+            let (since, former_leader) = (Instant::now(), self.board.leader());
+            self.carry_out(&mut order, network, stage, teller).await?;
+            load.acknowledged_after(Instant::now(), FLOWING).await?;
+            Ok(Proof { former_leader, ..self.prove(order, network, load, since).await? })
+        };
+        let outcome = outcome.await.map_err(|error: anyhow::Error| format!("{error:#}"));
+        self.board.finish(Event { order, outcome });
+    }
+
+    async fn carry_out(
+        &self,
+        order: &mut Order,
+        network: &mut LocalNetwork,
+        stage: &mut Stage,
+        teller: &Teller,
+    ) -> anyhow::Result<()> {
+        let Order { fault, at, mends } = *order;
+        let node = network.nodes().get(at).context("there is no such node")?;
+        let page = stage.pages.iter_mut().find(|page| page.at == at);
+        match (fault, mends) {
+            (Fault::Plug, false) => {
+                network.kill(at).await?;
+                if let Some(page) = page {
+                    page.unplug().await?;
+                }
+            }
+            (Fault::Plug, true) => {
+                network.start(at).await?;
+                page.map_or(Ok(()), super::pages::Page::plug_in)?;
+            }
+            (Fault::Cut, false) => std::fs::write(stage.switches.file(node), [])?,
+            (Fault::Cut, true) => std::fs::remove_file(stage.switches.file(node))?,
+            (Fault::Hang, false) => signal(node, Signal::STOP)?,
+            (Fault::Hang, true) => signal(node, Signal::CONT)?,
+            (Fault::Rot, _) => {
+                let photographs = damage::Stage::new(network, &self.cluster).await?;
+                order.at = photographs.at;
+                if mends {
+                    ensure!(photographs.repair().await?.is_whole(), "the proof finds no whole copy");
+                } else {
+                    let (damaged, found) = photographs.flip_bits(1).await?;
+                    ensure!(damaged > 0, "this clinic has no photograph");
+                    ensure!(found.bad > 0, "the proof has not found the damage");
+                }
+            }
+        }
+        stage.switches.follow(network, teller)?;
+        if mends {
+            network.settle().await?;
+        }
+        Ok(())
+    }
+
+    /// Reads every confirmed write from each unit that can answer.
+    async fn prove(&self, order: Order, network: &LocalNetwork, load: &Load, since: Instant) -> anyhow::Result<Proof> {
+        let ledger = load.ledger();
+        let (confirmed, mut readers) = (ledger.acknowledged.len() as u64, Vec::new());
+        let answers = |at| order.mends || order.fault == Fault::Rot || at != order.at;
+        for (at, node) in network.nodes().iter().enumerate().filter(|(at, node)| node.spec().keyed && answers(*at)) {
+            let only = self.cluster.only(&node.public()).context("a unit is not among the endpoints")?;
+            let found = look_for(&only, load.stage(), &ledger).await?.found;
+            ensure!(found == confirmed, "{} has only {found} of {confirmed} confirmed writes", node.name());
+            readers.push(at);
+        }
+        let pause_ms = millis(ledger.interruption(since).context("no write was confirmed")?.length());
+        Ok(Proof { former_leader: None, leader: self.board.leader(), pause_ms, confirmed, readers })
+    }
+}
+
+pub(super) fn signal(node: &Node, signal: Signal) -> anyhow::Result<()> {
+    let pid = node.pid().and_then(|pid| Pid::from_raw(pid.try_into().ok()?)).context("the node is not running")?;
+    Ok(kill_process(pid, signal)?)
+}

@@ -1,0 +1,119 @@
+//! Cancels several coming bookings of one patient in this unit, such as the rest of a series.
+
+use crate::call::Answer;
+use crate::fields::{Fields, id_text};
+use crate::pages::agenda_view::View;
+use crate::pages::patient_visits::{Row, Visits, Wanted, in_unit};
+use crate::pages::places::Places;
+use crate::pages::{history, patients, words};
+use crate::problem::Problem;
+use crate::receipts::{Receipt, Step, Undo};
+use crate::visit::Visit;
+use askama::Template;
+use axum::http::StatusCode;
+use plantao_proto::public::v1::{self, AppointmentState};
+
+/// Two series of a year.
+const SHOWN_MAX: usize = 104;
+
+#[derive(Template)]
+#[template(path = "cancel.html")]
+struct Page<'a> {
+    visit: &'a Visit,
+    fields: &'a Fields,
+    patient: patients::Found,
+    rows: Vec<Row>,
+    /// Bookings that are in other units, or too far ahead.
+    left_out: usize,
+}
+
+impl Page<'_> {
+    /// From a booking's page, that one and the later ones with its professional begin ticked.
+    fn is_ticked(&self, row: &Row) -> bool {
+        if self.visit.call.problem.is_some() {
+            return is_chosen(self.fields, &row.booking);
+        }
+        let first = self.rows.iter().find(|one| id_text(&one.booking.id) == self.fields.get("agendamento"));
+        first.is_some_and(|first| {
+            first.slot.practitioner_id == row.slot.practitioner_id && first.slot.start_ms <= row.slot.start_ms
+        })
+    }
+}
+
+/// It has the start, so that a booking which a colleague has moved meanwhile is not cancelled unseen.
+fn key(booking: &v1::Appointment) -> String {
+    format!("{}@{}", id_text(&booking.id), booking.slot.as_ref().map_or(0, |slot| slot.start_ms))
+}
+
+fn is_chosen(fields: &Fields, booking: &v1::Appointment) -> bool {
+    let own = key(booking);
+    fields.all("horario").any(|chosen| chosen == own)
+}
+
+pub(in crate::pages) async fn form(visit: Visit) -> Answer {
+    let patient = patients::get(&visit, visit.call.fields.id("paciente")?).await?;
+    let wanted = Wanted { coming: SHOWN_MAX, past: 0, has_cancelled: false };
+    let Visits { coming: mut rows, more_coming, .. } =
+        Visits::of(&visit, &Places::of(&visit).await?, &patient.stored.id, wanted).await?;
+    rows.retain(|row| row.booking.state() == AppointmentState::Booked);
+    let left_out = more_coming + rows.extract_if(.., |row| row.slot.unit_id != visit.unit.id).count();
+    visit.page("Agenda", &Page { visit: &visit, fields: &visit.call.fields, patient, rows, left_out })
+}
+
+pub(in crate::pages) async fn save(visit: Visit) -> Answer {
+    match visit.change(cancel(&visit)).await {
+        Err(problem) => form(visit.with(problem)).await,
+        done => done,
+    }
+}
+
+/// A repeated form finds some of them cancelled, and goes on with the others.
+async fn cancel(visit: &Visit) -> Result<String, Problem> {
+    let fields = &visit.call.fields;
+    let mut chosen = in_unit(visit, &visit.unit, &fields.id("paciente")?).await?;
+    chosen.retain(|one| {
+        is_chosen(fields, one) && matches!(one.state(), AppointmentState::Booked | AppointmentState::Cancelled)
+    });
+    if chosen.len() != fields.all("horario").count() {
+        return Err(Problem::new(
+            StatusCode::CONFLICT,
+            "Um colega mudou um destes horários",
+            "Nada foi cancelado. Confira a lista e envie de novo.",
+        ));
+    }
+    let first = chosen.first().ok_or_else(|| Problem::invalid("Marque os horários que você quer cancelar."))?;
+    let mut steps = Vec::new();
+    for booking in chosen.iter().filter(|one| one.state() == AppointmentState::Booked) {
+        let request = v1::ChangeAppointmentStateRequest {
+            header: None,
+            appointment_id: booking.id.clone(),
+            seen_version: booking.version,
+            state: AppointmentState::Cancelled.into(),
+            reason: fields.get("motivo").to_owned(),
+        };
+        match visit.cluster.change_appointment_state(request).await {
+            Ok(written) => {
+                steps.push(Step { booking: booking.id.clone(), seen: visit.note(written).version, to: booking.version })
+            }
+            Err(error) if steps.is_empty() => return Err(error.into()),
+            Err(_) => {
+                let what = format!("O cancelamento parou no meio. Horários já cancelados: {}", steps.len());
+                return Err(Problem::new(
+                    StatusCode::SERVICE_UNAVAILABLE,
+                    &what,
+                    "Confira os que restam abaixo e envie de novo.",
+                ));
+            }
+        }
+    }
+    let slot = first.slot.clone().unwrap_or_default();
+    let more = if chosen.len() > 1 { format!(", e mais {} depois", chosen.len() - 1) } else { String::new() };
+    let receipt = Receipt {
+        deed: "Cancelado",
+        booking: first.id.clone(),
+        detail: history::time(visit, &slot) + &more,
+        undo: (!steps.is_empty()).then_some(Undo::Bookings(steps)),
+        ..Receipt::default()
+    };
+    View::of(fields, visit.zone.day(slot.start_ms)).confirm(visit, receipt)
+}
