@@ -67,12 +67,14 @@ await app.follow(copy);
 assert.deepEqual([copy.resources[path(draft)].status, await marks()], ["current", ["Preliminar"]]);
 
 // A term for privacy permits no treatment, and staff get its PDF, whether it is small or large.
+await app.create(booking(bia, here, 1));
 for (const [whose, size] of [[ana, 900], [bia, 300_000]]) {
   const bytes = Buffer.concat([Buffer.from("%PDF-1.4\n"), randomBytes(size)]);
   const term = { ...consent(whose), id: randomUUID(), provision: undefined, sourceAttachment: file(whose, "lgpd.pdf", "application/pdf", bytes).content[0].attachment };
   await app.put(term, 201);
   assert.deepEqual((await app.put(term)).provision.purpose.map(({ code }) => code), ["privacy"]);
-  const [, address] = (await eduardo.get(`/termos?paciente=${whose.id}`)).text.match(/Termo assinado: <a href="(.*?)"/);
+  const shown = await eduardo.get(`/termos?paciente=${whose.id}`);
+  const [, address] = shown.text.match(/Termo assinado: <a href="(.*?)"/) ?? assert.fail(`${size}: ${shown.status} ${shown.text}`);
   assert(bytes.equals((await eduardo.get(address.replace("/documento", "/arquivo"))).bytes));
 }
 

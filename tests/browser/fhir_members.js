@@ -13,6 +13,8 @@ console.log(`seed ${seed}`);
 const below = (count) => (seed = (seed * 48_271) % 2_147_483_647) % count;
 const definitions = ["types", "resources"].flatMap((name) => load("@medplum/definitions").readJson(`fhir/r4/profiles-${name}.json`).entry);
 const elements = definitions.flatMap(({ resource }) => (resource.derivation === "constraint" ? [] : (resource.snapshot?.element ?? [])));
+const children = {};
+for (const one of elements) if (one.type && one.path.includes(".")) (children[one.path.replace(/\.[^.]*$/, "")] ??= []).push(one);
 const time = () => `202${below(6)}-03-1${below(9)}T09:00:00-03:00`;
 const PRIMITIVES = {
   boolean: () => below(2) === 0, decimal: () => below(900) / 8, integer: () => below(90), positiveInt: () => 1 + below(90), unsignedInt: () => below(90),
@@ -24,10 +26,11 @@ const PRIMITIVES = {
 /** The required members of a type, and one in `odds` of the others. */
 function draw(type, odds) {
   if (PRIMITIVES[type] || !/^[A-Z]/.test(type)) return PRIMITIVES[type]?.() ?? `v${below(99)}`;
-  const own = elements.filter((one) => one.type && one.path.replace(/\.[^.]*$/, "") === type && one.path !== type);
-  const members = own.filter((one) => !/\.(id|modifierExtension|implicitRules)$/.test(one.path) && (one.min > 0 || below(odds) === 0)).map((one) => {
+  const members = (children[type] ?? []).filter((one) => !/\.(id|modifierExtension|implicitRules)$/.test(one.path) && (one.min > 0 || below(odds) === 0)).map((one) => {
     const { code } = one.type[below(one.type.length)];
-    const value = draw(code.endsWith("Element") ? one.path : code, odds + 1);
+    // A definition's summary begins with some of its codes.
+    const codes = code === "code" && one.short.match(/\S+(?= \|)/g)?.filter((it) => it !== "entered-in-error");
+    const value = codes ? codes[below(codes.length)] : draw(code.endsWith("Element") ? one.path : code, odds + 1);
     return [one.path.split(".").pop().replace("[x]", code[0].toUpperCase() + code.slice(1)), one.max === "1" ? value : [value]];
   });
   return members.length > 0 ? Object.fromEntries(members) : { extension: [PRIMITIVES.Extension()] };
@@ -62,7 +65,7 @@ function drawn(resourceType) {
   const visit = booking(ana, seat, slots++);
   const participant = visit.participant.reverse().map((one) => ({ ...draw("Appointment.participant", 3), ...one }));
   const { attachment } = file(ana, "laudo", "application/pdf", `%PDF-${slots}`).content[0];
-  const content = [{ ...draw("DocumentReference.content", 2), attachment: { ...draw("Attachment", 3), ...attachment } }];
+  const content = [{ ...draw("DocumentReference.content", 2), attachment: { ...draw("Attachment", 3), size: undefined, hash: undefined, ...attachment } }];
   const needed = {
     Patient: { name: [{ ...draw("HumanName", 3), family: `Luz${slots}` }] }, Consent: consent(ana), DocumentReference: { status: "current", content },
     Appointment: { ...visit, participant, status: resource.cancelationReason ? "cancelled" : "booked" },
@@ -97,8 +100,8 @@ if (existsSync(world.examples)) console.log(`HL7's examples: ${await send(lines(
 else console.log("HL7's examples are not there");
 
 run(`mkdir disco && plantao backup attach disco && plantaod extract --from disco --recovery-file ${world.paper} --out tudo`);
-const files = lines("tudo/index.ndjson").filter(({ kind }) => kind === "DocumentReference").map((one) => one.path);
-const written = ["patients.ndjson", "appointments.ndjson", "records.ndjson", ...files].flatMap((name) => lines(`tudo/${name}`));
+const files = lines("tudo/index.ndjson").filter(({ kind }) => ["DocumentReference", "Patient"].includes(kind)).map((one) => one.path);
+const written = ["appointments.ndjson", "records.ndjson", ...files].flatMap((name) => lines(`tudo/${name}`));
 for (const [address, sent] of kept) compare("extract", sent, written.find((one) => path(one) === address));
-// An extract names units, professionals and rooms by their labels.
-assert.deepEqual([...new Set(faults)].filter((one) => !/^extract.*(actor|managingOrganization)\.reference$/.test(one)), []);
+// An extract names professionals and rooms by their labels.
+assert.deepEqual([...new Set(faults)].filter((one) => !/^extract.*actor\.reference$/.test(one)), []);

@@ -55,7 +55,13 @@ crate::sentences::sentences! {
     reprint() =
         "a rede mudou depois da impressão dos roteiros e da folha do sucessor\nplantao runbook --out roteiros --force, e troque os impressos",
         "the network has changed since the runbooks and the successor's sheet were printed\nplantao runbook --out roteiros --force, and replace the printed ones";
-    left_by_operator() = "Este operador fez o que segue, e isso continua valendo:", "This operator has made the following, and it stays valid:";
+    left_by_operator() = "Este operador fez o que segue:", "This operator has made the following:";
+    legacy_stays() =
+        "Tudo isso continua valendo. Para encerrar, repita o comando com --cascade.",
+        "All of that stays valid. To end it, repeat the command with --cascade.";
+    misses_new_hub(name) =
+        "{name} não responde, e não ficará sabendo do endereço novo. Ligue-o antes; ou, depois, aponte para lá o nome de DNS antigo ou o node.search_addresses dele.",
+        "{name} does not answer, and will not learn the new address. Switch it on first; or later point the old DNS name, or its node.search_addresses, there.";
     its_key(name) = "a chave {name}", "the key {name}";
     its_invitation(login) = "o convite de {login}", "the invitation of {login}";
     its_rotation() = "a troca de chaves em andamento", "the key rotation that is under way";

@@ -58,6 +58,8 @@ struct Upload {
     consent: Option<Id>,
     /// Of an image that a node without `CompareItems` has. That node compares it.
     earlier_upload: Option<Id>,
+    /// From an extract; may be empty.
+    resource: bytes::Bytes,
     file: Attachment,
     content: Content,
 }
@@ -157,6 +159,7 @@ impl Run<'_> {
             visit,
             consent,
             earlier_upload: None,
+            resource: self.file_resources.remove(&self.labels.own(LabelKind::Image, &file.id)).unwrap_or_default(),
             file,
             content,
         };
@@ -382,6 +385,7 @@ impl Upload {
         let options = PutOptions {
             sha256: Some(self.content.sha256),
             is_there: self.earlier_upload.is_some(),
+            document: self.resource,
             ..Default::default()
         };
         let Attachment { name, remarks, .. } = self.file;

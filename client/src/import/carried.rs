@@ -46,6 +46,8 @@ pub enum Carried {
     Source { name: String, notes: String, open_titles: Vec<String> },
     /// An import knows this file by its bytes, from which each network derives another id.
     FileByContent { id: String },
+    /// The FHIR resource with which a program has sent this file.
+    FileResource { id: String, document: String },
     /// Which source an item is from, and the digests of what that source brought last.
     Origin {
         kind: String,
@@ -118,6 +120,7 @@ impl Carried {
             | Self::Zone { .. }
             | Self::Erased { .. }
             | Self::Source { .. }
+            | Self::FileResource { .. }
             | Self::FileByContent { .. } => Stage::BeforePatients,
             Self::Origin { .. }
             | Self::Gone { .. }
@@ -229,6 +232,9 @@ impl Run<'_> {
                 }
             }
             Carried::FileByContent { id: file } => drop(self.known_by_content.insert(id(&file)?)),
+            Carried::FileResource { id: file, document } => {
+                drop(self.file_resources.insert(id(&file)?, document.into()))
+            }
             Carried::Block { id: block, unit, resource, is_room, start_ms, end_ms, reason } => {
                 let (kind, resource) =
                     (if is_room { v1::ResourceKind::Room } else { v1::ResourceKind::Practitioner }, id(&resource)?);

@@ -81,6 +81,7 @@ pub(super) struct Run<'a> {
     pub(super) inactive: Vec<(Place, Inactive)>,
     /// Files of an extract, by their ids there, that get the ids which an import of their source would give them here.
     pub(super) known_by_content: HashSet<Id>,
+    pub(super) file_resources: std::collections::HashMap<Id, bytes::Bytes>,
     /// For a read-back: records, consents and files are only listed here.
     pub(super) expected: Option<Vec<Expected>>,
 }
@@ -173,6 +174,7 @@ impl<'a> Run<'a> {
             merges: Merges::default(),
             inactive: Vec::new(),
             known_by_content: HashSet::new(),
+            file_resources: Default::default(),
             expected: None,
         }
     }

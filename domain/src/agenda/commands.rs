@@ -163,14 +163,17 @@ impl Rule for ChangeAppointmentState<'_> {
             }
             _ => false,
         };
+        // The reason of a cancelled encaixe was about those who held the time then.
+        let encaixe = before.encaixe.clone().filter(|_| before.state != AppointmentState::Cancelled);
         if takes_slot_again {
             check_places(case.view, &before.slot)?;
-            check_vacancy(case.view, &before.slot, before.patient, &Overlap::with(before.encaixe.clone()), Some(id))?;
+            check_vacancy(case.view, &before.slot, before.patient, &Overlap::with(encaixe.clone()), Some(id))?;
         } else if !is_step(before.state, state) {
             return Err(Rejection::NotAStep { from: before.state, to: state }.into());
         }
         let after = AppointmentRow {
             state,
+            encaixe,
             state_reason: (!self.reason.0.is_empty()).then(|| self.reason.clone()),
             version: before.version.saturating_add(1),
             changed_at: case.at,

@@ -97,6 +97,9 @@ pub struct Correction {
     pub text: Sealed,
 }
 
+/// The name of [`Correction`] in released versions.
+pub type Service = Correction;
+
 /// Whether a booking holds its slot.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Occupancy {

@@ -131,8 +131,11 @@ fn document(seen_version: u32, text: &str) -> Command {
 
 #[test]
 fn a_corrected_document_needs_level_7_is_found_by_its_tokens_and_goes_with_an_undo() {
-    assert_eq!(clinic_at(6).send(document(1, "new")), rejected(Rejection::LevelTooLow { needs: 7, level: 6 }));
-    let mut world = clinic_at(7);
+    assert_eq!(
+        crate::erasure::clinic_at(6).send(document(1, "new")),
+        rejected(Rejection::LevelTooLow { needs: 7, level: 6 })
+    );
+    let mut world = crate::erasure::clinic_at(7);
     for (version, command) in (1..).zip([booking(1, 9), document(1, "new"), move_to(2, 1, 11)]) {
         assert_eq!(world.send(command), confirmed(version, true));
     }
@@ -141,4 +144,17 @@ fn a_corrected_document_needs_level_7_is_found_by_its_tokens_and_goes_with_an_un
     assert_eq!(identifiers::objects(&world.rows, tag(7)).unwrap(), [*appointment(1).as_bytes()]);
     world.send(back(3, 1));
     assert_eq!(corrected(&world), None);
+}
+
+#[test]
+fn a_cancelled_encaixe_returns_only_to_a_free_time() {
+    use plantao_domain::command::AppointmentState::{Booked, Cancelled};
+    let (mut world, place) = (crate::erasure::clinic_at(7), slot(1, 1, 1, hours(9, 10)));
+    for command in [book(1, 1, place, encaixe()), state(1, 1, Cancelled), book(2, 2, place, Overlap::Refuse)] {
+        assert_eq!(code(world.send(command)), 0);
+    }
+    assert_eq!(
+        [state(1, 2, Booked), state(2, 1, Cancelled), state(1, 2, Booked)].map(|it| code(world.send(it))),
+        [1204, 0, 0]
+    );
 }

@@ -344,7 +344,7 @@ fn image_cases() -> Vec<(World, Command, Rejection)> {
         (base.clone(), with(&|image, _, _| image.bytes = images::IMAGE_BYTES_MAX + 1), invalid(Field::Size)),
         (base.clone(), with(&|image, _, _| image.kind = "x y".into()), invalid(Field::Kind)),
         (base.clone(), with(&|image, _, _| image.taken_at = beyond()), TimeOutOfRange),
-        (base.clone(), with(&|image, _, _| image.content = Sealed(vec![0; 4097])), invalid(Field::Content)),
+        (base.clone(), with(&|image, _, _| image.content = Sealed(vec![0; 4097])), LevelTooLow { needs: 7, level: 1 }),
         (base.clone(), with(&|image, _, _| image.patient = Some(patient(99))), unknown(What::Patient)),
         (base.clone(), with(&|image, _, _| image.unit = unit(99)), unknown(What::Unit)),
         (base.clone(), with(&|image, _, _| image.visit = Some(appointment(99))), unknown(What::Appointment)),

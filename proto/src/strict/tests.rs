@@ -189,7 +189,7 @@ fn enumerations_are_looked_at_alone_and_in_lists() {
     let unknown = Err(Fault::UnknownValue { message: "GrantConsentRequest", number: 5 });
     for packed in [false, true] {
         assert_eq!(purposes(&[1, 5, 0, 5], packed), Ok(()));
-        assert_eq!(purposes(&[1, 2, 7], packed), unknown);
+        assert_eq!(purposes(&[1, 2, 99], packed), unknown);
         // Negative, and a number whose lower half alone is known: protobuf takes that half.
         assert_eq!(purposes(&[u64::MAX], packed), unknown);
         assert_eq!(purposes(&[(7 << 32) | 5], packed), Ok(()));

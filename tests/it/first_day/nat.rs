@@ -155,6 +155,27 @@ fn the_office_follows_a_lost_hub_to_a_new_address() {
     site.until(OFFICE, "plantao status --check", 0, "3 de 3");
 }
 
+#[test]
+#[ignore = "tier long"]
+fn a_unit_that_was_off_while_the_provider_changed_returns_under_its_new_address() {
+    let Some(mut site) = with_spare_hub() else { return };
+    site.internet_mut().behind_nat("lapa", 13, PRIVATE);
+    site.follow(MANUAL);
+    let software = set_up_clinic(&site);
+    site.join(site.spawn(OFFICE, "plantao member add lapa"), "lapa", "");
+    site.stop("lapa", Signal::KILL);
+    site.until(OFFICE, "plantao status", 0, "lapa não responde");
+    let replace = "plantao member replace cofre --invite --call 203.0.113.4 --reason provedor --confirm cofre";
+    let said = site.join(site.spawn(OFFICE, replace), "cofre2", "");
+    assert!(said.contains("lapa não responde, e não ficará sabendo"), "{said}");
+
+    site.run("lapa", r#"sed -i '/^\[node]/a search_addresses = "203.0.113.4:7402"' plantaod.toml"#);
+    site.run("lapa", r#"sed -i 's/^peer_address.*/peer_address = "192.168.15.10:7402"/' plantaod.toml"#);
+    site.start("lapa");
+    both_work(&site, &software, ["centro", "lapa"], 9);
+    site.until(OFFICE, "plantao member show lapa", 0, "192.168.15.10");
+}
+
 fn replace_hub(site: &mut Site, relaying: &mut Running) {
     let mut inviting = site.spawn(OFFICE, "plantao member replace cofre --invite --reason perdido --confirm cofre");
     relaying.answer(&format!("plantaod join {}", inviting.word_after("plantaod join")));

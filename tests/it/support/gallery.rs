@@ -155,7 +155,7 @@ pub(crate) async fn begin(world: &World, new: &NewImage, bytes: u64) -> Result<w
 pub(crate) fn begin_request(new: &NewImage, bytes: u64) -> wire::BeginUploadRequest {
     wire::BeginUploadRequest {
         header: None,
-document: Default::default(),
+        document: Default::default(),
         upload_id: new.upload_id.to_wire(),
         image_id: new.image_id.to_wire(),
         patient_id: new.patient_id.to_wire(),

@@ -81,8 +81,9 @@ crate::sentences::sentences! {
         "Podem restar chaves antigas no disco de {name}. Com elas, um ladrão lê os dados sem pedir nada à rede.",
         "Old keys may remain on the disk of {name}. With them, a thief reads the data without asking the network.";
     blocked(name) =
-        "{name} está bloqueado: nenhum guardião o abre. O cartão ainda abre. Para desfazer: plantao lock allow {name}",
-        "{name} is blocked: no keeper opens it. Its card still does. To undo this: plantao lock allow {name}";
+        "{name} está bloqueado: nenhum guardião o abre. O cartão ainda abre.",
+        "{name} is blocked: no keeper opens it. Its card still does.";
+    undo_block(name) = "Para desfazer: plantao lock allow {name}", "To undo this: plantao lock allow {name}";
     allowed(name) =
         "{name} está liberado: dentro de uma hora, pode ser aberto uma vez, em qualquer roteador.",
         "{name} is allowed: within an hour it may open once, behind any router.";

@@ -57,6 +57,7 @@ impl<'a> View<'a> {
 
     pub(super) fn ordered(&self, Ordered { computer, is_logged }: &Ordered, order: Order) -> Report {
         let mut footer = vec![self.outcome(computer, order)];
+        footer.extend((order == Order::Block).then(|| say::undo_block(self.lang, &computer.name)));
         footer.extend((!is_logged).then(|| say::not_logged(self.lang)));
         match order {
             Order::Block if computer.is_running => footer.push(say::still_open(self.lang, &computer.name)),

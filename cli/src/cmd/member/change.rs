@@ -114,7 +114,7 @@ pub(super) async fn refuse_hubs(session: &Session, nodes: &[NodeStanding]) -> Re
     if let Some(hub) = nodes.iter().find(|node| hubs.iter().any(|hub| hub.name == node.name)) {
         let why = format!(
             "the units reach each other only through {}; first add another machine with a public address: plantao member add \
-             NAME --off-site",
+             NAME --off-site; or give member replace that address with --call",
             hub.name
         );
         return Err(Failure::BadValue { field: "NODE", why });

@@ -140,6 +140,12 @@ pub(super) async fn replace(args: ReplaceArgs, session: &Session) -> Result<Exit
         // With --call, the new machine joins only if it can be called.
         if args.call.address().is_none() {
             change::refuse_hubs(session, std::slice::from_ref(old)).await?;
+        } else {
+            let is_silent =
+                |node: &&NodeStanding| node.member && node.node_id != old.node_id && !answers(&members, node);
+            for node in members.nodes.iter().filter(is_silent) {
+                session.out.remark(&plantao_text::changes::misses_new_hub(session.out.lang, &node.name));
+            }
         }
         return if args.invite {
             warn_of_outbox(session, &members, old);

@@ -54,6 +54,7 @@ pub(super) async fn settle(revoked: &[Certificate], ends: Option<bool>, session:
     session.out.line(&say::left_by_operator(lang));
     lines.iter().for_each(|(what, command)| session.out.line(&format!("  {what} → plantao {command}")));
     if !ends.unwrap_or_else(|| session.confirm_text(false, &say::end_them(lang)).is_ok()) {
+        session.out.line(&say::legacy_stays(lang));
         return Ok(());
     }
     if let Some(rotation) = rotation {

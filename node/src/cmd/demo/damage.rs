@@ -32,7 +32,7 @@ const NAME_CHARS: usize = 64;
 pub(super) struct Copies {
     chunks: u64,
     good: u64,
-    pub(super) bad: u64,
+    bad: u64,
     unknown: u64,
     /// Images of which it has no receipt that counts.
     unreceipted: u64,
@@ -107,11 +107,25 @@ impl Stage {
     }
 
     /// Gives the number of damaged files, and what the proof finds afterwards.
-    pub(super) async fn flip_bits(&self, files_max: usize) -> anyhow::Result<(u64, Copies)> {
+    async fn flip_bits(&self, files_max: usize) -> anyhow::Result<(u64, Copies)> {
         let files = chunk_files(&self.chunks)?;
         let spread = files.iter().step_by((files.len() / files_max).max(1)).take(files_max);
         let flipped = spread.map(|file| flip(file)).collect::<anyhow::Result<Vec<_>>>()?;
         Ok((flipped.len() as u64, copies(&self.asked, &self.images, self.node).await?))
+    }
+
+    /// A chunk's name does not say what it belongs to. One that the proof of the images passes over gets its bit back.
+    pub(super) async fn damage_one(&self) -> anyhow::Result<()> {
+        anyhow::ensure!(!self.images.is_empty(), "this clinic has no photograph");
+        for file in chunk_files(&self.chunks)?.iter().take(2 * ROTTEN) {
+            let before = aside(&self.chunks)?;
+            flip(file)?;
+            if copies(&self.asked, &self.images, self.node).await?.bad > 0 || aside(&self.chunks)? > before {
+                return Ok(());
+            }
+            flip(file)?;
+        }
+        anyhow::bail!("the proof has not found the damage")
     }
 
     /// A read in the damaged unit gets the right bytes, and makes the unit replace its bad copy.

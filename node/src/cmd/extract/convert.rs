@@ -1,5 +1,6 @@
 //! Rows and opened content as the values that the client library turns into FHIR and tables.
 
+use crate::images::content_type;
 use crate::requests::DemographicsContent;
 use crate::requests::ImageContent;
 use plantao_client::time::format_rfc3339;
@@ -54,6 +55,10 @@ pub(super) fn file(file: ImageId, row: &ImageRow, about: &ImageContent, newer: O
         kind: row.kind.clone(),
         taken_ms: row.taken_at.millis(),
         name: about.name.clone(),
+        remarks: about.remarks.clone(),
+        media_type: plantao_client::images::named(content_type(row.media_type).as_str())
+            .unwrap_or(v1::MediaType::Document)
+            .into(),
         document: about.document().to_vec().into(),
         replaced_by_id: newer.map(|newer| newer.as_bytes().to_vec().into()).unwrap_or_default(),
         ..Default::default()

@@ -150,7 +150,9 @@ impl Steps {
     fn keep_other_members(&mut self, planning: &Planning<'_>, before: &Members) -> Result<(), Issue> {
         let mut sent = Members::parse(&planning.document);
         // A description that only repeats the former service must not contradict the new one.
-        if sent.get("description").as_str().is_some_and(|text| before.get("serviceType")[0]["text"] == text) {
+        if sent.get("description").as_str().is_some_and(|text| before.get("serviceType")[0]["text"] == text)
+            && sent.get("serviceType") != before.get("serviceType")
+        {
             sent.set("description", &Some(self.booking.service.as_str()).filter(|it| !it.is_empty()).into());
         }
         let document = axum::body::Bytes::from(sent.json());

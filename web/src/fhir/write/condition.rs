@@ -84,9 +84,11 @@ fn label(program: &Program, identifier: &Value, person: Option<&v1::Demographics
 
 /// The id of `own`, unless a patient has it. Refuses if any id that another form of this request would have given is erased.
 async fn free_id(program: &Program, sent: &Sent, person: &v1::Demographics, own: String) -> Result<Option<Id>, Issue> {
-    let others = identifiers(sent, person)
-        .into_iter()
-        .flat_map(|one| [None, Some(person)].map(|who| label(program, &one, who, 0)));
+    let all = identifiers(sent, person);
+    // Any other number may have been a relative's.
+    let personal =
+        all.iter().take(1).chain(all.iter().filter(|one| one[0] == "cpf")).map(|one| label(program, one, None, 0));
+    let others = personal.chain(all.iter().map(|one| label(program, one, Some(person), 0)));
     let labels = Vec::from_iter(others.filter(|other| *other != own).chain([own.clone()]));
     let ids = program.cluster.patient_ids(&labels, LINEARIZABLE).await?;
     match try_join_all(ids.iter().map(|id| program.find("Patient", *id))).await {

@@ -42,6 +42,10 @@ pub(super) async fn change(planning: &Planning<'_>, mut said: Consent) -> Result
     let zone = planning.program.zone(&unit_id);
     let [valid_from_ms, valid_until_ms] =
         [said.valid_from, said.valid_until].map(|at| at.map_or(0, |at| zone.instant(at)));
+    // The node would refuse it only after its signed term is stored.
+    if planning.sent.term.is_some() && valid_until_ms != 0 && valid_until_ms <= valid_from_ms {
+        return Err(Issue::new(422, "the consent ends before it begins", "correct provision.period"));
+    }
     let grant = v1::GrantConsentRequest {
         header: None,
         consent_id: planning.id.to_wire(),

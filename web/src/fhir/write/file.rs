@@ -15,7 +15,7 @@ use plantao_client::fhir::served::{self, DOCUMENT_TYPES, Members};
 use plantao_client::id::{LabelKind, id_for_label};
 use plantao_client::images::{self, KIND_OF_TERM, NewDocument, NewImage, PutOptions};
 use plantao_client::import::intake::fhir::span_of;
-use plantao_client::import::intake::{DOCUMENT_BYTES_MAX, Item};
+use plantao_client::import::intake::{DOCUMENT_BYTES_MAX, Item, Record};
 use plantao_proto::fhir::IDENTIFIERS_MAX;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::select_request::Selection;
@@ -43,7 +43,7 @@ pub(super) async fn write(program: &Program, mut sent: Sent) -> Result<Reply, Is
     }
     sent.members.set("content", &content);
     if let Some(current) = target.current() {
-        tokio::task::block_in_place(|| check_repetition(&sent, (patient, data), current))?;
+        tokio::task::block_in_place(|| check_repetition(program, &sent, (&said, data), current))?;
         return Ok(target.reply(program, &sent, current.clone(), &[]));
     }
     if is_withdrawn || sent.members.get("status") != "current" {
@@ -66,12 +66,12 @@ pub(super) async fn write(program: &Program, mut sent: Sent) -> Result<Reply, Is
     file.taken_ms = date.map_or_else(when::now_ms, |date| program.own_zone().instant(date));
     (file.id, file.patient_id) = (target.id.to_wire(), patient.to_wire());
     if program.is_upgraded() {
+        check_replaced(program, &sent.members, patient).await?;
         file.document = sent.document(target.id).into();
     }
     if file.document.len() > DOCUMENT_BYTES_MAX {
         return Err(Issue::new(413, "without its file, the resource is larger than 48 KiB", "shorten its narrative"));
     }
-    check_replaced(program, &sent.members, patient).await?;
     Box::pin(store(program, target.id, patient, &file, bytes)).await?;
     Ok(target.reply(program, &sent, Content::File(file), &[]))
 }
@@ -81,11 +81,16 @@ fn take_data(attachment: &mut Value) -> Option<String> {
 }
 
 /// An update may repeat the create, or say what a read says.
-fn check_repetition(sent: &Sent, (patient, data): (Id, Option<String>), current: &Content) -> Result<(), Issue> {
+fn check_repetition(
+    program: &Program,
+    sent: &Sent,
+    (said, data): (&Record, Option<String>),
+    current: &Content,
+) -> Result<(), Issue> {
     let refusal =
         || Issue::unchangeable("a file", "create another whose relatesTo replaces it, or set it to entered-in-error");
     let Content::File(stored) = current else { return Err(refusal()) };
-    check_same_patient(&stored.patient_id, patient)?;
+    check_same_patient(&stored.patient_id, patient_id(&said.patient)?)?;
     let file =
         data.map(|data| describe(&sent.members, &sent.members.get("content")[0]["attachment"], data)).transpose()?;
     let resent = Content::File(v1::Image { document: sent.members.json().into(), ..stored.clone() });
@@ -96,10 +101,13 @@ fn check_repetition(sent: &Sent, (patient, data): (Id, Option<String>), current:
         Some((file, _)) if stored.document.is_empty() => {
             (&file.sha256, &file.kind, &file.name, &file.remarks)
                 == (&stored.sha256, &stored.kind, &stored.name, &stored.remarks)
+                && said.authored.is_none_or(|date| program.own_zone().instant(date) == stored.taken_ms)
+                && !(program.is_upgraded() && sent.members.raw("relatesTo").is_some())
         }
         file => reads_so && file.is_none_or(|(file, _)| file.sha256 == stored.sha256),
     };
-    let agrees = sent.members.get("status") == kept.get("status") && sent.members.get("content").get(1).is_none();
+    let agrees = [kept.get("status"), "current".into()].contains(&sent.members.get("status"))
+        && sent.members.get("content").get(1).is_none();
     if is_same && agrees { Ok(()) } else { Err(refusal()) }
 }
 
@@ -108,12 +116,11 @@ async fn check_replaced(program: &Program, sent: &Members, patient: Id) -> Resul
     let relations = sent.get("relatesTo");
     let replaced = relations.as_array().into_iter().flatten().filter(|one| one["code"] == "replaces");
     for (nth, relation) in replaced.enumerate() {
-        program.require_upgrade(422, "a file that replaces another")?;
         let unknown = || {
             Issue::new(
                 422,
                 "relatesTo replaces no file of this patient",
-                "refer to at most 16 files as DocumentReference/ID",
+                "refer to at most 16 files as DocumentReference/ID, which a search by identifier gives",
             )
         };
         let id =

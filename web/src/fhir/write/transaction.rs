@@ -38,7 +38,7 @@ async fn attempt(program: &Program, entries: &[Entry]) -> Result<Vec<Reply>, Iss
             (&entries[index], &targets[index], Vec::from_iter(written.drain(..writes.len())));
         let mut reply = target.reply(program, sent, after, &own);
         if target.has_lost_race(&own) {
-            if sent.condition.is_none() && own[0].kept_content == KeptContent::Different {
+            if own[0].kept_content == KeptContent::Different {
                 let what = "another request took this id at the same moment; the other entries were written";
                 return Err(Issue::new(504, what, "read the resources back").in_entry(index));
             }

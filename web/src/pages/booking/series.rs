@@ -35,6 +35,9 @@ pub(super) struct Session {
     pub(super) substitutes: Vec<String>,
     /// It has a conflict, and the person has chosen no substitute.
     pub(super) stays_out: bool,
+    /// This form has booked it before.
+    pub(super) exists: bool,
+    pub(super) is_encaixe: bool,
 }
 
 impl Series {
@@ -45,12 +48,27 @@ impl Series {
         for (nth, day) in (0..=u8::MAX).zip(days.iter().copied()) {
             let (id, slot) = (fields.nth_new_id(nth)?, typed_slot(visit, day)?);
             let (room, conflict, substitutes) = Default::default();
-            let mut session = Session { id, day, slot, room, conflict, substitutes, stays_out: false };
+            let mut session = Session {
+                id,
+                day,
+                slot,
+                room,
+                conflict,
+                substitutes,
+                stays_out: false,
+                exists: false,
+                is_encaixe: nth == 0 && fields.has("encaixe"),
+            };
             if days.len() > 1 || !fields.has("sala") {
                 let vacancy = Vacancy::of(visit, day, &Around { moved: session.id.clone(), elsewhere: None }).await?;
-                if days.len() > 1 && !(nth == 0 && fields.has("encaixe")) {
+                if days.len() > 1 {
                     session.look_for_conflict(visit, &vacancy, &directory.rooms).await?;
                 }
+                // The first session shows whether the form was changed since. The others stay as they were booked.
+                if let Some(own) = vacancy.own.clone().filter(|_| nth > 0) {
+                    (session.slot, session.stays_out) = (own, false);
+                }
+                session.exists = vacancy.own.is_some();
                 session.choose_room(visit, &vacancy, &directory.rooms)?;
             }
             shown += &format!(" {day} {}", if session.conflict.is_empty() { &session.room } else { "" });
@@ -61,6 +79,10 @@ impl Series {
 
     pub(super) fn needs_preview(&self, visit: &Visit) -> bool {
         self.sessions.len() > 1 && visit.call.fields.get("datas") != self.digest
+    }
+
+    pub(super) fn has_begun(&self) -> bool {
+        self.sessions.iter().any(|session| session.exists)
     }
 
     pub(super) fn free_count(&self) -> usize {
@@ -94,7 +116,7 @@ impl Session {
         self.substitutes = vacancy.starts(&people, &rooms, length_ms / 60_000).into_iter().map(when::clock).collect();
         match fields.find(&self.field()).and_then(|time| time.parse().ok()) {
             Some(time) => self.slot.start_ms = visit.zone.instant(self.day, time)?,
-            None => self.stays_out = true,
+            None => self.stays_out = !self.is_encaixe,
         }
         self.slot.end_ms = self.slot.start_ms + length_ms;
         Ok(())
@@ -104,7 +126,7 @@ impl Session {
     fn choose_room(&mut self, visit: &Visit, vacancy: &Vacancy, rooms: &[Entry]) -> Result<(), Problem> {
         let (fields, minutes) = (&visit.call.fields, self.minutes(visit));
         let rank = |room: &&Entry| {
-            let is_own = vacancy.own_room.as_ref() == Some(&room.resource.id);
+            let is_own = vacancy.own.as_ref().is_some_and(|own| own.room_id == room.resource.id);
             (!is_own, vacancy.holder(&room.id, &minutes).is_some(), !room.has_id(fields.get("sala")))
         };
         let room = vacancy.ranked(rooms, fields.get("profissional"), &minutes).into_iter().min_by_key(rank);

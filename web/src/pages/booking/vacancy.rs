@@ -26,8 +26,8 @@ pub(super) struct Vacancy {
     /// Minutes of the day, as all times here.
     open: Range<i64>,
     busy: Vec<Busy>,
-    /// The room of [`Around::moved`], if that booking exists.
-    pub(super) own_room: Option<Bytes>,
+    /// The slot of [`Around::moved`], if that booking exists.
+    pub(super) own: Option<v1::Slot>,
 }
 
 /// A booking or a block.
@@ -43,7 +43,7 @@ impl Vacancy {
         let during = visit.zone.days(day, 1)?;
         let minutes = |start_ms, end_ms| visit.zone.minute(day, start_ms)..visit.zone.minute(day, end_ms);
         let mut bookings = occupancy::bookings_in_all_units(visit, during.clone()).await?;
-        let own_room = bookings.extract_if(.., |one| one.id == around.moved).find_map(|own| Some(own.slot?.room_id));
+        let own = bookings.extract_if(.., |one| one.id == around.moved).find_map(|own| own.slot);
         bookings.push(v1::Appointment { slot: around.elsewhere.clone(), ..Default::default() });
         let mut busy = Vec::from_iter(bookings.into_iter().filter_map(|booking| {
             let slot = booking.slot?;
@@ -54,7 +54,7 @@ impl Vacancy {
             let holds = vec![id_text(&block.resource.unwrap_or_default().id)];
             busy.push(Busy { id: block.id, holds, minutes: minutes(block.start_ms, block.end_ms) });
         }
-        Ok(Self { open: grid::hours_left(&visit.zone, day), busy, own_room })
+        Ok(Self { open: grid::hours_left(&visit.zone, day), busy, own })
     }
 
     /// The booking or the block that holds a person or a room in these minutes.

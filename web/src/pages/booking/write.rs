@@ -96,7 +96,7 @@ pub(super) async fn book(visit: &Visit, series: &Series) -> Result<String, Probl
     let document: Bytes = if fields.has("servico") { service.to_string().into() } else { Bytes::new() };
     let (mut booked, mut steps, mut taken) = (Vec::new(), Vec::new(), Vec::new());
     let date = |slot: &v1::Slot| visit.zone.day(slot.start_ms).strftime("%d/%m/%Y").to_string();
-    for (nth, session) in series.sessions.iter().enumerate() {
+    for session in &series.sessions {
         let (id, slot) = (session.id.clone(), session.slot.clone());
         if session.stays_out {
             taken.push((Problem::new(StatusCode::CONFLICT, &session.conflict, occupancy::OTHER_TIME), slot));
@@ -107,8 +107,7 @@ pub(super) async fn book(visit: &Visit, series: &Series) -> Result<String, Probl
             appointment_id: id.clone(),
             patient_id: fields.id("paciente")?,
             slot: Some(slot.clone()),
-            // The person has seen what occupies the first date, and nothing of the others.
-            encaixe_reason: if nth == 0 { fields.get("encaixe").to_owned() } else { String::new() },
+            encaixe_reason: if session.is_encaixe { fields.get("encaixe").to_owned() } else { String::new() },
             document: document.clone(),
         };
         match visit.cluster.book(request).await {

@@ -18,7 +18,7 @@ impl Requests {
     /// The system of an identifier is no part of its token, because a search may leave it out.
     pub(crate) fn tokens_of(&self, document: &[u8]) -> Result<Tokens, Error> {
         let own = identifier_values(document).map(|value| self.keyed(IDENTIFIER, value.as_bytes()));
-        let replaced = replaced_files(document).into_iter().map(|id| self.keyed(REPLACES, id.as_bytes()));
+        let replaced = replaced_files(document).into_iter().map(|id| self.keyed(REPLACES, &id));
         let tokens = own.chain(replaced).collect::<Result<Vec<_>, _>>()?;
         Ok((!tokens.is_empty() && self.level()? >= LEVEL_EVIDENCE).then_some(tokens))
     }
@@ -41,7 +41,7 @@ impl Requests {
     pub(in crate::requests) fn replaced_by(&self, id: ImageId) -> Result<Vec<ImageId>, Error> {
         match rows::image(self.view(), id)?.map(|row| self.content_of(id, &row)) {
             None | Some(Err(Error::Erased)) => Ok(Vec::new()),
-            Some(content) => Ok(replaced_files(content?.document())),
+            Some(content) => Ok(replaced_files(content?.document()).into_iter().map(ImageId::from_bytes).collect()),
         }
     }
 
@@ -75,7 +75,7 @@ fn replacement(
         if let Some(newer) = rows::image(view, other)?.filter(|newer| newer.withdrawal.is_none())
             && let Some((own, theirs)) = row.patient.zip(newer.patient)
             && readable_registrations(view, own)?.contains(&theirs)
-            && replaced_files(open(other, &newer)?.document()).contains(&id)
+            && replaced_files(open(other, &newer)?.document()).contains(id.as_bytes())
         {
             return Ok(Some(other));
         }

@@ -14,7 +14,7 @@ use plantao_domain::audit::Object;
 use plantao_domain::command::{Batch, Grouping, Part};
 use plantao_domain::outcome::{Field, What};
 use plantao_domain::upgrade::LEVEL_HISTORIES;
-use plantao_domain::{Actor, Command, Envelope, ImportId, Outcome, Rejection, codec, rows};
+use plantao_domain::{Actor, Command, Envelope, ImportId, Outcome, Rejection, codec};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// One validated write of a batch.
@@ -123,12 +123,6 @@ impl Requests {
         for (at, draft) in (0_u16..).zip(drafts) {
             let sealed = if draft.needs().any(|object| refused.contains(&object)) {
                 Err(Error::Rejected(Rejection::BatchBroken, 0))
-            } else if let (Some(Named::Program(_)), BatchDraft::Write(Draft::Patient { id, .. })) =
-                (&caller.person, draft)
-                && rows::patient(self.view(), *id)?.is_some()
-            {
-                // Another request has won a race for this id. It may be about another person, whose chart must get nothing.
-                Err(Error::Rejected(Rejection::Exists { what: What::Patient }, 0))
             } else {
                 sketch.seal_part(draft.clone(), caller.import).await
             };
@@ -143,9 +137,17 @@ impl Requests {
             let mut alone = Envelope { command, proposed_at: self.consensus().time(), ..*outer };
             sketch.choose_role(&mut alone)?;
             let base = draft.needs().find_map(|object| bases.get(&object).copied());
+            let is_programs_patient =
+                matches!((&caller.person, &alone.command), (Some(Named::Program(_)), Command::RegisterPatient { .. }));
             if let Some(object) = draft.object().filter(|object| last_need[object] > usize::from(at)) {
                 match sketch.add_to_sketch(&alone)? {
                     Outcome::Confirmed { changed: true, .. } => drop(bases.insert(object, at)),
+                    // Another request has won a race for this id. It may be about another person, whose chart must get nothing.
+                    Outcome::Confirmed { .. } if is_programs_patient => {
+                        refused.insert(object);
+                        parts.push(Part::Refused(Rejection::Exists { what: What::Patient }));
+                        continue;
+                    }
                     Outcome::Rejected(_) => drop(refused.insert(object)),
                     _ => {}
                 }

@@ -269,7 +269,7 @@ impl Requests {
                 let key = self.key(row.owner())?.ok_or(Error::Erased)?;
                 let sha256 = self.open_image_found(&key, id, &row)?.sha256;
                 let content = ImageContent { sha256, ..self.open_image(&key, row.owner(), id, &row.content)? };
-                let size = content.remarks.len();
+                let size = content.remarks.len() + content.document().len();
                 (CopyItem::File(id, row, content), size)
             }
         })

@@ -5,7 +5,6 @@ use crate::requests::DemographicsContent;
 use plantao_client_core::clinical::file_named_by;
 use plantao_client_core::time::{format_rfc3339, parse_rfc3339};
 use plantao_client_core::words::fold;
-use plantao_domain::ImageId;
 pub(in crate::requests) use plantao_proto::fhir::ALLERGY;
 use plantao_proto::fhir::{IDENTIFIER_BYTES_MAX, IDENTIFIERS_MAX, RECORD_TYPES};
 use serde::Deserialize;
@@ -76,7 +75,7 @@ pub(in crate::requests) fn identifier_values(document: &[u8]) -> impl Iterator<I
     identifiers(document).into_iter().map(|one| one.value).filter(|value| !value.is_empty()).take(IDENTIFIERS_MAX)
 }
 
-pub(in crate::requests) fn replaced_files(document: &[u8]) -> Vec<ImageId> {
+pub(in crate::requests) fn replaced_files(document: &[u8]) -> Vec<[u8; 16]> {
     #[derive(Deserialize)]
     #[serde(rename_all = "camelCase")]
     struct File {
@@ -84,7 +83,7 @@ pub(in crate::requests) fn replaced_files(document: &[u8]) -> Vec<ImageId> {
     }
     let relations = serde_json::from_slice(document).map(|file: File| file.relates_to).unwrap_or_default();
     let targets = relations.iter().filter(|one| one["code"] == "replaces").map(|one| &one["target"]["reference"]);
-    targets.filter_map(file_named_by).map(|id| ImageId::from_bytes(*id.as_bytes())).take(IDENTIFIERS_MAX).collect()
+    targets.filter_map(file_named_by).map(|id| *id.as_bytes()).take(IDENTIFIERS_MAX).collect()
 }
 
 /// The index has compared the whole name. Where no sender has divided it, only its first and last word have a certain part.

@@ -142,20 +142,20 @@ pub(in crate::consensus) struct RouteReport<'a> {
     pub(in crate::consensus) elsewhere: Option<&'a str>,
 }
 
-/// How long a leader must be out of everybody's reach before its own word for its address is enough.
+/// How long a node must be out of everybody's reach before its own word for its address is enough.
 const LOST_AFTER: Duration = Duration::from_secs(10);
 
 /// Whether the membership should store `said` as a node's address. It should if the node is reached there, or if the
 /// change cuts nobody off. While any node still reaches it at the stored address, nothing changes: an address that only
 /// some nodes can call, such as one on the local network, would cut off the rest.
-pub(in crate::consensus) fn has_moved(said: &str, is_us: bool, sights: &[RouteReport<'_>]) -> bool {
+pub(in crate::consensus) fn has_moved(said: &str, calls_get_through: bool, sights: &[RouteReport<'_>]) -> bool {
     let there = |sight: &RouteReport<'_>| sight.reachable && sight.elsewhere == Some(said);
     if sights.iter().any(|sight| sight.reachable && !there(sight)) {
         return false;
     }
     let lost = |sight: &RouteReport<'_>| !sight.reachable && sight.lasting >= LOST_AFTER;
-    // Programs that do not look elsewhere never say that they reach us there. This node leads, so its calls get through.
-    sights.iter().any(there) || (is_us && !sights.is_empty() && sights.iter().all(lost))
+    // Nobody ever reaches a node behind NAT there, and programs that do not look elsewhere never say so.
+    sights.iter().any(there) || (calls_get_through && !sights.is_empty() && sights.iter().all(lost))
 }
 
 #[cfg(test)]

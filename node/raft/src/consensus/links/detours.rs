@@ -47,7 +47,7 @@ impl Surveyor {
         } else {
             BTreeSet::new()
         };
-        Map { members: members.clone(), relays: relays(node, members, links), listens_at, is_suspended: false }
+        Map { members: members.clone(), relays: relays(node, members, links), listens_at, ..Map::default() }
     }
 }
 

@@ -84,7 +84,11 @@ async fn greet_all(consensus: Consensus, us: Affiliation, channels: PeerChannels
         for (peer, at) in called_at.iter().filter(|(peer, _)| **peer != status.node) {
             channels.send_to(*peer, at);
         }
-        let map = surveyor.map(&called_at, &links.links(&[], now), tokio::time::Instant::now());
+        let known = links.links(&[], now);
+        let mut map = surveyor.map(&called_at, &known, tokio::time::Instant::now());
+        if !known.iter().any(|link| link.from == status.node && link.is_direct()) {
+            map.hints.clone_from(&about.hints);
+        }
         // A node serves as a relay only over links that are reported, so both ends of a control connection greet each other.
         let mut greeted = &channels.tunnels().listeners() | &map.listens_at;
         channels.tunnels().follow(Map { is_suspended: consensus.recognition().suspension().is_some(), ..map });

@@ -237,7 +237,10 @@ impl Reachability {
                 Some(RouteReport { reachable: reach.way == Some(Way::Direct), lasting, elsewhere })
             });
             let is_us = node == self.node;
-            let moved = (is_us && is_alone) || has_moved(said, is_us, &sights.collect::<Vec<_>>());
+            let is_detoured = young
+                .values()
+                .any(|report| fresh(report) && report.peers.get(&node).is_some_and(|it| it.way.is_some()));
+            let moved = (is_us && is_alone) || has_moved(said, is_us || is_detoured, &sights.collect::<Vec<_>>());
             moved.then(|| (node, said.to_owned()))
         });
         moved.collect()

@@ -35,7 +35,7 @@ impl Tunnels {
         loop {
             let wanted: Vec<String> = {
                 let map = map.borrow_and_update();
-                map.listens_at.iter().filter_map(|node| map.members.get(node).cloned()).collect()
+                map.listens_at.iter().filter_map(|node| map.members.get(node)).chain(&map.hints).cloned().collect()
             };
             kept.extract_if(.., |address, _| !wanted.contains(address)).for_each(|(_, task)| task.abort());
             for address in wanted {

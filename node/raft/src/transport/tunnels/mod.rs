@@ -74,6 +74,8 @@ pub struct Map {
     pub relays: BTreeMap<u64, Vec<u64>>,
     /// The members to which this node keeps a control connection.
     pub listens_at: BTreeSet<u64>,
+    /// Further addresses for control connections. A hub that has joined while this node was off may be there.
+    pub hints: Vec<String>,
     /// This node takes no part in the network.
     pub is_suspended: bool,
 }

@@ -197,7 +197,12 @@ impl State {
     }
 
     fn fault(&self) -> Option<Order> {
-        self.events.front().map(|event| event.order).filter(|order| !order.mends)
+        // A photograph that was not mended stands in the way of no other fault.
+        let is_open = |event: &&Event| match event.outcome {
+            Ok(_) => !event.order.mends,
+            Err(_) => event.order.fault != Fault::Rot,
+        };
+        self.events.front().filter(is_open).map(|event| event.order)
     }
 }
 

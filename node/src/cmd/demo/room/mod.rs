@@ -103,7 +103,7 @@ impl Room {
                 page.map_or(Ok(()), super::pages::Page::plug_in)?;
             }
             (Fault::Cut, false) => std::fs::write(stage.switches.file(node), [])?,
-            (Fault::Cut, true) => std::fs::remove_file(stage.switches.file(node))?,
+            (Fault::Cut, true) => drop(std::fs::remove_file(stage.switches.file(node))),
             (Fault::Hang, false) => signal(node, Signal::STOP)?,
             (Fault::Hang, true) => signal(node, Signal::CONT)?,
             (Fault::Rot, _) => {
@@ -112,9 +112,7 @@ impl Room {
                 if mends {
                     ensure!(photographs.repair().await?.is_whole(), "the proof finds no whole copy");
                 } else {
-                    let (damaged, found) = photographs.flip_bits(1).await?;
-                    ensure!(damaged > 0, "this clinic has no photograph");
-                    ensure!(found.bad > 0, "the proof has not found the damage");
+                    photographs.damage_one().await?;
                 }
             }
         }

@@ -41,10 +41,21 @@ impl Walk<'_> {
             self.found.incomplete_images.push((file, given_up.contains(&true)));
             return Ok(());
         }
-        if row.withdrawal.is_none() && row.shelf() != Shelf::Images && self.is_by_content(id, &by_content)? {
+        // A replaced file must keep the id by which its replacement names it.
+        let newer = self.plain.replacement_of(file, row)?;
+        if row.withdrawal.is_none()
+            && newer.is_none()
+            && row.shelf() != Shelf::Images
+            && self.is_by_content(id, &by_content)?
+        {
             self.carry(&Carried::FileByContent { id: file.to_string() })?;
         }
-        let newer = self.plain.replacement_of(file, row)?;
+        if row.withdrawal.is_none() && about.document.is_some() {
+            self.carry(&Carried::FileResource {
+                id: file.to_string(),
+                document: String::from_utf8_lossy(about.document()).into_owned(),
+            })?;
+        }
         if let Some(patient) = row.patient.filter(|_| about.document.is_some() || newer.is_some()) {
             let folder = if row.withdrawal.is_some() { folder } else { "records" };
             let resource = convert::file(file, row, &about, newer, &path).to_string();
