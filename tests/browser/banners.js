@@ -92,7 +92,7 @@ await until(async () => !(await alerts(other)).includes("incompleto"));
 await sees(other, "Alergia: Lidocaína");
 
 cutLine();
-await shows(desk, "provisorio", "warn", "Sem contato com");
+await shows(desk, "provisorio", "warn", "em modo provisório. Sem contato com");
 await submit(other, "Salvar", { texto: "Presa no computador" });
 await sees(desk, "1 alteração está salva só nesta unidade");
 await other.context().close();

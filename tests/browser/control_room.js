@@ -30,6 +30,7 @@ async function proves(selector, sentence) {
 for (const [selector, expected] of [["#network .primary", ""], ["#hang", "T"]]) {
   const former = await leader();
   await proves(selector, /took over.*Writes paused/s);
+  await page.waitForSelector(`#${former}.bad`);
   assert.deepEqual([state(former), await page.innerText(`#${former} .pill`), await page.locator("line.broken").count()], [expected, "No answer", 2]);
   assert.equal(asked(`-X POST -H 'Origin: ${address}'`, "/plug/2"), "409", "one fault at a time");
   await proves("#mend", /caught up/);

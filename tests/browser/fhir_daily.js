@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { randomBytes, randomUUID } from "node:crypto";
 import https from "node:https";
 import { run, seats, until, within } from "./clinic.js";
-import { Program, erase, renata, times, units } from "./fhir_program.js";
+import { Program, erase, renata, units } from "./fhir_program.js";
 import { allergy, booking, bundle, consent, entry, file, note, path, patient, to } from "./fhir_tools.js";
 
 const [[here], [there]] = [seats("centro", []), seats("jardins", ["Paula Nunes"])];
@@ -46,6 +46,10 @@ await finds(`Appointment?date=2040-01-02&location.organization=${units.jardins}`
 await finds("Appointment?date=2040-01-03", [], all);
 await finds("Appointment?date=2040-01-02", [night], desk);
 await desk.get(`Appointment?date=2040-01-02&location.organization=${units.centro}`, 403);
+const diagnosis = { reasonReference: [{ reference: "#c" }], contained: [{ resourceType: "Condition", id: "c", subject: to(ana), code: { text: "Sarcoma" } }] };
+await all.put({ ...night, ...diagnosis });
+assert.doesNotMatch(JSON.stringify([await desk.put({ ...(await desk.get(path(night))), comment: "cedo" }), await desk.all("Appointment?date=2040-01-02")]), /Sarcoma/);
+assert.deepEqual((await all.get(path(night))).contained, diagnosis.contained);
 const { reference } = (await all.get(`Practitioner/${there.profissional}`)).extension[0].valueReference;
 assert.equal((await all.get(reference)).extension[0].valueCode, "America/Manaus");
 
@@ -62,12 +66,16 @@ await desk.get("DocumentReference?identifier=L", 403);
 await app.put({ ...draft, status: "superseded" });
 await app.follow(copy);
 assert.deepEqual([copy.resources[path(draft)].status, await marks()], ["superseded", ["Substituído"]]);
+const corrected = await app.create(report({ relatesTo: [{ code: "replaces", target: to(final) }] }));
 await app.put({ ...final, status: "entered-in-error" });
+await app.follow(copy);
+assert.equal(copy.resources[path(draft)].status, "superseded");
+await app.put({ ...corrected, status: "entered-in-error" });
 await app.follow(copy);
 assert.deepEqual([copy.resources[path(draft)].status, await marks()], ["current", ["Preliminar"]]);
 
 // A term for privacy permits no treatment, and staff get its PDF, whether it is small or large.
-await app.create(booking(bia, here, 1));
+await app.create(note(bia, "Assinou o termo"));
 for (const [whose, size] of [[ana, 900], [bia, 300_000]]) {
   const bytes = Buffer.concat([Buffer.from("%PDF-1.4\n"), randomBytes(size)]);
   const term = { ...consent(whose), id: randomUUID(), provision: undefined, sourceAttachment: file(whose, "lgpd.pdf", "application/pdf", bytes).content[0].attachment };
@@ -111,10 +119,12 @@ stalled.forEach((request) => request.destroy());
 await app.expect(413, "POST", "", bundle("transaction", Array(250).fill(entry(note(ana, "x".repeat(40_000))))));
 
 // Ten times the bookings cost these searches at most twice the time.
-const fill = (from, count) => times(count, async (n) => {
-  const visits = Array.from({ length: 20 }, (_, at) => 100 + 20 * (from + n) + at).map((nth) => entry({ ...booking(bia, here, nth), ...numbered(`b${nth}`) }));
-  assert.equal((await app.send("POST", "", bundle("transaction", visits))).status, 200);
-});
+async function fill(from, count) {
+  for (let n = 0; n < count; n++) {
+    const visits = Array.from({ length: 20 }, (_, at) => 100 + 20 * (from + n) + at).map((nth) => entry({ ...booking(bia, here, nth), ...numbered(`b${nth}`) }));
+    assert.equal((await app.send("POST", "", bundle("transaction", visits))).status, 200);
+  }
+}
 async function fastest(address) {
   let least = Infinity;
   for (let round = 0; round < 30; round++) {

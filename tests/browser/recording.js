@@ -24,7 +24,7 @@ async function film(scene) {
 }
 
 mkdirSync(FRAMES, { recursive: true });
-await page.setViewportSize({ width: 1200, height: 590 });
+await page.setViewportSize({ width: 1200, height: 630 });
 await page.locator("#counter", { hasText: /\d\d/ }).waitFor();
 await film(pause(2_500));
 for (const button of ["#network .primary", "#mend"]) {

@@ -31,6 +31,8 @@ await submit(page, "Usar Sala 2");
 assert.equal(live().length, 1);
 await submit(page, "Desfazer");
 
+await page.goto(`${origin("centro")}/agenda?dia=${week(2)}`);
+assert.equal(await page.locator(`.column form [value="${first.sala}"]`).count(), 0, "a free time names no room");
 await page.goto(`${origin("centro")}/agenda?dia=${week(1)}`);
 await page.click(`.column form:has([value="${first.profissional}"]) [value="14:00"]`);
 await page.locator("#panel input:visible").first().fill("ana");
@@ -47,15 +49,16 @@ await sees(page, "· 4 sessões");
 assert.deepEqual(live().map(({ room_id }) => room_id), [first.sala, second.sala, first.sala, first.sala]);
 
 await page.goto(`${origin("centro")}/agendamento?id=${live()[1].id}`);
+await julia.book(ana, first, "09:00", { dia: week(4.5) });
 await inspect("acoes");
 await click(page, "Cancelar…");
 await click(page, "Cancelar este e os seguintes…");
 await sees(page, "Cancelar horários");
 await inspect("cancelar-varios");
 await submit(page, "Cancelar os horários selecionados");
-assert.equal(live().length, 1);
+assert.equal(live().length, 2, "the first session stays, and so does a visit outside the series");
 await submit(page, "Desfazer");
-assert.equal(live().length, 4);
+assert.equal(live().length, 5);
 
 // Camila's column is the first.
 await julia.book(ana, second, "09:00", { dia: TODAY });

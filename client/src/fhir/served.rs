@@ -30,6 +30,9 @@ pub const DOCUMENT_TYPES: [(&str, &str); 13] = [
     ("docx", "application/vnd.openxmlformats-officedocument.wordprocessingml.document"),
 ];
 
+/// The members of a booking that hold or name parts of a chart.
+const OF_CHART: [&str; 4] = ["basedOn", "contained", "reasonReference", "supportingInformation"];
+
 /// A resource whose members keep their text: in FHIR, 1.50 says more than 1.5.
 #[derive(Clone, Default)]
 pub struct Members(BTreeMap<String, Box<RawValue>>);
@@ -75,16 +78,21 @@ impl Members {
         serde_json::to_string(&self.0).unwrap_or_default()
     }
 
-    /// Removes the imported columns that reception may not read.
-    pub fn hide_columns(&mut self) {
+    /// Removes the imported columns and the members that reception may not read.
+    pub fn hide_clinical(&mut self) {
+        let of_chart = self.of_chart();
+        self.0.retain(|name, _| !of_chart.contains(&name.as_str()));
         let (hidden, shown): (Vec<_>, _) = self.extensions().into_iter().partition(|one| may_be_clinical(one));
         if !hidden.is_empty() {
             self.set_extensions(&shown);
         }
     }
 
-    /// Puts back what [`Self::hide_columns`] removes from `stored`, so that an update does not delete it unseen.
-    pub fn keep_hidden_columns(&mut self, stored: &Self) {
+    /// Puts back what [`Self::hide_clinical`] removes from `stored`, so that an update does not delete it unseen.
+    pub fn keep_hidden(&mut self, stored: &Self) {
+        for (name, raw) in stored.of_chart().iter().filter_map(|name| stored.0.get_key_value(*name)) {
+            self.0.entry(name.clone()).or_insert_with(|| raw.clone());
+        }
         let parsed = |one: &RawValue| serde_json::from_str::<Value>(one.get()).ok();
         let mut own = self.extensions();
         for (place, column) in stored.extensions().into_iter().enumerate().filter(|(_, one)| may_be_clinical(one)) {
@@ -93,6 +101,10 @@ impl Members {
             }
         }
         self.set_extensions(&own);
+    }
+
+    fn of_chart(&self) -> &'static [&'static str] {
+        if self.get("resourceType") == "Appointment" { &OF_CHART } else { &[] }
     }
 
     fn extensions(&self) -> Vec<Box<RawValue>> {

@@ -34,7 +34,7 @@ impl Reply {
     pub(super) fn versioned(program: &Program, kind: &str, id: Id, stored: &Stored, version: u32) -> Self {
         let mut members = served::members(kind, &stored.content);
         if !program.reads_charts() {
-            members.hide_columns();
+            members.hide_clinical();
         }
         members.stamp(version, stored.changed_ms);
         Self {

@@ -95,12 +95,14 @@ fn deed(version: &v1::AppointmentVersion, before: Option<&v1::AppointmentVersion
             _ if (&version.slot, version.encaixe) != (&before.slot, before.encaixe) => "remarcou",
             (true, false) => "anotou a confirmação",
             (false, true) => "retirou a confirmação",
-            _ => "corrigiu o serviço",
+            _ if version.service != before.service => "corrigiu o serviço",
+            _ => "alterou outros dados",
         },
         Arrived => "registrou a chegada",
         Closed => "encerrou o atendimento",
         Cancelled => "cancelou",
         NoShow => "registrou a falta",
+        Booked if before.state() == Cancelled => "desfez o cancelamento",
         Booked | Unspecified => "desfez a falta",
     }
 }

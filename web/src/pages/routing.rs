@@ -3,6 +3,7 @@
 
 use crate::App;
 use axum::extract::FromRequest;
+use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{MethodFilter, MethodRouter};
 use futures_util::FutureExt as _;
@@ -42,6 +43,11 @@ pub(super) fn post<In: Input>(page: impl Page<In>) -> Route {
 /// An address that `show` answers for GET, and `save` for POST.
 pub(super) fn get_post<Get: Input, Post: Input>(show: impl Page<Get>, save: impl Page<Post>) -> Route {
     get(show).merge(post(save))
+}
+
+/// For a page that writes several times. It does not stop halfway if the person opens another page meanwhile.
+pub(super) fn to_the_end<In: Input>(page: impl Page<In>) -> impl Page<In> {
+    move |input: In| tokio::spawn(page.answer(input)).map(|ended| ended.map_err(|_| StatusCode::INTERNAL_SERVER_ERROR))
 }
 
 fn on<In: Input>(method: MethodFilter, page: Arc<dyn Page<In>>) -> Route {

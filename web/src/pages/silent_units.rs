@@ -36,9 +36,10 @@ impl Warning {
     /// About the professional that the form has now.
     pub(super) async fn about_form(visit: &Visit) -> Option<Self> {
         let fields = &visit.call.fields;
-        // The answer does not depend on the time, which a new form does not have yet.
+        // The answer does not depend on the time or the room, which a new form does not have yet.
         let start_ms = visit.zone.typed(fields, "dia", "hora").unwrap_or_else(|_| crate::when::now_ms());
-        let (practitioner_id, room_id) = (fields.id("profissional").ok()?, fields.id("sala").ok()?);
+        let practitioner_id = fields.id("profissional").ok()?;
+        let room_id = fields.id("sala").unwrap_or_else(|_| practitioner_id.clone());
         let unit_id = visit.unit.id.clone();
         Self::about(visit, v1::Slot { unit_id, practitioner_id, room_id, start_ms, end_ms: start_ms + 60_000 }).await
     }

@@ -49,7 +49,7 @@ pub(super) async fn write(program: &Program, mut sent: Sent) -> Result<Reply, Is
     if is_withdrawn || sent.members.get("status") != "current" {
         return Err(Issue::new(
             422,
-            "a new file has the status current",
+            "a new file has the status current, and its docStatus is not entered-in-error",
             "to withdraw one, update it with the status entered-in-error",
         ));
     }

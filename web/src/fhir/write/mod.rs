@@ -139,7 +139,7 @@ impl Target {
             sent.check_version(current)?;
             if let Some(current) = current.filter(|_| !program.reads_charts()) {
                 let mut members = Members::parse(document.as_bytes());
-                members.keep_hidden_columns(&served::members(sent.kind.name, current));
+                members.keep_hidden(&served::members(sent.kind.name, current));
                 document = members.json();
             }
             let planning = Planning { program, sent, id: self.id, current, document: document.into(), newcomers };

@@ -237,13 +237,9 @@ impl<'a> Column<'a> {
         let day: Date = view.day;
         let is_shown = |card: &&Card| card.is_of(entry) && !card.is_cancelled && !card.minutes(day, visit).is_empty();
         let cards: Vec<&Card> = all.iter().filter(is_shown).collect();
-        // A professional tends to stay in one room. For a room, the form asks who attends.
-        let (professional, room) = if view.by_room {
-            (String::new(), entry.id.clone())
-        } else {
-            let usual = cards.iter().find(|card| !card.is_block).map(|card| id_text(&card.room));
-            (entry.id.clone(), usual.unwrap_or_default())
-        };
+        // For a professional, the booking finds a room. For a room, the form asks who attends.
+        let (professional, room) =
+            if view.by_room { (String::new(), entry.id.clone()) } else { (entry.id.clone(), String::new()) };
         Self {
             title: if view.is_week { when::in_week(day) } else { entry.name.clone() },
             href: view.as_day().narrowed(&entry.id).href(),

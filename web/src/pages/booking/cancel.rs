@@ -28,14 +28,17 @@ struct Page<'a> {
 }
 
 impl Page<'_> {
-    /// From a booking's page, that one and the later ones with its professional begin ticked.
+    /// From a booking's page, that one and the later ones with its professional, service and weekday begin ticked.
     fn is_ticked(&self, row: &Row) -> bool {
         if self.visit.call.problem.is_some() {
             return is_chosen(self.fields, &row.booking);
         }
         let first = self.rows.iter().find(|one| id_text(&one.booking.id) == self.fields.get("agendamento"));
+        let weekday = |row: &Row| self.visit.zone.day(row.slot.start_ms).weekday();
         first.is_some_and(|first| {
-            first.slot.practitioner_id == row.slot.practitioner_id && first.slot.start_ms <= row.slot.start_ms
+            (&first.slot.practitioner_id, &first.service, weekday(first))
+                == (&row.slot.practitioner_id, &row.service, weekday(row))
+                && first.slot.start_ms <= row.slot.start_ms
         })
     }
 }

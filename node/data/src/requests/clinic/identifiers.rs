@@ -13,6 +13,8 @@ use plantao_domain::{ImageId, View};
 
 const IDENTIFIER: &str = "identifier";
 const REPLACES: &str = "replaces";
+/// Withdrawn files that a replacement is followed through.
+const CHAIN_MAX: usize = 32;
 
 impl Requests {
     /// The system of an identifier is no part of its token, because a search may leave it out.
@@ -34,15 +36,23 @@ impl Requests {
 
     /// The file in use, in the same chart, that replaces this one.
     pub fn replacement_of(&self, id: ImageId, row: &ImageRow) -> Result<Option<ImageId>, Error> {
-        replacement(self.view(), self.keyed(REPLACES, id.as_bytes())?, id, row, &|id, row| self.content_of(id, row))
+        replacement(self.view(), &|id| self.keyed(REPLACES, id.as_bytes()), id, row, &|id, row| {
+            self.content_of(id, row)
+        })
     }
 
-    /// The files that this one says it replaces.
+    /// The files that this one says it replaces, and those behind the withdrawn ones among them.
     pub(in crate::requests) fn replaced_by(&self, id: ImageId) -> Result<Vec<ImageId>, Error> {
-        match rows::image(self.view(), id)?.map(|row| self.content_of(id, &row)) {
-            None | Some(Err(Error::Erased)) => Ok(Vec::new()),
-            Some(content) => Ok(replaced_files(content?.document()).into_iter().map(ImageId::from_bytes).collect()),
+        let mut chain = vec![id];
+        for at in 0..CHAIN_MAX {
+            let Some(&file) = chain.get(at) else { break };
+            let row = rows::image(self.view(), file)?.filter(|row| at == 0 || row.withdrawal.is_some());
+            match row.map(|row| self.content_of(file, &row)) {
+                None | Some(Err(Error::Erased)) => {}
+                Some(content) => chain.extend(replaced_files(content?.document()).into_iter().map(ImageId::from_bytes)),
+            }
         }
+        Ok(chain.split_off(1))
     }
 
     fn content_of(&self, id: ImageId, row: &ImageRow) -> Result<ImageContent, Error> {
@@ -57,8 +67,8 @@ impl Requests {
 impl crate::requests::pipeline::plaintext::Plaintext<'_> {
     /// As [`Requests::replacement_of`].
     pub fn replacement_of(&self, id: ImageId, row: &ImageRow) -> Result<Option<ImageId>, Error> {
-        let token = self.keyring.people_digest(REPLACES, id.as_bytes()).map_err(|_| Error::Damaged)?;
-        replacement(self.view(), token, id, row, &|id, row| self.image(id, row))
+        let token = |id: ImageId| self.keyring.people_digest(REPLACES, id.as_bytes()).map_err(|_| Error::Damaged);
+        replacement(self.view(), &token, id, row, &|id, row| self.image(id, row))
     }
 }
 
@@ -66,18 +76,25 @@ type Open<'a> = &'a dyn Fn(ImageId, &ImageRow) -> Result<ImageContent, Error>;
 
 fn replacement(
     view: &dyn View,
-    token: Tag,
+    token: &dyn Fn(ImageId) -> Result<Tag, Error>,
     id: ImageId,
     row: &ImageRow,
     open: Open<'_>,
 ) -> Result<Option<ImageId>, Error> {
-    for other in objects(view, token)?.into_iter().map(ImageId::from_bytes) {
-        if let Some(newer) = rows::image(view, other)?.filter(|newer| newer.withdrawal.is_none())
-            && let Some((own, theirs)) = row.patient.zip(newer.patient)
-            && readable_registrations(view, own)?.contains(&theirs)
-            && replaced_files(open(other, &newer)?.document()).contains(id.as_bytes())
-        {
-            return Ok(Some(other));
+    let mut replaced = vec![id];
+    for _ in 0..CHAIN_MAX {
+        let Some(former) = replaced.pop() else { break };
+        for other in objects(view, token(former)?)?.into_iter().map(ImageId::from_bytes) {
+            if let Some(newer) = rows::image(view, other)?
+                && let Some((own, theirs)) = row.patient.zip(newer.patient)
+                && readable_registrations(view, own)?.contains(&theirs)
+                && replaced_files(open(other, &newer)?.document()).contains(former.as_bytes())
+            {
+                if newer.withdrawal.is_none() {
+                    return Ok(Some(other));
+                }
+                replaced.push(other);
+            }
         }
     }
     Ok(None)

@@ -111,11 +111,12 @@ impl Board {
     }
 
     pub(super) async fn watch(self: Arc<Self>, node: AdminNode) {
+        let mut id = 0;
         loop {
-            if let Ok(Ok(status)) = timeout(SILENT_AFTER, node.get_status()).await
-                && let Some(seen) = self.state().nodes.iter_mut().find(|seen| seen.id == status.node_id)
-            {
-                seen.status = Some((Instant::now(), status));
+            let status = timeout(SILENT_AFTER, node.get_status()).await.ok().and_then(Result::ok);
+            id = status.as_ref().map_or(id, |status| status.node_id);
+            if let Some(seen) = self.state().nodes.iter_mut().find(|seen| seen.id == id) {
+                seen.status = status.map(|status| (Instant::now(), status));
             }
             sleep(ASK_EVERY).await;
         }
@@ -127,6 +128,15 @@ impl Board {
 
     pub(super) fn leader(&self) -> Option<usize> {
         self.state().leader()
+    }
+
+    /// The nodes' reports may be older than their last writes.
+    pub(super) async fn next_leader(&self, may_lead: impl Fn(usize) -> bool) -> Option<usize> {
+        let began = Instant::now();
+        while !self.leader().is_some_and(&may_lead) && began.elapsed() < 4 * SILENT_AFTER {
+            sleep(ASK_EVERY).await;
+        }
+        self.leader()
     }
 
     pub(super) fn order(&self) -> Option<Order> {

@@ -135,7 +135,7 @@ impl Room {
             readers.push(at);
         }
         let pause_ms = millis(ledger.interruption(since).context("no write was confirmed")?.length());
-        Ok(Proof { former_leader: None, leader: self.board.leader(), pause_ms, confirmed, readers })
+        Ok(Proof { former_leader: None, leader: self.board.next_leader(answers).await, pause_ms, confirmed, readers })
     }
 }
 
