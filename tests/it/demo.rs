@@ -25,6 +25,6 @@ fn each_button_of_the_control_room_does_to_the_nodes_what_it_says() {
         let (site, scene) = (Site::new(), plantao_tidy::root().join("tests/browser/control_room.js"));
         let mut playing = site.spawn(OFFICE, &format!("timeout 900 node '{}'", scene.display()));
         playing.wait();
-        println!("{}", playing.succeed());
+        playing.succeed();
     }
 }
