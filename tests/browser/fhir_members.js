@@ -50,7 +50,8 @@ const [[seat], ana] = [seats("centro", []), await app.create(patient("Ana", "Pra
 let slots = 0;
 
 /** With this clinic's ids in its references. */
-function ours({ id: _, ...resource }) {
+function ours(theirs) {
+  const resource = { ...theirs, id: undefined };
   const field = ["subject", "patient"].find((name) => elements.some((one) => one.path === `${resource.resourceType}.${name}`));
   if (field) resource[field] = { ...resource[field], ...to(ana), type: undefined };
   if (resource.managingOrganization) Object.assign(resource.managingOrganization, { reference: `Organization/${units.centro}`, type: undefined });
