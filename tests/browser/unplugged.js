@@ -236,9 +236,11 @@ await forms.block.selectOption("[name=de]", { label: "Sala 1" });
 await fill(forms.block, { hora: "15:00", fim: "16:00", motivo: "Reunião" });
 await lead("jardins");
 drop("centro", "output", "tcp sport 7443");
+// It must leave before the worker turns to the door, where it would be sent for the first time.
+await press(forms.block, "Bloquear");
 await Promise.all([
   press(forms.note, "Salvar"), press(forms.correction, "Salvar a correção"), press(forms.registration, "Salvar"), press(forms.booking, "Agendar"),
-  press(forms.arrival, "Chegou"), press(forms.move, "Remarcar"), press(forms.block, "Bloquear"),
+  press(forms.arrival, "Chegou"), press(forms.move, "Remarcar"),
 ]);
 await sleep(1_500);
 pullPlug();

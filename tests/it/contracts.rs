@@ -117,17 +117,17 @@ fn the_contract_names_the_limits_that_nodes_keep() {
     let images = format!("{} GiB", IMAGE_BYTES_MAX >> 30);
     let read = |file: &str| std::fs::read_to_string(root().join(file)).unwrap();
     let expected = [
-        ("agenda.proto", &booked, 1),
-        ("consents.proto", &documents, 1),
-        ("images.proto", &images, 1),
-        ("patients.proto", &documents, 1),
-        ("records.proto", &documents, 1),
+        ("agenda.proto", vec![&booked]),
+        ("consents.proto", vec![&documents]),
+        ("images.proto", vec![&images, &documents]),
+        ("patients.proto", vec![&documents]),
+        ("records.proto", vec![&documents]),
     ];
-    for (file, limit, times) in expected {
+    for (file, limits) in expected {
         let text = read(&format!("proto/plantao/public/v1/{file}"));
-        assert_eq!(text.matches(limit.as_str()).count(), times, "{file} does not say {limit}");
+        assert!(limits.iter().all(|limit| text.contains(limit.as_str())), "{file} does not say {limits:?}");
         let sizes = text.matches(" KiB").count() + text.matches(" GiB").count();
-        assert_eq!(sizes, times, "{file} names a size of its own");
+        assert_eq!(sizes, limits.len(), "{file} names a size of its own");
     }
     let readme = read("README.md");
     for limit in [&documents, &booked, &images] {

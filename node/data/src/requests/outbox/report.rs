@@ -13,7 +13,7 @@ use plantao_domain::upgrade::LEVEL_HISTORIES;
 use plantao_domain::{ClusterTime, RequestId, UnitId};
 use plantao_node_raft::consensus::is_removed;
 
-/// One busy hour says little about a day.
+/// One busy hour says little about a day, unless it fills a quarter of the outbox.
 const PACE_MS_MIN: i64 = 8 * 3_600_000;
 const FORECAST_MS_MAX: i64 = 90 * 86_400_000;
 
@@ -110,10 +110,14 @@ impl Queue {
             (self.files.len() as u64, FILES_MAX as u64),
             (self.files.values().map(|file| file.file_bytes()).sum(), FILE_BYTES_MAX),
         ];
-        let pace_ms = age_ms.max(PACE_MS_MIN).unsigned_abs();
-        let lasts = |(used, max): (u64, u64)| pace_ms.saturating_mul(max.saturating_sub(used)).checked_div(used);
+        let lasts = |(used, max)| lasts_ms(used, max, age_ms);
         i64::try_from(limits.into_iter().filter_map(lasts).min()?).ok().filter(|ms| *ms <= FORECAST_MS_MAX)
     }
+}
+
+fn lasts_ms(used: u64, max: u64, age_ms: i64) -> Option<u64> {
+    let pace_ms = age_ms.max(if used < max / 4 { PACE_MS_MIN } else { 0 }).unsigned_abs();
+    pace_ms.saturating_mul(max.saturating_sub(used)).checked_div(used)
 }
 
 impl Requests {
@@ -233,5 +237,14 @@ impl Requests {
             (Some(result), _) => RequestState::Delivered(result),
             (None, None) => RequestState::Unknown,
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_burst_counts_at_its_own_pace_once_it_has_filled_a_quarter() {
+        let lasts = [0, 10, 30].map(|used| super::lasts_ms(used, 60, 30_000));
+        assert_eq!(lasts, [None, Some(40 * 3_600_000), Some(30_000)]);
     }
 }
