@@ -47,8 +47,9 @@ pub struct Consent<'a> {
 
 /// A document that is no plain permission stays out, because it would contradict the rows.
 pub fn consent(id: &str, row: &Consent<'_>) -> Value {
+    let agrees = |answer| answer == Answer::Given || (answer == Answer::Withdrawn && row.is_revoked);
     let (mut sent, from, until) = match (stored("Consent", row.document), read_alone(row.document)) {
-        (Some(sent), Ok((Item::Consent(said), _))) if said.answer == Answer::Given => {
+        (Some(sent), Ok((Item::Consent(said), _))) if agrees(said.answer) => {
             (sent.into(), said.valid_from, said.valid_until)
         }
         _ => (json!({}), None, None),

@@ -31,7 +31,7 @@ pub const DOCUMENT_TYPES: [(&str, &str); 13] = [
 ];
 
 /// The members of a booking that hold or name parts of a chart.
-const OF_CHART: [&str; 4] = ["basedOn", "contained", "reasonReference", "supportingInformation"];
+const OF_CHART: [&str; 5] = ["basedOn", "contained", "reasonCode", "reasonReference", "supportingInformation"];
 
 /// A resource whose members keep their text: in FHIR, 1.50 says more than 1.5.
 #[derive(Clone, Default)]

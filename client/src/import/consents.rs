@@ -1,14 +1,15 @@
 //! Consents. Only a plain yes is granted. Anything else is an *objection*: the network notes it, so that no later import brings
 //! a photograph of this patient without a consent.
 
-use super::earlier;
 use super::intake::{Answer, Consent, Fault, Purpose};
 use super::labels::sha256;
 use super::ledger::{Change, Outcome, Trouble};
 use super::network::{CODE_EXISTS, Network, shown};
 use super::roster::Chart;
 use super::run::Run;
+use super::{PURPOSE_SYSTEM, earlier};
 use crate::error::Error;
+use crate::fhir::served::Members;
 use crate::id::Id;
 use crate::time::TIME_MS_MAX;
 use bytes::Bytes;
@@ -150,6 +151,9 @@ impl Stated {
             let request = v1::NoteObjectionRequest { header: None, patient_id: patient_id.clone(), unit_id };
             network.write(|cluster| cluster.note_objection(request)).await?;
         }
+        if !finding.exists && network.can.keeps_imports && self.was_revoked_in_plantao() {
+            return self.store_revoked(network).await;
+        }
         let stored = match consents_of(network, &patient_id).await {
             // A dry run has not registered the patient.
             Err(Trouble::Call(Error::NotFound(_))) => Vec::new(),
@@ -172,11 +176,32 @@ impl Stated {
             if !network.options.is_update || !(is_own(one) || self.is_dated) {
                 return Err(Trouble::About(Fault::ConsentStaysValid, shown(&one.id)));
             }
-            let (consent_id, reason) = (one.id.clone(), REASON_WITHDRAWN.to_owned());
-            let request = v1::RevokeConsentRequest { header: None, consent_id, seen_version: one.version, reason };
-            network.gather(Write::RevokeConsent(request)).await?;
+            network.gather(revocation(&one.id, one.version)).await?;
         }
         Ok(Change::Updated)
+    }
+
+    /// Only then are its terms known exactly. Another program's inactive consent may never have been a permission.
+    fn was_revoked_in_plantao(&self) -> bool {
+        let provision = Members::parse(&self.request.document).get("provision");
+        let mut purposes = provision["purpose"].as_array().into_iter().flatten();
+        self.answer == Answer::Withdrawn && self.is_dated && purposes.any(|one| one["system"] == PURPOSE_SYSTEM)
+    }
+
+    /// Takes the consent's id, so that a program that sends it again cannot revive it. Both writes share one log entry, so the
+    /// consent is never valid here.
+    async fn store_revoked(&self, network: &Network) -> Outcome {
+        let Some(writer) = network.writer().await? else { return Ok(Change::New) };
+        // A consent that was revoked before it began has an empty period, which a grant may not have.
+        let valid_until_ms = self.request.valid_until_ms.max(self.request.valid_from_ms + 1);
+        let grant = v1::GrantConsentRequest { valid_until_ms, ..self.request.clone() };
+        let writes = [Write::GrantConsent(grant), revocation(&self.request.consent_id, 1)];
+        let writes = writes.map(|write| v1::BatchWrite { write: Some(write) }).into();
+        let request = v1::WriteBatchRequest { header: None, mode: v1::BatchMode::AllOrNothing.into(), writes };
+        for outcome in network.ask(Box::pin(writer.write_batch(request))).await? {
+            outcome?;
+        }
+        Ok(Change::New)
     }
 
     /// Whether this refuses a purpose of an earlier consent. Treatment does not count, because it also stands for "no purpose
@@ -194,6 +219,11 @@ impl Stated {
             || (self.answer == Answer::Doubtful(Fault::ConsentRefused) && !self.request.purposes.contains(&TREATMENT));
         !is_clear && stored.iter().any(|one| !one.revoked)
     }
+}
+
+fn revocation(consent: &Bytes, seen_version: u32) -> Write {
+    let (consent_id, reason) = (consent.clone(), REASON_WITHDRAWN.to_owned());
+    Write::RevokeConsent(v1::RevokeConsentRequest { header: None, consent_id, seen_version, reason })
 }
 
 /// As much of a stored consent as its finding tells.
