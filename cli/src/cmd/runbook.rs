@@ -25,7 +25,8 @@ use plantao_text::Lang;
 use plantao_text::runbook::{self, Network, Place};
 use plantao_text::todo::RUNBOOKS;
 use serde_json::{Map, json};
-use std::path::PathBuf;
+use std::fs;
+use std::path::{Path, PathBuf};
 
 /// Contacts, and bytes of each: what fits on a page that somebody reads at night.
 const CONTACTS_MAX: usize = 12;
@@ -40,7 +41,7 @@ pub(crate) struct RunbookArgs {
     /// Whom to call, as 'Operação: 11 5555-0100'; may be repeated
     #[arg(long, value_name = "WHO: WHERE")]
     contact: Vec<String>,
-    /// Replace pages that are there
+    /// Overwrite existing pages, and delete those of removed nodes
     #[arg(long)]
     force: bool,
 }
@@ -72,7 +73,14 @@ pub(crate) async fn run(args: RunbookArgs, session: &Session) -> Result<Exit, Fa
     network.inventory = lines.map(|line| line.replace(|c: char| c.is_control() || "|`<>".contains(c), " ")).collect();
     let pages = runbook::pages(&network);
     match args.out {
-        Some(directory) => session.out.report(&output::write("runbook", &directory, &pages, args.force)?)?,
+        Some(directory) => {
+            let report = output::write("runbook", &directory, &pages, args.force)?;
+            if args.force {
+                delete_stale_pages(&directory, &pages, &network.name)
+                    .map_err(|source| Failure::WriteFile { path: directory, source })?;
+            }
+            session.out.report(&report)?;
+        }
         None if session.out.format.is_json() => session.out.report(&document(&pages))?,
         None => session.out.raw(joined(&pages).as_bytes())?,
     }
@@ -83,6 +91,24 @@ pub(crate) async fn run(args: RunbookArgs, session: &Session) -> Result<Exit, Fa
             .await;
     }
     Ok(Exit::Done)
+}
+
+/// Deletes the pages of nodes that have left. A file counts only if its third line says that this command wrote it for this
+/// cluster: the operator's own `queda-de-energia.md` stays.
+fn delete_stale_pages(directory: &Path, pages: &[Page], cluster: &str) -> std::io::Result<()> {
+    let is_ours = |line: &str| line.contains(&format!(" {cluster} (")) && line.contains("`plantao runbook`");
+    for entry in fs::read_dir(directory)? {
+        let path = entry?.path();
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        if name.starts_with("queda-")
+            && path.extension().is_some_and(|extension| extension == "md")
+            && pages.iter().all(|page| page.file != name)
+            && fs::read_to_string(&path).is_ok_and(|text| text.lines().nth(2).is_some_and(is_ours))
+        {
+            fs::remove_file(&path)?;
+        }
+    }
+    Ok(())
 }
 
 /// A contact that breaks no page: one line of bounded length.

@@ -117,3 +117,18 @@ fn a_name_of_a_server_is_no_path_and_no_command() {
         assert!(contact(bad).is_err(), "{bad:?}");
     }
 }
+
+#[test]
+fn the_page_of_a_removed_node_is_deleted_and_other_files_stay() {
+    let directory = tempfile::tempdir().unwrap();
+    let out = directory.path();
+    let of = |members| runbook::pages(&named(&[answer(1, NodeRole::Leader, members)], &[]));
+    output::write("runbook", out, &of(three()), false).unwrap();
+    fs::write(out.join("queda-de-energia.md"), "# Falta de luz\n\nLigue o gerador.\n").unwrap();
+    let pages = of(three()[..2].to_vec());
+    delete_stale_pages(out, &pages, "outro").unwrap();
+    assert!(out.join("queda-jardins.md").exists());
+    delete_stale_pages(out, &pages, "estetica-sul").unwrap();
+    assert!(!out.join("queda-jardins.md").exists());
+    assert_eq!(fs::read_dir(out).unwrap().count(), pages.len() + 1);
+}
