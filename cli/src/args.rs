@@ -10,7 +10,7 @@ use crate::session::Session;
 use clap::{Parser, Subcommand};
 use futures_util::future::LocalBoxFuture;
 
-/// Operates a Plantão network
+/// Operates a Plantão cluster
 #[derive(Debug, Parser)]
 #[command(name = "plantao", version, propagate_version = false, disable_help_subcommand = true, max_term_width = 100)]
 pub(crate) struct Cli {
@@ -27,40 +27,40 @@ pub(crate) struct Cli {
 pub(crate) enum Command {
     /// Show what is left to do, by urgency
     Todo(cmd::todo::TodoArgs),
-    /// Do the monthly routine: backup, drills and proof
+    /// Do the monthly routine: backup, drills and proof of copies
     Monthly(cmd::monthly::MonthlyArgs),
-    /// Show the recent log of a node or its page
+    /// Show the recent log of a node or its web app
     Logs(cmd::logs::LogsArgs),
     /// Collect one file for support, without patient data
     Support(cmd::support::SupportArgs),
-    /// Restart the nodes and pages, one at a time
+    /// Restart the nodes and web apps, one at a time
     Restart(cmd::restart::RestartArgs),
-    /// Show the nodes and whether the network works
+    /// Show the nodes and whether the cluster works
     Status(cmd::status::StatusArgs),
-    /// Watch the network on one screen
+    /// Watch the cluster on one screen
     Top,
-    /// Ask each node whether it does its work
+    /// Check the health of each node
     Health,
-    /// Find the usual faults of a network, and what to do
+    /// Look for common problems, and say how to fix them
     Doctor(cmd::doctor::DoctorArgs),
     /// Show what happened on the nodes
     Events(cmd::events::EventsArgs),
     /// Print the address of a node, for scripts
     Endpoint(cmd::endpoint::EndpointArgs),
-    /// Hand leadership to another node, without loss
+    /// Hand leadership to another node, without losing data
     Switchover(cmd::switchover::SwitchoverArgs),
-    /// Hand leadership back to where it belongs
+    /// Hand leadership back to the preferred node
     Failback(cmd::switchover::FailbackArgs),
-    /// Make a node lead when the leader is sick or gone
+    /// Make a node the leader when the current leader is failing or unreachable
     Failover(cmd::failover::FailoverArgs),
-    /// Keep leaders from changing by themselves, for a while: a leader that dies is not replaced until then
+    /// Pause automatic failover for a time; a leader that fails meanwhile is not replaced
     Pause(cmd::lead::Until),
-    /// Let leaders change by themselves again
+    /// Resume automatic failover
     Resume(cmd::lead::Consent),
-    /// Single nodes
+    /// Commands for one node
     #[command(subcommand)]
     Node(cmd::lead::NodeCommand),
-    /// Work on the network
+    /// Start or end a maintenance window
     #[command(subcommand)]
     Maintenance(cmd::lead::MaintenanceCommand),
     /// Show each change of leader and how long writes waited
@@ -68,19 +68,19 @@ pub(crate) enum Command {
     /// E-mail about incidents, and the monthly report
     #[command(subcommand)]
     Notice(cmd::notice::NoticeCommand),
-    /// Let staff and programs go on through another unit when a computer stops
-    #[command(subcommand)]
+    /// Failover gateway: staff and programs work through another unit when their server stops
+    #[command(subcommand, name = "gateway", visible_alias = "door")]
     Door(cmd::door::DoorCommand),
-    /// Show the provisional work that waits on each node
+    /// Show the provisional writes that nodes saved while cut off and have yet to deliver
     Outbox(cmd::outbox::OutboxArgs),
-    /// List provisional work that the network could not apply, and that waits for a person
+    /// List provisional writes that the cluster could not apply, and that need a person's decision
     Pending(cmd::pending::PendingArgs),
-    /// Compare the copies of all nodes
+    /// Check that all nodes hold the same data
     Digest(cmd::digest::DigestArgs),
-    /// The majority of the voters
+    /// Inspect the quorum, or recover from its loss
     #[command(subcommand)]
     Quorum(cmd::quorum::QuorumCommand),
-    /// Show where copies lie
+    /// Show where the copies of the data are
     Copies(cmd::copies::CopiesArgs),
     /// Prove that there are enough copies in enough places
     #[command(subcommand)]
@@ -89,7 +89,7 @@ pub(crate) enum Command {
     Watch(cmd::watch::WatchArgs),
     /// Import spreadsheets, calendars, FHIR files and images from other software
     Import(cmd::import::ImportArgs),
-    /// Measure the network under load; writes synthetic data that stays
+    /// Benchmark the cluster; writes synthetic data that cannot be deleted
     Bench(cmd::bench::BenchArgs),
     /// Patients
     #[command(subcommand)]
@@ -106,7 +106,7 @@ pub(crate) enum Command {
     /// Clinical images
     #[command(subcommand)]
     Image(cmd::image::ImageCommand),
-    /// Documents of patients and units: signed terms, reports, contracts
+    /// Documents of patients and units: consent forms, reports, contracts
     #[command(subcommand)]
     File(cmd::file::FileCommand),
     /// Units
@@ -118,56 +118,56 @@ pub(crate) enum Command {
     /// Rooms
     #[command(subcommand)]
     Room(cmd::directory::RoomCommand),
-    /// Undo: bring appointments, patients and records back to how they were
+    /// Undo changes to appointments, patients and records
     #[command(subcommand, name = "undo", visible_alias = "restore")]
     Restore(cmd::restore::RestoreCommand),
-    /// The archive of the last 30 days, and its copies on disks and in buckets
+    /// Back up the last 30 days to disks and buckets
     #[command(subcommand, name = "backup", visible_alias = "archive")]
     Archive(cmd::archive::ArchiveCommand),
     /// Back up the clinic's other computers with restic
     #[command(subcommand, name = "computer", visible_alias = "protect")]
     Protect(cmd::protect::ProtectCommand),
-    /// Recovery drills: prove that the data comes back
+    /// Run recovery drills, which test that the data can be restored
     #[command(subcommand)]
     Drill(cmd::drill::DrillCommand),
     /// The audit trail
     #[command(subcommand)]
     Audit(cmd::audit::AuditCommand),
-    /// People who sign in to the page
+    /// Manage the accounts of the web app
     #[command(subcommand)]
     Person(cmd::person::PersonCommand),
-    /// The data protection officer's desk: deadlines, copies, alerts, incidents and reports
+    /// LGPD tasks: deadlines, patients' copies, alerts, incidents and reports
     Privacy(cmd::privacy::PrivacyArgs),
     /// How long patients' data is kept, and legal holds
     #[command(subcommand)]
     Retention(cmd::retention::RetentionCommand),
-    /// Follow the erasures that the officer requests on the page Privacidade
+    /// Follow the erasures of patients that the data protection officer requests in the web app
     #[command(subcommand)]
     Erasure(cmd::erasure::ErasureCommand),
-    /// The network's keys and the paper passphrase
+    /// Check and rotate the root key and the recovery key
     #[command(subcommand)]
     Keys(cmd::keys::KeysCommand),
-    /// Locked computers: what a thief could open
+    /// Manage the lock, which keeps a server's keys off its disk in case of theft
     #[command(subcommand)]
     Lock(cmd::lock::LockCommand),
-    /// Certificates of the built-in authority
+    /// Manage the certificates of the built-in certificate authority (CA)
     #[command(subcommand)]
     Pki(cmd::pki::PkiCommand),
-    /// Members of the network: who replicates, who votes
+    /// Add, replace and remove nodes, and choose the voters
     #[command(subcommand)]
     Member(cmd::member::MemberCommand),
     /// Tokens with which nodes join
     #[command(subcommand)]
     Token(cmd::token::TokenCommand),
-    /// Rolling upgrades: what each node runs and reads, and the end of one
+    /// Follow and finish a rolling upgrade
     #[command(subcommand)]
     Upgrade(cmd::upgrade::UpgradeCommand),
-    /// Networks that this tool knows
+    /// Saved connections to clusters
     #[command(subcommand)]
     Context(cmd::context::ContextCommand),
     /// Print a completion script for a shell
     Completion(cmd::completion::CompletionArgs),
-    /// Write the runbooks of this network, in Portuguese, from how it is now
+    /// Write emergency runbooks for this cluster's current nodes, in Portuguese
     Runbook(cmd::runbook::RunbookArgs),
     /// Write the man pages of all commands into a directory
     Man(cmd::man::ManArgs),

@@ -14,10 +14,10 @@ const PHRASE_BYTES_MAX: u64 = 4_096;
 
 #[derive(Debug, Args)]
 pub(crate) struct AuthorityArgs {
-    /// Directory of the authority; default: that of the context
+    /// Directory of the certificate authority; default: that of the context
     #[arg(long, value_name = "DIR")]
     pub(crate) dir: Option<PathBuf>,
-    /// File with the paper passphrase, for an encrypted authority; default: ask for it
+    /// File with the recovery key, if the CA is encrypted; default: ask for it
     #[arg(long, value_name = "FILE", env = "PLANTAO_RECOVERY_FILE")]
     recovery_file: Option<PathBuf>,
 }

@@ -379,6 +379,16 @@ fn every_example_is_understood() {
     }
 }
 
+#[test]
+fn a_narrow_terminal_breaks_no_example() {
+    walk(&help::pages(Lang::En), &mut Vec::new(), &mut |command, path| {
+        let page = command.clone().term_width(40).render_help().to_string();
+        for line in examples::all().find(|examples| examples.path == path).unwrap().lines {
+            assert!(page.contains(line), "{page}");
+        }
+    });
+}
+
 /// Commands of this tool in a page: after `$ ` at the beginning of a line, and between backquotes.
 pub(crate) fn commands_in(page: &str) -> Vec<String> {
     let lines = page.lines().filter_map(|line| line.strip_prefix("$ "));

@@ -5,12 +5,24 @@ mod groups;
 
 use crate::args::Cli;
 use crate::examples::{self, Examples};
-use crate::exit::USAGE_CODE;
+use crate::exit::{Exit, USAGE_CODE};
 use clap::{Command, CommandFactory};
-use plantao_text::Lang;
 use plantao_text::help::Frame;
+use plantao_text::{Lang, help_groups};
 use plantao_text_help::{dress, in_words, misunderstood};
 use std::ffi::OsString;
+
+/// Nearly every command can end with these, so only the first page explains them.
+const USUAL_EXITS: [Exit; 8] = [
+    Exit::Done,
+    Exit::Failed,
+    Exit::Usage,
+    Exit::NoLeader,
+    Exit::NotFound,
+    Exit::Denied,
+    Exit::Connect,
+    Exit::Interrupted,
+];
 
 /// Whether a program is to read the answer, before the command line is understood: flag, then environment.
 pub(crate) fn wants_json(arguments: &[OsString]) -> bool {
@@ -70,8 +82,14 @@ fn after(examples: &Examples, words: &Frame, lang: Lang) -> String {
         text.push_str(&format!("  {example}\n"));
     }
     text.push_str(&format!("\n{}:\n", words.exits));
-    for exit in examples.exits {
+    let (usual, special): (Vec<Exit>, Vec<Exit>) =
+        examples.exits.iter().copied().partition(|exit| !examples.path.is_empty() && USUAL_EXITS.contains(exit));
+    for exit in special {
         text.push_str(&format!("  {:>3}  {}\n", exit.code(), exit.meaning(lang)));
+    }
+    if !usual.is_empty() {
+        let codes = Vec::from_iter(usual.iter().map(|exit| exit.code().to_string()));
+        text.push_str(&format!("    {}\n", help_groups::usual_exits(lang, codes.join(", "))));
     }
     if !examples.path.is_empty() {
         text.push_str(&format!("\n{}", words.globals_are));

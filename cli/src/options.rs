@@ -41,10 +41,10 @@ pub(crate) struct Global {
     /// Admin addresses, host:port
     #[arg(long, global = true, env = "PLANTAO_ADMIN_ENDPOINTS", value_name = "ADDRESS", value_delimiter = ',')]
     pub(crate) admin_endpoint: Vec<String>,
-    /// Roots to trust, PEM
+    /// Root certificates of the cluster, PEM
     #[arg(long, global = true, env = "PLANTAO_CA", value_name = "FILE")]
     pub(crate) ca: Option<PathBuf>,
-    /// Own certificate, PEM
+    /// Your certificate, PEM
     #[arg(long, global = true, env = "PLANTAO_CERT", value_name = "FILE")]
     pub(crate) cert: Option<PathBuf>,
     /// Key of the certificate, PEM, readable by its owner only
@@ -74,24 +74,24 @@ pub(crate) struct Global {
     /// When colours are used
     #[arg(long, global = true, env = "PLANTAO_COLOR", value_name = "WHEN", value_enum, default_value_t)]
     pub(crate) color: Colour,
-    /// Longest wait for an answer, in seconds
+    /// Timeout for an answer, in seconds
     #[arg(long, global = true, env = "PLANTAO_TIMEOUT", value_name = "SEC", default_value_t = 30,
         value_parser = clap::value_parser!(u64).range(1..=540))]
     pub(crate) timeout: u64,
-    /// Read what the nearest node has, even without a leader
+    /// Read from the nearest node, even without a leader; the data may be stale
     #[arg(long, global = true, env = "PLANTAO_STALE", action = ArgAction::SetTrue)]
     pub(crate) stale: bool,
     /// With --stale: refuse an answer older than this, in seconds
     #[arg(long, global = true, env = "PLANTAO_STALENESS_MAX", value_name = "SEC",
         value_parser = clap::value_parser!(u32).range(1..=4_000_000))]
     pub(crate) staleness_max: Option<u32>,
-    /// Accept provisional work while the unit's node is cut off; such a write ends with exit code 13
+    /// If the unit's node is cut off, save the write on that node only (provisional) and exit with code 13
     #[arg(long, global = true, env = "PLANTAO_PROVISIONAL", action = ArgAction::SetTrue)]
     pub(crate) provisional: bool,
     /// Never ask; fail where an answer would be needed
     #[arg(long, global = true, env = "PLANTAO_NO_INPUT", action = ArgAction::SetTrue)]
     pub(crate) no_input: bool,
-    /// No messages but errors
+    /// Print no messages except errors
     #[arg(long, short = 'q', global = true, env = "PLANTAO_QUIET", action = ArgAction::SetTrue)]
     pub(crate) quiet: bool,
 }
@@ -99,10 +99,10 @@ pub(crate) struct Global {
 /// Options of commands that change something: they make a repetition harmless.
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct Write {
-    /// Repeat the request with this id: it is done at most once
+    /// Retry the request with this id; the cluster applies it at most once
     #[arg(long, value_name = "UUID")]
     pub(crate) request_id: Option<Id>,
-    /// Last instant at which it may be done; when repeating, as the first try said
+    /// Deadline of the request; when retrying, use the one that the first attempt printed
     #[arg(long, value_name = "TIME")]
     pub(crate) not_after: Option<String>,
 }

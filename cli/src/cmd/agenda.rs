@@ -51,7 +51,7 @@ pub(crate) enum AgendaCommand {
     Cancel(StepArgs),
     /// The patient did not come; its time is free again
     NoShow(StepArgs),
-    /// Take a no-show back, if the slot is still free
+    /// Undo a no-show, if the slot is still free
     Reopen(StepArgs),
 }
 
@@ -132,10 +132,10 @@ struct SlotArgs {
     /// Start: RFC 3339, or 2026-11-24 14:45 in the unit's zone
     #[arg(long, value_name = "TIME")]
     start: String,
-    /// End, the first instant after
+    /// End time (exclusive)
     #[arg(long, value_name = "TIME")]
     end: String,
-    /// Overlap on purpose (encaixe), for this reason
+    /// Overbook the slot on purpose (encaixe), for this reason
     #[arg(long, value_name = "REASON")]
     encaixe: Option<String>,
 }
@@ -165,10 +165,10 @@ pub(crate) struct BookArgs {
     patient: String,
     #[command(flatten)]
     slot: SlotArgs,
-    /// Own id for the new object: UUID or label
+    /// An id of your choice for the new object: UUID or label
     #[arg(long, value_name = "ID")]
     id: Option<String>,
-    /// Document to keep byte by byte, at most 16 KiB
+    /// Document to store unchanged, at most 16 KiB
     #[arg(long, value_name = "FILE")]
     document: Option<PathBuf>,
     #[command(flatten)]
@@ -197,7 +197,7 @@ pub(crate) struct StepArgs {
     /// Version that you saw; refused when it is not the current one
     #[arg(long, value_name = "N")]
     seen_version: u32,
-    /// Why
+    /// The reason
     #[arg(long, default_value = "", hide_default_value = true)]
     reason: String,
     #[command(flatten)]

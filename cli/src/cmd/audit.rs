@@ -25,7 +25,7 @@ const PAGE: u32 = 500;
 pub(crate) enum AuditCommand {
     /// List entries, oldest first
     List(ListArgs),
-    /// Recompute the chain of the trail on a node
+    /// Verify the hash chain of the audit trail on a node
     Verify,
     /// Who saw or changed a patient's data, by name
     Who(who::WhoArgs),
@@ -102,7 +102,7 @@ pub(crate) struct ListArgs {
     /// From this entry on
     #[arg(long, value_name = "SEQUENCE", default_value_t = 0, hide_default_value = true)]
     from: u64,
-    /// At most this many
+    /// Show at most this many
     #[arg(long, value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=100_000))]
     limit: u32,
     /// About this patient
@@ -114,7 +114,7 @@ pub(crate) struct ListArgs {
     /// Of this unit
     #[arg(long, value_name = "UNIT")]
     unit: Option<String>,
-    /// By this actor (digest of the identity)
+    /// By this actor (the id of the identity)
     #[arg(long, value_name = "UUID")]
     actor: Option<Id>,
 }

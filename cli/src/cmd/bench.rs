@@ -48,16 +48,16 @@ impl From<KindArg> for BenchKind {
 /// What, and how much of it.
 #[derive(Debug, Args)]
 pub(crate) struct BenchArgs {
-    /// What is done over and over
+    /// The workload to measure
     #[arg(value_enum)]
     kind: KindArg,
-    /// Programs at once
+    /// Number of concurrent clients
     #[arg(long, value_name = "N", default_value_t = 64, value_parser = clap::value_parser!(u32).range(1..=4_096))]
     clients: u32,
-    /// Seconds measured
+    /// Duration of the measurement, in seconds
     #[arg(long, value_name = "SEC", default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=3_600))]
     seconds: u64,
-    /// Seconds of warming up before
+    /// Warm-up before the measurement, in seconds
     #[arg(long, value_name = "SEC", default_value_t = 1, value_parser = clap::value_parser!(u64).range(0..=600))]
     warmup: u64,
     /// Size of a record's document, in bytes

@@ -31,16 +31,16 @@ pub(crate) enum ComplianceCommand {
 /// How thoroughly, and what becomes of it.
 #[derive(Debug, Args)]
 pub(crate) struct ProofArgs {
-    /// Random chunks that each holder must prove to have (460 find a loss of 1 % with 99 %)
+    /// Number of random chunks that each node must prove to hold (460 detect a loss of 1 % in 99 of 100 runs)
     #[arg(long, value_name = "N", default_value_t = 460, value_parser = clap::value_parser!(u32).range(1..=4_096))]
     challenge: u32,
-    /// Oldest check that counts, in days
+    /// A copy counts only if it was verified within this many days
     #[arg(long, value_name = "DAYS", default_value_t = 45, value_parser = clap::value_parser!(u64).range(1..=3_660))]
     check_age: u64,
     /// Write the report as JSON to this file
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
-    /// Sign the report with this key (see pki report-key); the signature is written to the report's file and .sig
+    /// Sign the report with this key (see pki report-key); the signature goes into a .sig file beside the report
     #[arg(long, value_name = "KEY", requires = "report")]
     sign: Option<PathBuf>,
 }

@@ -87,13 +87,13 @@ pub(crate) struct GrantArgs {
     /// Valid until (default: without end)
     #[arg(long, value_name = "TIME")]
     until: Option<String>,
-    /// Signed document to keep byte by byte; a file above 48 KiB is kept as with --term; - is the standard input
+    /// Signed document to store unchanged; a file above 48 KiB is stored as with --term; - is the standard input
     #[arg(long, value_name = "FILE", required_unless_present = "term")]
     document: Option<PathBuf>,
-    /// Signed term of any size, such as a scanned PDF; it becomes a document in the chart
+    /// Signed consent form of any size, such as a scanned PDF; it becomes a document in the chart
     #[arg(long, value_name = "FILE")]
     term: Option<PathBuf>,
-    /// Own id for the new object: UUID or label
+    /// An id of your choice for the new object: UUID or label
     #[arg(long, value_name = "ID")]
     id: Option<String>,
     #[command(flatten)]
@@ -108,7 +108,7 @@ pub(crate) struct RevokeArgs {
     /// Version that you saw; refused when it is not the current one
     #[arg(long, value_name = "N")]
     seen_version: u32,
-    /// Why
+    /// The reason
     #[arg(long)]
     reason: String,
     #[command(flatten)]

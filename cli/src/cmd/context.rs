@@ -28,7 +28,7 @@ use tokio::time::{Instant, sleep};
 const PORT_TIME_MAX: Duration = Duration::from_secs(3);
 const RETRY_PAUSE: Duration = Duration::from_millis(500);
 
-/// Networks that this tool knows.
+/// Saved connections to clusters.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ContextCommand {
     /// List contexts
@@ -40,7 +40,7 @@ pub(crate) enum ContextCommand {
     },
     /// Add a context from --cluster, --endpoint, --ca, --cert and --key
     Add(AddArgs),
-    /// Give this computer an operator's access, from the authority and one node's address
+    /// Give this computer operator access, using the CA drive and one node's address
     Setup(SetupArgs),
     /// Remove a context; certificates and keys stay
     Rm {
@@ -59,7 +59,7 @@ pub(crate) struct SetupArgs {
     /// Name or IP address of any node
     #[arg(value_name = "HOST")]
     host: SubjectName,
-    /// Its port for programs
+    /// The node's TCP port for programs
     #[arg(long, value_name = "N", default_value_t = Ports::FIRST)]
     port: u16,
     /// Name of this computer in the certificate (default: its host name)
@@ -74,13 +74,13 @@ pub(crate) struct SetupArgs {
 pub(crate) struct AddArgs {
     /// The context
     name: String,
-    /// What prompts call this network, such as PRODUÇÃO
+    /// The label of this cluster in confirmation prompts, such as PRODUÇÃO
     #[arg(long, default_value = "", hide_default_value = true)]
     label: String,
-    /// Certificate for the admin plane (default: --cert)
+    /// Certificate for the admin API (default: --cert)
     #[arg(long, value_name = "FILE", requires = "admin_key")]
     admin_cert: Option<PathBuf>,
-    /// Key for the admin plane (default: --key)
+    /// Key for the admin API (default: --key)
     #[arg(long, value_name = "FILE", requires = "admin_cert")]
     admin_key: Option<PathBuf>,
     /// Replace a context of the same name

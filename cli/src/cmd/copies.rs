@@ -28,7 +28,7 @@ pub(crate) struct CopiesArgs {
     /// Of this image
     #[arg(long, value_name = "IMAGE")]
     image: Option<Id>,
-    /// Of everything of this kind
+    /// Show the copies of all data of this kind
     #[arg(long, value_enum)]
     module: Option<CopiesModule>,
 }

@@ -21,7 +21,7 @@ const PAUSE: Duration = Duration::from_millis(200);
 /// For how long.
 #[derive(Debug, Args)]
 pub(crate) struct DigestArgs {
-    /// Longest wait for a common index, in seconds
+    /// How long to wait for the nodes to reach the same log index, in seconds
     #[arg(long, value_name = "SEC", default_value_t = 15, value_parser = clap::value_parser!(u64).range(0..=3_600))]
     wait: u64,
 }

@@ -25,7 +25,7 @@ pub(crate) enum UnitCommand {
     Add(add::UnitArgs),
     /// Give a unit another name
     Rename(change::RenameArgs),
-    /// Take a unit out of use; the past stays
+    /// Deactivate a unit; its past data is kept
     Retire(change::RetireArgs),
     /// Set the time zone of a unit's agenda
     Zone(add::ZoneArgs),
@@ -40,7 +40,7 @@ pub(crate) enum PractitionerCommand {
     Add(add::InUnitArgs),
     /// Give a professional another name
     Rename(change::RenameArgs),
-    /// Take a professional out of use; the past stays
+    /// Deactivate a professional; their past data is kept
     Retire(change::RetireArgs),
 }
 
@@ -53,7 +53,7 @@ pub(crate) enum RoomCommand {
     Add(add::InUnitArgs),
     /// Give a room another name
     Rename(change::RenameArgs),
-    /// Take a room out of use; the past stays
+    /// Deactivate a room; its past data is kept
     Retire(change::RetireArgs),
 }
 

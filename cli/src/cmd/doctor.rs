@@ -43,7 +43,7 @@ const PAIRS_SHOWN_MAX: usize = 10;
 /// How much.
 #[derive(Debug, Args)]
 pub(crate) struct DoctorArgs {
-    /// Also show what is fine
+    /// Also show the checks that passed
     #[arg(long)]
     all: bool,
 }

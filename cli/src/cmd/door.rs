@@ -1,4 +1,4 @@
-//! `plantao door open|close|show`: the way through which staff and programs reach another unit.
+//! `plantao gateway open|close|show`: the way through which staff and programs reach another unit.
 
 use super::status;
 use crate::exit::Exit;
@@ -20,27 +20,27 @@ const FILE_BYTES_MAX: u64 = 16 << 10;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum DoorCommand {
-    /// Open the door at the off-site node, or check and change it; accepts the terms of the certificate authority
+    /// Open the gateway on the off-site node, or check and change it; accepts the ACME provider's terms of service
     Open(OpenArgs),
-    /// Close its ports and forget all browsers
+    /// Close the gateway's TCP ports and forget all enrolled browsers
     Close {
-        /// Do not ask
+        /// Do not ask for confirmation
         #[arg(long)]
         yes: bool,
     },
-    /// Show whether each unit's staff could go on without its computer
+    /// Show whether each unit's staff could keep working without its server
     Show,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct OpenArgs {
-    /// A DNS name of its own that leads to the off-site node; this and all other settings stay unless you give them
+    /// A DNS name only for the gateway, pointing to the off-site node; settings that you omit stay as they are
     #[arg(value_name = "NAME")]
     name: Option<String>,
-    /// Also give programs one address
+    /// Also let API clients use the gateway
     #[arg(long)]
     programs: bool,
-    /// Close the address for programs
+    /// Close the gateway to API clients
     #[arg(long, conflicts_with = "programs")]
     no_programs: bool,
     /// Do not require the CAA record. A person who controls the off-site node could then read passwords

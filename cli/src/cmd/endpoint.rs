@@ -21,10 +21,10 @@ use std::time::Duration;
 /// Of whom, and which.
 #[derive(Debug, Args)]
 pub(crate) struct EndpointArgs {
-    /// The leader, or one that reads go to
+    /// Which node: the leader, or one for reads
     #[arg(long, value_enum)]
     role: EndpointRole,
-    /// Which listener's address
+    /// Which address: that of the public API or of the admin API
     #[arg(long, value_enum, default_value = "public")]
     plane: EndpointPlane,
 }
@@ -32,18 +32,18 @@ pub(crate) struct EndpointArgs {
 /// What the node is to be.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum EndpointRole {
-    /// Takes writes without a way round
+    /// The leader, which takes writes without forwarding them
     Leader,
-    /// Serves content, and does not lead where another can
+    /// A node that serves reads; not the leader, if possible
     Reader,
 }
 
 /// Which listener.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum EndpointPlane {
-    /// For programs
+    /// The public API, for programs
     Public,
-    /// For operators
+    /// The admin API, for operators
     Admin,
 }
 

@@ -21,10 +21,10 @@ const WAITING_MAX: usize = 256;
 /// How long.
 #[derive(Debug, Args)]
 pub(crate) struct EventsArgs {
-    /// Go on as it happens
+    /// Keep running and print new events
     #[arg(long, short = 'f')]
     follow: bool,
-    /// End after this many events
+    /// Exit after this many events
     #[arg(long, value_name = "N")]
     count: Option<u64>,
 }

@@ -20,13 +20,13 @@ const GAVE_UP: [u32; 2] = [2606, 2607];
 /// To whom, and why.
 #[derive(Debug, Args)]
 pub(crate) struct FailoverArgs {
-    /// Node that is to lead: name or number
+    /// The new leader: name or number
     #[arg(long, value_name = "NODE")]
     to: String,
-    /// Why, for the history: shown to every operator, so no name of a person
+    /// The reason, for the history of leaders; all operators see it, so name no person
     #[arg(long, value_name = "TEXT")]
     reason: Option<String>,
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
 }

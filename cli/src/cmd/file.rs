@@ -25,9 +25,9 @@ use std::path::{Path, PathBuf};
 /// Documents.
 #[derive(Debug, Subcommand)]
 pub(crate) enum FileCommand {
-    /// Store a document of any kind, up to 2 GiB; ends when it is durable on two sites
+    /// Store a document of any kind, up to 2 GiB; waits until two sites have it
     Put(put::PutArgs),
-    /// Read a document into a file; audited
+    /// Download a document; the read is audited
     Get(GetArgs),
     /// List the documents of a patient or of a unit; audited
     List(ListArgs),
@@ -48,7 +48,7 @@ pub(crate) struct GetArgs {
     /// File to write; - is the standard output
     #[arg(long, value_name = "FILE")]
     out: PathBuf,
-    /// Replace files that are there
+    /// Overwrite existing files
     #[arg(long)]
     force: bool,
 }
@@ -63,7 +63,7 @@ pub(crate) struct ListArgs {
     /// Unit
     #[arg(long, value_name = "UNIT", group = "owner")]
     unit: Option<String>,
-    /// Those that were withdrawn or removed; for a patient, images too
+    /// List withdrawn or removed documents instead; for a patient, images too
     #[arg(long, visible_alias = "removed")]
     withdrawn: bool,
     /// Newest first
@@ -86,7 +86,7 @@ pub(crate) struct OneFile {
 pub(crate) struct WithdrawArgs {
     #[command(flatten)]
     one: OneFile,
-    /// Why
+    /// The reason
     #[arg(long)]
     reason: String,
 }

@@ -27,10 +27,10 @@ const ROW_DELAY_MS_MAX: i64 = 2_000;
 /// Which.
 #[derive(Debug, Args)]
 pub(crate) struct HistoryArgs {
-    /// Only changes since this time, or of the last 3d
+    /// Only changes of leader since this time, or within a period such as 3d
     #[arg(long, value_name = "TIME")]
     since: Option<String>,
-    /// At most this many, the latest first
+    /// Show at most this many, newest first
     #[arg(short = 'n', long, value_name = "COUNT", default_value_t = 100,
         value_parser = clap::value_parser!(u32).range(1..=1_000))]
     limit: u32,

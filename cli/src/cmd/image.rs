@@ -44,9 +44,9 @@ const CODE_NO_THUMBNAIL: u32 = 1628;
 /// Clinical images.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ImageCommand {
-    /// Store images; ends when each is durable on two sites
+    /// Store images; waits until two sites have each
     Put(PutArgs),
-    /// Read images into files named by their ids; audited
+    /// Download images into files named by their ids; the read is audited
     Get(GetArgs),
     /// List a patient's images
     List(OfPatient),
@@ -80,28 +80,28 @@ pub(crate) struct PutArgs {
     /// Kind, such as before, after or exam: letters and digits
     #[arg(long, default_value = KIND)]
     kind: String,
-    /// Appointment at which it was taken
+    /// Appointment at which the image was taken
     #[arg(long, value_name = "APPOINTMENT")]
     visit: Option<String>,
     /// When it was taken (default: the date of the camera or the device, else when the file was last changed)
     #[arg(long, value_name = "TIME")]
     taken: Option<String>,
-    /// Own id for the new object: UUID or label
+    /// An id of your choice for the new object: UUID or label
     #[arg(long, value_name = "ID")]
     id: Option<String>,
-    /// Remarks to keep sealed with the images; - is the standard input
+    /// Remarks, stored encrypted with the images; - is the standard input
     #[arg(long, value_name = "TEXT")]
     remarks: Option<String>,
-    /// Keep the names of the files, sealed
+    /// Also store the file names, encrypted
     #[arg(long)]
     keep_names: bool,
     /// Store DICOM files although their header names another person
     #[arg(long)]
     ignore_dicom_patient: bool,
-    /// Images at once
+    /// Number of images to transfer in parallel
     #[arg(long, value_name = "N", default_value_t = 4, value_parser = clap::value_parser!(u8).range(1..=32))]
     at_once: u8,
-    /// Longest wait without progress, also for the second site, in seconds
+    /// Timeout without progress, including the copy to a second site, in seconds
     #[arg(long, value_name = "SEC", default_value_t = 600, value_parser = clap::value_parser!(u64).range(1..=86_400))]
     wait: u64,
 }
@@ -115,13 +115,13 @@ pub(crate) struct GetArgs {
     /// Directory for the files; - writes the bytes of one image to the standard output
     #[arg(long, value_name = "DIR", default_value = ".")]
     out: PathBuf,
-    /// The small JPEG instead of the original
+    /// The thumbnail instead of the original
     #[arg(long)]
     thumbnail: bool,
     /// Only these bytes, both ends included, from 0: 0-1023, or 1024- up to the end
     #[arg(long, value_name = "FIRST-LAST", value_parser = range)]
     range: Option<(u64, u64)>,
-    /// Replace files that are there
+    /// Overwrite existing files
     #[arg(long)]
     force: bool,
 }

@@ -27,10 +27,10 @@ pub(crate) struct OfNode {
 /// Why, and whether to ask.
 #[derive(Debug, Args)]
 pub(crate) struct Consent {
-    /// Why: shown to every operator, so no name of a person
+    /// The reason; all operators see it, so name no person
     #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
     reason: String,
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
 }
@@ -38,7 +38,7 @@ pub(crate) struct Consent {
 /// Until when, why, and whether to ask.
 #[derive(Debug, Args)]
 pub(crate) struct Until {
-    /// When it ends by itself, a time or 2h: at most 24 hours ahead
+    /// When it ends automatically: a time, or a delay such as 2h; at most 24 hours ahead
     #[arg(long, value_name = "TIME")]
     until: String,
     #[command(flatten)]
@@ -52,7 +52,7 @@ pub(crate) struct PreferArgs {
     /// Node: name or number
     #[arg(value_name = "NODE")]
     node: Option<String>,
-    /// On any node with the root key
+    /// Remove the preference: any node with the root key may lead
     #[arg(long)]
     none: bool,
     #[command(flatten)]
@@ -62,20 +62,20 @@ pub(crate) struct PreferArgs {
 /// One node.
 #[derive(Debug, Subcommand)]
 pub(crate) enum NodeCommand {
-    /// Keep a node from leading and send programs elsewhere; its data stays
+    /// Drain a node for maintenance: it does not lead, programs use other nodes, and its data stays
     Drain(OfNode),
     /// Let a drained node lead and serve again
     Undrain(OfNode),
-    /// Say on which node the lead belongs
+    /// Choose the preferred leader
     Prefer(PreferArgs),
 }
 
-/// Work on the network.
+/// Start or end a maintenance window.
 #[derive(Debug, Subcommand)]
 pub(crate) enum MaintenanceCommand {
-    /// Say that somebody works on the network: nothing is done by itself that can wait
+    /// Start a maintenance window, which postpones automatic tasks that can wait
     Start(Until),
-    /// Say that the work is done
+    /// End the maintenance window
     Stop(Consent),
 }
 

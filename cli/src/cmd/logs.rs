@@ -15,10 +15,10 @@ pub(crate) struct LogsArgs {
     /// The node's name or number
     #[arg(value_name = "NODE")]
     node: String,
-    /// Show the log of the node's page instead
+    /// Show the log of the node's web app instead
     #[arg(long)]
     page: bool,
-    /// How many of the last lines
+    /// Number of lines to show, from the end
     #[arg(long, short = 'n', value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=1_000))]
     lines: u32,
 }

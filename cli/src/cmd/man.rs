@@ -15,10 +15,10 @@ use std::path::PathBuf;
 /// Where to.
 #[derive(Debug, Args)]
 pub(crate) struct ManArgs {
-    /// Directory for the pages; made where it is missing
+    /// Directory for the pages; created if it is missing
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
-    /// Replace pages that are there
+    /// Overwrite existing pages
     #[arg(long)]
     force: bool,
 }

@@ -19,10 +19,10 @@ pub(crate) struct MonthlyArgs {
     /// The backup disks or buckets
     #[arg(value_name = "DIR", required = true)]
     places: Vec<String>,
-    /// Also replay each copy as a restore would. Needs the paper, and plantaod on this computer
+    /// Also replay each copy as a restore would. Needs the recovery key, and plantaod on this computer
     #[arg(long)]
     ask_paper: bool,
-    /// File with the paper passphrase: also replay the copy as a restore would. Needs plantaod on this computer
+    /// File with the recovery key: also replay the copy as a restore would. Needs plantaod on this computer
     #[arg(long, value_name = "FILE", conflicts_with = "ask_paper")]
     recovery_file: Option<String>,
     /// Accept a plain folder on this computer's own disk where a disk is expected
@@ -31,7 +31,7 @@ pub(crate) struct MonthlyArgs {
     /// Write the report as JSON to this file
     #[arg(long, value_name = "FILE")]
     report: Option<String>,
-    /// Sign the report with this key (see pki report-key); the signature is written to the report's file and .sig
+    /// Sign the report with this key (see pki report-key); the signature goes into a .sig file beside the report
     #[arg(long, value_name = "KEY", requires = "report")]
     sign: Option<String>,
 }

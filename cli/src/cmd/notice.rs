@@ -24,7 +24,7 @@ const UNKNOWN_FIELD: u32 = 1402;
 pub(crate) enum NoticeCommand {
     /// Change the mail server, the recipients or the contact; the rest stays
     Set(SetArgs),
-    /// Show the settings, and messages that wait
+    /// Show the e-mail settings and the unsent messages
     Show,
     /// Send one message from each node now
     Test {
@@ -35,9 +35,9 @@ pub(crate) enum NoticeCommand {
         #[arg(long, value_name = "NODE")]
         node: Option<String>,
     },
-    /// Stop the warnings about a web page that was turned off on purpose
+    /// Stop the warnings about a web app that was turned off on purpose
     RetirePage {
-        /// The node that the page used
+        /// The node that the web app used
         #[arg(value_name = "NODE")]
         node: String,
     },
@@ -70,7 +70,7 @@ pub(crate) struct SetArgs {
     /// Whom to call, in e-mails and on the status page
     #[arg(long, value_name = "TEXT")]
     contact: Option<String>,
-    /// URL of an outside monitor, which the leader calls every two minutes; off removes it
+    /// URL of an external monitor, which the leader pings every two minutes; off removes it
     #[arg(long, value_name = "URL", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     monitor: Option<String>,
     /// Stop sending e-mail, and forget the server and the recipients

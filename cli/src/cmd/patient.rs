@@ -55,7 +55,7 @@ pub(crate) enum PatientCommand {
     Register(RegisterArgs),
     /// Correct a patient's data, as a new version
     Amend(AmendArgs),
-    /// Join two registrations of one person
+    /// Merge two registrations of the same patient
     Merge(MergeArgs),
 }
 
@@ -83,7 +83,7 @@ pub(crate) struct RegisterArgs {
     /// Unit that registers
     #[arg(long, value_name = "UNIT")]
     unit: String,
-    /// Own id for the new object: UUID or label
+    /// An id of your choice for the new object: UUID or label
     #[arg(long, value_name = "ID")]
     id: Option<String>,
     #[command(flatten)]
@@ -114,10 +114,10 @@ pub(crate) struct MergeArgs {
     /// The registration that stays
     #[arg(long, value_name = "PATIENT")]
     into: String,
-    /// Separate them again
+    /// Undo the merge
     #[arg(long)]
     undo: bool,
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
     #[command(flatten)]
@@ -149,7 +149,7 @@ pub(crate) struct Who {
     /// Date of birth, YYYY-MM-DD or DD/MM/YYYY
     #[arg(long, value_name = "DATE")]
     birth_date: Option<String>,
-    /// Document to keep byte by byte, at most 48 KiB
+    /// Document to store unchanged, at most 48 KiB
     #[arg(long, value_name = "FILE")]
     document: Option<PathBuf>,
 }

@@ -37,7 +37,7 @@ pub(crate) struct PendingArgs {
 
 #[derive(Debug, Subcommand)]
 enum PendingCommand {
-    /// Show both sides of a pending item; the read is audited
+    /// Show a pending item and the data that it conflicts with; the read is audited
     Show {
         /// The item: id or beginning of the id
         #[arg(value_name = "ID")]
@@ -49,7 +49,7 @@ enum PendingCommand {
     Discard {
         #[command(flatten)]
         which: Which,
-        /// Do not ask
+        /// Do not ask for confirmation
         #[arg(long)]
         yes: bool,
     },
@@ -60,7 +60,7 @@ struct Which {
     /// The item: id or beginning of the id
     #[arg(value_name = "ID")]
     item: String,
-    /// Number of requests that you saw in the item; refused when it has grown
+    /// Number of requests that you saw in the item; the command fails if there are more now
     #[arg(long, value_name = "N")]
     seen_count: Option<u32>,
     #[command(flatten)]
@@ -83,7 +83,7 @@ struct ApplyArgs {
     /// Another room
     #[arg(long, value_name = "ROOM")]
     room: Option<String>,
-    /// Overlap on purpose (encaixe), for this reason
+    /// Overbook the slot on purpose (encaixe), for this reason
     #[arg(long, value_name = "REASON", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     encaixe: Option<String>,
 }

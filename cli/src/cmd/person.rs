@@ -19,9 +19,9 @@ use plantao_text::remarks;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum PersonCommand {
-    /// Who may do what
+    /// List the people and their roles
     List {
-        /// Only those whose review is due: each quarter, and after a restore
+        /// Only people whose access is due for review: each quarter, and after a restore
         #[arg(long)]
         due: bool,
     },
@@ -36,23 +36,23 @@ pub(crate) enum PersonCommand {
         #[arg(long, required = true, value_name = "ROLE", value_delimiter = ',')]
         #[arg(value_parser = crate::options::role_of_person())]
         role: Vec<Kind>,
-        /// Where; default: the whole network
+        /// The person's units; default: all
         #[arg(long, value_name = "UNIT", value_delimiter = ',')]
         unit: Vec<String>,
     },
     /// Change a person's name, roles, units or column in the agenda
     Change(ChangeArgs),
-    /// Agree to another person's invitation, reset or change of roles
+    /// Confirm an invitation, reset or change of roles that another person made
     Confirm(Login),
-    /// Drop a change of roles or units that waits for a second person
+    /// Reject a change of roles or units that awaits a second person's confirmation
     Decline(Login),
-    /// End password and second factor, and print a new link
+    /// Reset the password and second factor, and print a new invitation link
     Reset(Login),
     /// End a person's access
     End {
         #[command(flatten)]
         who: Login,
-        /// Do not ask
+        /// Do not ask for confirmation
         #[arg(long)]
         yes: bool,
     },
@@ -79,7 +79,7 @@ pub(crate) struct ChangeArgs {
     /// All units from now on, separated by commas
     #[arg(long, group = "what", value_name = "UNIT", value_delimiter = ',')]
     unit: Vec<String>,
-    /// The whole network instead of some units
+    /// Give access to all units
     #[arg(long, group = "what", conflicts_with = "unit")]
     all_units: bool,
     /// The professional whose column in the agenda is this person's

@@ -26,43 +26,43 @@ use std::path::PathBuf;
 use std::str::FromStr;
 use std::time::SystemTime;
 
-/// Certificates of the built-in authority.
+/// Manage the certificates of the built-in certificate authority (CA).
 #[derive(Debug, Subcommand)]
 pub(crate) enum PkiCommand {
-    /// Make the authority of a new network
+    /// Create the certificate authority of a new cluster
     Init {
-        /// Directory of the authority
+        /// Directory of the certificate authority
         #[arg(long, value_name = "DIR")]
         dir: PathBuf,
-        /// Short name of the network: a-z, 0-9 and the hyphen
+        /// Short name of the cluster: a-z, 0-9 and the hyphen
         #[arg(long, value_name = "NAME")]
         network: String,
     },
     /// Issue a certificate for a node, a person or a program
     Issue(issue::IssueArgs),
-    /// Let a certificate work again that lapsed for lack of use
+    /// Reactivate a certificate that was suspended for lack of use
     Admit(leases::AdmitArgs),
-    /// Renew certificates, from two thirds of their life on
+    /// Renew certificates that have passed two thirds of their validity
     Renew(renew::RenewArgs),
-    /// Take a certificate back before its end
+    /// Revoke a certificate before it expires
     Revoke(revoke::RevokeArgs),
-    /// Sign the lists by which nodes know what was taken back
+    /// Sign the certificate revocation lists for the nodes
     Crl(revoke::CrlArgs),
-    /// Change the root of the network, in three steps, without a pause
+    /// Rotate the CA's root certificate in three steps, without downtime
     #[command(subcommand)]
     RotateCa(rotate::RotateCommand),
-    /// Make a key that signs reports, and the file by which others verify them
+    /// Create a key pair for signing and verifying reports
     ReportKey {
-        /// File of the key; the public half is written beside it as FILE.pub
+        /// File for the private key; the public key is written beside it as FILE.pub
         #[arg(value_name = "FILE")]
         file: PathBuf,
     },
     /// List issued certificates
     List {
-        /// List what this authority issued; default: what the network knows
+        /// List the certificates that this CA issued; default: those that the cluster knows
         #[arg(long, value_name = "DIR")]
         dir: Option<PathBuf>,
-        /// Only those in use whose renewal is due
+        /// Only certificates that are in use and due for renewal
         #[arg(long)]
         due: bool,
     },

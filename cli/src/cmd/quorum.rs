@@ -14,12 +14,12 @@ use plantao_text::{Lang, Say, Word};
 use serde_json::{Map, json};
 use std::collections::BTreeMap;
 
-/// The majority of the voters.
+/// Inspect the quorum, or recover from its loss.
 #[derive(Debug, Subcommand)]
 pub(crate) enum QuorumCommand {
     /// Show who votes, who answers, and what would be lost if the others never came back
     Show,
-    /// Have a survivor that runs go on alone: a majority is gone for good
+    /// Recover the cluster from one running node, after a majority is permanently lost
     Recover(recover::RecoverArgs),
 }
 

@@ -53,7 +53,7 @@ pub(crate) struct WithdrawArgs {
     /// Version that you saw; refused when it is not the current one
     #[arg(long, value_name = "N")]
     seen_version: u32,
-    /// Why
+    /// The reason
     #[arg(long)]
     reason: String,
     /// Bring the record back into the chart
@@ -91,10 +91,10 @@ pub(crate) struct AddArgs {
     /// When it was authored (default: now)
     #[arg(long, value_name = "TIME")]
     authored: Option<String>,
-    /// Document to keep byte by byte, at most 48 KiB; - is the standard input
+    /// Document to store unchanged, at most 48 KiB; - is the standard input
     #[arg(long, value_name = "FILE")]
     document: PathBuf,
-    /// Own id for the new object: UUID or label
+    /// An id of your choice for the new object: UUID or label
     #[arg(long, value_name = "ID")]
     id: Option<String>,
     #[command(flatten)]
@@ -109,10 +109,10 @@ pub(crate) struct AmendArgs {
     /// Version that you saw; refused when it is not the current one
     #[arg(long, value_name = "N")]
     seen_version: u32,
-    /// Why
+    /// The reason
     #[arg(long)]
     reason: String,
-    /// Document to keep byte by byte, at most 48 KiB; - is the standard input
+    /// Document to store unchanged, at most 48 KiB; - is the standard input
     #[arg(long, value_name = "FILE")]
     document: PathBuf,
     #[command(flatten)]

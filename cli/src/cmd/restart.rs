@@ -31,25 +31,25 @@ const PAGES_REPORT_WITHIN: Duration = Duration::from_secs(3);
 
 #[derive(Debug, Args)]
 pub(crate) struct RestartArgs {
-    /// Only this node and its pages; default: all
+    /// Only this node and its web apps; default: all
     #[arg(value_name = "NODE")]
     node: Option<String>,
-    /// Only the pages
+    /// Only the web apps
     #[arg(long)]
     page: bool,
-    /// Only those that have a new program installed
+    /// Only services that have a new version installed
     #[arg(long)]
     outdated: bool,
-    /// Restart this node although the network is not well; writes may stop
+    /// Restart this node even if the cluster is unhealthy; writes may stop
     #[arg(long, requires = "node")]
     force: bool,
-    /// How long each may take to come back, in seconds
+    /// How long each service may take to restart, in seconds
     #[arg(long, value_name = "SEC", default_value_t = 300, value_parser = clap::value_parser!(u64).range(5..=86_400))]
     wait: u64,
     /// Show the order, and restart nothing
     #[arg(long)]
     dry_run: bool,
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
 }

@@ -20,9 +20,9 @@ use serde_json::{Value, json};
 /// The commands about terms and holds.
 #[derive(Debug, Subcommand)]
 pub(crate) enum RetentionCommand {
-    /// List the people whose term is over
+    /// List the people whose retention period is over
     Expired,
-    /// Show how long charts are kept, or the term and holds of one patient
+    /// Show how long charts are kept, or one patient's retention period and legal holds
     Show {
         /// Patient
         patient: Option<String>,
@@ -42,7 +42,7 @@ pub(crate) enum RetentionCommand {
         /// From 20 to 100
         #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(20..=100))]
         years: u32,
-        /// Do not ask
+        /// Do not ask for confirmation
         #[arg(long)]
         yes: bool,
     },

@@ -28,13 +28,13 @@ pub(crate) struct SwitchoverArgs {
     /// Refuse unless this node leads now
     #[arg(long, value_name = "NODE")]
     expect_leader: Option<String>,
-    /// Not now but at this time, or in 2h, if it is safe then
+    /// Schedule the switchover for a time, or after a delay such as 2h; it runs only if it is safe then
     #[arg(long, value_name = "TIME", conflicts_with = "expect_leader")]
     at: Option<String>,
-    /// Why, for the history: shown to every operator, so no name of a person
+    /// The reason, for the history of leaders; all operators see it, so name no person
     #[arg(long, value_name = "TEXT")]
     reason: Option<String>,
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
 }
@@ -52,10 +52,10 @@ pub(crate) struct FailbackArgs {
     /// Refuse unless this node leads now
     #[arg(long, value_name = "NODE")]
     expect_leader: Option<String>,
-    /// Why, for the history: shown to every operator, so no name of a person
+    /// The reason, for the history of leaders; all operators see it, so name no person
     #[arg(long, value_name = "TEXT")]
     reason: Option<String>,
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
 }

@@ -37,16 +37,16 @@ enum TodoCommand {
     Accept {
         /// The item, as the list names it
         id: String,
-        /// Why the clinic lives with it; the manager reads this
+        /// Why the clinic accepts the risk; the manager reads this
         #[arg(long, value_name = "TEXT")]
         reason: String,
     },
-    /// Tick off a step that no node can see
+    /// Mark a manual step as done, because the cluster cannot detect it
     Done {
         /// The item, as the list names it
         id: String,
     },
-    /// Put an accepted risk or a ticked step back on the list
+    /// Put an accepted risk or a step marked as done back on the list
     Reopen {
         /// The item, as the list names it
         id: String,

@@ -15,7 +15,7 @@ const HOUR_MS: u64 = 3_600_000;
 /// Tokens with which nodes join.
 #[derive(Debug, Subcommand)]
 pub(crate) enum TokenCommand {
-    /// Create a token with which one node joins, once
+    /// Create a single-use token with which a node joins
     Create(CreateArgs),
 }
 
@@ -31,7 +31,7 @@ pub(crate) struct CreateArgs {
     /// Hours until it expires
     #[arg(long, value_name = "HOURS", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=168))]
     hours: u64,
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
 }

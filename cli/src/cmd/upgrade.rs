@@ -18,23 +18,23 @@ use serde_json::{Map, json};
 pub(crate) enum UpgradeCommand {
     /// Show the version and format levels of each node, what is missing, and the next command
     Status,
-    /// Raise the format level, for good: older programs do not come back
+    /// Finish the upgrade by raising the data format; older versions can never run again
     Finalize(FinalizeArgs),
 }
 
 /// To where, and why.
 #[derive(Debug, Args)]
 pub(crate) struct FinalizeArgs {
-    /// The level to raise to; default: the newest that every node reads
+    /// The format level to raise to; default: the newest that every node reads
     #[arg(long, value_name = "LEVEL", value_parser = clap::value_parser!(u32).range(2..))]
     to: Option<u32>,
-    /// Why; kept in the network for its operators
+    /// The reason, which the cluster keeps for its operators
     #[arg(long, value_name = "TEXT")]
     reason: String,
-    /// Say whether it would be accepted, and do nothing
+    /// Only check whether the cluster would accept this; change nothing
     #[arg(long)]
     dry_run: bool,
-    /// Do not ask: the network's name once more
+    /// Confirm without a prompt: repeat the cluster's name
     #[arg(long, value_name = "NAME")]
     confirm: Option<String>,
 }

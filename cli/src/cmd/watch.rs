@@ -26,7 +26,7 @@ pub(crate) struct WatchArgs {
     /// Only of this module; may be repeated
     #[arg(long, value_enum, value_name = "MODULE", value_delimiter = ',')]
     module: Vec<ModuleArg>,
-    /// End after this many changes
+    /// Exit after this many changes
     #[arg(long, value_name = "N")]
     count: Option<u64>,
 }

@@ -79,15 +79,15 @@ pub(super) static EXAMPLES: &[Examples] = &[
     of("lock status", "plantao lock status", "plantao lock status --since '2026-11-20 19:00' -o json", LOCK),
     of("lock block", "plantao lock block jardins", "plantao lock block 2 -o json", LOCK),
     of("lock allow", "plantao lock allow jardins", "plantao lock allow 2 -o json", LOCK),
-    of("door", "plantao door show", "plantao door open porta.clinica.example", POLICY),
+    of("gateway", "plantao gateway show", "plantao gateway open acesso.clinica.example", POLICY),
     of(
-        "door open",
-        "plantao door open porta.clinica.example --programs",
-        "plantao door open porta.clinica.example --certificate fullchain.pem --certificate-key privkey.pem",
+        "gateway open",
+        "plantao gateway open acesso.clinica.example --programs",
+        "plantao gateway open acesso.clinica.example --certificate fullchain.pem --certificate-key privkey.pem",
         &[Done, Failed, Usage, NoLeader, Partial, Refused, Denied, Connect, Interrupted],
     ),
-    of("door close", "plantao door close", "plantao door close -o json", POLICY),
-    of("door show", "plantao door show", "plantao door show -o json", MEMBERS),
+    of("gateway close", "plantao gateway close", "plantao gateway close -o json", POLICY),
+    of("gateway show", "plantao gateway show", "plantao gateway show -o json", MEMBERS),
     of("notice", "plantao notice show", "plantao notice test", POLICY),
     of(
         "notice retire-page",
@@ -159,7 +159,7 @@ pub(super) static EXAMPLES: &[Examples] = &[
     of(
         "backup verify",
         "plantao backup verify /media/backup",
-        "plantao backup verify /media/backup --recovery-file papel.txt",
+        "plantao backup verify /media/backup --recovery-file chave.txt",
         &[Done, Failed, Usage, Degraded, Refused, NotFound, Integrity, Busy],
     ),
     of(

@@ -20,22 +20,22 @@ const PROGRESS_EVERY: Duration = Duration::from_secs(2);
 /// Which archives, which time.
 #[derive(Debug, Default, clap::Args)]
 pub(super) struct ArchiveArguments {
-    /// An attached disk, s3://BUCKET/PREFIX, or a node's data directory. Repeat it to replace damaged files.
+    /// A backup disk, s3://BUCKET/PREFIX, or a node's data directory. Further copies supply files that are damaged.
     #[arg(long, value_name = "DIR")]
     pub(super) from: Vec<String>,
-    /// File with the paper passphrase; default: ask for it.
+    /// File with the recovery key. Without it, the command asks for the key, which needs a terminal.
     #[arg(long, value_name = "FILE", required = !std::io::stdin().is_terminal())]
     pub(super) recovery_file: Option<PathBuf>,
-    /// As '2026-12-22 17:55' in the zone of PLANTAO_ZONE or São Paulo, or with an offset. Default: the end of the archive.
+    /// As '2026-12-22 17:55' in the zone of PLANTAO_ZONE or São Paulo, or with an offset. Default: the end of the backup.
     #[arg(long, value_name = "TIME", requires = "from", value_parser = past_time)]
     pub(super) at: Option<i64>,
-    /// The history to read, if the archive holds several. Default: the only one, or ask.
+    /// The timeline to read, if the backup holds several (each restore starts one). Default: the only one, or ask.
     #[arg(long, value_name = "ID", requires = "from")]
     pub(super) history: Option<String>,
     /// Continue without what is damaged in every copy, and list it.
     #[arg(long)]
     pub(super) accept_loss: bool,
-    /// An erasure list from an e-mail or from `plantao erasure save-list`. Its patients do not come back.
+    /// An erasure list from an e-mail or from `plantao erasure save-list`. The patients on it stay erased.
     #[arg(long, value_name = "FILE")]
     pub(super) erasures: Vec<PathBuf>,
 }

@@ -2,6 +2,7 @@
 
 use super::{ConfigArguments, exit};
 use crate::config::address;
+use std::io::{self, Write};
 use std::net::{SocketAddr, ToSocketAddrs};
 use std::process::ExitCode;
 use std::sync::mpsc;
@@ -24,7 +25,10 @@ pub struct CheckConfig {
 #[expect(clippy::print_stdout, clippy::print_stderr, reason = "a command's output")]
 pub fn run(arguments: &CheckConfig) -> ExitCode {
     if arguments.reference {
-        print!("{}", crate::config::reference());
+        if let Err(error) = write_reference(&mut io::stdout()) {
+            eprintln!("plantaod: {error}");
+            return ExitCode::from(exit::FAILED);
+        }
         return ExitCode::SUCCESS;
     }
     let config = match arguments.config.load() {
@@ -45,6 +49,14 @@ pub fn run(arguments: &CheckConfig) -> ExitCode {
     }
     eprintln!("the configuration has {} fault(s):\n  {}", faults.len(), faults.join("\n  "));
     ExitCode::from(exit::USAGE)
+}
+
+/// A reader such as `head` may close the pipe early, which is no failure.
+fn write_reference(out: &mut impl Write) -> io::Result<()> {
+    match write!(out, "{}", crate::config::reference()) {
+        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
+        result => result,
+    }
 }
 
 /// What is found only on a computer: whether others can call this node.
@@ -98,6 +110,13 @@ fn resolves(at: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_closed_pipe_ends_the_reference_quietly() -> io::Result<()> {
+        let (reader, mut writer) = io::pipe()?;
+        drop(reader);
+        write_reference(&mut writer)
+    }
 
     #[test]
     fn an_address_at_which_nobody_finds_this_node_is_a_fault() {

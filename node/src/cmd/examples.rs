@@ -2,15 +2,15 @@
 
 /// Of `plantaod`.
 pub const ROOT: &str = "Examples:
-  plantaod demo                                     a whole network on this machine, until Ctrl-C
-  plantaod run --config /etc/plantao/plantaod.toml  one node
+  plantaod demo                                     # a demo cluster, until Ctrl-C
+  plantaod run --config /etc/plantao/plantaod.toml  # one node
 Exit codes: 0 done, 1 failed, 2 usage or configuration, 9 damage found, 10 a goal was not met";
 
 /// Of `plantaod run`.
 pub const RUN: &str = "Examples:
   plantaod run --config /etc/plantao/plantaod.toml
   plantaod run --config centro/plantaod.toml --set raft.timers=lan --set log.level=debug
-Exit codes: 0 told to stop, and did; 1 it cannot go on safely, a supervisor starts it again; 2 usage or configuration";
+Exit codes: 0 stopped on request; 1 cannot continue safely, and needs a restart; 2 usage or configuration";
 
 /// Of `setup`.
 pub const SETUP: &str = "Examples:
@@ -21,20 +21,20 @@ Exit codes: 0 done, 1 refused or failed, 2 usage";
 
 /// Of `plantaod init`.
 pub const INIT: &str = "Examples:
-  plantaod init --cluster estetica-sul --recovery-file papel.txt
-  plantaod init --config centro/plantaod.toml --cluster estetica-sul --recovery-file /run/papel.txt
+  plantaod init --cluster estetica-sul --recovery-file chave.txt
+  plantaod init --config centro/plantaod.toml --cluster estetica-sul --recovery-file /run/chave.txt
 Exit codes: 0 done, 1 failed, 2 usage or configuration";
 
 /// Of `plantaod join`.
 pub const JOIN: &str = "Examples:
   plantaod join jardins@centro.example:7402/MZXW6YTBOI --host jardins.example
-  plantaod join --peer cofre.example:7402 --token-file token --certificate new.crt --key new.key --recovery-file papel.txt
+  plantaod join --peer cofre.example:7402 --token-file token --certificate new.crt --key new.key --recovery-file chave.txt
 Exit codes: 0 done, 1 refused or failed, 2 usage or configuration";
 
 /// Of `plantaod relay`.
 pub const RELAY: &str = "Examples:
-  plantaod relay ponte/node-3.crt --host cofre.example
-  plantaod relay ponte/node-3.crt --host cofre.example --port 7500 --country BR
+  plantaod relay relay/node-3.crt --host cofre.example
+  plantaod relay relay/node-3.crt --host cofre.example --port 7500 --country BR
 Exit codes: 0 done, 1 refused or failed, 2 usage or configuration";
 
 /// Of `plantaod lock`.
@@ -46,7 +46,7 @@ Exit codes: 0 done, 1 refused or failed, 2 usage or configuration";
 /// Of `plantaod lock card`.
 pub const LOCK_CARD: &str = "Examples:
   plantaod lock card
-  plantaod lock card --card-file /media/pendrive/cartao.txt
+  plantaod lock card --card-file /media/pendrive/codigo.txt
 Exit codes: 0 done, 1 refused or failed, 2 usage or configuration";
 
 /// Of `plantaod lock add`.
@@ -71,13 +71,13 @@ Exit codes: 0 done, 1 refused or failed, 2 usage or configuration";
 pub const CHECK_CONFIG: &str = "Examples:
   plantaod check-config --config /etc/plantao/plantaod.toml
   plantaod check-config --reference
-Exit codes: 0 in order, 2 every fault was told";
+Exit codes: 0 valid, 1 cannot write the output, 2 invalid (all errors are listed)";
 
 /// Of `plantaod probe`.
 pub const PROBE: &str = "Examples:
   plantaod probe --config /etc/plantao/plantaod.toml
   plantaod probe --leader --set listen.metrics=127.0.0.1:7403
-Exit codes: 0 it runs, 1 it does not answer as it must, 2 usage or configuration";
+Exit codes: 0 healthy, 1 unhealthy or no answer, 2 usage or configuration";
 
 /// Of `plantaod inspect`.
 pub const INSPECT: &str = "Examples:
@@ -88,31 +88,31 @@ Exit codes: 0 done, 1 failed, 2 usage or configuration";
 /// Of `plantaod verify`.
 pub const VERIFY: &str = "Examples:
   plantaod verify --config /etc/plantao/plantaod.toml
-  plantaod verify --from /media/backup --recovery-file papel.txt -o json
-Exit codes: 0 whole, 1 failed, 2 usage or configuration, 9 damage found";
+  plantaod verify --from /media/backup --recovery-file chave.txt -o json
+Exit codes: 0 intact, 1 failed, 2 usage or configuration, 9 damage found";
 
 /// Of `plantaod log-copies`.
 pub const LOG_COPIES: &str = "Examples:
   plantaod log-copies centro.json jardins.json cofre.json
   plantaod log-copies -o json centro.json jardins.json cofre.json
-Exit codes: 0 each entry is whole somewhere, 1 failed, 2 usage, 9 an entry is whole nowhere";
+Exit codes: 0 each entry is intact on some node, 1 failed, 2 usage, 9 an entry is intact on no node";
 
 /// Of `plantaod extract`.
 pub const EXTRACT: &str = "Examples:
-  plantaod extract --config cofre/plantaod.toml --recovery-file papel.txt --versions --out documentos
-  plantaod extract --from /media/backup --recovery-file papel.txt --affected --identity julia --since 2026-12-01 --out lista
+  plantaod extract --config cofre/plantaod.toml --recovery-file chave.txt --versions --out documentos
+  plantaod extract --from /media/backup --recovery-file chave.txt --affected --identity julia --since 2026-12-01 --out lista
 Exit codes: 0 done, 1 failed, 2 usage or configuration, 9 something is damaged or missing";
 
 /// Of `plantaod restore`.
 pub const RESTORE: &str = "Examples:
-  plantaod restore --from /media/backup --recovery-file papel.txt
-  plantaod restore --from /media/backup --from s3://clinica/plantao --recovery-file papel.txt --at \"2026-12-22 17:55\"
-Exit codes: 0 done, 1 failed, 2 usage, configuration or a time outside the archive, 9 damaged or foreign files";
+  plantaod restore --from /media/backup --recovery-file chave.txt
+  plantaod restore --from /media/backup --from s3://clinica/plantao --recovery-file chave.txt --at \"2026-12-22 17:55\"
+Exit codes: 0 done, 1 failed, 2 usage, configuration or a time outside the backup, 9 damaged or another cluster's files";
 
 /// Of `plantaod unseal`.
 pub const UNSEAL: &str = "Examples:
   plantaod unseal
-  plantaod unseal --config /etc/plantao/plantaod.toml --recovery-file /media/backup/papel.txt
+  plantaod unseal --config /etc/plantao/plantaod.toml --recovery-file /media/backup/chave.txt
 Exit codes: 0 done, 1 failed, 2 usage or configuration";
 
 /// Of `plantaod quorum`.
@@ -137,7 +137,7 @@ Exit codes: 0 done, 1 refused or failed, 2 not confirmed, usage or configuration
 pub const DEMO: &str = "Examples:
   plantaod demo --dir demonstracao
   plantaod demo --once --json figures.json
-Exit codes: 0 done and all held, 1 failed, 2 usage, 10 a goal was not met, 130 interrupted";
+Exit codes: 0 all checks passed, 1 failed, 2 usage, 10 a goal was not met, 130 interrupted";
 
 /// Of `plantaod completion`.
 pub const COMPLETION: &str = "Examples:

@@ -3,10 +3,21 @@
 use super::exit;
 use clap::error::ErrorKind;
 use clap::{Command, Parser};
-use plantao_text::Lang;
+use plantao_text::{Lang, help_groups as say};
+use plantao_text_help::groups::{self, Group};
 use plantao_text_help::{asked_for, dress, in_words, language, misunderstood};
 use std::ffi::OsString;
 use std::io::{IsTerminal as _, Write as _};
+
+const COMMON: Group = (say::common, "demo setup join move lock check-config");
+
+pub(super) const GROUPS: [Group; 5] = [
+    (say::install, "demo setup join move lock"),
+    (say::emergency, "restore relay quorum extract unseal"),
+    (say::diagnose, "check-config verify inspect log-copies probe"),
+    (say::services, "run unlock init"),
+    (say::tool, "completion man"),
+];
 
 /// Parses the command line, or prints help or an error and ends the process.
 ///
@@ -23,31 +34,40 @@ pub(super) fn parse<T: Parser>() -> T {
     };
     let is_for_people =
         is_help(&english) || std::io::stderr().is_terminal() || words.iter().any(|word| word == "setup");
-    if !language(&words).map_or(is_for_people, |lang| lang == Lang::PtBr) {
+    let lang = language(&words).unwrap_or(if is_for_people { Lang::PtBr } else { Lang::En });
+    if lang == Lang::En && !is_help(&english) {
         english.exit();
     }
-    let fail = |words: &[OsString]| portuguese(T::command()).try_get_matches_from(words).err();
+    let fail = |words: &[OsString]| {
+        let mut command = pages(T::command(), lang);
+        if !words.iter().any(|word| word == "--help") {
+            let page = groups::short_page(&command, COMMON, lang);
+            command = command.override_help(page);
+        }
+        command.try_get_matches_from(words).err()
+    };
     let error = fail(&words).and_then(|error| match asked_for(&words, &error) {
         Some(words) => fail(&words),
         None => Some(error),
     });
     let error = error.unwrap_or(english);
-    if is_help(&error) || error.kind() == ErrorKind::DisplayVersion {
+    if lang == Lang::En || is_help(&error) || error.kind() == ErrorKind::DisplayVersion {
         error.exit();
     }
     let _ = writeln!(std::io::stderr(), "plantaod: {}", misunderstood(&error));
     std::process::exit(exit::USAGE.into())
 }
 
-/// The tree in Portuguese. Examples and exit codes are translated line by line.
-pub(super) fn portuguese(command: Command) -> Command {
+/// The tree in a language. Examples and exit codes are translated line by line.
+pub(super) fn pages(command: Command, lang: Lang) -> Command {
     let line = |english: &str| {
         let text = english.trim_start();
-        english.replace(text, Lang::PtBr.translated(text).unwrap_or(text))
+        english.replace(text, lang.translated(text).unwrap_or(text))
     };
-    let mut command = dress(command, Lang::PtBr, &|_, command| {
+    let mut command = dress(command, lang, &|_, command| {
         Some(command.get_after_help()?.to_string().lines().map(line).collect::<Vec<_>>().join("\n"))
     });
     command.build();
-    in_words(command, Lang::PtBr)
+    let template = groups::template(&command, &GROUPS, lang);
+    in_words(command.help_template(template), lang)
 }

@@ -36,10 +36,10 @@ const NO_ROOT_SLOT: &str = "slots.root is not configured: the first node of a ne
 pub struct Init {
     #[command(flatten)]
     config: ConfigArguments,
-    /// Name of the network: lowercase letters, digits, hyphens; the one in its certificates.
+    /// Name of the cluster: lowercase letters, digits, hyphens; the one in its certificates.
     #[arg(long, value_name = "NAME")]
     cluster: String,
-    /// Where the paper passphrase goes, outside the data directory; - prints it.
+    /// Where the recovery key goes, outside the data directory; - prints it.
     #[arg(long, value_name = "FILE")]
     recovery_file: PathBuf,
 }

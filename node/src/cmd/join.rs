@@ -31,7 +31,7 @@ const CALL_TIME_MAX: Duration = Duration::from_secs(30);
 /// Joins a network with an invitation, or by hand with a one-use token.
 #[derive(Debug, clap::Args)]
 pub struct Join {
-    /// The line that `plantao member add NAME` printed. Keys, configuration, certificate and service follow from it.
+    /// The invitation from `plantao member add NAME`. It is enough to create keys, configuration, certificate and service.
     #[arg(required_unless_present_any = ["peer", "token_file"])]
     #[arg(conflicts_with_all = ["peer", "token_file", "certificate", "call_later"])]
     invitation: Option<String>,
@@ -42,19 +42,19 @@ pub struct Join {
     /// Peer listener of any member, host:port.
     #[arg(long, value_name = "HOST:PORT", requires = "token_file", conflicts_with = "lock")]
     peer: Option<String>,
-    /// File with the token; never an argument, where others could read it.
+    /// File with the token; it is not an argument, because other users could read that.
     #[arg(long, value_name = "FILE", requires = "peer")]
     token_file: Option<PathBuf>,
-    /// Certificate spiffe://<network>/node/new/<name>; default: the configured one.
+    /// Certificate spiffe://<cluster>/node/new/<name>; default: the configured one.
     #[arg(long, value_name = "FILE", requires = "key")]
     certificate: Option<PathBuf>,
-    /// Its key.
+    /// The private key of that certificate.
     #[arg(long, value_name = "FILE", requires = "certificate")]
     key: Option<PathBuf>,
-    /// Skip the test call from the member, where the address of this node works only later.
+    /// Skip the member's test connection to this node, if this node's address does not work yet.
     #[arg(long)]
     call_later: bool,
-    /// File with the paper passphrase, where no unit is left to hand over the root key: a unit makes its root slot from it.
+    /// File with the recovery key; needed if no other unit is left to hand over the root key.
     #[arg(long, value_name = "FILE")]
     recovery_file: Option<PathBuf>,
 }

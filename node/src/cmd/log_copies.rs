@@ -18,7 +18,7 @@ const REPORT_BYTES_MAX: u64 = 64 << 20;
 /// entries are. Exit code 9: an entry is whole nowhere.
 #[derive(Debug, clap::Args)]
 pub struct LogCopies {
-    /// A report of each node of the network.
+    /// A report of each node of the cluster.
     #[arg(required = true, value_name = "REPORT")]
     reports: Vec<PathBuf>,
     /// Output format.

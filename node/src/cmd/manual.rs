@@ -10,10 +10,10 @@ use std::path::PathBuf;
 /// Writes a manual page for each command.
 #[derive(Debug, clap::Args)]
 pub struct WriteManual {
-    /// Directory for the pages; made where it is missing.
+    /// Directory for the pages; created if it is missing.
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
-    /// Replace pages that are there.
+    /// Overwrite existing pages.
     #[arg(long)]
     force: bool,
 }

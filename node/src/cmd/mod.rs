@@ -45,7 +45,7 @@ pub struct ConfigArguments {
     /// Configuration file.
     #[arg(long, env = "PLANTAO_CONFIG_FILE", default_value = "/etc/plantao/plantaod.toml", value_name = "FILE")]
     pub config: PathBuf,
-    /// One value over the file and the environment, as raft.timers=lan; may be repeated.
+    /// Override a setting of the file and the environment, as raft.timers=lan; may be repeated.
     #[arg(long = "set", value_name = "KEY=VALUE")]
     pub set: Vec<String>,
 }

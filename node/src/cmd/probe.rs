@@ -18,7 +18,7 @@ const ANSWER_BYTES_MAX: usize = 1024 * 1024;
 pub struct Probe {
     #[command(flatten)]
     config: ConfigArguments,
-    /// Only when it knows a leader, so that it can take writes.
+    /// Succeed only if the node knows a leader, and so can accept writes.
     #[arg(long)]
     leader: bool,
 }

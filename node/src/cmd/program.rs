@@ -14,7 +14,7 @@ use std::io::IsTerminal as _;
 use std::process::ExitCode;
 use std::time::Duration;
 
-/// Keeps agenda, records and images of a clinic network working when a computer, a link or a unit is lost.
+/// Keeps a clinic's agenda, records and images available when a server, an internet link or a unit fails.
 #[derive(Parser)]
 #[command(name = "plantaod", version, propagate_version = true, after_help = examples::ROOT)]
 struct Arguments {
@@ -27,34 +27,34 @@ struct Arguments {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Install the first machine of a network: keys, configuration, certificate, service and your access.
+    /// Install the first server of a cluster: keys, configuration, certificate, service and your access.
     #[command(after_help = examples::SETUP)]
     Setup(install::Setup),
     /// Run the node.
     #[command(after_help = examples::RUN)]
     Run(run::Run),
-    /// Make the first node of a new network.
+    /// Initialise the first node from a configuration that you wrote; `setup` does this for you.
     #[command(after_help = examples::INIT)]
     Init(init::Init),
-    /// Join a network with a one-use token.
+    /// Add this server to a cluster, with an invitation or a token.
     #[command(after_help = examples::JOIN)]
     Join(join::Join),
-    /// The hub of units behind NAT is lost: relay in its place, then join as its successor.
+    /// Run a temporary relay for units behind NAT that lost theirs, then join as its replacement.
     #[command(after_help = examples::RELAY)]
     Relay(install::Relay),
-    /// Lock this unit's computer, so that a thief of it reads nothing.
+    /// Lock an installed server: keep its keys in memory only. An expert may still recover old keys from the disk.
     #[command(after_help = examples::LOCK)]
     Lock(lock::Lock),
-    /// Give the node and its page the new address of this computer.
+    /// Update the node and its web app after this server's address has changed.
     #[command(after_help = examples::MOVE)]
     Move(install::Move),
-    /// Run the service that opens a locked computer after a power cut.
+    /// Run the service that unlocks a locked server after a restart.
     #[command(after_help = examples::UNLOCK)]
     Unlock(unlock::Unlock),
-    /// Check a configuration, or print the reference.
+    /// Check a configuration file, or print the reference configuration.
     #[command(after_help = examples::CHECK_CONFIG)]
     CheckConfig(check_config::CheckConfig),
-    /// Ask the node on this machine whether it runs: for containers and supervisors.
+    /// Check that the node on this server is running, for containers and supervisors.
     #[command(after_help = examples::PROBE)]
     Probe(probe::Probe),
     /// Show what a stopped node's directory holds.
@@ -63,24 +63,24 @@ enum Command {
     /// Check every file of a stopped node.
     #[command(after_help = examples::VERIFY)]
     Verify(inspect::Verify),
-    /// Show which nodes have whole copies of log entries that another one cannot read.
+    /// Show which nodes have intact copies of log entries that are damaged on another node.
     #[command(after_help = examples::LOG_COPIES)]
     LogCopies(log_copies::LogCopies),
-    /// Everything is gone: make the first node from an archive and the paper passphrase.
+    /// Rebuild the first node from a backup and the recovery key, after all nodes are lost.
     #[command(after_help = examples::RESTORE)]
     Restore(restore::Restore),
-    /// Write everything out in clear, from an archive or a stopped node's directory, with the paper passphrase.
+    /// Export all data unencrypted from a backup or a stopped node; needs the recovery key.
     #[command(after_help = examples::EXTRACT)]
     Extract(extract::Extract),
-    /// Make a stopped unit's root slot from the paper passphrase.
+    /// Restore a stopped node's root key with the recovery key.
     Unseal(unseal::Unseal),
-    /// A majority of the voters is gone for good: look, and go on with what a survivor has.
+    /// Recover the cluster from a stopped node, after a majority is permanently lost.
     #[command(after_help = examples::QUORUM)]
     Quorum(quorum::Quorum),
-    /// Show a whole network on this machine: two units and an off-site node.
+    /// Run a demo cluster on this computer: two units and an off-site node.
     #[command(after_help = examples::DEMO)]
     Demo(demo::DemoOptions),
-    /// Print the completion of a shell.
+    /// Print a shell completion script.
     #[command(after_help = examples::COMPLETION)]
     Completion(manual::Completion),
     /// Write a manual page for each command.
@@ -266,10 +266,21 @@ mod tests {
         let mut found = Vec::new();
         untranslated(&Arguments::command(), &mut found);
         assert!(found.is_empty(), "text/src/help.txt lacks:\n{}", found.join("\n"));
-        let pages = crate::cmd::help::portuguese(Arguments::command());
+        let pages = crate::cmd::help::pages(Arguments::command(), Lang::PtBr);
         let page = pages.try_get_matches_from(["plantaod", "restore", "--help"]).unwrap_err().to_string();
-        assert!(["Uso: plantaod restore", "senha de papel", "Exemplos:"].iter().all(|it| page.contains(it)), "{page}");
+        assert!(["Uso: plantaod restore", "recuperação", "Exemplos:"].iter().all(|it| page.contains(it)), "{page}");
         assert!(![" the ", "Usage", "Options", "default", "Print"].iter().any(|it| page.contains(it)), "{page}");
+    }
+
+    #[test]
+    fn each_command_is_in_one_group() {
+        let root = Arguments::command();
+        let mut grouped = Vec::from_iter(crate::cmd::help::GROUPS.iter().flat_map(|(_, names)| names.split(' ')));
+        let mut all =
+            Vec::from_iter(root.get_subcommands().filter(|it| !it.is_hide_set()).map(clap::Command::get_name));
+        grouped.sort_unstable();
+        all.sort_unstable();
+        assert_eq!(grouped, all);
     }
 
     #[test]

@@ -17,16 +17,16 @@ use tokio::runtime::Handle;
 #[derive(Debug, clap::Args)]
 #[command(group(clap::ArgGroup::new("paper").args(["recovery_file", "ask_paper"])))]
 pub(super) struct ReplayArguments {
-    /// Check this copy of the archive instead, by replaying it; may be repeated.
+    /// Check this backup by replaying it, instead of the node's directory; may be repeated.
     #[arg(long, value_name = "DIR", requires = "paper")]
     pub(super) from: Vec<String>,
-    /// File with the paper passphrase.
+    /// File with the recovery key.
     #[arg(long, value_name = "FILE", requires = "from")]
     recovery_file: Option<PathBuf>,
-    /// As --recovery-file, but ask for the paper passphrase on the terminal.
+    /// As --recovery-file, but ask for the recovery key on the terminal.
     #[arg(long, requires = "from")]
     ask_paper: bool,
-    /// The history to read, if the archive holds several. Default: the only one, or ask.
+    /// The timeline to read, if the backup holds several (each restore starts one). Default: the only one, or ask.
     #[arg(long, value_name = "ID", requires = "from")]
     history: Option<String>,
 }

@@ -43,7 +43,7 @@ const CALLER_TIME_MAX: Duration = Duration::from_secs(5);
 pub(super) struct Unlock {
     #[command(flatten)]
     config: ConfigArguments,
-    /// Only make the folder in memory, so that the service itself needs no right to mount.
+    /// Only mount the in-memory folder for keys, so that the service needs no right to mount.
     #[arg(long)]
     mount: bool,
 }

@@ -26,7 +26,7 @@ const PHRASE_BYTES_MAX: u64 = 4096;
 pub struct Unseal {
     #[command(flatten)]
     config: ConfigArguments,
-    /// File with the paper passphrase; default: ask for it.
+    /// File with the recovery key. Without it, the command asks for the key, which needs a terminal.
     #[arg(long, value_name = "FILE")]
     recovery_file: Option<PathBuf>,
 }

@@ -5,6 +5,8 @@
 //! language ─► dress ─► build ─► in_words ─► parse ─► an error? asked_for, else misunderstood
 //! ```
 
+pub mod groups;
+
 use clap::builder::{Str, StyledStr};
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, ArgAction, Command};
@@ -54,7 +56,6 @@ fn dress_below(command: Command, lang: Lang, after: After<'_>, path: &mut Vec<St
     let about = command.get_about().map(translated).unwrap_or_default();
     let mut command = command
         .about(about)
-        .help_template(format!("{{about-with-newline}}\n{}: {{usage}}\n\n{{all-args}}{{after-help}}\n", words.usage))
         .subcommand_help_heading(words.commands)
         .subcommand_value_name(words.command)
         .disable_help_flag(true)
@@ -70,12 +71,19 @@ fn dress_below(command: Command, lang: Lang, after: After<'_>, path: &mut Vec<St
     if let Some(text) = after(&path.join(" "), &command) {
         command = command.after_help(text);
     }
-    command.mut_subcommands(|sub| {
+    let template = format!("{{about-with-newline}}\n{}: {{usage}}\n\n{{all-args}}{}", words.usage, footer(&command));
+    command.help_template(template).mut_subcommands(|sub| {
         path.push(sub.get_name().to_owned());
         let sub = dress_below(sub, lang, after, path);
         path.pop();
         sub
     })
+}
+
+/// The examples and exit codes as literal text of a template, so they must have no braces. The parser would wrap `{after-help}` at
+/// the terminal's width, and a wrapped example fails when it is pasted.
+fn footer(command: &Command) -> String {
+    command.get_after_help().map(|text| format!("\n\n{text}\n")).unwrap_or_default()
 }
 
 fn dress_arg(arg: Arg, lang: Lang) -> Arg {

@@ -32,7 +32,7 @@ struct Detail {
     /// The patient has promised to come
     #[arg(long)]
     confirmed: bool,
-    /// Take the confirmation back
+    /// Withdraw the patient's confirmation
     #[arg(long)]
     unconfirmed: bool,
 }

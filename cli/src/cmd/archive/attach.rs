@@ -32,13 +32,13 @@ pub(crate) struct AttachArgs {
     /// The name to write on the disk; default: the one that it has, or its label
     #[arg(long, value_name = "NAME", value_parser = naming::parse)]
     name: Option<String>,
-    /// Copy from this node; default: the one that fed this copy last, else the first that answers
+    /// Copy from this node; default: the same as last time, else the first that answers
     #[arg(long, value_name = "NODE")]
     node: Option<String>,
-    /// Also read what the copy has already, and replace damaged files
+    /// Also verify the files that the backup already has, and replace damaged ones
     #[arg(long)]
     verify: bool,
-    /// If the copy holds another history, such as a rehearsal's, set it aside; removes no file
+    /// If the backup holds another timeline, such as that of a trial restore, set it aside; removes no file
     #[arg(long)]
     take_over: bool,
     /// Accept a plain folder on this computer's own disk where a disk is expected

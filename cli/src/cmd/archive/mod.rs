@@ -30,19 +30,19 @@ use view::Reader;
 /// Archives.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ArchiveCommand {
-    /// Show place, time range and age of every copy
+    /// Show the location, time range and age of every backup copy
     Status,
-    /// Bring a disk on this computer, or an S3 bucket, up to date
+    /// Run a backup to a disk on this computer, or to an S3 bucket
     Attach(attach::AttachArgs),
-    /// Back up to each known disk that is plugged into this node's computer; the service plantao-backup runs this
+    /// Back up to each known disk that is plugged into this server; the service plantao-backup runs this
     Auto(auto::AutoArgs),
     /// Say whether the disk can be unplugged
     Detach(PlaceArgs),
-    /// Check every file of a copy, and say what a restore would give; needs no network
+    /// Check every file of a backup, and show what it would restore; works without the cluster
     Verify(verify::VerifyArgs),
-    /// Bring images from a copy to a node that lacks them, those of booked patients first
+    /// Restore a node's missing images from a backup, those of booked patients first
     RestoreImages(restore_images::RestoreImagesArgs),
-    /// Remove from a disk the chunks of pruned backups and erased images; needs no network
+    /// Remove the chunks of pruned backups and erased images from a disk; works without the cluster
     Prune(prune::PruneArgs),
     /// Stop tracking a copy that is out of use; removes no file
     Forget {

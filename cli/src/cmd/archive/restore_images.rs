@@ -27,7 +27,7 @@ const GIVEN_UP_AT_ONCE: usize = 32;
 /// From where, to which node.
 #[derive(Debug, Args)]
 pub(crate) struct RestoreImagesArgs {
-    /// A directory, or s3://BUCKET/PREFIX with the AWS_* variables set. Further ones replace damaged files
+    /// A directory, or s3://BUCKET/PREFIX with the AWS_* variables set. Further copies supply files that are damaged
     #[arg(value_name = "DIR", required = true)]
     places: Vec<String>,
     /// The node that takes the images. Default: the unit's node that lacks the most

@@ -28,13 +28,13 @@ const NAMED_MAX: usize = 20;
 pub(crate) struct VerifyArgs {
     #[command(flatten)]
     copy: PlaceArgs,
-    /// File with the paper passphrase: also replay the copy as a restore would. Needs plantaod on this computer
+    /// File with the recovery key: also replay the copy as a restore would. Needs plantaod on this computer
     #[arg(long, value_name = "FILE")]
     recovery_file: Option<PathBuf>,
-    /// As --recovery-file, but ask for the paper passphrase on the terminal
+    /// As --recovery-file, but ask for the recovery key on the terminal
     #[arg(long, conflicts_with = "recovery_file")]
     ask_paper: bool,
-    /// The history to check, if the copy holds several
+    /// The timeline to check, if the backup holds several (each restore starts one)
     #[arg(long, value_name = "ID")]
     history: Option<String>,
 }

@@ -25,7 +25,7 @@ pub(crate) struct UnitArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct InUnitArgs {
-    /// Short name for commands, unique in the network, such as centro-sala-1
+    /// Short name for commands, unique in the cluster, such as centro-sala-1
     label: String,
     /// The unit that it belongs to
     #[arg(long, value_name = "UNIT")]

@@ -12,7 +12,7 @@ use plantao_proto::public::v1::{self, EntryKind};
 
 #[derive(Debug, Args)]
 pub(crate) struct RenameArgs {
-    /// Its short name or id, which both stay
+    /// Its short name or id; neither changes
     label: String,
     /// The name that people see
     #[arg(long)]
@@ -23,9 +23,9 @@ pub(crate) struct RenameArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct RetireArgs {
-    /// Its short name or id, which both stay
+    /// Its short name or id; neither changes
     label: String,
-    /// Put it back into use
+    /// Reactivate it
     #[arg(long)]
     undo: bool,
     #[command(flatten)]

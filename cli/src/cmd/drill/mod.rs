@@ -17,7 +17,7 @@ use std::time::Duration;
 /// Recovery drills.
 #[derive(Debug, Subcommand)]
 pub(crate) enum DrillCommand {
-    /// Restore in a sandbox, compare with the network, and measure loss and time
+    /// Restore in a sandbox, compare with the cluster, and measure data loss and recovery time
     Run(RunArgs),
     /// List the drills, newest first
     List {
@@ -44,7 +44,7 @@ pub(crate) struct RunArgs {
     /// The unit that runs it; default: one that is up to date
     #[arg(long, value_name = "NODE")]
     node: Option<String>,
-    /// For ransomware: the disk or bucket, as that unit's computer reaches it; default: the one attached last
+    /// For ransomware: the path of the disk or bucket on that unit's server; default: that of the latest backup
     #[arg(long, value_name = "DIR")]
     from: Option<String>,
 }

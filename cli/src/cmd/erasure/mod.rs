@@ -29,11 +29,11 @@ const REPORTS_MAX: usize = 50;
 pub(crate) enum ErasureCommand {
     /// List the erasures, newest first
     List,
-    /// Show which nodes and copies are clean; exit code 10 while one waits
+    /// Show which nodes and backups have erased the patient; exit code 10 until all have
     Report {
         /// The number of the erasure
         number: u32,
-        /// Write the report, its signature and the network's key into this directory
+        /// Write the report, its signature and the cluster's public key into this directory
         #[arg(long, value_name = "DIR")]
         out: Option<PathBuf>,
     },
@@ -41,11 +41,11 @@ pub(crate) enum ErasureCommand {
     Cancel {
         /// The number of the erasure
         number: u32,
-        /// Do not ask
+        /// Do not ask for confirmation
         #[arg(long)]
         yes: bool,
     },
-    /// Save the signed list of destroyed keys, which a restore needs
+    /// Save the signed erasure list, which keeps erased patients from returning in a restore
     SaveList {
         /// The file to write; an older list there is replaced
         #[arg(long, value_name = "FILE")]
@@ -59,19 +59,19 @@ pub(crate) enum ErasureCommand {
         /// Declare that no newer list exists
         #[arg(long, conflicts_with = "file")]
         none: bool,
-        /// Do not ask
+        /// Do not ask for confirmation
         #[arg(long)]
         yes: bool,
     },
-    /// Declare that a removed node's disks, or a forgotten copy, no longer exist
+    /// Declare that a removed node's disks, or a backup that is no longer tracked, were destroyed
     Destroyed(DestroyedArgs),
-    /// Declare that a removed node or a forgotten copy was stolen or lost
+    /// Declare that a removed node, or a backup that is no longer tracked, was stolen or lost
     Stolen(DestroyedArgs),
     /// Let imports bring an erased patient again
     Release {
         /// Patient
         patient: String,
-        /// Do not ask
+        /// Do not ask for confirmation
         #[arg(long)]
         yes: bool,
     },
@@ -83,10 +83,10 @@ pub(crate) struct DestroyedArgs {
     /// The removed node: its name or number
     #[arg(long, value_name = "NODE", required_unless_present = "copy", conflicts_with = "copy")]
     node: Option<String>,
-    /// The forgotten copy: its name or id, as the report shows them
+    /// The backup that is no longer tracked: its name or id, as the report shows them
     #[arg(long, value_name = "NAME")]
     copy: Option<String>,
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
 }

@@ -29,7 +29,7 @@ const CODES_OF_TAKEN_ID: [u32; 4] = [1202, 1310, 1622, 1624];
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("owner").required(true).multiple(true)))]
 pub(crate) struct PutArgs {
-    /// The file; its name is kept, sealed
+    /// The file; its name is stored encrypted
     #[arg(value_name = "FILE")]
     path: PathBuf,
     /// Patient in whose chart it belongs
@@ -38,22 +38,22 @@ pub(crate) struct PutArgs {
     /// Unit that owns it; with --patient, the unit that keeps it (default: the patient's)
     #[arg(long, value_name = "UNIT", group = "owner")]
     unit: Option<String>,
-    /// Kind: term (reception may open it), report, contract, or another word (default: other)
+    /// Kind: term (a consent form, which reception may open), report, contract, or another word (default: other)
     #[arg(long)]
     kind: Option<String>,
-    /// Consent whose signed term this is
+    /// The consent that this signed form belongs to
     #[arg(long, value_name = "CONSENT", requires = "patient", conflicts_with = "kind")]
     consent: Option<String>,
     /// Date of the document (default: when the file was last changed)
     #[arg(long, value_name = "TIME")]
     date: Option<String>,
-    /// Own id for the new object: UUID or label
+    /// An id of your choice for the new object: UUID or label
     #[arg(long, value_name = "ID")]
     id: Option<String>,
-    /// Remarks to keep sealed with the document
+    /// Remarks, stored encrypted with the document
     #[arg(long, value_name = "TEXT")]
     remarks: Option<String>,
-    /// Longest wait without progress, also for the second site, in seconds
+    /// Timeout without progress, including the copy to a second site, in seconds
     #[arg(long, value_name = "SEC", default_value_t = 600, value_parser = clap::value_parser!(u64).range(1..=86_400))]
     wait: u64,
 }

@@ -23,7 +23,7 @@ pub(crate) struct ImportArgs {
 pub(super) enum ImportCommand {
     /// List the imports, and the sources that are expected regularly
     List {
-        /// At most this many, the latest first
+        /// Show at most this many, newest first
         #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..))]
         limit: u32,
     },
@@ -42,7 +42,7 @@ pub(super) struct UndoArgs {
     /// Only count what would be undone
     #[arg(long)]
     pub(super) dry_run: bool,
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(long)]
     pub(super) yes: bool,
 }
@@ -53,10 +53,10 @@ pub(super) struct FileArgs {
     /// Folders, files or ZIP archives
     #[arg(value_name = "PATH", required_unless_present = "every")]
     pub(super) paths: Vec<PathBuf>,
-    /// Unit of everything that names none
+    /// The unit for data that does not name one
     #[arg(long, value_name = "UNIT")]
     pub(super) unit: Option<String>,
-    /// Name of the source; keeps its numbers apart from others'
+    /// Name of the source system; keeps its ids apart from those of other sources
     #[arg(long, value_name = "NAME", value_parser = source_name)]
     pub(super) source: Option<String>,
     /// Show what would be imported, and write nothing
@@ -65,7 +65,7 @@ pub(super) struct FileArgs {
     /// Apply corrections, moves, cancellations and withdrawn consents; changes by staff stay
     #[arg(long)]
     update: bool,
-    /// Import bookings of this source that overlap each other as encaixes
+    /// Import overlapping bookings of this source as deliberate overbookings (encaixes)
     #[arg(long)]
     encaixe: bool,
     /// With --update: what happens to coming bookings of this source that the export lacks
@@ -74,7 +74,7 @@ pub(super) struct FileArgs {
     /// Accept an export that is older than the last one, lacks a table, or ends without a line end
     #[arg(long)]
     trust_export: bool,
-    /// Expect this source again within this time, such as 24h; 0 ends the expectation and needs no files
+    /// Warn if this source is not imported again within this time, such as 24h; 0 turns that off and needs no files
     #[arg(long, value_name = "DURATION", value_parser = interval)]
     pub(super) every: Option<Duration>,
     /// File that corrects how columns are matched
@@ -86,16 +86,16 @@ pub(super) struct FileArgs {
     /// Write the refused rows into this folder, each with its reason
     #[arg(long, value_name = "DIR")]
     pub(super) refused: Option<PathBuf>,
-    /// This held patient is the network's patient: FILE:LINE or the source's id; may be repeated
+    /// This possible duplicate is the patient already registered: FILE:LINE or the source's id; may be repeated
     #[arg(long, value_name = "KEY", allow_hyphen_values = true)]
     same_person: Vec<String>,
-    /// This held patient is another person: FILE:LINE or the source's id; may be repeated
+    /// This possible duplicate is another person: FILE:LINE or the source's id; may be repeated
     #[arg(long, value_name = "KEY", allow_hyphen_values = true)]
     other_person: Vec<String>,
     /// Read every document back and compare byte by byte
     #[arg(long)]
     pub(super) read_back: bool,
-    /// File of bookings that must all be refused
+    /// For a test: a file of conflicting bookings, all of which the cluster must reject
     #[arg(long, value_name = "FILE")]
     pub(super) conflicting: Option<PathBuf>,
 }

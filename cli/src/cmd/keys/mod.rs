@@ -23,19 +23,19 @@ use stick::Stick;
 /// The commands about keys.
 #[derive(Debug, Subcommand)]
 pub(crate) enum KeysCommand {
-    /// Change the root key and the paper passphrase; repeat the command to continue
+    /// Change the root key and the recovery key; repeat the command to continue
     Rotate(rotate::RotateArgs),
     /// Show the state of the keys, and what a rotation has left to do
     Status,
-    /// Cancel a rotation that has not switched yet
+    /// Cancel a key rotation that has not taken effect yet
     Cancel {
-        /// Do not ask
+        /// Do not ask for confirmation
         #[arg(long)]
         yes: bool,
     },
-    /// Check that the paper passphrase is the right one; do this once a year
+    /// Check that the recovery key is the right one; do this once a year
     CheckPaper {
-        /// File with the current paper passphrase; default: ask for it
+        /// File with the current recovery key; default: ask for it
         #[arg(long, value_name = "FILE", env = "PLANTAO_RECOVERY_FILE")]
         recovery_file: Option<PathBuf>,
     },

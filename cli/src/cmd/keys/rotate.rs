@@ -30,34 +30,34 @@ const WAIT_MAX: Duration = Duration::from_secs(3_600);
 /// What is lost, and where the papers and the stick are.
 #[derive(Debug, Args)]
 pub(crate) struct RotateArgs {
-    /// File with the paper passphrase from before the rotation; default: ask for it
+    /// File with the recovery key from before the rotation; default: ask for it
     #[arg(long, value_name = "FILE", conflicts_with = "paper_lost")]
     recovery_file: Option<PathBuf>,
-    /// The paper is lost: wait three days, then make a new authority
+    /// The recovery key is lost: wait three days, then create a new CA
     #[arg(long)]
     paper_lost: bool,
-    /// The authority's stick is lost: wait three days, then make a new authority
+    /// The CA drive is lost: wait three days, then create a new CA
     #[arg(long)]
     stick_lost: bool,
-    /// Nothing was stolen or seen: authenticators and accounts stay valid
+    /// No key was stolen or exposed, so authenticators and accounts stay valid
     #[arg(long, conflicts_with_all = ["paper_lost", "stick_lost"])]
     not_exposed: bool,
-    /// Write the new paper passphrase into this file, and read it from there to continue
+    /// Write the new recovery key into this file, and read it from there to continue
     #[arg(long, value_name = "FILE")]
     new_recovery_file: Option<PathBuf>,
-    /// This unit does not answer, and you know that it is safe; may be repeated
+    /// Proceed without this unreachable unit, whose server you know to be safe; may be repeated
     #[arg(long, value_name = "NAME")]
     absent: Vec<String>,
-    /// The authority's stick, or an empty one after a loss; default: that of the context
+    /// The CA drive, or an empty drive if it was lost; default: that of the context
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
-    /// Do not wait for the manager's confirmation or for the switch
+    /// Do not wait for the manager's confirmation or for the new keys to take effect
     #[arg(long)]
     no_wait: bool,
     /// Begin another rotation, instead of finishing the steps of the last one
     #[arg(long)]
     again: bool,
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
 }

@@ -21,19 +21,19 @@ use view::View;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum LockCommand {
-    /// Show which computers are locked, and whether a silent one was opened again
+    /// Show which servers have the lock, and whether an unreachable one has been unlocked since
     Status {
         /// The earliest time of a theft, or how long ago, such as 3d
         #[arg(long, value_name = "WHEN")]
         since: Option<String>,
     },
-    /// Stop the network from opening a computer, and suspend its unit's browsers
+    /// Block a server's automatic unlocking, and suspend its unit's browsers
     Block {
         /// Node: name or number
         #[arg(value_name = "NODE")]
         node: String,
     },
-    /// End a block, and let the computer open once within an hour, behind any router
+    /// Allow automatic unlocking again; within an hour, the server may unlock once even behind another router
     Allow {
         /// Node: name or number
         #[arg(value_name = "NODE")]

@@ -33,13 +33,13 @@ pub(crate) struct ChangeArgs {
     /// Node: name, number, or the beginning of its name
     #[arg(value_name = "NODE")]
     node: String,
-    /// Why; kept in the network for its operators
+    /// The reason, which the cluster keeps for its operators
     #[arg(long, value_name = "TEXT")]
     reason: String,
-    /// Fewer than three voters may be left
+    /// Allow fewer than three voters to remain
     #[arg(long)]
     allow_fewer_voters: bool,
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
 }
@@ -50,13 +50,13 @@ pub(crate) struct RemoveArgs {
     /// Node: name, number, or the beginning of its name
     #[arg(value_name = "NODE")]
     node: String,
-    /// Why; kept in the network for its operators
+    /// The reason, which the cluster keeps for its operators
     #[arg(long, value_name = "TEXT")]
     reason: String,
-    /// Fewer than three voters may be left
+    /// Allow fewer than three voters to remain
     #[arg(long)]
     allow_fewer_voters: bool,
-    /// Do not ask: the node's name once more
+    /// Confirm without a prompt: repeat the node's name
     #[arg(long, value_name = "NAME")]
     confirm: Option<String>,
 }

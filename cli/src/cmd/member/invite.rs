@@ -39,10 +39,10 @@ const LAG_MAX: u64 = 100;
 /// For a network of which no machine can be called.
 #[derive(Debug, Args)]
 pub(super) struct CallArgs {
-    /// Public address of the new machine: the network calls it, because it cannot call the network, as behind CGNAT
+    /// Public address of the new server. The cluster connects to it, which is needed if the cluster is behind CGNAT
     #[arg(long, value_name = "HOST", requires = "invitation")]
     call: Option<SubjectName>,
-    /// With --call: the --port that the new machine is installed with
+    /// With --call: the --port that the new server is installed with
     #[arg(long, requires = "call", value_parser = clap::value_parser!(u16).range(1024..=65_455))]
     port: Option<u16>,
 }

@@ -33,7 +33,7 @@ const HOUR_MS: u64 = 3_600_000;
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("residence").args(["country", "basis"]).multiple(true).requires("invitation")))]
 pub(crate) struct AddArgs {
-    /// Invite a new machine with this name; without it: only a token, for joining by hand
+    /// Invite a new server with this name; without it: only a token, for joining by hand
     #[arg(conflicts_with = "voter", group = "invitation")]
     name: Option<Slug>,
     #[command(flatten)]
@@ -51,7 +51,7 @@ pub(crate) struct AddArgs {
     /// Hours until it expires
     #[arg(long, value_name = "HOURS", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=168))]
     hours: u64,
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
 }
@@ -59,7 +59,7 @@ pub(crate) struct AddArgs {
 /// Whose place, and who takes it.
 #[derive(Debug, Args)]
 pub(crate) struct ReplaceArgs {
-    /// Node that goes: name, number, or the beginning of its name
+    /// Node to remove: name, number, or the beginning of its name
     #[arg(value_name = "NODE")]
     old: String,
     #[command(flatten)]
@@ -67,16 +67,16 @@ pub(crate) struct ReplaceArgs {
     /// Learner that takes its place (default: a new node, by a token)
     #[arg(long, value_name = "NODE")]
     with: Option<String>,
-    /// Why; kept in the network for its operators
+    /// The reason, which the cluster keeps for its operators
     #[arg(long, value_name = "TEXT")]
     reason: String,
     /// Hours until it expires
     #[arg(long, value_name = "HOURS", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=168))]
     hours: u64,
-    /// Do not ask: the name of the node that goes once more
+    /// Confirm without a prompt: repeat the name of the node that leaves
     #[arg(long, value_name = "NAME")]
     confirm: Option<String>,
-    /// Invite a new machine with the same name, and revoke the old one's certificates
+    /// Invite a new server with the same name, and revoke the old one's certificates
     #[arg(long, conflicts_with = "with", group = "invitation")]
     invite: bool,
     #[command(flatten)]
@@ -89,13 +89,13 @@ pub(crate) struct ReinitArgs {
     /// Node: name, number, or the beginning of its name
     #[arg(value_name = "NODE")]
     node: String,
-    /// Why; kept in the network for its operators
+    /// The reason, which the cluster keeps for its operators
     #[arg(long, value_name = "TEXT")]
     reason: String,
     /// Hours until it expires
     #[arg(long, value_name = "HOURS", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=168))]
     hours: u64,
-    /// Do not ask: the node's name once more
+    /// Confirm without a prompt: repeat the node's name
     #[arg(long, value_name = "NAME")]
     confirm: Option<String>,
 }

@@ -34,37 +34,37 @@ const ANSWERS_MS: u64 = 2_000;
 /// Who is a member.
 #[derive(Debug, Subcommand)]
 pub(crate) enum MemberCommand {
-    /// List the members and what is still to be done
+    /// List the members and the membership changes in progress
     List(ListArgs),
     /// Show one node
     Show(ShowArgs),
-    /// Invite a new machine, and wait until it has caught up
+    /// Invite a new server, and wait until it has caught up
     Add(join::AddArgs),
-    /// Stage changes of members, to look at them before they are applied
+    /// Stage membership changes, to review them before they are applied
     #[command(subcommand)]
     Stage(stage::StageCommand),
-    /// Show the members now, what is staged, and what would come of it
+    /// Show the members, the staged changes and their result
     Diff,
-    /// Apply what is staged
+    /// Apply the staged membership changes
     Apply(stage::ApplyArgs),
-    /// Take back everything that is staged
+    /// Discard all staged changes
     Revert(stage::RevertArgs),
-    /// Give a node a vote
+    /// Promote a learner to voter
     Promote(change::ChangeArgs),
-    /// Take a node's vote; it replicates on
+    /// Demote a voter to learner; it keeps replicating
     Demote(change::ChangeArgs),
-    /// Put a node into the place of another, which goes for good
+    /// Replace a node with another; the old one is removed permanently
     Replace(join::ReplaceArgs),
-    /// Remove a node for good
+    /// Remove a node permanently
     Remove(change::RemoveArgs),
-    /// Let a node whose disk is lost come back under its name, with a fresh number
+    /// Let a node that lost its disk rejoin with the same name and a new number
     Reinit(join::ReinitArgs),
 }
 
 /// Which of them.
 #[derive(Debug, Args)]
 pub(crate) struct ListArgs {
-    /// Those that were removed too
+    /// Include removed nodes
     #[arg(long)]
     all: bool,
 }

@@ -12,11 +12,11 @@ use plantao_text::members::MembersSay;
 /// What to stage.
 #[derive(Debug, Subcommand)]
 pub(crate) enum StageCommand {
-    /// Stage votes for nodes
+    /// Stage the promotion of learners to voters
     Promote(NodesArgs),
-    /// Stage that nodes lose their vote
+    /// Stage the demotion of voters to learners
     Demote(NodesArgs),
-    /// Stage that nodes go for good
+    /// Stage the permanent removal of nodes
     Remove(NodesArgs),
 }
 
@@ -34,13 +34,13 @@ pub(crate) struct ApplyArgs {
     /// The version that `member diff` showed; another one is refused
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     version: u32,
-    /// Why; kept in the network for its operators
+    /// The reason, which the cluster keeps for its operators
     #[arg(long, value_name = "TEXT")]
     reason: String,
-    /// Fewer than three voters may be left
+    /// Allow fewer than three voters to remain
     #[arg(long)]
     allow_fewer_voters: bool,
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
 }
@@ -48,7 +48,7 @@ pub(crate) struct ApplyArgs {
 /// Whether to ask.
 #[derive(Debug, Args)]
 pub(crate) struct RevertArgs {
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
 }

@@ -29,7 +29,7 @@ const PARTS_MAX: usize = 3 * 2_049;
 /// From where, and through whom.
 #[derive(Debug, Args)]
 pub(super) struct ImportArgs {
-    /// An outbox, a node's data directory, or a mirror
+    /// An outbox, a node's data directory, or the mirror of an outbox
     #[arg(value_name = "DIR")]
     directory: PathBuf,
     /// The node that delivers it; default: a unit's node that has a majority

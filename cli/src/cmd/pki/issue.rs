@@ -32,7 +32,7 @@ pub(crate) struct IssueArgs {
     /// Role: reception, clinician, finance, manager, operator, auditor, dpo or integration
     #[arg(long, value_name = "ROLE", requires = "name", value_parser = role())]
     role: Option<Kind>,
-    /// Unit of the person or program, or rede for the whole network
+    /// Unit of the person or program; the value `rede` means all units
     #[arg(long, value_name = "UNIT", requires = "name", default_value = "rede")]
     unit: String,
     /// Host name or address of a node; may be repeated
@@ -41,7 +41,7 @@ pub(crate) struct IssueArgs {
     /// Days of validity (default: 90 for nodes, 30 for others)
     #[arg(long, value_name = "DAYS", value_parser = clap::value_parser!(u64).range(1..=398))]
     days: Option<u64>,
-    /// Never expires while it is used; the default with an authority from plantaod setup
+    /// The certificate does not expire while it is in use; the default with a CA from plantaod setup
     #[arg(long, conflicts_with_all = ["days", "new_node"])]
     leased: bool,
     /// Sign this request (PKCS #10, PEM) for a key that stays with its owner
@@ -58,10 +58,10 @@ struct Whom {
     /// A node, by its number
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     node: Option<u64>,
-    /// A node that is to join, by its name
+    /// A new node that has not joined yet, by its name
     #[arg(long, value_name = "NAME")]
     new_node: Option<String>,
-    /// A person or program, by a name that is no personal datum, such as balcao-1
+    /// A person or program, by a name without personal data, such as balcao-1
     #[arg(long, requires = "role")]
     name: Option<String>,
 }

@@ -36,10 +36,10 @@ pub(crate) struct RenewArgs {
     /// Name of the files, without .crt
     #[arg(required_unless_present = "nodes")]
     name: Option<String>,
-    /// Even when it is not due
+    /// Renew even if the renewal is not due yet
     #[arg(long)]
     now: bool,
-    /// Every node's, over the network; keys stay on their nodes
+    /// Renew the certificates of all nodes remotely; private keys stay on their nodes
     #[arg(long, conflicts_with_all = ["out", "name"])]
     nodes: bool,
     /// With --nodes: only between these hours of --zone, such as 02:00-05:00

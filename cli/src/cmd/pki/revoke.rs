@@ -28,25 +28,25 @@ const DAY_SECONDS: u64 = 86_400;
 pub(crate) struct RevokeArgs {
     #[command(flatten)]
     authority: AuthorityArgs,
-    /// Beginning of a serial number (8 digits or more), or an identity: every certificate of it
+    /// A serial number (its first 8 digits or more), or an identity to select all its certificates
     whom: String,
-    /// WHOM is a node that is lost or removed: revoke every certificate of its machine
+    /// WHOM is a node that is lost or removed: revoke every certificate of its server
     #[arg(long, conflicts_with_all = ["dir", "push"])]
     machine: bool,
-    /// For an operator: also end the keys, invitations and rotation that it made
+    /// For an operator: also cancel the keys, invitations and key rotation that this operator created
     #[arg(long, conflicts_with = "dir")]
     cascade: bool,
-    /// Why
+    /// The reason
     #[arg(long, value_name = "REASON", default_value = "key-compromise", value_parser = ["key-compromise", "superseded", "cessation-of-operation",
         "affiliation-changed", "privilege-withdrawn"])]
     reason: String,
-    /// Sign a new list and send it to every node at once
+    /// Sign a new revocation list and send it to every node now
     #[arg(long)]
     push: bool,
-    /// Days that the list is good
+    /// Validity of the revocation list, in days
     #[arg(long, value_name = "DAYS", default_value_t = 30, value_parser = clap::value_parser!(u64).range(1..=90))]
     days: u64,
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
 }
@@ -57,13 +57,13 @@ pub(crate) struct RevokeArgs {
 pub(crate) struct CrlArgs {
     #[command(flatten)]
     authority: AuthorityArgs,
-    /// File for the lists: what tls.revoked of a node names
+    /// File for the revocation lists: the one in a node's setting tls.revoked
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
-    /// Send them to every node
+    /// Send the revocation lists to every node
     #[arg(long)]
     push: bool,
-    /// Days that they are good
+    /// Validity of the revocation lists, in days
     #[arg(long, value_name = "DAYS", default_value_t = 30, value_parser = clap::value_parser!(u64).range(1..=90))]
     days: u64,
 }

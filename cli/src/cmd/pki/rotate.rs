@@ -32,11 +32,11 @@ const NOT_BEGUN: &str =
 /// The steps.
 #[derive(Debug, Subcommand)]
 pub(crate) enum RotateCommand {
-    /// Make a new root and have every node trust it beside the old one
+    /// Step 1: create a new root certificate, which nodes trust along with the old one
     Start(StepArgs),
-    /// Sign with the new root and give every node a certificate under it
+    /// Step 2: give every node a certificate signed by the new root
     Switch(StepArgs),
-    /// Trust the new root only, once no node shows a certificate under an old one
+    /// Step 3: stop trusting the old root, once no node uses it
     Finish(FinishArgs),
 }
 
@@ -45,7 +45,7 @@ pub(crate) enum RotateCommand {
 pub(crate) struct StepArgs {
     #[command(flatten)]
     authority: AuthorityArgs,
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
 }
@@ -55,7 +55,7 @@ pub(crate) struct StepArgs {
 pub(crate) struct FinishArgs {
     #[command(flatten)]
     step: StepArgs,
-    /// Even when people or programs still have certificates under an old root: they are refused from then on
+    /// Finish even if people or programs still use certificates of the old root; nodes then reject them
     #[arg(long)]
     leave_behind: bool,
 }

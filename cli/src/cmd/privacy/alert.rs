@@ -20,11 +20,11 @@ use serde_json::json;
 pub(super) enum AlertCommand {
     /// List the alerts that wait for a review, newest first
     List {
-        /// The reviewed ones too
+        /// Include reviewed alerts
         #[arg(long)]
         all: bool,
     },
-    /// Record why the use was proper
+    /// Close an alert by recording why the access was legitimate
     Review {
         /// The number of the alert
         number: u32,

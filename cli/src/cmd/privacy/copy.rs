@@ -45,7 +45,7 @@ pub(super) enum CopyCommand {
     Cancel {
         /// The number of the request
         number: u32,
-        /// Do not ask
+        /// Do not ask for confirmation
         #[arg(long)]
         yes: bool,
     },

@@ -26,14 +26,14 @@ use std::path::PathBuf;
 pub(super) struct InventoryArgs {
     #[command(subcommand)]
     command: Option<InventoryCommand>,
-    /// Write the report, its signature and the network's key into this directory
+    /// Write the report, its signature and the cluster's public key into this directory
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
 }
 
 #[derive(Debug, Subcommand)]
 enum InventoryCommand {
-    /// Change what only the clinic knows; the other fields stay
+    /// Fill in the inventory's fields that the clinic must supply; other fields stay
     Set(SetArgs),
 }
 
@@ -47,7 +47,7 @@ struct SetArgs {
     /// The controller: name and CNPJ
     #[arg(long, value_name = "TEXT")]
     controller: Option<String>,
-    /// The officer: name and contact
+    /// The data protection officer: name and contact
     #[arg(long, value_name = "TEXT")]
     officer: Option<String>,
     /// The companies that process data for the clinic
@@ -62,7 +62,7 @@ struct SetArgs {
     /// Its legal basis in the LGPD
     #[arg(long, value_name = "TEXT")]
     legal_basis: Option<String>,
-    /// Who answers for it
+    /// Who is responsible for this class of data
     #[arg(long, value_name = "TEXT")]
     owner: Option<String>,
 }

@@ -43,7 +43,7 @@ enum PrivacyCommand {
     /// Alerts on unusual use
     #[command(subcommand)]
     Alert(alert::AlertCommand),
-    /// The files of security incidents
+    /// Record and follow security incidents
     #[command(subcommand)]
     Incident(incident::IncidentCommand),
     /// Show the inventory of data, people, programs and copies

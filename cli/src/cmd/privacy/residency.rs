@@ -55,7 +55,7 @@ enum ResidencyCommand {
         /// Remove the basis; nodes and copies there keep working
         #[arg(long, conflicts_with = "text")]
         remove: bool,
-        /// Do not ask
+        /// Do not ask for confirmation
         #[arg(long)]
         yes: bool,
     },

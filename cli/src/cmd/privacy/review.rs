@@ -33,7 +33,7 @@ pub(super) struct ReviewArgs {
     /// The number of a signed review (default: today's access)
     #[arg(value_parser = clap::value_parser!(u32).range(1..))]
     number: Option<u32>,
-    /// Write the report, its signature and the network's key into this directory
+    /// Write the report, its signature and the cluster's public key into this directory
     #[arg(long, value_name = "DIR", requires = "number")]
     out: Option<PathBuf>,
 }
@@ -50,7 +50,7 @@ struct SignArgs {
     /// What was checked and changed; - reads the standard input
     #[arg(long, value_name = "TEXT")]
     remarks: Option<String>,
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
     #[command(flatten)]

@@ -19,10 +19,10 @@ use serde_json::{Map, json};
 /// What to change. Without an option, the command only shows the settings.
 #[derive(Debug, Default, PartialEq, Eq, Args)]
 pub(super) struct SettingsArgs {
-    /// Raise an alert above this many patients' charts in an hour
+    /// Raise an alert if a person opens more than this many charts in an hour
     #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(5..=10_000))]
     charts_per_hour: Option<u32>,
-    /// The hour at which the night begins; the same hour for both turns this alert off
+    /// The hour from which access raises a night alert; the same start and end hour turns the alert off
     #[arg(long, value_name = "HOUR", value_parser = value_parser!(u32).range(0..=23))]
     night_from: Option<u32>,
     /// The hour at which the night ends

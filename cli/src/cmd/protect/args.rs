@@ -16,7 +16,7 @@ pub(crate) enum ProtectCommand {
         /// The computer: lowercase letters, digits and hyphens, and no name of a person
         #[arg(value_name = "COMPUTER", value_parser = name)]
         computer: String,
-        /// The unit in which the computer stands
+        /// The unit where the computer is
         #[arg(long, value_name = "UNIT")]
         unit: String,
         #[command(flatten)]
@@ -80,7 +80,7 @@ pub(crate) enum ProtectCommand {
     Remove {
         #[command(flatten)]
         of: Named,
-        /// Do not ask
+        /// Do not ask for confirmation
         #[arg(long)]
         yes: bool,
     },
@@ -130,7 +130,7 @@ pub(crate) struct Delivery {
     /// The operating system of the computer
     #[arg(long, value_enum, value_name = "SYSTEM", default_value = "linux")]
     pub(super) os: Os,
-    /// Use the page of this node; default: that of the computer's unit
+    /// Use the web app of this node; default: that of the computer's unit
     #[arg(long, value_name = "NODE")]
     pub(super) via: Option<String>,
     /// How long to wait for a manager's confirmation; exit code 10 without it

@@ -22,19 +22,19 @@ const PAUSE: Duration = Duration::from_millis(500);
 /// Who goes on, and why.
 #[derive(Debug, Args)]
 pub(crate) struct RecoverArgs {
-    /// The node that goes on, by name or number; every other one joins as a new one
+    /// The surviving node, by name or number; all others must join again as new nodes
     #[arg(long, value_name = "NODE")]
     keep: String,
-    /// Why; its digest goes into the audit trail, so name no patient
+    /// The reason; its hash goes into the audit trail. Name no patient
     #[arg(long, value_name = "TEXT")]
     reason: String,
-    /// Say whether it would be accepted, and do nothing
+    /// Only check whether the cluster would accept this; change nothing
     #[arg(long)]
     dry_run: bool,
-    /// The units behind the silent hub are lost too; you have checked that on site
+    /// Confirm that you checked on site that the units behind the unreachable relay are lost too
     #[arg(long)]
     units_lost: bool,
-    /// Do not ask: the network's name once more
+    /// Confirm without a prompt: repeat the cluster's name
     #[arg(long, value_name = "NAME")]
     confirm: Option<String>,
 }

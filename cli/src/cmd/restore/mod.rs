@@ -28,9 +28,9 @@ const OTHER_PLAN: u32 = 2654;
 /// Undo.
 #[derive(Debug, Subcommand)]
 pub(crate) enum RestoreCommand {
-    /// Show what would go back, and change nothing
+    /// Show what would be undone, and change nothing
     Plan(ScopeArgs),
-    /// Bring it back
+    /// Undo the selected changes
     Apply(ApplyArgs),
 }
 
@@ -39,13 +39,13 @@ pub(crate) enum RestoreCommand {
 pub(crate) struct ApplyArgs {
     #[command(flatten)]
     scope: ScopeArgs,
-    /// Why; kept with every change
+    /// The reason, which is stored with every change
     #[arg(long, value_name = "TEXT")]
     reason: String,
     /// Only the plan that `undo plan` showed under this number; another one is refused
     #[arg(long, value_name = "PLAN", value_parser = plan_number)]
     plan: Option<String>,
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
 }

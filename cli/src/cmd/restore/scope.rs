@@ -27,10 +27,10 @@ pub(super) enum Kind {
 pub(crate) struct ScopeArgs {
     #[command(flatten)]
     of: Of,
-    /// How it was at this time, in the unit's zone; with --changed-by also --since
+    /// The time to go back to, in the unit's zone; with --changed-by you may write --since
     #[arg(long, value_name = "TIME", alias = "since")]
     at: String,
-    /// Also cancel appointments that were made since, whoever made them
+    /// Also cancel appointments that anyone booked after the time of --at
     #[arg(long)]
     cancel_new: bool,
 }
@@ -48,16 +48,16 @@ struct Of {
     /// This patient, with appointments and records
     #[arg(long, value_name = "PATIENT")]
     patient: Option<String>,
-    /// Appointments of this day in the unit's zone, now or at that time
+    /// Appointments that are on this day in the unit's zone, or were at the time of --at
     #[arg(long, value_name = "DATE")]
     day: Option<String>,
-    /// What is in this unit, now or at that time
+    /// Everything that belongs to this unit, now or at the time of --at
     #[arg(long, value_name = "UNIT")]
     unit: Option<String>,
     /// Only this kind
     #[arg(long, value_enum, value_name = "MODULE")]
     module: Option<Kind>,
-    /// What this author changed since: a login or UNIT/ROLE/NAME, as `agenda history` shows it
+    /// Only this author's changes: a login or UNIT/ROLE/NAME, as `agenda history` shows it
     #[arg(long, value_name = "IDENTITY")]
     changed_by: Option<String>,
 }

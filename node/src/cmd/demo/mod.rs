@@ -53,20 +53,19 @@ const REMOVAL_PAUSE: Duration = Duration::from_millis(100);
 /// What to show.
 #[derive(Clone, Debug, clap::Args)]
 pub struct DemoOptions {
-    /// Tell the whole story once and end: import, load, lost nodes, checks. Exit 0 only if all held, 10 otherwise.
+    /// Run all scenarios (import, load, node failures), then exit: 0 if all checks passed, else 10.
     #[arg(long)]
     pub once: bool,
     /// A directory of FHIR files, one resource a line, instead of a synthetic clinic.
     #[arg(long, value_name = "DIR")]
     pub import: Option<PathBuf>,
-    /// Where the network lives and stays; a network that is there is started again. Default: a temporary directory,
-    /// removed at the end.
+    /// Directory that keeps the demo cluster; an existing one is restarted. Default: a temporary directory, removed at exit.
     #[arg(long, value_name = "DIR")]
     pub dir: Option<PathBuf>,
-    /// With --once: a file for all figures.
+    /// With --once: write all measurements to this file.
     #[arg(long, value_name = "FILE", requires = "once")]
     pub json: Option<PathBuf>,
-    /// Raft timers of a new network.
+    /// Raft timers of a new cluster.
     #[arg(long, value_enum, default_value_t = Timers::Wan)]
     pub timers: Timers,
 }

@@ -31,13 +31,13 @@ pub(super) struct AffectedArguments {
     /// List the patients whom this login, certificate or id read or changed. Repeat it for several.
     #[arg(long, value_name = "IDENTITY", requires = "since")]
     identity: Vec<String>,
-    /// List all patients, because a computer or a disk was lost.
+    /// List all patients, because a server or a disk was lost.
     #[arg(long)]
     all_patients: bool,
     /// When the misuse began, as 2026-12-22 or '2026-12-22 17:55'.
     #[arg(long, value_name = "TIME", requires = "affected", conflicts_with = "all_patients", value_parser = time)]
     since: Option<ClusterTime>,
-    /// The end of the misuse, or the time of the loss. A day counts whole. Default: now.
+    /// The end of the misuse, or the time of the loss. A date includes the whole day. Default: now.
     #[arg(long, value_name = "TIME", requires = "affected", value_parser = end_time)]
     until: Option<ClusterTime>,
 }

@@ -42,7 +42,7 @@ pub struct Extract {
     config: ConfigArguments,
     #[command(flatten)]
     archive: ArchiveArguments,
-    /// Empty or new directory for the documents. They are in clear there: keep it on a disk that may hold them.
+    /// Empty or new directory for the documents. They are written unencrypted, so choose a protected disk.
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
     /// Also write every earlier version of patients, records and bookings.

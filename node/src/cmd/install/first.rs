@@ -30,13 +30,13 @@ use tokio::runtime::Handle;
 /// Arguments of `setup`. It asks for the first three, and for `--host`, if they are missing.
 #[derive(Debug, clap::Args)]
 pub(in crate::cmd) struct Setup {
-    /// Short name of the network: lowercase letters, digits, hyphens.
+    /// Short name of the cluster: lowercase letters, digits, hyphens.
     #[arg(long, value_name = "NAME")]
     network: Option<Slug>,
-    /// Name of this machine, usually that of its unit.
+    /// Name of this server, usually that of its unit.
     #[arg(long, value_name = "NAME")]
     name: Option<Slug>,
-    /// A removable medium for the certificate authority, which the paper passphrase encrypts.
+    /// The CA drive: a USB drive for the certificate authority, which is encrypted with the recovery key.
     #[arg(long, value_name = "DIR")]
     authority: Option<PathBuf>,
     #[command(flatten)]
@@ -44,28 +44,28 @@ pub(in crate::cmd) struct Setup {
     /// For a country other than Brazil: record this legal basis (LGPD art. 33).
     #[arg(long, value_name = "TEXT", requires = "country")]
     basis: Option<Basis>,
-    /// Write the paper passphrase to this file instead of printing it. With --restore: read it from there.
+    /// Write the recovery key to this file instead of printing it. With --restore: read it from there.
     #[arg(long, value_name = "FILE")]
     recovery_file: Option<PathBuf>,
-    /// Start with the data of this copy of the archive, as `plantaod restore --from` does; may be repeated.
+    /// Start with the data of this backup, as `plantaod restore --from` does; may be repeated.
     #[arg(long, value_name = "DIR", requires_all = (!std::io::stdin().is_terminal()).then_some("recovery_file"))]
     restore: Vec<String>,
     /// Restore the state at this time instead of the newest.
     #[arg(long, value_name = "TIME", requires = "restore", value_parser = past_time)]
     at: Option<i64>,
-    /// The history to read, if the archive holds several. Default: the only one, or ask.
+    /// The timeline to read, if the backup holds several (each restore starts one). Default: the only one, or ask.
     #[arg(long, value_name = "ID", requires = "restore")]
     history: Option<String>,
-    /// Restore although no copy has some files intact.
+    /// Restore even if some files are damaged in every backup copy.
     #[arg(long, requires = "restore")]
     accept_loss: bool,
-    /// An erasure list from an e-mail or from `plantao erasure save-list`. Its patients do not come back.
+    /// An erasure list from an e-mail or from `plantao erasure save-list`. The patients on it stay erased.
     #[arg(long, value_name = "FILE", requires = "restore")]
     erasures: Vec<PathBuf>,
-    /// For a rehearsal: turn e-mail off in the restored network, so that the clinic's recipients get nothing from it.
+    /// For a rehearsal: turn e-mail off in the restored cluster, so that the clinic's recipients get nothing from it.
     #[arg(long, requires = "restore")]
     no_mail: bool,
-    /// Leave the images on the copy, so that the clinic can work sooner. `plantao backup restore-images` then brings them.
+    /// Skip the images, so that the clinic can work sooner. Restore them later with `plantao backup restore-images`.
     #[arg(long, requires = "restore")]
     images_later: bool,
     #[command(flatten)]

@@ -25,13 +25,13 @@ const KEEPER_TIME_MAX: Duration = Duration::from_secs(20);
 
 #[derive(Debug, clap::Args)]
 pub(super) struct LockArguments {
-    /// Keep this unit's keys in memory only, so that a thief reads nothing. Default: ask on a terminal, else no.
+    /// Lock this server against theft: keep its keys in memory only. Default: ask on a terminal, else no.
     #[arg(long, conflicts_with_all = ["no_lock", "keys"])]
     pub(super) lock: bool,
     /// Leave the keys on the disk without asking.
     #[arg(long)]
     no_lock: bool,
-    /// Write the unit's card to this file instead of showing it.
+    /// Write the unlock code to this file instead of showing it.
     #[arg(long, value_name = "FILE", requires = "lock")]
     pub(super) card_file: Option<PathBuf>,
 }

@@ -34,25 +34,25 @@ pub(super) const NOT_FINISHED: &str = "the installation is not finished: correct
 /// What `setup` and `join INVITATION` both take.
 #[derive(Debug, clap::Args)]
 pub(in crate::cmd) struct MachineArguments {
-    /// Name or IP address at which other units call this machine. Repeat it for further names that programs use.
+    /// Name or IP address at which other units reach this server. Repeat it for further names that programs use.
     #[arg(long, value_name = "HOST")]
     host: Vec<SubjectName>,
-    /// Name or IP address at which this unit's staff open the page. Default: this machine's address in the local network.
+    /// Name or IP address at which this unit's staff open the web app. Default: this server's address in the local network.
     #[arg(long, value_name = "HOST")]
     page_host: Option<SubjectName>,
-    /// The port for programs; the next two are for operators and for nodes. The page takes this plus 43 and plus 80.
+    /// TCP port for programs; the next two are for operators and nodes. The web app uses this port plus 43 and plus 80.
     #[arg(long, default_value_t = Ports::FIRST, value_parser = clap::value_parser!(u16).range(1024..=65_455))]
     port: u16,
-    /// The building; machines in one building count as one place. Default: the machine's name.
+    /// The building; servers in one building count as one place. Default: the server's name.
     #[arg(long, value_name = "NAME")]
     site: Option<Slug>,
-    /// The country in which this machine is, such as BR. Without it, `setup` asks on a terminal.
+    /// The country in which this server is, such as BR. Without it, `setup` asks on a terminal.
     #[arg(long, value_name = "COUNTRY")]
     country: Option<Country>,
-    /// Directory for this machine's keys. Default: /media/chave if a medium is mounted there, else beside the configuration.
+    /// Directory for this server's keys. Default: /media/chave if a drive is mounted there, else beside the configuration.
     #[arg(long, value_name = "DIR")]
     keys: Option<PathBuf>,
-    /// Try it without root or media: all files go into this directory, and the node listens only at --host.
+    /// Trial without root or USB drives: all files go into this directory, and the node listens only at --host.
     #[arg(long, value_name = "DIR", env = "PLANTAO_TRIAL")]
     trial: Option<PathBuf>,
     #[command(flatten)]

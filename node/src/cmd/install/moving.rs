@@ -13,7 +13,7 @@ use std::process::Command;
 
 #[derive(Debug, clap::Args)]
 pub(in crate::cmd) struct Move {
-    /// The address that this computer has now.
+    /// The server's new address.
     #[arg(value_name = "IP")]
     address: Ipv4Addr,
     #[command(flatten)]

@@ -32,7 +32,7 @@ const LINE_BYTES_MAX: u64 = 4_096;
 /// Stands in for a lost hub, and then joins in its place.
 #[derive(Debug, clap::Args)]
 pub(in crate::cmd) struct Relay {
-    /// Certificate with the lost hub's number, from `plantao pki issue --node`; its key and ca.crt lie beside it.
+    /// Certificate with the lost relay's node number, from `plantao pki issue --node`, with its key and ca.crt beside it.
     #[arg(value_name = "FILE")]
     certificate: PathBuf,
     #[command(flatten)]

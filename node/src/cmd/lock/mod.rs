@@ -29,35 +29,35 @@ pub(super) struct Lock {
         value_name = "FILE"
     )]
     config: PathBuf,
-    /// The file for a new card, or the one with the card to read. Default: the terminal.
+    /// File to write a new unlock code to, or to read the code from. Default: the terminal.
     #[arg(long, global = true, value_name = "FILE")]
     card_file: Option<PathBuf>,
-    /// The stick with the certificate authority. Default: ask.
+    /// The CA drive, which holds the certificate authority. Default: ask.
     #[arg(long, value_name = "DIR")]
     authority: Option<PathBuf>,
-    /// File with the paper passphrase; default: ask for it.
+    /// File with the recovery key. Without it, the command asks for the key, which needs a terminal.
     #[arg(long, value_name = "FILE")]
     recovery_file: Option<PathBuf>,
-    /// Replace the card of an open computer. The former card is not needed.
+    /// Replace the unlock code of an unlocked server. The old code is not needed.
     #[arg(long, group = "change")]
     new_card: bool,
-    /// Put the keys back on the disk, where a thief can read them.
+    /// Remove the lock: put the keys back on the disk, where a thief can read them.
     #[arg(long, group = "change")]
     off: bool,
-    /// Declare that the former keys were always on a stick, that it is destroyed, and that there never was swap.
+    /// Declare that the old keys were only ever on a key drive, that it is destroyed, and that swap was never on.
     #[arg(long, group = "change")]
     stick_destroyed: bool,
 }
 
 #[derive(Debug, clap::Subcommand)]
 enum Command {
-    /// Open this computer with its card, or check the card of an open one.
+    /// Unlock this server with its unlock code, or check the code if it is already unlocked.
     #[command(after_help = examples::LOCK_CARD)]
     Card,
     /// Keep a further key file in memory only, such as a program's or a bucket's.
     #[command(after_help = examples::LOCK_ADD)]
     Add {
-        /// The key file. A link takes its place.
+        /// The key file. A symbolic link replaces it.
         file: PathBuf,
     },
 }

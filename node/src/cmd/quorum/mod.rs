@@ -51,10 +51,10 @@ pub struct Quorum {
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
-    /// Show what this stopped node has, who votes by its log, and what may be lost if it alone goes on.
+    /// Show this stopped node's data and known voters, and what a recovery from it may lose.
     #[command(after_help = super::examples::QUORUM_SHOW)]
     Show(Show),
-    /// Let the network go on with this stopped node alone; every other node joins as a new one. Loses what only others had.
+    /// Make this stopped node the only member; others must join as new nodes. Writes that only they had are lost.
     #[command(after_help = super::examples::QUORUM_RECOVER)]
     Recover(Recover),
 }
@@ -64,7 +64,7 @@ enum Action {
 struct Show {
     #[command(flatten)]
     config: ConfigArguments,
-    /// What `quorum show -o json` said of another survivor; may be repeated. Says which one to keep.
+    /// Output of `quorum show -o json` on another surviving node, to learn which one to keep; may be repeated.
     #[arg(long, value_name = "FILE")]
     against: Vec<PathBuf>,
     /// Output format.
@@ -77,13 +77,13 @@ struct Show {
 struct Recover {
     #[command(flatten)]
     config: ConfigArguments,
-    /// The node that goes on, by name or number: the one of this directory.
+    /// The node to keep, by name or number; it must be the one in this data directory.
     #[arg(long, value_name = "NODE", value_delimiter = ',', required = true)]
     keep: Vec<String>,
-    /// The network's name, typed out. Without it the plan is shown and nothing is done.
-    #[arg(long, value_name = "NETWORK")]
+    /// Confirm with the cluster's name. Without it, the command only shows the plan.
+    #[arg(long, value_name = "CLUSTER")]
     confirm: Option<String>,
-    /// Why. Its digest goes into the audit trail; name no patient.
+    /// The reason. Its hash goes into the audit trail; name no patient.
     #[arg(long, value_name = "TEXT")]
     reason: Option<String>,
     /// Output format.

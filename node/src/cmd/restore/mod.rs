@@ -52,10 +52,10 @@ pub struct Restore {
     config: ConfigArguments,
     #[command(flatten)]
     archive: ArchiveArguments,
-    /// For a rehearsal: turn e-mail off in the restored network, so that the clinic's recipients get nothing from it.
+    /// For a rehearsal: turn e-mail off in the restored cluster, so that the clinic's recipients get nothing from it.
     #[arg(long)]
     no_mail: bool,
-    /// Leave the images on the copy, so that the clinic can work sooner. `plantao backup restore-images` then brings them.
+    /// Skip the images, so that the clinic can work sooner. Restore them later with `plantao backup restore-images`.
     #[arg(long)]
     images_later: bool,
     /// Output format.

@@ -29,17 +29,17 @@ const COUNTING_MS: i64 = 120_000;
 pub(super) enum IncidentCommand {
     /// List the incidents, newest first
     List,
-    /// Open the file of an incident, which starts its deadline
+    /// Record a new incident, which starts the deadline for reporting it
     Open(OpenArgs),
-    /// Show the file of an incident, and what is left to do
+    /// Show the history of an incident, and what is left to do
     Show {
         /// The number of the incident
         number: u32,
-        /// Write the report, its signature and the network's key into this directory
+        /// Write the report, its signature and the cluster's public key into this directory
         #[arg(long, value_name = "DIR")]
         out: Option<PathBuf>,
     },
-    /// Add a note to the file
+    /// Add a note to the incident
     #[command(mut_arg("text", |text| text.required(true)))]
     Note {
         #[command(flatten)]
@@ -74,11 +74,11 @@ pub(super) enum IncidentCommand {
         #[arg(long, value_name = "TIME")]
         at: Option<String>,
     },
-    /// Close the file; afterwards it takes only notes
+    /// Close the incident; afterwards it accepts only notes
     Close {
         #[command(flatten)]
         entry: EntryArgs,
-        /// Do not ask
+        /// Do not ask for confirmation
         #[arg(long)]
         yes: bool,
     },
@@ -94,7 +94,7 @@ pub(super) enum IncidentCommand {
     Draft {
         /// The number of the incident
         number: u32,
-        /// Only the notice to them
+        /// Only the notice to this recipient
         recipient: Option<Recipient>,
         /// Write the drafts and the signed file of the incident into this directory
         #[arg(long, value_name = "DIR")]
@@ -110,7 +110,7 @@ pub(super) struct OpenArgs {
     /// When the clinic learnt of it: a day, a time, or how long ago, such as 2h
     #[arg(long, value_name = "TIME")]
     known: Option<String>,
-    /// It is only a practice
+    /// Mark the incident as a drill
     #[arg(long)]
     practice: bool,
     /// The alert that it began with, which then counts as reviewed
@@ -141,16 +141,16 @@ pub(super) struct ScopeArgs {
     /// With --actor: from this day or time on, or for this long, such as 30d
     #[arg(long, value_name = "TIME")]
     from: Option<String>,
-    /// The last day, or the time at which it ended or the place was lost (default: now)
+    /// The day or time at which the misuse ended or the equipment was lost (default: now)
     #[arg(long, value_name = "TIME")]
     until: Option<String>,
-    /// All patients on this lost computer, disk or bucket
+    /// All patients on this lost server, disk or bucket
     #[arg(long, value_name = "NAME", conflicts_with_all = ["actor", "from"], requires = "keys")]
     lost: Option<String>,
-    /// With --lost: its keys or the paper passphrase went too. A unit without a lock holds its keys
+    /// With --lost: its keys or the recovery key were taken too. A unit's server without the lock holds its keys
     #[arg(long, conflicts_with = "actor", group = "keys")]
     keys_lost: bool,
-    /// With --lost: no key went with it, as with a backup disk or the off-site computer
+    /// With --lost: no key was taken with it, as with a backup disk or the off-site server
     #[arg(long, conflicts_with = "actor", group = "keys")]
     keys_safe: bool,
 }

@@ -1,0 +1,46 @@
+//! A program's first help page: a few commands for `-h`, and all of them under headings for `--help`.
+
+use super::footer;
+use clap::Command;
+use plantao_text::help::Frame;
+use plantao_text::{Lang, help_groups as say};
+
+const WIDTH: usize = 100;
+/// Of the column of names, with its margins.
+const INDENT: usize = 16;
+
+/// A heading, and the names of its commands with spaces between them.
+pub type Group = (fn(Lang) -> String, &'static str);
+
+/// The template of `--help`. Scripts read the commands from their heading to the next empty line, so no such line parts the groups.
+pub fn template(root: &Command, groups: &[Group], lang: Lang) -> String {
+    let Frame { usage, commands, global, .. } = Frame::of(lang);
+    let mut text = format!("{{about-with-newline}}\n{usage}: {{usage}}\n\n{commands}:\n");
+    for (heading, names) in groups {
+        text += &format!("── {} ──\n", heading(lang));
+        for command in names.split(' ').filter_map(|name| root.find_subcommand(name)) {
+            text += &entry(command, command.get_visible_aliases().map(|alias| say::alias(lang, alias)));
+        }
+    }
+    format!("{text}\n{global}:\n{{options}}{}", footer(root))
+}
+
+/// The page of `-h`: one group, and where to find the rest.
+pub fn short_page(root: &Command, (heading, names): Group, lang: Lang) -> String {
+    let about = root.get_about().map(ToString::to_string).unwrap_or_default();
+    let commands = names.split(' ').filter_map(|name| root.find_subcommand(name));
+    let entries = String::from_iter(commands.map(|command| entry(command, std::iter::empty())));
+    format!("{about}\n\n{}:\n{entries}\n{}\n", heading(lang), say::more(lang).replace("plantao", root.get_name()))
+}
+
+fn entry(command: &Command, remarks: impl Iterator<Item = String>) -> String {
+    let about = command.get_about().map(ToString::to_string).unwrap_or_default();
+    let (mut text, mut line) = (String::new(), format!("  {:1$}", command.get_name(), INDENT - 3));
+    for word in about.split(' ').map(str::to_owned).chain(remarks) {
+        if line.chars().count() + word.chars().count() >= WIDTH {
+            text += &(std::mem::replace(&mut line, " ".repeat(INDENT - 1)) + "\n");
+        }
+        line = line + " " + &word;
+    }
+    text + &line + "\n"
+}
