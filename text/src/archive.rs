@@ -48,7 +48,7 @@ impl ArchiveWord {
             Self::Failing => ("com erro", "failing"),
             Self::Disabled => ("desativado", "disabled"),
             Self::Stored => ("cópia externa", "external copy"),
-            Self::Overdue => ("mais de 31 dias sem atualizar", "not attached for 31 days"),
+            Self::Overdue => ("mais de 31 dias sem atualizar", "no backup for 31 days"),
             Self::Incomplete => ("faltam imagens", "images are missing"),
             Self::Folder => ("pasta comum, no próprio computador", "plain folder, on the computer itself"),
             Self::Share => ("pasta em um servidor de arquivos", "folder on a file server"),
@@ -57,7 +57,7 @@ impl ArchiveWord {
             Self::BucketOverdue => ("atrasado: o backup diário parou", "overdue: the daily backup stopped"),
             Self::Scenario => ("cenário", "scenario"),
             Self::Restored => ("restaurados", "restored"),
-            Self::Live => ("na rede", "in the network"),
+            Self::Live => ("no cluster", "in the cluster"),
             Self::Compared => ("conferidos", "compared"),
             Self::Rpo => ("perda (RPO)", "loss (RPO)"),
             Self::Rto => ("tempo (RTO)", "time (RTO)"),
@@ -126,7 +126,8 @@ impl ArchiveSay<'_> {
                     "O backup de {node} tem uma lacuna de {from} a {to}. Não há o que fazer: o de {other} tem esses horários."
                 ),
                 format!(
-                    "The archive of {node} has a gap from {from} to {to}. You need do nothing: that of {other} has this time."
+                    "The archive of {node} has a gap from {from} to {to}. You need do nothing: the archive of {other} \
+                     covers that period."
                 ),
             ),
             Self::ImageBacklog { node, bytes, ms } => {
@@ -138,8 +139,8 @@ impl ArchiveSay<'_> {
                 )
             }
             Self::NoCopies => (
-                "Nenhuma cópia fora da rede. Conecte um disco e execute: plantao backup attach DIR".into(),
-                "No copy outside the network. Plug in a disk and run: plantao backup attach DIR".into(),
+                "Nenhuma cópia fora do cluster. Conecte um disco e execute: plantao backup attach DIR".into(),
+                "No copy outside the cluster. Plug in a disk and run: plantao backup attach DIR".into(),
             ),
             Self::Preparing { node } => {
                 (format!("{node} ainda está preparando o backup…"), format!("{node} is still preparing its archive…"))
@@ -151,12 +152,14 @@ impl ArchiveSay<'_> {
             Self::MissingChunks(count) => (
                 format!(
                     "Blocos de imagens que nenhum nó entregou: {count}. Ligue os nós que estão fora do ar e repita.\n\
-                     Se todos estão ligados, a rede perdeu esses blocos. Traga-os de outra cópia: plantao backup restore-images DIR\n\
+                     Se todos estão ligados, o cluster perdeu esses blocos. Traga-os de outra cópia: plantao backup \
+                     restore-images DIR\n\
                      Todo o resto está nesta cópia."
                 ),
                 format!(
-                    "Chunks of images that no node gave: {count}. Start the nodes that are down, and repeat.\n\
-                     If all are running, the network has lost these chunks. Bring them from another copy: plantao backup restore-images DIR\n\
+                    "Chunks of images that no node could supply: {count}. Start the nodes that are down, and repeat.\n\
+                     If all are running, the cluster has lost these chunks. Bring them from another copy: plantao \
+                     backup restore-images DIR\n\
                      Everything else is in this copy."
                 ),
             ),
@@ -171,17 +174,17 @@ impl ArchiveSay<'_> {
                 ),
             ),
             Self::NotNoted { why } => (
-                format!("A cópia pode ser restaurada, mas a rede não a registrou:\n{why}"),
-                format!("The copy can be restored, but the network did not record it:\n{why}"),
+                format!("A cópia pode ser restaurada, mas o cluster não a registrou:\n{why}"),
+                format!("The copy can be restored, but the cluster did not record it:\n{why}"),
             ),
             Self::DetachNext { place } => (
                 format!("Antes de desconectar o disco: plantao backup detach {place}"),
                 format!("Before you unplug the disk: plantao backup detach {place}"),
             ),
             Self::SafeToUnplug => (
-                "Nenhuma gravação está em andamento. Pode ejetar o disco. Guarde-o longe da senha de papel.".into(),
-                "Nothing is being written to the disk. You can eject it. Keep it apart from the paper passphrase."
+                "Nenhuma gravação está em andamento. Pode ejetar o disco. Guarde-o longe da chave de recuperação."
                     .into(),
+                "Nothing is being written to the disk. You can eject it. Keep it apart from the recovery key.".into(),
             ),
             Self::Intact { files } => {
                 (format!("Os {files} arquivos estão íntegros."), format!("All {files} files are intact."))
@@ -195,8 +198,8 @@ impl ArchiveSay<'_> {
                 ),
             ),
             Self::Forgotten => (
-                "A rede não acompanha mais esta cópia. Nenhum arquivo foi apagado.".into(),
-                "The network has stopped tracking this copy. No file was removed.".into(),
+                "O cluster não acompanha mais esta cópia. Nenhum arquivo foi apagado.".into(),
+                "The cluster has stopped tracking this copy. No file was removed.".into(),
             ),
             Self::BookedImagesHere => (
                 "As imagens dos pacientes de hoje e de amanhã já chegaram. As demais vêm em seguida.".into(),

@@ -43,24 +43,28 @@ impl CertificateSay {
         match self {
             Self::Revokes { identity, serial, until, node } => {
                 let warning =
-                    if *node { " · é um nó: fica fora da rede até receber outro certificado" } else { "" };
+                    if *node { " · é um nó: fica fora do cluster até receber outro certificado" } else { "" };
                 format!("Será revogado: {identity} · nº de série {serial} · válido até {until}{warning}")
             }
-            Self::NotPushed => "Os nós ainda não sabem → envie a nova lista: plantao pki crl --push".to_owned(),
+            Self::NotPushed => {
+                "Os nós ainda não sabem da revogação → envie a nova lista: plantao pki crl --push".to_owned()
+            }
             Self::RootsWithoutKey { count } => format!(
-                "Sem lista para {}: a chave não está mais aqui.",
+                "Sem lista de revogação para {}: a chave que a assinaria não está mais aqui.",
                 super::pt_br::count(*count as u64, "certificado raiz", "certificados raiz")
             ),
-            Self::Renews { nodes } => format!("Nós que serão renovados, um por vez: {}", nodes.join(", ")),
+            Self::Renews { nodes } => {
+                format!("Nós cujos certificados serão renovados, um por vez: {}", nodes.join(", "))
+            }
             Self::NoneDue { next } => format!("Nenhum nó precisa de certificado novo antes de {next}."),
             Self::OutsideWindow { window } => format!("Fora do horário {window}: nada foi feito."),
             Self::RootAdded { bundle } => format!(
-                "Todos os nós já aceitam também a nova raiz. As páginas a recebem sozinhas. Troque o ca.crt dos programas e dos outros \
-                 operadores por {bundle} e só então → plantao pki rotate-ca switch"
+                "Todos os nós já aceitam também a nova raiz. O sistema web a recebe sozinho. Troque o ca.crt dos \
+                 programas e dos outros operadores por {bundle} e só então → plantao pki rotate-ca switch"
             ),
             Self::Switches { nodes, others } => format!(
-                "A nova raiz passa a assinar, e estes nós recebem certificados novos, um por vez: {}. Páginas, pessoas e \
-                 programas que continuam com a raiz antiga até a renovação: {others}.",
+                "A nova raiz passa a assinar, e estes nós recebem certificados novos, um por vez: {}. Sistemas web, \
+                 pessoas e programas que continuam com a raiz antiga até a renovação: {others}.",
                 nodes.join(", ")
             ),
             Self::Switched { others } => format!(
@@ -74,7 +78,7 @@ impl CertificateSay {
                 )
             }
             Self::Finished { bundle } => {
-                format!("Agora só a nova raiz vale. Troque o ca.crt de todos os que usam a rede por {bundle}.")
+                format!("Agora só a nova raiz vale. Troque o ca.crt de todos os que usam o cluster por {bundle}.")
             }
         }
     }
@@ -82,23 +86,23 @@ impl CertificateSay {
     fn english(&self) -> String {
         match self {
             Self::Revokes { identity, serial, until, node } => {
-                let warning = if *node { " · a node: it stays outside until it has another certificate" } else { "" };
+                let warning = if *node { " · a node: it stays out of the cluster until it has another certificate" } else { "" };
                 format!("Revokes: {identity} · serial {serial} · valid until {until}{warning}")
             }
-            Self::NotPushed => "Nodes know of it from the next list on → plantao pki crl --push".to_owned(),
+            Self::NotPushed => "The nodes do not know of the revocation yet → send them the new revocation list: plantao pki crl --push".to_owned(),
             Self::RootsWithoutKey { count } => {
-                format!("No list for {count} root(s): their keys are not here any more.")
+                format!("No revocation list can be signed for {count} root certificate(s): their keys are not here any more.")
             }
-            Self::Renews { nodes } => format!("Renews, one after the other: {}", nodes.join(", ")),
+            Self::Renews { nodes } => format!("Renews the certificates of these nodes, one at a time: {}", nodes.join(", ")),
             Self::NoneDue { next } => format!("No node needs a new certificate before {next}."),
-            Self::OutsideWindow { window } => format!("Outside the window {window}: nothing was done."),
+            Self::OutsideWindow { window } => format!("Outside the allowed hours {window}: nothing was done."),
             Self::RootAdded { bundle } => format!(
-                "All nodes trust the new root as well. Pages take it by themselves. Give {bundle} to programs and other \
-                 operators in place of their ca.crt, and only then → plantao pki rotate-ca switch"
+                "All nodes trust the new root as well. The web apps fetch it automatically. Give {bundle} to programs \
+                 and other operators in place of their ca.crt, and only then → plantao pki rotate-ca switch"
             ),
             Self::Switches { nodes, others } => format!(
-                "The new root signs from now on, and these nodes get a certificate of it, one after the other: {}. {others} \
-                 other certificates go on under the old root until they are renewed.",
+                "The new root signs from now on, and these nodes get a certificate signed by it, one after the other: \
+                 {}. {others} other certificates go on under the old root until they are renewed.",
                 nodes.join(", ")
             ),
             Self::Switched { others } => format!(
@@ -108,10 +112,10 @@ impl CertificateSay {
             ),
             Self::Finishes { others } => {
                 format!(
-                    "The old root is trusted no more; {others} certificate(s) of people and programs become worthless."
+                    "The old root will no longer be trusted; {others} certificate(s) of people and programs will stop working."
                 )
             }
-            Self::Finished { bundle } => format!("Only the new root counts. Take {bundle} to everybody."),
+            Self::Finished { bundle } => format!("Only the new root certificate is trusted now. Give {bundle} to every client in place of its ca.crt."),
         }
     }
 }

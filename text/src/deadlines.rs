@@ -19,42 +19,47 @@ crate::sentences::sentences! {
          e as alergias desses pacientes.\n\
          Telefone para {name}: a página “Posso atender?” de lá mostra o prazo exato, e se um gestor pode prorrogá-lo.",
         "the provisional work of {name}\n\
-         This holds if its computer stayed on and no manager has extended the work. After that, {name} reads only the day's \
-         agenda and those patients' allergies.\n\
-         Call {name}: its page “Posso atender?” shows the exact deadline, and whether a manager can extend it.";
+         This holds if its server stayed on and no manager has extended the work. After that, {name} reads only the \
+         day's agenda and those patients' allergies.\n\
+         Phone {name}: its page “Posso atender?” shows the exact deadline, and whether a manager can extend it.";
     room(name) =
         "o espaço para o trabalho provisório de {name}\n\
          Essa é uma estimativa pelo ritmo até aqui. Sem espaço, {name} recusa fotos ou alterações novas.\n\
          Peça à TI para restabelecer a conexão antes disso.",
-        "the room for the provisional work of {name}\n\
-         This is an estimate by the pace so far. Without room, {name} refuses new photographs or changes.\n\
+        "the storage space for the provisional work of {name}\n\
+         This is an estimate by the pace so far. Without space, {name} refuses new photographs or changes.\n\
          Restore the link before that.";
     opening(name) =
-        "o tempo em que {name} se destranca sozinho\n\
-         Depois do prazo, esse computador pede o cartão da unidade quando for ligado.\n\
-         Tenha o cartão à mão, ou peça à TI para liberá-lo na hora de ligar: plantao lock allow {name}",
-        "the time in which {name} unlocks by itself\n\
-         After that, this computer asks for the unit's card when it starts.\n\
-         Keep the card at hand, or allow the opening at the start: plantao lock allow {name}";
+        "o prazo do desbloqueio automático de {name}\n\
+         Depois do prazo, esse computador pede o código de desbloqueio da unidade quando for ligado.\n\
+         Tenha o código de desbloqueio à mão, ou peça à TI para liberar o desbloqueio automático na hora de ligar: \
+         plantao lock allow {name}",
+        "the period of automatic unlocking for {name}\n\
+         After that, this server asks for the unit's unlock code when it starts.\n\
+         Keep the unlock code at hand, or allow automatic unlocking when the server starts: plantao lock allow {name}";
     certificate(name) =
         "a validade do certificado de {name}\nDepois do prazo, a rede o recusa.\n\
          Se ele ainda é necessário, a TI vê como renová-lo em: plantao pki list --due",
-        "the certificate of {name}\nAfter that, the network refuses it.\n\
+        "the certificate of {name}\n\
+         After that, the cluster refuses it.\n\
          If it is still needed, see how to renew it: plantao pki list --due";
     lease(name) =
         "o tempo que o certificado de {name} pode ficar sem uso\nDepois do prazo, a rede o recusa.\n\
          Se ele ainda é necessário, ligue esse computador ou programa. A TI confere em: plantao pki list --due",
-        "the lease of the unused certificate of {name}\nAfter that, the network refuses it.\n\
+        "the time for which the certificate of {name} may stay unused\n\
+         After that, the cluster refuses it.\n\
          If it is still needed, start that computer or program, and check: plantao pki list --due";
     program() =
         "o tempo que o segredo de um programa pode ficar sem uso\nDepois do prazo, esse programa não entra mais.\n\
          Um gestor vê qual é em Pessoas, Programas. Se ele ainda é necessário, use-o ou gere outro segredo.",
-        "the lease of a program's unused secret\nAfter that, this program cannot sign in.\n\
+        "the time for which a program's secret may stay unused\n\
+         After that, this program cannot sign in.\n\
          A manager sees which it is under Pessoas, Programas. If it is still needed, use it or make a new secret.";
     door() =
-        "a validade do certificado da porta\nDepois do prazo, navegadores e programas não passam por ela.\n\
-         A TI o renova com: plantao door open",
-        "the door's certificate\nAfter that, browsers and programs cannot use the door.\nRenew it: plantao door open";
+        "a validade do certificado do acesso de contingência\n\
+         Depois do prazo, navegadores e programas não passam por ele.\n\
+         A TI o renova com: plantao gateway open",
+        "the gateway's certificate\nAfter that, browsers and programs cannot use the gateway.\nRenew it: plantao gateway open";
     ends(what, at) = "{what} termina em {at}", "{what} ends on {at}";
 }
 

@@ -156,7 +156,7 @@ impl DeskWord {
             Self::Person => ("pessoa", "person"),
             Self::Program => ("programa", "program"),
             Self::Login => ("login", "login"),
-            Self::WholeNetwork => ("toda a rede", "whole network"),
+            Self::WholeNetwork => ("todas as unidades", "all units"),
             Self::IdleDays => ("dias sem uso", "idle days"),
             Self::Unreviewed => ("falta revisar", "review is due"),
             Self::Unconfirmed => ("não confirmado", "unconfirmed"),
@@ -168,7 +168,7 @@ impl DeskWord {
             Self::DeclarationDue => ("prazo da declaração", "declaration due"),
             Self::Invited => ("só convite", "only invited"),
             Self::CivilName => ("nome civil", "civil name"),
-            Self::TermRoles => ("só termos assinados", "signed terms only"),
+            Self::TermRoles => ("só termos assinados", "consent forms only"),
             Self::Unknown => ("desconhecido", "unknown"),
         };
         match lang {
@@ -181,22 +181,24 @@ impl DeskWord {
 crate::sentences::sentences! {
     nothing_due() = "Nada está pendente.", "Nothing is due.";
     below_level() =
-        "A rede ainda não concluiu a atualização, por isso não acompanha prazos: plantao upgrade status",
-        "The network has not finished its upgrade, so it tracks no deadlines yet: plantao upgrade status";
+        "O cluster ainda não concluiu a atualização, por isso não acompanha prazos: plantao upgrade status",
+        "The cluster has not finished its upgrade, so it tracks no deadlines yet: plantao upgrade status";
     no_mail() =
-        "A rede não tem servidor de e-mail, então não envia alertas nem lembretes: plantao notice set --help",
-        "The network has no mail server, so it sends no alerts and no reminders: plantao notice set --help";
+        "O cluster não tem servidor de e-mail, então não envia alertas nem lembretes: plantao notice set --help",
+        "The cluster has no mail server, so it sends no alerts and no reminders: plantao notice set --help";
     duty_notices(number) = "incidente {number}: comunicar a ANPD e os pacientes", "incident {number}: notify the ANPD and the patients";
     duty_supplement(number) = "incidente {number}: enviar o complemento à ANPD", "incident {number}: send the supplement to the ANPD";
     duty_declaration(number) =
         "incidente {number}: declarar à ANPD que os pacientes foram comunicados",
         "incident {number}: declare to the ANPD that the patients were notified";
-    duty_closing(number) = "incidente {number}: encerrar", "incident {number}: close the file";
+    duty_closing(number) = "incidente {number}: encerrar", "incident {number}: close the incident";
     duty_copy(number) = "pedido {number}: entregar a cópia ao paciente", "request {number}: deliver the patient's copy";
     duty_alerts(count) = "alertas para analisar: {count}", "alerts to review: {count}";
     duty_review() = "revisão trimestral de acessos", "quarterly access review";
     duty_practice() = "incidente simulado semestral", "half-yearly practice incident";
-    duty_residency(count) = "nós e cópias sem país confirmado ou sem base legal: {count}", "nodes and copies without a confirmed country or a basis: {count}";
+    duty_residency(count) =
+        "nós e cópias sem país confirmado ou sem base legal: {count}",
+        "nodes and copies without a confirmed country or a legal basis: {count}";
     duty_statement() = "completar o inventário", "complete the inventory";
     due_today() = "vence hoje", "due today";
     days_left(days) = "vence em {days} d", "due in {days} d";
@@ -204,13 +206,13 @@ crate::sentences::sentences! {
     night_hours(from, until) = "das {from}h às {until}h", "from {from}:00 to {until}:00";
 
     copy_requested(clinician, number) =
-        "Agora {clinician} exporta a cópia na página, ou com: plantao privacy copy export {number} --to copia.zip",
-        "Next, {clinician} exports the copy on the page, or with: plantao privacy copy export {number} --to copy.zip";
+        "Agora {clinician} exporta a cópia no sistema web, ou com: plantao privacy copy export {number} --to copia.zip",
+        "Next, {clinician} exports the copy in the web app, or with: plantao privacy copy export {number} --to copy.zip";
     copy_exported(number) =
         "O arquivo tem dados de saúde e não é criptografado. Entregue-o só ao paciente e depois apague-o. O encarregado registra a \
          entrega: plantao privacy copy deliver {number}",
-        "The file holds health data and is not encrypted. Give it only to the patient, and then delete it. The officer records the \
-         delivery: plantao privacy copy deliver {number}";
+        "The file holds health data and is not encrypted. Give it only to the patient, and then delete it. The data \
+         protection officer records the delivery: plantao privacy copy deliver {number}";
     ask_cancel_copy(number) =
         "Cancelar o pedido {number}? O profissional não poderá mais exportar a cópia. [s/N]",
         "Cancel request {number}? The clinician will not be able to export the copy. [y/N]";
@@ -251,11 +253,11 @@ crate::sentences::sentences! {
         "The record lacks a note on the {what}: plantao privacy incident note {number} --phase {phase} --text TEXT";
     next_close(number) =
         "O incidente pode ser encerrado: plantao privacy incident close {number}",
-        "The file can be closed: plantao privacy incident close {number}";
+        "The incident can be closed: plantao privacy incident close {number}";
     practice_sends_nothing() = "Este incidente é simulado: não envie nada a ninguém.", "This is a practice incident: send nothing to anybody.";
     ask_close(number) =
         "Encerrar o incidente {number}? Depois disso ele só aceita anotações. [s/N]",
-        "Close incident {number}? Afterwards its file takes only notes. [y/N]";
+        "Close incident {number}? Afterwards you can only add notes to it. [y/N]";
     drafts_are_not_sent() =
         "O Plantão não envia as comunicações. Complete os trechos marcados com [PREENCHER] e envie-as você.",
         "Plantão sends neither notice. Complete the parts marked [PREENCHER], and send them yourself.";
@@ -271,11 +273,13 @@ crate::sentences::sentences! {
         "Groups of fewer than ten patients are left out, so the rows do not add up to a total.";
     review_signed(number, at, by) = "Revisão {number}, assinada em {at} por {by}", "Review {number}, signed at {at} by {by}";
     unused_certificates() =
-        "A rede só conhece um certificado depois do primeiro uso. Pergunte à TI se ela emitiu outros.",
-        "The network knows a certificate only after its first use. Ask the operator whether others were issued.";
+        "O cluster só conhece um certificado depois do primeiro uso. Pergunte à TI se ela emitiu outros.",
+        "The cluster knows a certificate only after its first use. Ask the operator whether others were issued.";
     only_own_units() =
-        "Esta lista deixa de fora quem só tem acesso a outras unidades. Quem assina a revisão é o encarregado ou um gestor de toda a rede.",
-        "This list leaves out those who have access only to other units. The officer or a manager of the whole network signs the review.";
+        "Esta lista deixa de fora quem só tem acesso a outras unidades. Quem assina a revisão é o encarregado ou um \
+         gestor de todas as unidades.",
+        "This list leaves out those who have access only to other units. The data protection officer or a manager of \
+         all units signs the review.";
     review_today() = "Quem tem acesso hoje", "Who has access today";
     review_next() =
         "Retire os acessos desnecessários e depois assine: plantao privacy review sign",
@@ -287,22 +291,23 @@ crate::sentences::sentences! {
         "Assinar a revisão destes acessos (pessoas: {people}; programas: {programs})? [s/N]",
         "Sign the review of this access (people: {people}; programs: {programs})? [y/N]";
 
-    ask_own_country() = "País onde fica este computador (duas letras)", "Country in which this machine is (two letters)";
+    ask_own_country() = "País onde fica este servidor (duas letras)", "Country in which this server is (two letters)";
     ask_country(place) = "País onde fica {place} (duas letras)", "Country in which {place} is (two letters)";
     ask_basis(country) =
         "Base legal para guardar dados em {country} (LGPD, art. 33)", "Legal basis for keeping data in {country} (LGPD art. 33)";
     record_basis(country) =
         "combine a base legal com o encarregado e registre-a: plantao privacy residency basis {country} 'TEXTO'",
-        "agree on the legal basis with the officer, and record it: plantao privacy residency basis {country} 'TEXT'";
+        "agree on the legal basis with the data protection officer, and record it: plantao privacy residency basis \
+         {country} 'TEXT'";
     country_not_recorded(command) =
-        "A rede não registrou o país. Faça isso depois: {command}",
-        "The network has not recorded the country. Do that later: {command}";
+        "O cluster não registrou o país. Faça isso depois: {command}",
+        "The cluster has not recorded the country. Do that later: {command}";
     confirm_place(name, command) = "Confirme o país de {name}: {command}", "Confirm the country of {name}: {command}";
     place_lacks_basis(name, country) =
         "{name} fica em {country} sem base legal: plantao privacy residency basis {country} 'TEXTO'",
-        "{name} is in {country} without a basis: plantao privacy residency basis {country} 'TEXT'";
-    basis_of(country, basis) = "Base legal para {country}: {basis}", "Basis for {country}: {basis}";
+        "{name} is in {country} without a legal basis: plantao privacy residency basis {country} 'TEXT'";
+    basis_of(country, basis) = "Base legal para {country}: {basis}", "Legal basis for {country}: {basis}";
     ask_remove_basis(country) =
-        "Remover a base legal de {country}? A rede passa a recusar novos nós e cópias nesse país. [s/N]",
-        "Remove the basis of {country}? The network then refuses new nodes and copies there. [y/N]";
+        "Remover a base legal de {country}? O cluster passa a recusar novos nós e cópias nesse país. [s/N]",
+        "Remove the legal basis of {country}? The cluster then refuses new nodes and copies there. [y/N]";
 }

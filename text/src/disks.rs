@@ -2,31 +2,32 @@
 
 crate::sentences::sentences! {
     plain_folder(place) =
-        "{place} é uma pasta comum no disco deste computador. Ela não conta como cópia fora da rede: um ransomware a alcança.",
+        "{place} é uma pasta comum no disco deste computador. Ela não conta como cópia offline: um ransomware a alcança.",
         "{place} is a plain folder on this computer's own disk. It is not an offline copy: ransomware can reach it.";
     shared_folder(place) =
-        "{place} é uma pasta em um servidor de arquivos. Ela não conta como cópia fora da rede: um ransomware a alcança.",
+        "{place} é uma pasta em um servidor de arquivos. Ela não conta como cópia offline: um ransomware a alcança.",
         "{place} is a folder on a file server. It is not an offline copy: ransomware can reach it.";
     write_on_disk(name) =
         "Escreva este nome no disco, pois as mensagens vão chamá-lo assim: {name}",
         "Write this name on the disk, because messages will call it so: {name}";
     authenticators_of_then() =
-        "senhas e autenticadores também são os daquela hora: quem os trocou depois precisa de um novo convite (plantao person reset)",
-        "passwords and authenticators are those of that time too: a person who changed them later needs a new invitation (plantao \
-         person reset)";
+        "senhas e autenticadores também são os do momento restaurado: quem os trocou depois precisa de um novo \
+         convite (plantao person reset)",
+        "passwords and authenticators are also those of the restored point in time: a person who changed them later \
+         needs a new invitation (plantao person reset)";
     outbox_left(count, place) =
         "A caixa de saída desta cópia tem {count} pedidos de trabalho provisório, que não foram conferidos. Depois de restaurar, entregue-os: plantao outbox import {place}",
         "This copy's outbox has {count} requests of provisional work, which were not checked. After a restore, deliver them: plantao outbox import {place}";
     all_written() = "Nenhuma gravação está em andamento.", "Nothing is being written.";
     clone_found() =
-        "Esta cópia foi duplicada de outra. A rede passa a acompanhar as duas, cada uma com o seu id.",
-        "This copy and another one had the same id. The network tracks both, each under an id of its own.";
+        "Esta cópia foi duplicada de outra. O cluster passa a acompanhar as duas, cada uma com o seu id.",
+        "This copy and another one had the same id. The cluster tracks both, each under an id of its own.";
     starts_by_itself() =
-        "Para o próximo backup, basta conectar este disco ao computador de uma unidade.",
-        "For the next backup, just plug this disk into a unit's computer.";
+        "Para o próximo backup, basta conectar este disco ao servidor de uma unidade.",
+        "For the next backup, just plug this disk into a unit's server.";
     failure_not_noted() =
-        "A rede não registrou esta falha, e só vai avisar quando a cópia estiver atrasada.",
-        "The network did not record this failure, and will warn only when the copy is overdue.";
+        "O cluster não registrou esta falha, e só vai avisar quando a cópia estiver atrasada.",
+        "The cluster did not record this failure, and will warn only when the copy is overdue.";
 
     chunks_in_use(chunks, size) = "Blocos em uso: {chunks} ({size}).", "Chunks in use: {chunks} ({size}).";
     chunks_waiting(chunks, size, days) =
@@ -34,8 +35,10 @@ crate::sentences::sentences! {
         "Unused chunks that stay for now: {chunks} ({size}). They stay for {days} days, and while a restore from this disk may need them.";
     chunks_dead(chunks, size) = "Blocos que podem ser removidos: {chunks} ({size}).", "Chunks that can be removed: {chunks} ({size}).";
     most_chunks_dead() =
-        "Isso é mais do que fica em uso. Se você não limpou tanto assim, pare: o nó que alimenta este disco pode estar sob ataque.",
-        "That is more than stays in use. If you have not pruned so much, stop: the node that feeds this disk may be under attack.";
+        "Seriam removidos mais blocos do que os que ficam em uso. Se você não apagou tantos backups, pare: o nó que \
+         alimenta este disco pode estar sob ataque.",
+        "More chunks would be removed than stay in use. If you have not pruned so much, stop: the node that feeds \
+         this disk may be under attack.";
     remove_chunks() = "Remover esses blocos para sempre?", "Remove these chunks for good?";
     chunks_removed(chunks, size) = "Blocos removidos: {chunks} ({size}).", "Chunks removed: {chunks} ({size}).";
     no_chunk_removed() = "Nada foi removido.", "Nothing was removed.";
@@ -48,6 +51,8 @@ crate::sentences::sentences! {
         "{device}: o disco já está montado, então o backup automático não o usa.",
         "{device}: the disk is mounted already, so the automatic backup leaves it alone.";
     unconfirmed(device) =
-        "{device}: nada foi gravado, porque a rede foi restaurada. Para confirmar este disco, monte-o e execute: plantao backup attach DIR",
-        "{device}: nothing was written, because the network was restored. To confirm this disk, mount it and run: plantao backup attach DIR";
+        "{device}: nada foi gravado, porque o cluster foi restaurado. Para confirmar este disco, monte-o e execute: \
+         plantao backup attach DIR",
+        "{device}: nothing was written, because the cluster was restored. To confirm this disk, mount it and run: \
+         plantao backup attach DIR";
 }

@@ -30,18 +30,18 @@ static SUBJECTS: &[(&str, &str, &str)] = &[
     ("D22", "arquivos abertos", "open files"),
     ("D23", "chaves na memória", "secrets in memory"),
     ("D24", "identidade do nó", "identity of the node"),
-    ("D25", "criptografia do disco", "volume of the data"),
-    ("D26", "página web", "web page"),
+    ("D25", "criptografia do disco", "disk encryption"),
+    ("D26", "sistema web", "web app"),
     ("D27", "trabalho sem internet", "work without internet"),
     ("D28", "servidor de nomes", "name server"),
     ("D31", "seu certificado", "own credentials"),
     ("D32", "seu relógio", "own clock"),
     ("D33", "endereços", "endpoints"),
-    ("D34", "uma só rede", "one network"),
+    ("D34", "um só cluster", "one cluster"),
     ("D35", "versões", "versions"),
     ("D36", "número de votantes", "number of voters"),
     ("D37", "locais e mídias", "places and media"),
-    ("D38", "equipe sem o computador", "staff without their computer"),
+    ("D38", "equipe sem o servidor", "staff without their server"),
     ("D39", "chaves fora da tranca", "keys outside the lock"),
 ];
 
@@ -58,25 +58,25 @@ static OF_NODES: &[(&str, &str, &str, &str)] = &[
         "D01",
         "off",
         "o relógio de {0} difere {1} ms; limite: {2} ms",
-        "acerte a hora dos dois computadores: timedatectl timesync-status",
+        "acerte a hora dos dois servidores: timedatectl timesync-status",
     ),
     (
         "D01",
         "reset",
-        "o relógio deste computador está atrasado pelo menos {0} min",
+        "o relógio deste servidor está atrasado pelo menos {0} min",
         "acerte a hora (timedatectl) e troque a bateria do relógio se isso se repetir a cada falta de energia",
     ),
     (
         "D01",
         "ahead",
-        "a hora da rede está {0} adiantada em relação aos relógios, até {1}; as gravações continuam",
-        "descubra o que errou os relógios: timedatectl timesync-status",
+        "a hora do cluster está {0} adiantada em relação aos relógios, até {1}; as gravações continuam",
+        "descubra o que desacertou os relógios: timedatectl timesync-status",
     ),
     (
         "D01",
         "drifts",
         "o relógio de {0} difere {1} ms",
-        "acerte a hora dos dois computadores: timedatectl timesync-status",
+        "acerte a hora dos dois servidores: timedatectl timesync-status",
     ),
     (
         "D01",
@@ -119,18 +119,18 @@ static OF_NODES: &[(&str, &str, &str, &str)] = &[
         "o disco ({0}) só permite leitura",
         "procure erros de disco com journalctl -k; corrija-os e monte o disco para gravação",
     ),
-    ("D05", "ok", "o diretório de dados está em um disco deste computador", ""),
+    ("D05", "ok", "o diretório de dados está em um disco deste servidor", ""),
     (
         "D05",
         "memory",
-        "o diretório de dados está em {0}: some quando o computador desliga",
+        "o diretório de dados está em {0}: some quando o servidor desliga",
         "passe node.data_dir para um disco; o nó que perdeu os dados volta como um nó novo",
     ),
     (
         "D05",
         "network",
         "o diretório de dados está em um disco de rede ({0}), que pode perder gravações já confirmadas",
-        "passe node.data_dir para um disco deste computador",
+        "passe node.data_dir para um disco deste servidor",
     ),
     ("D05", "unknown", "não foi possível ver o disco de dados: {0}", "confira se o disco está montado e as permissões"),
     ("D06", "ok", "uma gravação segura leva {0} ms", ""),
@@ -207,13 +207,15 @@ static OF_NODES: &[(&str, &str, &str, &str)] = &[
         "D12",
         "hub",
         "as unidades só se alcançam por meio de {0}: se ele parar, elas não gravam",
-        "dê às unidades uma segunda via: encaminhe a porta 7402 para uma unidade, use IPv6 ou inclua um segundo computador público",
+        "dê às unidades um segundo caminho: encaminhe a porta 7402 para uma unidade, use IPv6 ou inclua um segundo \
+         servidor público",
     ),
     (
         "D12",
         "hub-of-some",
         "se {0} parar, nada é gravado em: {1}",
-        "crie uma segunda via: encaminhe a porta 7402 para uma unidade votante, use IPv6 em todas ou inclua um segundo computador público",
+        "crie um segundo caminho: encaminhe a porta 7402 para uma unidade votante, use IPv6 em todas ou inclua um \
+         segundo servidor público",
     ),
     (
         "D12",
@@ -224,7 +226,7 @@ static OF_NODES: &[(&str, &str, &str, &str)] = &[
     (
         "D12",
         "lost",
-        "a rede está sem líder; {1} de {2} votantes respondem",
+        "o cluster está sem líder; {1} de {2} votantes respondem",
         "ligue os votantes parados e refaça as conexões; nunca apague os dados de um deles",
     ),
     ("D13", "ok", "todas as conexões entre os nós funcionam", ""),
@@ -235,22 +237,22 @@ static OF_NODES: &[(&str, &str, &str, &str)] = &[
         "D14",
         "closed",
         "este nó está sem a chave raiz: vota, mas não mostra dados de pacientes",
-        "conecte a chave raiz e reinicie o nó",
+        "conecte o pendrive das chaves e reinicie o nó",
     ),
     (
         "D14",
         "missed-rotation",
         "o nó perdeu uma troca de chaves e não mostra dados de pacientes",
-        "se nenhuma outra unidade tem a chave nova, digite a senha de papel nova: systemctl stop plantaod && plantaod unseal && \
-         systemctl start plantaod",
+        "se nenhuma outra unidade tem a chave nova, digite a chave de recuperação nova: systemctl stop plantaod && \
+         plantaod unseal && systemctl start plantaod",
     ),
     ("D15", "ok", "os {0} arquivos de chaves estão no lugar certo", ""),
-    ("D15", "locked", "o computador está trancado: as chaves ficam só na memória", ""),
+    ("D15", "locked", "o servidor tem tranca: as chaves ficam só na memória", ""),
     (
         "D15",
         "closed",
-        "a chave slots.{0} sumiu da memória: o nó só reinicia depois de o computador ser aberto de novo",
-        "nesse computador: systemctl restart plantao-unlock && plantaod lock card",
+        "a chave slots.{0} sumiu da memória: o nó só reinicia depois de o servidor ser desbloqueado de novo",
+        "nesse servidor: systemctl restart plantao-unlock && plantaod lock card",
     ),
     (
         "D15",
@@ -268,7 +270,7 @@ static OF_NODES: &[(&str, &str, &str, &str)] = &[
         "D15",
         "with-data",
         "o arquivo da chave slots.{0} está no mesmo disco dos dados: quem roubar o disco leva os dois",
-        "em uma unidade, tranque o computador: plantaod lock; ou guarde a chave em outra mídia ou em uma credencial do systemd",
+        "em uma unidade, tranque o servidor: plantaod lock; ou guarde a chave em outra mídia ou em uma credencial do systemd",
     ),
     ("D16", "ok", "nenhum outro nó guarda imagens neste disco", ""),
     (
@@ -283,11 +285,16 @@ static OF_NODES: &[(&str, &str, &str, &str)] = &[
         "as mídias são simuladas: isto só serve para testes",
         "tire chunks.simulated_media da configuração",
     ),
-    ("D16", "other", "a configuração diz {0}, e a rede conhece {1}", "reinicie o nó para que a rede saiba da mudança"),
+    (
+        "D16",
+        "other",
+        "a configuração diz {0}, e o cluster conhece {1}",
+        "reinicie o nó para que o cluster saiba da mudança",
+    ),
     (
         "D16",
         "unknown",
-        "a rede ainda não conhece o diretório de imagens deste nó",
+        "o cluster ainda não conhece o diretório de imagens deste nó",
         "espere um pouco; se continuar, veja o log do nó",
     ),
     ("D17", "ok", "o diretório de imagens está em uso, com {0} blocos", ""),
@@ -311,8 +318,13 @@ static OF_NODES: &[(&str, &str, &str, &str)] = &[
         "{0} blocos que deveriam estar aqui não estão em nenhum nó que responde",
         "ligue os nós que estão fora, com os discos deles",
     ),
-    ("D19", "ok", "leituras de prontuário à espera da auditoria: {0}", ""),
-    ("D19", "waits", "leituras de prontuário à espera da auditoria: {0}", "elas esperam por um líder: plantao status"),
+    ("D19", "ok", "leituras de prontuário ainda não gravadas na trilha de auditoria: {0}", ""),
+    (
+        "D19",
+        "waits",
+        "leituras de prontuário ainda não gravadas na trilha de auditoria: {0}",
+        "elas esperam por um líder: plantao status",
+    ),
     ("D19", "broken", "o nó não consegue gravar o diário de leituras", "procure erros de disco: journalctl -k"),
     ("D20", "ok", "{0} alterações desde o último snapshot, {1} guardadas", ""),
     (
@@ -322,36 +334,36 @@ static OF_NODES: &[(&str, &str, &str, &str)] = &[
         "veja no log deste nó por que ele não faz snapshots",
     ),
     ("D21", "ok", "{0} % da memória livres", ""),
-    ("D21", "low", "só {0} % da memória livres", "veja o que mais usa memória neste computador"),
+    ("D21", "low", "só {0} % da memória livres", "veja o que mais usa memória neste servidor"),
     ("D21", "unknown", "o sistema não informa a memória", ""),
     ("D22", "ok", "até {0} arquivos abertos", ""),
     ("D22", "few", "o nó só pode abrir {0} arquivos", "ponha LimitNOFILE=65536 na unidade do systemd"),
-    ("D23", "ok", "sem core dumps e sem swap aberto", ""),
+    ("D23", "ok", "sem core dumps e sem swap não criptografado", ""),
     (
         "D23",
         "swap",
         "há swap sem criptografia ({0}): chaves podem ir parar no disco",
         "desligue com swapoff ou criptografe o swap",
     ),
-    ("D23", "unknown", "o sistema não informa se há swap", "veja nesse computador: swapon --show"),
+    ("D23", "unknown", "o sistema não informa se há swap", "veja nesse servidor: swapon --show"),
     (
         "D23",
         "dumps",
         "este processo pode deixar core dumps, com chaves dentro",
         "inicie o plantaod pela unidade do systemd",
     ),
-    ("D24", "ok", "os outros nós conhecem os dados deste", ""),
+    ("D24", "ok", "os outros nós reconhecem o diretório de dados deste nó", ""),
     (
         "D24",
         "old-copy",
-        "os dados deste nó são uma cópia antiga: ele não participa",
+        "este nó foi revertido para um estado anterior dos dados e não participa do cluster",
         "traga o nó de volta como membro novo; plantao status mostra o comando",
     ),
     (
         "D24",
         "twice",
-        "outra máquina funciona como se fosse este nó, em {0}",
-        "desligue a máquina que não deveria estar ligada",
+        "outro servidor funciona como se fosse este nó, em {0}",
+        "desligue o servidor que não deveria estar ligado",
     ),
     (
         "D24",
@@ -373,12 +385,13 @@ static OF_NODES: &[(&str, &str, &str, &str)] = &[
         "só o LUKS protege esses também, e pede uma senha a cada falta de energia; ignore se a tranca basta",
     ),
     ("D25", "unknown", "daqui não dá para ver se {0} está em um disco criptografado ({1})", ""),
-    ("D26", "ok", "páginas web que usam este nó: {0}", ""),
+    ("D26", "ok", "sistemas web que usam este nó: {0}", ""),
     (
         "D26",
         "silent",
-        "a página em {0} parou ou não consegue usar o nó",
-        "no computador dela, veja o motivo: journalctl -u plantao-web; se foi desativada de propósito: plantao notice retire-page --help",
+        "o sistema web em {0} parou ou não consegue usar o nó",
+        "no servidor dele, veja o motivo: journalctl -u plantao-web; se foi desativado de propósito: plantao notice \
+         retire-page --help",
     ),
     ("D27", "ok", "se ficar isolado, este nó aceita o trabalho de {0}", ""),
     ("D27", "none", "este nó não aceita trabalho provisório; plantao outbox mostra o motivo", ""),
@@ -411,13 +424,13 @@ static OF_NODES: &[(&str, &str, &str, &str)] = &[
         "D28",
         "slow",
         "o servidor de nomes leva mais de um segundo para resolver {0}",
-        "é provável que um dos servidores de nomes deste computador esteja fora do ar: resolvectl status, ou /etc/resolv.conf",
+        "é provável que um dos servidores de nomes deste servidor esteja fora do ar: resolvectl status, ou /etc/resolv.conf",
     ),
     (
         "D28",
         "fail",
         "o servidor de nomes não dá endereço para {0}; o nó usa o último que funcionou",
-        "confira os servidores de nomes deste computador (resolvectl status) e o registro DNS desse nome",
+        "confira os servidores de nomes deste servidor (resolvectl status) e o registro DNS desse nome",
     ),
 ];
 
@@ -456,13 +469,15 @@ const fn own(
     OwnCase { id, name, seen, help }
 }
 
-const RENEW: (&str, &str) =
-    ("no computador da autoridade certificadora: plantao pki renew", "plantao pki renew where the authority is kept");
+const RENEW: (&str, &str) = (
+    "no computador da autoridade certificadora: plantao pki renew",
+    "plantao pki renew on the computer that has the CA",
+);
 
 /// All of them.
 static OF_TOOL: &[OwnCase] = &[
     own("D31", "ok", ("{0}: vale por mais {1} dias", "{0}: valid for {1} more days"), ("", "")),
-    own("D31", "ends", ("{0}: vence em {1} dias", "{0}: ends in {1} days"), RENEW),
+    own("D31", "ends", ("{0}: vence em {1} dias", "{0}: expires in {1} days"), RENEW),
     own(
         "D31",
         "exposed",
@@ -472,14 +487,14 @@ static OF_TOOL: &[OwnCase] = &[
     own(
         "D32",
         "ok",
-        ("o relógio do nó difere {0} ms do deste computador", "differs from this computer by {0} ms"),
+        ("o relógio do nó difere {0} ms do deste computador", "the node's clock differs from this computer by {0} ms"),
         ("", ""),
     ),
     own(
         "D32",
         "off",
-        ("o relógio do nó difere {0} ms do deste computador", "differs from this computer by {0} ms"),
-        ("confira a hora dos dois computadores: timedatectl", "look at the time of both: timedatectl"),
+        ("o relógio do nó difere {0} ms do deste computador", "the node's clock differs from this computer by {0} ms"),
+        ("confira a hora dos dois computadores: timedatectl", "check the time on both computers: timedatectl"),
     ),
     own("D33", "ok", ("{0} de {1} endereços respondem", "{0} of {1} endpoints answer"), ("", "")),
     own(
@@ -487,8 +502,8 @@ static OF_TOOL: &[OwnCase] = &[
         "admin-silent",
         ("o endereço de administração não responde: {0}", "the admin port does not answer: {0}"),
         (
-            "veja se o computador está ligado e na internet; nele: systemctl status plantaod",
-            "look at that computer and its link: systemctl status plantaod",
+            "veja se o servidor está ligado e na internet; nele: systemctl status plantaod",
+            "check that server and its internet link: systemctl status plantaod",
         ),
     ),
     own(
@@ -497,11 +512,14 @@ static OF_TOOL: &[OwnCase] = &[
         ("o endereço dos programas não responde: {0}", "the port for programs does not answer: {0}"),
         ("confira listen.public e o firewall daquele nó", "look at listen.public and the firewall of that node"),
     ),
-    own("D34", "ok", ("todos os endereços são da rede {0}", "all are of network {0}"), ("", "")),
+    own("D34", "ok", ("todos os endereços são do cluster {0}", "all endpoints belong to cluster {0}"), ("", "")),
     own(
         "D34",
         "other",
-        ("um nó da rede {0} responde entre os da rede {1}", "a node of network {0} answers among those of network {1}"),
+        (
+            "um nó do cluster {0} responde entre os do cluster {1}",
+            "a node of cluster {0} answers among those of cluster {1}",
+        ),
         ("corrija os endereços do contexto", "correct the endpoints of the context"),
     ),
     own(
@@ -516,7 +534,7 @@ static OF_TOOL: &[OwnCase] = &[
         "open",
         (
             "todos os nós têm a versão {0}; a atualização ainda não foi concluída, e dá para voltar à anterior",
-            "all at version {0}; the upgrade is not finalized, and the one before may still come back",
+            "all at version {0}; the upgrade is not finalized, so you can still go back to the previous version",
         ),
         ("", ""),
     ),
@@ -529,12 +547,12 @@ static OF_TOOL: &[OwnCase] = &[
             "finish the upgrade, one node at a time: plantao upgrade status",
         ),
     ),
-    own("D36", "ok", ("{0} votantes: a rede suporta a perda de {1}", "{0} voters: {1} may be lost"), ("", "")),
+    own("D36", "ok", ("{0} votantes: o cluster suporta a perda de {1}", "{0} voters: {1} may be lost"), ("", "")),
     own(
         "D36",
         "silent",
         (
-            "nem todos os {0} votantes respondem: a rede suporta a perda de mais {1}",
+            "nem todos os {0} votantes respondem: o cluster suporta a perda de mais {1}",
             "not all {0} voters answer: {1} more may be lost",
         ),
         ("veja quais: plantao status", "see which: plantao status"),
@@ -554,14 +572,14 @@ static OF_TOOL: &[OwnCase] = &[
     own(
         "D36",
         "even",
-        ("{0} votantes toleram o mesmo número de perdas que {1}", "{0} voters: bears no more losses than {1}"),
+        ("{0} votantes toleram o mesmo número de perdas que {1}", "{0} voters: tolerates no more losses than {1}"),
         ("tenha um número ímpar de votantes", "have an odd number of voters"),
     ),
     own(
         "D36",
         "unknown",
-        ("nenhum nó informou quem vota", "nobody told who votes"),
-        ("veja a situação da rede: plantao status", "look at the network: plantao status"),
+        ("nenhum nó informou quem vota", "no node reported who the voters are"),
+        ("veja a situação do cluster: plantao status", "look at the cluster: plantao status"),
     ),
     own("D37", "ok", ("votantes em {0} locais, {1} mídias", "voters at {0} sites, on {1} media"), ("", "")),
     own(
@@ -595,7 +613,7 @@ static OF_TOOL: &[OwnCase] = &[
     own(
         "D39",
         "readable",
-        ("quem furtar este computador trancado pode usar {0}", "a thief of this locked computer can use {0}"),
+        ("quem furtar este servidor trancado pode usar {0}", "a thief of this locked server can use {0}"),
         (
             "rode plantaod lock add ARQUIVO e depois troque a chave: plantao pki renew --help",
             "run plantaod lock add FILE, and then replace the key: plantao pki renew --help",

@@ -10,24 +10,27 @@ static LACKS: &[(&str, [(&str, &str); 2])] = &[
     (
         "one-unit",
         [
-            ("não há outra unidade", "inclua o computador de outra unidade: plantao member add NOME"),
-            ("there is no other unit", "add the computer of another unit: plantao member add NAME"),
+            ("não há outra unidade", "inclua o servidor de outra unidade: plantao member add NOME"),
+            ("there is no other unit", "add the server of another unit: plantao member add NAME"),
         ],
     ),
     (
         "closed",
         [
-            ("a porta para a página de outra unidade está fechada", "abra-a: plantao door open NOME"),
-            ("the door to another unit's page is closed", "open it: plantao door open NAME"),
+            ("o acesso de contingência está fechado", "abra-o: plantao gateway open NOME"),
+            ("the failover gateway is closed", "open it: plantao gateway open NAME"),
         ],
     ),
     (
         "no-off-site",
         [
-            ("falta contato com o nó externo, onde fica a porta", "confira esse nó e a internet: plantao status"),
             (
-                "there is no contact with the off-site node, which serves the door",
-                "check that node and the line: plantao status",
+                "falta contato com o nó externo, onde fica o acesso de contingência",
+                "confira esse nó e a internet: plantao status",
+            ),
+            (
+                "there is no contact with the off-site node, which serves the gateway",
+                "check that node and the internet link: plantao status",
             ),
         ],
     ),
@@ -35,41 +38,47 @@ static LACKS: &[(&str, [(&str, &str); 2])] = &[
         "no-majority",
         [
             ("sem esse computador não haveria maioria", "traga de volta os nós parados: plantao status"),
-            ("no majority would be left without that computer", "bring back the nodes that are down: plantao status"),
+            ("no majority would be left without that server", "bring back the nodes that are down: plantao status"),
         ],
     ),
     (
         "no-stand-in",
         [
-            ("nenhuma outra unidade tem uma página que grave", "inicie o plantao-web no computador de outra unidade"),
-            ("no other unit has a page that can save", "start plantao-web on the computer of another unit"),
+            (
+                "nenhuma outra unidade tem uma página que consiga gravar",
+                "inicie o plantao-web no servidor de outra unidade",
+            ),
+            ("no other unit has a web app that can save", "start plantao-web on the server of another unit"),
         ],
     ),
     (
         "expired",
         [
-            ("a porta não tem certificado válido", "repita plantao door open"),
-            ("the door has no valid certificate", "repeat plantao door open"),
+            ("o acesso de contingência não tem certificado válido", "repita plantao gateway open"),
+            ("the gateway has no valid certificate", "repeat plantao gateway open"),
         ],
     ),
     (
         "no-page",
         [
             (
-                "a página dessa unidade parou ou está sem contato com a rede",
-                "se não é um ensaio, veja no computador dela o motivo: journalctl -u plantao-web",
+                "a página dessa unidade parou ou está sem contato com as outras",
+                "se não é um ensaio, veja no servidor dela o motivo: journalctl -u plantao-web",
             ),
             (
-                "that unit's page has stopped or has no contact with the network",
-                "unless this is a rehearsal, see why on its computer: journalctl -u plantao-web",
+                "that unit's web app has stopped or has no contact with the cluster",
+                "unless this is a rehearsal, see why on its server: journalctl -u plantao-web",
             ),
         ],
     ),
     (
         "unreached",
         [
-            ("essa unidade ainda não chegou à porta", "se continuar assim, confira o DNS e o firewall dessa unidade"),
-            ("that unit has not reached the door yet", "if this lasts, check the DNS and the firewall of that unit"),
+            (
+                "essa unidade ainda não chegou ao acesso de contingência",
+                "se continuar assim, confira o DNS e o firewall dessa unidade",
+            ),
+            ("that unit has not reached the gateway yet", "if this lasts, check the DNS and the firewall of that unit"),
         ],
     ),
     (
@@ -95,9 +104,12 @@ static LACKS: &[(&str, [(&str, &str); 2])] = &[
     (
         UNPROVED,
         [
-            ("nenhum navegador em uso mostrou que chega à porta", "cada navegador mostra isso sozinho no próximo uso"),
             (
-                "no browser in use has shown that it reaches the door",
+                "nenhum navegador em uso mostrou que chega ao acesso de contingência",
+                "cada navegador mostra isso sozinho no próximo uso",
+            ),
+            (
+                "no browser in use has shown that it reaches the gateway",
                 "each browser shows that by itself at its next use",
             ),
         ],
@@ -123,18 +135,18 @@ pub fn staff(lang: Lang, units: &str, case: &str) -> String {
 
 crate::sentences::sentences! {
     ready(units) =
-        "Se um computador parar ({units}), a equipe continua por meio de outra unidade.",
-        "If a computer stops ({units}), its staff go on through another unit.";
+        "Se um servidor parar ({units}), a equipe continua por meio de outra unidade.",
+        "If a server stops ({units}), its staff go on through another unit.";
     not_ready(units, what, fix) =
-        "Se um computador parar ({units}), a equipe não continua: {what} → {fix}",
-        "If a computer stops ({units}), its staff cannot go on: {what} → {fix}";
+        "Se um servidor parar ({units}), a equipe não continua: {what} → {fix}",
+        "If a server stops ({units}), its staff cannot go on: {what} → {fix}";
     open(address, until) =
-        "A porta está aberta em {address}. O certificado vale até {until}.",
-        "The door is open at {address}. Its certificate is valid until {until}.";
-    closed() = "A porta está fechada.", "The door is closed.";
+        "O acesso de contingência está aberto em {address}. O certificado vale até {until}.",
+        "The gateway is open at {address}. Its certificate is valid until {until}.";
+    closed() = "O acesso de contingência está fechado.", "The gateway is closed.";
     in_use(units) =
-        "A equipe pode estar trabalhando pela porta agora ({units}), e para se ela fechar.",
-        "Staff may be working through the door now ({units}), and stop if it closes.";
+        "A equipe pode estar trabalhando pelo acesso de contingência agora ({units}), e vai parar se ele for fechado.",
+        "Staff may be working through the gateway now ({units}), and stop if it closes.";
     close_anyway() = "Fechar mesmo assim? [s/N]", "Close it anyway? [y/N]";
     programs(address) = "Endereço para programas: {address}", "The address for programs: {address}";
     caa_record(record) = "Registro CAA: {record}", "CAA record: {record}";
@@ -142,13 +154,14 @@ crate::sentences::sentences! {
         "{node} confere o nome, as portas e o certificado. Isso pode levar um minuto…",
         "{node} checks the name, the ports and the certificate. That may take a minute…";
     opened() =
-        "Cada navegador fica pronto na próxima vez em que alguém o usar dentro da clínica. A gerência ensaia a troca na página Proteção.",
+        "Cada navegador fica pronto na próxima vez em que alguém o usar dentro da clínica. Um gestor ensaia a troca \
+         na página Proteção.",
         "Each browser becomes ready when somebody next uses it inside the clinic. A manager rehearses the switch on the page Proteção.";
     not_revoked(why) =
         "O certificado de antes da troca de chaves NÃO foi revogado: {why}. Peça a revogação à autoridade certificadora.",
         "The certificate from before the key rotation was NOT revoked: {why}. Ask the certificate authority to revoke it.";
     suggestion() =
-        "Para que a equipe continue quando o computador de uma unidade parar, aponte um nome de DNS para o nó externo e execute: \
-         plantao door open NOME",
-        "To let staff go on when a unit's computer stops, point a DNS name at the off-site node and run: plantao door open NAME";
+        "Para que a equipe continue quando o servidor de uma unidade parar, aponte um nome de DNS para o nó externo e \
+         execute: plantao gateway open NOME",
+        "To let staff go on when a unit's server stops, point a DNS name at the off-site node and run: plantao gateway open NAME";
 }

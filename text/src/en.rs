@@ -41,7 +41,7 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::Chunks => "chunks",
         Word::ClinicalImages => "clinical images",
         Word::Closed => "closed",
-        Word::Cluster => "network",
+        Word::Cluster => "cluster",
         Word::Code => "code",
         Word::Committed => "committed",
         Word::Confirmed => "confirmed",
@@ -159,7 +159,7 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::StateUnproved => "not counted",
         Word::StateBehind => "behind",
         Word::StateNoLeader => "no leader",
-        Word::StateSealed => "sealed",
+        Word::StateSealed => "no root key",
         Word::StateDiskFails => "disk fails",
         Word::StateSilent => "silent",
         Word::StateUpToDate => "up to date",
@@ -180,7 +180,7 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::Withdrawn => "withdrawn",
         Word::RestorableUntil => "restorable until",
         Word::What => "what",
-        Word::Whole => "whole",
+        Word::Whole => "intact",
         Word::Written => "written",
         Word::Yes => "yes",
         Word::Checked => "checked",
@@ -207,7 +207,7 @@ pub(crate) fn say(say: &Say) -> String {
         Say::NothingFound => "Nothing found.".to_owned(),
         Say::Situation { word: state, voters, alive, spare } => {
             let spare = match spare {
-                Some(0) if *voters < 3 => "no machine may fail".to_owned(),
+                Some(0) if *voters < 3 => "no server may fail".to_owned(),
                 Some(spare) => format!("can lose {spare} more"),
                 None => "no majority".to_owned(),
             };
@@ -222,7 +222,7 @@ pub(crate) fn say(say: &Say) -> String {
             text += &match copies.missing() {
                 _ if copies.received >= copies.expected => "complete".to_owned(),
                 (amount, Some(time)) => format!("lacks {amount}, about {time}"),
-                (amount, None) => format!("lacks {amount}, nobody can tell for how long"),
+                (amount, None) => format!("lacks {amount}, time left unknown"),
             };
             if let Some(age) = copies.checked_ms {
                 text += &format!(" · oldest check {} ago", super::span(age));
@@ -233,10 +233,12 @@ pub(crate) fn say(say: &Say) -> String {
             text
         }
         Say::NodeSilent { node, why } if why.is_empty() => {
-            format!("■ {node}: does not answer → look at that computer and its link: systemctl status plantaod")
+            format!("■ {node}: does not answer → check that server and its internet link: systemctl status plantaod")
         }
         Say::NodeSilent { node, why } => {
-            format!("■ {node}: does not answer ({why}) → look at that computer and its link: systemctl status plantaod")
+            format!(
+                "■ {node}: does not answer ({why}) → check that server and its internet link: systemctl status plantaod"
+            )
         }
         Say::NodeUnreached { node, why } => format!(
             "▲ {node}: does not answer this computer ({why}), but answers the other nodes → plantao context show; plantao doctor"
@@ -245,13 +247,15 @@ pub(crate) fn say(say: &Say) -> String {
         Say::LinkCut(link) => {
             let (pair, test) = link.told("leader");
             format!(
-                "■ link {pair} cut since {}, and both nodes are up → look at the internet lines, the VPN and the firewall \
-                 between them; on {test}",
+                "■ link {pair} cut since {}, and both nodes are up → look at the internet links, the VPN and the \
+                 firewall between them; on {test}",
                 link.since
             )
         }
         Say::NodeSealed { node } => {
-            format!("▲ {node}: sealed, serves no content → plantao doctor says how to open it")
+            format!(
+                "▲ {node}: lacks the root key, and serves no patient data → plantao doctor says how to restore the key"
+            )
         }
         Say::Electing => "▲ electing a leader: writes continue in a few seconds, and nothing is lost".to_owned(),
         Say::NoLeader => {
@@ -269,15 +273,17 @@ pub(crate) fn say(say: &Say) -> String {
         Say::TypeName { of, name, label } => {
             let of = match of {
                 Named::Node => "node",
-                Named::Network => "network",
+                Named::Network => "cluster",
             };
-            format!("This is for good on {label}. Type the {of}'s name ({name}):")
+            format!("This cannot be undone on {label}. Type the {of}'s name ({name}):")
         }
         Say::Before => "Before:".to_owned(),
         Say::After => "After:".to_owned(),
-        Say::DigestsEqual { nodes, index } => format!("{nodes} nodes are equal at index {index}."),
+        Say::DigestsEqual { nodes, index } => format!("{nodes} nodes have identical data at index {index}."),
         Say::DigestsNotCompared { nodes } => {
-            format!("No common index of all that answer ({nodes} answered) → plantao digest --wait 60")
+            format!(
+                "The nodes' data could not be compared at a common log index ({nodes} answered) → plantao digest --wait 60"
+            )
         }
         Say::QuorumThere { answering, voters } => format!("There is a quorum: {answering} of {voters} voters answer."),
         Say::QuorumLost { answering, voters, latest } => format!(
@@ -285,15 +291,20 @@ pub(crate) fn say(say: &Say) -> String {
              they never come back: plantao quorum recover or, with the node stopped, plantaod quorum show"
         ),
         Say::DigestMissing { node, why } => format!("■ {node}: does not answer ({why})"),
-        Say::TrailWhole { entries } => format!("The trail is whole: {entries} entries."),
-        Say::TokenOnce => "Shown once. Carry it to the new node by a safe way: plantaod join".to_owned(),
+        Say::TrailWhole { entries } => format!("The audit trail is intact: {entries} entries."),
+        Say::TokenOnce => {
+            "The token is shown only once. Take it to the new node over a secure channel, and run: plantaod join"
+                .to_owned()
+        }
         Say::ContextAdded { name } => format!("Context {name} is saved → plantao status -c {name}"),
         Say::ContextUsed { name } => format!("Context {name} is the current one."),
         Say::ContextRemoved { name } => format!("Context {name} is removed; its certificates and keys stay."),
-        Say::NotDue { due } => format!("Not due before {due} → add --now to renew all the same"),
+        Say::NotDue { due } => format!("Renewal is not due before {due} → add --now to renew all the same"),
         Say::Certificates(said) => said.told(super::Lang::En),
         Say::RootMade { directory } => {
-            format!("The authority is in {directory}. Its key signs all: keep it off the nodes, with a copy.")
+            format!(
+                "The certificate authority (CA) is in {directory}. Its key signs every certificate: keep it off the nodes, and make a copy."
+            )
         }
         Say::NothingChanged => "Nothing changed: everything was there already.".to_owned(),
         Say::ImportDone => "Import done.".to_owned(),
@@ -342,13 +353,16 @@ pub(crate) fn say(say: &Say) -> String {
                 }
                 Finding::Refuted => {
                     format!(
-                        "■ {node}: could not prove a chunk that it claims{times}{image} → look at its disk; its copies do not count"
+                        "■ {node}: could not prove that it holds a chunk{times}{image} → look at its disk; its copies \
+                         do not count"
                     )
                 }
-                Finding::Overdue => format!("▲ {node}: a check is overdue → raise chunks.scrub_rate there"),
-                Finding::Silent => format!("■ {node}: does not answer → look at that computer and its link"),
+                Finding::Overdue => {
+                    format!("▲ {node}: the integrity check of its copies is overdue → raise chunks.scrub_rate there")
+                }
+                Finding::Silent => format!("■ {node}: does not answer → check that server and its internet link"),
                 Finding::NoStore => {
-                    format!("■ {node}: has no chunk directory that counts → look at its log and its disk")
+                    format!("■ {node}: has no usable chunk directory → look at its log and its disk")
                 }
                 Finding::State => {
                     format!("■ {node}: its records could not be compared, or differ → plantao digest")
@@ -356,11 +370,13 @@ pub(crate) fn say(say: &Say) -> String {
             }
         }
         Say::MoreFindings { count } => format!("… and {count} more → -o json"),
-        Say::SeeStatus => "look at the network: plantao status".to_owned(),
+        Say::SeeStatus => "look at the cluster: plantao status".to_owned(),
         Say::NotSet { setting } => format!("{setting} is not set"),
         Say::AddFlag { flag } => format!("add {flag}"),
         Say::HowToCheck { request_id, over: true, .. } => {
-            format!("it cannot be applied any more: read the object to see whether it was (request {request_id})")
+            format!(
+                "the request has expired and cannot be applied any more: read the object to see whether it was applied earlier (request {request_id})"
+            )
         }
         Say::HowToCheck { request_id, not_after, over: false } => {
             format!("repeat it with --request-id {request_id} --not-after {not_after}: it is done at most once")
@@ -372,16 +388,16 @@ pub(crate) fn say(say: &Say) -> String {
         Say::ImagesReadBack { endpoint, images } => {
             format!("{endpoint}: {images} images read back, all with the SHA-256 of the file.")
         }
-        Say::NoImage { path } => format!("▲ {path}: no image, left out → name the file to learn why"),
+        Say::NoImage { path } => format!("▲ {path}: not an image, left out → pass this file by name to see why"),
         Say::OffSiteAwaited { waited_ms, late: true } => {
             format!("off-site copy LATE: missing for {}", super::span(*waited_ms))
         }
         Say::OffSiteAwaited { waited_ms, late: false } => {
             format!("awaits the off-site copy for {}", super::span(*waited_ms))
         }
-        Say::ImageWhole => "The image is whole: its SHA-256 is that of its sender.".to_owned(),
+        Say::ImageWhole => "The image is intact: its SHA-256 matches that of the uploaded file.".to_owned(),
         Say::ImageNotWhole => {
-            "■ The image is NOT whole on this node → plantao image verify on another: --endpoint".to_owned()
+            "■ The image is NOT intact on this node → plantao image verify on another: --endpoint".to_owned()
         }
         Say::HeldBy { holder, slot: None } => format!("held by appointment {holder}"),
         Say::HeldBy { holder, slot: Some(slot) } => {

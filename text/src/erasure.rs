@@ -54,7 +54,7 @@ impl ErasureWord {
             Self::Erasure => ("eliminação", "erasure"),
             Self::Basis => ("motivo", "basis"),
             Self::Registrations => ("cadastros", "registrations"),
-            Self::Expired => ("prazo vencido", "term is over"),
+            Self::Expired => ("prazo vencido", "retention expired"),
             Self::Requested => ("pedido do paciente", "patient's request"),
             Self::Listed => ("lista de eliminações", "erasure list"),
             Self::Doubted => ("lista em dúvida", "list in doubt"),
@@ -71,23 +71,23 @@ impl ErasureWord {
             Self::Clean => ("limpo", "clean"),
             Self::Destroyed => ("declarado destruído", "declared destroyed"),
             Self::Stolen => ("furtado ou perdido", "stolen or lost"),
-            Self::Paper => ("papel", "paper"),
+            Self::Paper => ("chave de recuperação", "recovery key"),
             Self::InUse => ("em uso", "in use"),
             Self::Bucket => ("bucket", "bucket"),
-            Self::Verified => ("assinada por esta rede", "signed by this network"),
+            Self::Verified => ("assinada por este cluster", "signed by this cluster"),
             Self::Chart => ("prontuário", "chart"),
             Self::ChartYears => ("anos de guarda do prontuário", "years a chart is kept"),
             Self::LastEntry => ("último registro", "last entry"),
             Self::KeptUntil => ("guardar até", "kept until"),
             Self::Hold => ("bloqueio legal", "legal hold"),
             Self::Epoch => ("geração das chaves", "epoch of the keys"),
-            Self::PaperChecked => ("papel conferido em", "paper checked"),
+            Self::PaperChecked => ("chave conferida em", "recovery key checked"),
             Self::Rotation => ("troca de chaves", "rotation"),
             Self::Exposed => ("chaves expostas", "keys exposed"),
-            Self::NotExposed => ("só o papel muda", "only the paper changes"),
-            Self::PaperLost => ("papel perdido", "paper lost"),
-            Self::StickLost => ("pendrive perdido", "stick lost"),
-            Self::AwaitsPaper => ("aguarda o novo papel", "awaits the new paper"),
+            Self::NotExposed => ("só a chave de recuperação muda", "only the recovery key changes"),
+            Self::PaperLost => ("chave de recuperação perdida", "recovery key lost"),
+            Self::StickLost => ("pendrive da AC perdido", "CA drive lost"),
+            Self::AwaitsPaper => ("aguarda a nova chave", "awaits the new key"),
             Self::Rewrapping => ("em andamento", "under way"),
             Self::Done => ("concluída", "done"),
         };
@@ -103,8 +103,8 @@ crate::sentences::sentences! {
         "A eliminação {number} espera o trabalho provisório destas unidades: {units}.",
         "Erasure {number} waits for the provisional work of these units: {units}.";
     list_unchecked() =
-        "A rede foi restaurada. O encarregado deve carregar a lista de eliminações mais recente, na página Privacidade.",
-        "The network was restored. The officer must load the newest erasure list, on the page Privacidade.";
+        "O cluster foi restaurado. O encarregado deve carregar a lista de eliminações mais recente, na página Privacidade.",
+        "The cluster was restored. The data protection officer must load the newest erasure list, on the page Privacidade.";
     complete(number) =
         "A eliminação {number} está completa: nenhum nó e nenhuma cópia conhecida tem as chaves dos pacientes.",
         "Erasure {number} is complete: no node and no known copy has the patients' keys.";
@@ -125,8 +125,9 @@ crate::sentences::sentences! {
         "{name} foi atualizado em {at}, mas uma cópia guarda cada arquivo por 30 dias. Quando plantao todo pedir, repita: plantao backup attach DIR",
         "{name} was updated at {at}, but a copy keeps each file for 30 days. When plantao todo asks for it, repeat: plantao backup attach DIR";
     restored(at) =
-        "A rede foi restaurada em {at}. Este relatório não conhece discos nem computadores que entraram em uso depois do backup restaurado.",
-        "The network was restored at {at}. This report knows no disk or computer that came into use after the restored backup.";
+        "O cluster foi restaurado em {at}. Este relatório não conhece discos nem servidores que entraram em uso \
+         depois do backup restaurado.",
+        "The cluster was restored at {at}. This report knows no disk or server that came into use after the restored backup.";
     unused_waits(name, command) =
         "{name} saiu de uso. Se foi furtado ou perdido, use plantao erasure stolen. Senão, destrua ou apague seus dados e declare isso: {command}",
         "{name} is out of use. If it was stolen or lost, use plantao erasure stolen. Otherwise destroy or wipe it, and declare that: {command}";
@@ -139,17 +140,18 @@ crate::sentences::sentences! {
     unnamed_source() = "uma origem sem nome", "an unnamed source";
     ask_cancel(number) = "Cancelar a eliminação {number}? [s/N]", "Cancel erasure {number}? [y/N]";
     keep_list() =
-        "Guarde este arquivo fora dos computadores da rede. Uma restauração o lê com --erasures.",
-        "Keep this file away from the network's computers. A restore reads it with --erasures.";
+        "Guarde este arquivo fora dos servidores do cluster. Uma restauração o lê com --erasures.",
+        "Keep this file away from the cluster's servers. A restore reads it with --erasures.";
     ask_load(file) =
-        "Se esta rede assinou {file}, os pacientes da lista são eliminados agora, sem volta. Carregar? [s/N]",
-        "If this network has signed {file}, the patients of the list are erased now, for good. Load it? [y/N]";
+        "Se este cluster assinou {file}, os pacientes da lista são eliminados agora, sem volta. Carregar? [s/N]",
+        "If this cluster has signed {file}, the patients of the list are erased now, for good. Load it? [y/N]";
     ask_no_list() =
         "Você confirma que não existe lista de eliminações mais recente? [s/N]",
         "Do you confirm that no newer erasure list exists? [y/N]";
     doubted() =
-        "A rede não pôde verificar a lista. Os pacientes dela ficam ocultos até duas pessoas decidirem na página /privacidade.",
-        "The network could not verify the list. Its patients stay hidden until two people decide on the page /privacidade.";
+        "O cluster não pôde verificar a lista. Os pacientes dela ficam ocultos até duas pessoas decidirem na página \
+         /privacidade.",
+        "The cluster could not verify the list. Its patients stay hidden until two people decide on the page /privacidade.";
     changed_since_restore(count) =
         "Cadastros que podem ter dados novos ou um bloqueio legal: {count}. Eles não foram eliminados, e ficam ocultos até duas pessoas decidirem na página /privacidade.",
         "Registrations that may have new data or a legal hold: {count}. They were not erased, and stay hidden until two people decide on the page /privacidade.";
@@ -167,7 +169,7 @@ crate::sentences::sentences! {
         "Keep each chart for {years} years after its last entry? [y/N]";
     request_on_page() =
         "Nada é eliminado automaticamente. O encarregado pede a eliminação na página /privacidade.",
-        "Nothing is erased automatically. The officer requests an erasure on the page /privacidade.";
+        "Nothing is erased automatically. The data protection officer requests an erasure on the page /privacidade.";
     lift_on_page() =
         "Duas pessoas retiram um bloqueio legal na página /privacidade.",
         "Two people lift a legal hold on the page /privacidade.";

@@ -6,13 +6,14 @@ crate::sentences::sentences! {
         "{unit} has been out of contact since {since}. What was done there after that does not show here yet.";
     undelivered(unit) =
         "{unit} trabalhou sem a rede e ainda não entregou tudo. O que falta não aparece aqui.",
-        "{unit} has worked without the network, and has not delivered everything yet. The rest does not show here.";
+        "{unit} has worked while cut off from the cluster, and has not delivered everything yet. The rest does not show here.";
     cut_off(since) =
         "Esta unidade está sem contato com a rede desde {since}. O que as outras fizeram depois disso ainda não aparece aqui.",
-        "This node has been out of contact with the network since {since}. What other units did after that does not show here yet.";
+        "This node has been out of contact with the cluster since {since}. What other units did after that does not \
+         show here yet.";
     held_import() =
         "Uma importação reteve dados que podem ser deste prontuário.",
-        "An import has held back data that may belong into this chart.";
+        "An import has held back data that may belong in this chart.";
     awaits_clinician() =
         "Uma importação trouxe dados clínicos que ainda esperam um profissional de saúde.",
         "An import has brought clinical data that still waits for a clinician.";
@@ -30,11 +31,11 @@ crate::sentences::sentences! {
         "This node could not look for other registrations of this person yet.";
     own_unit(unit) =
         "Seu acesso vale só para {unit}. O que foi feito nas outras unidades não aparece aqui.",
-        "Your access ends at {unit}. What was done in other units does not show here.";
+        "Your access is limited to {unit}. What was done in other units does not show here.";
     separated(since) =
         "Este cadastro esteve juntado por engano ao de outra pessoa. O que foi gravado desde {since} pode estar no prontuário errado.",
         "This registration was merged with another person's by mistake. What was saved since {since} may be in the wrong chart.";
     unknown() =
         "A rede informa que pode faltar algo aqui.",
-        "The network says that something may be missing here.";
+        "The cluster says that something may be missing here.";
 }

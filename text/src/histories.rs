@@ -18,9 +18,9 @@ impl Summary {
     pub fn say(&self, lang: Lang) -> String {
         let Self { id, began, last_change } = self;
         match (lang, began) {
-            (Lang::PtBr, None) => format!("  {id}  a rede original; última alteração em {last_change}"),
-            (Lang::En, None) => format!("  {id}  the original network; last change at {last_change}"),
-            (Lang::PtBr, Some(began)) => format!("  {id}  restaurada em {began}; última alteração em {last_change}"),
+            (Lang::PtBr, None) => format!("  {id}  o cluster original; última alteração em {last_change}"),
+            (Lang::En, None) => format!("  {id}  the original cluster; last change at {last_change}"),
+            (Lang::PtBr, Some(began)) => format!("  {id}  restaurado em {began}; última alteração em {last_change}"),
             (Lang::En, Some(began)) => format!("  {id}  restored at {began}; last change at {last_change}"),
         }
     }
@@ -54,51 +54,58 @@ impl HistorySay<'_> {
     pub fn say(self, lang: Lang) -> String {
         let (pt_br, en) = match self {
             Self::Several => (
-                "O backup tem estes históricos. Cada restauração, mesmo um ensaio, começa um novo:".into(),
-                "The archive holds these histories. Every restore, also a rehearsal, begins a new one:".into(),
+                "O backup tem estas linhas do tempo. Cada restauração, mesmo um ensaio, começa uma nova:".into(),
+                "The archive holds these timelines. Every restore, also a rehearsal, begins a new one:".into(),
             ),
             Self::Which => (
-                "Em qual deles a clínica trabalhou? Digite o id".into(),
-                "In which did the clinic work? Type its id".into(),
+                "Em qual linha do tempo a clínica trabalhou? Digite o id".into(),
+                "In which timeline did the clinic work? Type its id".into(),
             ),
             Self::Others => (
-                "O backup também tem estes históricos. Cada um só é restaurado com --history ID e com o papel que valia no fim dele:".into(),
-                "The archive also holds these histories. To restore one, you need --history ID and the paper that was valid at its end:".into(),
+                "O backup também tem estas linhas do tempo. Para restaurar uma delas, use --history ID e a chave de \
+                 recuperação que valia no fim dela:".into(),
+                "The archive also holds these timelines. To restore one, you need --history ID and the recovery key \
+                 that was valid at its end:".into(),
             ),
             Self::Restored { began, before: Some(before) } => (
                 format!(
-                    "Esta cópia vem de uma rede restaurada em {began}. Se aquilo foi só um ensaio, o trabalho da clínica nesta cópia termina em {before}."
+                    "Esta cópia vem de um cluster restaurado em {began}. Se aquilo foi só um ensaio, o trabalho da \
+                     clínica nesta cópia termina em {before}."
                 ),
                 format!(
-                    "This copy comes from a network that was restored at {began}. If that was only a rehearsal, the clinic's work on this copy ends at {before}."
+                    "This copy comes from a cluster that was restored at {began}. If that was only a rehearsal, the \
+                     clinic's work on this copy ends at {before}."
                 ),
             ),
             Self::Restored { began, before: None } => (
-                format!("Esta cópia vem de uma rede restaurada em {began}. Se aquilo foi só um ensaio, use outra cópia."),
+                format!("Esta cópia vem de um cluster restaurado em {began}. Se aquilo foi só um ensaio, use outra cópia."),
                 format!(
-                    "This copy comes from a network that was restored at {began}. If that was only a rehearsal, use another copy."
+                    "This copy comes from a cluster that was restored at {began}. If that was only a rehearsal, use \
+                     another copy."
                 ),
             ),
             Self::NotOurs => (
-                "Estes históricos da cópia têm alterações que esta rede não tem:".into(),
-                "These histories on the copy hold changes that this network does not have:".into(),
+                "Estas linhas do tempo da cópia têm alterações que este cluster não tem:".into(),
+                "These timelines on the copy hold changes that this cluster does not have:".into(),
             ),
             Self::ChooseWithFlag { place } => (
                 format!(
-                    "Uma restauração vai perguntar qual usar. Para que valha o da rede em uso: plantao backup attach --take-over {place}"
+                    "Uma restauração vai perguntar qual linha do tempo usar. Para que valha a do cluster em uso: \
+                     plantao backup attach --take-over {place}"
                 ),
                 format!(
-                    "A restore will ask which one to use. To choose that of the running network: plantao backup attach --take-over {place}"
+                    "A restore will ask which timeline to use. To choose that of the running cluster: plantao backup \
+                     attach --take-over {place}"
                 ),
             ),
             Self::Gives { time } => (
                 format!("Uma restauração desta cópia traz os dados de {time}."),
                 format!("A restore from this copy gives the data of {time}."),
             ),
-            Self::Continuous => ("O histórico é contínuo.".into(), "The history is continuous.".into()),
+            Self::Continuous => ("A linha do tempo é contínua.".into(), "The timeline is continuous.".into()),
             Self::Gap { from, to } => (
-                format!("O histórico tem uma lacuna de {from} a {to}: esta cópia não restaura esses horários."),
-                format!("The history has a gap from {from} to {to}: this copy cannot restore those times."),
+                format!("A linha do tempo tem uma lacuna de {from} a {to}: esta cópia não restaura esses horários."),
+                format!("The timeline has a gap from {from} to {to}: this copy cannot restore those times."),
             ),
             Self::Filled { node } => (
                 format!("O backup de {node} completou um intervalo que faltava."),
@@ -125,16 +132,16 @@ impl HistorySay<'_> {
                 ),
             ),
             Self::WithoutPaper => (
-                "Sem a senha de papel, foram conferidos só os arquivos, as assinaturas e a continuidade do histórico.".into(),
-                "Without the paper passphrase, this checked only the files, the signatures and the continuity of the history.".into(),
+                "Sem a chave de recuperação, foram conferidos só os arquivos, as assinaturas e a continuidade da linha do tempo.".into(),
+                "Without the recovery key, this checked only the files, the signatures and the continuity of the timeline.".into(),
             ),
             Self::ReplayNext { place } => (
                 format!("Para também reconstruir os dados: plantao backup verify {place} --recovery-file papel.txt"),
                 format!("To replay it as a restore would: plantao backup verify {place} --recovery-file papel.txt"),
             ),
             Self::Replayed { counts } => (
-                format!("A senha de papel abre a cópia, e os dados foram reconstruídos: {counts}."),
-                format!("The paper passphrase opens the copy, and the replay rebuilt {counts}."),
+                format!("A chave de recuperação abre a cópia, e os dados foram reconstruídos: {counts}."),
+                format!("The recovery key opens the copy, and the replay rebuilt {counts}."),
             ),
             Self::NotReplayed => (
                 "Os dados NÃO foram reconstruídos. O motivo está acima.".into(),

@@ -22,5 +22,6 @@ sentences! {
     scan_kept_as_term(path, document) =
         "{path} tem mais de 48 KiB e foi guardado como o termo assinado deste consentimento. Para abri-lo: plantao file get \
          {document}",
-        "{path} is larger than 48 KiB, and was stored as the signed term of this consent. To open it: plantao file get {document}";
+        "{path} is larger than 48 KiB, and was stored as the signed consent form of this consent. To open it: plantao \
+         file get {document}";
 }

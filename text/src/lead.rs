@@ -54,7 +54,7 @@ impl LeadWord {
             Self::Preferred => ("nó preferido", "preferred node"),
             Self::Scheduled => ("agendada", "scheduled"),
             Self::Silence => ("líder sem resposta", "no heartbeat"),
-            Self::Started => ("a rede ligou", "nodes started"),
+            Self::Started => ("os nós iniciaram", "nodes started"),
             Self::Switchover => ("troca pedida", "switchover"),
         };
         match lang {
@@ -147,16 +147,18 @@ impl LeadSay {
             Self::LostAfter { index, at: None } if pt_br => format!("após o índice {index}"),
             Self::LostAfter { index, at: None } => format!("after index {index}"),
             Self::Expected { count, median_ms } if pt_br => {
-                format!("A rede deve ficar {median_ms} ms sem gravar (mediana das últimas trocas planejadas: {count})")
+                format!(
+                    "O cluster deve ficar {median_ms} ms sem gravar (mediana das últimas trocas planejadas: {count})"
+                )
             }
             Self::Expected { count, median_ms } => {
-                format!("Expected interruption of writes: {median_ms} ms (median of the last planned ones: {count})")
+                format!("Expected interruption of writes: {median_ms} ms (median of the last switchovers: {count})")
             }
             Self::NothingMeasured if pt_br => {
-                "Ainda não houve troca planejada nesta rede: em geral ela fica menos de um segundo sem gravar"
+                "Ainda não houve troca planejada neste cluster: em geral ele fica menos de um segundo sem gravar"
                     .to_owned()
             }
-            Self::NothingMeasured => "Expected interruption of writes: not measured in this network yet".to_owned(),
+            Self::NothingMeasured => "Expected interruption of writes: not measured in this cluster yet".to_owned(),
             Self::Gap { from, to, term, gap_ms } if pt_br => {
                 format!("{from} → {to} (mandato {term}) · {gap_ms} ms sem gravar")
             }
@@ -174,7 +176,7 @@ impl LeadSay {
                 format!("Plan: {from} → {to}; if {from} does not hand over, {to} stands for election")
             }
             Self::FailoverPlan { from: None, to } if pt_br => {
-                format!("Plano: a rede está sem líder; os votantes elegem {to}")
+                format!("Plano: o cluster está sem líder; os votantes elegem {to}")
             }
             Self::FailoverPlan { from: None, to } => format!("Plan: no leader now; {to} stands for election"),
             Self::Leads { node, term, elected: true } if pt_br => format!("{node} foi eleito líder (mandato {term})"),
@@ -182,7 +184,7 @@ impl LeadSay {
             Self::Leads { node, term, elected: false } if pt_br => {
                 format!("{node} recebeu a liderança (mandato {term})")
             }
-            Self::Leads { node, term, elected: false } => format!("{node} was handed the lead (term {term})"),
+            Self::Leads { node, term, elected: false } => format!("{node} was handed the leadership (term {term})"),
             Self::Drained { node } if pt_br => {
                 format!(
                     "{node} está em manutenção: não lidera, e os programas usam outro nó; os dados dele continuam lá"
@@ -197,12 +199,14 @@ impl LeadSay {
                 format!("{node} é o líder preferido; ele assume quando estiver em dia por 10 s")
             }
             Self::Preferred { node: Some(node) } => {
-                format!("The lead belongs on {node}; it goes there when that node has been up to date for 10 s")
+                format!("{node} is the preferred leader; it takes over once it has been up to date for 10 s")
             }
             Self::Preferred { node: None } if pt_br => {
                 "Não há líder preferido: qualquer nó com a chave raiz pode liderar".to_owned()
             }
-            Self::Preferred { node: None } => "The lead stays on any node with the root key".to_owned(),
+            Self::Preferred { node: None } => {
+                "There is no preferred leader: any node with the root key may lead".to_owned()
+            }
             Self::Paused { until } if pt_br => {
                 format!(
                     "PAUSADO até {until}: se o líder parar, nenhum nó assume sozinho → para reativar: plantao resume"
@@ -218,14 +222,16 @@ impl LeadSay {
                 "■ no node leads, and during the pause none stands for election by itself → plantao failover --to {to} --reason TEXT"
             ),
             Self::Resumed if pt_br => "Troca automática de líder reativada".to_owned(),
-            Self::Resumed => "Leaders change by themselves again".to_owned(),
+            Self::Resumed => "Automatic failover is on again".to_owned(),
             Self::Maintained { until } if pt_br => {
                 format!(
                     "MANUTENÇÃO até {until}: tarefas automáticas adiáveis suspensas → ao terminar: plantao maintenance stop"
                 )
             }
             Self::Maintained { until } => {
-                format!("MAINTENANCE until {until}: nothing that can wait is done by itself → plantao maintenance stop")
+                format!(
+                    "MAINTENANCE until {until}: automatic tasks that can wait are suspended → plantao maintenance stop"
+                )
             }
             Self::MaintenanceOver if pt_br => "Manutenção encerrada".to_owned(),
             Self::MaintenanceOver => "The maintenance is over".to_owned(),

@@ -30,27 +30,29 @@ impl Hub {
 
 crate::sentences::sentences! {
     direct() = "direta", "direct";
-    reverse(caller) = "direta; só {caller} consegue chamar", "direct; only {caller} can call";
+    reverse(caller) = "direta; só {caller} consegue conectar", "direct; only {caller} can connect";
     relayed(relay) = "por meio de {relay}", "through {relay}";
     cut() = "caiu", "cut";
     bridged(relay) = "caiu; por enquanto, por meio de {relay}", "cut; through {relay} meanwhile";
     silent() = "sem resposta", "no answer";
     heading() = "Conexões entre os nós:", "Links between the nodes:";
     hub(name) =
-        "▲ As unidades só se alcançam por meio de {name}: se ele parar, elas passam ao modo provisório → encaminhe a porta 7402 \
-         para uma unidade, use IPv6 ou inclua um segundo computador com endereço público",
-        "▲ The units reach each other only through {name}: if it stops, they can only work provisionally → forward port 7402 to one \
-         unit, use IPv6, or add a second machine with a public address";
+        "▲ As unidades só se alcançam por meio de {name}: se ele parar, elas passam ao modo provisório → encaminhe a \
+         porta 7402 para uma unidade, use IPv6 ou inclua um segundo servidor com endereço público",
+        "▲ The units reach each other only through {name}: if it stops, they can only work provisionally → forward \
+         port 7402 to one unit, use IPv6, or add a second server with a public address";
     hub_of_some(name, others) =
-        "▲ Se {name} parar, modo provisório em: {others} → encaminhe a porta 7402 para uma unidade votante, use IPv6 em todas ou inclua \
-         um segundo computador com endereço público",
-        "▲ If {name} stops, these can only work provisionally: {others} → forward port 7402 to a voting unit, use IPv6 in all \
-         units, or add a second machine with a public address";
+        "▲ Se {name} parar, modo provisório em: {others} → encaminhe a porta 7402 para uma unidade votante, use IPv6 \
+         em todas ou inclua um segundo servidor com endereço público",
+        "▲ If {name} stops, these can only work provisionally: {others} → forward port 7402 to a voting unit, use \
+         IPv6 in all units, or add a second server with a public address";
     out_of_sight() =
-        "▲ Nenhum computador com endereço público responde, e sem ele as unidades atrás de NAT não aparecem aqui: elas podem estar \
-         funcionando → confira a internet daqui; se ela funciona, recupere primeiro o computador público, e não use plantao quorum recover",
-        "▲ No machine with a public address answers, and without one the units behind NAT cannot be seen from here: they may be \
-         running → check the internet line here; if it works, bring the public machine back first, and do not use plantao quorum recover";
+        "▲ Nenhum servidor com endereço público responde, e sem ele as unidades atrás de NAT não aparecem aqui: elas \
+         podem estar funcionando → confira a internet daqui; se ela funciona, recupere primeiro o servidor público, e \
+         não use plantao quorum recover",
+        "▲ No server with a public address answers, and without one the units behind NAT cannot be seen from here: \
+         they may be running → check the internet link here; if it works, bring the public server back first, and do \
+         not use plantao quorum recover";
     hub_during_cut(name) =
         "▲ Enquanto isso, o tráfego passa por {name}: se ele também parar, unidades passam ao modo provisório.",
         "▲ Meanwhile the traffic goes through {name}: if it stops too, units can only work provisionally.";

@@ -113,7 +113,7 @@ fn voters_of(voters: usize) -> String {
 fn bears(may_lose: usize) -> String {
     match may_lose {
         0 => "se um parar, nada é gravado".to_owned(),
-        more => format!("a rede suporta a perda de {more}"),
+        more => format!("o cluster suporta a perda de {more}"),
     }
 }
 
@@ -122,7 +122,7 @@ fn waits(lang: Lang, waits: Waits) -> String {
         (Lang::PtBr, Waits::Next) => "em andamento".to_owned(),
         (Lang::PtBr, Waits::CatchingUp(lag)) => format!("faltam {}", count(lag, "alteração", "alterações")),
         (Lang::PtBr, Waits::Silent) => "o nó não responde".to_owned(),
-        (Lang::PtBr, Waits::Unsafe) => "votantes de menos respondem".to_owned(),
+        (Lang::PtBr, Waits::Unsafe) => "poucos votantes respondem".to_owned(),
         (Lang::PtBr, Waits::Later) => "espera outro passo".to_owned(),
         (Lang::PtBr, Waits::NoSuccessor) => "nenhum outro nó pode liderar".to_owned(),
         (Lang::En, Waits::Next) => "under way".to_owned(),
@@ -130,7 +130,7 @@ fn waits(lang: Lang, waits: Waits) -> String {
         (Lang::En, Waits::Silent) => "the node does not answer".to_owned(),
         (Lang::En, Waits::Unsafe) => "too few voters answer".to_owned(),
         (Lang::En, Waits::Later) => "another step comes first".to_owned(),
-        (Lang::En, Waits::NoSuccessor) => "nobody can take the lead".to_owned(),
+        (Lang::En, Waits::NoSuccessor) => "no other node can lead".to_owned(),
     }
 }
 
@@ -165,7 +165,7 @@ impl MembersSay {
             }
             Self::Few { voters } => {
                 format!(
-                    "▲ Com {}, a perda de um só para as gravações: confirme com --allow-fewer-voters",
+                    "▲ Com {}, a perda de um só interrompe as gravações: confirme com --allow-fewer-voters",
                     voters_of(*voters)
                 )
             }
@@ -189,13 +189,13 @@ impl MembersSay {
                 )
             }
             Self::Accepted { version } => {
-                format!("Aceito, versão {version}. A rede faz um passo por vez; Ctrl-C não desfaz nada.")
+                format!("Aceito, versão {version}. O cluster faz um passo por vez; Ctrl-C não desfaz nada.")
             }
             Self::Done { version } => format!("concluído, versão {version}"),
-            Self::Join { command } => format!("No computador novo: {command}"),
+            Self::Join { command } => format!("No servidor novo: {command}"),
             Self::OldStays { old } => {
                 format!(
-                    "{old} fica na rede até o novo estar em dia e depois é recusado → acompanhe: plantao member diff"
+                    "{old} fica no cluster até o novo estar em dia e depois é recusado → acompanhe: plantao member diff"
                 )
             }
             Self::StandIn { after } => {
@@ -217,31 +217,40 @@ impl MembersSay {
                 voters.0, voters.1, may_lose.0, may_lose.1, sites.0, sites.1
             ),
             Self::Even { voters } => {
-                format!("▲ {voters} voters are an even number: they bear no more losses than {}", voters - 1)
+                format!("▲ {voters} voters are an even number: they tolerate no more losses than {}", voters - 1)
             }
-            Self::Few { voters } => format!("▲ {voters} voters bear no loss at all: only with --allow-fewer-voters"),
+            Self::Few { voters } => {
+                format!("▲ {voters} voters cannot tolerate any failure: confirm with --allow-fewer-voters")
+            }
             Self::Staged { changes } => format!("{changes} changes staged, not applied yet"),
             Self::Next { command } => format!("→ {command}"),
             Self::NothingStaged => "Nothing is staged → plantao member stage promote NODE".to_owned(),
             Self::Plan { name, from, to } => format!("Plan: {name}: {} → {}", from.word(lang), to.word(lang)),
-            Self::PlanReplace { old, new } => format!("Plan: {new} takes the place of {old}, which goes for good"),
+            Self::PlanReplace { old, new } => {
+                format!("Plan: {new} takes the place of {old}, which is removed for good")
+            }
             Self::PlanToken { old } => {
-                format!("Plan: a new node joins with a token; once it has caught up, {old} goes for good")
+                format!("Plan: a new node joins with a token; once it has caught up, {old} is removed for good")
             }
             Self::Forecast { voters, answering, may_lose } => {
                 format!("Afterwards: {voters} voters, {answering} answer now, {may_lose} may be lost")
             }
             Self::Accepted { version } => {
-                format!("Accepted, version {version}. One step at a time; Ctrl-C undoes nothing.")
-            }
-            Self::Done { version } => format!("done, version {version}"),
-            Self::Join { command } => format!("On the new computer: {command}"),
-            Self::OldStays { old } => {
                 format!(
-                    "{old} stays until the new one has caught up → plantao member diff; its identity is refused then"
+                    "Accepted, version {version}. The cluster applies the change one step at a time; Ctrl-C undoes nothing."
                 )
             }
-            Self::StandIn { after } => format!("a voter that is silent for {after} gives its vote to a learner"),
+            Self::Done { version } => format!("done, version {version}"),
+            Self::Join { command } => format!("On the new server: {command}"),
+            Self::OldStays { old } => {
+                format!(
+                    "{old} stays until the new node has caught up, and the cluster then rejects it → follow with: \
+                     plantao member diff"
+                )
+            }
+            Self::StandIn { after } => {
+                format!("If a voter does not answer for {after}, an up-to-date learner replaces it")
+            }
         }
     }
 }

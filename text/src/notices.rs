@@ -209,7 +209,8 @@ impl Trouble {
                 "Sim, nas outras unidades. Em {name}, só onde a página continua abrindo; senão, anote em papel. Nenhum dado se perdeu."
             ),
             _ => format!(
-                "Sim, onde a página diz PODE TRABALHAR. Nenhum dado confirmado se perdeu, mas {name} não conta como reserva."
+                "Sim, onde a página diz PODE TRABALHAR. Nenhum dado confirmado se perdeu, mas {name} não pode assumir \
+                 se outro computador parar."
             ),
         };
         Self { title: format!("{name}: {what}"), can_work, what_to_do: format!("Encaminhe à TI: {remedy}") }
@@ -262,13 +263,13 @@ pub type Sensitive = (&'static str, &'static str);
 
 /// A manager's access was ended.
 pub const MANAGER_ENDED: Sensitive = (
-    "o acesso de uma pessoa da gerência foi encerrado",
+    "o acesso de um gestor foi encerrado",
     "Essa pessoa não entra mais no sistema e não confirma mais os convites de outras.",
 );
 /// A manager's password and app were reset.
 pub const MANAGER_RESET: Sensitive = (
-    "a senha de uma pessoa da gerência foi redefinida",
-    "Quem usar o novo link de convite entra com o login dela e pode dar a outros acesso aos prontuários.",
+    "a senha de um gestor foi redefinida",
+    "Quem usar o novo link de convite entra com o login dessa pessoa e pode dar a outros acesso aos prontuários.",
 );
 /// Somebody's own roles or units changed; the message names the role of the second person.
 pub const OWN_DUTIES_CHANGED: Sensitive = (
@@ -277,8 +278,8 @@ pub const OWN_DUTIES_CHANGED: Sensitive = (
 );
 /// A manager's roles or units changed, or a person became a manager.
 pub const MANAGER_DUTIES_CHANGED: Sensitive = (
-    "os perfis ou as unidades de uma pessoa da gerência foram alterados",
-    "Quem é da gerência pode dar a outros acesso aos prontuários. A página Pessoas mostra quem pode o quê.",
+    "os perfis ou as unidades de um gestor foram alterados",
+    "Um gestor pode dar a outros acesso aos prontuários. A página Pessoas mostra quem pode o quê.",
 );
 /// For the former recipients.
 pub const MAIL_CHANGED: Sensitive = (
@@ -286,12 +287,14 @@ pub const MAIL_CHANGED: Sensitive = (
     "Mudou o servidor, a conta, o remetente, a lista de destinatários ou o monitor externo. Este endereço pode deixar de receber os avisos.",
 );
 /// For the former recipients.
-pub const MAIL_ENDED: Sensitive =
-    ("os avisos por e-mail foram desligados", "Ninguém mais recebe avisos de falhas nem de mudanças na gerência.");
+pub const MAIL_ENDED: Sensitive = (
+    "os avisos por e-mail foram desligados",
+    "Ninguém mais recebe avisos de falhas nem de mudanças no acesso dos gestores.",
+);
 /// Who made a sensitive change.
 pub const BY_OPERATOR: &str = "alguém da TI";
 /// Who made a sensitive change.
-pub const BY_MANAGER: &str = "alguém da gerência";
+pub const BY_MANAGER: &str = "um gestor";
 /// Who confirmed a sensitive change.
 pub const BY_OFFICER: &str = "quem é encarregado de dados";
 
@@ -299,9 +302,14 @@ pub const BY_OFFICER: &str = "quem é encarregado de dados";
 #[must_use]
 pub fn sensitive_change((what, consequence): Sensitive, by: &str, at: &str) -> (String, String) {
     let body = format!(
-        "O que aconteceu\nEm {at}, {what} por {by}.\n{consequence}\n\nA clínica pode trabalhar?\nSim.\n\n\
-         O que fazer\nConfirme com a gerência que a mudança foi combinada. Se não foi, avise o encarregado de dados: \
-         a trilha de auditoria mostra quem a fez.\n"
+        "O que aconteceu\n\
+         Em {at}, {what} por {by}.\n\
+         {consequence}\n\n\
+         A clínica pode trabalhar?\n\
+         Sim.\n\n\
+         O que fazer\n\
+         Confirme com um gestor que a mudança foi combinada. Se não foi, avise o encarregado de dados: a trilha de \
+         auditoria mostra quem a fez.\n"
     );
     (what.to_owned(), body)
 }
@@ -312,39 +320,41 @@ pub type Step = [&'static str; 3];
 /// An operator asked for new keys.
 pub const ROTATION_PROPOSED: Step = [
     "a TI pediu a troca das chaves",
-    "A troca só acontece depois que alguém da gerência a confirmar na página Privacidade.",
+    "A troca só acontece depois que um gestor a confirmar na página Privacidade.",
     "Fale com a TI, por telefone ou pessoalmente, antes de confirmar. Se ninguém pediu a troca, cancele-a na mesma página.",
 ];
 /// A rotation without the paper or the stick waits.
 pub const ROTATION_WAITS: Step = [
     "uma troca das chaves está em espera",
-    "A TI informou que perdeu a senha de papel ou o pendrive da autoridade. A troca acontece três dias depois da confirmação.",
+    "A TI informou que perdeu a chave de recuperação ou o pendrive da autoridade certificadora. A troca acontece três \
+     dias depois da confirmação.",
     "Se a troca não foi combinada, cancele-a agora na página Privacidade.",
 ];
 /// Somebody cancelled it.
 pub const ROTATION_CANCELLED: Step = [
     "a troca das chaves foi cancelada",
-    "As chaves e a senha de papel continuam as mesmas.",
-    "Destrua o papel com a senha nova: ela não abre nada.",
+    "As chaves de criptografia e a chave de recuperação continuam as mesmas.",
+    "Destrua o papel com a chave de recuperação nova: ela não abre nada.",
 ];
 /// The new keys are in use.
 pub const KEYS_ROTATED: Step = [
     "as chaves foram trocadas",
-    "Todas as pessoas precisam entrar de novo. Os discos de backup ainda abrem só com a senha de papel antiga.",
-    "Conecte cada disco de backup, e guarde a senha antiga até a TI dizer que ela pode ser destruída. \
-     Se a página Pessoas indicar alguém, a gerência envia um novo convite.",
+    "Todas as pessoas precisam entrar de novo. Os discos de backup ainda abrem só com a chave de recuperação antiga.",
+    "Conecte cada disco de backup, e guarde a chave antiga até a TI dizer que ela pode ser destruída. Se a página \
+     Pessoas indicar alguém, um gestor envia um novo convite.",
 ];
 /// An operator asked for the passwords of a computer's backups.
 pub const HANDOVER_ASKED: Step = [
     "a TI pediu a senha dos backups de um computador",
-    "Essa senha abre tudo o que o computador guardou, inclusive bancos de dados. Ela só é entregue depois da confirmação da gerência.",
+    "Essa senha abre tudo o que o computador guardou, inclusive bancos de dados. Ela só é entregue depois da \
+     confirmação de um gestor.",
     "Pergunte à TI se o pedido é dela. Depois, confirme ou recuse na página Proteção.",
 ];
 /// The operator got them.
 pub const HANDED_OVER: Step = [
     "a senha dos backups de um computador foi entregue à TI",
     "Essa senha abre tudo o que o computador guardou. A entrega ficou registrada na auditoria.",
-    "Se ninguém da gerência confirmou essa entrega, fale com o encarregado de dados.",
+    "Se nenhum gestor confirmou essa entrega, fale com o encarregado de dados.",
 ];
 /// A computer's backups will be deleted in 30 days.
 pub const COMPUTER_REMOVED: Step = [
@@ -378,21 +388,23 @@ pub const VOTE_MOVED: Step = [
 ];
 /// The off-site node takes visitors from the internet.
 pub const DOOR_OPENED: Step = [
-    "a TI abriu a porta",
+    "a TI abriu o acesso de contingência",
     "Se o computador de uma unidade parar, os navegadores conhecidos dela continuam pela internet, por meio de outra unidade.",
-    "Se isso não foi combinado, pergunte à TI. Ela fecha a porta com plantao door close.",
+    "Se isso não foi combinado, pergunte à TI. Ela fecha o acesso de contingência com plantao gateway close.",
 ];
 /// It takes none any more.
 pub const DOOR_CLOSED: Step = [
-    "a TI fechou a porta",
+    "a TI fechou o acesso de contingência",
     "Se o computador de uma unidade parar, a equipe dela não continua por meio de outra unidade.",
     "Se isso não foi combinado, pergunte à TI.",
 ];
 /// The first browser of a unit has come through the door in an outage.
 pub const DOOR_USED: Step = [
-    "uma unidade está trabalhando pela porta",
-    "O computador dela parou, ou a gerência está ensaiando a troca. Enquanto isso, os navegadores dela entram pela internet só com a senha.",
-    "Veja na página Proteção quais navegadores usaram a porta. Se houve um furto, encerre lá os que foram levados.",
+    "uma unidade está trabalhando pelo acesso de contingência",
+    "O computador dela parou, ou um gestor está ensaiando a troca. Enquanto isso, os navegadores dela entram pela \
+     internet só com a senha.",
+    "Veja na página Proteção quais navegadores usaram o acesso de contingência. Se houve um furto, encerre lá os que \
+     foram levados.",
 ];
 /// A manager asked for a program, a new secret or a wider right.
 pub const PROGRAM_PROPOSED: Step = [
@@ -403,7 +415,7 @@ pub const PROGRAM_PROPOSED: Step = [
 /// A second person agreed.
 pub const PROGRAM_CONFIRMED: Step = [
     "o acesso de um programa foi confirmado",
-    "Quem tem o segredo desse programa lê dados de pacientes, também pela internet se a porta estiver aberta.",
+    "Quem tem o segredo desse programa lê dados de pacientes, também pela internet se o acesso de contingência estiver aberto.",
     "Se isso não foi combinado, encerre o acesso na página Pessoas, em Programas.",
 ];
 /// A program's access was ended.
@@ -415,7 +427,7 @@ pub const PROGRAM_ENDED: Step = [
 /// The officer asked for an erasure.
 pub const ERASURE_REQUESTED: Step = [
     "há um pedido de eliminação de pacientes",
-    "Nada é eliminado antes da confirmação da gerência e de sete dias de espera.",
+    "Nada é eliminado antes da confirmação de um gestor e de sete dias de espera.",
     "Confira o pedido na página Privacidade.",
 ];
 /// A confirmed erasure waits.

@@ -58,7 +58,7 @@ impl OutboxWord {
             Self::Node => ("nó", "node"),
             Self::Changes => ("alterações", "changes"),
             Self::Files => ("arquivos", "files"),
-            Self::SignIns => ("entradas na página", "sign-ins"),
+            Self::SignIns => ("logins", "sign-ins"),
             Self::HeldFiles => ("arquivos retidos", "held files"),
             Self::Mirror => ("espelho", "mirror"),
             Self::Made => ("feito em", "made"),
@@ -67,7 +67,7 @@ impl OutboxWord {
             Self::Pending => ("pendência", "pending item"),
             Self::Topic => ("assunto", "topic"),
             Self::Wanted => ("a unidade queria", "the unit wanted"),
-            Self::InNetwork => ("a rede tem", "the network has"),
+            Self::InNetwork => ("o cluster tem", "the cluster has"),
             Self::HeldBy => ("ocupado por", "taken by"),
             Self::OtherPatient => ("mesmo CPF", "same CPF"),
             Self::Ready => ("pronto", "ready"),
@@ -77,10 +77,10 @@ impl OutboxWord {
             Self::LevelTooLow => ("formato antigo", "format too old"),
             Self::NoUnit => ("sem unidade", "no unit"),
             Self::Sealed => ("não aceita", "takes none"),
-            Self::OldCopy => ("cópia antiga", "old copy"),
+            Self::OldCopy => ("nó revertido", "rolled back"),
             Self::CutOffTooLong => ("isolado há tempo demais", "cut off for too long"),
             Self::Full => ("sem espaço", "full"),
-            Self::MirrorWhole => ("em dia", "whole"),
+            Self::MirrorWhole => ("em dia", "up to date"),
             Self::MirrorFailing => ("com erro", "failing"),
             Self::Unknown => ("desconhecido", "unknown"),
             Self::Waiting => ("aguarda envio", "waiting"),
@@ -123,7 +123,7 @@ const KEYS: &[(&str, &str, &str)] = &[
     ("add_file", "adicionar arquivo", "add a file"),
     ("end_access", "encerrar acesso", "end an access"),
     ("emergency", "acesso de emergência", "emergency access"),
-    ("sign_in", "entrada ou saída da página", "sign-in or sign-out"),
+    ("sign_in", "entrada ou saída do sistema web", "sign-in or sign-out"),
     ("note_name", "anotar o nome de um usuário", "note a user's name"),
 ];
 
@@ -138,14 +138,15 @@ pub fn told(lang: Lang, key: &str) -> &str {
 
 crate::sentences::sentences! {
     saved_provisionally(request) =
-        "Provisório: está gravado só neste nó, e a rede ainda vai decidir → plantao outbox result {request}",
-        "Provisional: it is saved only on this node, and the network has yet to decide → plantao outbox result {request}";
+        "Provisório: está gravado só neste nó, e o cluster ainda vai confirmar ou recusar → plantao outbox result {request}",
+        "Provisional: it is saved only on this node, and the cluster has yet to confirm or reject it → plantao outbox \
+         result {request}";
     files_saved_provisionally(count) =
         "Arquivos que estão só neste nó: {count}. Guarde os originais até a confirmação → plantao outbox result PEDIDO",
         "Files that are only on this node: {count}. Keep the originals until they are confirmed → plantao outbox result REQUEST";
     shows_forecast() =
-        "Esta é a previsão de um só nó: ela inclui o trabalho provisório dele e pode não ter o das outras unidades.",
-        "This is the forecast of one node: it includes that node's provisional work, and may lack the work of other units.";
+        "Esta é a visão de um só nó: ela inclui o trabalho provisório dele e pode não ter o das outras unidades.",
+        "This is the view of one node: it includes that node's provisional work, and may lack the work of other units.";
     unit_is_silent() =
         "Atenção: uma unidade está sem contato e pode ter dado este horário a outro paciente. Este agendamento vale; avise a unidade.",
         "Warning: a unit is out of contact and may have given this slot to another patient. This booking stands; tell that unit.";
@@ -166,16 +167,17 @@ crate::sentences::sentences! {
         "▲ Faltam na cópia {count} alterações provisórias de {node} → faça backup em um disco, nessa unidade; um bucket não as guarda",
         "▲ The copy lacks {count} provisional changes of {node} → back up to a disk, in that unit; a bucket does not take them";
     still_on_copy(place) =
-        "▲ A cópia guarda trabalho provisório que a rede não tem → se aquele computador se perdeu: plantao outbox import {place}",
-        "▲ The copy holds provisional work that the network lacks → if that computer is lost: plantao outbox import {place}";
+        "▲ A cópia guarda trabalho provisório que o cluster não tem → se aquele servidor se perdeu: plantao outbox \
+         import {place}",
+        "▲ The copy holds provisional work that the cluster lacks → if that server is lost: plantao outbox import {place}";
     not_asked(node) =
         "▲ {node} pode ter trabalho provisório que falta na cópia → se a falha durar, faça backup em um disco nessa unidade",
         "▲ {node} may have provisional work that the copy lacks → if the outage lasts, back up to a disk in that unit";
     written_without_all() =
         "A cópia foi gravada, mas pode não ter todo o trabalho recente.", "The copy was written, but may lack recent work.";
     delivering(node) =
-        "{node} está enviando o que guardou. Se os números não caírem: plantao explain PlantaoOutboxStalled",
-        "{node} is delivering what it kept. If the numbers do not fall: plantao explain PlantaoOutboxStalled";
+        "{node} está enviando o trabalho provisório que guardou. Se os números não caírem: plantao explain PlantaoOutboxStalled",
+        "{node} is delivering its provisional work. If the numbers do not fall: plantao explain PlantaoOutboxStalled";
     turned_off(node) =
         "{node} não aceita trabalho provisório, porque outbox.accept_for é 0s.",
         "{node} takes no provisional work, because outbox.accept_for is 0s.";
@@ -189,17 +191,21 @@ crate::sentences::sentences! {
         "{node} não tem a chave raiz ou não consegue ler a caixa de saída. No nó externo, isso é normal; em uma unidade → plantao status",
         "{node} has no root key, or cannot read its outbox. That is normal for the off-site node; in a unit → plantao status";
     old_copy(node) =
-        "▲ {node} usa uma cópia antiga dos dados e não aceita trabalho → plantao status; importe a caixa de saída antes de apagar os dados",
-        "▲ {node} runs on an old copy of its data, and takes no work → plantao status; import its outbox before you delete the data";
+        "▲ {node} foi revertido para um estado anterior dos dados e não aceita trabalho → plantao status; importe a \
+         caixa de saída antes de apagar os dados",
+        "▲ {node} was rolled back to an earlier state of its data, and takes no work → plantao status; import its \
+         outbox before you delete the data";
     cut_off_too_long(node, since) =
-        "▲ {node} está isolado desde {since}, além de outbox.accept_for, e não aceita mais trabalho → restabeleça a conexão; a página de lá diz se um gestor pode prorrogar",
-        "▲ {node} has been cut off since {since}, longer than outbox.accept_for, and takes no more work → restore its link; its page says whether a manager can extend the work";
+        "▲ {node} está isolado desde {since}, além de outbox.accept_for, e não aceita mais trabalho → restabeleça a \
+         conexão; o sistema web de lá diz se um gestor pode prorrogar",
+        "▲ {node} has been cut off since {since}, longer than outbox.accept_for, and takes no more work → restore its \
+         link; its web app says whether a manager can extend the work";
     full(node) =
         "▲ A caixa de saída de {node} está cheia, ou o disco falha → restabeleça a conexão e confira o disco: plantao doctor",
         "▲ The outbox of {node} is full, or its disk fails → restore its link, and check the disk: plantao doctor";
     mirror_fails(node) =
-        "▲ {node} não consegue gravar o espelho → confira o disco e as permissões de outbox.mirror",
-        "▲ {node} cannot write its mirror → check the disk and the permissions of outbox.mirror";
+        "▲ {node} não consegue gravar o espelho da caixa de saída → confira o disco e as permissões de outbox.mirror",
+        "▲ {node} cannot write the mirror of its outbox → check the disk and the permissions of outbox.mirror";
     no_answer(address, why) =
         "▲ Não foi possível ver a caixa de saída de {address}: {why}",
         "▲ The outbox at {address} could not be seen: {why}";
@@ -212,8 +218,8 @@ crate::sentences::sentences! {
 
     not_imported(file, why) = "✗ {file}: {why}", "✗ {file}: {why}";
     see_delivery(node) =
-        "{node} envia os pedidos à rede. Guarde o diretório até a caixa de saída esvaziar: plantao outbox --node {node}",
-        "{node} delivers the requests to the network. Keep the directory until the outbox is empty: plantao outbox --node {node}";
+        "{node} envia os pedidos ao cluster. Guarde o diretório até a caixa de saída esvaziar: plantao outbox --node {node}",
+        "{node} delivers the requests to the cluster. Keep the directory until the outbox is empty: plantao outbox --node {node}";
     import_incomplete() =
         "Alguns pedidos ficaram de fora. Se houver outra cópia do diretório, como o espelho, importe-a também.",
         "Some requests were left out. If there is another copy of the directory, such as the mirror, import that too.";
@@ -232,15 +238,15 @@ crate::sentences::sentences! {
     to_review() =
         "Estes itens entraram, mas o autor já tinha perdido o acesso, ou usava um certificado de antes de uma restauração. \
          Confira-os na trilha de auditoria.",
-        "These objects entered although their author had lost their access, or had a certificate from before a restore. Check \
-         them in the audit trail.";
+        "These changes were accepted although their author had lost their access, or had a certificate from before a \
+         restore. Check them in the audit trail.";
     to_merge() =
         "Os dois cadastros têm o mesmo CPF. Aplicar os unifica; descartar os mantém separados.",
         "The two registrations have the same CPF. Applying merges them, and discarding keeps them apart.";
     how_to_apply(id) = "Para aplicar: plantao pending apply {id}", "To apply it: plantao pending apply {id}";
     how_to_rebook(id) =
         "Em outro horário: plantao pending apply {id} --start HORÁRIO; como encaixe: --encaixe MOTIVO",
-        "At another time: plantao pending apply {id} --start TIME; as an encaixe: --encaixe REASON";
+        "At another time: plantao pending apply {id} --start TIME; as an encaixe (overbooking): --encaixe REASON";
     how_to_discard(id) = "Para descartar: plantao pending discard {id}", "To discard it: plantao pending discard {id}";
     not_yours() = "Seu perfil não resolve esta pendência.", "Your role cannot resolve this item.";
     ask_discard(id, count) =

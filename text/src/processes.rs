@@ -1,30 +1,30 @@
 //! Sentences of `plantao logs`, `support` and `restart`.
 
 crate::sentences::sentences! {
-    page_of(node, address) = "página de {node} ({address})", "page of {node} ({address})";
-    no_page(node) = "nenhuma página usa o nó {node}", "no page uses the node {node}";
+    page_of(node, address) = "sistema web de {node} ({address})", "web app of {node} ({address})";
+    no_page(node) = "nenhum sistema web usa o nó {node}", "no web app uses the node {node}";
     last_report(page) =
-        "▲ A {page} não responde. Estas são as últimas linhas que o nó recebeu dela.",
+        "▲ O {page} não responde. Estas são as últimas linhas que o nó recebeu dele.",
         "▲ The {page} does not answer. These are the last lines that the node got from it.";
     silent(node) =
         "{node} não responde; confira a energia e a internet de lá",
-        "{node} does not answer; check its power and its internet line";
+        "{node} does not answer; check its power and its internet link";
     too_old(node) =
-        "{node} ainda está iniciando, ou roda uma versão anterior, que só se atende no próprio computador: journalctl -u \
-         plantaod; systemctl restart plantaod plantao-web",
-        "{node} is still starting, or runs an earlier version, which you can attend to only on its computer: journalctl \
-         -u plantaod; systemctl restart plantaod plantao-web";
+        "{node} ainda está iniciando, ou roda uma versão anterior, que só pode ser administrada no próprio servidor: \
+         journalctl -u plantaod; systemctl restart plantaod plantao-web",
+        "{node} is still starting, or runs an earlier version, which you can manage only on its server: journalctl -u \
+         plantaod; systemctl restart plantaod plantao-web";
     support_written() =
-        "O arquivo não tem dados de pacientes nem segredos. Ele tem os nomes e os endereços dos computadores.",
-        "The file has no patient data and no secrets. It has the computers' names and addresses.";
+        "O arquivo não tem dados de pacientes nem segredos. Ele tem os nomes e os endereços dos servidores.",
+        "The file has no patient data and no secrets. It has the servers' names and addresses.";
     support_lacks(parts) = "▲ Falta no arquivo: {parts}.", "▲ The file lacks: {parts}.";
 
     plan(names) =
-        "Ordem: {names}. Quem usa uma página reiniciada precisa entrar de novo.",
-        "Order: {names}. The users of a restarted page have to sign in again.";
+        "Ordem: {names}. Quem usa um sistema web reiniciado precisa entrar de novo.",
+        "Order: {names}. The users of a restarted web app have to sign in again.";
     pauses(name) =
-        "▲ Nada é confirmado enquanto {name} reinicia, porque a rede depende desse nó.",
-        "▲ Nothing is confirmed while {name} restarts, because the network depends on that node.";
+        "▲ Nada é confirmado enquanto {name} reinicia, porque o cluster depende desse nó.",
+        "▲ Nothing is confirmed while {name} restarts, because the cluster depends on that node.";
     ask(label) = "Reiniciar em {label}? [s/N]", "Restart on {label}? [y/N]";
     restarting(name) = "Reiniciando: {name}…", "Restarting: {name}…";
     nothing_outdated() = "Todos já rodam o programa instalado.", "All of them run the installed program already.";
@@ -39,19 +39,19 @@ crate::sentences::sentences! {
         "A restart is not safe now, because these nodes do not answer or are not up to date with a leader: {names}. See \
          plantao todo. To restart one node anyway: plantao restart NAME --force";
     in_pause() =
-        "A troca automática de líder está em pausa, e a rede poderia ficar sem líder. Antes: plantao resume",
-        "Automatic changes of leader are paused, so the network could be left without one. First: plantao resume";
+        "A troca automática de líder está em pausa, e o cluster poderia ficar sem líder. Antes: plantao resume",
+        "Automatic changes of leader are paused, so the cluster could be left without one. First: plantao resume";
     obstacle(name, why) =
         "{name} continua rodando como antes. Remova a causa e repita: {why}",
         "{name} goes on running as before. Remove the cause and repeat: {why}";
     page_silent(page, node) =
-        "A {page} está parada ou roda uma versão anterior. Veja plantao logs {node} --page. Se ela foi desativada de \
-         propósito: plantao notice retire-page {node}. Para seguir sem ela, um nó de cada vez: plantao restart NOME",
+        "O {page} está parado ou roda uma versão anterior. Veja plantao logs {node} --page. Se ele foi desativado de \
+         propósito: plantao notice retire-page {node}. Para seguir sem ele, um nó de cada vez: plantao restart NOME",
         "The {page} has stopped, or runs an earlier version. See plantao logs {node} --page. If it is off on purpose: \
          plantao notice retire-page {node}. To go on without it, one node at a time: plantao restart NAME";
     not_back(name, seconds) =
         "{name} não voltou a trabalhar em {seconds} s, e nada mais foi reiniciado. Acompanhe com plantao todo. Se não \
-         voltar, alguém precisa ver naquele computador: journalctl -u plantaod -u plantao-web",
-        "{name} was not working again within {seconds} s, and nothing else was restarted. Follow it with plantao todo. If \
-         it stays away, somebody must look on that computer: journalctl -u plantaod -u plantao-web";
+         voltar, alguém precisa ver naquele servidor: journalctl -u plantaod -u plantao-web",
+        "{name} was not working again within {seconds} s, and nothing else was restarted. Follow it with plantao \
+         todo. If it does not come back, somebody must look on that server: journalctl -u plantaod -u plantao-web";
 }

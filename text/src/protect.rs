@@ -58,8 +58,8 @@ impl ProtectWord {
 // The list, and what to do about each computer.
 crate::sentences::sentences! {
     no_computers() =
-        "Nenhum computador faz backup nesta rede → plantao computer add --help",
-        "No computer backs up into this network → plantao computer add --help";
+        "Nenhum computador faz backup neste cluster → plantao computer add --help",
+        "No computer backs up into this cluster → plantao computer add --help";
     time_left(span) = "faltam {span}", "{span} left";
     last_protected(name, time, state) =
         "Computador {name}: {state}; último backup protegido: {time}",
@@ -69,19 +69,22 @@ crate::sentences::sentences! {
         "■ {name}: files of its backups were lost, so no backup counts as protected → plantao computer repair {name}";
     do_renew(name) =
         "■ {name}: a troca de chaves encerrou a senha da conta, e os backups pararam → plantao computer renew {name}",
-        "■ {name}: the key rotation ended its account's password, so its backups have stopped → plantao computer renew {name}";
+        "■ {name}: the key rotation invalidated its account's password, so its backups have stopped → plantao \
+         computer renew {name}";
     do_read_log(name, time) =
         "■ {name}: o backup de {time} falhou → leia o log nesse computador: journalctl -u plantao-protect-{name}, ou backup.log no Windows",
         "■ {name}: the backup of {time} failed → read the log on that computer: journalctl -u plantao-protect-{name}, or backup.log on Windows";
     do_look_at_computer(name) =
-        "▲ {name}: o backup está atrasado → veja se o computador está ligado, se alcança a página da unidade e se o script está instalado",
-        "▲ {name}: the backup is late → check that the computer is on, that it reaches its unit's page, and that the script is installed";
+        "▲ {name}: o backup está atrasado → veja se o computador está ligado, se alcança o sistema web da unidade e \
+         se o script está instalado",
+        "▲ {name}: the backup is late → check that the computer is on, that it reaches its unit's web app, and that \
+         the script is installed";
     do_first_backup(name) =
         "▲ {name}: ainda não há backup que conte → instale o script nesse computador e execute um backup",
         "▲ {name}: no backup counts yet → install the script on that computer, and run a backup";
     copies_follow(name, size) =
-        "▲ {name}: {size} ainda a caminho de outro local; a rede copia sozinha",
-        "▲ {name}: {size} still on the way to another site; the network copies it by itself";
+        "▲ {name}: {size} ainda a caminho de outro local; o cluster copia sozinho",
+        "▲ {name}: {size} still on the way to another site; the cluster copies it by itself";
     do_look_at_links(name, size) =
         "▲ {name}: {size} ainda por copiar para outro local → veja os nós e as conexões com plantao status, e o limite links.bulk",
         "▲ {name}: {size} not yet copied to another site → check the nodes and links with plantao status, and the limit links.bulk";
@@ -104,7 +107,9 @@ crate::sentences::sentences! {
 
 // Handovers and scripts.
 crate::sentences::sentences! {
-    awaits_page() = "Aguardando a página da unidade informar o endereço dela…", "Waiting for the unit's page to tell its address…";
+    awaits_page() =
+        "Aguardando o sistema web da unidade informar o endereço dele…",
+        "Waiting for the unit's web app to report its address…";
     terms_changed(name, quota, every) =
         "{name} já existia, e agora tem cota de {quota} e intervalo de {every}.",
         "{name} existed already, and now has a quota of {quota} and a period of {every}.";
@@ -197,8 +202,10 @@ crate::sentences::sentences! {
 // Key rotations.
 crate::sentences::sentences! {
     rotation_stops(names) =
-        "Atenção: com a troca, os backups destes computadores param até cada um receber um script novo (plantao computer renew): {names}.",
-        "Warning: after the switch, the backups of these computers stop until each has a new script (plantao computer renew): {names}.";
+        "Atenção: com a troca de chaves, os backups destes computadores param até cada um receber um script novo \
+         (plantao computer renew): {names}.",
+        "Warning: after the key rotation, the backups of these computers stop until each has a new script (plantao \
+         computer renew): {names}.";
     renew_after_rotation(name) =
         "- Os backups de {name} pararam. Gere um script novo e instale-o nesse computador: plantao computer renew {name}",
         "- The backups of {name} have stopped. Print a new script, and install it on that computer: plantao computer renew {name}";

@@ -222,8 +222,8 @@ fn depends_on(Hub { name, strands }: &Hub) -> Line {
             format!("As unidades só se alcançam por meio de {name}. Se {name} parar, elas passam ao modo provisório.")
         }
     };
-    let advice = "Peça à TI uma segunda via: uma porta encaminhada em uma unidade, IPv6 ou um segundo computador com \
-                  endereço público. Os detalhes aparecem em: plantao doctor";
+    let advice = "Peça à TI um segundo caminho: uma porta encaminhada em uma unidade, IPv6 ou um segundo computador \
+                  com endereço público. Os detalhes aparecem em: plantao doctor";
     line("Conexão entre as unidades", format!("Depende de {name}"), detail, Some(advice))
 }
 
@@ -348,7 +348,7 @@ impl Facts {
             Some(..=OVERDUE_MS) => None,
             _ if self.has_plugged_disk => Some("Quando o backup terminar, desconecte o disco e guarde-o."),
             Some(_) => Some("Conecte o disco de backup ao computador da unidade, ou peça à TI: plantao backup status"),
-            None => Some("Peça à TI para conectar o disco: plantao backup attach /media/backup"),
+            None => Some("Peça à TI para fazer um backup: plantao backup attach /media/backup"),
         };
         line(
             "Backup fora da rede",

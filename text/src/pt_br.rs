@@ -43,7 +43,7 @@ pub(crate) const fn word(word: Word) -> &'static str {
         Word::Chunks => "blocos",
         Word::ClinicalImages => "imagens clínicas",
         Word::Closed => "atendido",
-        Word::Cluster => "rede",
+        Word::Cluster => "cluster",
         Word::Code => "código",
         Word::Committed => "confirmado",
         Word::Confirmed => "confirmado",
@@ -212,7 +212,7 @@ fn nodes(number: usize) -> String {
 }
 
 /// What a node that is silent needs.
-const LOOK_AT_NODE: &str = "veja se o computador está ligado e na internet; nele: systemctl status plantaod";
+const LOOK_AT_NODE: &str = "veja se o servidor está ligado e na internet; nele: systemctl status plantaod";
 
 /// Sentences.
 pub(crate) fn say(say: &Say) -> String {
@@ -223,9 +223,9 @@ pub(crate) fn say(say: &Say) -> String {
         Say::Situation { word: state, voters, alive, spare } => {
             let answer = if *alive == 1 { "responde" } else { "respondem" };
             let spare = match spare {
-                Some(0) if *voters < 3 => "nenhum computador pode falhar".to_owned(),
+                Some(0) if *voters < 3 => "nenhum servidor pode falhar".to_owned(),
                 Some(0) => "se mais um parar, nada é gravado".to_owned(),
-                Some(spare) => format!("a rede suporta a perda de mais {spare}"),
+                Some(spare) => format!("o cluster suporta a perda de mais {spare}"),
                 None => "falta a maioria, e nada é confirmado".to_owned(),
             };
             format!(
@@ -272,7 +272,9 @@ pub(crate) fn say(say: &Say) -> String {
             )
         }
         Say::NodeSealed { node } => {
-            format!("▲ {node} está sem a chave raiz e não mostra dados de pacientes → plantao doctor diz como abri-lo")
+            format!(
+                "▲ {node} está sem a chave raiz e não mostra dados de pacientes → plantao doctor diz como recuperar a chave"
+            )
         }
         Say::Electing => "▲ Elegendo líder: as gravações continuam em alguns segundos, e nada se perde.".to_owned(),
         Say::NoLeader => {
@@ -296,7 +298,7 @@ pub(crate) fn say(say: &Say) -> String {
         Say::TypeName { of, name, label } => {
             let of = match of {
                 Named::Node => "do nó",
-                Named::Network => "da rede",
+                Named::Network => "do cluster",
             };
             format!("Isto não tem volta em {label}. Digite o nome {of} ({name}):")
         }
@@ -331,10 +333,10 @@ pub(crate) fn say(say: &Say) -> String {
         Say::RootMade { directory } => format!(
             "A autoridade certificadora está em {directory}. A chave dela assina tudo: guarde-a fora dos nós e faça uma cópia."
         ),
-        Say::NothingChanged => "Nada mudou: tudo já estava na rede.".to_owned(),
+        Say::NothingChanged => "Nada mudou: tudo já estava no cluster.".to_owned(),
         Say::ImportDone => "Importação concluída.".to_owned(),
         Say::ImportStopped { why } => format!(
-            "A importação parou: {} → veja plantao status e repita: o que já está na rede não muda",
+            "A importação parou: {} → veja plantao status e repita: o que já está no cluster não muda",
             portuguese(why)
         ),
         Say::Issue { place, code, why, help } => {
@@ -375,7 +377,7 @@ pub(crate) fn say(say: &Say) -> String {
             let image = image.as_ref().map(|image| format!(" (imagem {image})")).unwrap_or_default();
             match kind {
                 Finding::Lost => format!(
-                    "■ {node}: uma cópia sumiu{times}{image} → a rede a refaz sozinha; confira de novo em um minuto"
+                    "■ {node}: uma cópia sumiu{times}{image} → o cluster a refaz sozinho; confira de novo em um minuto"
                 ),
                 Finding::Awaited => {
                     format!("▲ {node}: uma cópia está a caminho{times}{image} → plantao status mostra o que falta")
@@ -396,11 +398,13 @@ pub(crate) fn say(say: &Say) -> String {
             }
         }
         Say::MoreFindings { count } => format!("… e mais {count} → -o json"),
-        Say::SeeStatus => "veja a situação da rede: plantao status".to_owned(),
+        Say::SeeStatus => "veja a situação do cluster: plantao status".to_owned(),
         Say::NotSet { setting } => format!("falta {setting}"),
         Say::AddFlag { flag } => format!("acrescente {flag}"),
         Say::HowToCheck { request_id, over: true, .. } => {
-            format!("o prazo acabou, e ele já não pode ser feito: veja se foi feito antes (pedido {request_id})")
+            format!(
+                "o prazo do pedido acabou, e ele já não pode ser feito: veja se foi feito antes (pedido {request_id})"
+            )
         }
         Say::HowToCheck { request_id, not_after, over: false } => {
             format!("repita com --request-id {request_id} --not-after {not_after}: ele é feito no máximo uma vez")
@@ -412,7 +416,7 @@ pub(crate) fn say(say: &Say) -> String {
         Say::ImagesPut { images, unchanged, rate } => {
             let rate = super::decimal(Lang::PtBr, *rate as f64 / 1e6, 1);
             format!(
-                "{}, {unchanged} já estavam na rede; {rate} MB/s",
+                "{}, {unchanged} já estavam no cluster; {rate} MB/s",
                 count(*images, "imagem guardada", "imagens guardadas")
             )
         }

@@ -27,21 +27,21 @@ impl QuorumSay {
     fn pt_br(&self) -> String {
         match self {
             Self::Plan { keep, incarnation } => format!(
-                "Plano: a rede continua só com {keep} (recuperação nº {incarnation}); todos os outros nós são recusados para \
-                 sempre e precisam entrar como novos"
+                "Plano: o cluster continua só com {keep} (recuperação nº {incarnation}); todos os outros nós são \
+                 recusados para sempre e precisam entrar como novos"
             ),
             Self::Silent { names } => {
-                format!("■ Não respondem: {} → antes de continuar, desligue esses computadores", names.join(", "))
+                format!("■ Não respondem: {} → antes de continuar, desligue esses servidores", names.join(", "))
             }
             Self::Loss { index, at } => format!(
                 "Nada do que foi confirmado até {at} (índice {index}) se perde. Você perde o que só os outros nós receberam \
                  depois disso"
             ),
-            Self::WouldDo => "A rede aceitaria agora. Nada foi feito.".to_owned(),
+            Self::WouldDo => "O cluster aceitaria o comando agora. Nada foi feito.".to_owned(),
             Self::Accepted => "Aceito. O nó reinicia sozinho com os dados recuperados.".to_owned(),
-            Self::Done { incarnation } => format!("rede recuperada (recuperação nº {incarnation})"),
+            Self::Done { incarnation } => format!("cluster recuperado (recuperação nº {incarnation})"),
             Self::Next => {
-                "Agora só há uma cópia dos dados → para cada computador novo: plantao member add NOME".to_owned()
+                "Agora só há uma cópia dos dados → para cada servidor novo: plantao member add NOME".to_owned()
             }
         }
     }
@@ -49,20 +49,22 @@ impl QuorumSay {
     fn en(&self) -> String {
         match self {
             Self::Plan { keep, incarnation } => format!(
-                "Plan: the network goes on with {keep} alone, as incarnation {incarnation}; every other node is refused for \
-                 good and joins as a new one"
+                "Plan: the cluster goes on with {keep} alone, as incarnation {incarnation}; every other node is \
+                 refused for good and joins as a new one"
             ),
             Self::Silent { names } => {
-                format!("■ They do not answer: {} → switch off what is left of them before you go on", names.join(", "))
+                format!("■ These nodes do not answer: {} → switch off their servers before you go on", names.join(", "))
             }
             Self::Loss { index, at } => format!(
-                "Nothing up to entry {index} is lost; what only the others had after it is. Nothing that was acknowledged \
-                 before {at} is lost"
+                "Nothing up to entry {index} is lost. You lose later entries that only the other nodes had. Nothing \
+                 that was acknowledged before {at} is lost"
             ),
-            Self::WouldDo => "it would be accepted now; nothing was done".to_owned(),
+            Self::WouldDo => "the recovery would be accepted now; nothing was done".to_owned(),
             Self::Accepted => "Accepted. The node stops, rewrites its directory and comes back by itself.".to_owned(),
             Self::Done { incarnation } => format!("recovered, incarnation {incarnation}"),
-            Self::Next => "Nothing is redundant now → plantao member add NAME for each new computer".to_owned(),
+            Self::Next => {
+                "Only one copy of the data exists now → plantao member add NAME for each new server".to_owned()
+            }
         }
     }
 }

@@ -2,8 +2,8 @@
 
 crate::sentences::sentences! {
     too_few_nodes() =
-        "A regra precisa de três nós, um deles externo → plantao member add --help",
-        "The rule needs three nodes, one of them off-site → plantao member add --help";
+        "A regra 3-2-1 precisa de três nós, um deles externo → plantao member add --help",
+        "The 3-2-1 rule needs three nodes, one of them off-site → plantao member add --help";
     too_few_copies() =
         "Cópias novas levam algum tempo → repita em alguns minutos; se continuar, confira as colunas de mídia e de nó externo, e veja plantao todo",
         "New copies take some time → repeat in a few minutes; if it lasts, check the columns of media and off-site nodes, and see plantao todo";
@@ -35,24 +35,28 @@ crate::sentences::sentences! {
     days(days) = "{days} dias", "{days} days";
     years(years) = "{years} anos", "{years} years";
     outage() = "parada", "outage";
-    whole_network() = "toda a rede", "whole network";
+    whole_network() = "todo o cluster", "whole cluster";
     only_node(node) = "só {node}", "only {node}";
     no_majority() = "sem contato com a maioria", "no contact with a majority";
     ask_smtp_password() = "Senha do servidor de e-mail: ", "Password of the mail server: ";
-    mail_set() = "Vale para todos os nós → plantao notice test", "It applies to all nodes → plantao notice test";
+    mail_set() =
+        "A configuração de e-mail vale para todos os nós → plantao notice test",
+        "The mail configuration applies to all nodes → plantao notice test";
     mail_off() = "Nenhum aviso é enviado por e-mail → plantao notice set --help", "No notice is sent by e-mail → plantao notice set --help";
     mail_accepted(node) = "O servidor de e-mail aceitou a mensagem de {node}.", "The mail server accepted the message from {node}.";
     mail_waiting(subject) = "Aguardando envio: {subject}", "Waiting to be sent: {subject}";
-    page_retired(node, address) = "{node} não espera mais a página em {address}. Se ela voltar, será monitorada de novo.", "{node} has stopped expecting the page at {address}. If it comes back, it is watched again.";
-    asserted(name) = "{name} (segundo o programa)", "{name} (asserted)";
+    page_retired(node, address) =
+        "{node} não espera mais o sistema web em {address}. Se ele voltar, será monitorado de novo.",
+        "{node} has stopped expecting the web app at {address}. If it comes back, it is watched again.";
+    asserted(name) = "{name} (segundo o programa)", "{name} (according to the program)";
     invitation(link) = "Entregue este link só a essa pessoa; ele vale três dias:\n{link}", "Give this link to that person alone; it lasts three days:\n{link}";
     other_address() =
-        "Se a unidade abre a página por outro endereço, troque só o começo do link, até a porta.",
-        "If the unit opens its page at another address, change only the start of the link, up to the port.";
+        "Se a unidade abre o sistema web por outro endereço, troque só o começo do link, até a porta.",
+        "If the unit opens its web app at another address, change only the start of the link, up to the port.";
     needs_second() = "Antes, outra pessoa precisa confirmar, na página Pessoas.", "First a second person must confirm, on the page Pessoas.";
     reset_the_others() =
-        "Se nenhum outro gestor consegue entrar, use plantao person reset em cada um. O último comando mostra a saída.",
-        "If no other manager can sign in, run plantao person reset for each. The last command shows the way out.";
+        "Se nenhum outro gestor consegue entrar, use plantao person reset em cada um. O último comando mostra como prosseguir.",
+        "If no other manager can sign in, run plantao person reset for each. The last command says how to proceed.";
     nobody_confirms(login, others) =
         "Nenhum gestor ou encarregado de dados pode entrar para confirmar. Um gestor único dispensa confirmação, então encerre \
          o acesso dos outros ({others}) com plantao person end LOGIN, e repita: plantao person reset {login}\n\
@@ -70,7 +74,8 @@ crate::sentences::sentences! {
         "Waits for a second person: {login} as {roles}, in {units} → plantao person confirm {login}";
     needs_authenticator() =
         "O novo perfil exige um aplicativo autenticador. Quando a mudança valer, a senha antiga deixa de funcionar e o link passa a valer.",
-        "The new role needs an authenticator app. When the change takes effect, the old password stops working and the link starts to.";
+        "The new role needs an authenticator app. When the change takes effect, the old password stops working and \
+         the invitation link becomes valid.";
     retired(name) = "{name} (fora de uso)", "{name} (retired)";
 }
 

@@ -122,22 +122,24 @@ impl RestoreSay {
             Self::Stays(count) => format!("Ficam como estão: {count} itens, pelo motivo na tabela"),
             Self::NothingToDo => "Nada a desfazer.".to_owned(),
             Self::Denied { what, roles } => format!(
-                "▲ Fora do seu alcance: {}. Peça a alguém da unidade ou da rede com o perfil {}",
+                "▲ Seu perfil não pode alterar: {}. Peça a alguém com acesso a essa unidade e com o perfil {}",
                 counts(what),
                 roles.join(" ou ")
             ),
             Self::NeedsLevel(level) => format!(
-                "▲ A rede só guarda versões de agendamentos a partir do formato {level} → plantao upgrade finalize \
+                "▲ O cluster só guarda versões de agendamentos a partir do formato {level} → plantao upgrade finalize \
                  --reason TEXTO"
             ),
             Self::Next { command } => format!("Nada foi alterado. Para desfazer → {command} --reason TEXTO"),
             Self::Returned(what) => format!("Restaurado: {}", counts(what)),
             Self::NothingLeft => "Nada ficou para trás.".to_owned(),
             Self::TryAgain(count) => {
-                format!("▲ {count} ainda não: mudaram ao mesmo tempo. Repita o comando; nada é feito duas vezes")
+                format!(
+                    "▲ Itens ainda não restaurados, porque alguém os alterou ao mesmo tempo: {count}. Repita o comando; nada é feito duas vezes"
+                )
             }
             Self::OlderMissing => {
-                "As versões anteriores não foram guardadas: a rede ainda não usava o formato 3".to_owned()
+                "As versões anteriores não foram guardadas: o cluster ainda não usava o formato 3".to_owned()
             }
             Self::Restored { version } => format!("restaurada da versão {version}"),
         }
@@ -169,22 +171,24 @@ impl RestoreSay {
             Self::Stays(count) => format!("Stay as they are: {count} items, for the reason in the table"),
             Self::NothingToDo => "Nothing to undo.".to_owned(),
             Self::Denied { what, roles } => format!(
-                "▲ Not yours to change: {}. Ask somebody of that unit or of the network with the role {}",
+                "▲ Your role may not change: {}. Ask somebody who has access to that unit and the role {}",
                 counts(what),
                 roles.join(" or ")
             ),
             Self::NeedsLevel(level) => format!(
-                "▲ The network keeps versions of appointments from format level {level} on → plantao upgrade finalize \
+                "▲ The cluster keeps versions of appointments from format level {level} on → plantao upgrade finalize \
                  --reason TEXT"
             ),
             Self::Next { command } => format!("Nothing was changed. To undo → {command} --reason TEXT"),
             Self::Returned(what) => format!("Restored: {}", counts(what)),
             Self::NothingLeft => "Nothing was left behind.".to_owned(),
             Self::TryAgain(count) => {
-                format!("▲ {count} not yet: they changed at the same time. Repeat the command; nothing is done twice")
+                format!(
+                    "▲ Items not restored yet, because somebody changed them at the same time: {count}. Repeat the command; nothing is done twice"
+                )
             }
             Self::OlderMissing => {
-                "Earlier versions were not kept: the network was not at format level 3 yet".to_owned()
+                "Earlier versions were not kept: the cluster was not at format level 3 yet".to_owned()
             }
             Self::Restored { version } => format!("restored from version {version}"),
         }

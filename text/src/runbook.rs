@@ -106,7 +106,7 @@ pub fn pages(network: &Network) -> Vec<Page> {
 
 fn page(file: String, title: String, network: &Network, body: &str) -> Page {
     let text = format!(
-        "# {title}\n\nRede {} ({}), {}. Gerado em {} com `plantao runbook`.\n\n{}\n",
+        "# {title}\n\nCluster {} ({}), {}. Gerado em {} com `plantao runbook`.\n\n{}\n",
         network.name,
         network.id,
         network.label,
@@ -119,7 +119,8 @@ fn page(file: String, title: String, network: &Network, body: &str) -> Page {
 /// Contacts, or lines to fill in by hand.
 fn contacts(network: &Network) -> String {
     if network.contacts.is_empty() {
-        return "- Operação: ______________________________\n- Gerência: ______________________________\n\
+        return "- TI: ______________________________\n\
+                - Gestor: ______________________________\n\
                 - Encarregado de dados (DPO): ______________________________\n"
             .to_owned();
     }
@@ -152,7 +153,7 @@ fn kind(place: &Place) -> &'static str {
 fn bears(left: usize, majority: usize) -> String {
     match left.saturating_sub(majority) {
         0 => "se mais um votante parar, o trabalho fica provisório".to_owned(),
-        more => format!("a rede suporta a perda de mais {}", count(more as u64, "votante", "votantes")),
+        more => format!("o cluster suporta a perda de mais {}", count(more as u64, "votante", "votantes")),
     }
 }
 
@@ -181,29 +182,39 @@ fn first(network: &Network) -> Page {
         .map(|place| format!("- O nó {} parou: `queda-{}.md`\n", place.name, place.name))
         .collect();
     let body = format!(
-        "Imprima estes roteiros: quando você precisar deles, o computador pode estar parado. Gere-os de novo depois de cada \
-         mudança de nós.\nCada um diz {HEADINGS}.\n\n\
-         ## Os nós desta rede\n\n\
-         | nó | número | papel | local | país | mídia | endereço entre os nós |\n|---|---|---|---|---|---|---|\n{rows}\n\
+        "Imprima estes roteiros: quando você precisar deles, o computador pode estar parado. Gere-os de novo depois \
+         de cada mudança de nós.\n\
+         Cada um diz {HEADINGS}.\n\n\
+         ## Os nós deste cluster\n\n\
+         | nó | número | papel | local | país | mídia | endereço entre os nós |\n\
+         |---|---|---|---|---|---|---|\n\
+         {rows}\n\
          Líder: **{leader}**. Se ele parar, assume: **{}**.\n\
-         A rede tem {} e confirma gravações enquanto {} deles funcionarem: {}.\n\n\
-         ## Para quem ligar\n\n{}\n\
+         O cluster tem {} e confirma gravações enquanto {} deles funcionarem: {}.\n\n\
+         ## Para quem ligar\n\n\
+         {}\n\
          ## Comece sempre por aqui\n\n\
-         O comando `plantao` funciona no primeiro computador da rede, como root, e nos computadores dos operadores. Em \
-         qualquer outro, monte o pendrive da autoridade certificadora, tenha à mão a senha de papel e informe o endereço de um \
-         nó que funcione:\n\n\
-         ```console\n$ {access}\n```\n\n\
+         O comando `plantao` funciona no primeiro servidor do cluster, como root, e nos computadores dos operadores. \
+         Em qualquer outro computador, monte o pendrive da autoridade certificadora, tenha à mão a chave de \
+         recuperação e informe o endereço de um nó que funcione:\n\n\
+         ```console\n\
+         $ {access}\n\
+         ```\n\n\
          Depois:\n\n\
-         ```console\n$ plantao status\n$ plantao doctor\n```\n\
-         `status` mostra, abaixo da tabela, o que está errado e o próximo comando. `doctor` procura problemas comuns.\n\n\
-         - Rede sem líder: `plantao status --stale`\n\
+         ```console\n\
+         $ plantao status\n\
+         $ plantao doctor\n\
+         ```\n\
+         `status` mostra, abaixo da tabela, o que está errado e o próximo comando. `doctor` procura problemas \
+         comuns.\n\n\
+         - Cluster sem líder: `plantao status --stale`\n\
          - O que significa um código ou um alerta: `plantao explain PLT-2101`, `plantao explain PlantaoNoLeader`\n\
-         - Quem já liderou, por que mudou e quanto tempo a rede ficou sem gravar: `plantao history`\n\n\
-         ## Qual roteiro usar\n\n{lost}\
-         - Trocar o líder de propósito (manutenção, nobreak): `troca-planejada.md`\n\
+         - Quem já liderou, por que mudou e quanto tempo o cluster ficou sem gravar: `plantao history`\n\n\
+         ## Qual roteiro usar\n\n\
+         {lost}- Trocar o líder de propósito (manutenção, nobreak): `troca-planejada.md`\n\
          - Mais da metade dos votantes parou: `maioria-perdida.md`\n\
          - Alguém cancelou ou alterou dados por engano: `desfazer.md`\n\
-         - Não sobrou nenhum computador: `tudo-perdido.md`\n\
+         - Não sobrou nenhum servidor: `tudo-perdido.md`\n\
          - Arquivos criptografados, pedido de resgate ou invasor: `ransomware.md`\n\
          - Quem guarda o quê, e como trocar de TI: `sucessor.md`\n\
          - O que dizer à equipe: `aviso-a-equipe.md`\n",
@@ -220,14 +231,18 @@ fn first(network: &Network) -> Page {
 fn successor(network: &Network) -> Page {
     let rows = String::from_iter(network.inventory.iter().map(|line| format!("| {line} | ____________________ |\n")));
     let body = format!(
-        "Preencha à mão e guarde com a gerência. **Não escreva senhas nesta folha.** Para cada provedor, anote a empresa, o \
-         titular da conta e quem paga.\n\n| o quê | com quem, e onde |\n|---|---|\n{}\n\
+        "Preencha à mão e guarde com um gestor. **Não escreva senhas nesta folha.** Para cada provedor, anote a \
+         empresa, o titular da conta e quem paga.\n\n\
+         | o quê | com quem, e onde |\n\
+         |---|---|\n\
+         {}\n\
          ## Na troca de TI\n\
          1. Confiram juntos cada linha, e passem as contas e as senhas de root para quem chega.\n\
-         2. Quem chega cria o próprio acesso, com o pendrive e a senha de papel: `{}`.\n\
-         3. Quem chega revoga o acesso de quem sai e troca a senha de papel, pela página *Operador desligado* do manual.\n\
+         2. Quem chega cria o próprio acesso, com o pendrive da AC e a chave de recuperação: `{}`.\n\
+         3. Quem chega revoga o acesso de quem sai e troca a chave de recuperação, pela página *Operador desligado* \
+         do manual.\n\
          4. Depois, `plantao todo` diz o que falta, e avisa quando esta folha fica desatualizada.",
-        if rows.is_empty() { "| **A rede não informou a lista. Gere esta folha de novo.** | |\n" } else { &rows },
+        if rows.is_empty() { "| **O cluster não informou a lista. Gere esta folha de novo.** | |\n" } else { &rows },
         access(network.places.iter().min_by_key(|place| place.keyed)),
     );
     page("sucessor.md".to_owned(), "Folha do sucessor".to_owned(), network, &body)
@@ -239,23 +254,26 @@ fn notice(network: &Network) -> Page {
          ## Se o sistema parar de salvar\n\n\
          1. **Espere dez segundos e tente uma vez de novo.** Quase sempre outra unidade já assumiu.\n\
          2. Se aparecer \"resultado desconhecido\", **não repita**: abra a agenda e veja se o horário ficou marcado.\n\
-         3. Se a página diz **PODE TRABALHAR, PROVISÓRIO**, continue trabalhando: o que aparece como *a confirmar* segue para as \
-         outras unidades quando a conexão voltar. Se há um prazo, a página o mostra, e diz se a gerência pode prorrogá-lo.\n\
-         4. Se a página diz **SÓ CONSULTA**, ou não abre, por mais de dois minutos, anote em papel: nome, telefone, profissional, horário **e a hora da anotação**. \
-         Diga \"vou confirmar por telefone\". Não prometa encaixes.\n\
-         5. Ligue para quem está de plantão:\n\n{}\n\
+         3. Se a página diz **PODE TRABALHAR, PROVISÓRIO**, continue trabalhando: o que aparece como *a confirmar* \
+         segue para as outras unidades quando a conexão voltar. Se há um prazo, a página o mostra, e diz se um gestor \
+         pode prorrogá-lo.\n\
+         4. Se a página diz **SÓ CONSULTA**, ou não abre, por mais de dois minutos, anote em papel: nome, telefone, \
+         profissional, horário **e a hora da anotação**. Diga \"vou confirmar por telefone\". Não prometa encaixes.\n\
+         5. Ligue para quem está de plantão:\n\n\
+         {}\n\
          ## O que nunca fazer\n\n\
          - Desligar ou reiniciar o computador do Plantão, ou tirar cabos e pendrives dele.\n\
          - Apagar fotos da câmera ou do celular antes de o sistema dizer que estão guardadas.\n\
          - Marcar duas vezes \"para garantir\".\n\n\
          ## Quando o sistema voltar\n\n\
-         Quem está de plantão avisa. Abra a página Pendências e resolva o que houver nela. Lance o que anotou em papel, na ordem da hora anotada. Se o horário já tiver outro \
-         paciente, o sistema recusa: ligue para os dois e combine.\n\n\
+         Quem está de plantão avisa. Abra a página Pendências e resolva o que houver nela. Lance o que anotou em \
+         papel, na ordem da hora anotada. Se o horário já tiver outro paciente, o sistema recusa: ligue para os dois \
+         e combine.\n\n\
          ## Avisos prontos (copiar e colar)\n\n\
-         > Estamos sem contato com as outras unidades desde ___:___. Continuem trabalhando: o que fica *a confirmar* é enviado \
-         quando a conexão voltar.\n\n\
-         > O sistema está só para consulta desde ___:___. A agenda abre normalmente. Novos horários: anotem em papel e \
-         confirmem por telefone. Nada do que já foi salvo se perdeu. Próximo aviso às ___:___.\n\n\
+         > Estamos sem contato com as outras unidades desde ___:___. Continuem trabalhando: o que fica *a confirmar* \
+         é enviado quando a conexão voltar.\n\n\
+         > O sistema está só para consulta desde ___:___. A agenda abre normalmente. Novos horários: anotem em papel \
+         e confirmem por telefone. Nada do que já foi salvo se perdeu. Próximo aviso às ___:___.\n\n\
          > O sistema voltou às ___:___. Podem salvar normalmente. Lancem agora o que foi anotado em papel.\n",
         contacts(network)
     );
@@ -266,22 +284,38 @@ fn planned(network: &Network) -> Page {
     let (Some(leader), Some(next)) =
         (network.leader(), network.leader.and_then(|leader| network.successors(leader).into_iter().next()))
     else {
-        let body = "Não dá para trocar o líder agora: a rede está sem líder ou só tem um votante. Comece por \
+        let body = "Não dá para trocar o líder agora: o cluster está sem líder ou só tem um votante. Comece por \
                     `maioria-perdida.md`.";
         return page("troca-planejada.md".to_owned(), "Trocar o líder de propósito".to_owned(), network, body);
     };
     let body = format!(
-        "Faça isto antes de desligar, atualizar ou mudar de lugar o computador de **{from}**. Nenhum dado se perde; a rede fica \
-         menos de um segundo sem gravar.\n\n\
-         ## Quem age\nA operação, em qualquer horário; de preferência fora do pico.\n\n\
-         ## Como saber se pode\n```console\n$ plantao status --check\n```\n\
+        "Faça isto antes de desligar, atualizar ou mudar de lugar o servidor de **{from}**. Nenhum dado se perde; o \
+         cluster fica menos de um segundo sem gravar.\n\n\
+         ## Quem age\n\
+         A TI, em qualquer horário; de preferência fora do pico.\n\n\
+         ## Como saber se pode\n\
+         ```console\n\
+         $ plantao status --check\n\
+         ```\n\
          Se aparecer \"Situação: BOA\", pode. Se não, resolva antes o que a tela mostra.\n\n\
-         ## O que fazer\n```console\n$ plantao switchover --expect-leader {from} --to {to} --reason manutencao\n```\n\
-         O comando mostra o plano e pergunta antes de agir. A rede recusa se {to} não responder ou estiver atrasado.\n\n\
-         ## Como conferir\n```console\n$ plantao status\n$ plantao history -n 1\n$ plantao digest\n```\n\
-         {to} é o líder, todos estão em dia, e `digest` diz que os dados são iguais. Peça a uma unidade que marque e cancele um \
-         horário de teste.\n\n\
-         ## Como voltar\n```console\n$ plantao switchover --expect-leader {to} --to {from} --reason retorno\n```\n\
+         ## O que fazer\n\
+         ```console\n\
+         $ plantao switchover --expect-leader {from} --to {to} --reason manutencao\n\
+         ```\n\
+         O comando mostra o plano e pergunta antes de agir. O cluster recusa se {to} não responder ou estiver \
+         atrasado.\n\n\
+         ## Como conferir\n\
+         ```console\n\
+         $ plantao status\n\
+         $ plantao history -n 1\n\
+         $ plantao digest\n\
+         ```\n\
+         {to} é o líder, todos estão em dia, e `digest` diz que os dados são iguais. Peça a uma unidade que marque e \
+         cancele um horário de teste.\n\n\
+         ## Como voltar\n\
+         ```console\n\
+         $ plantao switchover --expect-leader {to} --to {from} --reason retorno\n\
+         ```\n\
          Se {from} é o líder preferido (`plantao node prefer {from}`), basta `plantao failback --reason retorno`.\n",
         from = leader.name,
         to = next.name
@@ -303,8 +337,8 @@ fn lost(network: &Network, place: &Place) -> Page {
             "Ele é o líder. **{}** assume sozinho em cerca de três segundos; nada do que foi confirmado se perde.",
             names(&next)
         ),
-        (false, true, true) => "A rede continua gravando sem ele; ninguém precisa assumir.".to_owned(),
-        (false, false, true) => "Ele não vota: a rede continua como antes, com uma cópia a menos.".to_owned(),
+        (false, true, true) => "O cluster continua gravando sem ele; ninguém precisa assumir.".to_owned(),
+        (false, false, true) => "Ele não vota: o cluster continua como antes, com uma cópia a menos.".to_owned(),
     };
     let copies = if place.keyed {
         "As fotos que estavam nele também estão em outro nó."
@@ -313,11 +347,13 @@ fn lost(network: &Network, place: &Place) -> Page {
     };
     let (browsers, theft) = if place.keyed {
         (
-            " A página nova tem outro `raiz.crt`: instale-o nos navegadores da unidade. Se a equipe está trabalhando pela porta, \
-             ela para até um gestor confirmar os navegadores em *Proteção*: avise-o antes.",
-            "A chave raiz que estava nele continua válida: sem tranca nem disco criptografado, o ladrão lê todos os dados dos \
-             pacientes. Se ele era trancado, bloqueie-o já na página *Proteção*; `plantao lock status` diz se ele foi aberto de \
-             novo. Avise hoje o encarregado de dados. Troque as chaves com `plantao keys rotate`.",
+            " O sistema web novo tem outro `raiz.crt`: instale-o nos navegadores da unidade. Se a equipe está \
+             trabalhando pelo acesso de contingência, ela fica parada até um gestor confirmar os navegadores em \
+             *Proteção*: avise-o antes.",
+            "A chave raiz que estava nele continua válida: sem tranca nem disco criptografado, o ladrão lê todos os \
+             dados dos pacientes. Se ele era trancado, suspenda já o desbloqueio automático dele na página \
+             *Proteção*; `plantao lock status` diz se ele foi desbloqueado de novo. Avise hoje o encarregado de \
+             dados. Troque as chaves com `plantao keys rotate`.",
         )
     } else {
         (
@@ -325,31 +361,49 @@ fn lost(network: &Network, place: &Place) -> Page {
             "Ele não tinha a chave raiz, mas mostra códigos de pacientes e horários. Avise hoje o encarregado de dados.",
         )
     };
-    let card =
-        if place.keyed { " Se a página diz *Computador trancado*, digite nela o cartão da unidade." } else { "" };
+    let card = if place.keyed {
+        " Se o sistema web diz *Computador trancado*, digite nele o código de desbloqueio da unidade."
+    } else {
+        ""
+    };
     let bears = if enough { bears(left, network.majority()) } else { "nada é confirmado até ele voltar".to_owned() };
     let body = format!(
         "{} em **{}** ({}), mídia {}, endereço {}.\n\n\
-         ## Quem age\nQuem está no local liga o computador e olha a tela; a operação decide.\n\n{}\n\
-         ## Como saber\n```console\n$ plantao status\n```\n\
-         Na linha de {} aparece \"sem resposta\". Se o comando disser \"nenhuma rede escolhida\", este computador ainda não \
-         tem acesso: `{access}`.\n\n\
-         ## O que acontece sozinho\n{happens} Sobram {left} de {}: {bears}. {copies}\n\n\
+         ## Quem age\n\
+         Quem está no local liga o servidor e olha a tela; a TI decide.\n\n\
+         {}\n\
+         ## Como saber\n\
+         ```console\n\
+         $ plantao status\n\
+         ```\n\
+         Na linha de {} aparece \"sem resposta\". Se o comando disser \"nenhum cluster escolhido\", este computador \
+         ainda não tem acesso: `{access}`.\n\n\
+         ## O que acontece sozinho\n\
+         {happens} Sobram {left} de {}: {bears}. {copies}\n\n\
          ## O que fazer\n\
-         1. O computador está desligado: ligue. O serviço inicia junto, confere os arquivos e se atualiza sozinho.{card}\n\
-         2. Está ligado: nele, `systemctl status plantaod` e `journalctl -u plantaod -n 50`. Se o log mostra um código, por \
-         exemplo: `plantao explain PLT-2101`.\n\
+         1. O servidor está desligado: ligue. O serviço inicia junto, confere os arquivos e se atualiza \
+         sozinho.{card}\n\
+         2. Está ligado: nele, `systemctl status plantaod` e `journalctl -u plantaod -n 50`. Se o log mostra um \
+         código, por exemplo: `plantao explain PLT-2101`.\n\
          3. A internet caiu: use o comando de teste que `plantao status` mostra; depois ligue para a operadora.\n\
-         4. O disco ou o computador se perdeu de vez: prepare outro computador para entrar no lugar dele. **Nunca** restaure \
-         uma cópia do diretório de dados.\n\n\
-         ```console\n$ plantao member replace {} --invite --reason 'computador perdido'\n```\n\n\
-         Tenha à mão o pendrive da autoridade certificadora e a senha de papel. \
-         O comando mostra o que executar no computador novo. O nó antigo sai da rede quando o novo estiver em dia, e o \
-         comando revoga os certificados dele.{browsers}\n\n\
-         **Em caso de furto**, não espere o computador novo: `plantao pki revoke {number} --machine`. {theft}\n\n\
-         ## Como conferir\n```console\n$ plantao status --check\n$ plantao digest --wait 60\n$ plantao compliance 321\n```\n\
+         4. O disco ou o servidor se perdeu de vez: prepare outro servidor para entrar no lugar dele. **Nunca** \
+         restaure uma cópia do diretório de dados.\n\n\
+         ```console\n\
+         $ plantao member replace {} --invite --reason 'servidor perdido'\n\
+         ```\n\n\
+         Tenha à mão o pendrive da autoridade certificadora e a chave de recuperação. O comando mostra o que executar \
+         no servidor novo. O nó antigo sai do cluster quando o novo estiver em dia, e o comando revoga os \
+         certificados dele.{browsers}\n\n\
+         **Em caso de furto**, não espere o servidor novo: `plantao pki revoke {number} --machine`. {theft}\n\n\
+         ## Como conferir\n\
+         ```console\n\
+         $ plantao status --check\n\
+         $ plantao digest --wait 60\n\
+         $ plantao compliance 321\n\
+         ```\n\
          Os três terminam sem erro: todos em dia, dados iguais e três cópias comprovadas.\n\n\
-         ## Como voltar\n{}\n",
+         ## Como voltar\n\
+         {}\n",
         capital(kind(place)),
         place.site,
         place.country,
@@ -389,33 +443,50 @@ fn majority(network: &Network) -> Page {
     let revocation = |place: &Place| format!("   - {}: `plantao pki revoke {} --machine`\n", place.name, place.number);
     let revocations: String = network.places.iter().map(revocation).collect();
     let body = format!(
-        "A rede tem {} e só confirma gravações se pelo menos {} funcionarem. O trabalho segue provisório em cada unidade cujo nó \
-         funciona.\n\n{list}\n{hub}\
-         ## Quem age\nDuas pessoas juntas: a operação e quem responde pela rede.\n\n{}\n\
-         ## Tenha à mão\nO pendrive da autoridade certificadora e a senha de papel. Sem eles, nenhum computador novo entra na \
-         rede. Se o seu computador não tem acesso, informe o endereço do nó que sobrou: `{access}`.\n\n\
-         ## Como saber\n```console\n$ plantao status --stale\n```\n\
+        "O cluster tem {} e só confirma gravações se pelo menos {} funcionarem. O trabalho segue provisório em cada \
+         unidade cujo nó funciona.\n\n\
+         {list}\n\
+         {hub}## Quem age\n\
+         Duas pessoas juntas: a TI e quem responde pela clínica.\n\n\
+         {}\n\
+         ## Tenha à mão\n\
+         O pendrive da autoridade certificadora e a chave de recuperação. Sem eles, nenhum servidor novo entra no \
+         cluster. Se o seu computador não tem acesso, informe o endereço do nó que sobrou: `{access}`.\n\n\
+         ## Como saber\n\
+         ```console\n\
+         $ plantao status --stale\n\
+         ```\n\
          Aparece \"SEM QUÓRUM\". Avise as unidades (`aviso-a-equipe.md`) antes de continuar.\n\n\
          ## O que fazer\n\
-         1. **Ligue os votantes que pararam.** Basta chegar a {}: ligar um computador ou restabelecer a internet resolve, sem \
-         perder nada. Espere por isso enquanto houver esperança: as unidades com nó ligado trabalham em modo provisório.\n\
-         2. Só se os outros se perderam de vez (incêndio, furto, discos queimados), e as duas pessoas concordam: recupere a rede \
-         com o nó que sobrou. Você **pode perder o que foi confirmado por último**; o comando diz quanto e pergunta antes de \
-         agir. Com o nó que sobrou no lugar de {survivor}:\n\n\
-         ```console\n$ plantao quorum show --stale\n$ plantao quorum recover --keep {survivor} --reason 'maioria perdida' \
-         --dry-run\n$ plantao quorum recover --keep {survivor} --reason 'maioria perdida'\n```\n\n\
+         1. **Ligue os votantes que pararam.** Basta chegar a {}: ligar um servidor ou restabelecer a internet \
+         resolve, sem perder nada. Espere por isso enquanto houver esperança: as unidades com nó ligado trabalham em \
+         modo provisório.\n\
+         2. Só se os outros se perderam de vez (incêndio, furto, discos queimados), e as duas pessoas concordam: \
+         recupere o cluster com o nó que sobrou. Você **pode perder o que foi confirmado por último**; o comando diz \
+         quanto e pergunta antes de agir. Com o nó que sobrou no lugar de {survivor}:\n\n\
+         ```console\n\
+         $ plantao quorum show --stale\n\
+         $ plantao quorum recover --keep {survivor} --reason 'maioria perdida' --dry-run\n\
+         $ plantao quorum recover --keep {survivor} --reason 'maioria perdida'\n\
+         ```\n\n\
          3. Antes disso, guarde os discos dos nós perdidos, se existirem: não os apague e **não os ligue depois**.\n\
-         4. Convide cada computador novo, por exemplo: `plantao member add {other}`. Para o nó externo, acrescente \
-         `--off-site`. Se não sobrou nenhuma unidade, o primeiro computador novo pede a senha de papel.\n\
-         5. Revogue os certificados de cada computador perdido, e só deles:\n\n{revocations}\n\
-         A chave raiz das unidades perdidas continua válida. Em caso de furto, avise hoje o encarregado de dados e troque as \
-         chaves com `plantao keys rotate`.\n\n\
-         6. Instale nos navegadores o `raiz.crt` de cada página nova.\n\n\
-         ## Como conferir\n```console\n$ plantao status\n$ plantao history\n```\n\
-         Há um líder. Depois do passo 2, o histórico mostra a \
-         partir de quando algo pode ter se perdido: confira com cada unidade os horários marcados depois disso.\n\n\
-         ## Como voltar\nDo passo 1, não há nada a desfazer. Do passo 2 **não há volta**: os nós antigos são recusados e \
-         precisam entrar de novo, como nós novos.\n",
+         4. Convide cada servidor novo, por exemplo: `plantao member add {other}`. Para o nó externo, acrescente \
+         `--off-site`. Se não sobrou nenhuma unidade, o primeiro servidor novo pede a chave de recuperação.\n\
+         5. Revogue os certificados de cada servidor perdido, e só deles:\n\n\
+         {revocations}\n\
+         A chave raiz das unidades perdidas continua válida. Em caso de furto, avise hoje o encarregado de dados e \
+         troque as chaves com `plantao keys rotate`.\n\n\
+         6. Instale nos navegadores o `raiz.crt` de cada sistema web novo.\n\n\
+         ## Como conferir\n\
+         ```console\n\
+         $ plantao status\n\
+         $ plantao history\n\
+         ```\n\
+         Há um líder. Depois do passo 2, o histórico mostra a partir de quando algo pode ter se perdido: confira com \
+         cada unidade os horários marcados depois disso.\n\n\
+         ## Como voltar\n\
+         Do passo 1, não há nada a desfazer. Do passo 2 **não há volta**: os nós antigos são recusados e precisam \
+         entrar de novo, como nós novos.\n",
         count(network.voters() as u64, "votante", "votantes"),
         network.majority(),
         contacts(network),

@@ -98,12 +98,14 @@ pub(crate) fn say(lang: Lang, see: &See) -> String {
             format!("Segundo o nó {node} (último contato com um líder há {})", super::span(*ms))
         }
         See::ViewOf { node, heard_ms: Some(ms) } => {
-            format!("As {node} sees it, which heard a leader {} ago", super::span(*ms))
+            format!("As {node} sees it, which last heard from a leader {} ago", super::span(*ms))
         }
         See::ViewOf { node, heard_ms: None } if pt => {
             format!("Segundo o nó {node} (sem contato com um líder desde que ligou)")
         }
-        See::ViewOf { node, heard_ms: None } => format!("As {node} sees it, which has heard no leader since its start"),
+        See::ViewOf { node, heard_ms: None } => {
+            format!("As {node} sees it, which has not heard from a leader since its start")
+        }
         See::Exposed { node, seconds } if pt => {
             format!("▲ Se só {node} restasse, você perderia os últimos {seconds} s → acompanhe: plantao status -W")
         }
@@ -116,10 +118,10 @@ pub(crate) fn say(lang: Lang, see: &See) -> String {
                 ms => super::span(ms),
             };
             let side = if *offset_ms < 0 { "atrasado" } else { "adiantado" };
-            format!("▲ O relógio de {node} está {span} {side} → acerte a hora desse computador: plantao doctor")
+            format!("▲ O relógio de {node} está {span} {side} → acerte a hora desse servidor: plantao doctor")
         }
         See::ClockOff { node, offset_ms } => {
-            format!("▲ {node}: clock {offset_ms:+} ms → look at the time service of both: plantao doctor")
+            format!("▲ {node}: clock {offset_ms:+} ms → check the time synchronisation of the servers: plantao doctor")
         }
         See::Following { nodes } if pt => {
             format!("Acompanhando {}; Ctrl-C encerra.", count(*nodes as u64, "nó", "nós"))
@@ -135,7 +137,7 @@ pub(crate) fn say(lang: Lang, see: &See) -> String {
 }
 
 const TOP_HELP_PT_BR: &str = "\
-A rede, atualizada a cada 2 segundos. Esta tela não muda nada nela.
+O cluster, atualizado a cada 2 segundos. Esta tela não muda nada nele.
 
 nós         os mesmos dados de plantao status
 atraso      alterações que faltam no nó, nos últimos 2 minutos
@@ -147,7 +149,7 @@ situação    primeiro o que está errado, com o comando para resolver
 q, Esc ou Ctrl-C sai";
 
 const TOP_HELP_EN: &str = "\
-The network, every 2 seconds. Nothing here changes it.
+The cluster, refreshed every 2 seconds. Nothing here changes it.
 
 nodes        as in plantao status
 lag          entries that the node lacks, over the last 2 minutes
@@ -197,9 +199,9 @@ impl Happened {
         match self {
             Self::Started { node } => format!("● {node} ligou"),
             Self::LeaderChanged { node, before, term } => format!("● {node} é o líder{}, mandato {term}", from(before)),
-            Self::LeaderLost { before } => format!("■ a rede está sem líder{}", from(before)),
-            Self::MemberJoined { node, votes } => format!("● {node} entrou na rede, {}", role(votes)),
-            Self::MemberLeft { node } => format!("▲ {node} saiu da rede"),
+            Self::LeaderLost { before } => format!("■ o cluster está sem líder{}", from(before)),
+            Self::MemberJoined { node, votes } => format!("● {node} entrou no cluster, {}", role(votes)),
+            Self::MemberLeft { node } => format!("▲ {node} saiu do cluster"),
             Self::MemberRole { node, votes } => format!("● {node} agora é {}", role(votes)),
             Self::NodeSilent { node } => format!("■ {node} não responde"),
             Self::NodeBack { node } => format!("● {node} voltou a responder"),
@@ -227,18 +229,18 @@ impl Happened {
             Self::Started { node } => format!("● {node} started"),
             Self::LeaderChanged { node, before, term } => format!("● {node} leads{}, term {term}", from(before)),
             Self::LeaderLost { before } => format!("■ no leader{}", from(before)),
-            Self::MemberJoined { node, votes } => format!("● {node} joined the network, {}", role(votes)),
-            Self::MemberLeft { node } => format!("▲ {node} left the network"),
+            Self::MemberJoined { node, votes } => format!("● {node} joined the cluster, {}", role(votes)),
+            Self::MemberLeft { node } => format!("▲ {node} left the cluster"),
             Self::MemberRole { node, votes } => format!("● {node} is a {} now", role(votes)),
             Self::NodeSilent { node } => format!("■ {node} does not answer"),
             Self::NodeBack { node } => format!("● {node} answers again"),
             Self::LinkCut { from, to } => format!("■ link {from} → {to} is cut"),
             Self::LinkMended { from, to } => format!("● link {from} → {to} works again"),
             Self::WarningRaised { code, message } => format!("▲ warning PLT-{code:04}: {message}"),
-            Self::WarningCleared { code, message } => format!("● warning over PLT-{code:04}: {message}"),
+            Self::WarningCleared { code, message } => format!("● warning cleared PLT-{code:04}: {message}"),
             Self::CertificateReloaded { node } => format!("● {node} uses its new certificate"),
-            Self::Sealed { node } => format!("■ {node} is sealed"),
-            Self::Unsealed { node } => format!("● {node} is unsealed"),
+            Self::Sealed { node } => format!("■ {node} lacks the root key"),
+            Self::Unsealed { node } => format!("● {node} has received the root key"),
             Self::CopiesBad { node, count } => format!("▲ {node} found {count} bad copies of images"),
         }
     }

@@ -74,10 +74,10 @@ impl UpgradeSay {
             Self::Plan { from, to } => format!("Plano: formato dos dados {from} → {to}, em todos os nós"),
             Self::NoWayBack { to } => {
                 format!(
-                    "Depois disso não dá para voltar: programas que não leem o formato {to} deixam de funcionar nesta rede"
+                    "Depois disso não dá para voltar: programas que não leem o formato {to} deixam de funcionar neste cluster"
                 )
             }
-            Self::WouldDo => "A rede aceitaria agora. Nada foi feito.".to_owned(),
+            Self::WouldDo => "O cluster aceitaria o comando agora. Nada foi feito.".to_owned(),
             Self::Done { level } => format!("atualização concluída, formato {level}"),
             Self::AlreadySo { level } => format!("já estava no formato {level}"),
         }
@@ -94,22 +94,23 @@ impl UpgradeSay {
             Self::Level { level, common: None } => format!("Format level: {level} · not every node answers"),
             Self::GoesOn { waiting } => {
                 format!(
-                    "▲ Missing: {} → install the new version there and restart, one node at a time",
+                    "▲ Not upgraded yet: {} → install the new version there and restart, one node at a time",
                     waiting.join(", ")
                 )
             }
             Self::CanEnd { to } => format!(
-                "Every node reads level {to}. Until it is finalized the old version can still come back → plantao \
-                 upgrade finalize --reason TEXT"
+                "Every node reads level {to}. Until you finalize the upgrade, you can go back to the old version → \
+                 plantao upgrade finalize --reason TEXT"
             ),
             Self::Nothing => "No upgrade is under way".to_owned(),
             Self::Plan { from, to } => format!("Plan: format level {from} → {to}, on every node"),
             Self::NoWayBack { to } => {
                 format!(
-                    "After this no program that does not read level {to} works in this network or on its directories"
+                    "This cannot be undone: versions that cannot read format level {to} will not work in this cluster \
+                     or on its data directories"
                 )
             }
-            Self::WouldDo => "It would be accepted now. Nothing was done.".to_owned(),
+            Self::WouldDo => "The command would be accepted now. Nothing was done.".to_owned(),
             Self::Done { level } => format!("finalized, level {level}"),
             Self::AlreadySo { level } => format!("it was at level {level} already"),
         }

@@ -54,17 +54,17 @@ table! {
     NO_NEWS() = Remark, "sem notícia recente", "no recent news";
 
     // It saves.
-    SILENT() = Alarm, "sem contato\nconfira a energia e a internet de lá", "no contact\ncheck its power and its internet line";
+    SILENT() = Alarm, "sem contato\nconfira a energia e a internet de lá", "no contact\ncheck its power and its internet link";
     STARTING() = Alarm, "ainda está iniciando\naguarde", "is still starting\nwait";
     NOT_CURRENT() = Alarm,
         "responde, mas não está gravando as alterações atuais\nveja o motivo: plantao doctor, e plantao logs desse nó e do líder",
         "answers, but is not storing current changes\nsee why: plantao doctor, and plantao logs of that node and of the leader";
     NO_MAJORITY() = Alarm,
-        "a rede não confirma o que ele grava\nconfira a internet de lá e os outros computadores",
-        "the network does not confirm its writes\ncheck its internet line, and the other computers";
+        "a maioria dos nós não confirma o que ele grava\nconfira a internet de lá e os outros servidores",
+        "the cluster does not confirm its writes\ncheck its internet link, and the other servers";
     PROVISIONAL() = Alarm,
-        "só grava em modo provisório\nconfira a internet de lá e os outros computadores",
-        "saves only provisionally\ncheck its internet line, and the other computers";
+        "só grava em modo provisório\nconfira a internet de lá e os outros servidores",
+        "saves only provisionally\ncheck its internet link, and the other servers";
     BAD_DISK() = Alarm,
         "o disco está cheio ou não grava\nveja o espaço e os erros do disco: plantao doctor",
         "its disk is full or takes no writes\nlook at the disk's space and errors: plantao doctor";
@@ -81,49 +81,54 @@ table! {
         "most disks are full\nfree space: plantao doctor";
     NO_KEY() = Alarm,
         "não consegue abrir os dados dos pacientes\nveja o motivo: plantao doctor",
-        "cannot open patients' data\nsee why: plantao doctor";
+        "cannot decrypt patients' data\nsee why: plantao doctor";
     RESTARTS(count) = Alarm,
-        "reiniciou {count} vezes em dez minutos\nnesse computador, confira a energia, a memória e: journalctl -u plantaod",
-        "has restarted {count} times in ten minutes\non that computer, check power, memory and: journalctl -u plantaod";
+        "reiniciou {count} vezes em dez minutos\nnesse servidor, confira a energia, a memória e: journalctl -u plantaod",
+        "has restarted {count} times in ten minutes\non that server, check power, memory and: journalctl -u plantaod";
     FLAPS(count) = Alarm,
         "ficou fora {count} vezes em dez minutos\n\
          confira o cabo, o roteador e se outro aparelho usa o mesmo endereço; os horários estão em: plantao history",
-        "was out {count} times in ten minutes\n\
+        "was unreachable {count} times in ten minutes\n\
          check its cable and router, and whether another device uses its address; the times are in: plantao history";
     NETWORK_FLAPS(count) = Alarm,
-        "a rede parou {count} vezes em dez minutos\nconfira o nó externo e as conexões; os horários estão em: plantao history",
-        "the network stopped {count} times in ten minutes\ncheck the off-site node and the lines; the times are in: plantao history";
+        "as gravações pararam {count} vezes em dez minutos\n\
+         confira o nó externo e as conexões; os horários estão em: plantao history",
+        "the cluster stopped {count} times in ten minutes\n\
+         check the off-site node and the internet links; the times are in: plantao history";
 
     // Its staff reach it.
-    NO_PAGE() = Limit, "nenhuma página usa este nó", "no page uses this node";
+    NO_PAGE() = Limit, "nenhuma página usa este nó", "no web app uses this node";
     PAGE_FAULT() = Alarm,
-        "a página não atende no endereço dela\nnesse computador, veja: journalctl -u plantao-web",
-        "its page does not answer at its address\non that computer, see: journalctl -u plantao-web";
+        "a página não atende no endereço dela\nnesse servidor, veja: journalctl -u plantao-web",
+        "its web app does not answer at its address\non that server, see: journalctl -u plantao-web";
     PAGE_MOVED(old, new) = Alarm,
         "o endereço da página, {old}, deixou de levar a ela; o computador agora tem o endereço {new}\n\
-         devolva ao computador o endereço anterior, com uma reserva no roteador, ou corrija o DNS; para ficar com o novo, \
-         execute nele: plantaod move {new}",
-        "the page's address {old} has stopped leading to it; its computer now has the address {new}\n\
-         give the computer its former address again, with a reservation in the router, or correct the DNS; to keep the new \
-         one, run there: plantaod move {new}";
+         devolva ao servidor o endereço anterior, com uma reserva no roteador, ou corrija o DNS; para ficar com o \
+         novo, execute nele: plantaod move {new}",
+        "the web app's address {old} no longer reaches it; its server now has the address {new}\n\
+         give the server its former address again, with a reservation in the router, or correct the DNS; to keep the \
+         new one, run there: plantaod move {new}";
     PAGE_BLOCKED(address) = Alarm,
-        "a página não atende no endereço {address}\nconfira o firewall desse computador e PLANTAO_WEB_HTTPS em /etc/plantao/web.env",
-        "the page does not answer at its address {address}\ncheck that computer's firewall, and PLANTAO_WEB_HTTPS in /etc/plantao/web.env";
+        "a página não atende no endereço {address}\n\
+         confira o firewall desse servidor e PLANTAO_WEB_HTTPS em /etc/plantao/web.env",
+        "the web app does not answer at its address {address}\n\
+         check that server's firewall, and PLANTAO_WEB_HTTPS in /etc/plantao/web.env";
     PAGE_NAME_FAILS(address) = Alarm,
-        "o nome da página, {address}, não tem endereço\nconfira o registro de DNS e o servidor de DNS da unidade",
-        "the page's name {address} has no address\ncheck its DNS record, and the unit's name server";
+        "o nome da página, {address}, não é resolvido pelo DNS\nconfira o registro de DNS e o servidor de DNS da unidade",
+        "the web app's name {address} does not resolve\ncheck its DNS record, and the unit's name server";
     PAGE_CERTIFICATE(address) = Alarm,
         "o certificado da página {address} venceu ou é de outro nome\ntroque o arquivo de PLANTAO_WEB_CERTIFICATE",
-        "the certificate of the page {address} has expired, or is for another name\nreplace the file that PLANTAO_WEB_CERTIFICATE names";
+        "the certificate of the web app {address} has expired, or is for another name\n\
+         replace the file that PLANTAO_WEB_CERTIFICATE names";
     PAGE_UNCHECKED() = Limit,
         "a página não consegue conferir o próprio endereço",
-        "the page cannot check its own address";
+        "the web app cannot check its own address";
 
     // A computer is spare.
-    NO_SPARE() = Remark, "se mais um parar, nada é confirmado", "if one more stops, nothing is confirmed";
+    NO_SPARE() = Remark, "se mais um parar, nada é confirmado", "if one more server stops, no write is confirmed";
     PAUSED() = Remark, "a troca automática está em pausa", "automatic failover is paused";
     FEW_VOTERS() = Limit, "há menos de três votantes", "there are fewer than three voters";
-    ONE_HUB() = Limit, "todas as conexões passam por um computador", "all links pass through one computer";
+    ONE_HUB() = Limit, "todas as conexões passam por um computador", "all links pass through one server";
 
     // Its staff would go on. `door` has the sentences of the first two.
     NO_DOOR(case) = Limit, "{case}", "{case}";

@@ -49,11 +49,11 @@ macro_rules! claims {
 claims! {
     Saves = "saves", 10_000, "Grava", "Grava", "It saves";
     Reached = "reached", MINUTE_MS, "Página", "A equipe alcança", "Its staff reach it";
-    Spare = "spare", 10_000, "Reserva", "Há computador de reserva", "A computer is spare";
+    Spare = "spare", 10_000, "Reserva", "Há computador de reserva", "A server is spare";
     GoesOn = "goes_on", 14 * DAY_MS, "Se parar", "A equipe continuaria", "Its staff would go on";
     Mail = "mail", DAY_MS, "E-mail", "Envia e-mail", "It can send e-mail";
     // Each copy has a schedule of its own.
-    Restorable = "restorable", u64::MAX, "Backup", "Pode ser restaurado", "It can be brought back";
+    Restorable = "restorable", u64::MAX, "Backup", "Pode ser restaurado", "It can be restored";
 }
 
 impl Claim {
@@ -85,7 +85,7 @@ pub fn answer(lang: Lang, standing: &str, age_ms: u64, left_ms: u64, why: &str) 
 
 crate::sentences::sentences! {
     heads() = "AFIRMAÇÃO\nSOBRE\nEVIDÊNCIA", "CLAIM\nABOUT\nEVIDENCE";
-    network() = "rede", "network";
+    network() = "cluster", "cluster";
     many(count) = "{count} ao todo", "{count} in all";
     holds(age) = "sim, conferido há {age}", "yes, checked {age} ago";
     fails(age, why) = "NÃO, há {age}: {why}", "NO, for {age}: {why}";
@@ -94,11 +94,11 @@ crate::sentences::sentences! {
     with_deadline(text, left) = "{text}; vale por mais {left}", "{text}; ends in {left}";
     unready_device(kind, person) =
         "o navegador de {person} ({kind}) não continua se o computador da unidade parar\n\
-         nele, instale o certificado da unidade e abra Posso atender?, que diz o que falta; a gerência pode dispensá-lo na \
-         página Proteção",
-        "the browser of {person} ({kind}) would not go on if the unit's computer stopped\n\
-         in it, install the unit's certificate and open Posso atender?, which says what is missing; a manager can excuse it \
-         on the page Proteção";
+         nele, instale o certificado da unidade e abra Posso atender?, que diz o que falta; um gestor pode \
+         dispensá-lo na página Proteção",
+        "the browser of {person} ({kind}) could not keep working if the unit's server stopped\n\
+         in it, install the unit's certificate and open Posso atender?, which says what is missing; a manager can \
+         mark it as not needed on the page Proteção";
     somebody() = "alguém da equipe", "a member of staff";
     monitor(address) = "Monitor externo: {address}", "Outside monitor: {address}";
     test_failed(node) = "{node} NÃO enviou o e-mail de teste.", "{node} did NOT send the test e-mail.";

@@ -197,7 +197,7 @@ impl ImportWord {
             Self::Updated => ("atualizados", "updated"),
             Self::Problems => ("problemas", "problems"),
             Self::InFile => ("no arquivo", "in the file"),
-            Self::InNetwork => ("na rede", "in the network"),
+            Self::InNetwork => ("no cluster", "in the cluster"),
             Self::Finished => ("concluída", "finished"),
             Self::Unfinished => ("não concluída", "not finished"),
             Self::Undone => ("desfeita", "undone"),

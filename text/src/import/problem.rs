@@ -70,7 +70,11 @@ const PAGE_REMEDIES: &[(u32, &str)] = &[
 
 /// Code, Portuguese and English, for refusals of the network whose own remedy is meant for another command.
 const NETWORK_REMEDIES: &[(u32, &str, &str)] = &[
-    (1204, "corrija o horário, ou agende à mão como encaixe", "correct the time, or book it by hand as an encaixe"),
+    (
+        1204,
+        "corrija o horário, ou agende à mão como encaixe",
+        "correct the time, or book it by hand as an encaixe (overbooking)",
+    ),
     (
         1211,
         "corrija o CPF; se é a mesma pessoa, use o cadastro que já existe",

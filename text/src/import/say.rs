@@ -19,7 +19,7 @@ crate::sentences::sentences! {
         "Bookings that may be cancelled and were left as they are: {count} → answer the question above with --columns";
     kept() = "só guardar", "only kept";
     columns_of_unread(file) = "Colunas de {file}, que não foi lido:", "Columns of {file}, which was not read:";
-    only_kept(titles) = "guardadas sem interpretar: {titles}", "only kept: {titles}";
+    only_kept(titles) = "guardadas sem interpretar: {titles}", "stored without being interpreted: {titles}";
     how_to_match() =
         "Se uma coluna foi entendida errado, gere um arquivo com --print-columns, corrija-o e use-o com --columns.",
         "If a column was misunderstood, print a file with --print-columns, correct it, and give it to --columns.";
@@ -40,7 +40,9 @@ crate::sentences::sentences! {
     stored_item(place, id, patient, code) =
         "{place}: {id}, do paciente {patient} (PLT-{code})",
         "{place}: {id}, of patient {patient} (PLT-{code})";
-    encaixes(count) = "Agendamentos que entram como encaixe: {count}", "Bookings that go in as an encaixe: {count}";
+    encaixes(count) =
+        "Agendamentos que entram como encaixe: {count}",
+        "Bookings that go in as an encaixe (overbooking): {count}";
     images_without_consent(count) =
         "Imagens sem consentimento registrado, que só valem para o tratamento: {count}",
         "Images without a registered consent, which serve only for treatment: {count}";
@@ -61,7 +63,7 @@ crate::sentences::sentences! {
         "Probable duplicates: {count}. Both go in; if they are one person, merge them: plantao patient merge";
 
     held(count) = "Pacientes que aguardam a sua decisão: {count}", "Patients who wait for your decision: {count}";
-    held_patient(key, id) = "{key} pode ser o paciente {id} da rede", "{key} may be the network's patient {id}";
+    held_patient(key, id) = "{key} pode ser o paciente {id} do cluster", "{key} may be the cluster's patient {id}";
     if_same(command) = "mesma pessoa: {command}", "same person:  {command}";
     if_other(command) = "outra pessoa: {command}", "other person: {command}";
     more_held(count) =
@@ -93,8 +95,8 @@ crate::sentences::sentences! {
         "Importação concluída. Todas as linhas entraram, mas confira os avisos acima.",
         "Import done. Every line went in, but check the remarks above.";
     nothing_to_read_back() =
-        "▲ Todas as linhas estão na rede, mas --read-back não conferiu nada: os arquivos não têm registros nem imagens.",
-        "▲ Every line is in the network, but --read-back checked nothing: the files have no records and no images.";
+        "▲ Todas as linhas estão no cluster, mas --read-back não conferiu nada: os arquivos não têm registros nem imagens.",
+        "▲ Every line is in the cluster, but --read-back checked nothing: the files have no records and no images.";
     not_proven() =
         "▲ Todas as linhas entraram, mas a conferência falhou → veja os detalhes com -o json",
         "▲ Every line went in, but the check failed → see the details with -o json";
@@ -126,8 +128,8 @@ crate::sentences::sentences! {
         "▲ A origem {name} é esperada a cada {every}, mas a última exportação é de {last} → confira a exportação e a tarefa que a importa",
         "▲ The source {name} is expected every {every}, but its last export is of {last} → check the export, and the job that imports it";
     source_ended(name) =
-        "A origem {name} não é mais esperada. Os dados dela continuam na rede.",
-        "The source {name} is not expected any more. Its data stay in the network.";
+        "A origem {name} não é mais esperada. Os dados dela continuam no cluster.",
+        "The source {name} is not expected any more. Its data stay in the cluster.";
     more_imports() = "Há importações mais antigas: aumente --limit.", "There are older imports: raise --limit.";
 
     undo_title(id, source, at) = "Importação {id} · {source} · {at}", "Import {id} · {source} · {at}";

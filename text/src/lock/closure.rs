@@ -46,34 +46,38 @@ macro_rules! closures {
 }
 
 closures! {
-    NoKeeper = "no-keeper", "Nenhum outro computador da rede pode abri-lo.", "No other computer of the network can open it.", card;
+    NoKeeper = "no-keeper", "Nenhum outro computador da rede pode desbloqueá-lo.", "No other server of the cluster can unlock it.", card;
     NoAnswer = "no-answer",
-        "Os computadores que podem abri-lo não respondem: a internet caiu, ou o nó externo parou ou foi trocado.",
-        "The computers that can open it do not answer: the internet is down, or the off-site node has stopped or was replaced.", wait;
+        "Os computadores que podem desbloqueá-lo não respondem: a internet caiu, ou o nó externo parou ou foi trocado.",
+        "The servers that can unlock it do not answer: the internet is down, or the off-site node has stopped or was replaced.", wait;
     NoRouter = "no-router", "O roteador da unidade ainda não respondeu.", "The unit's router has not answered yet.", wait;
-    CardOnly = "card-only", "A clínica decidiu que só o cartão o abre.", "The clinic has decided that only the card opens it.", card;
-    SilentTooLong = "silent-too-long", "Ele ficou desligado ou sem internet por tempo demais.", "It was off or without internet for too long.", allow;
-    OtherRouter = "other-router", "Ele foi ligado a outro roteador.", "It was connected to another router.", allow;
+    CardOnly = "card-only", "A clínica decidiu que só o código de desbloqueio destranca este computador.", "The clinic has decided that only the unlock code may unlock this server.", card;
+    SilentTooLong = "silent-too-long", "O computador ficou desligado ou sem internet por tempo demais.", "The server was off or without internet for too long.", allow;
+    OtherRouter = "other-router", "O computador foi ligado a outro roteador.", "The server was connected to another router.", allow;
     Copy = "copy", "O computador da unidade está funcionando, portanto este é uma cópia do disco dele.",
-        "The unit's computer is running, so this is a copy of its disk.", call;
-    Blocked = "blocked", "A gerência ou a TI o bloqueou.", "A manager or an operator has blocked it.", unblock;
-    Removed = "removed", "Ele foi retirado da rede.", "It was removed from the network.", call;
-    Damaged = "damaged", "O arquivo com as chaves dele está danificado.", "The file with its keys is damaged.", replace;
+        "The unit's server is running, so this is a copy of its disk.", call;
+    Blocked = "blocked", "Um gestor ou a TI suspendeu o desbloqueio automático deste computador.", "A manager or an operator has blocked automatic unlocking of this server.", unblock;
+    Removed = "removed", "O computador foi retirado da rede.", "The server was removed from the cluster.", call;
+    Damaged = "damaged", "O arquivo de chaves do computador está danificado.", "The server's key store is damaged.", replace;
 }
 
 crate::sentences::sentences! {
-    card() = "Digite o cartão da unidade na página dela.", "Type the unit's card on its page.";
+    card() = "Digite o código de desbloqueio da unidade na página dela.", "Type the unit's unlock code in its web app.";
     wait() =
-        "Ele abre sozinho quando a conexão voltar. Para não esperar, digite o cartão da unidade na página dela.",
-        "It opens by itself when the connection is back. To open it at once, type the unit's card on its page.";
+        "O computador se desbloqueia sozinho quando a conexão voltar. Para não esperar, digite o código de \
+         desbloqueio da unidade na página dela.",
+        "The server unlocks by itself when the connection is back. To unlock it at once, type the unit's unlock code \
+         in its web app.";
     allow() =
-        "Digite o cartão da unidade na página dela. Sem o cartão, a gerência libera o computador na página Proteção de outra \
-         unidade, ou a TI com plantao lock allow.",
-        "Type the unit's card on its page. Without the card, a manager allows the computer on another unit's page Proteção, or an \
-         operator with plantao lock allow.";
+        "Digite o código de desbloqueio da unidade na página dela. Sem o código, um gestor libera o desbloqueio \
+         automático na página Proteção de outra unidade, ou a TI com plantao lock allow.",
+        "Type the unit's unlock code in its web app. Without the code, a manager allows automatic unlocking on \
+         another unit's page Proteção, or an operator with plantao lock allow.";
     unblock() =
-        "Se foi engano, a gerência o libera na página Proteção de outra unidade, ou a TI com plantao lock allow.",
-        "If that was a mistake, a manager allows it on another unit's page Proteção, or an operator with plantao lock allow.";
+        "Se foi engano, um gestor libera o desbloqueio automático na página Proteção de outra unidade, ou a TI com \
+         plantao lock allow.",
+        "If that was a mistake, a manager allows automatic unlocking on another unit's page Proteção, or an operator \
+         with plantao lock allow.";
     call() = "Avise a TI.", "Tell the operator.";
     replace() =
         "A TI precisa substituir este nó, com plantao member replace. Os dados confirmados estão nas outras unidades.",

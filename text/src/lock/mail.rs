@@ -12,15 +12,19 @@ pub fn refused(unit: &str, at: &str, address: &str, closure: Closure) -> (String
             "Se ele foi furtado, guarde esta mensagem para o encarregado de dados e para a polícia.".to_owned()
         }
         _ => format!(
-            "Se o computador está na unidade: {remedy}\nSe o cartão se perdeu, há uma cópia junto da senha de papel, e a TI faz \
-             outro com plantaod lock --new-card.\n\n{}",
+            "Se o computador está na unidade: {remedy}\n\
+             Se o código se perdeu, há uma cópia junto da chave de recuperação, e a TI faz outro com plantaod lock \
+             --new-card.\n\n\
+             {}",
             if_stolen(unit)
         ),
     };
     (
         format!("O computador de {unit} continua trancado"),
         format!(
-            "Em {at}, o computador de {unit} pediu para ser aberto, do endereço {address}. A rede recusou. {why}\n\n{advice}"
+            "Em {at}, o computador de {unit} pediu para ser desbloqueado, do endereço {address}. A rede recusou. \
+             {why}\n\n\
+             {advice}"
         ),
     )
 }
@@ -29,10 +33,12 @@ pub fn refused(unit: &str, at: &str, address: &str, closure: Closure) -> (String
 #[must_use]
 pub fn opened(unit: &str, at: &str, address: &str, since: &str) -> (String, String) {
     (
-        format!("O computador de {unit} foi aberto"),
+        format!("O computador de {unit} foi desbloqueado"),
         format!(
-            "Em {at}, a rede abriu o computador de {unit}, que chamou do endereço {address}. Ele estava parado desde {since}.\n\n\
-             Depois de uma falta de energia, isso é normal.\n\n{}",
+            "Em {at}, a rede desbloqueou o computador de {unit}, que se conectou do endereço {address}. Ele estava \
+             parado desde {since}.\n\n\
+             Depois de uma falta de energia, isso é normal.\n\n\
+             {}",
             if_stolen(unit)
         ),
     )
@@ -42,9 +48,11 @@ pub fn opened(unit: &str, at: &str, address: &str, since: &str) -> (String, Stri
 #[must_use]
 pub fn opened_by_card(unit: &str, at: &str, address: &str) -> (String, String) {
     (
-        format!("O computador de {unit} foi aberto com o cartão"),
+        format!("O computador de {unit} foi desbloqueado com o código"),
         format!(
-            "Em {at}, o computador de {unit} avisou, do endereço {address}, que alguém digitou o cartão dele.\n\n{}",
+            "Em {at}, o computador de {unit} avisou, do endereço {address}, que alguém digitou o código de \
+             desbloqueio dele.\n\n\
+             {}",
             if_stolen(unit)
         ),
     )
@@ -52,7 +60,7 @@ pub fn opened_by_card(unit: &str, at: &str, address: &str) -> (String, String) {
 
 fn if_stolen(unit: &str) -> String {
     format!(
-        "Se ele não está na unidade, bloqueie-o agora na página Proteção, ou com plantao lock block {unit}. Depois, a TI o retira \
-         da rede, como diz a página \"Computador furtado\" do manual."
+        "Se ele não está na unidade, suspenda agora o desbloqueio automático dele na página Proteção, ou com plantao \
+         lock block {unit}. Depois, a TI o retira da rede, como diz a página \"Servidor furtado\" do manual."
     )
 }

@@ -3,11 +3,14 @@
 
 crate::sentences::sentences! {
     no_majority(node) =
-        "{node} não alcança a maioria dos nós: por ele nada é confirmado, e uma unidade isolada só pode trabalhar em modo provisório\n\
-         ligue os computadores que não respondem; se nenhum outro responde, confira a internet de {node}; se eles se perderam de vez: plantao quorum show",
-        "{node} reaches no majority: nothing is confirmed through it, and a unit that is cut off can only work provisionally\n\
-         start the computers that do not answer; if no other answers, check the internet line of {node}; if they are lost for good: plantao \
-         quorum show";
+        "{node} não alcança a maioria dos nós: por ele nada é confirmado, e uma unidade isolada só pode trabalhar em \
+         modo provisório\n\
+         ligue os servidores que não respondem; se nenhum outro responde, confira a internet de {node}; se eles se \
+         perderam de vez: plantao quorum show",
+        "{node} reaches no majority: nothing is confirmed through it, and a unit that is cut off can only work \
+         provisionally\n\
+         start the servers that do not answer; if no other answers, check the internet link of {node}; if they are \
+         lost for good: plantao quorum show";
     paused() =
         "a troca automática de líder está em pausa: se o líder parar, nada é confirmado\n\
          ao terminar o serviço: plantao resume; se nenhum nó lidera, plantao status diz qual eleger",
@@ -16,21 +19,21 @@ crate::sentences::sentences! {
     no_unit() =
         "nenhuma unidade que responde consegue abrir os dados dos pacientes\n\
          resolva primeiro os itens sobre unidades sem a chave raiz ou que não respondem",
-        "no unit that answers can open patients' data\n\
-         begin with the items about units that are sealed or do not answer";
+        "no unit that answers can decrypt patients' data\n\
+         begin with the items about units that lack the root key or do not answer";
     silent(name) =
         "{name} não responde\n\
-         confira a energia e a internet de lá; se o computador se perdeu: plantao member replace {name} --invite --reason \
-         perdido; se foi furtado, siga antes a página Computador furtado do manual",
+         confira a energia e a internet de lá; se o servidor se perdeu: plantao member replace {name} --invite \
+         --reason perdido; se foi furtado, siga antes a página servidor-furtado do manual",
         "{name} does not answer\n\
-         check its power and its internet line; if the computer is lost: plantao member replace {name} --invite --reason \
-         lost; if it was stolen, first follow the page A stolen computer of the manual";
+         check its power and its internet link; if the server is lost: plantao member replace {name} --invite \
+         --reason lost; if it was stolen, first follow the page stolen-server of the manual";
     silent_without_majority(name) =
         "{name} não responde a este nó\n\
-         ligue para lá e pergunte pela energia, pela internet e pelo que a página diz; não substitua nem apague nada \
-         ainda",
+         ligue para lá e pergunte pela energia, pela internet e pelo que o sistema web diz; não substitua nem apague \
+         nada ainda",
         "{name} does not answer this node\n\
-         call there, and ask about power, internet and what the page says; do not replace or wipe anything yet";
+         phone that unit, and ask about power, internet and what the web app says; do not replace or wipe anything yet";
     unheard(name) =
         "a lista pode estar incompleta: {name} não informou tudo, ou roda uma versão anterior\n\
          repita em um minuto; se continuar: plantao doctor e plantao upgrade status",
@@ -52,21 +55,21 @@ crate::sentences::sentences! {
          after some days of use, update the backup disk and finish for good: plantao upgrade finalize --reason 'new \
          version'";
     few_voters() =
-        "a rede tem menos de três votantes: se um computador parar, nada é confirmado\n\
-         adicione outro computador: plantao member add --help",
-        "the network has fewer than three voters: if one computer stops, nothing is confirmed\n\
-         add another computer: plantao member add --help";
+        "o cluster tem menos de três votantes: se um servidor parar, nada é confirmado\n\
+         adicione outro servidor: plantao member add --help",
+        "the cluster has fewer than three voters: if one server stops, nothing is confirmed\n\
+         add another server: plantao member add --help";
     copies() =
         "não está provado que tudo tem três cópias, em duas mídias, uma delas externa\n\
          depois de um backup ou de um nó novo, espere alguns minutos; se continuar, veja o que falta: plantao compliance 321",
         "it is not proved that everything has three copies on two media, one of them off-site\n\
          after a backup or a new node, wait a few minutes; if it lasts, see what is missing: plantao compliance 321";
     no_directory() =
-        "a rede ainda não tem unidades cadastradas, e por isso não aceita pacientes nem importações\n\
-         cadastre cada uma com o nome do computador dela, como em: plantao unit add centro --name 'Unidade Centro'; \
+        "o cluster ainda não tem unidades cadastradas, e por isso não aceita pacientes nem importações\n\
+         cadastre cada uma com o nome do servidor dela, como em: plantao unit add centro --name 'Unidade Centro'; \
          depois: plantao room add, plantao practitioner add e plantao person invite",
-        "the network has no units yet, so it takes neither patients nor imports\n\
-         register each under the name of its computer, as in: plantao unit add centro --name 'Unidade Centro'; then: \
+        "the cluster has no units yet, so it takes neither patients nor imports\n\
+         register each under the name of its server, as in: plantao unit add centro --name 'Unidade Centro'; then: \
          plantao room add, plantao practitioner add and plantao person invite";
     no_mail() =
         "ninguém recebe e-mail quando algo falha\n\
@@ -79,27 +82,25 @@ crate::sentences::sentences! {
         "no backup is out of the reach of ransomware; a folder or a disk that stays plugged in does not count\n\
          mount an external disk, run plantao backup attach /media/backup, and unplug it";
     no_backup_since_restore() =
-        "a rede restaurada ainda não tem um backup fora do alcance de um ransomware\n\
-         guarde como está o disco do qual você restaurou; monte um disco vazio, execute plantao backup attach /media/backup e \
-         desconecte-o",
-        "the restored network has no backup out of the reach of ransomware yet\n\
-         keep the disk that you restored from as it is; mount an empty disk, run plantao backup attach /media/backup, and \
-         unplug it";
+        "o cluster restaurado ainda não tem um backup fora do alcance de um ransomware\n\
+         guarde como está o disco do qual você restaurou; monte um disco vazio, execute plantao backup attach \
+         /media/backup e desconecte-o",
+        "the restored cluster has no backup out of the reach of ransomware yet\n\
+         keep the disk that you restored from as it is; mount an empty disk, run plantao backup attach /media/backup, \
+         and unplug it";
     never_protected(name) =
         "o computador {name} ainda não tem um backup protegido\n\
          plantao computer list diz o que falta: um gestor libera as senhas, e você instala e executa o script",
         "the computer {name} has no protected backup yet\n\
          plantao computer list says what is missing: a manager releases the passwords, and you install and run the script";
     no_drill() =
-        "nenhum simulado recente provou que os dados voltam\n\
-         plantao drill run network-loss",
-        "no recent drill has proved that the data comes back\n\
-         plantao drill run network-loss";
+        "nenhum simulado recente provou que o backup pode ser restaurado\nplantao drill run network-loss",
+        "no recent drill has proved that the backup can be restored\nplantao drill run network-loss";
     slow_drill() =
         "o último simulado trouxe os dados de volta, mas demorou mais que a meta\n\
-         veja as medidas em plantao drill list; use um disco ou computador mais rápido e repita o simulado",
+         veja as medidas em plantao drill list; use um disco ou servidor mais rápido e repita o simulado",
         "the last drill brought the data back, but took longer than its goal\n\
-         see the figures in plantao drill list; use a faster disk or computer, and repeat the drill";
+         see the figures in plantao drill list; use a faster disk or server, and repeat the drill";
     monthly() =
         "a rotina do mês está pendente\n\
          monte o disco de backup e execute: plantao monthly /media/backup",
@@ -108,7 +109,7 @@ crate::sentences::sentences! {
     certificates(count) =
         "certificados no fim da validade: {count}\n\
          veja quais são e como renová-los: plantao pki list --due",
-        "certificates that are about to end: {count}\n\
+        "certificates that are about to expire: {count}\n\
          see which they are and how to renew them: plantao pki list --due";
     reviews(count) =
         "pessoas com a revisão de acesso pendente: {count}\n\
@@ -132,63 +133,76 @@ crate::sentences::sentences! {
          a manager reads the reasons on the page Pessoas";
 
     staff_would_stop(lack) =
-        "se o computador de uma unidade parar, a equipe dela não continua: {lack}",
-        "if a unit's computer stops, its staff cannot go on: {lack}";
+        "se o servidor de uma unidade parar, a equipe dela não continua: {lack}",
+        "if a unit's server stops, its staff cannot go on: {lack}";
 
     new_certificates() =
-        "depois de plantaod setup --restore, nenhum certificado antigo vale: os programas e os navegadores da clínica precisam de novos\n\
-         veja os antigos em plantao pki list, e emita outro para cada programa: plantao pki issue --name NOME --role integration \
-         --out PASTA_NOVA; em cada navegador, instale a nova raiz da página da unidade",
-        "after plantaod setup --restore, no earlier certificate is valid: the clinic's programs and browsers need new ones\n\
-         see the earlier ones in plantao pki list, and issue a new one for each program: plantao pki issue --name NAME --role \
-         integration --out NEW_DIR; install the new root of the unit's page in each browser";
+        "depois de plantaod setup --restore, nenhum certificado antigo vale: os programas e os navegadores da clínica \
+         precisam de novos\n\
+         veja os antigos em plantao pki list, e emita outro para cada programa: plantao pki issue --name NOME --role \
+         integration --out PASTA_NOVA; em cada navegador, instale a nova raiz do sistema web da unidade",
+        "after plantaod setup --restore, no earlier certificate is valid: the clinic's programs and browsers need new \
+         ones\n\
+         see the earlier ones in plantao pki list, and issue a new one for each program: plantao pki issue --name \
+         NAME --role integration --out NEW_DIR; install the new root of the unit's web app in each browser";
     former_keys() =
-        "se a clínica trocou as chaves depois do backup restaurado, a rede voltou às chaves e ao papel antigos\n\
-         nesse caso: plantao keys rotate; dê o passo como feito só se o papel que você usou é o mais recente",
-        "if the clinic changed its keys after the restored backup, the network has the former keys and paper again\n\
-         in that case: plantao keys rotate; tick the step off only if the paper that you used is the newest";
+        "se a clínica trocou as chaves depois do backup restaurado, o cluster voltou às chaves antigas, inclusive à \
+         de recuperação\n\
+         nesse caso: plantao keys rotate; dê o passo como feito só se a chave de recuperação que você usou é a mais \
+         recente",
+        "if the clinic changed its keys after the restored backup, the cluster has the former keys and recovery key \
+         again\n\
+         in that case: plantao keys rotate; tick the step off only if the recovery key that you used is the newest";
     by_restore() = "a restauração", "the restore";
     by_changed_access() = "uma mudança no acesso de quem aprovou", "a change in an approver's access";
     cancelled_erasure(cause, number) =
-        "{cause} cancelou a eliminação {number}, e os pacientes dela continuam na rede\n\
-         avise o encarregado de dados, que a pede de novo na página Privacidade; só se ele desistir, dê o passo como feito",
-        "{cause} has cancelled erasure {number}, and its patients are still in the network\n\
-         tell the data protection officer, who requests it again on the page Privacidade; tick the step off only if they decide against it";
+        "{cause} cancelou a eliminação {number}, e os pacientes dela continuam no sistema\n\
+         avise o encarregado de dados, que a pede de novo na página Privacidade; só se ele desistir, dê o passo como \
+         feito",
+        "{cause} has cancelled erasure {number}, and its patients are still in the cluster\n\
+         tell the data protection officer, who requests it again on the page Privacidade; tick the step off only if \
+         they decide against it";
     hidden_patients(number) =
         "a eliminação {number} oculta pacientes: a recepção não os encontra, e ninguém abre os prontuários deles\n\
          o encarregado de dados e um gestor decidem na página Privacidade, e plantao erasure list mostra em que pé eles estão; avise a recepção para não cadastrar de novo quem sumiu da busca",
         "erasure {number} hides patients: reception does not find them, and nobody can open their charts\n\
          the data protection officer and a manager decide on the page Privacidade, and plantao erasure list shows how far they are; tell reception not to register again somebody who has vanished from the search";
     stick() =
-        "o pendrive da autoridade certificadora pode depender do papel antigo\n\
+        "o pendrive da autoridade certificadora pode depender da chave de recuperação antiga\n\
          conecte-o, execute plantao keys rotate e responda não quando ele oferecer outra troca",
-        "the authority's stick may still need the former paper\n\
+        "the CA drive may still need the former recovery key\n\
          plug it in, run plantao keys rotate, and answer no when it offers another rotation";
     removed_unit(name, node) =
-        "o antigo computador de {name} (nó {node}) saiu da rede e tinha a chave raiz que ela ainda usa\n\
+        "o antigo servidor de {name} (nó {node}) saiu do cluster e tinha a chave raiz que ainda está em uso\n\
          se ele foi furtado ou sumiu: plantao keys rotate, sem --not-exposed; se o disco foi apagado ou destruído: \
          plantao erasure destroyed --node {node}",
-        "the former computer of {name} (node {node}) has left the network, and had the root key that is still in use\n\
-         if it was stolen or is missing: plantao keys rotate, without --not-exposed; if its disk is wiped or destroyed: \
-         plantao erasure destroyed --node {node}";
+        "the former server of {name} (node {node}) has left the cluster, and had the root key that is still in use\n\
+         if it was stolen or is missing: plantao keys rotate, without --not-exposed; if its disk is wiped or \
+         destroyed: plantao erasure destroyed --node {node}";
     computer_before_restore(name, copy) =
-        "o computador de {name} anterior à restauração pode ter a chave raiz que a rede ainda usa\n\
-         se ele foi furtado ou sumiu: plantao keys rotate; se o disco foi apagado ou destruído: plantao erasure destroyed \
-         --copy {copy}",
-        "the computer that {name} had before the restore may have the root key that is still in use\n\
-         if it was stolen or is missing: plantao keys rotate; if its disk is wiped or destroyed: plantao erasure destroyed \
-         --copy {copy}";
+        "o servidor de {name} anterior à restauração pode ter a chave raiz que o cluster ainda usa\n\
+         se ele foi furtado ou sumiu: plantao keys rotate; se o disco foi apagado ou destruído: plantao erasure \
+         destroyed --copy {copy}",
+        "the server that {name} had before the restore may have the root key that is still in use\n\
+         if it was stolen or is missing: plantao keys rotate; if its disk is wiped or destroyed: plantao erasure \
+         destroyed --copy {copy}";
     stolen_unit(name, node) =
-        "o computador furtado de {name} (nó {node}) tinha a chave raiz que a rede ainda usa\nplantao keys rotate, sem --not-exposed",
-        "the stolen computer of {name} (node {node}) had the root key that is still in use\nplantao keys rotate, without --not-exposed";
+        "o servidor furtado de {name} (nó {node}) tinha a chave raiz que o cluster ainda usa\n\
+         plantao keys rotate, sem --not-exposed",
+        "the stolen server of {name} (node {node}) had the root key that is still in use\n\
+         plantao keys rotate, without --not-exposed";
     unless_unopened() =
-        "; ele estava trancado, então basta que o cartão esteja seguro, que ele tenha fechado ou ficado sem energia e que plantao lock status mostre que ninguém o abriu",
-        "; it was locked, so it is enough that its card is safe, that it has closed or lost its power, and that plantao lock status shows that nobody opened it";
-    may_be_open() = "; ele não confirmou que fechou, e ainda pode estar aberto", "; it has not confirmed that it has closed, and may still be open";
+        "; ele estava trancado, então basta que o código de desbloqueio esteja seguro, que ele tenha se trancado ou \
+         ficado sem energia e que plantao lock status mostre que ninguém o desbloqueou",
+        "; it was locked, so it is enough that its unlock code is safe, that it has locked itself or lost its power, \
+         and that plantao lock status shows that nobody unlocked it";
+    may_be_open() =
+        "; ele não confirmou que se trancou, e ainda pode estar desbloqueado",
+        "; it has not confirmed that it has locked itself, and may still be unlocked";
     two_roots() =
         "a troca da raiz dos certificados não terminou, e a raiz antiga ainda vale\n\
          plantao pki rotate-ca finish conclui a troca ou diz o que falta",
-        "the change of the root certificate is not finished, and the old root still counts\n\
+        "the change of the root certificate is not finished, and the old root is still trusted\n\
          plantao pki rotate-ca finish ends the change, or says what is missing";
     old_script(name) =
         "o computador {name} não faz backup desde que o script dele deixou de valer\n\
@@ -203,15 +217,17 @@ crate::sentences::sentences! {
          plantao pki rotate-ca start, then switch and finish, and renew the certificates of programs and operators on the way; change the password and the keys at their providers, and \
          enter the password with plantao notice set";
     former_paper(copy, place) =
-        "a cópia {copy} ainda depende de um papel antigo\n\
-         guarde aquele papel até atualizá-la: plantao backup attach {place}",
-        "the copy {copy} still needs a former paper\n\
-         keep that paper until you have updated the copy: plantao backup attach {place}";
+        "a cópia {copy} ainda depende de uma chave de recuperação antiga\n\
+         guarde essa chave até atualizar a cópia: plantao backup attach {place}",
+        "the copy {copy} still needs a former recovery key\n\
+         keep that recovery key until you have updated the copy: plantao backup attach {place}";
     unknown_paper(copy, place) =
-        "a rede restaurada não sabe de que papel a cópia {copy} depende\n\
-         guarde todos os papéis; veja qual é com plantao backup verify {place}, e atualize-a: plantao backup attach {place}",
-        "the restored network does not know which paper the copy {copy} needs\n\
-         keep all papers; see which it is with plantao backup verify {place}, and update the copy: plantao backup attach {place}";
+        "o cluster restaurado não sabe de qual chave de recuperação a cópia {copy} depende\n\
+         guarde todas as chaves de recuperação; veja qual é com plantao backup verify {place}, e atualize a cópia: \
+         plantao backup attach {place}",
+        "the restored cluster does not know which recovery key the copy {copy} needs\n\
+         keep all recovery keys; see which it is with plantao backup verify {place}, and update the copy: plantao \
+         backup attach {place}";
     drill_after_rotation() =
         "nenhum simulado provou que o backup abre com as chaves novas\n\
          plantao drill run network-loss",
@@ -223,12 +239,14 @@ crate::sentences::sentences! {
         "the copy {copy} still has the keys of erased patients\n\
          run plantao backup attach {place} now, and again 31 days later; plugging the disk in is not enough";
     erased_on_untracked(name, id) =
-        "a rede não acompanha {name}, que pode ter as chaves de pacientes eliminados\n\
-         se é um backup que ainda serve, como o da última restauração: plantao backup attach DIR; se já foi apagado ou \
-         destruído: plantao erasure destroyed --copy {id}; se foi furtado ou perdido: plantao erasure stolen --copy {id}",
-        "the network does not track {name}, which may have the keys of erased patients\n\
-         if it is a backup that you still need, such as that of the last restore: plantao backup attach DIR; once it is wiped \
-         or destroyed: plantao erasure destroyed --copy {id}; if it was stolen or lost: plantao erasure stolen --copy {id}";
+        "o cluster não acompanha {name}, que pode ter as chaves de pacientes eliminados\n\
+         se é um backup que ainda serve, como o da última restauração: plantao backup attach DIR; se já foi apagado \
+         ou destruído: plantao erasure destroyed --copy {id}; se foi furtado ou perdido: plantao erasure stolen \
+         --copy {id}",
+        "the cluster does not track {name}, which may have the keys of erased patients\n\
+         if it is a backup that you still need, such as that of the last restore: plantao backup attach DIR; once it \
+         is wiped or destroyed: plantao erasure destroyed --copy {id}; if it was stolen or lost: plantao erasure \
+         stolen --copy {id}";
     erased_on_removed(name, node) =
         "{name} saiu de uso e pode ter as chaves de pacientes eliminados\n\
          apague ou destrua e declare: plantao erasure destroyed --node {node}; se foi furtado ou perdido: plantao erasure stolen \

@@ -64,9 +64,9 @@ crate::sentences::sentences! {
     step_passed() = "em ordem", "in order";
     step_failed() = "FALHOU", "FAILED";
     month_done() =
-        "A rotina do mês está feita. Desmonte o disco, desconecte-o e guarde-o longe do papel.",
-        "The monthly routine is done. Unmount the disk, unplug it, and keep it away from the paper.";
+        "A rotina do mês está feita. Desmonte o disco, desconecte-o e guarde-o longe da chave de recuperação.",
+        "The monthly routine is done. Unmount the disk, unplug it, and keep it away from the recovery key.";
     month_failed() =
         "A rotina do mês NÃO está feita. Resolva o que falhou, conforme as mensagens acima, e repita o comando.",
-        "The monthly routine is NOT done. Mend what failed, as the messages above say, and repeat the command.";
+        "The monthly routine is NOT done. Repair what failed, as the messages above say, and repeat the command.";
 }

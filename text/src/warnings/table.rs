@@ -46,19 +46,21 @@ table! {
             free space on these nodes, or give them larger disks; writes go on by themselves";
     WRITES_STALL(storing, voters) = 2309, Stopped, NotSent, Some(Saves), CANNOT_STORE,
         id "writesarenotconfirmed;ofvotersanswerandhaveasounddisk",
-        pt "a rede não está confirmando gravações; {storing} de {voters} votantes respondem e têm disco em ordem\n\
-            conserte os discos e ligue os nós que os outros avisos apontam; unidades com disco bom trabalham em modo provisório",
+        pt "o cluster não está confirmando gravações; {storing} de {voters} votantes respondem e têm disco em ordem\n\
+            conserte os discos e ligue os nós que os outros avisos apontam; unidades com disco bom trabalham em modo \
+            provisório",
         en "writes are not confirmed; {storing} of {voters} voters answer and have a sound disk\n\
-            mend the disks and start the nodes that the other warnings name; units with a sound disk work provisionally";
+            repair the disks and start the nodes that the other warnings name; units with a sound disk work \
+            provisionally";
     NO_LEADER() = 2101, Today, NotSent, Some(Saves), NO_LINK,
-        pt "a rede está sem líder: gravações e consultas esperam\n\
-            tente de novo em instantes, neste ou em outro nó; para ver a rede: plantao status",
+        pt "o cluster está sem líder: gravações e consultas esperam\n\
+            tente de novo em instantes, neste ou em outro nó; para ver o cluster: plantao status",
         en "no leader is known: writes and linearizable reads wait\n\
-            look whether a majority of the voters runs and reaches each other";
+            check that a majority of the voters are running and reach each other";
 
     // Members and links
     MEMBER_SILENT(name) = 2303, Today, NotSent, Some(Spare), UPKEEP,
-        pt "{name} não responde\nveja se o computador está ligado e se a conexão com ele funciona",
+        pt "{name} não responde\nveja se o servidor está ligado e se a conexão com ele funciona",
         en "{name} does not answer\nlook at that node and at the link to it";
     MEMBER_BEHIND(name, count) = 2304, Soon, NotSent, Some(Spare), CATCHING_UP,
         id "{name}isentriesbehind",
@@ -75,13 +77,13 @@ table! {
         pt "{from} e {to} não se comunicam há {seconds} s, e os dois funcionam\n\
             veja a internet, a VPN e o firewall entre os dois",
         en "{from} and {to} have not reached each other for {seconds} s, though both are up\n\
-            look at the internet lines, the VPN and the firewall between the two";
+            look at the internet links, the VPN and the firewall between the two";
     LINK_HALF_CUT(from, to, seconds) = 2305, Today, NotSent, Some(Spare), NO_LINK,
         id "{from}hasnotreached{to}fors,thoughbothareup",
         pt "{from} não consegue falar com {to} há {seconds} s, e os dois funcionam\n\
             veja a internet, a VPN e o firewall entre os dois",
         en "{from} has not reached {to} for {seconds} s, though both are up\n\
-            look at the internet lines, the VPN and the firewall between the two";
+            look at the internet links, the VPN and the firewall between the two";
     DISK_LOW(name) = 2306, Today, Sent, Some(Saves), DISK_SPACE,
         id "thediskof{name}isnearlyfull",
         pt "o disco de {name} está quase cheio\nlibere espaço nele ou ponha um disco maior; o nó volta sozinho",
@@ -89,62 +91,62 @@ table! {
     DISK_HANGS(name) = 2308, Today, Sent, Some(Saves), CANNOT_STORE,
         id "thediskof{name}hangs:thatnodestoresnothing,andisnospare",
         pt "o disco de {name} travou: esse nó não grava e não conta como reserva\n\
-            procure erros de disco nesse computador: journalctl -k; o nó volta sozinho quando o disco funcionar",
+            procure erros de disco nesse servidor: journalctl -k; o nó volta sozinho quando o disco funcionar",
         en "the disk of {name} hangs: that node stores nothing, and is no spare\n\
-            look for disk errors on that computer: journalctl -k; its node goes on by itself when the disk works again";
+            look for disk errors on that server: journalctl -k; its node goes on by itself when the disk works again";
     DISK_REFUSES(name) = 2308, Today, Sent, Some(Saves), CANNOT_STORE,
         id "thediskof{name}refuseswrites:thatnodestoresnothing,andisnospare",
         pt "o disco de {name} recusa gravações: esse nó não conta como reserva\n\
-            procure erros de disco nesse computador: journalctl -k; o nó volta sozinho quando o disco funcionar",
+            procure erros de disco nesse servidor: journalctl -k; o nó volta sozinho quando o disco funcionar",
         en "the disk of {name} refuses writes: that node stores nothing, and is no spare\n\
-            look for disk errors on that computer: journalctl -k; its node goes on by itself when the disk works again";
+            look for disk errors on that server: journalctl -k; its node goes on by itself when the disk works again";
     NAME_FAILS(address, name) = 2310, Today, Reminded, Some(Spare), NO_LINK,
         pt "este nó não consegue resolver {address}, o nome de {name}\n\
-            confira os servidores de nomes desse computador (resolvectl status) e o registro DNS do nome",
+            confira o DNS desse servidor (resolvectl status) e o registro DNS do nome",
         en "this node cannot look up {address}, the name of {name}\n\
-            check this computer's name servers (resolvectl status), and the DNS record of that name";
+            check this server's DNS resolvers (resolvectl status), and the DNS record of that name";
     LEASE_LAPSED(name) = 2313, Today, Sent, Some(Saves), CERTIFICATES,
         id "{name}wasawayforsolongthatitsleasehaslapsed,anditisrefused",
         pt "{name} ficou fora por tanto tempo que o certificado dele caducou\n\
             traga-o de volta como membro novo: plantao member replace {name} --invite --reason ausência",
-        en "{name} was away for so long that its lease has lapsed, and it is refused\n\
+        en "{name} was away for so long that its certificate has lapsed for lack of use, and the cluster rejects it\n\
             bring it back as a new member: plantao member replace {name} --invite --reason lease";
     HUB_LOST(name, number) = 2314, Today, NotSent, Some(Saves), NO_LINK,
         id "{name}doesnotanswer,andthisnodereachedothersonlythroughit",
         pt "este nó não alcança {name}, e só alcançava os outros por meio dele\n\
-            confira a internet desta unidade; se ela funciona, ligue o computador público de novo; só se ele se perdeu de vez, \
-            substitua-o com plantaod relay e plantao member replace; não use quorum recover",
+            confira a internet desta unidade; se ela funciona, ligue o servidor público de novo; só se ele se perdeu \
+            de vez, substitua-o com plantaod relay e plantao member replace; não use quorum recover",
         en "{name} does not answer, and this node reached others only through it\n\
-            check this unit's internet, then bring it back; if it is lost, plantaod relay on a new public machine replaces node \
-            {number}; do not use quorum recover";
+            check this unit's internet, then restart the relay; if the relay is lost, plantaod relay on a new public \
+            server replaces node {number}; do not use quorum recover";
     HUB_STOOD_IN(name) = 2314, Today, NotSent, Some(Saves), NO_LINK,
         id "anothercomputeronlyrelaysinplaceof{name}",
-        pt "outro computador só retransmite no lugar de {name}\n\
-            a ponte está no ar; conclua a substituição: plantao member replace {name} --invite --reason perdido",
-        en "another computer only relays in place of {name}\n\
+        pt "um relay temporário funciona no lugar de {name}\n\
+            conclua a substituição: plantao member replace {name} --invite --reason perdido",
+        en "a temporary relay runs in place of {name}\n\
             finish its replacement: plantao member replace {name} --invite --reason lost";
     OLD_COPY_STARTED(remedy) = 2321, Today, Reminded, Some(Saves), UPKEEP,
-        pt "os dados deste nó são uma cópia antiga: ele já funcionou depois dela, com outros\n{remedy}",
-        en "this data directory is an old copy: the node was started since, from another one\n{remedy}";
+        pt "este nó foi revertido: ele já funcionou com dados mais novos que os deste diretório\n{remedy}",
+        en "this node was rolled back: it has already run with a newer data directory than this one\n{remedy}";
     OLD_COPY_ENDS_EARLY(has, had, remedy) = 2321, Today, Reminded, Some(Saves), UPKEEP,
-        pt "os dados deste nó são uma cópia antiga: ela vai até o índice {has}, e o nó já tinha o {had}\n{remedy}",
-        en "this data directory is an old copy: it ends at entry {has}, and the node had entry {had}\n{remedy}";
+        pt "este nó foi revertido: os dados dele vão até o índice {has}, e o nó já tinha o {had}\n{remedy}",
+        en "this node was rolled back: its data directory ends at entry {has}, and the node had entry {had}\n{remedy}";
     OLD_COPY_LACKS_VOTE(remedy) = 2321, Today, Reminded, Some(Saves), UPKEEP,
-        pt "os dados deste nó são uma cópia antiga: falta um voto que ele já deu\n{remedy}",
-        en "this data directory is an old copy: it lacks a vote that the node gave\n{remedy}";
+        pt "este nó foi revertido: nos dados dele falta um voto que ele já deu\n{remedy}",
+        en "this node was rolled back: its data directory lacks a vote that the node gave\n{remedy}";
     OLD_COPY_REFUSED(name, address, remedy) = 2321, Today, Reminded, Some(Spare), UPKEEP,
-        pt "{name} funciona com uma cópia antiga dos dados, em {address}: os votos dele não contam\n{remedy}",
-        en "{name} runs on an old copy of its data directory, at {address}: its votes do not count\n{remedy}";
+        pt "{name} foi revertido para um estado anterior dos dados, em {address}: os votos dele não contam\n{remedy}",
+        en "{name} was rolled back to an earlier state of its data directory, at {address}: its votes do not count\n{remedy}";
     TWIN_RUNS(address) = 2322, Today, Reminded, Some(Saves), UPKEEP,
-        pt "outra máquina funciona como se fosse este nó, em {address}: esta não participa\n\
-            desligue a máquina que não deveria estar ligada",
-        en "another machine runs as this node, at {address}: this one takes no part\n\
-            switch off the machine that should not run";
+        pt "outro servidor funciona como se fosse este nó, em {address}: este servidor não participa\n\
+            desligue o servidor que não deveria estar ligado",
+        en "another server runs as this node, at {address}: this one takes no part\n\
+            switch off the server that should not run";
     TWIN_REFUSED(name, first, second) = 2322, Today, Reminded, None, UPKEEP,
-        pt "duas máquinas funcionam como {name}: a de {first} fica, e a de {second} é recusada\n\
-            desligue a máquina que não deveria estar ligada",
-        en "two machines run as {name}: the one at {first} stays, the one at {second} is refused\n\
-            switch off the machine that should not run";
+        pt "dois servidores funcionam como {name}: o de {first} fica, e o de {second} é recusado\n\
+            desligue o servidor que não deveria estar ligado",
+        en "two servers run as {name}: the one at {first} stays, the one at {second} is refused\n\
+            switch off the server that should not run";
     OUTVOTED() = 2323, Today, Reminded, Some(Saves), UPKEEP,
         pt "os outros nós seguiram sem dados confirmados que estão neste disco: guarde-o\n\
             pare este nó e copie o diretório de dados para outro disco antes de qualquer coisa",
@@ -154,25 +156,26 @@ table! {
     // A node's clock, tasks, snapshot, images and certificate
     TIME_AHEAD(by, until) = 2311, Soon, Reminded, None, CLOCK,
         id "thenetwork'stimeis{by}aheadoftheclocks,until{until};writesgoon",
-        pt "a hora da rede está {by} adiantada em relação aos relógios, até {until}; as gravações continuam\n\
-            as gravações continuam; descubra o que errou os relógios: timedatectl timesync-status",
-        en "the network's time is {by} ahead of the clocks, until {until}; writes go on\n\
+        pt "a hora do cluster está {by} adiantada em relação aos relógios, até {until}; as gravações continuam\n\
+            descubra o que desacertou os relógios: timedatectl timesync-status",
+        en "the cluster's time is {by} ahead of the clocks, until {until}; writes go on\n\
             look for what set the clocks wrong: timedatectl timesync-status";
     CLOCK_BEHIND(minutes) = 2312, Today, Sent, None, CLOCK,
-        pt "o relógio deste computador está atrasado em pelo menos {minutes} min\n\
+        pt "o relógio deste servidor está atrasado em pelo menos {minutes} min\n\
             acerte a hora (timedatectl) e troque a bateria do relógio se isso se repetir a cada falta de energia",
-        en "the clock of this computer is behind by at least {minutes} min\n\
+        en "the clock of this server is behind by at least {minutes} min\n\
             set it (timedatectl), and replace its battery if that happens after each power cut";
     TASK_FAILED(task, count) = 2307, Soon, Reminded, None, UPKEEP,
         pt "a tarefa interna {task} deste nó falhou; falhas desde que o nó ligou: {count}\n\
-            procure no log do nó a linha de erro com o nome da tarefa e avise quem mantém o Plantão; se ela falhar várias",
+            procure no log do nó a linha de erro com o nome da tarefa e avise quem mantém o Plantão; se ela falhar \
+            várias vezes, reinicie o nó",
         en "the background task {task} of this node failed; failures since its start: {count}\n\
             look at the error line in this node's log and report it; restart the node if it fails again and again";
     SNAPSHOT_DAMAGED() = 3104, Today, Sent, Some(Spare), UPKEEP,
         pt "este nó não consegue ler o próprio snapshot e está gerando outro a partir dos dados\n\
-            procure erros de disco nesse computador: journalctl -k; se continuar, confira o espaço livre",
+            procure erros de disco nesse servidor: journalctl -k; se continuar, confira o espaço livre",
         en "this node cannot read its snapshot, and makes a new one from its rows\n\
-            look for disk errors on that computer: journalctl -k; if this lasts, check its free space";
+            look for disk errors on that server: journalctl -k; if this lasts, check its free space";
     BAD_CHUNKS(count) = 3101, Today, Sent, None, IMAGES,
         pt "este nó encontrou cópias danificadas de imagens no último dia ({count} desde que ligou) e busca outras\n\
             procure erros de disco no journal do sistema; troque o disco se continuar",
@@ -187,40 +190,42 @@ table! {
         pt "o diretório de imagens deste nó não funciona; ele não guarda imagens\n\
             veja o motivo no log do nó, corrija e reinicie o nó",
         en "the chunk directory of this node cannot be used: it keeps no images\n\
-            look at this node's log for the reason, mend it and start the node again";
+            look at this node's log for the reason, repair it and start the node again";
     CERTIFICATE_ENDS(days) = 2301, Today, Sent, None, CERTIFICATES,
         pt "o certificado deste nó vence em {days} dias\nrenove: plantao pki renew --nodes",
         en "this node's certificate expires in {days} days, and a third of its life or less is left\n\
-            renew it where the authority is kept: plantao pki renew --nodes";
+            renew it on the computer that has the CA: plantao pki renew --nodes";
     CERTIFICATE_EXPIRED() = 2301, Today, Sent, Some(Saves), CERTIFICATES,
         pt "o certificado deste nó venceu, e os outros nós o recusam\nrenove: plantao pki renew --nodes",
         en "this node's certificate has expired: the others refuse it\n\
-            renew it where the authority is kept: plantao pki renew --nodes";
+            renew it on the computer that has the CA: plantao pki renew --nodes";
     CERTIFICATE_UNUSED(why) = 2302, Today, Reminded, None, CERTIFICATES,
         pt "os novos arquivos de certificado não servem: {why}\ncorrija os arquivos; os antigos continuam em uso",
-        en "the new certificate files are not used: {why}\ncorrect the files; the old ones serve on";
+        en "the new certificate files are not used: {why}\ncorrect the files; the old ones stay in use";
     CERTIFICATE_REVOKED() = 2661, Today, Reminded, Some(Saves), CERTIFICATES,
         pt "o certificado deste nó foi revogado, e os outros nós o recusam\n\
             emita outro no computador da autoridade certificadora: plantao pki issue",
         en "this node's certificate is revoked: the others refuse it\n\
-            issue a new one where the authority is kept and put it in place: plantao pki issue";
+            issue a new one on the computer that has the CA and put it in place: plantao pki issue";
     REVOCATIONS_FAIL(why) = 2662, Today, Reminded, None, CERTIFICATES,
         pt "a lista de certificados revogados precisa de atenção: {why}\nassine e envie outra: plantao pki crl --push",
         en "the revocation list needs attention: {why}\n\
-            sign and send a new one where the authority is kept: plantao pki crl --push";
+            sign and send a new one on the computer that has the CA: plantao pki crl --push";
 
     // Keys and erasures
     SEALED() = 2001, Today, Sent, Some(Saves), CANNOT_OPEN,
         pt "este nó está sem a chave raiz e não mostra dados de pacientes\n\
-            use o nó de outra unidade ou conecte a chave raiz e reinicie este",
-        en "this node is sealed: it serves no content\n\
-            give it the root slot's key and start it again; if it has no root slot, stop it and run plantaod unseal";
+            use o nó de outra unidade ou conecte o pendrive das chaves e reinicie este",
+        en "this node lacks the root key: it serves no patient data\n\
+            connect its key drive or restore its key file, and restart it; if it has no stored root key, stop it and \
+            run plantaod unseal";
     MISSED_ROTATION() = 2002, Today, Sent, Some(Saves), CANNOT_OPEN,
         pt "esta unidade perdeu uma troca de chaves e não abre os dados dos pacientes\n\
-            outra unidade entrega a chave nova sozinha; se nenhuma que a tenha funciona, digite a senha de papel nova neste",
-        en "this unit missed a key rotation, and serves no content until it has the new key\n\
-            another unit gives it by itself; if none that has it runs, type the new paper passphrase on this computer: systemctl \
-            stop plantaod && plantaod unseal && systemctl start plantaod";
+            outra unidade entrega a chave nova sozinha; se nenhuma que a tenha funciona, digite a chave de \
+            recuperação nova neste servidor: systemctl stop plantaod && plantaod unseal && systemctl start plantaod",
+        en "this unit missed a key rotation, and serves no patient data until it has the new key\n\
+            another unit sends the key automatically; if none that has it runs, type the new recovery key on this \
+            server: systemctl stop plantaod && plantaod unseal && systemctl start plantaod";
     ROTATION_RUNS() = 2350, Soon, NotSent, None, ROTATION,
         id "akeyrotationisunderway",
         pt "há uma troca de chaves em andamento\n\
@@ -228,18 +233,20 @@ table! {
         en "a key rotation is under way\nplantao keys status shows its next step";
     PAPER_UNCHECKED() = 2351, Soon, Sent, None, PAPER,
         id "nobodyhastypedthepaperpassphraseforayear",
-        pt "a senha de papel não é conferida há mais de um ano\nbusque o papel e digite a senha: plantao keys check-paper",
-        en "nobody has typed the paper passphrase for a year\nfetch the paper and run plantao keys check-paper";
+        pt "a chave de recuperação não é conferida há mais de um ano\n\
+            busque a chave de recuperação e digite-a: plantao keys check-paper",
+        en "nobody has typed the recovery key for a year\nfetch the recovery key and run plantao keys check-paper";
     ERASURES_UNCHECKED() = 2352, Today, Sent, None, ERASURE_LIST,
         id "thenetworkwasrestored,andmayhavepatientsagainwhowereerased",
-        pt "a rede foi restaurada ou recuperada, e a lista de eliminações ainda não foi conferida\n\
+        pt "o cluster foi restaurado ou recuperado, e a lista de eliminações ainda não foi conferida\n\
             na página Privacidade, o encarregado de dados carrega a lista mais recente ou confirma que não há outra",
-        en "the network was restored, and may have patients again who were erased\n\
-            the data protection officer loads the newest erasure list on the page Privacidade, or confirms that none is newer";
+        en "the cluster was restored, and may have patients again who were erased\n\
+            the data protection officer loads the newest erasure list on the page Privacidade, or confirms that none \
+            is newer";
     OLD_AUTHENTICATORS() = 2353, Soon, Reminded, None, INVITATIONS,
         id "somepeoplehaveanauthenticatorfrombeforethekeyrotation",
         pt "há aplicativos autenticadores anteriores à última troca de chaves\n\
-            a gerência redefine o acesso dessas pessoas na página Pessoas; veja quem são: plantao keys status",
+            um gestor redefine o acesso dessas pessoas na página Pessoas; veja quem são: plantao keys status",
         en "some people have an authenticator from before the key rotation\n\
             a manager sends them new invitations on the page Pessoas";
     PURGE_OVERDUE() = 2354, Soon, Sent, None, UPKEEP,
@@ -266,7 +273,7 @@ table! {
     OUTBOX_CLOSED() = 2123, Stopped, NotSent, Some(Saves), OUTBOX,
         pt "este nó não aceita mais trabalho provisório\n\
             plantao outbox mostra o motivo: restabeleça a conexão, ou conserte o disco",
-        en "this node takes no more provisional work\nplantao outbox shows the reason: restore its link, or mend its disk";
+        en "this node takes no more provisional work\nplantao outbox shows the reason: restore its link, or repair its disk";
     OUTBOX_UNREAD() = 2124, Today, Sent, None, OUTBOX,
         pt "a caixa de saída deste nó ainda está carregando ou não pode ser lida\n\
             se continuar, confira o disco e o dono da pasta outbox no diretório de dados; não a apague",
@@ -292,13 +299,14 @@ table! {
         id "thecopy{place}waslastattacheddaysago",
         pt "a cópia {place} não é atualizada há {days} dias\n\
             conecte o disco e execute plantao backup attach DIR; se ele saiu de uso, plantao backup forget ID",
-        en "the copy {place} was last attached {days} days ago\n\
+        en "the copy {place} was last updated {days} days ago\n\
             plug it in and run plantao backup attach DIR; plantao backup status lists all copies";
     COPY_LATE_SINCE_RESTORE(place, days) = 2334, Soon, Sent, Some(Restorable), PLUG_IN,
         id "therestorednetworkknowsofnoupdateofthecopy{place}indays",
-        pt "a rede restaurada não conhece nenhuma atualização da cópia {place} em {days} dias\n\
-            ela pode ter dados mais novos: confira com plantao backup verify DIR, e depois execute plantao backup attach DIR",
-        en "the restored network knows of no update of the copy {place} in {days} days\n\
+        pt "o cluster restaurado não conhece nenhuma atualização da cópia {place} em {days} dias\n\
+            ela pode ter dados mais novos: confira com plantao backup verify DIR, e depois execute plantao backup \
+            attach DIR",
+        en "the restored cluster knows of no update of the copy {place} in {days} days\n\
             it may hold newer data: check it with plantao backup verify DIR, then run plantao backup attach DIR";
     DRILL_FAILED(number, scenario) = 2335, Today, Sent, None, DRILL,
         id "drill({scenario})didnotbringthedataback",
@@ -376,82 +384,89 @@ table! {
     // E-mail and pages
     MONITOR_UNREACHED(address) = 2340, Soon, Reminded, None, MONITOR,
         id "theoutsidemonitorat{address}doesnotaccepttheleader'scall",
-        pt "o monitor externo em {address} não aceita a chamada do líder\n\
+        pt "o monitor externo em {address} não aceita o sinal periódico do líder\n\
             confira a URL dele e o firewall do líder, e repita: plantao notice set --monitor URL",
-        en "the outside monitor at {address} does not accept the leader's call\n\
+        en "the outside monitor at {address} does not accept the leader's heartbeat\n\
             check its URL and the leader's firewall, then repeat: plantao notice set --monitor URL";
     NOTICES_WAIT(count) = 2341, Today, NotSent, None, MAIL,
         id "themailserverhasnotacceptednotices",
         pt "avisos que o servidor de e-mail não aceitou: {count}\nveja o motivo: plantao notice test",
         en "the mail server has not accepted {count} notices\nsee why: plantao notice test";
     PAGE_SILENT(address) = 2342, Today, NotSent, Some(Reached), PAGE,
-        pt "a página em {address} parou ou não consegue usar o nó\n\
-            no computador dela, veja o motivo: journalctl -u plantao-web; se foi desativada de propósito: plantao notice \
-            retire-page --help",
-        en "the page at {address} has stopped, or cannot use its node\n\
-            on its computer, see why: journalctl -u plantao-web; if it is gone on purpose: plantao notice retire-page --help";
+        pt "o sistema web em {address} parou ou não consegue usar o nó\n\
+            no servidor dele, veja o motivo: journalctl -u plantao-web; se foi desativado de propósito: plantao \
+            notice retire-page --help",
+        en "the web app at {address} has stopped, or cannot use its node\n\
+            on its server, see why: journalctl -u plantao-web; if it is gone on purpose: plantao notice retire-page \
+            --help";
 
     // The door
     DOOR_UNREACHED(address) = 2371, Today, Sent, Some(GoesOn), DOOR,
-        pt "esta unidade não chega à porta em {address}\n\
+        pt "esta unidade não chega ao acesso de contingência em {address}\n\
             confira o registro de DNS do nome e os firewalls dessa unidade e do nó externo",
-        en "this unit does not reach the door at {address}\n\
+        en "this unit does not reach the gateway at {address}\n\
             check the DNS record of that name, and the firewalls of this unit and of the off-site node";
     DOOR_FOREIGN(name) = 2372, Today, Sent, Some(GoesOn), DOOR,
-        pt "um servidor com outro certificado responde em {name}\n\
-            alguém pode conseguir ler senhas: execute plantao door close e confira o registro de DNS e o nó externo",
-        en "a server with a foreign certificate answers at {name}\n\
-            somebody may be able to read passwords: run plantao door close, then check the DNS record and the off-site node";
+        pt "um servidor com um certificado que não é o do acesso de contingência responde em {name}\n\
+            alguém pode conseguir ler senhas: execute plantao gateway close e confira o registro de DNS e o nó externo",
+        en "a server with a certificate that is not the gateway's answers at {name}\n\
+            somebody may be able to read passwords: run plantao gateway close, then check the DNS record and the \
+            off-site node";
     DOOR_LACKS_CAA(name) = 2373, Today, Sent, None, DOOR,
         pt "os registros CAA de {name} permitem que outros obtenham um certificado\n\
-            reponha o registro que plantao door show mostra",
-        en "the CAA records of {name} let others get a certificate\nput back the record that plantao door show prints";
+            reponha o registro que plantao gateway show mostra",
+        en "the CAA records of {name} let others get a certificate\nput back the record that plantao gateway show prints";
     DOOR_CERTIFICATE_ENDS(days) = 2374, Today, Sent, Some(GoesOn), CERTIFICATES,
         id "thedoor'scertificatehasdaysleft",
-        pt "faltam {days} dias para o fim do certificado da porta\n\
-            repita plantao door open para renová-lo ou ver por que não foi renovado",
-        en "the door's certificate has {days} days left\nrepeat plantao door open to renew it or to see why not";
+        pt "faltam {days} dias para o fim do certificado do acesso de contingência\n\
+            repita plantao gateway open para renová-lo ou ver por que não foi renovado",
+        en "the gateway's certificate has {days} days left\nrepeat plantao gateway open to renew it or to see why not";
     DOOR_KEY_EXPOSED() = 2375, Today, Sent, None, DOOR,
         id "acomputerfrombeforethekeyrotationhasthedoor'skey",
-        pt "um computador de antes da troca de chaves tem a chave da porta\n\
-            repita plantao door open, que troca a chave e a conta",
-        en "a computer from before the key rotation has the door's key\n\
-            repeat plantao door open, which replaces the key and the account";
+        pt "um servidor de antes da troca de chaves tem a chave do acesso de contingência\n\
+            repita plantao gateway open, que troca a chave e a conta ACME",
+        en "a server from before the key rotation has the gateway's key\n\
+            repeat plantao gateway open, which replaces the key and the ACME account";
     BROWSERS_SUSPENDED(count) = 2376, Today, Sent, Some(GoesOn), BROWSERS,
         id "browsersofaremovedorblockednodethatcannotusethedoor:",
-        pt "navegadores de um nó retirado ou bloqueado não podem usar a porta: {count}\n\
-            a gerência confirma ou encerra cada um na página Proteção",
-        en "browsers of a removed or blocked node that cannot use the door: {count}\n\
+        pt "navegadores de um nó retirado, ou com o desbloqueio automático suspenso, não podem usar o acesso de \
+            contingência: {count}\n\
+            um gestor confirma ou encerra cada um na página Proteção",
+        en "browsers of a removed or blocked node that cannot use the gateway: {count}\n\
             a manager confirms or ends each of them on the page Proteção";
     DOOR_PORT_TAKEN(port, why) = 2377, Today, Sent, Some(GoesOn), DOOR,
-        pt "este nó não consegue abrir a porta TCP {port}: {why}\n\
+        pt "o acesso de contingência não consegue usar a porta TCP {port}: {why}\n\
             pare o programa que a usa; abaixo de 1024, o nó precisa de CAP_NET_BIND_SERVICE",
-        en "this node cannot open the door's port {port}: {why}\n\
+        en "this node cannot listen on the gateway's port {port}: {why}\n\
             stop the program that uses the port; a port below 1024 needs CAP_NET_BIND_SERVICE";
 
     // Locks
     NO_KEEPER() = 2380, Risk, NotSent, None, LOCK,
-        pt "nenhum outro nó pode abrir este computador trancado\n\
-            inclua ou traga de volta um nó em outro local que este possa chamar; até lá, uma falta de energia exige o cartão",
-        en "no other node can open this locked computer\n\
-            add or bring back a node at another site that this one can call; until then a power cut needs the card";
+        pt "nenhum outro nó pode desbloquear este servidor trancado\n\
+            inclua ou traga de volta um nó em outro local ao qual este consiga se conectar; até lá, uma falta de \
+            energia exige o código de desbloqueio",
+        en "no other node can unlock this locked server\n\
+            add or bring back a node at another site that this one can connect to; until then a power cut needs the \
+            unlock code";
     OPENING_REFUSED(name) = 2381, Today, Sent, Some(Saves), LOCK_REFUSED,
         id "thenetworkrefusestoopenthelockedcomputerof{name}",
-        pt "a rede se recusa a abrir o computador trancado de {name}\n\
-            se ele está na unidade: plantao lock allow {name}; se foi furtado: plantao member remove {name} --reason furto",
-        en "the network refuses to open the locked computer of {name}\n\
-            if it is in its unit: plantao lock allow {name}; if it was stolen: plantao member remove {name} --reason theft";
+        pt "o cluster se recusa a desbloquear o servidor trancado de {name}\n\
+            se ele está na unidade: plantao lock allow {name}; se foi furtado: plantao member remove {name} --reason \
+            furto",
+        en "the cluster refuses to unlock the locked server of {name}\n\
+            if it is in its unit: plantao lock allow {name}; if it was stolen: plantao member remove {name} --reason \
+            theft";
     OPERATORS_LOCKED_IN() = 2382, Risk, NotSent, None, LOCK,
         id "everyoperator'saccessisonalockedcomputer",
-        pt "todo acesso de operador está em um computador trancado\n\
+        pt "todo acesso de operador está em um servidor trancado\n\
             crie um acesso em outro computador: plantao context setup --help",
-        en "every operator's access is on a locked computer\nget access on another computer: plantao context setup --help";
+        en "every operator's access is on a locked server\nget access on another computer: plantao context setup --help";
     CARD_UNCHECKED() = 2383, Soon, Sent, None, CARD,
-        pt "o cartão deste computador não é conferido há seis meses\n\
-            digite-o na página da unidade, em /cartao; se ele se perdeu: plantaod lock --new-card",
-        en "this computer's card has not been checked for six months\n\
-            type it on the unit's page, at /cartao; if it is lost: plantaod lock --new-card";
+        pt "o código de desbloqueio deste servidor não é conferido há seis meses\n\
+            digite-o no sistema web da unidade, em /cartao; se ele se perdeu: plantaod lock --new-card",
+        en "this server's unlock code has not been checked for six months\n\
+            type it in the unit's web app, at /cartao; if it is lost: plantaod lock --new-card";
     LOCK_FAULT(fault) = 2384, Today, Sent, None, LOCK,
-        pt "{fault}\nnesse computador, rode plantaod lock: ele corrige a falha ou diz como",
-        en "{fault}\nrun plantaod lock on that computer: it mends the fault, or says how to";
+        pt "{fault}\nnesse servidor, rode plantaod lock: ele corrige a falha ou diz como",
+        en "{fault}\nrun plantaod lock on that server: it repairs the fault, or says how to";
 }

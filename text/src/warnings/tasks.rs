@@ -61,7 +61,8 @@ pub(super) const IMPORT: Task =
     task("Uma importação periódica está atrasada ou incompleta", TELL_IT).at("Ver as importações", "/importar");
 pub(super) const ROTATION: Task = task("Há uma troca de chaves em andamento", "Confira com a TI se o pedido é dela.")
     .at("Ver a troca", "/privacidade/chaves");
-pub(super) const PAPER: Task = task("A senha de papel não é conferida há mais de um ano", "Confira-a junto com a TI.");
+pub(super) const PAPER: Task =
+    task("A chave de recuperação não é conferida há mais de um ano", "Confira-a junto com a TI.");
 pub(super) const ERASURE_LIST: Task =
     task("Falta conferir a lista de eliminações", "Se houve eliminações, ela chegou por e-mail.")
         .at("Ver a lista", "/privacidade/lista");
@@ -71,11 +72,13 @@ pub(super) const INVITATIONS: Task =
 pub(super) const COMPUTER: Task = task(AS_LISTED, TELL_IT).at("Ver o computador", "#computers");
 pub(super) const BROWSERS: Task =
     task("Há navegadores suspensos", "Confirme os que continuam na clínica.").at("Ver os navegadores", "#browsers");
-pub(super) const DOOR: Task = task("Há um problema na porta, que a equipe usa quando o computador para", TELL_IT);
+pub(super) const DOOR: Task =
+    task("Há um problema no acesso de contingência, que a equipe usa quando o computador para", TELL_IT);
 pub(super) const LOCK_REFUSED: Task =
-    task("A rede se recusa a abrir um computador trancado", "Libere-o só se ele está na unidade.")
+    task("A rede se recusa a desbloquear um computador trancado", "Libere-o só se ele está na unidade.")
         .at("Ver a tranca", "#locks");
 pub(super) const CARD: Task =
-    task("Confira o cartão do computador trancado", "Faça isso na própria unidade.").at("Ver a tranca", "#locks");
-pub(super) const LOCK: Task = task("Um computador trancado pode não abrir sozinho", TELL_IT);
+    task("Confira o código de desbloqueio do computador trancado", "Faça isso na própria unidade.")
+        .at("Ver a tranca", "#locks");
+pub(super) const LOCK: Task = task("Um computador trancado pode não se desbloquear sozinho", TELL_IT);
 pub(super) const IMAGES: Task = task("Faltam imagens em um computador, ou elas estão danificadas", TELL_IT);
