@@ -159,7 +159,7 @@ async function stuck() {
 for (const isClosed of [false, true]) {
   step(`the worker of 0.3.0 gives way while the door is ${isClosed ? "closed" : "open"}`);
   page = await stuck();
-  if (isClosed) run("plantao door close --yes");
+  if (isClosed) run("plantao gateway close --yes");
   await page.goto(HOME + chart);
   await sees(page, "LIGUE PARA A TI");
   await find(page, "Ana Prado").waitFor({ timeout: 90_000 });

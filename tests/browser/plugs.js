@@ -63,7 +63,7 @@ await room.type("[name=usuario]", "eduardo");
 await room.type("[name=senha]", PASSWORD);
 await press(room, "Entrar");
 await shows(room, "Eduardo Rocha · ");
-await until(() => JSON.parse(run("plantao door show -o json")).door.units.find(({ node }) => node === "centro").browsers === 2);
+await until(() => JSON.parse(run("plantao gateway show -o json")).door.units.find(({ node }) => node === "centro").browsers === 2);
 const photos = await firefox.newPage();
 await photos.goto(origin("centro"));
 await shows(photos, "continua por meio de outra unidade");

@@ -20,7 +20,7 @@ const stranger = new Client("centro");
 const says = (text) => until(() => stranger.get("/").then((answer) => answer.text.includes(text), () => false));
 
 step("an open computer checks its card");
-assert.match((await stranger.post("/cartao", { cartao }, 200)).text, /O cartão está certo/);
+assert.match((await stranger.post("/cartao", { cartao }, 200)).text, /O código de desbloqueio está certo/);
 await stranger.post("/cartao", { cartao: cardOf("jardins") }, 422);
 
 step("the power fails while a note waits");
@@ -39,13 +39,13 @@ step("nothing passes for saved, and open tabs keep their text");
 assert.match((await renata.post("/paciente", { nome: "Bia Lins" }, 503)).text, /Isto não foi salvo/);
 await stranger.post("/restic/servidor/config", {}, 503, { origin: "" });
 for (const page of [known, plain]) {
-  await sees(page, "Abrir com o cartão");
+  await sees(page, "Desbloquear com o código");
   await page.getByRole("button", { name: "Salvar", exact: true }).dispatchEvent("click");
   await sees(page, "Isto não foi enviado");
   assert.equal(await page.inputValue("[name=texto]"), "Ainda não salva");
 }
 await look(plain, "aba-trancada");
-await sees(wall, "Digitar o cartão");
+await sees(wall, "Digitar o código de desbloqueio");
 assert.equal(await wall.locator("form").count(), 0);
 
 step("the right card counts only from this site, by HTTPS and inside the clinic");
@@ -69,17 +69,17 @@ assert.equal(await form.inputValue("[name=cartao]"), cartao.slice(0, 7));
 
 step("the help of a locked computer opens, also through the worker");
 const [help] = await Promise.all([form.context().waitForEvent("page"), form.click("#help")]);
-await sees(help, "Nunca deixe o cartão perto do computador");
+await sees(help, "Nunca deixe o código perto do computador");
 await help.close();
 
 step("only its own card opens it");
-await submit(form, "Abrir o computador", { cartao: (cartao[0] === "7" ? "3" : "7") + cartao.slice(1) });
+await submit(form, "Desbloquear o computador", { cartao: (cartao[0] === "7" ? "3" : "7") + cartao.slice(1) });
 await sees(form, "Há um erro de digitação");
 assert(!(await form.content()).includes(cartao.slice(1)));
-await submit(form, "Abrir o computador", { cartao: cardOf("jardins") });
-await sees(form, "Este não é o cartão deste computador");
+await submit(form, "Desbloquear o computador", { cartao: cardOf("jardins") });
+await sees(form, "Este não é o código de desbloqueio deste computador");
 await look(form, "outro-cartao");
-await submit(form, "Abrir o computador", { cartao });
+await submit(form, "Desbloquear o computador", { cartao });
 for (const page of [form, wall]) await sees(page, "PODE TRABALHAR, PROVISÓRIO");
 await plain.waitForURL(/\/entrar/);
 await plain.locator("[name=senha]:visible").fill(PASSWORD);

@@ -110,7 +110,7 @@ function addRecord(patient, daysAgo, fhir) {
 }
 
 // This browser cannot reach the door of the demo, and each picture would say so.
-run("plantao door close --yes");
+run("plantao gateway close --yes");
 
 // The manager accepts her invitation.
 run(`plantao notice set --contact '${CONTACT}'`);

@@ -60,8 +60,8 @@ assert.match(run("plantao status"), /\(centro\), a equipe continua/);
 step("a browser that does not reach the door does not call itself ready");
 const filtered = await require("playwright-core").chromium.launch({ ...LAUNCH, args: LAUNCH.args.map((flag) => flag.replace(`, EXCLUDE ${DOOR}`, "")) });
 const behindFilter = await (await enter(await filtered.newContext(), "julia")).context().newPage();
-await until(async () => (await behindFilter.goto(HOME), await sleep(1_000), find(behindFilter, "não alcança a porta").isVisible()));
-assert.equal(JSON.parse(run("plantao door show -o json")).door.units.find(({ node }) => node === "centro").browsers, 3);
+await until(async () => (await behindFilter.goto(HOME), await sleep(1_000), find(behindFilter, "não alcança o acesso de contingência").isVisible()));
+assert.equal(JSON.parse(run("plantao gateway show -o json")).door.units.find(({ node }) => node === "centro").browsers, 3);
 await filtered.close();
 
 step("a rehearsal stops nothing");
@@ -130,7 +130,7 @@ const invited = await manager.evaluate(async (form) => (await fetch("/pessoas", 
 assert(invited.includes(`${HOME}/convite/`), invited);
 
 step("the door does not close unasked, and a note that met a stopped worker is not called saved");
-assert.match(run("plantao door close 2>&1 || true"), /trabalhando pela porta agora \(centro\)[^]*--yes/);
+assert.match(run("plantao gateway close 2>&1 || true"), /trabalhando pela porta agora \(centro\)[^]*--yes/);
 await fill(room, { texto: "Ainda não salva" });
 const tools = await room.context().newCDPSession(room);
 await tools.send("ServiceWorker.enable");
@@ -325,6 +325,6 @@ await sleep(2_500);
 pullPlug();
 await sees(room, AT_THE_DOOR);
 run("plantao member remove centro --reason furto --confirm centro --allow-fewer-voters");
-await sees(room, "A gerência precisa confirmar este navegador");
+await sees(room, "O gestor precisa confirmar este navegador");
 assert.match(run("plantao status"), /PLT-2376/);
 await browser.close();

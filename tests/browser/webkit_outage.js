@@ -15,7 +15,7 @@ const [patient, [seat]] = [await renata.register("Ana Prado"), seats("centro", [
 await renata.book(patient, seat, "08:00");
 const chart = `/prontuario?paciente=${patient}`;
 const tab = await WebKit.signIn("eduardo");
-await until(() => /\(centro\), a equipe continua/.test(run("plantao door show")));
+await until(() => /\(centro\), a equipe continua/.test(run("plantao gateway show")));
 
 step("the worker passes a note and a photograph on");
 await tab.go(chart);
@@ -59,7 +59,7 @@ await sleep(25_000);
 await tab.until("document.body.dataset.person && !document.getElementById('banner').innerText");
 await eduardo.post("/entrar", { usuario: "eduardo", senha: PASSWORD });
 assert.deepEqual(new Set(await photographs(eduardo, patient)), new Set(chosen));
-run("plantao door close --yes");
+run("plantao gateway close --yes");
 await tab.until("navigator.serviceWorker.getRegistration().then((found) => !found)");
 
 step("without a door, a link and a save leave the page as it is");

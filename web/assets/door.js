@@ -51,7 +51,7 @@ const PASSED_ON = ["content-type", "range", "plantao-background", "plantao-uploa
 /** @type {Record<string, string>} */
 const REASONS = {
   unknown: "Este navegador não está liberado para continuar por outra unidade. Ligue para a TI.",
-  suspended: "O computador desta unidade foi bloqueado ou retirado da rede. A gerência precisa confirmar este navegador na página Proteção.",
+  suspended: "O computador desta unidade saiu da rede, ou o desbloqueio automático dele foi suspenso. O gestor precisa confirmar este navegador na página Proteção.",
   "not-needed": "O computador da unidade parece funcionar, mas este aparelho não o alcança. Confira o Wi-Fi ou o cabo.",
 };
 

@@ -146,7 +146,12 @@ impl Notice {
         let call_it = format!("{KEEP_TAB} {}", if contact.is_empty() { "Ligue para a TI." } else { contact });
         let plain = "Ele não guarda rascunhos, não atualiza a tela e não continua por outra unidade.";
         let all = [
-            (Topic::DeskLocked, "bad", "Página bloqueada. O seu texto volta com o computador.", KEEP_TAB),
+            (
+                Topic::DeskLocked,
+                "bad",
+                "Página bloqueada. O seu texto reaparece quando o computador da unidade voltar.",
+                KEEP_TAB,
+            ),
             (
                 Topic::DeskIdle,
                 "warn",
@@ -204,7 +209,8 @@ impl Notice {
                 format!("Você está usando outra unidade, pela internet. {next}"),
             ),
         };
-        let link = (through.computer == Computer::Locked).then(|| (lock::CARD_PATH, "Abrir com o cartão".to_owned()));
+        let link =
+            (through.computer == Computer::Locked).then(|| (lock::CARD_PATH, "Desbloquear com o código".to_owned()));
         Self { topic, tone, title: format!("O computador desta unidade {what}. Pode continuar{how}."), step, link }
     }
 
@@ -290,7 +296,7 @@ impl Notice {
 }
 
 fn extension_link(outbox: &OutboxCondition) -> Option<(&'static str, String)> {
-    (outbox.extension_until_ms != 0).then(|| ("/prorrogar", "A gerência pode prorrogar.".to_owned()))
+    (outbox.extension_until_ms != 0).then(|| ("/prorrogar", "O gestor pode prorrogar.".to_owned()))
 }
 
 #[cfg(test)]

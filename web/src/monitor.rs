@@ -127,7 +127,9 @@ impl Monitor {
                 }
             }
             if let Some(error) = unfollowed {
-                crate::log(format_args!("warning: the page cannot follow a change of the root: {error:#}"));
+                crate::log(format_args!(
+                    "warning: the web app cannot follow the rotation of the root certificate: {error:#}"
+                ));
             }
             match load(&self.credentials) {
                 Ok(credentials) => self.tls.replace(credentials),
@@ -141,7 +143,10 @@ impl Monitor {
         let current = self.tls.credentials();
         let Ok(answer) = self.node(0)?.follow_root(follower.request(&current)?).await else { return Ok(()) };
         if let Some(credentials) = follower.take(&current, &answer, when::now())? {
-            crate::log(format_args!("the root changes: certificate {} is in use", credentials.leaf().serial));
+            crate::log(format_args!(
+                "the root certificate is being rotated: certificate {} is in use",
+                credentials.leaf().serial
+            ));
             self.tls.replace(Arc::new(credentials));
             // Open connections would go on showing the old certificate.
             self.publish_remembered();
@@ -162,7 +167,7 @@ impl Monitor {
                 // A new process has no desks and no keys, and knows no other unit.
                 let _ = std::fs::remove_file(&self.file);
                 crate::log(format_args!(
-                    "the page does not start anew: {}",
+                    "the web app cannot restart: {}",
                     plantao_client::process::program::start_anew()
                 ));
                 std::process::exit(1);
@@ -236,7 +241,7 @@ impl Monitor {
             // A refused certificate reaches a call only as a closed connection.
             let distrust = tokio::time::timeout(ANSWER_TIME_MAX, nodes.distrust_at(node)).await.ok().flatten();
             let why = distrust.map_or_else(|| format!("{error:#}; see plantao status"), |it| reason(it).to_owned());
-            crate::log(format_args!("warning: this page cannot use its node {node}: {why}"));
+            crate::log(format_args!("warning: this web app cannot use its node {node}: {why}"));
         }
     }
 
@@ -332,12 +337,12 @@ fn holds_work(node: &GetConditionResponse) -> bool {
 
 const fn reason(distrust: Distrust) -> &'static str {
     match distrust {
-        Distrust::Revoked => "the page's certificate was revoked; issue a new one: plantao pki issue --role web",
-        Distrust::Expired => "the page's certificate has expired; issue a new one: plantao pki issue --role web",
+        Distrust::Revoked => "the web app's certificate was revoked; issue a new one: plantao pki issue --role web",
+        Distrust::Expired => "the web app's certificate has expired; issue a new one: plantao pki issue --role web",
         Distrust::NodeExpired => "the node's certificate has expired; renew it: plantao pki renew",
         Distrust::Clock => "a certificate is not valid at this date; look at both clocks: timedatectl",
         Distrust::OtherNetwork => {
-            "the page's certificate and the node's have different roots; give the page a new one with its ca.crt: plantao pki issue --role web"
+            "the web app's certificate and the node's have different roots; give the web app a new one with its ca.crt: plantao pki issue --role web"
         }
     }
 }
@@ -347,7 +352,7 @@ pub(crate) fn remembered(options: &Options) -> Remembered {
 }
 
 pub(crate) fn load(paths: &CredentialsPaths) -> anyhow::Result<Arc<Credentials>> {
-    let advice = "the page needs a certificate of the role web (plantao pki issue --name web --role web --out DIR)";
+    let advice = "the web app needs a certificate of the role web (plantao pki issue --name web --role web --out DIR)";
     let (credentials, _, floor) =
         Credentials::load_after(FLOOR.get(), paths, SystemTime::now()).map_err(|error| match error {
             CredentialsError::NotYetValid { .. } | CredentialsError::RootsExpired { .. } => anyhow::Error::new(error),

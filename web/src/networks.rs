@@ -88,10 +88,10 @@ impl Peer {
 /// The operator's description of the clinic's networks.
 #[derive(clap::Args)]
 pub(crate) struct Networks {
-    /// The clinic's addresses and networks; all others are outside. `local`: private addresses; `own-ipv6`: this page's own /64
+    /// The clinic's addresses and networks; all others are outside. `local`: private addresses; `own-ipv6`: this server's own /64
     #[arg(long, env = "PLANTAO_WEB_INSIDE", value_name = "NETWORK", value_delimiter = ',', default_value = "local")]
     inside: Vec<Network>,
-    /// Addresses of reverse proxies and port forwarders. Everybody who comes through one is outside
+    /// Addresses of reverse proxies and port forwarders. Their clients count as outside the clinic
     #[arg(long, env = "PLANTAO_WEB_PROXY", value_name = "ADDRESS", value_delimiter = ',')]
     proxy: Vec<Network>,
 }

@@ -7,25 +7,31 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-const EXAMPLES: &str = "Examples:
+/// The examples are part of the template, because clap would wrap an `after_help`, and a wrapped example fails when pasted.
+const HELP: &str = "{about-with-newline}
+{usage-heading} {usage}
+
+{all-args}
+
+Examples:
   plantao-web --host 10.0.0.1
   plantao-web --host centro.clinica.example --certificate fullchain.pem --key privkey.pem
   plantao-web --host 192.168.0.10 --inside 192.168.0.0/24,100.64.0.0/10 --proxy 192.168.0.5";
 
-/// The pages of one unit: can we work, agenda, charts, people, protection.
+/// The web app of one unit: status, agenda, charts, accounts and data protection.
 #[derive(clap::Parser)]
-#[command(name = "plantao-web", version, after_help = EXAMPLES)]
+#[command(name = "plantao-web", version, help_template = HELP)]
 pub(crate) struct Options {
     /// Only check that the options and certificates allow a start
     #[arg(long)]
     pub(crate) check: bool,
-    /// Directory for certificates, and for uploads on their way, which are encrypted
+    /// Directory for certificates, and for uploads in progress, which are encrypted
     #[arg(long, env = "PLANTAO_WEB_DIR", default_value = "/var/lib/plantao-web")]
     pub(crate) dir: PathBuf,
     /// A certificate of the role `web`, with its key and ca.crt beside it. Default: DIR/web.crt
     #[arg(long, env = "PLANTAO_WEB_IDENTITY", value_name = "FILE")]
     pub(crate) identity: Option<PathBuf>,
-    /// This unit's node. Further ones replace the other units that the node names
+    /// This unit's node. Further addresses override the other units' nodes, which are otherwise discovered
     #[arg(
         long,
         env = "PLANTAO_WEB_NODE",
@@ -34,27 +40,27 @@ pub(crate) struct Options {
         default_value = "127.0.0.1:7400"
     )]
     pub(crate) node: Vec<String>,
-    /// Where people go if this page is silent. Default: another unit's page that this computer reaches
+    /// Address offered to staff if this web app stops answering. Default: another unit's web app that this server reaches
     #[arg(long, env = "PLANTAO_WEB_OTHER_PAGE", value_name = "URL")]
     pub(crate) other_page: Option<String>,
     /// Names and addresses that browsers use. Links and e-mails name the first
     #[arg(long, env = "PLANTAO_WEB_HOST", value_delimiter = ',', default_value = "localhost,127.0.0.1")]
     pub(crate) host: Vec<SubjectName>,
-    /// Only says whether the unit can work, and only inside the clinic
+    /// HTTP listener; shows whether the unit can work, without patient data, and only inside the clinic
     #[arg(long, env = "PLANTAO_WEB_HTTP", value_name = "IP:PORT", default_value = "0.0.0.0:7480")]
     pub(crate) http: SocketAddr,
-    /// Serves all pages
+    /// HTTPS listener; serves the whole web app
     #[arg(long, env = "PLANTAO_WEB_HTTPS", value_name = "IP:PORT", default_value = "0.0.0.0:7443")]
     pub(crate) https: SocketAddr,
     #[command(flatten)]
     pub(crate) networks: Networks,
-    /// The clinic's own certificate chain for browsers, read again each minute. Default: one under DIR/raiz.crt
+    /// The clinic's own certificate chain for browsers, read again each minute. Default: one signed by DIR/raiz.crt
     #[arg(long, env = "PLANTAO_WEB_CERTIFICATE", value_name = "FILE", requires = "key")]
     pub(crate) certificate: Option<PathBuf>,
     /// The key of --certificate
     #[arg(long, env = "PLANTAO_WEB_KEY", value_name = "FILE", requires = "certificate")]
     pub(crate) key: Option<PathBuf>,
-    /// An unused page locks after this time
+    /// Lock a browser's screen after this many seconds without use
     #[arg(long, env = "PLANTAO_WEB_IDLE_SECONDS", default_value_t = 900, value_parser = clap::value_parser!(u64).range(1..=43_200))]
     pub(crate) idle_seconds: u64,
 }

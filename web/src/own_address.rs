@@ -118,7 +118,7 @@ impl OwnAddress {
             let former = self.known().checked.replace((finding, Instant::now())).map(|(former, _)| former);
             if former != Some(finding) && !matches!(finding, Finding::LeadsHere | Finding::Unspecified) {
                 crate::log(format_args!(
-                    "warning: the address {} does not lead to this page; see plantao status",
+                    "warning: the address {} does not lead to this web app; see plantao status",
                     self.address
                 ));
             }

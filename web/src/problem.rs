@@ -58,7 +58,7 @@ impl Problem {
         Self::new(
             StatusCode::FORBIDDEN,
             "Seu perfil não permite isto nesta unidade.",
-            "Se precisar, fale com a gerência.",
+            "Se precisar, fale com o gestor.",
         )
     }
 

@@ -182,7 +182,7 @@ async fn serve(app: &Arc<App>, mut door: watch::Receiver<Option<OpenDoor>>, port
         };
         tokio::select! {
             Err(error) = serving => {
-                crate::log(format_args!("warning: this page cannot take the door's visitors: {error:#}"));
+                crate::log(format_args!("warning: this web app cannot serve the gateway's users: {error:#}"));
                 port.send_replace(0);
                 // The sender lives as long as this task.
                 let _ = door.changed().await;

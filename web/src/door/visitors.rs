@@ -102,7 +102,7 @@ pub(super) fn routes(app: &Arc<App>) -> Router {
     let no_card = async || {
         Problem::new(
             StatusCode::FORBIDDEN,
-            "O cartão só vale no computador da própria unidade.",
+            "O código de desbloqueio só vale no computador da própria unidade.",
             "Abra este endereço em uma janela anônima, dentro da clínica.",
         )
     };
@@ -114,7 +114,10 @@ pub(super) fn routes(app: &Arc<App>) -> Router {
                 let location = locate(&app, request.extensions().get().copied()).await;
                 answer(&app, pages, request, &location).await.unwrap_or_else(refusal)
             }
-            _ => (StatusCode::NOT_FOUND, "Esta é a porta do Plantão. Na clínica, use o endereço de sempre.\n")
+            _ => (
+                StatusCode::NOT_FOUND,
+                "Este é o acesso de contingência do Plantão. Na clínica, use o endereço de sempre.\n",
+            )
                 .into_response(),
         };
         response

@@ -83,7 +83,7 @@ impl Lock {
     /// Follows the reason until the page's key is there.
     pub(crate) async fn wait_for_key(&self) {
         crate::log(format_args!(
-            "this computer is locked; the card's form is at {}{CARD_PATH}",
+            "this server is locked; type its unlock code at {}{CARD_PATH}",
             self.options.origin("")
         ));
         while let Some(folder) = self.folder_without_key() {
@@ -95,7 +95,7 @@ impl Lock {
             sleep(ASK_EVERY).await;
         }
         self.phase.send_replace(Phase::Opening);
-        crate::log(format_args!("this computer is open"));
+        crate::log(format_args!("this server is unlocked"));
     }
 
     /// From its return on, these routers answer.
@@ -141,7 +141,7 @@ impl Lock {
         }
         // restic sends no origin, and would take the 403 of that check as final.
         let no_backups =
-            (StatusCode::SERVICE_UNAVAILABLE, "this unit's computer is locked; its page says how to open it\n");
+            (StatusCode::SERVICE_UNAVAILABLE, "this unit's server is locked; its web app says how to unlock it\n");
         pages
             .layer(from_fn(guard::protect))
             .route("/restic/{*path}", any(no_backups))

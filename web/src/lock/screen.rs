@@ -48,7 +48,7 @@ pub(super) async fn show(State((lock, scheme)): State<(Arc<Lock>, Scheme)>, head
         let unsaved = Problem::new(
             StatusCode::SERVICE_UNAVAILABLE,
             "Isto não foi salvo.",
-            "Repita depois que o computador abrir.",
+            "Repita depois que o computador for desbloqueado.",
         );
         return Screen { problem: Some(unsaved), stays: true, ..screen }.answer();
     }
@@ -70,11 +70,11 @@ pub(super) async fn take_card(State((lock, scheme)): State<(Arc<Lock>, Scheme)>,
             return Ok(Redirect::to(&format!("{CARD_PATH}?aberto")).into_response());
         }
         Ok(CardVerdict::Mistyped) => {
-            refusal("Há um erro de digitação.", "Confira cada grupo do cartão e digite de novo.")
+            refusal("Há um erro de digitação.", "Confira cada grupo do código e digite de novo.")
         }
         Ok(CardVerdict::Foreign) => refusal(
-            "Este não é o cartão deste computador.",
-            "Você digitou certo, mas isto é o cartão de outra unidade, um cartão antigo ou a senha de papel.",
+            "Este não é o código de desbloqueio deste computador.",
+            "Você digitou certo, mas isto é o código de outra unidade, um código antigo ou a chave de recuperação.",
         ),
         Err(problem) => problem,
     };
@@ -82,14 +82,16 @@ pub(super) async fn take_card(State((lock, scheme)): State<(Arc<Lock>, Scheme)>,
 }
 
 async fn judge(lock: &Lock, screen: &Screen, head: &Parts, body: Body) -> Result<CardVerdict, Problem> {
-    let unchecked = |status, why| Problem::new(status, "O cartão não foi conferido.", why);
+    let unchecked = |status, why| Problem::new(status, "O código de desbloqueio não foi conferido.", why);
     let Some(peer) = head.extensions.get::<Peer>().filter(|_| screen.is_inside && screen.is_secure) else {
         return Err(unchecked(
             StatusCode::FORBIDDEN,
             "Ele só vale dentro da clínica, no endereço que começa com https.",
         ));
     };
-    let folder = lock.folder().ok_or_else(|| unchecked(StatusCode::CONFLICT, "Este computador não usa cartão."))?;
+    let folder = lock
+        .folder()
+        .ok_or_else(|| unchecked(StatusCode::CONFLICT, "Este computador não usa código de desbloqueio."))?;
     lock.attempts.count(*peer, &head.headers, Instant::now())?;
     let Ok(Ok(body)) = timeout(FORM_MAX.1, to_bytes(body, FORM_MAX.0)).await else {
         return Err(Problem::invalid("O formulário é grande demais ou chegou incompleto."));
@@ -133,9 +135,9 @@ impl Screen {
     const fn heading(&self) -> (&'static str, &'static str) {
         match self.phase {
             Phase::Closed(_) => ("bad", "Computador trancado"),
-            Phase::Opening => ("good", "O computador foi aberto"),
-            Phase::Open if self.is_right => ("good", "O cartão está certo"),
-            Phase::Open => ("booked", "Conferir o cartão"),
+            Phase::Opening => ("good", "O computador foi desbloqueado"),
+            Phase::Open if self.is_right => ("good", "O código de desbloqueio está certo"),
+            Phase::Open => ("booked", "Conferir o código de desbloqueio"),
         }
     }
 
@@ -143,15 +145,15 @@ impl Screen {
     fn sentences(&self) -> [String; 2] {
         match self.phase {
             Phase::Opening => ["O Plantão está iniciando, e esta página segue sozinha.", "Se demorar mais de dois minutos, avise a TI."],
-            _ if !self.is_inside => ["O cartão só pode ser digitado dentro da clínica.", "Fale com alguém que esteja na unidade."],
+            _ if !self.is_inside => ["O código de desbloqueio só pode ser digitado dentro da clínica.", "Fale com alguém que esteja na unidade."],
             Phase::Closed(Some(closure)) => return [closure.why(Lang::PtBr).to_owned(), closure.remedy(Lang::PtBr).replace("na página dela", "abaixo")],
             Phase::Closed(None) => [
-                "O serviço que o abre não está funcionando.",
+                "O serviço de desbloqueio não está funcionando.",
                 "Espere um minuto. Se continuar assim, reinicie o computador, ou peça à TI: systemctl restart plantao-unlock",
             ],
-            Phase::Open if !self.has_lock => ["Este computador não tem tranca, e por isso não tem cartão.", "A TI pode trancá-lo com plantaod lock."],
-            Phase::Open if self.is_right => ["Ele abre este computador.", "Guarde-o longe daqui, e confira de novo em seis meses."],
-            Phase::Open => ["Este computador está aberto.", "A cada seis meses, digite o cartão para ter certeza de que ele ainda serve."],
+            Phase::Open if !self.has_lock => ["Este computador não tem tranca, e por isso não tem código de desbloqueio.", "A TI pode trancá-lo com plantaod lock."],
+            Phase::Open if self.is_right => ["Ele desbloqueia este computador.", "Guarde-o longe daqui, e confira de novo em seis meses."],
+            Phase::Open => ["Este computador está desbloqueado.", "A cada seis meses, digite o código de desbloqueio para ter certeza de que ele ainda serve."],
         }
         .map(str::to_owned)
     }

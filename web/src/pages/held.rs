@@ -46,7 +46,7 @@ impl Item {
             (HeldReason::Identity, _) => {
                 "Um registro ou arquivo pode ser deste paciente ou de outro. Quem importa precisa corrigir o arquivo ou decidir de quem ele é."
             }
-            (HeldReason::Meaning, _) => "O arquivo importado pode querer dizer isto.",
+            (HeldReason::Meaning, _) => "O arquivo importado parece conter esta informação, mas ninguém a confirmou.",
             (HeldReason::OtherVersion, _) => {
                 "O outro programa tem agora este texto, diferente do que está no prontuário. Se ele corrige um registro, retire o antigo depois."
             }

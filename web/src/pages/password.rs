@@ -45,7 +45,7 @@ async fn write(visit: &Visit) -> Result<String, Problem> {
         Err(error) if error.code() == Some(SIGN_IN_REFUSED) => Err(Problem::new(
             StatusCode::UNPROCESSABLE_ENTITY,
             "A senha atual não confere.",
-            "Digite de novo. Após dez erros, espere 15 minutos ou fale com a gerência.",
+            "Digite de novo. Após dez erros, espere 15 minutos ou fale com o gestor.",
         )),
         Err(error) => Err(error.into()),
     }

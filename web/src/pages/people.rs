@@ -194,7 +194,7 @@ impl People<'_> {
 
     fn proposer(&self, person: &v1::Person) -> &str {
         let known = self.people.iter().chain(&self.ended).find(|one| one.id == person.proposed_by);
-        known.map_or("a TI ou a gerência da rede", |one| &one.name)
+        known.map_or("a TI ou um gestor da rede", |one| &one.name)
     }
 }
 

@@ -75,10 +75,12 @@ async fn readiness(call: &Call) -> String {
     let browser = match (call.app.door.is_open(), Browser::of(&call.head.headers)) {
         _ if call.sight.standing == Standing::Down || call.is_outside() => return String::new(),
         (None, _) => return String::new(),
-        (Some(false), _) => return format!("{NOT_READY}: a TI não abriu a porta para outra unidade."),
+        (Some(false), _) => return format!("{NOT_READY}: a TI não abriu o acesso de contingência."),
         (Some(true), None) => return unknown,
         (Some(true), Some(_)) if !door::local::reaches_the_door(&call.head.headers) => {
-            return format!("{NOT_READY}: ele não alcança a porta, ou não confia no certificado dela. Avise a TI.");
+            return format!(
+                "{NOT_READY}: ele não alcança o acesso de contingência, ou não confia no certificado desse endereço. Avise a TI."
+            );
         }
         (Some(true), Some(browser)) => browser,
     };

@@ -60,7 +60,7 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
         return Err(Problem::new(
             StatusCode::NOT_FOUND,
             "A rede ainda não tem unidades.",
-            "A gerência cria a primeira na página Unidade.",
+            "O gestor cria a primeira na página Unidade.",
         ));
     }
     let app = Arc::clone(&visit.call.app);

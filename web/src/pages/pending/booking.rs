@@ -88,7 +88,7 @@ pub(super) async fn card(case: &Case<'_>) -> Result<Card, Problem> {
     }
     if is_taken && !visit.can_squeeze_in() {
         card.hint =
-            "Para manter o horário como encaixe, peça a um profissional de saúde ou à gerência que abra Pendências.";
+            "Para manter o horário como encaixe, peça a um profissional de saúde ou a um gestor que abra Pendências.";
     }
     if needs_time {
         let fields = [

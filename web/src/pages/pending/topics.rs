@@ -15,7 +15,7 @@ use plantao_client::services::LOCAL;
 use plantao_proto::public::v1::{self, MediaType, PendingAction};
 use plantao_text::Lang;
 
-const ASK_FOR_A_MERGE: &str = "Se é a mesma pessoa, peça à gerência que abra Pendências e junte os cadastros.";
+const ASK_FOR_A_MERGE: &str = "Se é a mesma pessoa, peça ao gestor que abra Pendências e junte os cadastros.";
 const KEEP_REGISTRATION: Discard = Discard {
     caption: "Manter o cadastro como está",
     consequence: "Os dados salvos aqui são descartados, e isso não pode ser desfeito. Anote antes o que quiser aproveitar.",

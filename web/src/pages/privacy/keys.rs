@@ -100,10 +100,10 @@ impl Keys<'_> {
         let proposer = self.staff.find(&rotation.proposed_by).unwrap_or("TI, com um certificado de operador");
         let cause = match rotation.cause() {
             RotationCause::Exposed => {
-                "As chaves podem ter vazado: roubo, saída de alguém da TI ou senha de papel exposta"
+                "As chaves podem ter vazado: roubo, saída de alguém da TI ou chave de recuperação exposta"
             }
-            RotationCause::NotExposed => "Só a senha de papel muda. Segundo a TI, nada foi roubado nem visto",
-            RotationCause::PaperLost => "A senha de papel foi perdida",
+            RotationCause::NotExposed => "Só a chave de recuperação muda. Segundo a TI, nada foi roubado nem visto",
+            RotationCause::PaperLost => "A chave de recuperação foi perdida",
             RotationCause::StickLost => "O pendrive da autoridade certificadora foi perdido",
             RotationCause::Unspecified => "Não informado",
         };
@@ -128,7 +128,7 @@ impl Keys<'_> {
         if !rotation.outdated_copies.is_empty() {
             let labels = Vec::from_iter(rotation.outdated.iter().map(|copy| copy.label.clone()));
             let copies = if labels.is_empty() { &rotation.outdated_copies } else { &labels };
-            facts.push(("Backups que ainda dependem de um papel antigo", copies.join(", ")));
+            facts.push(("Backups que ainda dependem de uma chave de recuperação antiga", copies.join(", ")));
         }
         facts
     }

@@ -103,7 +103,7 @@ impl Tile {
                 // What a clinic has not set up is a stated limit.
                 "mute"
             },
-            word: if computer.is_blocked { format!("Bloqueado · {word}") } else { word },
+            word: if computer.is_blocked { format!("Desbloqueio suspenso · {word}") } else { word },
             facts,
             can_block: decides && !(computer.is_blocked && is_agreed),
             can_allow: decides && (computer.is_blocked || computer.has_moved || !computer.is_running),
@@ -121,20 +121,20 @@ fn condition(visit: &Visit, computer: &v1::ComputerLock) -> Vec<String> {
     }];
     if computer.has_moved {
         facts.push(
-            "Ele pediu para abrir de outro roteador. Se a unidade não trocou o dela, pode ser um furto.".to_owned(),
+            "Ele pediu o desbloqueio a partir de outro roteador. Se a unidade não trocou de roteador, pode ser um furto.".to_owned(),
         );
     }
     match silent_keepers(computer).as_str() {
         _ if computer.keepers.is_empty() => {
-            facts.push("Depois de uma falta de energia, só o cartão o abre.".to_owned())
+            facts.push("Depois de uma falta de energia, é preciso digitar o código de desbloqueio.".to_owned())
         }
         "" if computer.has_portable_router => {
             facts.push(plantao_text::changes::portable_router(plantao_text::Lang::PtBr, &computer.name))
         }
         "" if computer.has_router => {}
         "" => facts.push("A rede não conhece o roteador dele, e não percebe se ele mudar de lugar.".to_owned()),
-        names if computer.is_blocked => facts.push(format!("O bloqueio pode não ter chegado a: {names}.")),
-        names => facts.push(format!("Dos computadores que podem abri-lo, falta a resposta de: {names}.")),
+        names if computer.is_blocked => facts.push(format!("A suspensão pode não ter chegado a: {names}.")),
+        names => facts.push(format!("Dos computadores que podem desbloqueá-lo, falta a resposta de: {names}.")),
     }
     facts
 }
@@ -185,21 +185,25 @@ impl Order {
         }
         let is_complete = silent.is_empty() && answer.is_logged;
         let title = match self {
-            Self::Block if is_complete => format!("O computador {name} foi bloqueado"),
-            Self::Allow if is_complete => format!("O computador {name} foi liberado"),
-            Self::Block => format!("O bloqueio de {name} está incompleto"),
-            Self::Allow => format!("A liberação de {name} está incompleta"),
+            Self::Block if is_complete => format!("O desbloqueio automático de {name} foi suspenso"),
+            Self::Allow if is_complete => format!("O desbloqueio automático de {name} foi liberado"),
+            Self::Block => format!("A suspensão do desbloqueio de {name} está incompleta"),
+            Self::Allow => format!("A liberação do desbloqueio de {name} está incompleta"),
         };
         let of_keepers = match self {
-            Self::Block if silent.is_empty() => "A rede não o abre mais.".to_owned(),
+            Self::Block if silent.is_empty() => "A rede não desbloqueia mais esse computador.".to_owned(),
             Self::Block => {
-                format!("A ordem não chegou a: {silent}. Por ali, ele ainda pode ser aberto. Repita em alguns minutos.")
+                format!(
+                    "A ordem não chegou a: {silent}. Quem não a recebeu ainda pode desbloqueá-lo. Repita em alguns minutos."
+                )
             }
-            Self::Allow if computer.keepers.is_empty() => "Só o cartão o abre.".to_owned(),
+            Self::Allow if computer.keepers.is_empty() => "Ainda é preciso digitar o código de desbloqueio.".to_owned(),
             Self::Allow if silent.is_empty() => {
-                "Se está trancado, ele abre sozinho ao ser ligado à internet na próxima hora.".to_owned()
+                "Se está trancado, ele se desbloqueia sozinho ao ser ligado à internet na próxima hora.".to_owned()
             }
-            Self::Allow => format!("A ordem não chegou a: {silent}. Se ele não abrir, use o cartão."),
+            Self::Allow => format!(
+                "A ordem não chegou a: {silent}. Se o computador continuar trancado, use o código de desbloqueio."
+            ),
         };
         let of_browsers = match (self, answer.is_logged) {
             (Self::Block, true) => {
@@ -215,7 +219,7 @@ impl Order {
         };
         let mut lines = vec![of_keepers, of_browsers.to_owned()];
         if blocks && computer.is_running {
-            lines.push("Ele está ligado, e continua aberto até ser desligado.".to_owned());
+            lines.push("Ele está ligado, e continua desbloqueado até ser desligado.".to_owned());
         }
         if blocks {
             lines.push(

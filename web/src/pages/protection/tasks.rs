@@ -131,7 +131,7 @@ fn of_id(id: &str) -> Words {
             ("Um computador da clínica está sem fazer backup", "Veja qual no fim desta página, e avise a TI.")
         }
         ("stick" | "other" | "paper", _) => {
-            ("Faltam passos da troca de chaves", "Guarde a senha de papel antiga até a TI terminar.")
+            ("Faltam passos da troca de chaves", "Guarde a chave de recuperação antiga até a TI terminar.")
         }
         ("removed", _) => (
             "Um computador que saiu da rede ainda pode abrir os dados",
@@ -145,7 +145,7 @@ fn of_id(id: &str) -> Words {
         ("d01", _) => ("O relógio de um computador está errado", TELL_IT),
         ("d02" | "d03", _) => ("O disco de um computador está ficando cheio", TELL_IT),
         ("d04" | "d05" | "d06", _) => ("O disco de um computador é lento, inadequado ou tem defeito", TELL_IT),
-        ("d10" | "d28", _) => ("Os computadores podem ter dificuldade para se encontrar", TELL_IT),
+        ("d10" | "d28", _) => ("Os computadores podem ter dificuldade para se conectar entre si", TELL_IT),
         ("d12", _) => ("A conexão entre as unidades depende de um só computador", TELL_IT),
         ("d15" | "d23", _) => ("As chaves de um computador não estão bem guardadas", TELL_IT),
         ("d16", _) => ("As cópias podem não estar em discos diferentes", TELL_IT),

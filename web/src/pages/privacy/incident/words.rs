@@ -74,7 +74,7 @@ pub(super) fn scope(zone: &Zone, actors: &[v1::KnownActor], scope: &v1::Incident
     let last = zone.moment(scope.to_ms - 1);
     if !scope.lost_place.is_empty() {
         let keys = if scope.keys_lost {
-            "As chaves ou a senha de papel podem ter ido junto"
+            "As chaves do computador ou a chave de recuperação podem ter ido junto"
         } else {
             "As chaves não foram junto"
         };
