@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Follows docs/operacao/instalar.md on a clean Debian, from the packages.
+"""Follows tests/it/scripts/install-direct.md on a clean Debian, from the packages.
 
     tests/debian/first_day.py ROOT target/publish
 
@@ -20,7 +20,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-PAGE = Path(__file__).resolve().parents[2] / "docs/operacao/instalar.md"
+PAGE = Path(__file__).resolve().parents[2] / "tests/it/scripts/install-direct.md"
 MACHINES = ["centro", "jardins", "cofre", "escritorio"]
 PAPER = r"\w{4}(?:-\w{4}){7}"
 PATIENCE_SECONDS = 120
@@ -147,7 +147,7 @@ def prepare_machines(work: Path, debian: Path, release: Path) -> None:
 
 
 def follow(work: Path, page: str) -> str:
-    """Types the commands of a page of the manual, and returns the paper passphrase."""
+    """Types the commands of a transcript, and returns the paper passphrase."""
     paper = invitation = ""
     inviting: list[Terminal] = []
     steps = re.findall(r"(?m)^(\w+)# (.*)\n((?:(?!\w+# |```).*\n)*)", page)
@@ -159,11 +159,11 @@ def follow(work: Path, page: str) -> str:
                 terminal.answer(question, typed)
             terminal.answer("(s/n)", "n")
             paper = terminal.expect(PAPER)
-            terminal.answer("lendo do papel: ", paper)
+            terminal.answer("como você a anotou: ", paper)
         if "member add" in command:
             terminal.answer("[BR]:", "")
         if "member add" in command or "context setup" in command:
-            terminal.answer("Senha de papel: ", paper)
+            terminal.answer("Chave de recuperação: ", paper)
         if "member add" in command:
             invitation = terminal.expect(r"(plantaod join \S+)\s")
             inviting.append(terminal)
@@ -251,7 +251,7 @@ def main() -> None:
     install(work / "booted", debian, release)
     paper = boot(work / "booted", work / "backup.img")
     check_backup(work / "escritorio", work / "backup.img", paper)
-    print("the first day works as the page says")
+    print("the first day works as the transcript says")
 
 
 if __name__ == "__main__":

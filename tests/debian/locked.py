@@ -66,7 +66,7 @@ class Machine(Terminal):
 
     def type_card_back(self) -> str:
         card = self.expect(f"de novo:\\s+({PAPER})")
-        self.answer("Digite o cartão: ", card)
+        self.answer("Código de desbloqueio: ", card)
         return card
 
     def keys(self) -> list[bytes]:
@@ -121,12 +121,12 @@ def set_up(machine: Machine, off_site: Path) -> tuple[str, str]:
     machine.answer("(s/n): ", "s")
     card = machine.type_card_back()
     paper = machine.expect(f"de novo:\\s+({PAPER})")
-    machine.answer("lendo do papel: ", paper)
+    machine.answer("como você a anotou: ", paper)
     machine.end()
     machine.retry("plantao status | grep PLT-2382")
 
     machine.begin("plantao member add cofre --off-site --country BR --timeout 120")
-    machine.answer("Senha de papel: ", paper)
+    machine.answer("Chave de recuperação: ", paper)
     joining = Terminal(off_site, machine.expect(r"(plantaod join \S+)\s"))
     joining.answer("]:", "")
     machine.answer("[s/N]", "s")
@@ -171,7 +171,7 @@ def main() -> None:
     wait_for_page("outro roteador")
     assert "trancado" in machine.run("! plantao unit list")
     machine.begin("plantaod lock card")
-    machine.answer("Digite o cartão: ", card)
+    machine.answer("Código de desbloqueio: ", card)
     machine.end()
     wait_for_page("PODE TRABALHAR")
 
@@ -179,7 +179,7 @@ def main() -> None:
     machine.run("plantaod lock --off && sync")
     assert machine.count_on_disk(keys) == len(keys)
     machine.begin(f"plantaod lock {STICK}")
-    machine.answer("Senha de papel: ", paper)
+    machine.answer("Chave de recuperação: ", paper)
     machine.type_card_back()
     assert "Chaves antigas" in machine.end()
     assert not set(keys) & set(machine.keys())

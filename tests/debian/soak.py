@@ -3,7 +3,7 @@
     soak.py ROOT RELEASE MINUTES SEED OUT
 
 `.ci/run soak` starts it, and docs/gates.md says what must hold.
-The machines are those of first_day.py, installed as docs/operacao/atras-de-nat.md says.
+The machines are those of first_day.py, installed as tests/it/scripts/install-behind-nat.md says.
 """
 
 import os
@@ -51,7 +51,7 @@ OTHER_FAULTS = [*DROPS, "pause", "nat-flush", "switchover"]
 PATIENTS_IMPORTED, PATIENTS_TO_FILL = 200, 20_000
 # From the third fifth of the run to the last. Memtables come and go, and thread pools vary.
 GROWTH_MAX = {"memory_mib": 32, "files": 16, "threads": 8}
-# The promises of chaos/README.md and docs/operations/archive.md.
+# The promises of chaos/README.md and docs/operations/backups.md.
 MEMORY_MIB_MAX = 512
 ARCHIVE_SECONDS_MAX = 30
 ATTACH = "plantao backup attach backup --country BR"
@@ -68,8 +68,8 @@ class Site:
     def install(self) -> None:
         for unit in UNITS:
             sh(f"ip netns exec {unit} nft '{NAT}'")
-        page = PAGE.with_name("atras-de-nat.md").read_text().replace("203.0.113.3", "10.0.0.3")
-        page = page.replace("192.168.0.10", UNITS["centro"])
+        page = PAGE.with_name("install-behind-nat.md").read_text()
+        page = page.replace("203.0.113.3", "10.0.0.3").replace("192.168.0.10", UNITS["centro"])
         (self.office / "papel").touch(0o600)
         (self.office / "papel").write_text(follow(self.work, page))
         authority = "--dir /media/autoridade --recovery-file papel"

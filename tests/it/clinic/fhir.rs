@@ -16,7 +16,7 @@ fn play(scene: &str) {
     if has_clients() {
         let mut site = Site::new();
         site.environment = vec![("PLANTAO_PRIVACY_MINUTE", "1ms".into())];
-        site.follow(include_str!("../../../docs/operacao/instalar.md"));
+        site.follow(include_str!("../scripts/install-direct.md"));
         let examples = plantao_tidy::root().join("../shared/data/fhir-examples/examples.ndjson");
         let world = json!({ "examples": examples, "paper": site.path("papel.txt") });
         play_on(site, scene, world);

@@ -20,7 +20,7 @@ fn play_without_provisional_work(scene: &str) {
     if has_tools(BROWSER) {
         let mut site = Site::new();
         site.environment = vec![("PLANTAO_OUTBOX_ACCEPT_FOR", "0s".into())];
-        site.follow(include_str!("../../../docs/operacao/instalar.md"));
+        site.follow(include_str!("../scripts/install-direct.md"));
         play_on(site, scene, serde_json::json!({}));
     }
 }
@@ -156,7 +156,7 @@ fn the_officer_and_a_manager_erase_patients_and_confirm_a_rotation() {
     if has_tools(&format!("{BROWSER} openssl")) {
         let mut site = Site::new();
         site.environment = vec![("PLANTAO_PRIVACY_MINUTE", "1ms".into())];
-        site.follow(include_str!("../../../docs/operacao/instalar.md"));
+        site.follow(include_str!("../scripts/install-direct.md"));
         play_on(site, "privacy.js", serde_json::json!({}));
     }
 }
@@ -172,7 +172,7 @@ fn a_manager_decides_handovers_and_follows_the_backups_of_computers() {
     if has_tools(&format!("{BROWSER} restic")) {
         let mut site = Site::new();
         site.environment = vec![("PLANTAO_CHUNKS_BACKUP_RESERVE", "0 MiB".into())];
-        site.follow(include_str!("../../../docs/operacao/instalar.md"));
+        site.follow(include_str!("../scripts/install-direct.md"));
         play_on(site, "computers.js", serde_json::json!({}));
     }
 }

@@ -22,7 +22,7 @@ fn a_unit_moves_is_sold_and_closes_and_the_list_knows_what_remains() {
     internet.beside(OFFICE, "centro", "192.168.0.20");
     let mut site = Site::on(internet);
     site.locked = vec!["jardins"];
-    site.follow(include_str!("../../../docs/operacao/atras-de-nat.md"));
+    site.follow(include_str!("../scripts/install-behind-nat.md"));
     site.join(site.spawn(OFFICE, "plantao member add moema"), "moema", "");
     site.run(
         OFFICE,

@@ -17,6 +17,6 @@ fn a_unit_without_internet_keeps_working_in_a_browser_and_people_resolve_its_con
     let [cut, mend] = internet.commands_that_cut("jardins", &["centro", "cofre"]);
     let more = serde_json::json!({"cut": cut, "mend": mend, "namespace": internet.namespace("jardins")});
     let mut site = Site::on_private(internet);
-    site.follow(include_str!("../../../docs/operacao/instalar.md"));
+    site.follow(include_str!("../scripts/install-direct.md"));
     play_on(site, "cut_off.js", more);
 }

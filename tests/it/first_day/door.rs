@@ -6,7 +6,7 @@
 //! ```
 
 use super::internet::{Internet, PRIVATE};
-use super::site::{Running, Site, page_program};
+use super::site::{Running, Site, page_program, transcript};
 use super::{OFFICE, program};
 use crate::clinic::pages::{BROWSER, WEBKIT, play_on};
 use crate::status::alerts::SERVER;
@@ -16,9 +16,9 @@ use serde_json::json;
 use std::fs;
 use std::time::{Duration, Instant};
 
-const MANUAL: &str = include_str!("../../../docs/operacao/porta.md");
+const MANUAL: &str = include_str!("../../../docs/operacao/instalar.md");
 const NAME: &str = "porta.clinica.example";
-const OPEN: &str = "plantao door open porta.clinica.example --programs";
+const OPEN: &str = "plantao gateway open porta.clinica.example --programs";
 const PEBBLE: &str = "--acme https://203.0.113.5:14000/dir --acme-ca ../acme/server-root.crt";
 
 pub(super) struct Clinic {
@@ -28,12 +28,13 @@ pub(super) struct Clinic {
 }
 
 impl Clinic {
-    /// Installs the network by the manual. The authority's certificates live for so many seconds.
+    /// Installs the cluster. The authority's certificates live for so many seconds.
     fn new(life_seconds: u32) -> Option<Self> {
         Self::with_locks(life_seconds, &[])
     }
 
-    pub(super) fn with_locks(life_seconds: u32, locked: &[&'static str]) -> Option<Self> {
+    /// The machines and the ACME authority, with nothing installed.
+    fn empty(life_seconds: u32, locked: &[&'static str]) -> Option<Self> {
         if !has_tools("pebble dnsmasq openssl curl") || !has_python("socketserver") {
             return None;
         }
@@ -52,15 +53,20 @@ impl Clinic {
         let mut site = Site::on(internet);
         site.locked = locked.to_vec();
         site.environment = vec![("PLANTAO_NOTICES_AFTER", "3s".into())];
-        site.follow(include_str!("../../../docs/operacao/atras-de-nat.md"));
-        site.run(
+        let pebble = start_pebble(&site, life_seconds);
+        Some(Self { site, name_server: None, _pebble: pebble })
+    }
+
+    pub(super) fn with_locks(life_seconds: u32, locked: &[&'static str]) -> Option<Self> {
+        let mut clinic = Self::empty(life_seconds, locked)?;
+        clinic.site.follow(super::nat::BEHIND_NAT);
+        clinic.site.run(
             OFFICE,
             "plantao unit add centro --name 'Unidade Centro' && plantao room add centro-sala-1 --unit centro --name 'Sala 1' &&
              plantao practitioner add centro-prof-1 --unit centro --name 'Eduardo Rocha' &&
              plantao person invite renata --name 'Renata Lima' --role manager",
         );
-        let pebble = start_pebble(&site, life_seconds);
-        Some(Self { site, name_server: None, _pebble: pebble })
+        Some(clinic)
     }
 
     /// Starts the name server anew, with these flags.
@@ -113,11 +119,14 @@ impl Clinic {
         }
     }
 
-    pub(super) fn play(mut self, scene: &str) {
-        // Whichever node leads sends, and only its own computer may have a server without TLS.
+    /// Whichever node leads sends, and only its own computer may have a server without TLS.
+    fn start_mail_servers(&self) -> [Running; 3] {
         fs::write(self.site.path("acme/mail.py"), SERVER).unwrap();
-        let _mail = ["centro", "jardins", "cofre"]
-            .map(|node| self.site.spawn(node, "cd ../acme && exec python3 mail.py 127.0.0.1"));
+        ["centro", "jardins", "cofre"].map(|node| self.site.spawn(node, "cd ../acme && exec python3 mail.py 127.0.0.1"))
+    }
+
+    pub(super) fn play(mut self, scene: &str) {
+        let _mail = self.start_mail_servers();
         self.site.run(
             OFFICE,
             "plantao notice set --smtp 127.0.0.1:2525 --security none --from p@c.example --to dona@c.example",
@@ -162,12 +171,46 @@ fn start_pebble(site: &Site, life_seconds: u32) -> Running {
 
 #[test]
 #[ignore = "tier long"]
+fn the_installation_page_gives_a_locked_cluster_behind_nat_with_gateway_backup_and_mail() {
+    const UNITS: [&str; 2] = ["centro", "jardins"];
+    let Some(mut clinic) = super::lock::can_lock().then(|| Clinic::empty(86_400, &UNITS)).flatten() else { return };
+    let _mail = clinic.start_mail_servers();
+    let page = MANUAL.replace("smtp.example:587 --user avisos", "127.0.0.1:2525 --security none");
+    let (servers, rest) = page.split_once("\n## 7. ").unwrap();
+
+    clinic.site.follow(servers);
+    for unit in UNITS {
+        let browse = format!("curl --silent --noproxy '*' --cacert web/raiz.crt https://{PRIVATE}:7443/");
+        clinic.site.until(unit, &browse, 0, "PODE TRABALHAR");
+        clinic.site.until(OFFICE, &format!("plantao lock status | grep {unit}"), 0, "cofre");
+    }
+    clinic.site.until(OFFICE, "plantao status --check --lang en", 0, "NO SPARE");
+
+    // `open` runs the first two commands, and publishes the CAA record between them.
+    let steps = transcript(rest);
+    assert_eq!([steps[0].1, steps[1].1], [OPEN; 2]);
+    clinic.open();
+    clinic.site.run(OFFICE, "mkdir -p /media/backup");
+    for (machine, command, _) in &steps[2..] {
+        clinic.site.until(machine, command, 0, "");
+    }
+
+    clinic.serial();
+    clinic.site.until(OFFICE, "cat ../acme/mails", 0, "dona ");
+    clinic.site.run(OFFICE, "plantao backup verify /media/backup");
+    clinic.site.cut_power("jardins");
+    clinic.site.boot("jardins");
+    super::lock::wait_for_box(&clinic.site, "jardins", None);
+}
+
+#[test]
+#[ignore = "tier long"]
 fn the_door_opens_only_when_all_is_in_place_and_renews_its_certificate_with_either_unit_dead() {
     let Some(mut clinic) = Clinic::new(45) else { return };
     let listens = "timeout 3 bash -c '</dev/tcp/203.0.113.3/443'";
     clinic.publish("");
     clinic.site.run(OFFICE, &format!("! {listens}"));
-    clinic.site.until(OFFICE, "plantao status --check", 0, "plantao door open NOME");
+    clinic.site.until(OFFICE, "plantao status --check", 0, "plantao gateway open NOME");
     clinic.site.until(OFFICE, &format!("{OPEN} {PEBBLE}"), 6, "PLT-2683");
     // The name leads to another computer.
     clinic.publish(&format!("--host-record={NAME},203.0.113.4"));

@@ -22,7 +22,7 @@ fn both_units_work_through_a_half_cut_link_and_everything_names_it() {
     let mut site = Site::on(internet);
     // Longer than the way around takes to find: until then, the other unit does look silent.
     site.environment = vec![("PLANTAO_NOTICES_AFTER", "12s".into())];
-    site.follow(include_str!("../../../docs/operacao/instalar.md"));
+    site.follow(include_str!("../scripts/install-direct.md"));
     let _servers = UNITS.map(|unit| {
         std::fs::write(site.path(unit).join("server.py"), SERVER).unwrap();
         site.spawn(unit, "exec python3 server.py 127.0.0.1")

@@ -1,6 +1,6 @@
 //! Locked units lose their power and are stolen. `tests/debian/locked.py` adds systemd, a real router and the raw disk.
 
-use super::nat::{MANUAL, both_work, set_up_clinic, with_spare_hub};
+use super::nat::{BEHIND_NAT, both_work, set_up_clinic, with_spare_hub};
 use super::site::{Site, eventually};
 use super::{OFFICE, program};
 use crate::cluster::machine::{FAKETIME, has_faketime};
@@ -73,8 +73,8 @@ fn a_locked_unit_returns_after_a_power_cut_and_opens_for_no_thief() {
     if !can_lock() {
         return;
     }
-    // The warning lasts until the last step of the page.
-    let page = include_str!("../../../docs/operacao/instalar.md")
+    // The warning lasts until the last step of the script.
+    let page = include_str!("../scripts/install-direct.md")
         .replace("plantao status --check\n", "plantao status | grep PLT-2382\n ");
     let mut site = install(Site::new(), &page);
     site.until(OFFICE, "plantao status --check", 0, "centro, jardins (trancado)");
@@ -168,7 +168,7 @@ fn the_readable_key_may_only_ask(site: &mut Site) {
 #[ignore = "tier long"]
 fn keepers_count_the_silence_and_the_cards_need_neither_hub_nor_clock() {
     let Some(site) = behind_nat().filter(|_| has_faketime() && has_python("socketserver")) else { return };
-    let mut site = install(site, MANUAL);
+    let mut site = install(site, BEHIND_NAT);
     let software = set_up_clinic(&site);
     site.run(OFFICE, "plantao unit add jardins --name Jardins");
     fs::write(site.path("cofre/server.py"), SERVER).unwrap();
@@ -223,7 +223,7 @@ fn keepers_count_the_silence_and_the_cards_need_neither_hub_nor_clock() {
 #[ignore = "tier long"]
 fn keeper_and_card_open_in_any_order_and_after_a_new_root_and_a_new_keeper() {
     let Some(site) = behind_nat() else { return };
-    let mut site = install(site, MANUAL);
+    let mut site = install(site, BEHIND_NAT);
     let (software, mut hours) = (set_up_clinic(&site), 1..);
     let mut lose_power = |site: &mut Site, order: [&str; 3]| {
         restart(site, &order);

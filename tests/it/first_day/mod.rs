@@ -28,7 +28,7 @@ use std::fs;
 use std::time::{Duration, Instant, SystemTime};
 
 pub(crate) const OFFICE: &str = "escritorio";
-const BURNED: &str = include_str!("../../../docs/operations/burned-unit.md");
+const BURNED: &str = include_str!("../../../docs/operations/server-lost.md");
 
 /// Issues a certificate, and returns the start of a command line that uses it.
 pub(crate) fn program(site: &Site, name: &str, flags: &str) -> String {
@@ -144,7 +144,7 @@ fn only_confirmed_machines_join_and_their_number_decides_the_voters() {
     assert!(!site.run(OFFICE, "plantao member list --all").contains("moema"));
     assert!(site.apply(&inviting, "moema", "").end().1.contains("nenhum convite aberto"));
 
-    for (machine, expected) in [("moema", "Computadores: 4; votantes: 3"), ("lapa", "Computadores: 5; votantes: 5")] {
+    for (machine, expected) in [("moema", "Servidores: 4; votantes: 3"), ("lapa", "Servidores: 5; votantes: 5")] {
         let text = site.join(site.spawn(OFFICE, &format!("plantao member add {machine}")), machine, "");
         assert!(text.contains(expected), "{text}");
         site.run(machine, "grep 'replace_silent_after = \"10min\"' plantaod.toml");
@@ -169,7 +169,7 @@ fn after_two_unattended_years_everything_that_kept_calling_can_book() {
         ("FAKETIME_CACHE_DURATION", "1".into()),
         ("FAKETIME_DONT_FAKE_MONOTONIC", "1".into()),
     ];
-    site.follow(include_str!("../../../docs/operacao/instalar.md"));
+    site.follow(include_str!("../scripts/install-direct.md"));
     let (busy, idle) = (program(&site, "ativo", "--role reception"), program(&site, "parado", "--role reception"));
     site.run(OFFICE, &format!("{busy} patient register --id ana --unit centro --name Ana && plantao pki crl --push"));
     let book = |site: &Site, step: i64, node: i64| {
@@ -200,5 +200,5 @@ fn after_two_unattended_years_everything_that_kept_calling_can_book() {
 
 #[test]
 fn the_portuguese_page_has_the_commands_that_replace_a_unit() {
-    assert_eq!(transcript(include_str!("../../../docs/operacao/unidade-perdida.md")), transcript(BURNED));
+    assert_eq!(transcript(include_str!("../../../docs/operacao/servidor-perdido.md")), transcript(BURNED));
 }

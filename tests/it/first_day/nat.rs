@@ -12,8 +12,8 @@ use serde_json::json;
 use std::fs;
 use std::time::Duration;
 
-pub(super) const MANUAL: &str = include_str!("../../../docs/operacao/atras-de-nat.md");
-const HUB_LOST: &str = include_str!("../../../docs/operacao/ponto-central.md");
+pub(super) const BEHIND_NAT: &str = include_str!("../scripts/install-behind-nat.md");
+const HUB_LOST: &str = include_str!("../../../docs/operacao/relay.md");
 
 #[test]
 fn units_behind_separate_cgnats_are_installed_and_get_through_every_failure() {
@@ -30,7 +30,7 @@ fn units_behind_separate_cgnats_are_installed_and_get_through_every_failure() {
     let mut site = Site::on(internet);
     site.environment = vec![("PLANTAO_NOTICES_AFTER", "3s".into())];
 
-    let said = site.follow(MANUAL);
+    let said = site.follow(BEHIND_NAT);
     assert!(said.contains("só com conexões de saída"), "{said}");
     site.run("cofre", "! grep -rlE 'PLTROOT' . && ! ls keys/root.key");
     the_hub_is_named(&site);
@@ -77,7 +77,7 @@ pub(super) fn with_spare_hub() -> Option<Site> {
 fn a_new_public_computer_replaces_a_lost_hub_and_nobody_visits_a_unit() {
     let Some(mut site) = with_spare_hub().filter(|_| has_python("socketserver")) else { return };
     site.environment = vec![("PLANTAO_NOTICES_AFTER", "3s".into())];
-    site.follow(MANUAL);
+    site.follow(BEHIND_NAT);
     let software = set_up_clinic(&site);
     both_work(&site, &software, ["centro", "jardins"], 8);
     super::upkeep::the_office_reads_the_list_and_the_logs(&site);
@@ -121,7 +121,7 @@ fn a_new_public_computer_replaces_a_lost_hub_and_nobody_visits_a_unit() {
 #[ignore = "tier long"]
 fn the_office_follows_a_lost_hub_to_a_new_address() {
     let Some(mut site) = with_spare_hub() else { return };
-    site.follow(MANUAL);
+    site.follow(BEHIND_NAT);
     let software = set_up_clinic(&site);
     site.run("centro", "plantao status");
     site.stop("cofre", Signal::KILL);
@@ -160,7 +160,7 @@ fn the_office_follows_a_lost_hub_to_a_new_address() {
 fn a_unit_that_was_off_while_the_provider_changed_returns_under_its_new_address() {
     let Some(mut site) = with_spare_hub() else { return };
     site.internet_mut().behind_nat("lapa", 13, PRIVATE);
-    site.follow(MANUAL);
+    site.follow(BEHIND_NAT);
     let software = set_up_clinic(&site);
     site.join(site.spawn(OFFICE, "plantao member add lapa"), "lapa", "");
     site.stop("lapa", Signal::KILL);
@@ -197,7 +197,7 @@ fn commands_reach_a_unit_behind_a_hub_and_a_line_of_800_ms() {
     internet.behind_nat("jardins", 12, PRIVATE);
     internet.behind_nat(OFFICE, 20, "192.168.0.20");
     let mut site = Site::on(internet);
-    site.follow(MANUAL);
+    site.follow(BEHIND_NAT);
     let software = set_up_clinic(&site).replace("--timeout 5", "--timeout 20");
     site.internet_mut().lengthen_line(12, Duration::from_millis(800));
     site.stop("centro", Signal::KILL);

@@ -12,7 +12,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 /// What an installation prints before the process of `plantaod unlock`.
-const UNLOCKER: &str = "abre as chaves roda como processo";
+const UNLOCKER: &str = "de desbloqueio roda como processo";
 
 pub(crate) struct Site {
     directory: tempfile::TempDir,
@@ -142,10 +142,10 @@ impl Site {
         self.internet.as_ref().unwrap()
     }
 
-    /// The network of the *Install* page.
+    /// Three servers that reach each other, with one unit and an invited manager.
     pub(crate) fn installed() -> Self {
         let mut site = Self::new();
-        site.follow(include_str!("../../../docs/operacao/instalar.md"));
+        site.follow(include_str!("../scripts/install-direct.md"));
         site
     }
 
@@ -325,7 +325,8 @@ impl Site {
                     continue;
                 }
                 _ if command.starts_with("plantaod join") => {
-                    let paper = if shown.contains(&"Senha de papel:") { "--recovery-file papel.txt" } else { "" };
+                    let paper =
+                        if shown.contains(&"Chave de recuperação:") { "--recovery-file papel.txt" } else { "" };
                     self.join(inviting.take().unwrap(), machine, &format!("{paper} {}", self.lock_flags(machine)))
                 }
                 _ if command.starts_with("plantaod setup") => self.set_up(machine, command, &shown, &address),
@@ -334,7 +335,7 @@ impl Site {
                 }
                 _ => self.run(machine, command),
             };
-            for line in shown.iter().filter(|line| !line.starts_with(' ') && **line != "Senha de papel:") {
+            for line in shown.iter().filter(|line| !line.starts_with(' ') && **line != "Chave de recuperação:") {
                 let line = line.split(" [").next().unwrap();
                 assert!(line.split('…').all(|part| text.contains(part)), "{command}: no “{line}” in {text}");
             }
@@ -410,6 +411,8 @@ pub(crate) fn transcript(page: &str) -> Vec<(&str, &str, Vec<&str>)> {
             Some((machine, command)) => steps.push((machine, command, Vec::new())),
             // Only a terminal gets this question, and these machines have none. `privacy/desk_commands.rs` answers it.
             None if line.ends_with(" [BR]:") => {}
+            // The same holds for the question about the lock, which `Site::locked` answers with flags.
+            None if line.ends_with("(s/n): s") => {}
             None => steps.last_mut().unwrap().2.push(line),
         }
     }

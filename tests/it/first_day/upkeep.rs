@@ -2,7 +2,7 @@
 
 use super::OFFICE;
 use super::internet::{Internet, PRIVATE};
-use super::nat::{MANUAL, both_work, set_up_clinic};
+use super::nat::{BEHIND_NAT, both_work, set_up_clinic};
 use super::site::{Site, eventually, page_program};
 use crate::support::world::PROGRAM;
 use plantao_test_needs::skip;
@@ -25,7 +25,7 @@ fn the_office_upgrades_units_behind_nat_under_load_and_stops_at_a_broken_program
     let mut site = Site::on(internet);
     site.locked = vec!["jardins"];
     install_packages(&site);
-    site.follow(MANUAL);
+    site.follow(BEHIND_NAT);
     site.until(OFFICE, "plantao todo", 0, "plantao unit add");
     let software = set_up_clinic(&site);
     both_work(&site, &software, ["centro", "jardins"], 8);
@@ -151,7 +151,7 @@ fn restart(site: &Site, flags: &str, code: i32) -> Vec<Value> {
     report["steps"].as_array().unwrap().iter().map(|step| step["outcome"].clone()).collect()
 }
 
-/// The JSON of a command, which must be as `docs/json.md` says.
+/// The JSON of a command, which must be as `docs/reference/json.md` says.
 fn document(site: &Site, line: &str, code: i32) -> Value {
     let mut running = site.spawn(OFFICE, &format!("{line} -q -o json"));
     running.wait();

@@ -19,7 +19,7 @@ async fn two_people_keep_or_erase_hidden_patients_and_a_merged_registration_stay
     }
     let mut site = Site::new();
     site.environment = vec![("PLANTAO_PRIVACY_MINUTE", "1ms".into())];
-    site.follow(include_str!("../../../docs/operacao/instalar.md"));
+    site.follow(include_str!("../scripts/install-direct.md"));
     let software = program(&site, "cadastro", "--role integration");
     let names = ["Ana Prado", "Bruno Reis", "Caio Lins", "Carlos Melo", "Dora Cunha", "Dalva Torres"];
     let patients = names.map(|name| {

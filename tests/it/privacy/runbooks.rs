@@ -161,7 +161,7 @@ impl Clinic {
     fn installed() -> Self {
         let mut site = Site::new();
         site.environment = vec![("PLANTAO_PRIVACY_MINUTE", "1ms".into())];
-        let install = include_str!("../../../docs/operacao/instalar.md");
+        let install = include_str!("../scripts/install-direct.md");
         site.follow(
             &install.replace("# plantao context setup 10.0.0.1", "# plantao context setup 10.0.0.1 --name escritorio"),
         );

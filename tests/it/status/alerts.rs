@@ -92,7 +92,7 @@ fn every_recipient_hears_once_of_a_dead_page_a_reset_manager_and_the_end_of_mail
     }
     let mut site = Site::new();
     site.environment = vec![("PLANTAO_NOTICES_AFTER", "1s".into()), ("PLANTAO_NOTICES_PAGE_SILENCE", "4s".into())];
-    site.follow(include_str!("../../../docs/operacao/instalar.md"));
+    site.follow(include_str!("../scripts/install-direct.md"));
     site.run("centro", "touch full");
     let _server = mail_server(&site);
     site.until(OFFICE, "plantao notice set --to dona@c.example", 2, "--smtp");

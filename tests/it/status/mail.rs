@@ -107,7 +107,7 @@ fn an_incident_costs_one_message_and_its_end_another() {
         return;
     }
     site.environment.push(("PLANTAO_NOTICES_AFTER", "10s".into()));
-    site.follow(include_str!("../../../docs/operacao/instalar.md"));
+    site.follow(include_str!("../scripts/install-direct.md"));
     let smtp = server(&site);
     let set = "plantao notice set --smtp 10.0.0.1:2525 --from plantao@clinica.example --to dona@clinica.example --contact 'TI: 5555-0100'";
     site.run(OFFICE, set);

@@ -43,7 +43,7 @@ fn status_says_nothing_false_during_twenty_kills_and_twenty_switchovers() {
     let mut site = Site::new();
     // A node that keeps restarting counts as a spare again only after this time.
     site.environment.push(("PLANTAO_NOTICES_AFTER", "1s".into()));
-    site.follow(include_str!("../../../docs/operacao/instalar.md"));
+    site.follow(include_str!("../scripts/install-direct.md"));
     site.run(OFFICE, "for n in $(seq 60); do plantao room add sala-$n --unit centro --name Sala || exit; done");
     let watch = site.spawn(OFFICE, "plantao status -w 1 -o jsonl");
     let screen = site.spawn(OFFICE, "plantao status -W");
