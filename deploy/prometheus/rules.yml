@@ -35,7 +35,7 @@ groups:
         expr: max by (network) (changes(plantao_raft_term[1h])) > 4
         labels: { severity: warning }
         annotations:
-          summary: "The lead changed more than four times within an hour."
+          summary: "The leader changed more than four times within an hour."
           runbook: plantao explain PlantaoLeaderChanges
       - alert: PlantaoNodeBehind
         expr: >-
@@ -70,14 +70,14 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "The network's time is ahead of the clocks."
+          summary: "The cluster's time is ahead of the clocks."
           runbook: plantao explain PlantaoTimeAhead
       - alert: PlantaoPageDown
         expr: plantao_pages_silent > 0
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "A web page has stopped, or cannot use its node."
+          summary: "A web app has stopped, or cannot use its node."
           runbook: plantao explain PlantaoPageDown
       - alert: PlantaoOutboxStalled
         expr: >-
@@ -107,7 +107,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "A regular import is late, so the network lacks the newest changes of another program."
+          summary: "A regular import is late, so the cluster lacks the newest changes of another program."
           runbook: plantao explain PlantaoSourceLate
       - alert: PlantaoUnitSealed
         expr: plantao_keyring_unsealed{place!="off-site"} == 0
@@ -154,7 +154,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "A node cannot send its notes of reads to the audit trail; it will refuse reads when they fill its journal."
+          summary: "A node cannot send its log of record reads to the audit trail; it will refuse reads when that log is full."
           runbook: plantao explain PlantaoJournalBacklog
       - alert: PlantaoRequestsFailing
         expr: >-

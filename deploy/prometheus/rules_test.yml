@@ -69,7 +69,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: jardins }
             exp_annotations:
-              summary: "A web page has stopped, or cannot use its node."
+              summary: "A web app has stopped, or cannot use its node."
               runbook: plantao explain PlantaoPageDown
   - name: a certificate that nobody renews, by shares of its own life
     interval: 1h
@@ -141,7 +141,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, network: a }
             exp_annotations:
-              summary: "The lead changed more than four times within an hour."
+              summary: "The leader changed more than four times within an hour."
               runbook: plantao explain PlantaoLeaderChanges
   - name: a task fails once, and a node finds bad copies once
     interval: 1m
