@@ -100,7 +100,7 @@ pub(crate) fn check_is_boxed(directory: &Path, name: &Slug) -> Result<(), Failur
     let file = format!("'{}'", key.display().to_string().replace('\'', r"'\''"));
     let create = if key.exists() { String::new() } else { format!("install -Dm600 /dev/null {file} && ") };
     let command = format!("{create}plantaod lock add {file}");
-    let why = format!("the new key would lie on the disk of this locked computer, so first run {command}");
+    let why = format!("the new key would be unprotected on the disk of this locked server, so first run {command}");
     Err(Failure::BadValue { field: "--name", why })
 }
 

@@ -28,7 +28,7 @@ impl AuthorityArgs {
         match known {
             Some(directory) => Ok(directory),
             None if session.may_ask() => Ok(input::line(&(install::ask_medium(session.out.lang) + ":"))?.into()),
-            None => Err(Failure::BadValue { field: "--dir", why: "name the directory of the authority".to_owned() }),
+            None => Err(Failure::BadValue { field: "--dir", why: "name the directory of the CA".to_owned() }),
         }
     }
 
@@ -41,7 +41,7 @@ impl AuthorityArgs {
     pub(crate) fn open(&self, session: &Session) -> Result<Authority, Failure> {
         let directory = self.directory(session)?;
         if !directory.join("authority.json").exists() {
-            let why = format!("no authority is at {}: mount its medium, or name it with --dir", directory.display());
+            let why = format!("no CA is at {}: mount the CA drive, or give its path with --dir", directory.display());
             return Err(Failure::Authority { why });
         }
         let authority = Authority::open(&directory)?;

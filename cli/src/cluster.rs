@@ -297,7 +297,7 @@ impl ClusterCalls {
     /// The clinic's other computers, and the pages that serve restic.
     pub(crate) async fn computers(&self) -> Result<v1::ListComputersResponse, Failure> {
         self.computers_if_known().await?.ok_or_else(|| Failure::Invalid {
-            why: "this node is of an earlier version, which has no backups of computers".to_owned(),
+            why: "this node runs an earlier version, which has no backups of computers".to_owned(),
         })
     }
 

@@ -65,7 +65,7 @@ pub(crate) enum Failure {
     #[error("not confirmed, nothing was done")]
     Declined,
     /// Not a UUID, nor a label, nor a prefix.
-    #[error("this is no id")]
+    #[error("this is not an id")]
     BadId {
         /// Of what.
         what: Word,
@@ -91,7 +91,7 @@ pub(crate) enum Failure {
         text: String,
     },
     /// No person and no certificate has this name.
-    #[error("the network knows nobody of this name")]
+    #[error("the cluster knows nobody of this name")]
     UnknownAuthor {
         /// As given.
         text: String,
@@ -103,7 +103,7 @@ pub(crate) enum Failure {
         why: String,
     },
     /// Not a time that has one meaning.
-    #[error("this is no time with one meaning")]
+    #[error("the time is invalid or ambiguous")]
     BadTime {
         /// As given.
         text: String,
@@ -123,7 +123,7 @@ pub(crate) enum Failure {
         why: String,
     },
     /// The request id is past its time: repeating it could not be told from a new request.
-    #[error("the time of this request is over")]
+    #[error("the deadline of this request has passed")]
     RequestOver {
         /// The request.
         request_id: String,
@@ -153,7 +153,7 @@ pub(crate) enum Failure {
         path: PathBuf,
     },
     /// A file that a command names is in no format of images that nodes take.
-    #[error("the file is no image in a format that is taken")]
+    #[error("the file is not in a supported image format")]
     NoImage { path: PathBuf },
     /// The DICOM headers of these two files of a folder name different patients.
     #[error("the DICOM files of the folder name several patients")]
@@ -162,7 +162,7 @@ pub(crate) enum Failure {
     #[error("the DICOM header names another person")]
     OtherPatient { path: PathBuf },
     /// Sent whole, and not durable on two sites within the time.
-    #[error("the image is not safe on two sites yet")]
+    #[error("the image is not stored at two sites yet")]
     NotSafeYet {
         /// What it waits for.
         why: String,
@@ -246,7 +246,7 @@ pub(crate) enum Failure {
     #[error("refused")]
     Rejected(Box<Refusal>),
     /// Kept, but another booking holds the slot.
-    #[error("kept, but another booking holds the slot")]
+    #[error("the booking was saved, but another booking holds the slot")]
     Conflict {
         /// The booking.
         holder: String,
@@ -268,7 +268,7 @@ pub(crate) enum Failure {
         actual: String,
     },
     /// The network's name that was given to confirm is another one.
-    #[error("this is not the network's name")]
+    #[error("this is not the cluster's name")]
     OtherNetwork {
         /// As it is.
         expected: String,
@@ -279,7 +279,7 @@ pub(crate) enum Failure {
     #[error("the recovery is accepted, and the node is not back yet")]
     RecoveryUnderWay,
     /// A change of members was accepted, and is not done within the time.
-    #[error("the change of members is accepted and still under way")]
+    #[error("the membership change is accepted and still under way")]
     MembersUnderWay {
         /// What it waits for.
         why: String,
@@ -288,7 +288,7 @@ pub(crate) enum Failure {
     #[error("no node leads")]
     NoLeader,
     /// Copies at the same index differ.
-    #[error("copies differ at the same index")]
+    #[error("the nodes' data differs at the same log index")]
     DigestsDiffer {
         /// At which.
         index: u64,
@@ -312,28 +312,28 @@ pub(crate) enum Failure {
         list_from_index: u64,
     },
     /// The authority refused.
-    #[error("the authority refuses")]
+    #[error("the CA refuses")]
     Authority {
         /// What it said, with its cause.
         why: String,
     },
     /// The paper passphrase does not open the authority.
-    #[error("this paper passphrase does not open the authority")]
+    #[error("this recovery key does not open the CA")]
     WrongPaper,
     /// Certificates are not touched while a node is away or nobody leads.
-    #[error("this is not the moment to touch certificates")]
+    #[error("certificates cannot be changed while the cluster is unhealthy")]
     NotNow {
         /// What is in the way.
         why: String,
     },
     /// Some nodes did not take it.
-    #[error("not every node took it")]
+    #[error("some nodes did not accept the certificate change")]
     NotAllNodes {
         /// The first of them, and why.
         why: String,
     },
     /// A step of the rotation before the one that it needs.
-    #[error("the rotation is not at this step")]
+    #[error("the CA rotation is not ready for this step")]
     NotThisStep {
         /// What is missing.
         why: String,
@@ -348,16 +348,16 @@ pub(crate) enum Failure {
     #[error("there is no key rotation to cancel")]
     NoRotation,
     /// The file for the new paper passphrase is empty, and the rotation of this id has its passphrase already.
-    #[error("a key rotation with another new paper is under way")]
+    #[error("a key rotation with another new recovery key is under way")]
     OtherRotation { id: String },
     /// The time to wait is over, and the handover of a computer's passwords is still open.
-    #[error("no manager has confirmed the handover yet")]
+    #[error("no manager has approved the release of the backup passwords yet")]
     HandoverWaits,
     /// A manager declined it, another operator asked, or its day is over.
-    #[error("the handover was declined or ended")]
+    #[error("the request for the backup passwords was declined or has ended")]
     HandoverEnded,
     /// restic would have no address. Only the pages of `nodes` serve it.
-    #[error("the network knows no page for backups in this unit or on this node")]
+    #[error("no web app in this unit or on this node can receive backups")]
     NoPage { nodes: Vec<String> },
     /// A repair would let restic delete for no reason.
     #[error("the backups of this computer need no repair")]
@@ -369,10 +369,10 @@ pub(crate) enum Failure {
     #[error("this computer has no backup to restore")]
     NoBackup,
     /// A node or a copy would be abroad, and the network has no legal basis for that country.
-    #[error("this country has no recorded basis")]
+    #[error("this country has no recorded legal basis")]
     NoBasis { country: String },
     /// The request for a patient's copy names somebody who could not export it.
-    #[error("this person or certificate is no active clinician")]
+    #[error("this person or certificate is not an active clinician")]
     NoClinician { login: String },
     /// `explain` was asked for a code that nobody uses.
     #[error("no such code")]
@@ -387,7 +387,7 @@ pub(crate) enum Failure {
     #[error("cannot write the output")]
     Output(#[source] io::Error),
     /// Work of the client library that ended in an error of its own kind.
-    #[error("the work failed")]
+    #[error("the command failed")]
     Work {
         /// What it said, with its cause.
         why: String,
@@ -402,7 +402,7 @@ pub(crate) enum Failure {
     #[error("a certificate is not accepted")]
     Distrusted { distrust: Distrust, why: String },
     /// Our certificate's lease has lapsed, or never began.
-    #[error("this certificate has no running lease")]
+    #[error("this certificate was never admitted, or its lease has expired")]
     Unadmitted { help: String },
 }
 
@@ -544,7 +544,7 @@ impl Failure {
     /// What a call about an outbox or a pending item ended with.
     pub(crate) fn of_outbox(error: Error) -> Self {
         if error.is_unknown_method() {
-            return Self::Invalid { why: "this node is of an earlier version, which has no outbox".to_owned() };
+            return Self::Invalid { why: "this node runs an earlier version, which has no outbox".to_owned() };
         }
         error.into()
     }

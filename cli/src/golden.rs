@@ -315,8 +315,8 @@ fn failures_are_told_as_in_their_file() {
     let slot = Slot { day: "24/11/2026".into(), from: "14:45".into(), to: "15:30".into() };
     let subject = Subject { name: Some("Sala 1".into()), slot: Some(slot) };
     let taken = Failure::Rejected(Box::new(refusal(1204)));
-    let unread = "10.0.0.1:7101: by.cpf: is no CPF: its check digits do not fit (PLT-1401); correct the field and send a new \
-                  request";
+    let unread = "10.0.0.1:7101: by.cpf: is not a valid CPF: its check digits do not match (PLT-1401); correct the field \
+                  and send a new request";
     let told = [told(&taken, Lang::PtBr, &subject), told(&taken, Lang::En, &subject)].into_iter();
     let told = told.chain([self::told(&Failure::Invalid { why: unread.into() }, Lang::PtBr, &Subject::default())]);
     check("failures-named.txt", &told.map(|text| crate::escape::lines(&text) + "\n").collect::<String>());

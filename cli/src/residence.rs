@@ -93,7 +93,10 @@ pub(crate) async fn set_basis(
     session: &Session,
 ) -> Result<Written, Failure> {
     if !country.is_abroad() {
-        return Err(Failure::BadValue { field: "--basis", why: "data in Brazil needs no basis".to_owned() });
+        return Err(Failure::BadValue {
+            field: "--basis",
+            why: "data in Brazil needs no legal basis for a transfer".to_owned(),
+        });
     }
     let basis = TransferBasis { country: country.to_string(), basis: basis.map_or("", Basis::as_str).to_owned() };
     let request = SetTransferBasisRequest { header: None, basis: Some(basis) };

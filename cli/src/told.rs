@@ -124,8 +124,8 @@ impl Told {
             | Failure::Work { why: clause } => why = Some(clause.clone()),
             Failure::Output(source) | Failure::NoReplay(source) => why = Some(source.to_string()),
             Failure::Archive(error) => why = Some(crate::failure::chain(error)),
-            Failure::NoPage { nodes } if nodes.is_empty() => why = Some("no node has a page".to_owned()),
-            Failure::NoPage { nodes } => why = Some(format!("these nodes have a page: {}", nodes.join(", "))),
+            Failure::NoPage { nodes } if nodes.is_empty() => why = Some("no node runs a web app".to_owned()),
+            Failure::NoPage { nodes } => why = Some(format!("these nodes run a web app: {}", nodes.join(", "))),
             Failure::NoArchive
             | Failure::HandoverWaits
             | Failure::HandoverEnded

@@ -94,15 +94,15 @@ pub enum Rejection {
     Denied,
     /// Applied after `not_after`.
     #[n(1)]
-    #[error("the request came too late to be applied")]
+    #[error("the request arrived after its deadline")]
     Expired,
     /// The request id was used for another content.
     #[n(2)]
-    #[error("the request id was used before, for another content")]
+    #[error("the request id was already used for a different request")]
     RequestIdReused,
     /// `not_after` lies more than ten minutes ahead.
     #[n(3)]
-    #[error("the request asks to live longer than ten minutes")]
+    #[error("the request's deadline is more than ten minutes away")]
     LifetimeTooLong,
     /// No such object.
     #[n(4)]
@@ -114,7 +114,7 @@ pub enum Rejection {
     },
     /// The id is taken by another content.
     #[n(5)]
-    #[error("{what} exists already, with another content")]
+    #[error("{what} already exists, with different content")]
     Exists {
         /// Which kind of object.
         #[n(0)]
@@ -172,7 +172,7 @@ pub enum Rejection {
     Revoked,
     /// A value outside its bounds.
     #[n(14)]
-    #[error("{field} is outside its bounds")]
+    #[error("{field} is out of range")]
     Invalid {
         /// Which.
         #[n(0)]
@@ -180,11 +180,11 @@ pub enum Rejection {
     },
     /// The cluster exists already, or does not exist yet.
     #[n(15)]
-    #[error("the cluster is not in a state for this")]
+    #[error("the cluster's current state does not allow this")]
     WrongClusterState,
     /// The join token is unknown, spent or too old.
     #[n(16)]
-    #[error("the join token is unknown, spent or too old")]
+    #[error("the join token is unknown, already used or expired")]
     TokenRefused,
     /// A registered unit, room or professional belongs to another unit.
     #[n(17)]
@@ -211,7 +211,7 @@ pub enum Rejection {
     UploadClosed,
     /// Nothing renewed the intent in time.
     #[n(21)]
-    #[error("the upload's lease is over")]
+    #[error("the upload has expired")]
     LeaseOver,
     /// A part of the manifest is missing.
     #[n(22)]
@@ -223,7 +223,7 @@ pub enum Rejection {
     },
     /// A part is not yet durable on two sites.
     #[n(23)]
-    #[error("part {part} is durable on {sites} sites: two are needed")]
+    #[error("part {part} is stored at {sites} sites: two are needed")]
     TooFewSites {
         /// Which; the first one.
         #[n(0)]
@@ -234,19 +234,19 @@ pub enum Rejection {
     },
     /// A placement on fewer than two sites.
     #[n(24)]
-    #[error("the placement names fewer than two sites")]
+    #[error("the nodes chosen for the image are at fewer than two sites")]
     NoSecondSite,
     /// The chunk store is not the registered one.
     #[n(25)]
-    #[error("the chunk store is not, or no longer, the registered one of its node")]
+    #[error("this chunk directory is not the one registered for its node")]
     StoreRefused,
     /// A receipt for other chunks than the part's, or from before a deletion.
     #[n(26)]
-    #[error("the receipt is for other chunks, or from before a deletion")]
+    #[error("the node's storage receipt is for other chunks, or is outdated")]
     ReceiptRefused,
     /// Too many uploads are open.
     #[n(27)]
-    #[error("too many uploads are open in the network")]
+    #[error("too many uploads are open in the cluster")]
     TooManyUploads,
     /// What is to be forgotten belongs to an image, or may belong to one that is on its way.
     #[n(28)]
@@ -274,7 +274,7 @@ pub enum Rejection {
     },
     /// A time that is over, or further ahead than such a thing may be.
     #[n(41)]
-    #[error("the time is over, or too far ahead")]
+    #[error("the time is in the past, or too far ahead")]
     TooFarAhead,
     /// Another switchover waits for its time.
     #[n(42)]
@@ -298,11 +298,11 @@ pub enum Rejection {
     },
     /// The node was removed, and never comes back.
     #[n(35)]
-    #[error("the node was removed from the network")]
+    #[error("the node was removed from the cluster")]
     NodeRemoved,
     /// There is nothing to apply.
     #[n(36)]
-    #[error("no change of members is staged")]
+    #[error("no membership change is staged")]
     NothingStaged,
     /// Another node is on its way to the same place.
     #[n(37)]
@@ -310,7 +310,7 @@ pub enum Rejection {
     ReplacementUnderWay,
     /// The network writes an older format, so that older programs can read it.
     #[n(44)]
-    #[error("this needs format level {needs}, and the network is at level {level}")]
+    #[error("this needs format level {needs}, and the cluster is at level {level}")]
     LevelTooLow {
         /// What it needs.
         #[n(0)]
@@ -321,7 +321,7 @@ pub enum Rejection {
     },
     /// A node's program does not read the level that was asked for, or nobody found out what it reads.
     #[n(45)]
-    #[error("node {node} was not found to read that format level")]
+    #[error("node {node} has not confirmed that it can read that format level")]
     MemberTooOld {
         /// Which; the first one.
         #[n(0)]
@@ -332,7 +332,7 @@ pub enum Rejection {
     },
     /// The program of a node that joins does not read what the network writes.
     #[n(46)]
-    #[error("the network is at format level {needs}, and the node's program does not read it")]
+    #[error("the cluster is at format level {needs}, and the node's program does not read it")]
     ProgramTooOld {
         /// What it has to read.
         #[n(0)]
@@ -344,19 +344,19 @@ pub enum Rejection {
     DrillUnderWay,
     /// The list of disks and buckets is full.
     #[n(48)]
-    #[error("the network knows 100 copies of the archive already")]
+    #[error("the cluster already tracks the maximum of 100 backup copies")]
     TooManyCopies,
     /// A revoked certificate never works again, nor does that of a node whose lease ended.
     #[n(49)]
-    #[error("this certificate has ended for good")]
+    #[error("this certificate is permanently invalid")]
     CertificateEnded,
     /// The table of certificates is full.
     #[n(50)]
-    #[error("the network knows 10,000 certificates already")]
+    #[error("the cluster already tracks the maximum of 10,000 certificates")]
     TooManyCertificates,
     /// A merge would mix two people's charts.
     #[n(51)]
-    #[error("these registrations have different CPFs or are more than eight, or the duplicate is merged already")]
+    #[error("cannot merge: the CPFs differ, the registrations exceed eight, or the duplicate is already merged")]
     NotOnePerson,
     /// One answer for every cause, so that it tells a stranger nothing.
     #[n(52)]
@@ -372,7 +372,7 @@ pub enum Rejection {
     },
     /// A retirement would leave patients with a booking that nobody keeps.
     #[n(91)]
-    #[error("there are still bookings to come")]
+    #[error("there are still future bookings")]
     StillBooked {
         /// The earliest of them.
         #[n(0)]
@@ -380,19 +380,19 @@ pub enum Rejection {
     },
     /// The second person answered another proposal than the one that waits.
     #[n(92)]
-    #[error("this change of roles or units is not the one that waits")]
+    #[error("this change of roles or units is no longer awaiting confirmation")]
     OtherProposal,
     /// Nobody approves their own request or access.
     #[n(53)]
-    #[error("this needs a second person")]
+    #[error("a second person must confirm this")]
     NeedsSecondPerson,
     /// A provisional change whose author was dismissed, or whose certificate was revoked, before its delivery.
     #[n(100)]
-    #[error("its author lost their access before it was delivered")]
+    #[error("the author of this provisional request lost their access before it was delivered")]
     NeedsApproval,
     /// A provisional request has its result already.
     #[n(101)]
-    #[error("this request was delivered before")]
+    #[error("this provisional request was already delivered")]
     Delivered,
     /// Somebody else has resolved the item, or another request has joined it.
     #[n(102)]
@@ -416,7 +416,7 @@ pub enum Rejection {
     PatientErased,
     /// The term of retention is not over.
     #[n(121)]
-    #[error("the data of this patient must still be kept")]
+    #[error("the retention period of this patient's data has not ended")]
     StillKept {
         /// The patient as the command named them.
         #[n(0)]
@@ -435,7 +435,7 @@ pub enum Rejection {
     },
     /// A registration is in one undecided erasure at most.
     #[n(123)]
-    #[error("another erasure names this patient already")]
+    #[error("this patient is already part of another erasure")]
     AlreadyRequested {
         /// The patient as the command named them.
         #[n(0)]
@@ -455,7 +455,7 @@ pub enum Rejection {
     TooManyErasures,
     /// One human can hold several certificates.
     #[n(126)]
-    #[error("this needs a person who is signed in, and no certificate")]
+    #[error("this needs a signed-in person, not a certificate")]
     NeedsOwnSession,
     /// An erasure, a rotation or a hold has changed meanwhile.
     #[n(127)]
@@ -463,7 +463,7 @@ pub enum Rejection {
     NotThisStep,
     /// The announced days are not over, or a unit may hold provisional work.
     #[n(128)]
-    #[error("the wait is not over")]
+    #[error("the waiting period is not over")]
     StillWaiting,
     /// The network runs one rotation at a time.
     #[n(129)]
@@ -471,7 +471,7 @@ pub enum Rejection {
     RotationUnderWay,
     /// Every member unit can fetch the new root key.
     #[n(130)]
-    #[error("the units of the network are not those that were approved")]
+    #[error("the units of the cluster are not those that were approved")]
     OtherUnits,
     /// Only what is out of use can be declared destroyed.
     #[n(131)]
@@ -491,7 +491,7 @@ pub enum Rejection {
     TooManyKeysOrLocks,
     /// An account works in one key epoch.
     #[n(143)]
-    #[error("a key rotation has ended this computer's account")]
+    #[error("a key rotation has invalidated this computer's backup account")]
     AccountExpired,
     /// Its name stays taken until its repository is deleted.
     #[n(144)]
@@ -499,19 +499,19 @@ pub enum Rejection {
     ComputerRemoved,
     /// The list of computers is full.
     #[n(145)]
-    #[error("the network knows 500 computers already")]
+    #[error("the cluster already backs up the maximum of 500 computers")]
     TooManyComputers,
     /// It was not asked for by this operator, or was declined, collected or left for a day.
     #[n(146)]
-    #[error("no manager has confirmed this handover")]
+    #[error("no manager has approved the release of these backup passwords")]
     HandoverUnconfirmed,
     /// The batch is all or nothing, or this write builds on the other one.
     #[n(160)]
-    #[error("it depends on another write of its batch, which was not done")]
+    #[error("this write depends on another write of its batch, which failed")]
     BatchBroken,
     /// Closing needs a scope and settled notices, and a closed file takes only notes.
     #[n(170)]
-    #[error("the file of this incident is incomplete, or closed")]
+    #[error("the record of this incident is incomplete, or closed")]
     IncidentIncomplete,
     /// LGPD art. 33 allows a transfer only on a ground.
     #[n(171)]
@@ -519,7 +519,7 @@ pub enum Rejection {
     NoBasis,
     /// Only a clinician may read a chart.
     #[n(172)]
-    #[error("this person or certificate is no active clinician")]
+    #[error("this person or certificate is not an active clinician")]
     NoClinician,
     /// That person holds the link of an invitation, or knows the passphrase of a rotation.
     #[n(173)]

@@ -7,7 +7,7 @@ use std::ops::{Bound, Range};
 #[derive(Debug, thiserror::Error)]
 pub enum ViewFault {
     /// The engine failed.
-    #[error("the state cannot be read")]
+    #[error("the node's database cannot be read")]
     Engine(#[source] Box<dyn std::error::Error + Send + Sync>),
     /// A row does not decode: the state cannot be trusted.
     #[error("a row of kind {prefix:#04x} does not decode")]

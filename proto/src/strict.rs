@@ -58,7 +58,7 @@ include!(concat!(env!("OUT_DIR"), "/forms.rs"));
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Fault {
     /// It says something that would be dropped.
-    #[error("field {number} of {message} is not known to this node: it would be dropped silently")]
+    #[error("field {number} of {message} is not known to this node, which refuses to ignore it")]
     UnknownField {
         /// The message that has the field, without its package.
         message: &'static str,
@@ -66,7 +66,7 @@ pub enum Fault {
         number: u32,
     },
     /// An enumeration has a value that could only be guessed.
-    #[error("field {number} of {message} has a value that is not known to this node: it could only be guessed")]
+    #[error("field {number} of {message} has a value that is not known to this node")]
     UnknownValue {
         /// The message that has the field, without its package.
         message: &'static str,
@@ -102,7 +102,7 @@ impl Fault {
                 "use a program of the node's version, or upgrade the node first"
             }
             Self::Malformed { .. } | Self::Decode(_) => {
-                "send protobuf as the .proto files of the node's version say; reflection shows them"
+                "send protobuf that follows the .proto files of the node's version; gRPC reflection lists them"
             }
         }
     }

@@ -152,7 +152,7 @@ mod tests {
             ),
             ("cannot open papel.txt", "não foi possível abrir papel.txt"),
             ("cannot read the configuration /a", "não é possível ler a configuração /a"),
-            ("the patient is not known", "o paciente não existe nesta rede"),
+            ("the patient is not known", "o paciente não existe no Plantão"),
             ("10.0.0.1:7401: connection refused", "10.0.0.1:7401: conexão recusada"),
             ("op.key: Permission denied (os error 13)", "op.key: sem permissão"),
             ("node 1 does not lead, node 2 does", "o líder é o nó 2, e não o nó 1"),

@@ -234,7 +234,7 @@ async fn put(args: PutArgs, session: &Session) -> Result<Exit, Failure> {
     headers::check_one_patient(&selection)?;
     let Selection { files, skipped, indexes } = selection;
     if id.is_some() && files.len() != 1 {
-        return Err(Failure::BadValue { field: "--id", why: "it is for one file".to_owned() });
+        return Err(Failure::BadValue { field: "--id", why: "it works with a single file only".to_owned() });
     }
     let calls = session.cluster()?;
     let patient = ids::patient(&calls, &args.patient).await?;
@@ -407,7 +407,10 @@ async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
     };
     if args.out == Path::new("-") {
         let [id] = ids.as_slice() else {
-            return Err(Failure::BadValue { field: "--out", why: "- takes the bytes of one image".to_owned() });
+            return Err(Failure::BadValue {
+                field: "--out",
+                why: "- (standard output) works with a single image only".to_owned(),
+            });
         };
         let written = cluster.read_image(request(*id), |piece| session.out.bytes(&piece)).await;
         return match written {

@@ -177,7 +177,7 @@ async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failure> {
         None if args.write.request_id.is_some() => {
             return Err(Failure::BadValue {
                 field: "--authored",
-                why: "it is needed with --request-id, so that a repetition says the same".to_owned(),
+                why: "it is needed with --request-id, so that a retry sends the same request".to_owned(),
             });
         }
         None => when::now_ms(),

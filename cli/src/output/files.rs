@@ -74,7 +74,7 @@ impl Drop for NewFile {
 }
 
 fn taken() -> Failure {
-    Failure::BadValue { field: "--to", why: "the file exists already, so choose another name".to_owned() }
+    Failure::BadValue { field: "--to", why: "the file already exists, so choose another name".to_owned() }
 }
 
 #[cfg(test)]

@@ -37,7 +37,7 @@ const BELOW_CONFIG_HOME: &str = "plantao/config.toml";
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// Neither `PLANTAO_CONFIG`, `XDG_CONFIG_HOME` nor `HOME` is set.
-    #[error("no place for the contexts file is known: set PLANTAO_CONFIG")]
+    #[error("the location of the contexts file is unknown: set PLANTAO_CONFIG")]
     NoPlace,
     /// Missing or unreadable.
     #[error("cannot read the contexts file {}", path.display())]
@@ -113,7 +113,7 @@ pub enum ContextFault {
     #[error("an endpoint is listed twice")]
     EndpointTwice,
     /// One of the pair `admin_cert`, `admin_key` without the other.
-    #[error("admin_cert and admin_key belong together")]
+    #[error("admin_cert and admin_key must be set together")]
     HalfAdminPair,
     /// The cluster's name is not `[a-z0-9-]`, 1 to 64.
     #[error("cluster is not a short name of 1 to 64 characters of a-z, 0-9 and the hyphen")]

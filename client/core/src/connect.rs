@@ -71,7 +71,7 @@ pub enum OpenError {
         source: CredentialsError,
     },
     /// The certificate is of another cluster than the context.
-    #[error("the certificate is of cluster {found}, the context of {expected:?}")]
+    #[error("the certificate belongs to cluster {found}, but the context is for {expected:?}")]
     OtherCluster {
         /// In the certificate.
         found: Slug,
@@ -79,7 +79,7 @@ pub enum OpenError {
         expected: String,
     },
     /// An address.
-    #[error("no channel can be made to {address:?}")]
+    #[error("cannot connect to {address:?}")]
     Channel {
         /// As it was given.
         address: String,

@@ -170,7 +170,7 @@ pub enum Error {
     #[error("the node's answer cannot be read: {0}")]
     Protocol(&'static str),
     /// The operating system gave no randomness for a request id.
-    #[error("no randomness for a request id")]
+    #[error("the operating system gave no random bytes for a request id")]
     Randomness(#[source] getrandom::Error),
 }
 
@@ -222,15 +222,15 @@ impl Error {
         let (answer, otherwise) = match self {
             Self::Refused(refusal) => return &refusal.help,
             Self::Invalid(answer) => (answer, "correct the request and send it again"),
-            Self::Denied(answer) => (answer, "use an identity whose role has this right, and look at its certificate"),
+            Self::Denied(answer) => (answer, "use an identity whose role has this right, and check its certificate"),
             Self::NotFound(answer) => (answer, "check the id"),
             Self::Unavailable(answer) => (answer, "try again; `plantao status` shows which nodes answer"),
             // What a node's help says is about one try, not about the uncertainty.
             Self::Unknown { .. } => {
-                return "look whether it was done, or repeat it with the same request id";
+                return "check whether it was done, or repeat it with the same request id";
             }
             Self::Protocol(_) => return "use the same version of this program and of the nodes",
-            Self::Randomness(_) => return "look at the operating system of this computer",
+            Self::Randomness(_) => return "check the operating system of this computer",
         };
         answer.help.as_deref().unwrap_or(otherwise)
     }

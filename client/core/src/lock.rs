@@ -83,7 +83,7 @@ impl KeyFolder {
     /// Fails if the service does not run, or reports a failure.
     pub fn call<T: DeserializeOwned>(&self, request: &Request) -> io::Result<T> {
         let mut stream = UnixStream::connect(self.socket())
-            .map_err(|error| io::Error::new(error.kind(), "the service plantao-unlock does not run"))?;
+            .map_err(|error| io::Error::new(error.kind(), "the service plantao-unlock is not running"))?;
         stream.set_read_timeout(Some(ANSWER_TIME_MAX))?;
         stream.set_write_timeout(Some(ANSWER_TIME_MAX))?;
         stream.write_all(&Zeroizing::new(serde_json::to_vec(request)?))?;

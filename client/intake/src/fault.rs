@@ -15,14 +15,14 @@ pub enum Fault {
     Truncated,
     #[error("the line is not JSON: it goes wrong at column {column}")]
     NotJson { column: usize },
-    #[error("the line is no FHIR resource: it has no resourceType")]
+    #[error("the line is not a FHIR resource: it has no resourceType")]
     NotFhir,
     /// Released programs name it. No reader gives it, because a file may hold resources of any kind.
-    #[error("the resource is no {expected}, which this file is for")]
+    #[error("the resource is not of type {expected}, which this file must contain")]
     OtherKind { expected: &'static str },
-    #[error("a resource of this kind is no patient record")]
+    #[error("a resource of this kind is not a patient record")]
     NotARecord,
-    #[error("the resource has not the shape of FHIR R4 at column {column}")]
+    #[error("the resource does not follow FHIR R4 at column {column}")]
     Shape { column: usize },
     #[error("{field} is missing")]
     Missing { field: &'static str },
@@ -36,7 +36,7 @@ pub enum Fault {
     BadTime { field: &'static str },
     #[error("{field} refers to something that is neither in these files nor in the cluster")]
     UnknownReference { field: &'static str },
-    #[error("the status is not one that is imported")]
+    #[error("the import does not recognise this status")]
     Status,
     #[error("the document has {bytes} bytes, {max} are allowed")]
     DocumentTooLarge { bytes: usize, max: usize },
@@ -46,19 +46,19 @@ pub enum Fault {
     ConsentUnclear,
     #[error("the source marks it as entered in error: it was not imported")]
     EnteredInError,
-    #[error("this is no CPF, so it was set aside")]
+    #[error("this is not a valid CPF, so the import left this value out")]
     BadCpf,
-    #[error("this is no telephone number, so it was set aside")]
+    #[error("this is not a valid telephone number, so the import left this value out")]
     BadPhone,
-    #[error("this is no complete birth date, so it was set aside")]
+    #[error("this is not a complete birth date, so the import left this value out")]
     BadBirthDate,
-    #[error("this is no e-mail address, so it was set aside")]
+    #[error("this is not a valid e-mail address, so the import left this value out")]
     BadEmail,
     #[error("several patients have this CPF, so it identifies nobody and was set aside")]
     SharedCpf,
-    #[error("this is no date, so the item went in without one")]
+    #[error("this is not a date, so the item was imported without one")]
     BadDate,
-    #[error("the image has no date of a camera, so it has the date of its file")]
+    #[error("the image has no capture date, so the import used the date of the file")]
     NoCameraDate,
     #[error("the column has dates with the day first and dates with the month first")]
     MixedDates,
@@ -78,13 +78,13 @@ pub enum Fault {
     SecondHeader,
     #[error("the file cannot be read")]
     Unreadable,
-    #[error("the file is empty, as a failed export leaves it")]
+    #[error("the file is empty; the export may have failed")]
     Empty,
     #[error("the format of the file is not known")]
     UnknownFormat,
     #[error("the file is a database or its dump")]
     DatabaseDump,
-    #[error("images of this format are not taken")]
+    #[error("images of this format are not supported")]
     ImageFormat,
     #[error("the file is damaged or incomplete")]
     Damaged,
@@ -94,7 +94,7 @@ pub enum Fault {
     TooLarge,
     #[error("the path leads out of the folder or the archive")]
     Outside,
-    #[error("the file is not there, is no plain file, or cannot be read")]
+    #[error("the file is not there, is not a plain file, or cannot be read")]
     NoFile,
     #[error("the file does not have the size or the SHA-256 of the row")]
     OtherFile,
@@ -106,17 +106,17 @@ pub enum Fault {
     SecondView,
     #[error("no folder, file name or table says whose file this is")]
     NoOwner,
-    #[error("the spreadsheet is an XLSB or XML file, a web page, or a damaged XLS or ODS file")]
+    #[error("the spreadsheet is an XLSB or XML file, an HTML file, or a damaged XLS or ODS file")]
     SpreadsheetFormat,
     #[error("archives of this format are not unpacked")]
     ArchiveFormat,
-    #[error("held back: the patient it belongs to was not imported, or may be another person than the network has")]
+    #[error("held back: its patient was not imported, or may not be the person registered in the cluster")]
     OfHeldPatient,
-    #[error("held back: the files have no good line for the patient, and the id alone does not say who it is")]
+    #[error("held back: the files have no valid row for the patient, and the id alone does not identify them")]
     PatientNotListed,
-    #[error("held back: several patients fit, or only a name says who it is")]
+    #[error("held back: several patients match, or only a name identifies the patient")]
     AmbiguousPatient,
-    #[error("held back: the name, the birth date, the CPF or the telephone here is not that of the patient whom the number, the name or the folder means")]
+    #[error("held back: the name, birth date, CPF or telephone differs from that of the patient identified by the number, name or folder")]
     OtherPatient,
     #[error("nothing says which unit this belongs to")]
     NoUnit,
@@ -124,45 +124,45 @@ pub enum Fault {
     Overlap,
     #[error("this was changed in Plantão, and the source has another version; the one in Plantão stays")]
     ChangedByStaff,
-    #[error("the source has withdrawn or limited this consent, but in the network it is still valid")]
+    #[error("the source has withdrawn or limited this consent, but in the cluster it is still valid")]
     ConsentStaysValid,
     #[error("the patient has a consent that is refused, withdrawn, limited or not understood, and none that covers this image")]
     ImagesRefused,
-    #[error("the network's format level is too low for this")]
+    #[error("the cluster's format level is too low for this")]
     OldNetwork,
     #[error("this identity may not write that in this unit")]
     Denied,
     #[error("the line says that this registration was merged into another one, which was not imported with it")]
     MergedIntoMissing,
-    #[error("the line says that two registrations are one person; the network had both already, apart, and kept them so")]
+    #[error("the line says that two registrations are one person, but both already existed in the cluster and were not merged")]
     KeptApart,
-    #[error("the network has no unit of this name")]
+    #[error("the cluster has no unit of this name")]
     UnknownUnit,
-    #[error("the network has no unit of this name, so the row went to the chosen unit")]
+    #[error("the cluster has no unit of this name, so the row went to the chosen unit")]
     OtherUnit,
-    #[error("the network lacks this professional or room, and this identity may not register one")]
+    #[error("the cluster lacks this professional or room, and this identity may not register one")]
     MayNotRegisterPlaces,
-    #[error("the network has this id for another patient, so the item went in under an id of its own")]
+    #[error("the cluster has this id for another patient, so the item was imported under an id of its own")]
     IdTaken,
     #[error("the source has withdrawn this consent: nothing was granted")]
     ConsentWithdrawn,
-    #[error("the source has this consent as valid, but the network has revoked it, and no import takes a revocation back")]
+    #[error("the source has this consent as valid, but the cluster has revoked it, and no import takes a revocation back")]
     ConsentStaysRevoked,
     #[error("the booking does not end after its start, or lasts more than 24 hours")]
     BadLength,
     #[error("the patient has another booking at this time")]
     PatientOverlap,
-    #[error("a booking or a block that is not of this source holds the professional or the room")]
+    #[error("the professional or the room is taken by a booking or blocked time that did not come from this source")]
     SlotTaken,
-    #[error("the row has no patient, so it is a block; it is over, or beyond the next 300 of its professional, and was left out")]
+    #[error("the row has no patient, so it counts as blocked time; it was skipped because it is past, or beyond the professional's next 300 blocks")]
     BlockLeftOut,
-    #[error("the network has another file under this id; a file is never replaced")]
+    #[error("the cluster has another file under this id; a file is never replaced")]
     FileDiffers,
     #[error("a decision names this patient, but the files have none with this id or on this line")]
     NobodyToDecide,
-    #[error("this yes has no date, so no consent was granted")]
+    #[error("the patient's authorization has no date, so no consent was granted")]
     ConsentUndated,
-    #[error("the duration is no whole number of minutes from 5 on, and no time such as 1h30")]
+    #[error("the duration is neither a whole number of minutes, at least 5, nor a time such as 1h30")]
     BadDuration,
     #[error("the chart has a record with this number, and with another date and another text; that record stays")]
     OtherRecord,
@@ -170,25 +170,25 @@ pub enum Fault {
     SeveralPatients,
     #[error("this row replaced the whole text of the record with its number; the old text is an earlier version")]
     Rewritten,
-    #[error("held back: this number has named several people, and the files do not say which one it means")]
+    #[error("held back: this patient number has belonged to several people, and the files do not say which one it means")]
     SharedNumber,
     #[error("this may be an allergy; the chart shows it as a question until somebody decides")]
     PossibleAllergy,
     #[error("a cell of this row has a note; the chart shows it as a question until somebody decides")]
     CellNote,
-    #[error("the row has text that is struck through, so it waits")]
+    #[error("the row has text that is struck through, so the import holds the row back")]
     StruckThrough,
-    #[error("two columns could have one meaning, and they differ in this row, so it waits")]
+    #[error("two columns seem to hold the same field but differ in this row, so the import holds the row back")]
     RivalColumns,
-    #[error("the booking may be cancelled, so it waits")]
+    #[error("the booking may be cancelled, so the import holds the row back")]
     MayBeCancelled,
-    #[error("the status says that the patient came or missed, but the day is still to come")]
+    #[error("the status says that the patient came or missed the booking, but its date is in the future")]
     FutureStatus,
-    #[error("the source marks the patient as deleted or dead, so the row waits")]
+    #[error("the source marks the patient as deleted or dead, so the import holds the row back")]
     MarkedPatient,
     #[error("this column has marks, statuses, times or occasional dates, and may mean an allergy, a cancellation or a death")]
     DoubtfulColumn,
-    #[error("the name or the values of this table contradict what its titles make of it")]
+    #[error("the name or the values of this table do not fit the kind of table that its column titles suggest")]
     DoubtfulKind,
     #[error("with this meaning, the column would make most rows dead or cancelled")]
     MostlyEnded,
@@ -196,25 +196,25 @@ pub enum Fault {
     FormerMeaning,
     #[error("the workbook has notes or struck-through text that cannot be read in this format")]
     MarksUnread,
-    #[error("the file is older than one that this source has brought before, so nothing was imported")]
+    #[error("the file is older than one already imported from this source, so nothing was imported")]
     OlderExport,
-    #[error("the source has brought this coming booking before, and the export lacks it now")]
+    #[error("this future booking was imported from the source before, but is missing from this export")]
     Vanished,
-    #[error("this table has stopped coming, although other files of the source are new")]
+    #[error("this table is no longer being exported, although other files of the source are new")]
     TableStopped,
     #[error("the chart has another note of this source at the same time, so this one may correct it")]
     SecondNote,
-    #[error("the series has a second rule, changes from one day on, or is too long, so some of its days may be missing or wrong")]
+    #[error("the recurring event has a second rule, changes partway, or is too long, so some of its bookings may be missing or wrong")]
     SeriesInPart,
-    #[error("the last row has no line end, as it used to have, so the export may have broken off in it")]
+    #[error("the last row lacks the line break that earlier exports had, so the file may be truncated")]
     OpenLine,
-    #[error("the other history has withdrawn this record or file, but this network still shows it")]
+    #[error("the other timeline has withdrawn this record or file, but this cluster still shows it")]
     WithdrawnElsewhere,
-    #[error("the other history has erased this patient, but this network still shows them")]
+    #[error("the other timeline has erased this patient, but this cluster still shows them")]
     ErasedElsewhere,
-    #[error("the other history has undone this import, but this network still shows what it brought")]
+    #[error("the other timeline has undone this import, but this cluster still shows what it brought")]
     UndoneElsewhere,
-    #[error("this network has withdrawn this record or file, but the other history shows it; it stays withdrawn")]
+    #[error("this cluster has withdrawn this record or file, but the other timeline shows it; it stays withdrawn")]
     WithdrawnHere,
 }
 
@@ -265,7 +265,7 @@ impl Fault {
     #[rustfmt::skip]
     const fn entry(&self) -> (u32, &'static str) {
         match self {
-            Self::TooLong => (9201, "write one resource a line; what is larger belongs into an attachment"),
+            Self::TooLong => (9201, "write one resource per line, and put larger content into an attachment"),
             Self::NotUtf8 { .. } => (9202, "export the file as UTF-8"),
             Self::Truncated => (9203, "copy or export the file again: its end is missing"),
             Self::NotJson { .. } => (9204, "export the file again, or correct it at this place"),
@@ -278,12 +278,12 @@ impl Fault {
             Self::Control { .. } => (9211, "remove the character at the source"),
             Self::BadTime { .. } => (9212, "write it as 24/11/2026 14:45, or as 2026-11-24T14:45:00-03:00"),
             Self::UnknownReference { .. } => (9213, "import the file that it is in too, or correct the reference"),
-            Self::Status => (9214, "say what it means under statuses in the file of --columns, or write booked, confirmed, arrived, fulfilled, cancelled or noshow"),
+            Self::Status => (9214, "map it under statuses in the --columns file, or write booked, confirmed, arrived, fulfilled, cancelled or noshow"),
             Self::DocumentTooLarge { .. } => (9215, "split the document, or keep its attachment apart"),
-            Self::ConsentRefused => (9075, "enter by hand what it allows; if the network has a consent that it takes back: plantao consent revoke"),
+            Self::ConsentRefused => (9075, "enter by hand what it allows; if the cluster has a consent that it takes back: plantao consent revoke"),
             Self::ConsentUnclear => (9216, "read it, and enter by hand what it allows: plantao consent grant"),
             Self::EnteredInError => (9076, "if an earlier import brought it, import with --update, which withdraws it"),
-            Self::BadCpf => (9220, "correct it in the source and import with --update, or correct it on the page"),
+            Self::BadCpf => (9220, "correct it in the source and import with --update, or correct it in the web app"),
             Self::BadPhone => (9221, "write the area code and the number, and import with --update"),
             Self::BadBirthDate => (9222, "write it as 25/01/1981, and import with --update"),
             Self::BadEmail => (9223, "correct it, and import with --update"),
@@ -295,7 +295,7 @@ impl Fault {
             Self::ExtraValues => (9232, "put a value that contains the separator into double quotes, and delete all columns after the first 1,024"),
             Self::UnknownTable => (9233, "give the columns titles such as Nome, Data and Hora, or match them with --columns"),
             Self::CellError => (9234, "open the workbook, correct the cell, and save it again"),
-            Self::MonthFirst => (9235, "write them with the day first, or put dates = \"month\" into the file of --columns"),
+            Self::MonthFirst => (9235, "write them with the day first, or put dates = \"month\" into the --columns file"),
             Self::HiddenSheet => (9236, "unhide it to import it, or delete it"),
             Self::SecondHeader => (9237, "put each table into a file or a sheet of its own"),
             Self::Unreadable => (9240, "check that it exists, and its permissions"),
@@ -308,19 +308,19 @@ impl Fault {
             Self::TooLarge => (9247, "split it: an image may have 2 GiB, an archive 65,535 entries, an XLS file 64 MiB, and a path 32 folders"),
             Self::Outside => (9248, "put the file into the folder, and use a path relative to it"),
             Self::NoFile => (9249, "copy the file to where the row says, and import again"),
-            Self::OtherFile => (9250, "copy the file again: it is not the one of the row"),
+            Self::OtherFile => (9250, "copy the file again: it is not the one that the row describes"),
             Self::Changed => (9251, "wait until the export has finished, and import again"),
             Self::NoClinicalData => (9252, "nothing"),
             Self::SecondView => (9253, "nothing"),
             Self::NoOwner => (9254, "put it into a folder with the patient's number, CPF or name, or list it in a table of files"),
             Self::SpreadsheetFormat => (9255, "open it in Excel or LibreOffice, and save it as XLSX or CSV"),
             Self::ArchiveFormat => (9256, "unpack it, and import the folder"),
-            Self::OfHeldPatient => (9072, "settle the patient's line first, then import again"),
+            Self::OfHeldPatient => (9072, "resolve the problem in the patient's row first, then import again"),
             Self::PatientNotListed => (9073, "export the patient too, or correct their line, then import again"),
             Self::AmbiguousPatient => (9260, "add the patient's number, CPF or birth date, or import it together with the table of patients"),
             Self::OtherPatient => (9261, "correct the number, move the file to the right patient, or decide with --same-person or --other-person"),
             Self::NoUnit => (9262, "name the unit with --unit"),
-            Self::Overlap => (9263, "correct the time, or import it as an encaixe with --encaixe"),
+            Self::Overlap => (9263, "correct the time, or import it as an overbooking with --encaixe"),
             Self::ChangedByStaff => (9264, "compare the two, and correct by hand what is wrong"),
             Self::ConsentStaysValid => (9265, "use plantao consent revoke; --update revokes it too, unless the refusal has no date"),
             Self::ImagesRefused => (9266, "leave the image out, or grant a new consent for clinical images and import again"),
@@ -335,28 +335,28 @@ impl Fault {
             Self::ConsentStaysRevoked => (9275, "ask the patient, and grant a new consent if they agree"),
             Self::BadLength => (9276, "correct its start or its end"),
             Self::PatientOverlap => (9277, "correct the time, or join the two bookings into one"),
-            Self::SlotTaken => (9278, "move one of the two, or make an encaixe on the page"),
+            Self::SlotTaken => (9278, "move one of the two, or overbook (an encaixe) in the web app"),
             Self::BlockLeftOut => (9279, "nothing; a later import brings the blocks that are near then"),
             Self::FileDiffers => (9280, "give the new file another id or date, and withdraw the old one if it is wrong"),
             Self::NobodyToDecide => (9281, "copy the key from the report, and import the same paths as then"),
             Self::ConsentUndated => (9285, "write its date into a column Data da autorização and import again, or use plantao consent grant"),
             Self::BadDuration => (9286, "write it as 90, or as 1h30"),
             Self::OtherRecord => (9287, "if this is another record, import both tables together; if it is a correction, make it by hand"),
-            Self::SeveralPatients => (9288, "book the others by hand, as encaixes"),
+            Self::SeveralPatients => (9288, "book the others by hand, as overbookings (encaixes)"),
             Self::Rewritten => (9289, "if these are two records, undo the import, and import both tables together"),
             Self::SharedNumber => (9290, "import it together with the table of patients"),
-            Self::PossibleAllergy => (9320, "give the column the meaning allergies or keep with --columns, or let a clinician decide in the chart"),
-            Self::CellNote => (9321, "put notes = \"import\" or notes = \"ignore\" into the file of --columns"),
-            Self::StruckThrough => (9322, "put struck = \"import\" or struck = \"ignore\" into the file of --columns"),
-            Self::RivalColumns => (9323, "give one of the two the meaning keep with --columns; if a cell names another patient than the number, give its column the meaning name"),
-            Self::MayBeCancelled => (9324, "give the column the meaning cancellation or keep with --columns; in a calendar, end the title with its status"),
+            Self::PossibleAllergy => (9320, "in the --columns file, set the column to allergies or keep; or let a clinician decide in the chart"),
+            Self::CellNote => (9321, "put notes = \"import\" or notes = \"ignore\" into the --columns file"),
+            Self::StruckThrough => (9322, "put struck = \"import\" or struck = \"ignore\" into the --columns file"),
+            Self::RivalColumns => (9323, "in the --columns file, set one of the two to keep; if a cell names another patient than the number does, set its column to name"),
+            Self::MayBeCancelled => (9324, "in the --columns file, set the column to cancellation or keep; in a calendar, end the title with its status"),
             Self::FutureStatus => (9325, "correct the date or the status, or say what the status means with --columns"),
-            Self::MarkedPatient => (9326, "give the column the meaning death, keep or administrative with --columns, which imports these patients"),
-            Self::DoubtfulColumn => (9338, "give the column its meaning, or keep, with --columns; add --update if its rows have gone in"),
-            Self::DoubtfulKind => (9339, "say what its rows are with kind in the file of --columns"),
+            Self::MarkedPatient => (9326, "in the --columns file, set the column to death, keep or administrative; each of them imports these patients"),
+            Self::DoubtfulColumn => (9338, "in the --columns file, set the column to its meaning or to keep; add --update if its rows are already imported"),
+            Self::DoubtfulKind => (9339, "set kind for this table in the --columns file"),
             Self::MostlyEnded => (9340, "if yes means alive or active, choose keep or status; otherwise put the rows with yes into a file of their own"),
             Self::FormerMeaning => (9341, "undo that import with `plantao import undo`, and import again; if staff have corrected the charts, add --trust-export"),
-            Self::MarksUnread => (9327, "save it as XLSX, or put notes = \"ignore\" and struck = \"import\" into the file of --columns"),
+            Self::MarksUnread => (9327, "save it as XLSX, or put notes = \"ignore\" and struck = \"import\" into the --columns file"),
             Self::OlderExport => (9328, "export again; if the older state is the right one, repeat with --trust-export"),
             Self::Vanished => (9329, "cancel all such bookings with --missing cancel, or leave them with --missing keep"),
             Self::TableStopped => (9330, "repair the export; if the table has ended for good, repeat once with --trust-export"),

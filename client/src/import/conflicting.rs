@@ -54,7 +54,7 @@ impl ConflictReport {
             Ok(_) => {
                 self.accepted += 1;
                 let why = "the booking was accepted, though it overlaps another";
-                let help = "stop booking and look at the digests of the nodes: a promise is broken";
+                let help = "stop booking and compare the nodes with `plantao digest`: the cluster must never accept an overlap";
                 self.issue(Issue::new(file, line, IssueKind::Failed, why, help));
             }
             Err(Error::Refused(refusal)) if refusal.code == CODE_SLOT_TAKEN && refusal.held.is_some() => {

@@ -353,13 +353,13 @@ impl<'a> Ledger<'a> {
                 Issue { code: error.code(), ..issue }
             }
             Trouble::Different(fields) => {
-                let why = "the network has other content under this id; nothing was replaced";
+                let why = "the cluster has other content under this id; nothing was replaced";
                 let help = "compare the two; if the source is right, import with --update";
                 Issue { code: Some(9074), fields, ..Issue::new(file, line, IssueKind::Different, why, help) }
             }
             Trouble::Unproven { fields, patient, .. } => {
-                let why = "held back with all that refers to it: the network has a patient with this id or CPF who may be \
-                           another person";
+                let why = "the patient and all their data were held back: an existing patient has this id or CPF, but may \
+                           be another person";
                 let help = "decide with --same-person or --other-person; give another program a name with --source";
                 let issue = Issue::new(file, line, IssueKind::HeldBack, why, help);
                 let other = Some(patient.patient_id.to_string());

@@ -142,10 +142,10 @@ pub enum ImportError {
         known: Vec<String>,
     },
     /// [`ImportOptions::allows_encaixes`] needs a right that this identity lacks.
-    #[error("this identity has no right to an encaixe")]
+    #[error("this identity may not overbook (encaixe)")]
     NoRightToEncaixe,
     /// A dry run needs newer nodes. An update, an *encaixe* and a regular source also need format level 5.
-    #[error("the network is too old for this option")]
+    #[error("the cluster must be upgraded for this option")]
     OldNetwork,
 }
 

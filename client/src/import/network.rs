@@ -228,7 +228,7 @@ impl Network {
             findings.extend(self.compare_at_any_node(items).await?);
         }
         if findings.len() != queries.len() {
-            return Err(Error::Protocol("another number of findings than items"));
+            return Err(Error::Protocol("the answer does not have one result for each item"));
         }
         // Nothing says which of two histories has the newer version, so the one here stays.
         findings.iter_mut().for_each(|finding| finding.is_changed_by_staff |= self.is_own_extract && finding.exists);
@@ -376,7 +376,7 @@ pub(super) fn shown(id: &[u8]) -> String {
 }
 
 pub(super) fn id_from(wire: &[u8]) -> Result<Id, Error> {
-    Id::from_wire(wire).map_err(|_| Error::Protocol("an id of another length"))
+    Id::from_wire(wire).map_err(|_| Error::Protocol("an id has the wrong length"))
 }
 
 /// Runs `width` of the jobs at a time. The results keep the order of the jobs.

@@ -31,7 +31,7 @@ pub enum ImageFault {
     Digest,
     #[error("kind is not 1 to 64 letters and digits")]
     Kind,
-    #[error("the file is not there, is no plain file, or cannot be read")]
+    #[error("the file is not there, is not a plain file, or cannot be read")]
     NoFile,
     #[error("the file has {found} bytes, the row says {said}")]
     OtherSize { found: u64, said: u64 },
@@ -58,7 +58,9 @@ impl ImageFault {
             Self::Digest => "write what sha256sum prints",
             Self::Kind => "write a word such as before, after or exam",
             Self::NoFile => "copy the file to where the row says, and import again",
-            Self::OtherSize { .. } | Self::OtherDigest => "copy the file again: it is not the one of the row",
+            Self::OtherSize { .. } | Self::OtherDigest => {
+                "copy the file again: it is not the one that the row describes"
+            }
             Self::Refused => {
                 "leave the image out, or grant a new consent for clinical images and name it in consent_id"
             }

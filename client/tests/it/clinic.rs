@@ -109,7 +109,7 @@ impl Clinic {
             Trouble::None | Trouble::LostAnswer => {}
             Trouble::NotDone | Trouble::Sealed => {
                 let mut status = match trouble {
-                    Trouble::Sealed => Status::failed_precondition("this node is sealed"),
+                    Trouble::Sealed => Status::failed_precondition("this node lacks the root key"),
                     _ => Status::unavailable("no leader"),
                 };
                 status.metadata_mut().insert(OUTCOME_KEY, NOT_DONE.parse().unwrap());

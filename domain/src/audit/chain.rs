@@ -18,7 +18,7 @@ pub fn entry_digest(entry: &AuditEntry) -> [u8; 32] {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ChainFault {
     /// An entry is missing, or there is one too many.
-    #[error("entry {expected} of the trail is missing: {found} stands in its place")]
+    #[error("entry {expected} of the audit trail is missing: {found} stands in its place")]
     Sequence {
         /// What should come.
         expected: u64,
@@ -26,7 +26,7 @@ pub enum ChainFault {
         found: u64,
     },
     /// The entry before was changed, or this one.
-    #[error("entry {sequence} of the trail does not follow from the one before")]
+    #[error("entry {sequence} of the audit trail does not follow from the one before")]
     Broken {
         /// Which.
         sequence: u64,

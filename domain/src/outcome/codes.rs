@@ -96,44 +96,46 @@ impl Rejection {
     pub const fn help(&self) -> &'static str {
         match self {
             Self::Denied => "use an identity whose role has this right, or ask a manager",
-            Self::Expired => "look whether it was done, then send it again as a new request",
+            Self::Expired => "check whether it was done, then send it again as a new request",
             Self::RequestIdReused => "make a new request id for each new request",
             Self::LifetimeTooLong => "set the time limit to at most ten minutes from now, and check the clock",
             Self::Unknown { .. } => "check the id, or register it first",
             Self::Exists { .. } => "use a new id, or amend the existing one",
             Self::StaleVersion { .. } => "read it again and repeat the change on the new version",
-            Self::SlotTaken { .. } => "choose another time, or book an encaixe with a reason",
+            Self::SlotTaken { .. } => "choose another time, or overbook (an encaixe) with a reason",
             Self::BatchBroken => "correct the other write, and send this one again",
             Self::EmptyInterval => "give an end later than the start",
             Self::IntervalTooLong => "book it in parts of at most 24 hours",
             Self::TimeOutOfRange => "check the year",
             Self::ReasonMissing => "say why",
-            Self::NotAStep { .. } => "look at the appointment as it is now",
+            Self::NotAStep { .. } => "check the appointment as it is now",
             Self::WrongUnit => "choose a room of the same unit",
             Self::Duplicate { .. } => "use the registered patient",
             Self::Revoked => "ask for a new consent",
-            Self::Invalid { .. } => "see the bounds in the documentation of the field",
-            Self::WrongClusterState => "look at the state of the cluster with `plantao status`",
+            Self::Invalid { .. } => "see the allowed values in the documentation of the field",
+            Self::WrongClusterState => "check the state of the cluster with `plantao status`",
             Self::TokenRefused => "make a new token with `plantao token create`",
             Self::NotCovered => "register the patient's consent to clinical images, and name that one",
             Self::FileWithdrawn => "if that was a mistake, bring it back with `plantao file restore`",
             Self::PartOfChart => "withdraw it with a reason: `plantao file withdraw`",
             Self::RemovedForGood => "store the file again",
-            Self::UploadClosed => "look whether the image is there; if not, begin a new upload",
+            Self::UploadClosed => "check whether the image is there; if not, begin a new upload",
             Self::LeaseOver => "renew the upload and commit again, or begin a new one",
             Self::ManifestIncomplete { .. } => "send the missing part, then commit again",
             Self::TooFewSites { .. } => "wait for a node on another site, then commit again",
             Self::NoSecondSite => "start a node on another site, or add one with `plantao member add`, then try again",
-            Self::StoreRefused => "make a new chunk directory on that node; an old one never comes back",
+            Self::StoreRefused => "create a new chunk directory on that node; an old one cannot be registered again",
             Self::ReceiptRefused => "let that node verify its chunks again, and send the new receipt",
             Self::TooManyUploads => "send it again when other uploads have ended",
             Self::StillInUse => "send it again when the patient's open uploads have ended",
             Self::Drained { .. } => "choose another node, or let it lead again with `plantao node undrain`",
-            Self::TooFarAhead => "choose a time to come: a pause lasts 24 hours at most, a schedule 30 days",
+            Self::TooFarAhead => {
+                "choose a future time: a pause lasts at most 24 hours, and a switchover can be scheduled up to 30 days ahead"
+            }
             Self::AlreadyScheduled => "cancel the other one first with `plantao switchover cancel`",
             Self::Keyless { .. } => "choose a unit's node; the off-site node leads when no other can",
             Self::TooFewVoters { .. } => "promote another node first, or allow fewer voters than three explicitly",
-            Self::NodeRemoved => "let the machine join anew, under a fresh number",
+            Self::NodeRemoved => "let the server join again as a new node",
             Self::NothingStaged => "stage a change first, then look at it and apply it",
             Self::ReplacementUnderWay => "wait until it has caught up, or remove it before you plan another",
             Self::CertificateEnded => "issue a new certificate; for a node, use `plantao member replace`",
@@ -141,32 +143,34 @@ impl Rejection {
             Self::NotOnePerson => "check who they are, and first correct a wrong CPF or undo the other merge",
             Self::Retired { .. } => "choose another one, or ask a manager to put it back into use",
             Self::StillBooked { .. } => "move or cancel those bookings first",
-            Self::OtherProposal => "look at the person again, and answer what waits now",
+            Self::OtherProposal => "open the person again, and answer the current proposal",
             Self::SignInRefused => {
                 "check what you typed and, with a code, the phone's clock; after ten failures, wait 15 minutes or ask a manager"
             }
             Self::NeedsSecondPerson => "ask another manager, the data protection officer or an operator",
             Self::NeedsApproval => "a manager or a clinician applies or discards it: `plantao pending`",
-            Self::Delivered => "ask what became of it: `plantao outbox result`",
-            Self::PendingChanged => "look at the list again: `plantao pending`",
-            Self::PatientWithdrawn => "search for the patient again, or register them anew",
+            Self::Delivered => "check its result: `plantao outbox result`",
+            Self::PendingChanged => "check the list again: `plantao pending`",
+            Self::PatientWithdrawn => "search for the patient again, or register them again",
             Self::ImportClosed => "start the import again; `plantao import list` shows those that were undone",
             Self::Superseded => "run the import again: it then writes under a new id",
-            Self::PatientErased => "if the data protection officer confirms the erasure, register the person anew",
+            Self::PatientErased => "if the data protection officer confirms the erasure, register the person again",
             Self::StillKept { .. } => {
-                "wait for the end of the term; a patient's request shortens it only if there is no chart"
+                "wait for the end of the retention period; a patient's request shortens it only if there is no chart"
             }
             Self::OnHold { .. } => "leave the patient out, or have two people lift the hold",
             Self::AlreadyRequested { .. } => "leave the patient out, or cancel the other erasure",
             Self::HasPendingItem { .. } => "resolve it first: `plantao pending`",
             Self::TooManyErasures => "wait until one of them has ended, or cancel one",
-            Self::NeedsOwnSession => "sign in on the page with your own login, and do it there",
+            Self::NeedsOwnSession => "sign in to the web app with your own login, and do it there",
             Self::FirstPersonLeft => "reset the invited person to get a new link, or cancel the rotation and ask again",
-            Self::NotThisStep => "look at the current state again",
-            Self::IncidentIncomplete => "set the scope, and record both notices or the decision against them",
+            Self::NotThisStep => "check the current state again",
+            Self::IncidentIncomplete => {
+                "record who was affected, and either both notifications or the decision not to notify"
+            }
             Self::NoBasis => "record one first: `plantao privacy residency basis --help`",
             Self::NoClinician => "name somebody who has the role of a clinician",
-            Self::StillWaiting => "wait: the network takes this step by itself",
+            Self::StillWaiting => "wait: the cluster takes this step by itself",
             Self::RotationUnderWay => "continue it with `plantao keys rotate`, or stop it with `plantao keys cancel`",
             Self::OtherUnits => "remove lost nodes with `plantao member remove`, and start again",
             Self::StillAMember => "first run `plantao member remove` or `plantao backup forget`",
@@ -176,14 +180,15 @@ impl Rejection {
             Self::AccountExpired => "run `plantao computer renew`, and install the new script on the computer",
             Self::ComputerRemoved => "bring it back with `plantao computer undelete`, or choose another name",
             Self::TooManyComputers => "remove computers that are out of use; their names are free after 30 days",
-            Self::HandoverUnconfirmed => "ask again, and have a manager confirm it on the page Proteção",
+            Self::HandoverUnconfirmed => "ask again, and have a manager confirm it on the web app's Proteção page",
             Self::DrillUnderWay => "wait for its end: `plantao drill list`",
             Self::TooManyCopies => "remove those that are out of use from the list: `plantao backup forget`",
             Self::LevelTooLow { .. } => {
-                "end the upgrade once every node runs the new program: `plantao upgrade status`, then `plantao upgrade finalize`"
+                "finalize the upgrade once every node runs the new program: `plantao upgrade status`, then `plantao \
+                 upgrade finalize`"
             }
             Self::MemberTooOld { .. } => {
-                "upgrade and start that node, or remove it if it is gone for good; look with `plantao upgrade status`"
+                "upgrade and start that node, or remove it if it is gone for good; check with `plantao upgrade status`"
             }
             Self::ProgramTooOld { .. } => "install the version that the other nodes run, then join again",
         }

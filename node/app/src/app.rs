@@ -182,7 +182,7 @@ impl App {
                 OutboxFiles::new(core.data.outbox(), config.outbox.mirror.clone(), platform.storage.chunks()),
             ),
         });
-        requests.install_keys().context("the keys of the network cannot be read from the state")?;
+        requests.install_keys().context("the keys of the cluster cannot be read from the state")?;
         // Before any call is served, so that no desk misses what it entered. If this fails, the delivery tries again and says why.
         if !core.keyring.is_sealed() {
             let _ = requests.load_outbox().await;
@@ -328,7 +328,7 @@ impl App {
                 error = log.failed() => Stopped { reason: format!("the log failed: {error}") },
                 // An error means that the journal is gone with the node.
                 Ok(_) = journal.wait_for(|backlog| backlog.broken) => {
-                    Stopped { reason: "the journal of reads cannot be written".to_string() }
+                    Stopped { reason: "the read audit journal cannot be written".to_string() }
                 }
                 task = report.fatal() => Stopped { reason: format!("the background task {} failed", task.name()) },
             }
@@ -433,9 +433,11 @@ fn open_journal(config: &Config, core: &Core) -> anyhow::Result<Journal> {
         fresh_id: JournalId::from_bytes(random(&*core.entropy)),
         seal: Box::new(move |id| JournalSeal::new(seal, id)),
     })
-    .context("the journal of reads cannot be opened; set its directory aside to lose what it holds")?;
-    let known =
-        rows::journal_last(&*core.state, core.identity.node, journal.id()).context("the state cannot be read")?;
-    journal.continue_after(known).context("the journal of reads cannot be kept")?;
+    .context(
+        "the read audit journal cannot be opened; moving its directory away lets the node start, but loses its entries",
+    )?;
+    let known = rows::journal_last(&*core.state, core.identity.node, journal.id())
+        .context("the node's database cannot be read")?;
+    journal.continue_after(known).context("the read audit journal cannot be kept")?;
     Ok(journal)
 }

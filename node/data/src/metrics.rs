@@ -29,50 +29,50 @@ names! {
     RAFT_APPLIED = "plantao_raft_applied_index", gauge, Count, "Last log index applied.";
     RAFT_COMMITTED = "plantao_raft_committed_index", gauge, Count, "Last log index known to be committed.";
     RAFT_LAST = "plantao_raft_last_index", gauge, Count, "Last log index on this disk.";
-    RAFT_LEADER_CONTACT = "plantao_raft_leader_contact_seconds", gauge, Seconds, "Since a leader was heard, or since the start.";
-    STATE_ROWS = "plantao_state_rows", gauge, Count, "Rows of the state.";
-    JOURNAL_BACKLOG = "plantao_journal_backlog_entries", gauge, Count, "Read notes that wait for the log.";
-    KEYRING_UNSEALED = "plantao_keyring_unsealed", gauge, Count, "1 with the root key, 0 sealed.";
-    CLAIMS = "plantao_claims", gauge, Count, "Claims by `claim` and `state` (holds, fails, unknown, limit), as this node sees them.";
+    RAFT_LEADER_CONTACT = "plantao_raft_leader_contact_seconds", gauge, Seconds, "Time since this node last heard from a leader, or since it started.";
+    STATE_ROWS = "plantao_state_rows", gauge, Count, "Rows in this node's database.";
+    JOURNAL_BACKLOG = "plantao_journal_backlog_entries", gauge, Count, "Read audit entries that this node has not sent to the audit trail yet.";
+    KEYRING_UNSEALED = "plantao_keyring_unsealed", gauge, Count, "1 if this node has the root key, otherwise 0.";
+    CLAIMS = "plantao_claims", gauge, Count, "Protection claims, which the cluster verifies about itself, by `claim` and `state` (holds, fails, unknown, limit).";
     CLAIM_EVIDENCE_AGE = "plantao_claim_evidence_age_seconds", gauge, Seconds,
-        "Age of the oldest evidence among the claims of this `claim` that hold.";
-    PAGES_SILENT = "plantao_pages_silent", gauge, Count, "Web pages that have stopped calling this node.";
-    CERTIFICATE_LEFT = "plantao_certificate_left_seconds", gauge, Seconds, "Until this node's certificate expires.";
+        "Age of the oldest evidence for the protection claims that hold, by `claim`.";
+    PAGES_SILENT = "plantao_pages_silent", gauge, Count, "Web apps that have stopped contacting this node.";
+    CERTIFICATE_LEFT = "plantao_certificate_left_seconds", gauge, Seconds, "Time until this node's certificate expires.";
     CERTIFICATE_RENEWAL = "plantao_certificate_renewal_seconds", gauge, Seconds,
-        "Until it should be replaced, with a third of its life left; negative after that.";
+        "Time until this node's certificate is due for renewal, with a third of its lifetime left; negative when overdue.";
     CERTIFICATE_LIFE_LEFT = "plantao_certificate_life_left_ratio", gauge, Count,
-        "Share of its life that this node's certificate has left, from 1 to 0.";
-    CERTIFICATE_RELOAD_FAILED = "plantao_certificate_reload_failed", gauge, Count, "1 while the files cannot be used.";
-    LINKS_CUT = "plantao_links_cut", gauge, Count, "Directions between two nodes that are up in which nothing gets through.";
+        "Remaining share of the lifetime of this node's certificate, from 1 to 0.";
+    CERTIFICATE_RELOAD_FAILED = "plantao_certificate_reload_failed", gauge, Count, "1 while this node cannot use its certificate files.";
+    LINKS_CUT = "plantao_links_cut", gauge, Count, "Broken links between running nodes; each direction counts once.";
     TIME_AHEAD = "plantao_network_time_ahead_seconds", gauge, Seconds,
-        "How far the network's time is ahead of the clocks; 0 below a minute.";
-    DISK_FREE = "plantao_disk_free_bytes", gauge, Bytes, "Free bytes of the disk below data or chunks.";
-    DISK_SIZE = "plantao_disk_size_bytes", gauge, Bytes, "Size of that disk.";
-    REQUESTS = "plantao_requests_total", counter, Count, "Requests by plane and result.";
-    REQUEST_SECONDS = "plantao_request_seconds", summary, Seconds, "Time of unary requests by plane.";
+        "How far the cluster's time is ahead of the clocks; 0 below a minute.";
+    DISK_FREE = "plantao_disk_free_bytes", gauge, Bytes, "Free bytes on the disk that holds the data or the image chunks.";
+    DISK_SIZE = "plantao_disk_size_bytes", gauge, Bytes, "Size of the disk that holds the data or the image chunks.";
+    REQUESTS = "plantao_requests_total", counter, Count, "Requests by API (`plane`) and result.";
+    REQUEST_SECONDS = "plantao_request_seconds", summary, Seconds, "Latency of unary requests by API (`plane`).";
     CHUNKS_HELD = "plantao_chunks_held", gauge, Count, "Chunks of images on this disk.";
-    CHUNK_BYTES_HELD = "plantao_chunk_bytes_held", gauge, Bytes, "Bytes of their files.";
-    CHUNKS_BAD = "plantao_chunks_bad", gauge, Count, "Copies found bad on this disk since the start.";
+    CHUNK_BYTES_HELD = "plantao_chunk_bytes_held", gauge, Bytes, "Bytes of the image chunks on this disk.";
+    CHUNKS_BAD = "plantao_chunks_bad", gauge, Count, "Damaged chunks found on this disk since the node started.";
     IMAGE_UPLOADS = "plantao_image_uploads", gauge, Count, "Uploads that this node has under way.";
-    IMAGE_BYTES_IN = "plantao_image_received_bytes_total", counter, Bytes, "Bytes of images taken from programs.";
-    IMAGE_BYTES_OUT = "plantao_image_sent_bytes_total", counter, Bytes, "Bytes of images given to programs.";
+    IMAGE_BYTES_IN = "plantao_image_received_bytes_total", counter, Bytes, "Bytes of images received from clients.";
+    IMAGE_BYTES_OUT = "plantao_image_sent_bytes_total", counter, Bytes, "Bytes of images sent to clients.";
     IMAGES_COMMITTED = "plantao_images_committed_total", counter, Count, "Images committed through this node.";
-    CHUNKS_HEALED = "plantao_chunks_healed_total", counter, Count, "Copies of this disk that a read replaced.";
-    CHUNKS_HEDGED = "plantao_chunks_hedged_total", counter, Count, "Reads of a chunk that asked a further node.";
+    CHUNKS_HEALED = "plantao_chunks_healed_total", counter, Count, "Chunks on this disk that were repaired during a read.";
+    CHUNKS_HEDGED = "plantao_chunks_hedged_total", counter, Count, "Chunk reads that also asked another node.";
     COPIES_EXPECTED_BYTES = "plantao_image_copies_expected_bytes", gauge, Bytes,
-        "Bytes of chunks that committed images place on this node.";
+        "Bytes of image chunks that this node is assigned to store.";
     COPIES_BACKLOG = "plantao_image_copies_backlog_chunks", gauge, Count,
-        "Chunks that this node should hold and has no receipt for.";
-    COPIES_BACKLOG_BYTES = "plantao_image_copies_backlog_bytes", gauge, Bytes, "Bytes of these chunks.";
+        "Chunks that this node should store and has not confirmed yet.";
+    COPIES_BACKLOG_BYTES = "plantao_image_copies_backlog_bytes", gauge, Bytes, "Bytes of the chunks that this node should store and has not confirmed yet.";
     COPIES_BACKLOG_SECONDS = "plantao_image_copies_backlog_seconds", gauge, Seconds,
-        "How long the backlog takes over this node's links; NaN while nobody can tell.";
+        "Estimated time to fetch the missing chunks; NaN if there is no estimate.";
     COPIES_OLDEST_CHECK = "plantao_image_copies_oldest_check_seconds", gauge, Seconds,
-        "Since the oldest check of a copy on this node.";
+        "Longest time since any chunk on this node was verified.";
     COPIES_FETCHED = "plantao_image_copies_fetched_total", counter, Count, "Chunks fetched from other nodes.";
-    COPIES_FETCHED_BYTES = "plantao_image_copies_fetched_bytes_total", counter, Bytes, "Bytes of these chunks.";
+    COPIES_FETCHED_BYTES = "plantao_image_copies_fetched_bytes_total", counter, Bytes, "Bytes of the chunks that this node should store and has not confirmed yet.";
     COPIES_WITHOUT_SOURCE = "plantao_image_copies_without_source_chunks", gauge, Count,
-        "Chunks that this node should hold and that no node could give.";
-    COPIES_UNLINKED = "plantao_image_copies_unlinked_total", counter, Count, "Left-over chunks that were deleted.";
+        "Chunks that this node lacks and that no other node could supply.";
+    COPIES_UNLINKED = "plantao_image_copies_unlinked_total", counter, Count, "Unused chunks that were deleted.";
     TOMBSTONES = "plantao_image_tombstones", gauge, Count, "Chunks that wait to be deleted on some node.";
     ARCHIVE_STALLED = "plantao_archive_stalled", gauge, Count, "1 while the archive is paused or cannot be written.";
     ARCHIVE_BYTES = "plantao_archive_bytes", gauge, Bytes, "Bytes of this node's archive, without images.";
@@ -80,12 +80,12 @@ names! {
     OUTBOX_REQUESTS = "plantao_outbox_requests", gauge, Count, "Provisional changes that exist only on this node.";
     OUTBOX_FILES = "plantao_outbox_files", gauge, Count, "Images and documents that exist only on this node.";
     OUTBOX_FILE_BYTES = "plantao_outbox_file_bytes", gauge, Bytes, "Bytes of the files in the outbox.";
-    OUTBOX_OLDEST = "plantao_outbox_oldest_seconds", gauge, Seconds, "Age of the oldest request that waits; 0 without any.";
+    OUTBOX_OLDEST = "plantao_outbox_oldest_seconds", gauge, Seconds, "Age of the oldest request in the outbox; 0 if it is empty.";
     OUTBOX_MIRROR_FAILING = "plantao_outbox_mirror_failing", gauge, Count, "1 while the outbox's mirror cannot be written.";
     PENDING_ITEMS = "plantao_pending_items", gauge, Count, "Pending items of all units that wait for a person.";
     SOURCES_LATE = "plantao_sources_late", gauge, Count, "Sources of regular imports whose next export is overdue.";
     TASK_FAILURES = "plantao_task_failures_total", counter, Count, "Failures of background tasks, by task.";
-    UPTIME = "plantao_uptime_seconds", gauge, Seconds, "Since this process started.";
+    UPTIME = "plantao_uptime_seconds", gauge, Seconds, "Time since this process started.";
 }
 
 /// One finished request.

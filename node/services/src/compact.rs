@@ -57,7 +57,7 @@ impl Compactor {
         }
         let before = bytes_below(&self.directory);
         let has_room = free_bytes(&self.directory).is_some_and(|free| free > 2 * before);
-        anyhow::ensure!(has_room, "the disk has no room for a second copy of the rows");
+        anyhow::ensure!(has_room, "the disk has no room for a second copy of the database");
         self.state.rewrite(&|| self.may_work())?;
         info!(before, after = bytes_below(&self.directory), "the files of the rows were rewritten");
         Ok(())

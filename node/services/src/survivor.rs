@@ -97,10 +97,10 @@ pub enum Refusal {
         last: u64,
     },
     /// Another network or node was meant.
-    #[error("this is node {node} of the network {network}, and another was confirmed")]
+    #[error("this is node {node} of the cluster {network}, but you confirmed another name")]
     Other { node: u64, network: String },
     /// The order was given already.
-    #[error("this node was told so already, and stops")]
+    #[error("this node is already restarting for a quorum recovery")]
     UnderWay,
     /// The form of the request is wrong.
     #[error(transparent)]
@@ -123,10 +123,10 @@ impl Refusal {
     pub const fn help(&self) -> &'static str {
         match self {
             Self::Majority { .. } => {
-                "wait for a leader, or look why they elect none: `plantao status --stale`, `plantao doctor`"
+                "wait for a leader, or check why they elect none: `plantao status --stale`, `plantao doctor`"
             }
-            Self::Behind { .. } => "let that node go on instead",
-            Self::Other { .. } => "check which network and which node this is: `plantao status --stale`",
+            Self::Behind { .. } => "recover from that node instead",
+            Self::Other { .. } => "check which cluster and which node this is: `plantao status --stale`",
             Self::UnderWay => "follow it with `plantao status --stale`",
             Self::Request(error) => error.help(),
         }

@@ -52,7 +52,7 @@ pub enum Refusal {
     #[error("{0}")]
     Rules(Rejection),
     /// It is not known what it runs, and what cannot be asked cannot be relied on.
-    #[error("{name} (node {node}) does not answer, so it is not known what its program reads")]
+    #[error("{name} (node {node}) does not answer, so its version is unknown")]
     Silent { node: NodeId, name: String },
     /// It would stop at the first entry of the new level.
     #[error("{name} (node {node}) runs plantaod {version}, which reads up to format level {newest}, not {to}")]
@@ -88,7 +88,7 @@ impl Refusal {
             Self::Rules(rejection) => rejection.help(),
             Self::Silent { .. } => "start that node; if it is gone for good, remove it: `plantao member remove`",
             Self::TooOld { .. } => {
-                "install the new version there and restart it, and look that `upgrade.level_max` is not set"
+                "install the new version there and restart it, and check that `upgrade.level_max` is not set"
             }
             Self::Request(error) => error.help(),
         }

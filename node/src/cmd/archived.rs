@@ -64,9 +64,8 @@ impl ArchiveArguments {
         if let Some(until_ms) = sources.rotated_until_ms().filter(|_| self.at.is_none()) {
             let [from, until] = [sources.newest().until_ms, until_ms].map(|ms| format_rfc3339(ms).unwrap_or_default());
             let paper = sources.newest_paper();
-            sources.note_loss([format!(
-                "the changes from {from} to {until}, which need the newer paper passphrase: {paper}"
-            )]);
+            sources
+                .note_loss([format!("the changes from {from} to {until}, which need the newer recovery key: {paper}")]);
         }
         Ok(sources)
     }

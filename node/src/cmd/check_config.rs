@@ -73,8 +73,9 @@ impl Findings {
         let port = at.rsplit_once(':').map_or("7402", |(_, port)| port);
         if address::is_loopback(at) && !listen.ip().is_loopback() {
             found.faults.push(format!(
-                "node.peer_address: {at:?} leads every other computer to itself; give the name or the address at which the \
-                 others find this one. For a network on this computer alone, set listen.peer = \"127.0.0.1:{port}\" too"
+                "node.peer_address: {at:?} is a loopback address, which other servers cannot reach; give the name or the \
+                 address at which the others find this one. For a cluster on this server alone, set listen.peer = \
+                 \"127.0.0.1:{port}\" too"
             ));
         } else if address::is_example(at) {
             found
@@ -82,7 +83,7 @@ impl Findings {
                 .push(format!("node.peer_address: {at:?} is an example; give this node's own name or address"));
         } else if !resolves(at) {
             let text = format!(
-                "node.peer_address: this computer finds no address for {at:?}; correct the name or its entry in the DNS, or \
+                "node.peer_address: this server finds no address for {at:?}; correct the name or its entry in the DNS, or \
                  give a fixed address, as \"10.0.0.2:{port}\""
             );
             // A container has its name only while it runs.
@@ -91,7 +92,8 @@ impl Findings {
         }
         if listen.port() == 0 {
             found.warnings.push(format!(
-                "listen.peer: port 0 is another one at each start, and node.peer_address names {port}; write \"{}:{port}\"",
+                "listen.peer: port 0 picks a different port at each start, and node.peer_address names {port}; write \
+                 \"{}:{port}\"",
                 listen.ip()
             ));
         }

@@ -82,7 +82,7 @@ impl Console {
             if answer.is_none() && is_terminal && !ended {
                 continue;
             }
-            match answer.with_context(|| format!("an answer is needed, or the option {flag}"))?.parse() {
+            match answer.with_context(|| format!("answer the question, or use the option {flag}"))?.parse() {
                 Ok(value) => return Ok(value),
                 Err(why) if is_terminal && !ended => writeln!(std::io::stderr(), "  {}", self.translate(why))?,
                 Err(why) => bail!("{flag}: {why}"),

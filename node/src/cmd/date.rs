@@ -34,8 +34,9 @@ pub(super) fn question(now: i64, certificate_not_before: i64) -> anyhow::Result<
     let date = format_rfc3339(now.saturating_mul(1_000)).unwrap_or_else(|| now.to_string());
     let mut stderr = std::io::stderr().lock();
     let console = super::console::Console::current();
-    writeln!(stderr, "{}", console.translate(format!("the clock of this computer says {date}, but {why}.")))?;
-    let advice = "The network takes its time from here, and it never goes back: compare with `timedatectl`.";
+    writeln!(stderr, "{}", console.translate(format!("the clock of this server says {date}, but {why}.")))?;
+    let advice =
+        "The cluster takes its time from this clock, and cluster time never goes back: compare with `timedatectl`.";
     writeln!(stderr, "{}", console.translate(advice))?;
     if !std::io::stdin().is_terminal() {
         return Ok(());
@@ -45,7 +46,7 @@ pub(super) fn question(now: i64, certificate_not_before: i64) -> anyhow::Result<
     let mut answer = String::new();
     std::io::stdin().lock().read_line(&mut answer)?;
     let is_right = matches!(answer.trim().to_lowercase().as_str(), "y" | "yes" | "s" | "sim");
-    ensure!(is_right, "nothing was made: set the clock, then run init again");
+    ensure!(is_right, "nothing was created: set the clock, then run init again");
     Ok(())
 }
 

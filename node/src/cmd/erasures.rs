@@ -39,7 +39,7 @@ pub(super) fn describe(erasures: &Erasures, erased: u64, hidden: u64) -> std::io
     if hidden > 0 {
         writeln!(
             out,
-            "{hidden} patients are hidden, because an erasure list that this paper cannot verify names them"
+            "{hidden} patients are hidden, because they are on an erasure list that this recovery key cannot verify"
         )?;
     }
     writeln!(

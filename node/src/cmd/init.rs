@@ -29,7 +29,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 const BEGIN_TIME_MAX: Duration = Duration::from_secs(30);
-const NO_ROOT_SLOT: &str = "slots.root is not configured: the first node of a network holds the root key";
+const NO_ROOT_SLOT: &str = "slots.root is not configured: the first node of a cluster holds the root key";
 
 /// Makes the first node of a new network.
 #[derive(Debug, clap::Args)]
@@ -56,7 +56,7 @@ pub async fn run(arguments: &Init) -> anyhow::Result<()> {
     let identity = begin(&config, &arguments.cluster, &arguments.recovery_file, &platform).await?;
     writeln!(
         std::io::stdout().lock(),
-        "network {} ({}) created; this is node 1 ({})",
+        "cluster {} ({}) created; this is node 1 ({})",
         identity.cluster_name,
         identity.cluster,
         identity.name
@@ -76,7 +76,7 @@ pub async fn begin(
 ) -> anyhow::Result<NodeIdentity> {
     ensure!(
         !recovery_file.starts_with(&config.node.data_dir),
-        "the paper passphrase must not lie inside the data directory: write it to another medium, print it, delete it"
+        "the recovery key must not lie inside the data directory: write it to another medium, print it, delete it"
     );
     let phrase = RecoveryPhrase::generate(&*platform.entropy);
     begin_with(config, cluster, (&phrase, Some(recovery_file)), platform).await
@@ -125,7 +125,7 @@ pub(super) async fn begin_with(
     let (member, description) = first_node(config);
     core.consensus.initialize(BTreeMap::from([(1, member)])).await.context("the Raft group cannot begin")?;
     let deadline = Instant::now() + BEGIN_TIME_MAX;
-    core.consensus.wait_leader(deadline).await.context("the node did not become leader of itself")?;
+    core.consensus.wait_leader(deadline).await.context("the first node did not become leader")?;
     let command = Command::CreateCluster {
         cluster_id: identity.cluster,
         name: cluster.to_owned(),
@@ -139,10 +139,10 @@ pub(super) async fn begin_with(
     let actor = node_actor(&Identity::Node { cluster: cluster.parse()?, id: 1 });
     let envelope = node_envelope(identity.node, actor, command, clock.now(), entropy);
     let proposal = Bytes::from(codec::encode_envelope(&envelope));
-    let applied = core.forwarder.propose(proposal, deadline).await.context("the network was not created")?;
+    let applied = core.forwarder.propose(proposal, deadline).await.context("the cluster was not created")?;
     match codec::decode_outcome(&applied.outcome)? {
         Outcome::Confirmed { .. } => {}
-        other => bail!("the network was not created: {other:?}"),
+        other => bail!("the cluster was not created: {other:?}"),
     }
     core.stop().await;
     Ok(identity)
@@ -182,7 +182,7 @@ pub(super) fn write_phrase(path: &std::path::Path, phrase: &RecoveryPhrase) -> a
         .create_new(true)
         .mode(0o600)
         .open(path)
-        .with_context(|| format!("the paper passphrase cannot be written to {}", path.display()))?;
+        .with_context(|| format!("the recovery key cannot be written to {}", path.display()))?;
     writeln!(file, "{}", text.as_str())?;
-    file.sync_all().context("the paper passphrase cannot be made durable")
+    file.sync_all().context("the recovery key cannot be synced to disk")
 }

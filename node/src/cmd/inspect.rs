@@ -121,8 +121,7 @@ fn examine(config: &ConfigArguments) -> anyhow::Result<Report> {
         && log.ok
         && !survey.lost().ranges().is_empty()
     {
-        *log =
-            Check { part: "log".to_owned(), ok: false, found: format!("entries {} do not read back", survey.lost()) };
+        *log = Check { part: "log".to_owned(), ok: false, found: format!("entries {} are unreadable", survey.lost()) };
     }
 
     let snapshots = Snapshots::open(&data.snapshots(), seal.clone())
@@ -136,7 +135,7 @@ fn examine(config: &ConfigArguments) -> anyhow::Result<Report> {
         .context("the snapshots cannot be read");
     let (mut line, snapshots) = check("snapshot", snapshots);
     if let Some(count) = snapshots.as_ref().map(Snapshots::set_aside).filter(|count| *count > 0) {
-        let found = format!("{count} newer did not verify, set aside; left: {}", line.found);
+        let found = format!("{count} newer ones are damaged and were moved aside; remaining: {}", line.found);
         line = Check { ok: false, found, ..line };
     }
     checks.push(line);
@@ -173,18 +172,19 @@ fn examine(config: &ConfigArguments) -> anyhow::Result<Report> {
         fresh_id: JournalId::from_bytes(crate::entropy::random(&SystemEntropy)),
         seal: Box::new(move |id| JournalSeal::new(journal_seal, id)),
     });
-    let journal = journal.context("the journal of reads cannot be trusted").and_then(|journal| {
-        let notes = format!("{} notes written", journal.backlog().borrow().written);
+    let journal = journal.context("the read audit journal cannot be trusted").and_then(|journal| {
+        let notes = format!("{} reads recorded", journal.backlog().borrow().written);
         match journal.cut() {
             None => Ok(((), notes)),
             Some(cut) if cut.had_whole => anyhow::bail!(
-                "{notes}; {} bytes after note {} did not read back, whole notes among them, and were cut",
+                "{notes}; {} bytes after entry {} were unreadable, including complete entries, and were removed",
                 cut.bytes,
                 cut.after
             ),
-            Some(cut) => {
-                Ok(((), format!("{notes}; {} bytes at its end are no whole note, as a crash leaves them", cut.bytes)))
-            }
+            Some(cut) => Ok((
+                (),
+                format!("{notes}; {} bytes at its end are an incomplete entry, as a crash leaves them", cut.bytes),
+            )),
         }
     });
     checks.push(check("journal", journal).0);
@@ -210,7 +210,7 @@ fn print(report: &Report, output: Output) -> anyhow::Result<()> {
         writeln!(std::io::stdout(), "{}", serde_json::to_string_pretty(report)?)?;
         return Ok(());
     }
-    writeln!(out, "network {} ({}), incarnation {}", report.cluster, report.cluster_id, report.incarnation)?;
+    writeln!(out, "cluster {} ({}), incarnation {}", report.cluster, report.cluster_id, report.incarnation)?;
     let keyed = if report.keyed { "keyed" } else { "keyless" };
     writeln!(out, "node {} ({}), {keyed}", report.node, report.name)?;
     for check in &report.checks {
@@ -220,10 +220,10 @@ fn print(report: &Report, output: Output) -> anyhow::Result<()> {
         writeln!(std::io::stdout(), "{part:<9} {mark:<8} {found}")?;
     }
     if let Some(entries) = report.log_entries.as_ref().filter(|entries| !entries.lost.is_empty()) {
-        writeln!(out, "log entries that do not read back: {}", super::log_copies::ranges(&entries.lost))?;
+        writeln!(out, "log entries that are unreadable: {}", super::log_copies::ranges(&entries.lost))?;
         writeln!(
             out,
-            "where the others have them: `plantaod verify -o json` on each stopped node, then `plantaod log-copies`"
+            "to find them on other nodes: `plantaod verify -o json` on each stopped node, then `plantaod log-copies`"
         )?;
     }
     Ok(())

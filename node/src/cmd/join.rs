@@ -86,7 +86,7 @@ pub async fn run(arguments: &Join, console: Console) -> anyhow::Result<()> {
         roots: config.tls.roots.clone(),
     };
     let text = plantao_client::text_file::decode(&read_bounded(token_file, 4096)?)
-        .context("the token is no text")?
+        .context("the token is not text")?
         .to_string();
     let phrase = arguments.recovery_file.as_deref().map(read_phrase).transpose()?;
     if !arguments.call_later {
@@ -97,7 +97,7 @@ pub async fn run(arguments: &Join, console: Console) -> anyhow::Result<()> {
     let identity = &joined.identity;
     writeln!(
         std::io::stdout().lock(),
-        "node {} ({}) of network {}; issue spiffe://{}/node/{} and start it with `plantaod run`",
+        "node {} ({}) of cluster {}; issue spiffe://{}/node/{} and start it with `plantaod run`",
         identity.node,
         identity.name,
         identity.cluster_name,
@@ -106,8 +106,7 @@ pub async fn run(arguments: &Join, console: Console) -> anyhow::Result<()> {
     )?;
     // The token is spent and the node is whole; only its root slot is missing.
     joined.rooted.context(
-        "it joined, but the paper passphrase did not give it the root key: run it, stop it, and repeat with \
-                    `plantaod unseal`",
+        "it joined, but the recovery key did not give it the root key: run it, stop it, and repeat with `plantaod unseal`",
     )
 }
 
@@ -125,7 +124,7 @@ async fn check_reached(config: &Config, paths: &CredentialsPaths, peer: &str, to
         {
             Found::Us => return Ok(()),
             Found::Unknown { why } => {
-                eprintln!("warning: the member at {peer} did not try whether it reaches this node at {at}: {why}");
+                eprintln!("warning: the member at {peer} did not test whether it reaches this node at {at}: {why}");
                 return Ok(());
             }
             Found::NoName { why } => (why, in_pod || address::is_bare_name(at)),
@@ -136,9 +135,9 @@ async fn check_reached(config: &Config, paths: &CredentialsPaths, peer: &str, to
         return Ok(());
     }
     bail!(
-        "the member at {peer} does not reach this node at {at}: {why}. The token is not spent. Correct \
-         node.peer_address, or let its port through the firewall and to {}; `--call-later` joins all the same, \
-         as a machine behind CGNAT must",
+        "the member at {peer} does not reach this node at {at}: {why}. The token is still valid. Correct \
+         node.peer_address, or let its port through the firewall and to {}; `--call-later` joins all the same, as a \
+         server behind CGNAT must",
         config.listen.peer
     )
 }
@@ -146,7 +145,7 @@ async fn check_reached(config: &Config, paths: &CredentialsPaths, peer: &str, to
 /// `plantao token create` may have said more than the token.
 fn find_token(text: &str) -> anyhow::Result<&str> {
     let mut words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
-    words.find(|word| word.starts_with("plt-")).context("the file has no token: it begins with plt-")
+    words.find(|word| word.starts_with("plt-")).context("the file has no token: a token begins with plt-")
 }
 
 /// What joining takes beside a configuration.
@@ -204,9 +203,9 @@ pub async fn join(config: &Config, ticket: Ticket, platform: &Platform) -> anyho
     let answer = tokio::time::timeout(CALL_TIME_MAX, rpc::call(channel, tonic::Request::new(request))).await;
     let joined = match answer {
         Ok(Ok(response)) => response,
-        Ok(Err(status)) => bail!("the network refused: {}", status.message()),
+        Ok(Err(status)) => bail!("the cluster refused: {}", status.message()),
         Err(_) => {
-            bail!("no answer from {peer} within {CALL_TIME_MAX:?}: the token may be spent; make a new one")
+            bail!("no answer from {peer} within {CALL_TIME_MAX:?}: the token may have been used up; make a new one")
         }
     };
     make_directory(config, joined, phrase, platform)
@@ -223,7 +222,7 @@ pub(super) fn make_directory(
     let (secret, cost) = (slot_secret(config, &config.slots.storage)?, passphrase_cost(config)?);
     let recovery = Slot::decode(&joined.recovery_slot);
     seeds::write(&data, &joined.members)?;
-    let identity = convert::identity(joined, &config.node.name).context("the network answered without its id")?;
+    let identity = convert::identity(joined, &config.node.name).context("the cluster answered without its id")?;
     let place = SlotPlace { cluster: identity.cluster, node: identity.node, serial: 1 };
     let storage = StorageKey::generate(entropy);
     SlotFile::new(&data.slots(), "storage").store(&Slot::seal_storage(&storage, place, &secret, cost, entropy)?)?;

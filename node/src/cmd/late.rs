@@ -40,14 +40,14 @@ impl fmt::Display for Late {
         match self {
             Self::Address(key, address) => write!(
                 f,
-                "{key}: no interface of this computer has the address {} yet; if it does not come with the network \
-                 or the VPN, correct {key} (`ip address` lists them)",
+                "{key}: no interface of this server has the address {} yet; if it does not appear once the LAN or the VPN \
+                 is up, correct {key} (`ip address` lists them)",
                 address.ip()
             ),
             Self::File(key, path) if KeyFolder::of(path).is_some() => {
                 write!(
                     f,
-                    "{key}: this computer is locked; `journalctl -u plantao-unlock` and its page say what opens it"
+                    "{key}: this server is locked; `journalctl -u plantao-unlock` and its web app say how to unlock it"
                 )
             }
             Self::File(key, path) => {

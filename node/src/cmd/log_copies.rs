@@ -139,16 +139,16 @@ fn read(paths: &[PathBuf]) -> anyhow::Result<Vec<(u64, String, Entries)>> {
         let bytes =
             crate::storage::fs::read_bounded(path, REPORT_BYTES_MAX).with_context(|| format!("cannot read {shown}"))?;
         let report: Report = serde_json::from_slice(&bytes)
-            .with_context(|| format!("{shown} is no report: make it with `plantaod verify -o json`"))?;
+            .with_context(|| format!("{shown} is not a report: make it with `plantaod verify -o json`"))?;
         let of = (report.cluster_id, report.incarnation);
         anyhow::ensure!(
             *network.get_or_insert_with(|| of.clone()) == of,
-            "{shown} is of another network or incarnation"
+            "{shown} is from another cluster or incarnation"
         );
         let Some(entries) = report.log_entries else { anyhow::bail!("{shown} says nothing of the log's entries") };
         anyhow::ensure!(
             nodes.iter().all(|(node, _, _)| *node != report.node),
-            "{shown} is of a node that another report is of"
+            "{shown} is from the same node as another report"
         );
         nodes.push((report.node, report.name, entries));
     }
@@ -180,7 +180,7 @@ pub fn run(arguments: &LogCopies) -> anyhow::Result<ExitCode> {
             let copy = |copy: &Copy| format!("node {} ({}), term {}", copy.node, copy.name, copy.term);
             let whole_on = whole_on.iter().map(copy).collect::<Vec<_>>().join("; ");
             let whole_on = if whole_on.is_empty() { "NOWHERE" } else { &whole_on };
-            writeln!(out, "entry {index}: lost on {lost_on}; whole on {whole_on}")?;
+            writeln!(out, "entry {index}: lost on {lost_on}; intact on {whole_on}")?;
         }
     }
     Ok(if nowhere { ExitCode::from(exit::DAMAGED) } else { ExitCode::SUCCESS })

@@ -44,10 +44,10 @@ pub enum Shell {
 pub fn man(arguments: &WriteManual, command: Command) -> anyhow::Result<()> {
     let out = &arguments.out;
     std::fs::create_dir_all(out).with_context(|| format!("cannot make {}", out.display()))?;
-    let pages = pages(command).context("cannot make the pages")?;
+    let pages = pages(command).context("cannot generate the man pages")?;
     let paths: Vec<PathBuf> = pages.iter().map(|page| out.join(&page.file)).collect();
     if let Some(path) = paths.iter().find(|path| !arguments.force && path.symlink_metadata().is_ok()) {
-        anyhow::bail!("{} is there: nothing was written; --force replaces it", path.display());
+        anyhow::bail!("{} already exists: nothing was written; --force replaces it", path.display());
     }
     for (page, path) in pages.iter().zip(&paths) {
         std::fs::write(path, &page.text).with_context(|| format!("cannot write {}", path.display()))?;

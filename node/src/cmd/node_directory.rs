@@ -84,7 +84,7 @@ impl NodeDirectory {
         while let Some(entry) = log.entries.get(&next).filter(|_| reach == Reach::WholeLog || next < log.committed_end)
         {
             if let Some(payload) = proposal_of(&entry.payload)? {
-                let envelope = codec::decode_envelope(&payload).context("an entry of the log does not decode")?;
+                let envelope = codec::decode_envelope(&payload).context("an entry of the log cannot be decoded")?;
                 let applied = apply(&view, LogId { term: entry.id.term, index: next }, &envelope);
                 view.write(applied.context("an entry of the log cannot be applied")?.changes);
             }

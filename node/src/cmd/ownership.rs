@@ -28,7 +28,7 @@ const USERS: &str = "/etc/passwd";
 pub(super) enum OwnerError {
     /// What root writes, the service could not open.
     #[error(
-        "this is root, and the node in {directory} belongs to {owner}, who could not open what root writes; start the \
+        "you are root, and the node in {directory} belongs to {owner}, who could not open what root writes; start the \
          service (`systemctl start plantaod`), or run it as its user: `{command}`. If root is to run it from now on: \
          `{take}`"
     )]
@@ -44,7 +44,7 @@ pub(super) enum OwnerError {
     },
     /// Somebody else made them, mostly root.
     #[error(
-        "permission denied: {first} belongs to {owner}, and this is {us} ({count} such file(s)); nothing is damaged: \
+        "permission denied: {first} belongs to {owner}, and you are {us} ({count} such file(s)); nothing is damaged: \
          `{command}`, then start the node again"
     )]
     Foreign {

@@ -29,8 +29,10 @@ pub struct Probe {
 /// The configuration is wrong, no listener is configured, or the node does not answer as it must.
 pub fn run(arguments: &Probe) -> anyhow::Result<()> {
     let config = arguments.config.load()?;
-    let listen =
-        config.listen.metrics.context("listen.metrics is not set, and only that answers without a certificate")?;
+    let listen = config
+        .listen
+        .metrics
+        .context("listen.metrics is not set, and it is the only port that answers without a certificate")?;
     let answer = ask(reachable(listen))?;
     if arguments.leader && !knows_a_leader(&answer) {
         bail!("the node knows no leader: nothing can be written through it");
@@ -47,14 +49,14 @@ fn reachable(listen: SocketAddr) -> SocketAddr {
 fn ask(address: SocketAddr) -> anyhow::Result<String> {
     let until = Instant::now() + ANSWER_TIME_MAX;
     let mut stream = TcpStream::connect_timeout(&address, ANSWER_TIME_MAX)
-        .with_context(|| format!("nobody answers on {address}"))?;
+        .with_context(|| format!("nothing answers on {address}"))?;
     let request = format!("GET /metrics HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n");
     stream.set_write_timeout(Some(ANSWER_TIME_MAX)).context("a time limit cannot be set")?;
-    stream.write_all(request.as_bytes()).context("the question cannot be sent")?;
+    stream.write_all(request.as_bytes()).context("the request cannot be sent")?;
     let (mut answer, mut piece) = (Vec::new(), [0; 16 * 1024]);
     loop {
         let left = until.saturating_duration_since(Instant::now());
-        ensure!(!left.is_zero(), "no whole answer within {ANSWER_TIME_MAX:?}");
+        ensure!(!left.is_zero(), "no complete answer within {ANSWER_TIME_MAX:?}");
         stream.set_read_timeout(Some(left)).context("a time limit cannot be set")?;
         let count = stream.read(&mut piece).context("the answer cannot be read")?;
         if count == 0 {
@@ -64,7 +66,7 @@ fn ask(address: SocketAddr) -> anyhow::Result<String> {
         ensure!(answer.len() <= ANSWER_BYTES_MAX, "the answer is longer than that of a node");
     }
     let answer = String::from_utf8_lossy(&answer).into_owned();
-    ensure!(answer.starts_with("HTTP/1.1 200 "), "what answers on {address} is no node in good order");
+    ensure!(answer.starts_with("HTTP/1.1 200 "), "the service on {address} is not a healthy node");
     Ok(answer)
 }
 

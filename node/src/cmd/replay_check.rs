@@ -56,7 +56,7 @@ impl ReplayArguments {
             return Ok(writeln!(std::io::stdout(), "{report:#}")?);
         }
         let mut out = Translated::default();
-        writeln!(out, "the paper passphrase opens the archive, and a restore would give\n{counts}")?;
+        writeln!(out, "the recovery key opens the archive, and a restore would give\n{counts}")?;
         writeln!(out, "this copy holds what happened up to {time}")?;
         erasures::describe(sources.erasures(), replayed.erased_patients - replayed.lost_keys, 0)?;
         Ok(lacks.print(&sources)?)

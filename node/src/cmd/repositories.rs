@@ -54,7 +54,7 @@ pub(super) fn read(
         }
     }
     let is_right = file.kind == FileKind::Config || sha256(&bytes) == file.sha256;
-    ensure!(is_right, "{} of {} came back with other bytes", path(file), computer.name);
+    ensure!(is_right, "{} of {} was restored with different content", path(file), computer.name);
     Ok(Some(bytes))
 }
 

@@ -46,7 +46,7 @@ pub async fn run(arguments: &Run) -> anyhow::Result<()> {
     }
     anyhow::ensure!(
         !mark.exists(),
-        "this node was removed from its network, as {} records: keep or erase its disk",
+        "this node was removed from its cluster, as {} records: keep or erase its disk",
         mark.display()
     );
     if arguments.check {
@@ -113,7 +113,7 @@ async fn node(config: Config, arguments: &ConfigArguments) -> anyhow::Result<()>
         _ = terminate.recv() => info!(signal = "TERM", "stopping"),
         _ = interrupt.recv() => info!(signal = "INT", "stopping"),
         stopped = fatal => {
-            let stopped = stopped.context("whoever watches over this node panicked")?;
+            let stopped = stopped.context("the node's supervisor task panicked")?;
             error!(reason = %stopped, "this node cannot go on safely and exits; its log says why");
             recent_log::save(&directory);
             return Err(stopped.into());
@@ -129,7 +129,7 @@ async fn node(config: Config, arguments: &ConfigArguments) -> anyhow::Result<()>
             // A node survives any sudden end.
             let _ = tokio::time::timeout(STOP_TIME_MAX, app.stop()).await;
             recent_log::save(&directory);
-            return Err(program::start_anew()).context("the process does not start anew: start it");
+            return Err(program::start_anew()).context("the process could not restart itself: start it");
         }
         order = app.ordered() => {
             app.stop().await;
@@ -144,8 +144,8 @@ async fn node(config: Config, arguments: &ConfigArguments) -> anyhow::Result<()>
 /// cannot, it ends with a failure, and whoever supervises it starts it.
 async fn go_on_alone(config: Config, order: Order) -> anyhow::Result<()> {
     let recovering = tokio::task::spawn_blocking(move || quorum::recover_own(&config, &order));
-    let incarnation = recovering.await.context("the recovery was cut off; repeat `plantaod quorum recover`")??;
+    let incarnation = recovering.await.context("the recovery was interrupted; repeat `plantaod quorum recover`")??;
     info!(incarnation, "the network goes on with this node alone; it starts anew");
     Err(anyhow::Error::new(program::start_anew())
-        .context("the directory is recovered, and the process does not start anew: start it"))
+        .context("the directory is recovered, but the process could not restart itself: start it"))
 }

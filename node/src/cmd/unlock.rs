@@ -66,7 +66,7 @@ pub(super) async fn run(arguments: &Unlock) -> anyhow::Result<()> {
     crate::telemetry::start_logs(&config.log.level, config.log.format)?;
     let _only = DirectoryLock::acquire(&key_box.folder.0.join("service"))
         .ok()
-        .context("this service runs already; to type the card, run plantaod lock card")?;
+        .context("this service runs already; to type the unlock code, run plantaod lock card")?;
     let socket = key_box.folder.socket();
     let _ = std::fs::remove_file(&socket);
     let listener = UnixListener::bind(&socket)?;
@@ -87,7 +87,7 @@ pub(super) async fn run(arguments: &Unlock) -> anyhow::Result<()> {
     Ok(())
 }
 
-pub(super) const NOT_LOCKED: &str = "this computer is not locked: see plantaod lock --help";
+pub(super) const NOT_LOCKED: &str = "this server is not locked: see plantaod lock --help";
 
 impl Service {
     async fn keep_open(&self) {
@@ -155,7 +155,7 @@ impl Service {
             Request::Keepers(_) | Request::Close
                 if user != DataDir::new(&self.config.node.data_dir).identity().metadata()?.uid() =>
             {
-                anyhow::bail!("only the node may ask for the keepers' secrets")
+                anyhow::bail!("only the node may ask for the unlock servers' secrets")
             }
             Request::Close => self.key_box.opened()?.close().map(|()| Value::Null)?,
             Request::Keepers(keepers) => {
@@ -199,8 +199,8 @@ impl Service {
 
 /// Fails if a key may be on the disk.
 fn check(open: &OpenBox<'_>) -> anyhow::Result<()> {
-    ensure!(open.contents.stage == Stage::Done, "the locking of this computer is not finished");
-    ensure!(open.escaped().is_empty(), "a key of this locked computer lies on its disk");
+    ensure!(open.contents.stage == Stage::Done, "the locking of this server is not finished");
+    ensure!(open.escaped().is_empty(), "a key of this locked server lies on its disk");
     check_active_swap()
 }
 

@@ -37,7 +37,7 @@ pub struct Unseal {
 /// It cannot be read, or is none.
 pub(super) fn read_phrase(path: &Path) -> anyhow::Result<RecoveryPhrase> {
     let bytes = Zeroizing::new(read_bounded(path, PHRASE_BYTES_MAX)?);
-    let text = text_file::decode(&bytes).context("the paper passphrase is no text")?;
+    let text = text_file::decode(&bytes).context("the recovery key is not text")?;
     parse_phrase(&text)
 }
 
@@ -46,7 +46,7 @@ pub(super) fn read_phrase(path: &Path) -> anyhow::Result<RecoveryPhrase> {
 /// # Errors
 /// It is none.
 pub(super) fn parse_phrase(text: &str) -> anyhow::Result<RecoveryPhrase> {
-    RecoveryPhrase::parse(text.trim().trim_end_matches('.')).context("this is no paper passphrase")
+    RecoveryPhrase::parse(text.trim().trim_end_matches('.')).context("this is not a recovery key")
 }
 
 /// `why` is the error if there is neither a file nor a terminal.
@@ -68,20 +68,25 @@ pub fn run(arguments: &Unseal) -> anyhow::Result<()> {
     let node = NodeDirectory::open(&config, "the directory is in use: stop the node first")?;
     let identity = &node.identity;
     ensure!(identity.keyed, "node {} is off-site: it never holds the root key", identity.node);
-    let source = config.slots.root.as_ref().context("slots.root is not configured: it says what wraps the root key")?;
+    let source = config
+        .slots
+        .root
+        .as_ref()
+        .context("slots.root is not configured: it names the secret that encrypts the root key")?;
     let (secret, cost) = (slot_secret(&config, source)?, passphrase_cost(&config)?);
     let phrase = paper(arguments.recovery_file.as_deref(), "add --recovery-file FILE", Console::current())?;
     let (view, _) = node.rows(Reach::WholeLog)?;
-    let slot = rows::recovery_slot(&view)?
-        .context("this node has no copy of the recovery slot yet: run it until it has caught up, then stop it")?;
+    let slot = rows::recovery_slot(&view)?.context(
+        "this node has not received the encrypted root key yet: run it until it has caught up, then stop it",
+    )?;
     let root = Slot::decode(&slot.0)?.open_recovery(identity.cluster, &phrase).context(
-        "the paper passphrase does not open this network's recovery slot; use the newest paper, and if that is the one, let \
+        "the recovery key does not belong to this cluster; use the newest recovery key, and if this is the newest, let \
          this node run until it has caught up",
     )?;
     let epoch = rows::cluster(&view)?.map_or(1, |row| row.epoch);
     let frame = rows::epoch_key(&view, epoch)?.context("this node has no keys yet: run it until it has caught up")?;
     root.unwrap_epoch(identity.cluster, epoch, &frame)
-        .context("the key of this paper does not open the network's data")?;
+        .context("this recovery key does not decrypt the cluster's data")?;
 
     let slots = DataDir::new(&config.node.data_dir).slots();
     let held = SlotFile::new(&slots, "root").load().ok();
@@ -95,7 +100,7 @@ pub fn run(arguments: &Unseal) -> anyhow::Result<()> {
     file.store(&Slot::seal_root(&root, place, &secret, cost, &SystemEntropy)?)?;
     writeln!(
         std::io::stdout().lock(),
-        "node {} ({}) has its root slot; start it with `plantaod run`",
+        "node {} ({}) has its root key again; start it with `plantaod run`",
         identity.node,
         identity.name
     )?;

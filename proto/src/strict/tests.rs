@@ -137,7 +137,7 @@ fn a_refusal_says_what_and_what_to_do_and_nothing_of_the_content() {
         (
             refused::<public::v1::BookRequest>(&[&good[..], &field(1007, WireType::LengthDelimited, secret)].concat()),
             "1402",
-            "field 1007 of BookRequest is not known to this node: it would be dropped silently",
+            "field 1007 of BookRequest is not known to this node, which refuses to ignore it",
         ),
         (refused::<public::v1::BookRequest>(&nested), "1402", "field 9 of Slot is not known to this node"),
         (

@@ -118,7 +118,7 @@ async fn missing(node: &AdminNode) -> Result<(Vec<MissingChunk>, u64), Failure> 
 
 /// Gives the bytes of the chunk, or `None` if no place has it intact.
 async fn send(node: &AdminNode, places: &[Place], chunk: &MissingChunk) -> Result<Option<u64>, Failure> {
-    let id = chunk.id[..].try_into().map_err(|_| plantao_client::Error::Protocol("an id of another length"))?;
+    let id = chunk.id[..].try_into().map_err(|_| plantao_client::Error::Protocol("an id has the wrong length"))?;
     for place in places {
         let content = place.read(&chunk_path(id)).await?.filter(|content| content.len() == chunk.bytes as usize);
         if let Some(content) = content

@@ -55,7 +55,7 @@ fn node(node_id: u64, name: &str, checks: Vec<Check>) -> NodeAnswer {
 }
 
 fn fine() -> Check {
-    check("D02", "ok", CheckVerdict::Ok, &["41", "120 GB"], "41 % of the data disk are free (120 GB)", "")
+    check("D02", "ok", CheckVerdict::Ok, &["41", "120 GB"], "41 % of the data disk is free (120 GB)", "")
 }
 
 fn healthy() -> Gathered {
@@ -80,7 +80,7 @@ fn ill() -> Gathered {
         "memory",
         CheckVerdict::Bad,
         &["tmpfs"],
-        "the data directory is on tmpfs: everything is gone when the computer stops",
+        "the data directory is on tmpfs: everything is gone when the server stops",
         "move node.data_dir to a disk\u{1b}[2J",
     );
     let newer = check("D99", "new", CheckVerdict::Attention, &[], "something of a newer node", "upgrade this tool");

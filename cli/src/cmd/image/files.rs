@@ -69,7 +69,7 @@ fn is_index(path: &Path) -> bool {
 fn walk(directory: &Path, depth: usize, selection: &mut Selection) -> Result<(), Failure> {
     let too_much = |what: String| Failure::ReadFile { path: directory.to_owned(), source: io::Error::other(what) };
     if depth > DEPTH_MAX {
-        return Err(too_much(format!("more than {DEPTH_MAX} directories within each other")));
+        return Err(too_much(format!("directories are nested more than {DEPTH_MAX} deep")));
     }
     let mut entries = fs::read_dir(directory)
         .and_then(|entries| entries.map(|entry| entry.map(|entry| entry.path())).collect::<io::Result<Vec<_>>>())

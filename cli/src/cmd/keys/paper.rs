@@ -105,12 +105,12 @@ pub(super) fn read(file: Option<&Path>, question: &str, session: &Session) -> Re
         Some(file) => input::text_file(file, PHRASE_BYTES_MAX)?,
         None if session.may_ask() => input::secret(question)?,
         None => {
-            let why = "without a terminal, name the file with the paper passphrase".to_owned();
+            let why = "without a terminal, name the file with the recovery key".to_owned();
             return Err(Failure::BadValue { field, why });
         }
     };
     if text.trim().is_empty() {
-        return Err(Failure::BadValue { field, why: "the paper passphrase is empty".to_owned() });
+        return Err(Failure::BadValue { field, why: "the recovery key is empty".to_owned() });
     }
     Ok(text.trim().to_owned())
 }
@@ -131,7 +131,7 @@ impl<'a> NewFile<'a> {
     pub(super) fn reserve(path: &'a Path) -> Result<Self, Failure> {
         let is_free = path.symlink_metadata().ok().is_none_or(|found| found.is_file() && found.len() == 0);
         if !is_free || path == Path::new("-") {
-            let why = "this file is in use, and a paper passphrase is never overwritten: name another file".to_owned();
+            let why = "this file is in use, and a recovery key is never overwritten: name another file".to_owned();
             return Err(Failure::BadValue { field: "--new-recovery-file", why });
         }
         let open = || {

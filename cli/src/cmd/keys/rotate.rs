@@ -73,7 +73,7 @@ struct Run<'a> {
 pub(super) async fn run(args: &RotateArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
     let new_file = args.new_recovery_file.as_deref();
     if new_file.is_none() && !session.may_ask() {
-        let why = "without a terminal, name the file for the new paper passphrase".to_owned();
+        let why = "without a terminal, name the file for the new recovery key".to_owned();
         return Err(Failure::BadValue { field: "--new-recovery-file", why });
     }
     let former = args.recovery_file.as_deref().map(|file| paper::read(Some(file), "", session)).transpose()?;

@@ -58,7 +58,7 @@ pub(super) async fn follow(
     if let Some(directory) = known.as_deref().filter(|directory| holds_authority(directory)) {
         let authority = Authority::open(directory)?;
         if authority.cluster().as_str() != context.cluster {
-            let why = format!("its network is {}, not {}", authority.cluster(), context.cluster);
+            let why = format!("its cluster is {}, not {}", authority.cluster(), context.cluster);
             return Err(Failure::BadValue { field: "--dir", why });
         }
         if !authority.is_protected() {

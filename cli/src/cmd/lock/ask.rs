@@ -80,7 +80,7 @@ impl Messengers {
         match first.or_else(|error| others.next().ok_or(error)) {
             Ok(first) => Ok((first, others.collect())),
             Err(error) if error.is_unknown_method() => {
-                Err(Failure::Invalid { why: "this node is of an earlier version, which has no lock".to_owned() })
+                Err(Failure::Invalid { why: "this node runs an earlier version, which has no lock".to_owned() })
             }
             Err(error) => Err(Failure::of_order(error)),
         }

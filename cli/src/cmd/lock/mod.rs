@@ -80,11 +80,11 @@ fn find(computers: &[ComputerLock], text: &str, order: Order) -> Result<u64, Fai
         [] => Err(Failure::NotFound { what: Word::Node, text: text.to_owned() }),
         [computer] if computer.state() == LockState::NotLocked => {
             let why =
-                format!("this computer is not locked; if it was stolen: plantao member remove {text} --reason furto");
+                format!("this server is not locked; if it was stolen: plantao member remove {text} --reason furto");
             Err(Failure::BadValue { field: "NODE", why })
         }
         [computer] if computer.is_removed && order == Order::Allow => {
-            let why = "this computer was removed, and the network never opens it again".to_owned();
+            let why = "this server was removed, and the cluster will never unlock it again".to_owned();
             Err(Failure::BadValue { field: "NODE", why })
         }
         [computer] => Ok(computer.node_id),

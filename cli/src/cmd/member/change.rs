@@ -113,8 +113,8 @@ pub(super) async fn refuse_hubs(session: &Session, nodes: &[NodeStanding]) -> Re
     let hubs = hubs(&session.admin()?.0, &[]).await;
     if let Some(hub) = nodes.iter().find(|node| hubs.iter().any(|hub| hub.name == node.name)) {
         let why = format!(
-            "the units reach each other only through {}; first add another machine with a public address: plantao member add \
-             NAME --off-site; or give member replace that address with --call",
+            "the units reach each other only through {}; first add another server with a public address: plantao member \
+             add NAME --off-site; or give member replace that address with --call",
             hub.name
         );
         return Err(Failure::BadValue { field: "NODE", why });

@@ -90,7 +90,7 @@ pub(super) async fn run(
     };
     let trusted = host.get_certificate(v1::GetCertificateRequest {}).await?.trusted_roots;
     if !trusted.iter().any(|root| **root == *authority.root().as_bytes()) {
-        return Err(Failure::BadValue { field: "--dir", why: "this authority belongs to another network".to_owned() });
+        return Err(Failure::BadValue { field: "--dir", why: "this CA belongs to another cluster".to_owned() });
     }
     let address = machines(&members).find(|node| node.node_id == host_id).map(|node| node.peer_address.clone());
     let address = call.address().or(address).filter(|address| plain(address)).unwrap_or_default();
@@ -354,6 +354,8 @@ fn decided_voters(members: &GetMembersResponse) -> usize {
 
 fn silent(node: u64) -> Failure {
     Failure::MembersUnderWay {
-        why: format!("the new machine is silent: read its log, or run plantao member remove {node} --reason falhou"),
+        why: format!(
+            "the new server does not answer: read its log, or run plantao member remove {node} --reason falhou"
+        ),
     }
 }

@@ -106,7 +106,7 @@ pub(super) async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failur
         let (leader, members) = leader(&session.admin()?.0).await?;
         if members.nodes.iter().any(|node| node.standing() != Standing::Removed && node.name == name.as_str()) {
             let why = format!(
-                "a node has this name; to replace its machine: plantao member replace {name} --invite --reason troca"
+                "a node has this name; to replace its server: plantao member replace {name} --invite --reason troca"
             );
             return Err(Failure::BadValue { field: "NAME", why });
         }

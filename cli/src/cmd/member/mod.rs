@@ -196,7 +196,7 @@ pub(crate) async fn gone(session: &Session, text: &str) -> Result<Vec<NodeStandi
         .cloned()
         .collect();
     if gone.is_empty() {
-        let why = format!("this node works; to take it out of the network: plantao member remove {text} --reason TEXT");
+        let why = format!("this node works; to take it out of the cluster: plantao member remove {text} --reason TEXT");
         return Err(Failure::BadValue { field: "--machine", why });
     }
     Ok(gone)

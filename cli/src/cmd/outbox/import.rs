@@ -149,7 +149,7 @@ async fn send(node: &AdminNode, file: &Path) -> Result<ImportResult, Stop> {
             ImportResult::NeedsPart => return refused("the node asks for a part that an outbox cannot have"),
             ImportResult::Unreadable => {
                 return refused(
-                    "it is damaged, or belongs to another network, or to a key rotation after the restored backup",
+                    "it is damaged, or belongs to another cluster, or to a key rotation after the restored backup",
                 );
             }
             ImportResult::Unspecified => return refused("the node gave a result that this version does not know"),
@@ -173,7 +173,7 @@ fn read(path: &Path, bytes_max: u64) -> io::Result<Vec<u8>> {
     File::open(path)?.take(bytes_max + 1).read_to_end(&mut bytes)?;
     match bytes.len() as u64 {
         0 => Err(io::Error::other(
-            "it is damaged, or belongs to another network, or to a key rotation after the restored backup",
+            "it is damaged, or belongs to another cluster, or to a key rotation after the restored backup",
         )),
         length if length > bytes_max => Err(io::Error::other(format!("longer than {bytes_max} bytes"))),
         _ => Ok(bytes),

@@ -71,7 +71,7 @@ pub(crate) fn results(lang: Lang) -> Report {
 pub(crate) fn imported(lang: Lang) -> Report {
     let damaged = (
         "outbox/0000000007-\u{1b}.request".into(),
-        "it is damaged, or belongs to another network, or to a key rotation after the restored backup".to_owned(),
+        "it is damaged, or belongs to another cluster, or to a key rotation after the restored backup".to_owned(),
     );
     import::view(
         lang,

@@ -57,7 +57,7 @@ impl Nodes {
             match answer {
                 Ok((status, certificate)) => {
                     if status.cluster_name != authority.cluster().as_str() {
-                        let why = format!("its network is {}, not {}", authority.cluster(), status.cluster_name);
+                        let why = format!("its cluster is {}, not {}", authority.cluster(), status.cluster_name);
                         return Err(Failure::BadValue { field: "--dir", why });
                     }
                     if seen.iter().all(|other| other.status.node_id != status.node_id) {
@@ -76,7 +76,9 @@ impl Nodes {
         let members = seen.iter().flat_map(|one| &one.status.members);
         let absent: BTreeSet<&str> =
             members.filter(|member| !known.contains(&member.node_id)).map(|member| member.name.as_str()).collect();
-        silent.extend(absent.into_iter().map(|name| (name.to_owned(), "no admin endpoint answers as it".to_owned())));
+        silent.extend(
+            absent.into_iter().map(|name| (name.to_owned(), "none of the admin endpoints belongs to it".to_owned())),
+        );
         Ok(Self { label, seen, silent })
     }
 

@@ -82,7 +82,7 @@ pub(super) async fn renew(session: &Session, nodes: &Nodes, authority: &Authorit
         old.retain(|(.., record)| done.get(&record.serial).is_none_or(|one| one.outcome.is_ok()));
         if old.is_empty() || Instant::now() >= until {
             for (node, _, record) in old {
-                let why = "the page did not take a new certificate: read its log, and repeat this step".to_owned();
+                let why = "the web app did not load a new certificate: read its log, and repeat this step".to_owned();
                 done.insert(record.serial, Done { node: name(node), outcome: Err(why) });
             }
             return Ok(done.into_values().collect());

@@ -26,8 +26,7 @@ use serde_json::{Map, json};
 use std::collections::BTreeSet;
 use std::time::SystemTime;
 
-const NOT_BEGUN: &str =
-    "every node has a certificate under the root that signs: begin with plantao pki rotate-ca start";
+const NOT_BEGUN: &str = "every node has a certificate from the current root: begin with plantao pki rotate-ca start";
 
 /// The steps.
 #[derive(Debug, Subcommand)]
@@ -204,7 +203,7 @@ fn trusted_here(session: &Session, root: &Fingerprint) -> Result<(), Failure> {
     if plantao_client::pki::roots_in(&pem)?.contains(root) {
         return Ok(());
     }
-    let why = format!("{} lacks the new root: put the authority's ca.crt in its place", ca.display());
+    let why = format!("{} lacks the new root: put the CA's ca.crt in its place", ca.display());
     Err(Failure::NotThisStep { why })
 }
 

@@ -73,7 +73,7 @@ pub(crate) async fn run(args: PrivacyArgs, session: &Session) -> Result<Exit, Fa
     if matches!(ended, Err(Failure::Invalid { .. }))
         && desk(&session.decided_cluster()?).await.is_err_and(|error| error.is_unknown_method())
     {
-        let why = "this node is of an earlier version, which has no desk for the officer".to_owned();
+        let why = "this node runs an earlier version, which lacks the data protection officer's features".to_owned();
         return Err(Failure::Invalid { why });
     }
     ended

@@ -60,7 +60,7 @@ impl SettingsArgs {
     fn applied_to(self, before: DeskSettings) -> Result<DeskSettings, Failure> {
         let mut holidays = before.holidays;
         if self.remove_holiday.iter().any(|holiday| !holidays.contains(holiday)) {
-            let why = "the network has no such holiday".to_owned();
+            let why = "the cluster has no such holiday".to_owned();
             return Err(Failure::BadValue { field: "--remove-holiday", why });
         }
         holidays.retain(|holiday| !self.remove_holiday.contains(holiday));

@@ -106,7 +106,9 @@ pub(super) fn check_server(server: &RepositoryServer) -> Result<(), Failure> {
     if !server.address.is_empty() && is_made_of(&server.address, ".-_:[]") && is_made_of(&server.ca_pem, "+/=- \r\n") {
         return Ok(());
     }
-    Err(Failure::BadAnswer { why: "the address or the certificate of the page cannot go into a script".to_owned() })
+    Err(Failure::BadAnswer {
+        why: "the address or the certificate of the web app cannot be written into a script".to_owned(),
+    })
 }
 
 pub(super) fn check_secrets(secrets: &ComputerSecrets) -> Result<(), Failure> {

@@ -86,7 +86,8 @@ async fn refuse_for_lost_hub(cluster: &Cluster, session: &Session) -> Result<(),
         return Ok(());
     };
     plantao_text::hub::lost(session.out.lang, hub).lines().for_each(|line| session.out.line(line));
-    let why = "the other units may be running behind the silent hub; only if they are lost too, add --units-lost";
+    let why = "the other units may still be running, and unreachable only because the relay is down; add --units-lost \
+        only if they are lost too";
     Err(Failure::BadValue { field: "--keep", why: why.to_owned() })
 }
 

@@ -81,13 +81,13 @@ pub enum Error {
         path: String,
     },
     /// Files of two networks are never mixed.
-    #[error("{place} holds the archive of another network")]
+    #[error("{place} holds the archive of another cluster")]
     Foreign {
         /// Directory or bucket.
         place: String,
     },
     /// A restore from the place would not give the network's state.
-    #[error("{place} holds another history of this network")]
+    #[error("{place} holds another timeline of this cluster")]
     OtherHistory {
         /// Directory or bucket.
         place: String,
@@ -95,7 +95,7 @@ pub enum Error {
         histories: Vec<History>,
     },
     /// A node or its archive was put back to an earlier state, so its files cannot continue those of the place.
-    #[error("{place} holds later files of this history than the node has")]
+    #[error("{place} holds newer backup files than the node itself")]
     Rewound {
         /// Directory or bucket.
         place: String,
@@ -150,7 +150,9 @@ pub enum Unfit {
     NoCredentials,
     #[error("the bucket needs object lock with a default retention of 30 days or more")]
     NoObjectLock,
-    #[error("a bucket keeps its chunks for good; to be rid of them, make a new copy in an empty folder of the bucket")]
+    #[error(
+        "chunks cannot be deleted from a bucket; to drop the unused ones, make a new copy in an empty folder of the bucket"
+    )]
     NeverForgets,
     #[error("its last backup did not note which chunks are unused; run plantao backup attach on it first")]
     NotesOutdated,

@@ -75,7 +75,7 @@ pub enum PutError {
     #[error("the SHA-256 of the image is not the one that was given")]
     OtherDigest,
     /// Sent whole, and not on two sites within the patience. Nothing is promised; the same again goes on.
-    #[error("the image is sent and not acknowledged: {message}")]
+    #[error("the image was uploaded, but is not acknowledged yet: {message}")]
     Waiting {
         /// What it waits for.
         message: String,
@@ -108,11 +108,11 @@ impl PutError {
             Self::CutShort => "copy or export the file again, and wait until the copy is finished",
             Self::TooLarge { .. } => "split the study, or export it with another encoding",
             Self::UnknownType => "convert it to JPEG or PNG",
-            Self::Source(SourceError::Read(_)) => "look at the file and its rights",
+            Self::Source(SourceError::Read(_)) => "check the file and its permissions",
             Self::Source(SourceError::Changed) => "wait until nothing writes the file any more, and send it again",
-            Self::OtherDigest => "copy or export the file again: it is not the one that the digest was made of",
+            Self::OtherDigest => "copy or export the file again: it does not match the given SHA-256",
             Self::Waiting { .. } => {
-                "send it again: it goes on where it is; `plantao status` shows which site is missing"
+                "send it again: it resumes where it stopped; `plantao status` shows which site is missing"
             }
             Self::Call(error) => error.help(),
         }

@@ -26,7 +26,7 @@ pub enum ReadError {
     #[error(transparent)]
     Call(#[from] Error),
     /// Where the bytes go.
-    #[error("the image cannot be written down")]
+    #[error("the image cannot be saved")]
     Sink(#[source] io::Error),
     /// What came is not what was sent once.
     #[error("the image does not match its SHA-256")]
@@ -79,7 +79,7 @@ impl Cluster {
                     Ok(Ok(Some(message))) => message,
                     Ok(Ok(None)) => break None,
                     Ok(Err(status)) => break Some(status),
-                    Err(_) => break Some(Status::deadline_exceeded("the stream stands still")),
+                    Err(_) => break Some(Status::deadline_exceeded("the download has stalled")),
                 };
                 match message.part {
                     Some(Piece::Header(header)) => {

@@ -183,7 +183,7 @@ impl<'a> Uploader<'a> {
         }
         let count = self.source.chunk_count();
         if upload.next_sequence > count || u64::from(upload.chunk_bytes) != CHUNK_BYTES {
-            return Err(Error::Protocol("an upload that is cut differently").into());
+            return Err(Error::Protocol("an upload with a different chunk size").into());
         }
         if upload.next_sequence > self.next {
             self.moved = Instant::now();
@@ -191,7 +191,7 @@ impl<'a> Uploader<'a> {
         if upload.next_sequence < self.next {
             self.losses += 1;
             if self.losses > LOSSES_MAX {
-                return Err(Error::Protocol("an upload that loses what was sent again and again").into());
+                return Err(Error::Protocol("an upload that keeps losing data").into());
             }
         }
         self.next = upload.next_sequence;
@@ -201,7 +201,7 @@ impl<'a> Uploader<'a> {
     fn next_try(&mut self) -> Result<(), PutError> {
         self.closed += 1;
         if self.closed > CLOSED_MAX {
-            return Err(Error::Protocol("an image each upload of which was closed").into());
+            return Err(Error::Protocol("an image whose uploads were all closed").into());
         }
         self.upload = next_upload(self.file.first_upload, self.closed);
         self.next = 0;
@@ -252,7 +252,7 @@ impl<'a> Uploader<'a> {
     /// Asks where the upload stands.
     async fn look(&mut self) -> Result<(), PutError> {
         if self.moved.elapsed() > self.options.patience {
-            return Err(Error::Protocol("an upload that gets no further").into());
+            return Err(Error::Protocol("an upload that makes no progress").into());
         }
         match self.cluster.upload_status(self.upload).await {
             Ok(upload) => {
@@ -323,7 +323,7 @@ impl<'a> Uploader<'a> {
                 let upload = response.into_inner().upload.ok_or(Error::Protocol("an upload is missing"))?;
                 // A node that takes nothing and says so with an upload would be asked for ever.
                 if upload.next_sequence <= first && self.moved.elapsed() > self.options.patience {
-                    return Err(Error::Protocol("an upload that takes nothing").into());
+                    return Err(Error::Protocol("an upload that accepts no data").into());
                 }
                 Ok(Some(upload))
             }

@@ -25,16 +25,16 @@ pub enum Error {
         source: io::Error,
     },
     /// Nothing is overwritten but by a renewal.
-    #[error("{} exists already", path.display())]
+    #[error("{} already exists", path.display())]
     AlreadyExists {
         /// The path that already exists.
         path: PathBuf,
     },
     /// `authority.json` is not what this program writes.
-    #[error("the authority's index is damaged or of a newer version")]
+    #[error("the CA's index is damaged or of a newer version")]
     Index,
     /// `ca.crt` is no PEM.
-    #[error("the authority's bundle of roots is damaged")]
+    #[error("the CA's bundle of roots is damaged")]
     Bundle,
     /// The index names a root that the bundle lacks.
     #[error("the bundle of roots lacks the current root")]
@@ -55,7 +55,7 @@ pub enum Error {
     #[error("the time is outside of what a certificate can hold")]
     Date,
     /// The identity is of another cluster than the authority.
-    #[error("the identity belongs to another cluster than this authority")]
+    #[error("the identity belongs to another cluster than this CA")]
     OtherCluster,
     /// People and programs are not servers.
     #[error("only a node's certificate has host names or addresses")]
@@ -76,7 +76,7 @@ pub enum Error {
         root_not_after: i64,
     },
     /// `ca` and `root-…` are the authority's own.
-    #[error("the file name is reserved for the authority")]
+    #[error("the file name is reserved for the CA")]
     ReservedName,
     /// The file to renew is no leaf of a cluster.
     #[error("{} is not the certificate of a cluster", path.display())]
@@ -85,13 +85,13 @@ pub enum Error {
         path: PathBuf,
     },
     /// A key that others could have copied.
-    #[error("{} can be read by others: chmod 600, and better make a new one", path.display())]
+    #[error("other users can read {}: run chmod 600, and preferably create a new key", path.display())]
     KeyReadable {
         /// The path of the key file.
         path: PathBuf,
     },
     /// Not a key that signs reports.
-    #[error("{} is no Ed25519 key in PEM", path.display())]
+    #[error("{} is not an Ed25519 key in PEM", path.display())]
     ReportKey {
         /// The path of the key file.
         path: PathBuf,
@@ -106,22 +106,22 @@ pub enum Error {
         count: usize,
     },
     /// Below an hour or above [`super::LIST_LIFETIME_MAX`].
-    #[error("the life of a revocation list is not between one hour and 90 days")]
+    #[error("the lifetime of a revocation list is not between one hour and 90 days")]
     ListLifetime,
     /// Not a request, not signed by its own key, or for another identity.
     #[error("the request for a certificate is damaged or asks for another identity")]
     Request,
     /// The leaf to renew is not in the index.
-    #[error("the certificate was not issued by this authority")]
+    #[error("the certificate was not issued by this CA")]
     NotIssuedHere,
     /// A protected authority was opened without its passphrase.
-    #[error("the authority is encrypted and needs the paper passphrase")]
+    #[error("the CA is encrypted and needs the recovery key")]
     Locked,
     /// A typing error, another network's paper, or a damaged key file.
-    #[error("this paper passphrase does not open the authority")]
+    #[error("this recovery key does not open the CA")]
     WrongPassphrase,
     /// Cut off or mistyped.
-    #[error("this is no complete invitation: copy the whole line that `plantao member add` printed")]
+    #[error("this is not a complete invitation: copy the whole line that `plantao member add` printed")]
     Invitation,
 }
 

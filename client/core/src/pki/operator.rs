@@ -35,7 +35,7 @@ pub enum AccessError {
     #[error(transparent)]
     Open(#[from] OpenError),
     /// The context is saved and works for 30 days, which is enough to recover a lost majority.
-    #[error("the network did not admit the certificate")]
+    #[error("the cluster did not admit the certificate")]
     NotAdmitted(#[source] crate::Error),
 }
 

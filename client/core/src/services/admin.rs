@@ -49,7 +49,7 @@ impl AdminNode {
         mut on_progress: impl FnMut(v1::ProofProgress),
     ) -> Result<v1::Proof, Error> {
         let mut client = ProofServiceClient::new(self.channel());
-        let silent = || self.error(&Status::deadline_exceeded("the node fell silent"));
+        let silent = || self.error(&Status::deadline_exceeded("the node stopped answering"));
         let opened = timeout(PROOF_SILENCE_MAX, client.prove(request)).await.map_err(|_| silent())?;
         let mut parts = opened.map_err(|status| self.error(&status))?.into_inner();
         loop {

@@ -24,7 +24,7 @@ impl Cluster {
             let Answered { message, attempts, doubtful, may_wait, endpoint } =
                 answered.map(Decoded::response_to::<v1::WriteBatchRequest>);
             if message.outcomes.len() != request.writes.len() {
-                return Err(Error::Protocol("another number of outcomes than writes"));
+                return Err(Error::Protocol("the number of outcomes differs from the number of writes"));
             }
             let answer = |outcome| {
                 let answered =

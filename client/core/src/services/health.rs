@@ -88,7 +88,7 @@ impl EventFollower {
     }
 
     async fn advance(&mut self) -> Result<Option<Followed>, Status> {
-        let silent = |_| Status::unavailable("the node fell silent");
+        let silent = |_| Status::unavailable("the node stopped answering");
         let stream = match &mut self.stream {
             Some(stream) => stream,
             None => {

@@ -31,7 +31,7 @@ fn client(channel: Channel) -> HistoryServiceClient<Channel> {
 
 /// The next message; `None` at the end.
 async fn next<T>(stream: &mut Streaming<T>) -> Result<Option<T>, Status> {
-    let silent = |_| Status::deadline_exceeded("the node says nothing any more");
+    let silent = |_| Status::deadline_exceeded("the node stopped sending");
     tokio::time::timeout(SILENCE_MAX, stream.message()).await.map_err(silent)?
 }
 

@@ -29,7 +29,7 @@ impl Cluster {
                 let request = v1::ResolvePatientLabelsRequest { read: Some(read), labels: labels.to_vec() };
                 match self.resolve(&request).await? {
                     Some(found) if found.len() == labels.len() => ids.extend(found),
-                    Some(_) => return Err(Error::Protocol("another number of ids than labels")),
+                    Some(_) => return Err(Error::Protocol("the number of ids differs from the number of labels")),
                     None => ids.extend(labels.iter().map(|label| id_of(LabelKind::Patient, label))),
                 }
             }
@@ -59,7 +59,7 @@ impl Cluster {
             return silent.map_or(Ok(None), Err);
         }
         let ids = answer?.patient_ids;
-        let ids = ids.iter().map(|id| Id::from_wire(id).map_err(|_| Error::Protocol("an id of another length")));
+        let ids = ids.iter().map(|id| Id::from_wire(id).map_err(|_| Error::Protocol("an id has the wrong length")));
         ids.collect::<Result<_, _>>().map(Some)
     }
 }

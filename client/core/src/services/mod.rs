@@ -270,7 +270,7 @@ pub(crate) fn written(outcome: Option<v1::WriteOutcome>, request_id: Id, attempt
         }),
         v1::write_outcome::Outcome::Conflict(conflict) => {
             let resource = conflict.resource.ok_or(Error::Protocol("a conflict without a resource"))?;
-            let id = |bytes| Id::from_wire(bytes).map_err(|_| Error::Protocol("an id of another length"));
+            let id = |bytes| Id::from_wire(bytes).map_err(|_| Error::Protocol("an id has the wrong length"));
             let held =
                 Held { kind: resource.kind(), id: id(&resource.id)?, holder: id(&conflict.holder_appointment_id)? };
             Ok(Written {

@@ -20,7 +20,7 @@ where
         let Some(token) = token else { return Ok(None) };
         let (items, next) = fetch(v1::Page { size: PAGE_SIZE, token: token.clone() }).await?;
         if !next.is_empty() && next == token {
-            return Err(Error::Protocol("a page that leads to itself"));
+            return Err(Error::Protocol("a page token that leads back to the same page"));
         }
         let next = if next.is_empty() { None } else { Some(next) };
         Ok(Some((stream::iter(items.into_iter().map(Ok)), (fetch, next))))

@@ -107,7 +107,7 @@ impl Cluster {
     async fn invited(&self, secret: &str, is_meant: impl FnMut(&v1::Person) -> bool) -> Result<Invited, Error> {
         let people = self.list_people(v1::ListPeopleRequest { read: Some(LINEARIZABLE) }).await?.people;
         let person = people.into_iter().find(is_meant).unwrap_or_default();
-        let id = Id::from_wire(&person.id).map_err(|_| Error::Protocol("an id of another length"))?;
+        let id = Id::from_wire(&person.id).map_err(|_| Error::Protocol("an id has the wrong length"))?;
         Ok(Invited { person, token: format!("{id}.{secret}") })
     }
 
@@ -147,6 +147,6 @@ impl Cluster {
             }
             request.after_sequence = all.last().and_then(|last| last.entry.as_ref()).map_or(0, |entry| entry.sequence);
         }
-        Err(Error::Protocol("the trail is too long: choose a later start"))
+        Err(Error::Protocol("the audit trail is too long: choose a later start"))
     }
 }

@@ -39,7 +39,7 @@ pub enum WatchEvent {
 #[derive(Debug, thiserror::Error)]
 pub enum WatchError {
     /// What was asked for is not kept any more: list afresh, then watch from that index.
-    #[error("the changes from there on are not kept any more")]
+    #[error("the cluster no longer keeps changes that old")]
     Compacted {
         /// Log index.
         list_from_index: u64,

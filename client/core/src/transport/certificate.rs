@@ -20,7 +20,7 @@ pub enum LeafError {
     #[error("the certificate has more than one URI in its subject alternative names")]
     ManyIdentities,
     /// It may sign other certificates or lists. SPIFFE allows that to no certificate that speaks for somebody (X509-SVID, 5.2).
-    #[error("the certificate is an authority's, and an authority speaks for nobody")]
+    #[error("this is a CA certificate, which cannot be used to connect")]
     Authority,
     /// The URI is no identity of ours.
     #[error("the identity in the certificate is not valid")]

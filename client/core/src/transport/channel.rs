@@ -238,7 +238,7 @@ pub enum ChannelError {
     #[error("the address is not host:port")]
     Address,
     /// tonic refused the endpoint.
-    #[error("no channel can be made to the address")]
+    #[error("cannot connect to the address")]
     Endpoint(#[source] tonic::transport::Error),
 }
 

@@ -65,7 +65,7 @@ pub enum CredentialsError {
         source: io::Error,
     },
     /// The key's mode lets the group or everybody in.
-    #[error("the key file {} can be reached by others: its mode is {mode:o}, 600 is needed", path.display())]
+    #[error("the key file {} can be read by other users: its mode is {mode:o}, 600 is needed", path.display())]
     KeyReadableByOthers {
         /// The path of the key file.
         path: PathBuf,
@@ -88,13 +88,13 @@ pub enum CredentialsError {
     #[error("the key is encrypted with a passphrase")]
     EncryptedKey,
     /// A key of a kind that the crypto provider does not have.
-    #[error("the key is of no supported kind")]
+    #[error("the key type is not supported")]
     UnsupportedKey,
     /// Certificate and key are not a pair; also seen while a renewal replaces one after the other.
     #[error("the key does not belong to the certificate")]
     KeyOfAnotherCertificate,
     /// The leaf has no identity.
-    #[error("the certificate is not one of a cluster")]
+    #[error("the certificate does not belong to a Plantão cluster")]
     Leaf(#[source] LeafError),
     /// Past its life, or the clock of this computer is ahead.
     #[error(
@@ -122,7 +122,7 @@ pub enum CredentialsError {
         now: i64,
     },
     /// A root that is no certificate of an authority.
-    #[error("the roots file holds a certificate that is no authority's")]
+    #[error("the roots file holds a certificate that is not a CA certificate")]
     NotARoot,
     /// Every root in the file is outside its validity.
     #[error(
@@ -140,7 +140,7 @@ pub enum CredentialsError {
         now: i64,
     },
     /// The leaf does not chain to these roots for the use as a client.
-    #[error("the certificate is not signed under these roots for authentication")]
+    #[error("the certificate was not issued for authentication by a trusted CA")]
     NotSignedByRoots(#[source] rustls::Error),
 }
 
@@ -307,7 +307,7 @@ fn read(file: CredentialsFile, path: &Path) -> Result<Zeroizing<Vec<u8>>, Creden
     let failed = |source| CredentialsError::Read { file, path: path.to_owned(), source };
     if !path.exists() && crate::lock::KeyFolder::of(path).is_some() {
         return Err(failed(io::Error::other(
-            "this computer is locked: type its card on its page, or run plantaod lock card",
+            "this server is locked: type its unlock code in its web app, or run plantaod lock card",
         )));
     }
     let opened = File::open(path).map_err(failed)?;

@@ -30,7 +30,7 @@ pub enum DoorKeyError {
     #[error("the file holds no certificate in PEM")]
     Certificate,
     /// The key is damaged, encrypted, or that of another certificate.
-    #[error("the key is not the certificate's own, in PEM and without a password")]
+    #[error("the key must match the certificate, and be in PEM without a password")]
     Key,
     /// The certificate does not cover the door's name.
     #[error("the certificate is for another name")]

@@ -38,16 +38,16 @@ pub enum RevocationError {
     #[error("the revocation list is damaged or holds something else")]
     Damaged,
     /// It only changes another list, or is about some certificates only: without the rest it would bring revoked ones back.
-    #[error("the revocation list is a part of one; the whole list is needed")]
+    #[error("the revocation list is partial; a complete list is needed")]
     Partial,
     /// It has no number or no end, which every list of an authority has.
-    #[error("the revocation list has no number or no end")]
+    #[error("the revocation list has no number or no expiry date")]
     Incomplete,
     /// Nobody whom we trust made it.
-    #[error("the revocation list is of no root that is trusted here")]
+    #[error("the revocation list is not from a trusted CA")]
     Foreign,
     /// It names a root that is trusted, and is not signed by it.
-    #[error("the signature of the revocation list is not its root's")]
+    #[error("the signature of the revocation list is invalid")]
     Signature,
     /// Of the future, or the clock of this machine is behind.
     #[error("the revocation list is valid only from Unix second {this_update} on")]

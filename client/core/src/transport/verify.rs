@@ -38,7 +38,7 @@ pub enum ServerRefused {
     #[error("the server is not a numbered node")]
     NotANode,
     /// Another node, e.g. because an address was given to a new machine.
-    #[error("node {expected} was called and node {found} answered")]
+    #[error("expected node {expected}, but node {found} answered")]
     UnexpectedNode {
         /// The one that was called.
         expected: u64,

@@ -100,7 +100,7 @@ impl Network {
             Box::pin(async move { connect_tcp(at, send_buffer_bytes).await.inspect(|_| names::note_good(address, at)) })
         };
         let attempts = names::addresses(address).await.into_iter().map(attempt).collect();
-        let no_address = || io::Error::new(io::ErrorKind::NotFound, "the name has no address");
+        let no_address = || io::Error::new(io::ErrorKind::NotFound, "the name does not resolve");
         race(attempts, ADDRESS_HEAD_START).await.map_err(|error| error.unwrap_or_else(no_address))
     }
 

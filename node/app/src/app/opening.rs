@@ -80,7 +80,7 @@ pub struct Core {
 /// The source is refused.
 pub fn slot_secret(config: &Config, source: &SlotSource) -> anyhow::Result<SlotSecret> {
     let is_boxed = source.file().is_some_and(|file| !file.exists() && KeyFolder::of(file).is_some());
-    anyhow::ensure!(!is_boxed, "this computer is locked: type its card on its page, or run plantaod lock card");
+    anyhow::ensure!(!is_boxed, "this server is locked: type its unlock code in its web app, or run plantaod lock card");
     let credentials = std::env::var_os("CREDENTIALS_DIRECTORY");
     let rules = SourceRules { data_dir: &config.node.data_dir, credentials_dir: credentials.as_deref().map(Path::new) };
     source.read(rules).map_err(|error| {
@@ -95,7 +95,7 @@ pub fn slot_secret(config: &Config, source: &SlotSource) -> anyhow::Result<SlotS
 /// The configured memory is outside what Argon2 takes.
 pub fn passphrase_cost(config: &Config) -> anyhow::Result<PassphraseCost> {
     PassphraseCost::with_memory_kib(config.slots.passphrase_memory_kib)
-        .context("slots.passphrase_memory is outside what key derivation takes")
+        .context("slots.passphrase_memory is outside the range that key derivation supports")
 }
 
 /// The certificates of this configuration.
@@ -127,12 +127,12 @@ fn load_identity(data: &DataDir) -> anyhow::Result<NodeIdentity> {
 pub fn storage_key(config: &Config, data: &DataDir, identity: &NodeIdentity) -> anyhow::Result<StorageKey> {
     let loaded = SlotFile::new(&data.slots(), "storage").load().map_err(|error| {
         let help = error.help();
-        anyhow::Error::new(error).context(format!("the storage slot cannot be read; {help}"))
+        anyhow::Error::new(error).context(format!("the storage key slot cannot be read; {help}"))
     })?;
     let secret = slot_secret(config, &config.slots.storage)?;
     loaded.slot.open_storage(identity.cluster, identity.node, &secret).map_err(|error| {
         let help = error.help();
-        anyhow::Error::new(error).context(format!("the storage slot does not open; {help}"))
+        anyhow::Error::new(error).context(format!("the storage key slot cannot be decrypted; {help}"))
     })
 }
 
@@ -142,10 +142,10 @@ fn root_key(data: &DataDir, identity: &NodeIdentity, secret: &SlotSecret) -> any
     if !file.exists() {
         return Ok(None);
     }
-    let loaded = file.load().context("the root slot cannot be read; restore it with the paper passphrase")?;
+    let loaded = file.load().context("the root key slot cannot be read; restore it with the recovery key")?;
     loaded.slot.open_root(identity.cluster, identity.node, secret).map(Some).map_err(|error| {
         let help = error.help();
-        anyhow::Error::new(error).context(format!("the root slot does not open; {help}"))
+        anyhow::Error::new(error).context(format!("the root key slot cannot be decrypted; {help}"))
     })
 }
 
@@ -352,7 +352,7 @@ fn unseal(
     let Some(source) = &config.slots.root else { return Ok(None) };
     let secret = slot_secret(config, source)?;
     if let Some(root) = root_key(data, identity, &secret)? {
-        keyring.unseal(root).context("the root key is not this network's")?;
+        keyring.unseal(root).context("the root key is not this cluster's")?;
     }
     let wrapping = (secret, passphrase_cost(config)?);
     Ok(Some(Arc::new(RootSlots::open(&data.slots(), identity.node, wrapping, Arc::clone(keyring), entropy.clone()))))
@@ -361,13 +361,13 @@ fn unseal(
 /// A level that this program does not read, as a person meets it.
 fn too_old(error: LevelError) -> anyhow::Error {
     let (code, help) = (error.code(), error.help());
-    anyhow::Error::new(error).context(format!("this node does not run (PLT-{code}); {help}"))
+    anyhow::Error::new(error).context(format!("this node cannot start (PLT-{code}); {help}"))
 }
 
 /// A mark as a person meets it: what, its number, what to do.
 fn refused(mark: MarkError) -> anyhow::Error {
     let (code, help) = (mark.code(), mark.help());
-    anyhow::Error::new(mark).context(format!("this node does not run (PLT-{code}); {help}"))
+    anyhow::Error::new(mark).context(format!("this node cannot start (PLT-{code}); {help}"))
 }
 
 /// The network went on without this node: its directory never runs again.
@@ -394,8 +394,8 @@ async fn open_recognition(
     });
     opening
         .await
-        .context("counting the starts was cut off")?
-        .context("this start cannot be counted: the disk of the data directory refuses")
+        .context("recording this start was interrupted")?
+        .context("this start cannot be recorded: the data directory cannot be written")
 }
 
 /// Before Raft starts, the voters must know of this start, and this node must know of a newer incarnation: two members of an

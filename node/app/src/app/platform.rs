@@ -91,7 +91,7 @@ impl Storage {
         match self {
             Self::Disk | Self::Engines(_) => {
                 let wal = Wal::create(data, log_identity(identity), seal, WalOptions::default());
-                drop(wal.context("the log cannot be made")?);
+                drop(wal.context("the Raft log cannot be created")?);
             }
             Self::Foreign(_) => {}
         }

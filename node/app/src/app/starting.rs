@@ -70,13 +70,13 @@ pub(super) async fn open(
             },
             task = report.fatal() => bail!("the background task {} failed", task.name()),
         };
-        rows = match verified.context("verifying the rows was cut off")? {
+        rows = match verified.context("verifying the rows was interrupted")? {
             Ok(()) => {
                 let took_ms = u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX);
                 info!(took_ms, "the rows are verified");
                 let (log, snapshots, state) = (core.log.clone(), Arc::clone(&core.snapshots), Arc::clone(&core.state));
                 let reaching = plantao_node_base::work::blocking(move || reach_log(&log, &snapshots, &*state));
-                reaching.await.context("looking for what the log lacks was cut off")?;
+                reaching.await.context("the search for missing log entries was interrupted")?;
                 core.consensus.set_elections(true);
                 if !is_left_behind(&core).await {
                     return Ok((core, Some(early)));
@@ -118,7 +118,7 @@ async fn let_go(core: Core) -> anyhow::Result<()> {
     let until = Instant::now() + LET_GO_TIME_MAX;
     while state.strong_count() > 0 {
         if Instant::now() >= until {
-            bail!("the state has to be opened anew and is still in use; start the node again");
+            bail!("the state has to be opened again and is still in use; start the node again");
         }
         sleep(LET_GO_STEP).await;
     }

@@ -132,12 +132,14 @@ pub(super) async fn open(place: Place, engine: EngineKind, rows: Rows) -> anyhow
             upgrade::level(&*state)
         }
     };
-    let level =
-        plantao_node_base::work::blocking(reaching).await.context(CUT_OFF)?.context("the state cannot be read")?;
+    let level = plantao_node_base::work::blocking(reaching)
+        .await
+        .context(CUT_OFF)?
+        .context("the node's database cannot be read")?;
     Ok(Opened { snapshots, state: opened.store, log, level, verification: None })
 }
 
-const CUT_OFF: &str = "opening the storage was cut off";
+const CUT_OFF: &str = "opening the storage was interrupted";
 const UNUSABLE: &str = "the state cannot be opened or rebuilt";
 
 /// Leaders of the first released program read rows up to level 2. They would hand the lead to a node that cannot take it yet.

@@ -97,7 +97,8 @@ fn secrets_are_elsewhere(values: &mut Values) {
     if let (Some(data), Some(apart)) = (&data, &chunks)
         && (apart.starts_with(data) || data.starts_with(apart))
     {
-        let message = "it must lie outside node.data_dir and not around it; leave it out to keep chunks inside";
+        let message =
+            "it must neither be inside node.data_dir nor contain it; omit it to keep chunks in the data directory";
         values.fault(CHUNK_DIR, values.origin(CHUNK_DIR), message);
         chunks = None;
     }
@@ -110,8 +111,9 @@ fn secrets_are_elsewhere(values: &mut Values) {
                 continue;
             };
             if secret.starts_with(&directory) {
-                let message =
-                    format!("it lies inside {name}: a stolen disk would bring its own key; put it on another medium");
+                let message = format!(
+                    "it lies inside {name}: a thief of the disk would get the key too; put it on another drive"
+                );
                 values.fault(slot_name, values.origin(slot_name), &message);
             }
         }
@@ -284,10 +286,10 @@ mod tests {
             ("data_dir = \"/var/lib/plantao\"", "", "must be given"),
             ("data_dir = \"/var/lib/plantao\"", "data_dir = \"plantao\"", "absolute path"),
             ("peer = \"0.0.0.0:7402\"", "peer = \"0.0.0.0:65536\"", "an address and a port"),
-            ("reserve = \"1 GiB\"", "directory = \"/var/lib/plantao/x\"", "outside node.data_dir"),
-            ("reserve = \"1 GiB\"", "directory = \"/var/lib\"", "not around it"),
+            ("reserve = \"1 GiB\"", "directory = \"/var/lib/plantao/x\"", "inside node.data_dir"),
+            ("reserve = \"1 GiB\"", "directory = \"/var/lib\"", "nor contain it"),
             ("reserve = \"1 GiB\"", "directory = \"/media/chave\"", "inside chunks.directory"),
-            ("\"else unlimited\"", "\"07:00-25:00 fast\"", "no time of the day"),
+            ("\"else unlimited\"", "\"07:00-25:00 fast\"", "not a time of the day"),
             ("America/Sao_Paulo", "America/Sao_Paolo", "name of a time zone"),
         ] {
             let faults = faults(&with(old, new));

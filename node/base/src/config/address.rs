@@ -20,7 +20,7 @@ pub struct AddressFault {
 
 impl fmt::Display for AddressFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:?} cannot be called: {}; write it as {:?}", self.given, self.why, self.right)
+        write!(f, "{:?} is not a usable address: {}; write it as {:?}", self.given, self.why, self.right)
     }
 }
 
@@ -52,7 +52,7 @@ fn find(text: &str) -> Result<(), (&'static str, Remedy)> {
     let near = |why, text: &str| Err((why, Remedy::Like(text.to_owned())));
     if text.chars().any(|letter| letter.is_whitespace() || letter.is_control()) {
         let bare: String = text.chars().filter(|letter| !letter.is_whitespace() && !letter.is_control()).collect();
-        return near("it has a blank", &bare);
+        return near("it contains a space", &bare);
     }
     if text.contains('/') || text.contains('@') {
         return near("it is a URL, and not host:port", bare_host(text));
@@ -66,7 +66,7 @@ fn find(text: &str) -> Result<(), (&'static str, Remedy)> {
     };
     let port = port.parse::<u16>().ok().filter(|port| *port > 0);
     let Some(port) = port else {
-        return near("its port is no number from 1 to 65535", text);
+        return near("its port is not a number from 1 to 65535", text);
     };
     let nobodys = format!("centro.example:{port}");
     if let Some(inner) = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')) {
@@ -92,7 +92,7 @@ fn find(text: &str) -> Result<(), (&'static str, Remedy)> {
         .next_back()
         .is_some_and(|last| !last.is_empty() && last.bytes().all(|byte| byte.is_ascii_digit()))
     {
-        return fault("it is no IPv4 address", format!("10.0.0.2:{port}"));
+        return fault("it is not an IPv4 address", format!("10.0.0.2:{port}"));
     }
     if !is_name(host) {
         return fault("a name has letters, digits, hyphens and dots", nobodys);
@@ -108,11 +108,11 @@ pub fn whole(address: IpAddr) -> Option<&'static str> {
         IpAddr::V6(address) => address.is_unicast_link_local(),
     };
     if address.is_unspecified() {
-        Some("it means every interface of this computer, which is right for listen.peer alone")
+        Some("it means every interface of this server, which is right for listen.peer alone")
     } else if address.is_multicast() || is_broadcast {
-        Some("it is of many computers")
+        Some("it is a multicast or broadcast address")
     } else if is_link_local {
-        Some("it works on one cable alone, as when no router gave this computer an address")
+        Some("it is a link-local address, which a server gets when no router assigns it one")
     } else {
         None
     }
@@ -218,17 +218,17 @@ mod tests {
             ("fd00:1:2:3:4:5:6:7:7402", "brackets", "[fd00:1:2:3:4:5:6:7]:7402"),
             ("http://centro.example:7402/", "URL", "centro.example:7402"),
             ("https://centro.example", "URL", "centro.example:7402"),
-            (" 10.0.0.2:7402", "blank", "10.0.0.2:7402"),
-            ("10.0.0.2: 7402", "blank", "10.0.0.2:7402"),
+            (" 10.0.0.2:7402", "space", "10.0.0.2:7402"),
+            ("10.0.0.2: 7402", "space", "10.0.0.2:7402"),
             ("centro.example", "no port", "centro.example:7402"),
             ("centro.example:", "port", "centro.example:7402"),
             ("centro.example:0", "port", "centro.example:7402"),
             ("centro.example:70000", "port", "centro.example:7402"),
             ("0.0.0.0:7402", "every interface", "centro.example:7402"),
             ("[::]:7402", "every interface", "centro.example:7402"),
-            ("255.255.255.255:7402", "many", "centro.example:7402"),
-            ("169.254.7.7:7402", "one cable", "centro.example:7402"),
-            ("[fe80::7]:7402", "one cable", "centro.example:7402"),
+            ("255.255.255.255:7402", "broadcast", "centro.example:7402"),
+            ("169.254.7.7:7402", "link-local", "centro.example:7402"),
+            ("[fe80::7]:7402", "link-local", "centro.example:7402"),
             ("[centro]:7402", "brackets", "[fd00::2]:7402"),
             ("10.0.0.256:7402", "IPv4", "10.0.0.2:7402"),
             ("10.0.2:7402", "IPv4", "10.0.0.2:7402"),

@@ -9,19 +9,19 @@ use std::path::PathBuf;
 settings! {
     /// Who this node is, and where.
     pub struct NodeSettings in "node" {
-        /// Directory of all files of this node; absolute.
+        /// Absolute path of the directory that holds this node's data.
         data_dir: PathBuf = "data_dir", given("\"/var/lib/plantao\""), path();
-        /// Name in the cluster: lowercase letters, digits, hyphens, 1 to 32.
+        /// This node's name in the cluster: 1 to 32 lowercase letters, digits and hyphens.
         name: String = "name", given("\"centro\""), slug();
-        /// Where it stands; nodes of one site do not count as two places.
+        /// Name of the server's physical location. Copies on nodes of the same site count as one location.
         site: String = "site", given("\"sp-centro\""), slug();
-        /// ISO 3166-1 alpha-2 code of the country.
+        /// Country where the server is, as an ISO 3166-1 alpha-2 code.
         country: String = "country", default("\"BR\""), country();
-        /// What its copies rest on.
+        /// Kind of storage that holds this node's data, such as ssd or hdd.
         medium: String = "medium", given("\"ssd\""), slug();
-        /// host:port under which other nodes reach it.
+        /// The host:port at which other nodes connect to this node.
         peer_address: String = "peer_address", given("\"centro.example:7402\""), peer_address();
-        /// Further host:port, separated by commas, at which this node looks for members that are silent.
+        /// Extra host:port addresses, separated by commas, that this node tries when a member does not answer.
         search_addresses: Vec<String> = "search_addresses", default("\"\""), search_addresses();
     }
 }
@@ -29,13 +29,13 @@ settings! {
 settings! {
     /// Where this node listens.
     pub struct ListenSettings in "listen" {
-        /// For programs and people of the units.
+        /// Listen address of the public API, which the web app and the units' programs use.
         public: SocketAddr = "public", default("\"127.0.0.1:7400\""), address();
-        /// For operators.
+        /// Listen address of the admin API, which operators use.
         admin: SocketAddr = "admin", default("\"127.0.0.1:7401\""), address();
-        /// For nodes.
+        /// Listen address for connections from other nodes.
         peer: SocketAddr = "peer", default("\"0.0.0.0:7402\""), address();
-        /// Prometheus metrics, plain HTTP; absent: none.
+        /// Listen address for Prometheus metrics, over plain HTTP. If unset, the node serves no metrics.
         metrics: Option<SocketAddr> = "metrics", optional("\"127.0.0.1:7403\""), address();
     }
 }
@@ -43,9 +43,9 @@ settings! {
 settings! {
     /// How much this node takes.
     pub struct LimitSettings in "limits" {
-        /// Requests under way at once; more are asked to come back.
+        /// Maximum number of concurrent requests. The node asks further clients to retry.
         requests_max: usize = "requests", default("1024"), number(16..=65_536);
-        /// Journal of reads that wait for the log; full: records are not read.
+        /// Maximum size of the local journal of reads not yet sent to the audit trail. When it is full, the node refuses to show records.
         journal_bytes_max: u64 = "journal", default("\"256 MiB\""), bytes(1 << 20..=1 << 40);
     }
 }

@@ -123,7 +123,7 @@ impl Values {
         for (section, table) in document.get_ref() {
             let line = line_at(section.span().start);
             let DeValue::Table(table) = table.get_ref() else {
-                self.fault(section.get_ref(), Origin::Line(line), "keys belong into a section, as [node]");
+                self.fault(section.get_ref(), Origin::Line(line), "keys must be inside a section, such as [node]");
                 continue;
             };
             for (key, value) in table {

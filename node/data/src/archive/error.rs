@@ -9,11 +9,11 @@ use plantao_node_store::storage::state;
 pub(super) enum WriteError {
     #[error("the disk is nearly full")]
     NoSpace,
-    #[error("the network has rotated its keys, so this series has ended")]
+    #[error("the cluster has rotated its keys, so this series has ended")]
     Rotated,
     #[error(transparent)]
     Files(#[from] archive::Error),
-    #[error("the log or the rows cannot be read")]
+    #[error("the log or the database cannot be read")]
     Input(#[source] Box<dyn std::error::Error + Send + Sync>),
 }
 
@@ -32,7 +32,7 @@ pub struct Paper {
 
 impl std::fmt::Display for Paper {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "paper {}", self.number)?;
+        write!(f, "recovery key {}", self.number)?;
         self.made_ms.map_or(Ok(()), |ms| write!(f, ", made at {}", time(ms)))
     }
 }
@@ -44,7 +44,7 @@ pub enum ReadError {
     #[error(transparent)]
     Files(#[from] archive::Error),
     /// The secret is another network's.
-    #[error("the paper passphrase does not open this archive: the network {network} wrote it for {paper}")]
+    #[error("the recovery key does not open this archive: the cluster {network} wrote it for {paper}")]
     OtherSecret {
         /// What the archive calls its network.
         network: String,
@@ -52,17 +52,18 @@ pub enum ReadError {
         paper: Paper,
     },
     /// A series has no signature of this network.
-    #[error("this network did not sign {series}: it is foreign or was replaced. Move it away, or use another copy")]
+    #[error("this cluster did not sign {series}: it is foreign or was replaced. Move it away, or use another copy")]
     Foreign {
         /// With its place.
         series: String,
     },
     /// Several branches went on after a fork, and none was chosen.
-    #[error("the archive holds several histories of this network: choose one with --history ID")]
+    #[error("the archive holds several timelines of this cluster: choose one with --history ID")]
     Forked(Vec<History>),
     /// The chosen history is not among these.
     #[error(
-        "this id names none of the histories that this paper opens, or several: choose one with --history ID, or use its paper"
+        "this id does not identify exactly one of the timelines that this recovery key opens: choose one with --history \
+         ID, or use that timeline's recovery key"
     )]
     NoSuchHistory(Vec<History>),
     /// The time is before the archive, in a gap, or after its end.
@@ -75,7 +76,9 @@ pub enum ReadError {
     },
     /// Files are damaged in every copy, or need a newer paper.
     #[error(
-        "no copy gives these parts:\n  {}\nIf a line names another paper, use that one. Otherwise add another copy with --from, or continue without them with --accept-loss",
+        "no copy gives these parts:\n  \
+         {}\nIf a line names another recovery key, use that one. Otherwise add another copy with --from, or continue \
+         without them with --accept-loss",
         .0.join("\n  ")
     )]
     Loss(Vec<String>),
@@ -83,27 +86,28 @@ pub enum ReadError {
     #[error("no snapshot is whole, so nothing can be rebuilt. Add another copy with --from. Damaged:\n  {}", .0.join("\n  "))]
     NoSnapshot(Vec<String>),
     /// The rows are of a time before a rotation, and no set of keys is whole.
-    #[error("no copy has a good version of the network's keys. Add another copy with --from. Damaged:\n  {}", .0.join("\n  "))]
+    #[error("no copy has a good version of the cluster's keys. Add another copy with --from. Damaged:\n  {}", .0.join("\n  "))]
     NoKeys(Vec<String>),
     /// A file of `--erasures` is something else.
-    #[error("this file is no whole erasure list: save the attachment of the last erasure e-mail again")]
+    #[error("this file is not a complete erasure list: save the attachment of the last erasure e-mail again")]
     NoErasureList,
     /// It belongs to another network.
-    #[error("this is the erasure list of another network")]
+    #[error("this is the erasure list of another cluster")]
     ForeignErasureList,
     /// The rules of this program do not lead to the rows that the node had.
     #[error(
-        "entry {index} gives other rows than the network had: use the program that wrote the archive, or a newer one"
+        "replaying entry {index} gives different data than the cluster had: use the version that wrote the archive, or a \
+         newer one"
     )]
     Diverged {
         /// Of the entry.
         index: u64,
     },
     /// The disk for the rows fails.
-    #[error("the rows cannot be written: check the disk and its free space")]
+    #[error("the database cannot be written: check the disk and its free space")]
     State(#[from] state::Error),
     /// The same, when reading.
-    #[error("the rows cannot be read back: check the disk")]
+    #[error("the database cannot be read back: check the disk")]
     View(#[from] plantao_domain::ViewFault),
 }
 

@@ -9,15 +9,15 @@ use std::time::Duration;
 settings! {
     /// How much history this node keeps.
     pub struct ArchiveSettings in "archive" {
-        /// Whether this node archives. Turning it off removes no file.
+        /// Whether this node writes a backup archive. Turning it off deletes no file.
         enabled: bool = "enabled", default("true"), boolean();
-        /// Each second of this many days can be restored; at least 30.
+        /// Number of days for which the archive allows a restore to any second; at least 30.
         days: u32 = "days", default("30"), number(KEPT_DAYS_MIN.into()..=366);
-        /// Above this size the node removes intermediate snapshots, then history older than 30 days, and then warns.
+        /// If the archive exceeds this size, the node deletes intermediate snapshots, then history older than 30 days, and then warns.
         bytes_max: u64 = "size_max", default("\"20 GiB\""), bytes(0..=1 << 50);
-        /// How long a change waits for the archive at most.
+        /// Longest delay before a change is written to the archive.
         interval: Duration = "interval", default("\"30s\""), duration(Duration::from_secs(1)..=Duration::from_secs(900));
-        /// Where the backup service of this computer copies the archive, without a certificate. The package's unit sets it.
+        /// Unix socket from which this server's backup service reads the archive without a certificate. The package's systemd unit sets it.
         socket: Option<PathBuf> = "socket", optional("\"/run/plantao/archive.sock\""), path();
     }
 }

@@ -25,7 +25,7 @@ pub(super) fn measures(live: &dyn View, found: &Findings, watch: &Stopwatch) -> 
     let (sequence, restored_digest) = found.trail;
     let entry = rows::audit_from_sequence(live, sequence, 1)?.pop();
     if entry.is_none_or(|(_, entry)| digest::of_bytes(&codec::encode_row(&entry)) != restored_digest) {
-        return Err(DrillError::Failed("the restored audit trail differs from that of the network".to_owned()));
+        return Err(DrillError::Failed("the restored audit trail differs from that of the cluster".to_owned()));
     }
     if rows::awaits_images(live)? && found.counts.images > 0 && found.images.count == 0 {
         return Err(DrillError::Failed("the images of the last restore are still on the backup".to_owned()));
@@ -50,7 +50,7 @@ pub(super) fn measures(live: &dyn View, found: &Findings, watch: &Stopwatch) -> 
     for (module, restored, live, served) in modules {
         let missed = missed.get(&module);
         if !is_erasing && (restored > live || restored < live && missed.is_none()) {
-            return Err(DrillError::Failed(format!("{restored} items came back where the network has {live}")));
+            return Err(DrillError::Failed(format!("{restored} items came back where the cluster has {live}")));
         }
         measures.push(Measure {
             module,

@@ -8,18 +8,18 @@ use std::time::Duration;
 settings! {
     /// When this node drills, and what it must reach.
     pub struct DrillSettings in "drills" {
-        /// Whether this node runs each scenario that no node ran for 30 days.
+        /// Whether this node automatically runs each restore drill that no node has run for 30 days.
         monthly: bool = "monthly", default("true"), boolean();
-        /// The quiet hour for that, in links.zone.
+        /// Hour of the day at which automatic drills start, in the time zone of links.zone.
         hour: u16 = "hour", default("3"), number(0..=23);
-        /// The disk or bucket for the ransomware drill, as this node reaches it; absent: that drill runs on request only.
+        /// Backup disk or bucket that this node restores from in the ransomware drill. If unset, that drill runs only on request.
         copy: Option<String> = "copy", optional("\"/media/backup\""),
             text("an absolute path or s3://BUCKET/PREFIX", |text| {
                 (text.starts_with('/') || names_a_bucket(text)).then(|| text.to_owned())
             });
-        /// A restore may lack changes of this age (RPO).
+        /// Recovery point objective (RPO) for drills: how much recent work a restore may lose.
         rpo_goal: Duration = "rpo_goal", default("\"15min\""), duration(Duration::ZERO..=YEAR);
-        /// A restore may take this long (RTO).
+        /// Recovery time objective (RTO) for drills: how long a restore may take.
         rto_goal: Duration = "rto_goal", default("\"15min\""), duration(Duration::ZERO..=YEAR);
     }
 }

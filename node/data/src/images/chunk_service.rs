@@ -37,7 +37,7 @@ fn malformed(error: Malformed) -> Status {
 }
 
 fn no_store() -> Status {
-    Status::unavailable("this node has no chunk directory; look at its log")
+    Status::unavailable("this node has no chunk directory; check its log")
 }
 
 fn busy() -> Status {
@@ -114,7 +114,7 @@ impl ChunkService for PeerChunkService {
         let store = self.chunks.store().ok_or_else(no_store)?;
         let _permit = self.under_way.try_acquire().map_err(|_| busy())?;
         let answers = challenge::answer(store, nonce, ids).await;
-        let answers = answers.map_err(|error| Status::invalid_argument(format!("{error}; ask in several")))?;
+        let answers = answers.map_err(|error| Status::invalid_argument(format!("{error}; split the request")))?;
         Ok(Response::new(peer_wire::wire_challenged(answers)))
     }
 

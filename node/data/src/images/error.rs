@@ -12,7 +12,7 @@ pub enum Error {
     #[error(transparent)]
     Request(#[from] requests::Error),
     /// Chunks are missing before this one.
-    #[error("chunk {sequence} came, and {next} is the next one")]
+    #[error("chunk {sequence} arrived, but chunk {next} was expected")]
     Gap {
         /// What came.
         sequence: u32,
@@ -32,7 +32,7 @@ pub enum Error {
     #[error("chunk {sequence} was sent before with other bytes")]
     OtherBytes { sequence: u32 },
     /// It begins like something else.
-    #[error("the content was declared as {declared} and begins like {}", describe(*found))]
+    #[error("the content was declared as {declared}, but looks like {}", describe(*found))]
     OtherType {
         /// What was declared.
         declared: ContentType,
@@ -46,7 +46,7 @@ pub enum Error {
     #[error("the content does not match its SHA-256")]
     OtherDigest,
     /// Not the size that was declared.
-    #[error("the end says {said} bytes, and {declared} were declared")]
+    #[error("the upload ended with {said} bytes, but {declared} were declared")]
     OtherSize {
         /// What the end says.
         said: u64,
@@ -54,7 +54,7 @@ pub enum Error {
         declared: u64,
     },
     /// The end came before the last chunk.
-    #[error("{next} of {chunks} chunks came")]
+    #[error("only {next} of {chunks} chunks arrived")]
     Incomplete {
         /// Chunks that came.
         next: u32,
@@ -62,22 +62,22 @@ pub enum Error {
         chunks: u32,
     },
     /// Another call for the same upload took over.
-    #[error("a later call goes on with this upload")]
+    #[error("a newer request has taken over this upload")]
     Superseded,
     /// This node keeps no chunks now.
-    #[error("this node's chunk directory takes nothing")]
+    #[error("this node cannot store images at the moment")]
     NoStore,
     /// The disk of chunks is full here.
     #[error("the disk of this node's chunk directory is full")]
     Full,
     /// More images are on their way in or out than this node takes.
-    #[error("too many images are under way on this node")]
+    #[error("this node is transferring too many images")]
     Busy,
     /// No node that has a part of the image answers with good bytes.
     #[error("no good copy of a part of the image can be reached")]
     NoCopy,
     /// A restore has left a part of the image on the backup. Asking again does not help.
-    #[error("the file is still on the backup copy from which the network was restored")]
+    #[error("the file has not been restored from the backup yet")]
     NotRestored,
     /// Reading it is blocked.
     #[error("{0}")]
@@ -144,12 +144,12 @@ impl Error {
         match self {
             Self::Request(error) => error.help(),
             Self::Blocked(rejection) | Self::Refused(rejection) => rejection.help(),
-            Self::Gap { .. } | Self::Incomplete { .. } => "ask for the status of the upload, and go on from there",
-            Self::ChunkLength { .. } => "send the chunk whole: 1 MiB, and the rest as the last one",
+            Self::Gap { .. } | Self::Incomplete { .. } => "ask for the status of the upload, and resume from there",
+            Self::ChunkLength { .. } => "send chunks of exactly 1 MiB; only the last may be smaller",
             Self::OtherBytes { .. } => "abandon the upload and begin a new one: the file changed",
             Self::OtherType { .. } => "begin a new upload with the type that the file has",
             Self::Photograph => {
-                "use `plantao image put`; for a photographed paper, give the kind term, report or contract"
+                "use `plantao image put`; for a photographed document, give --kind term, report or contract"
             }
             Self::OtherDigest => "abandon the upload and begin a new one with the file as it is now",
             Self::OtherSize { .. } => "abandon the upload and begin a new one with the right size",
@@ -159,7 +159,7 @@ impl Error {
             Self::Full => "free space on the disk of chunks.directory, or ask another node meanwhile",
             Self::Busy => "send it again after a short pause, or ask another node",
             Self::NoCopy => "send it again in a moment; `plantao copies` shows where the copies are",
-            Self::NotRestored => "an operator brings it with `plantao backup restore-images DIR`",
+            Self::NotRestored => "ask an operator to run `plantao backup restore-images DIR`",
         }
     }
 

@@ -33,7 +33,7 @@ pub struct ChunkReceipt {
 #[derive(Debug, thiserror::Error)]
 pub enum KeepError {
     /// There is no directory, or it is not (or not yet) the registered one of this node.
-    #[error("this node has no chunk directory that counts")]
+    #[error("this node has no registered chunk directory")]
     NoStore,
     /// The directory did not take it.
     #[error("the chunk directory did not take the chunk")]

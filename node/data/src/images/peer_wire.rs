@@ -22,14 +22,14 @@ pub const LIST_MAX: usize = 4_096;
 
 /// A peer sent a malformed message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("{0} is not as it must be")]
+#[error("{0} is invalid")]
 pub struct Malformed(pub(crate) &'static str);
 
 /// Why a node did not keep or give a chunk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, thiserror::Error)]
 pub enum Refusal {
     /// It has no directory that counts.
-    #[error("it has no chunk directory that counts")]
+    #[error("it has no registered chunk directory")]
     NoStore,
     /// No space for chunks.
     #[error("its disk is full")]
@@ -44,10 +44,10 @@ pub enum Refusal {
     #[error("it has no good copy")]
     Missing,
     /// It could not look just now.
-    #[error("it could not look")]
+    #[error("it could not check")]
     Unsure,
     /// Too much at once, or something that this version does not know.
-    #[error("it has too much to do")]
+    #[error("it is overloaded")]
     Busy,
 }
 

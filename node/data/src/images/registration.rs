@@ -41,13 +41,13 @@ pub async fn register_store(requests: Requests, identity: Identity, chunks: Loca
 
 #[derive(Debug, thiserror::Error)]
 enum StepError {
-    #[error("the directory cannot be looked at")]
+    #[error("the directory cannot be examined")]
     Look,
-    #[error("a lost chunk directory cannot be made anew")]
+    #[error("a lost chunk directory cannot be made again")]
     Renew,
     #[error("{0}")]
     Propose(#[source] Error),
-    #[error("the network refuses this chunk directory: {0}")]
+    #[error("the cluster refuses this chunk directory: {0}")]
     Refused(plantao_domain::Rejection),
 }
 

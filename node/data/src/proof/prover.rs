@@ -52,10 +52,10 @@ pub struct Progress {
 #[derive(Debug, thiserror::Error)]
 pub enum ProveError {
     /// The rows cannot be read.
-    #[error("the state cannot be read")]
+    #[error("the node's database cannot be read")]
     State(#[from] ViewFault),
     /// The node stops.
-    #[error("the work was cut off")]
+    #[error("the work was interrupted")]
     CutOff,
 }
 

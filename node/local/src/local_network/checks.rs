@@ -123,7 +123,7 @@ pub async fn overlaps(cluster: &Cluster) -> Result<OverlapReport, Error> {
     let mut all = Vec::new();
     let mut count = 0;
     while let Some(unit) = units.try_next().await? {
-        let unit = Id::from_wire(&unit.id).map_err(|_| Error::Protocol("an id of another length"))?;
+        let unit = Id::from_wire(&unit.id).map_err(|_| Error::Protocol("an id has the wrong length"))?;
         all.extend(agenda_of(cluster, unit).await?);
         count += 1;
     }

@@ -22,7 +22,7 @@ pub enum Error {
     #[error("the path {} is not UTF-8", path.display())]
     PathNotText { path: PathBuf },
     /// Something else is there.
-    #[error("{} is neither empty nor a finished network", path.display())]
+    #[error("{} is neither empty nor a finished cluster", path.display())]
     NotANetwork { path: PathBuf },
     /// `network.json` was not written by this version.
     #[error("cannot understand {}", path.display())]
@@ -38,20 +38,20 @@ pub enum Error {
     #[error("cannot write the contexts")]
     Contexts(#[source] plantao_client_core::config::Error),
     /// Channels.
-    #[error("cannot talk to the network")]
+    #[error("cannot talk to the cluster")]
     Open(#[source] plantao_client_core::connect::OpenError),
     /// The operating system.
     #[error("no randomness for keys")]
     Randomness(#[source] getrandom::Error),
     /// A position, name or number that no node has.
-    #[error("no such node in this network")]
+    #[error("no such node in this cluster")]
     NoSuchNode,
     /// Every port that was tried is taken.
     #[error("no free ports on 127.0.0.1 were found")]
     NoPorts,
     #[error("cannot start a relay between nodes")]
     Relay(#[source] io::Error),
-    #[error("this network was started without relays, so its links cannot be cut")]
+    #[error("this cluster was started without relays, so its links cannot be cut")]
     NoRelays,
     /// The program.
     #[error("cannot start a process of {}", program.display())]
@@ -80,9 +80,9 @@ pub enum Error {
         line: String,
     },
     /// Out of time.
-    #[error("waited {} s in vain: {what}", waited.as_secs())]
+    #[error("timed out after {} s waiting for: {what}", waited.as_secs())]
     TimedOut { what: String, waited: Duration },
-    #[error("the network did not do as asked")]
+    #[error("the cluster did not do as asked")]
     Call(#[source] plantao_client_core::Error),
 }
 

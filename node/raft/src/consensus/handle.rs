@@ -129,7 +129,7 @@ pub enum ProposeError {
 
 /// This node did not apply the log up to the wanted index in time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("this node has applied the log up to {applied}, and not up to {wanted} in time")]
+#[error("this node has applied the log up to {applied}, and did not reach {wanted} in time")]
 pub struct NotApplied {
     /// The last index that this node has applied.
     pub applied: u64,

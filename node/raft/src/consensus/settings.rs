@@ -8,13 +8,13 @@ use std::time::Duration;
 settings! {
     /// How this node replicates.
     pub struct RaftSettings in "raft" {
-        /// "wan" (250/800/1200 ms) or "lan" (100/400/600 ms).
+        /// Raft heartbeat interval and shortest and longest election timeout: "wan" (250/800/1200 ms) or "lan" (100/400/600 ms).
         timers: Timers = "timers", default("\"wan\""), word(&[("wan", Timers::Wan), ("lan", Timers::Lan)]);
         /// Whether this node should lead when it can.
         prefer_leader: bool = "prefer_leader", default("true"), boolean();
-        /// A local snapshot is made after so many entries, up to five times as many with many rows; the log keeps them until then.
+        /// Number of log entries between Raft snapshots; a large database uses up to five times as many. The log keeps the entries until then.
         snapshot_entries: u64 = "snapshot_entries", default("100000"), number(100..=10_000_000);
-        /// Largest difference between clocks that is tolerated.
+        /// Largest tolerated difference between the nodes' clocks.
         clock_skew_max: Duration = "clock_skew_max", default("\"5s\""), duration(SKEW_MIN..=SKEW_MAX);
     }
 }

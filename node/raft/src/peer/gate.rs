@@ -61,7 +61,7 @@ impl Gate {
             }
         } else if seen.contains(&from) || self.is_removed(from) {
             return Err(Status::permission_denied(format!(
-                "node {from} was removed from the cluster; stop it, and let it join anew under a fresh number"
+                "node {from} was removed from the cluster; stop it, and let it join again as a new node"
             )));
         }
         Ok(from)
@@ -132,7 +132,8 @@ fn refusal(error: HeaderError) -> Status {
         HeaderError::Missing => "use a node of this version",
         HeaderError::Cluster => "check the peer addresses of both nodes",
         HeaderError::Incarnation { .. } => {
-            "the network was recovered without the older one (PLT-3201); set its data directory aside and let it join as a new node"
+            "the cluster was recovered without the outdated node (PLT-3201); set its data directory aside and let it join \
+             as a new node"
         }
         HeaderError::NotMe { .. } => "check the peer address that the membership has for it",
         HeaderError::NotYou { .. } => "check which certificate the calling node was given",

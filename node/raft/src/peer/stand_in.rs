@@ -158,7 +158,7 @@ impl Greeter {
 }
 
 fn only_relays<T>() -> Result<T, Status> {
-    Err(Status::failed_precondition("this computer stands in for a lost hub, and only relays"))
+    Err(Status::failed_precondition("this server is a temporary relay, and only forwards traffic"))
 }
 
 impl ForwardService for Greeter {
@@ -183,7 +183,7 @@ impl ForwardService for Greeter {
 
     /// Callers then ask one by one.
     async fn hellos(&self, _: Request<Streaming<wire::HelloRequest>>) -> Result<Response<Self::HellosStream>, Status> {
-        Err(Status::unimplemented("this computer only relays"))
+        Err(Status::unimplemented("this server only forwards traffic"))
     }
 
     async fn propose(&self, _: Request<wire::ProposeRequest>) -> Result<Response<wire::ProposeResponse>, Status> {

@@ -24,25 +24,27 @@ use std::sync::Arc;
 #[derive(Debug, thiserror::Error)]
 pub enum InstallError {
     /// No request is open here: it was answered, or the node started again and forgot the key.
-    #[error("no certificate was asked for by this node, or it was answered already")]
+    #[error("this node has no open certificate signing request")]
     NotRequested,
     /// The request could not be made.
-    #[error("no key can be made")]
+    #[error("cannot generate a key")]
     Key(#[source] plantao_client_core::pki::Error),
     /// The certificate is not good, or not this node's.
     #[error("the certificate is refused")]
     Certificate(#[source] ReloadError),
     /// It ends no later than the one in use.
-    #[error("the certificate does not live longer than the one in use")]
+    #[error("the certificate expires no later than the one in use")]
     NotLonger,
     /// The list in force names it.
     #[error("the certificate is revoked")]
     Revoked,
     /// With these roots this node's own certificate would be worth nothing.
-    #[error("the roots are refused: this node's certificate is not good under them")]
+    #[error("the root certificates are refused: none of them has signed this node's certificate")]
     Roots(#[source] CredentialsError),
     /// A node is connected whose certificate these roots do not verify.
-    #[error("the roots are refused: node {node} is connected with a certificate under a root that they lack")]
+    #[error(
+        "the root certificates are refused: node {node} is connected with a certificate under a root that they lack"
+    )]
     CutsOff {
         /// The first such node.
         node: u64,
@@ -65,7 +67,7 @@ pub enum InstallError {
         source: io::Error,
     },
     /// Written, and the reload after it did not take it.
-    #[error("written, but not taken")]
+    #[error("the files were written, but the node has not loaded them")]
     Reload(#[source] Arc<ReloadError>),
 }
 
@@ -93,11 +95,11 @@ impl InstallError {
         match self {
             Self::NotRequested => "ask for a new request and have that signed: `plantao pki renew --nodes`",
             Self::Certificate(_) | Self::NotLonger | Self::Revoked => {
-                "have the node's request signed by the authority of this network"
+                "have the node's request signed by the CA of this cluster"
             }
             Self::Roots(_) => "send a bundle that still holds the root of the certificates in use",
             Self::CutsOff { .. } => "renew that node's certificate under the new root first",
-            Self::Revocations(_) => "sign a new list where the authority is kept: `plantao pki crl --push`",
+            Self::Revocations(_) => "sign a new list where the CA is kept: `plantao pki crl --push`",
             Self::Key(_) | Self::Write { .. } | Self::Read { .. } | Self::Reload(_) => {
                 "the node must be able to write the directory of its tls files; its log says more"
             }

@@ -57,15 +57,15 @@ impl Plane {
     fn refusal(self) -> &'static str {
         match self {
             Self::Public => {
-                "this certificate may not use the public port: it serves people and programs of the units; \
-                 call the port that is meant for your certificate"
+                "this certificate may not use the public port: it serves people and programs of the units; connect to the \
+                 port that is meant for your certificate"
             }
             Self::Admin => {
                 "this certificate may not use the admin port: it serves operators, auditors, data protection officers \
                  and managers; use a certificate of such a kind, or the public port"
             }
             Self::Peer => {
-                "this certificate may not use the peer port: it serves nodes only; call the node's public or admin port"
+                "this certificate may not use the peer port: it serves nodes only; connect to the node's public or admin port"
             }
         }
     }
@@ -90,7 +90,13 @@ pub fn peer_identity<T>(request: &Request<T>) -> Result<&PeerIdentity, Status> {
 /// Not a final refusal: another node may have the row already.
 fn without_lease(peer: &PeerIdentity) -> Status {
     let help = format!("an operator admits it again: plantao pki admit {}", peer.leaf.serial);
-    error_status(Code::FailedPrecondition, "this certificate has no running lease".to_owned(), 1003, &help, true)
+    error_status(
+        Code::FailedPrecondition,
+        "this certificate was never admitted, or its lease has expired".to_owned(),
+        1003,
+        &help,
+        true,
+    )
 }
 
 fn no_identity() -> Status {
@@ -153,7 +159,7 @@ impl PlaneLayer {
             ));
         }
         if self.tls.admissions().is_locked(&peer.leaf) {
-            let refusal = || Status::permission_denied("a locked computer may only ask to be opened");
+            let refusal = || Status::permission_denied("a locked server may only ask to be unlocked");
             return PINNED_METHODS.contains(&path).then_some(()).ok_or_else(refusal);
         }
         if matches!(peer.identity, Identity::NewNode { .. }) && !path.starts_with(JOIN_SERVICE) {

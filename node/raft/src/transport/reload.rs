@@ -36,10 +36,10 @@ pub enum ReloadError {
     #[error("the credentials are not those of a server")]
     Server(#[source] ServerTlsError),
     /// They are another node's: a running node cannot become another.
-    #[error("the new certificate speaks for another identity than this node's")]
+    #[error("the new certificate is for another identity than this node's")]
     IdentityChanged,
     /// An installation that a crash cut in two cannot be ended.
-    #[error("the installation of a certificate cannot be ended")]
+    #[error("the installation of a certificate cannot be completed")]
     Installation(#[source] io::Error),
     /// The list cannot be read although it is there.
     #[error("the revocation list cannot be read")]

@@ -9,15 +9,15 @@ use std::time::Duration;
 settings! {
     /// Certificates of this node, and whom it trusts.
     pub struct TlsSettings in "tls" {
-        /// PEM chain, leaf first.
+        /// This node's certificate chain in PEM, with its own certificate first.
         certificate: PathBuf = "certificate", given("\"/etc/plantao/tls/node.crt\""), path();
-        /// PEM key; readable by its owner only.
+        /// This node's private key in PEM. Only the file's owner may have access to it.
         key: PathBuf = "key", given("\"/etc/plantao/tls/node.key\""), path();
-        /// PEM roots; several while the authority is rotated.
+        /// Trusted root certificates in PEM. The file holds several during a CA rotation.
         roots: PathBuf = "roots", given("\"/etc/plantao/tls/ca.crt\""), path();
-        /// PEM revocation lists of those roots, if there are any; absent: revoked.pem beside tls.roots.
+        /// Certificate revocation lists in PEM. If unset, the node uses revoked.pem beside tls.roots, if it exists.
         revoked: Option<PathBuf> = "revoked", optional("\"/etc/plantao/tls/revoked.pem\""), path();
-        /// How often these files are looked at; at most a minute.
+        /// How often the node checks its TLS files for changes; at most a minute.
         reload_interval: Duration = "reload_interval", default("\"10s\""), duration(RELOAD_MIN..=RELOAD_MAX);
     }
 }

@@ -38,7 +38,7 @@ pub enum ServerTlsError {
     #[error("the credentials cannot be used by a server")]
     Configuration(#[source] Error),
     /// rustls refused the roots.
-    #[error("the roots cannot be used to check callers")]
+    #[error("the root certificates cannot be used to check callers")]
     Roots(#[source] rustls::server::VerifierBuilderError),
 }
 

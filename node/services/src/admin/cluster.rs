@@ -263,7 +263,7 @@ impl rpc::admin::ClusterService for AdminServices {
         let requests = self.requests.clone();
         let handing = work::spawn(async move { hand_over(&requests, actor, &wanted, deadline).await });
         let handed =
-            handing.await.map_err(|_| Status::internal("the handover was cut off; look with `plantao status`"))?;
+            handing.await.map_err(|_| Status::internal("the handover was interrupted; check with `plantao status`"))?;
         let handed = handed.map_err(|error| refused(&error))?;
         let millis = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
         Ok(Response::new(v1::TransferLeadershipResponse {

@@ -11,13 +11,13 @@ use plantao_text::warnings as table;
 fn rejoin_help(old: &str, keep: &str, cluster: &str, is_led: bool) -> String {
     if is_led {
         format!(
-            "it comes back as a new member: plantao member replace {old} --invite --reason \"old copy\" --confirm {old}; \
+            "add it again as a new member: plantao member replace {old} --invite --reason \"old copy\" --confirm {old}; \
              or with a token: plantao member reinit {old} --reason \"old copy\" --confirm {old}"
         )
     } else {
         format!(
-            "start the nodes that are switched off; if no other can come back, the network goes on with {keep}: \
-             plantao quorum recover --keep {keep} --reason \"old copies\" --confirm {cluster}"
+            "start the nodes that are switched off; if no other can come back, recover the cluster from {keep}: plantao \
+             quorum recover --keep {keep} --reason \"old copies\" --confirm {cluster}"
         )
     }
 }

@@ -51,7 +51,7 @@ pub(super) fn cpf(field: &'static str, text: &str) -> Result<String, Error> {
         return Ok(String::new());
     }
     if text.len() > 20 || !text.chars().all(|c| c.is_ascii_digit() || matches!(c, '.' | '-' | ' ')) {
-        return Err(invalid(field, "is no CPF: 11 digits"));
+        return Err(invalid(field, "is not a valid CPF: it needs 11 digits"));
     }
     let digits: Vec<u32> = text.chars().filter_map(|c| c.to_digit(10)).collect();
     let check = |count: usize| {
@@ -60,7 +60,7 @@ pub(super) fn cpf(field: &'static str, text: &str) -> Result<String, Error> {
     };
     let repeated = digits.windows(2).all(|pair| pair.first() == pair.last());
     if digits.len() != 11 || repeated || digits.get(9) != Some(&check(9)) || digits.get(10) != Some(&check(10)) {
-        return Err(invalid(field, "is no CPF: its check digits do not fit"));
+        return Err(invalid(field, "is not a valid CPF: its check digits do not match"));
     }
     Ok(digits.iter().filter_map(|d| char::from_digit(*d, 10)).collect())
 }
@@ -79,7 +79,7 @@ pub(super) fn phone(field: &'static str, text: &str) -> Result<String, Error> {
         text.len() <= 32 && text.chars().all(|c| c.is_ascii_digit() || matches!(c, '+' | '-' | '(' | ')' | ' ' | '.'));
     let digits: String = text.chars().filter(char::is_ascii_digit).collect();
     if !fits || !(8..=15).contains(&digits.len()) {
-        return Err(invalid(field, "is no telephone number: 8 to 15 digits"));
+        return Err(invalid(field, "is not a valid telephone number: it needs 8 to 15 digits"));
     }
     Ok(digits)
 }
@@ -107,7 +107,7 @@ pub(super) fn date(field: &'static str, text: &str) -> Result<String, Error> {
         }
         _ => false,
     };
-    if valid { Ok(text.to_string()) } else { Err(invalid(field, "is no day as YYYY-MM-DD")) }
+    if valid { Ok(text.to_string()) } else { Err(invalid(field, "is not a valid date of the form YYYY-MM-DD")) }
 }
 
 #[cfg(test)]

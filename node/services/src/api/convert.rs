@@ -147,7 +147,7 @@ pub(crate) fn consistency(read: Option<&v1::ReadOptions>) -> Checked<Consistency
         Ok(v1::Consistency::Local) => Ok(Consistency::Local {
             staleness_ms_max: (read.staleness_ms_max > 0).then_some(read.staleness_ms_max.into()),
         }),
-        Err(_) => invalid("read.consistency", "is no consistency that this version knows"),
+        Err(_) => invalid("read.consistency", "is not a consistency that this version knows"),
     }
 }
 
@@ -193,7 +193,7 @@ pub(super) fn place(token: &[u8]) -> Checked<Option<(ClusterTime, [u8; 16])>> {
     let (Some(time), Some(id)) =
         (token.first_chunk::<8>(), token.get(8..).and_then(|id| <[u8; 16]>::try_from(id).ok()))
     else {
-        return invalid("page.token", "is not one that was given");
+        return invalid("page.token", "is not a value that the cluster returned");
     };
     Ok(Some((ClusterTime::from_key(*time), id)))
 }

@@ -30,12 +30,14 @@ impl rpc::public::LockService for Locks {
         let actor = actor_in(self, &caller(&request)?, may_order).await.map_err(refuse)?;
         let (unit, blocks) = (NodeId(request.get_ref().node_id), request.get_ref().block);
         if state(self, unit).map_err(refuse)? == v1::LockState::NotLocked {
-            return Err(Status::invalid_argument("that computer is not locked"));
+            return Err(Status::invalid_argument("that server is not locked"));
         }
         let was_blocked = self.orders_of(unit).is_ok_and(|orders| orders.order.blocks);
         let (survey, is_logged) = self.order(actor, unit, blocks).await.map_err(|fault| refuse(fault.into()))?;
         if !blocks && !was_blocked && survey.as_ref().is_some_and(|survey| survey.is_card_only) {
-            return Err(Status::invalid_argument("no other node can open that computer: type its card on its page"));
+            return Err(Status::invalid_argument(
+                "no other node can unlock that server: type its unlock code in its web app",
+            ));
         }
         Ok(Response::new(v1::OrderLockResponse {
             computer: Some(computer(self, unit, survey).map_err(refuse)?),

@@ -56,7 +56,7 @@ impl Session {
         let answer = self.http.0.get(&self.directory).send().await?.error_for_status()?;
         let host = answer.url().host_str().unwrap_or_default().to_owned();
         let directory: serde_json::Value = serde_json::from_slice(&body(answer).await?)?;
-        ensure!(directory["newOrder"].is_string(), "the answer is no ACME directory");
+        ensure!(directory["newOrder"].is_string(), "the answer is not an ACME directory");
         Ok(directory["meta"]["caaIdentities"][0].as_str().map_or(host, str::to_owned))
     }
 
@@ -80,7 +80,7 @@ impl Session {
         while let Some(mut authorization) = authorizations.next().await.transpose()? {
             if authorization.status == AuthorizationStatus::Pending {
                 let challenge = authorization.challenge(ChallengeType::Http01);
-                challenge.context("the authority offers no HTTP challenge")?.set_ready().await?;
+                challenge.context("the CA offers no HTTP challenge")?.set_ready().await?;
             }
         }
         if !matches!(order.poll_ready(&ANSWER_WAIT).await, Ok(OrderStatus::Ready)) {
@@ -91,7 +91,7 @@ impl Session {
                     bail!("{problem}");
                 }
             }
-            bail!("the authority did not confirm the name in time");
+            bail!("the CA did not confirm the name in time");
         }
         let key = order.finalize().await?;
         Ok((order.poll_certificate(&ANSWER_WAIT).await?, key))

@@ -49,15 +49,15 @@ pub(crate) enum Source {
 /// Why the door stays as it was.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Obstacle {
-    #[error("the door needs an off-site node that answers")]
+    #[error("the gateway needs an off-site node that answers")]
     NoGate,
-    #[error("the name {0} has no address")]
+    #[error("the name {0} does not resolve")]
     Name(String),
     #[error("the DNS needs this record, and no other CAA record with issue for that name: {0}")]
     Caa(String),
     #[error("the name servers give no answer about this record: {0}")]
     Dns(String),
-    #[error("the door does not answer at {0}: {1}")]
+    #[error("the gateway does not answer at {0}: {1}")]
     Port(String, String),
     #[error("the certificate authority gave no certificate: {0:#}")]
     Authority(anyhow::Error),
@@ -233,7 +233,9 @@ impl Door {
             return Err(Obstacle::Certificate("it is not valid today".to_owned()));
         }
         if is_exposed && key_pem == secrets.key_pem {
-            return Err(Obstacle::Certificate("a computer from before the key rotation has its key".to_owned()));
+            return Err(Obstacle::Certificate(
+                "its key was in use before the key rotation, so a former server may have it".to_owned(),
+            ));
         }
         secrets = DoorSecrets { certificate_pem, key_pem, account: None, ..secrets };
         (row.account, row.thumbprint, row.caa_record) = Default::default();

@@ -81,13 +81,15 @@ impl Door {
     }
 
     async fn order_next(&self, Open { row, secrets }: &Open) -> anyhow::Result<()> {
-        let (secrets, former) = secrets.as_ref().context("the door's secrets do not open")?;
-        let session = Session::open(secrets.account.as_ref().context("the door has no account")?).await?;
+        let (secrets, former) = secrets.as_ref().context("the gateway's secrets cannot be decrypted")?;
+        let session = Session::open(secrets.account.as_ref().context("the gateway has no ACME account")?).await?;
         let seen = Tag(digest::of_bytes(&row.secrets.0));
         if let Some(validity) = row.validity.filter(|_| row.thumbprint != session.thumbprint()) {
             let thumbprint = Some(session.thumbprint().to_owned());
             self.note_renewal(RenewDoor { seen, validity, secrets: row.secrets.clone(), thumbprint }).await?;
-            anyhow::bail!("an interrupted `door open` had left another account's answer; the next turn renews");
+            anyhow::bail!(
+                "an interrupted `gateway open` left another account's challenge response; the next attempt renews the certificate"
+            );
         }
         let (certificate_pem, key_pem) = session.order(&row.name, Some(former)).await?;
         let validity = validity(&DoorKey::from_pem(&row.name, &certificate_pem, &key_pem)?);

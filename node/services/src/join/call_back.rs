@@ -77,7 +77,7 @@ pub async fn ask(
     let asking = rpc::call(channel, tonic::Request::new(request));
     let answer = tokio::select! {
         answer = timeout(ASK_TIME_MAX, asking) => answer,
-        () = saying => return unknown("nobody was heard".to_owned()),
+        () = saying => return unknown("no connection arrived".to_owned()),
     };
     match answer {
         Ok(Ok(answer)) => match answer {
@@ -99,7 +99,7 @@ fn no(reason: impl Into<String>) -> CallBackResponse {
 fn unreachable_reason(place: IpAddr, caller: IpAddr) -> Option<&'static str> {
     let (place, caller) = (place.to_canonical(), caller.to_canonical());
     if place.is_loopback() && !caller.is_loopback() {
-        return Some("for every other computer that address is the computer itself");
+        return Some("that is a loopback address, which other servers cannot reach");
     }
     address::whole(place)
 }
@@ -107,7 +107,7 @@ fn unreachable_reason(place: IpAddr, caller: IpAddr) -> Option<&'static str> {
 async fn read_word(address: &str, caller: IpAddr) -> Result<Vec<u8>, CallBackResponse> {
     let places: Vec<SocketAddr> = lookup_host(address).await.map(Iterator::collect).unwrap_or_default();
     if places.is_empty() {
-        return Err(CallBackResponse { unknown_name: true, ..no("it finds no address for the name") });
+        return Err(CallBackResponse { unknown_name: true, ..no("it cannot resolve the name") });
     }
     if let Some(why) = places.iter().find_map(|place| unreachable_reason(place.ip(), caller)) {
         return Err(no(why));
@@ -159,7 +159,7 @@ mod tests {
         assert!(!nameless.reached && nameless.unknown_name, "{nameless:?}");
         let elsewhere = IpAddr::from([10, 0, 0, 2]);
         let itself = call(&saying(word).await, word, elsewhere).await;
-        assert!(!itself.reached && itself.reason.contains("the computer itself"), "{itself:?}");
+        assert!(!itself.reached && itself.reason.contains("a loopback address"), "{itself:?}");
     }
 
     #[test]

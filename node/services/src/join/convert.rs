@@ -61,8 +61,8 @@ pub(crate) fn check_numbers(nodes: &[(NodeId, NodeRow)]) -> Result<(), Status> {
         return Ok(());
     }
     Err(Status::resource_exhausted(format!(
-        "this network has had {NODES_MAX} nodes, and numbers are not used again: no other can join with this version of Plantão; keep \
-         the nodes that are members, and ask for a version that knows more"
+        "this cluster has had {NODES_MAX} nodes, and numbers are not used again: no other can join with this version of \
+         Plantão; keep the nodes that are members, and ask for a version that knows more"
     )))
 }
 
@@ -103,7 +103,7 @@ pub(super) fn replaced(rows_now: &dyn View, request: &v1::JoinRequest) -> Result
 pub(super) fn name_in_use(name: &str, node: u64) -> Status {
     let help = "give this node another node.name, or let it take that one's place: `plantao member replace`";
     let text =
-        format!("node {node} works under the name {name} (PLT-{NAME_IN_USE}), and the token is not spent: {help}");
+        format!("node {node} already has the name {name} (PLT-{NAME_IN_USE}), and the token is still valid: {help}");
     error_status(Code::FailedPrecondition, text, NAME_IN_USE, help, true)
 }
 

@@ -114,7 +114,7 @@ impl Invitations {
         let mut answer = ApplyResponse { keyed: open.invite.keyed, ..ApplyResponse::default() };
         let Some(node) = &application.node else { return Ok(answer) };
         if node.name != open.invite.name || application.encoded_len() > APPLICATION_BYTES_MAX {
-            return Err(Status::invalid_argument("the application does not fit the invitation"));
+            return Err(Status::invalid_argument("the join request does not match the invitation"));
         }
         if *open.application.get_or_insert_with(|| application.clone()) != application {
             return Err(Status::permission_denied(

@@ -114,9 +114,12 @@ impl rpc::peer::JoinService for JoinServer {
         if !is_invited
             && !convert::is_unspent(&**self.requests.state(), &token).map_err(|fault| status(&fault.into()))?
         {
-            return Err(Status::failed_precondition("the token is unknown, spent or too old"));
+            return Err(Status::failed_precondition("the token is unknown, already used or expired"));
         }
-        let _one = self.calling.try_acquire().map_err(|_| Status::unavailable("another node is being called"))?;
+        let _one = self
+            .calling
+            .try_acquire()
+            .map_err(|_| Status::unavailable("a connection test to another node is running"))?;
         Ok(Response::new(call_back::call(&peer_address, &word, caller).await))
     }
 
@@ -153,15 +156,15 @@ impl rpc::peer::JoinService for JoinServer {
         let refused = |why: &'static str| Err(Status::permission_denied(why));
         let caller = self.gate.admit(Caller::of(&request)?, request.get_ref().header.as_ref())?;
         if self.requests.keyring().is_sealed() {
-            return Err(Status::unavailable("this node is sealed itself: ask another unit's node"));
+            return Err(Status::unavailable("this node has no root key itself: ask another unit's node"));
         }
         self.requests.settle(Consistency::Linearizable).await.map_err(|e| status(&e))?;
         let nodes = self.requests.nodes().map_err(|e| status(&e))?;
         let Some((_, row)) = nodes.into_iter().find(|(id, _)| id.0 == caller) else {
-            return refused("this node is not known to the network");
+            return refused("this node is not known to the cluster");
         };
         if self.requests.consensus().member(caller).is_none() {
-            return Err(Status::unavailable("this node is no member yet: ask again in a moment"));
+            return Err(Status::unavailable("this node is not a member yet: ask again in a moment"));
         }
         if !row.description.keyed {
             return refused("an off-site node never gets the root key");
@@ -173,19 +176,22 @@ impl rpc::peer::JoinService for JoinServer {
         }
         if row.root_handed {
             return refused(
-                "the root key was handed to this node before, and is handed once: restore its root slot with the paper \
-                 passphrase (`plantaod unseal`)",
+                "this node has already received the root key, which is sent only once: restore it with the recovery key \
+                 (`plantaod unseal`)",
             );
         }
         // First the note, then the key: a key that left unnoted would be worse than one that has to be typed in.
         let command = convert::note_root_handed(caller);
         let written = propose_as_node(&self.requests, &self.identity, command).await.map_err(|e| status(&e))?;
         if !convert::changed(&written) {
-            return refused("the root key was handed to this node before, and is handed once");
+            return refused("this node has already received the root key, which is sent only once");
         }
         self.requests.follow_rotations().map_err(|fault| status(&fault.into()))?;
-        let key =
-            self.requests.keyring().root_for_handover().map_err(|_| Status::unavailable("this node is sealed"))?;
+        let key = self
+            .requests
+            .keyring()
+            .root_for_handover()
+            .map_err(|_| Status::unavailable("this node lacks the root key"))?;
         tracing::info!(node = caller, "the root key was handed over");
         Ok(Response::new(v1::FetchRootKeyResponse { root_key: key.to_vec().into() }))
     }

@@ -22,10 +22,10 @@ pub enum Error {
     #[error("node {node} is the last voter that is not drained")]
     LastVoter { node: u64 },
     /// A leader that is heard hands over; an election against it would not be won.
-    #[error("node {leader} leads and is heard")]
+    #[error("node {leader} is the leader and still answers")]
     LeaderHeard { leader: u64 },
     /// Too few voters are reached to be elected.
-    #[error("{reached} of {voters} voters are reached: a majority is needed")]
+    #[error("only {reached} of {voters} voters are reachable: a majority is needed")]
     NoMajority {
         /// With this node.
         reached: usize,
@@ -77,10 +77,12 @@ impl Error {
     /// What to do.
     pub const fn help(&self) -> &'static str {
         match self {
-            Self::Transfer(TransferError::NotLeader { .. }) => "look who leads with `plantao status`, and ask that one",
+            Self::Transfer(TransferError::NotLeader { .. }) => {
+                "check who leads with `plantao status`, and ask that one"
+            }
             Self::Transfer(TransferError::NotVoter { .. }) => "choose a voter: `plantao status` shows which",
             Self::Transfer(TransferError::Unreachable { .. }) => {
-                "look at that node and at the link to it, or choose another"
+                "check that node and the link to it, or choose another"
             }
             Self::Transfer(TransferError::Behind { .. } | TransferError::Verifying { .. }) => {
                 "wait until it has caught up, or choose another"
@@ -91,12 +93,14 @@ impl Error {
             Self::Transfer(TransferError::NoCandidate) => {
                 "bring another voter back: `plantao status` shows which are away"
             }
-            Self::Transfer(TransferError::TimedOut { .. }) => "look who leads with `plantao status`, then try again",
-            Self::Transfer(TransferError::Stopped) => "look at this node's log; ask another node",
+            Self::Transfer(TransferError::TimedOut { .. }) => "check who leads with `plantao status`, then try again",
+            Self::Transfer(TransferError::Stopped) => "check this node's log; ask another node",
             Self::OtherLeader { .. } => "look again with `plantao status`: the plan was for another leader",
             Self::LastVoter { .. } => "undrain another voter first: `plantao status` shows which are drained",
-            Self::LeaderHeard { .. } => "use `plantao switchover`; if that node is sick, stop it first, then repeat",
-            Self::NoMajority { .. } => "bring voters back or mend the links to them: `plantao status` shows which",
+            Self::LeaderHeard { .. } => {
+                "use `plantao switchover`; if that node is degraded, stop it first, then repeat"
+            }
+            Self::NoMajority { .. } => "bring voters back or repair the links to them: `plantao status` shows which",
             Self::NotElected { .. } => {
                 "choose the voter with the highest index: `plantao status --output wide` shows it"
             }

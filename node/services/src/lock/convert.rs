@@ -69,14 +69,14 @@ fn failed(error: anyhow::Error) -> Status {
 }
 
 fn malformed<E>(_: E) -> Status {
-    Status::invalid_argument("the message does not decode")
+    Status::invalid_argument("the message cannot be decoded")
 }
 
 impl rpc::peer::KeeperService for Locks {
     async fn farewell(&self, request: Request<v1::FarewellRequest>) -> Result<Response<v1::FarewellResponse>, Status> {
         let (key, us) = (peer_identity(&request)?.leaf.key.as_bytes(), &self.0.parts.us);
         if !self.farewell_keys().unwrap_or_default().iter().any(|(_, posted)| posted == key) {
-            return Err(Status::permission_denied("this node keeps nothing for that key"));
+            return Err(Status::permission_denied("this node holds no unlock secret for that key"));
         }
         let removed =
             self.answer_farewell(key, request.get_ref().has_closed).await.map_err(|error| failed(error.into()))?;
@@ -88,14 +88,15 @@ impl rpc::peer::KeeperService for Locks {
         let peer = peer_identity(&request)?;
         let (kept, address) =
             (self.deposit_of(peer.leaf.key.as_bytes()), peer.remote_addr.ip().to_canonical().to_string());
-        let (unit, deposit) = kept.ok_or_else(|| Status::permission_denied("this node keeps nothing for that key"))?;
+        let (unit, deposit) =
+            kept.ok_or_else(|| Status::permission_denied("this node holds no unlock secret for that key"))?;
         let v1::UnlockRequest { routers, attempt, is_probe } = request.into_inner();
         let answer = if is_probe {
             deposit.secret.map(|_| Vec::new()).ok_or(Closure::CardOnly)
         } else {
             // A thief must not be able to make this node call the others and sync its disk without pause.
             if !self.take_turn(unit) {
-                return Err(Status::resource_exhausted("that computer has just asked"));
+                return Err(Status::resource_exhausted("that server has just asked to be unlocked"));
             }
             self.answer(unit, &deposit, &Call { routers, attempt, address }).await.map_err(failed)?.map(Vec::from)
         };

@@ -75,7 +75,7 @@ impl Locks {
     }
 
     pub(super) async fn take_deposit(&self, unit: NodeId, mut deposit: Deposit, address: &str) -> anyhow::Result<()> {
-        ensure!(self.is_keeper_of(unit, &deposit)?, "the rows do not name this node as a keeper yet");
+        ensure!(self.is_keeper_of(unit, &deposit)?, "this node is not registered as an unlock server yet");
         deposit.routers.truncate(ROUTERS_MAX);
         deposit.secret.take_if(|_| self.0.parts.settings.open_within_ms() == Some(0));
         let (key, name, now_ms) = (deposit.key, self.name_of(unit), self.now_ms());

@@ -5,9 +5,9 @@ use plantao_node_base::config::settings;
 use std::time::Duration;
 
 settings! {
-    /// When the network opens a locked computer.
+    /// When the cluster unlocks a locked server.
     pub struct LockSettings in "lock" {
-        /// After a longer silence, a locked unit needs its card; with 0s, always. If both the unit and its keeper set it, the shorter counts. Unset on both: 5d.
+        /// A locked server that was offline for longer than this needs its unlock code; with `0s`, it always does. If both the server and its unlock server set this, the shorter time applies. If neither does: 5d.
         open_within: Option<Duration> = "open_within", optional("\"5d\""), duration(Duration::ZERO..=Duration::from_secs(90 * 86_400));
     }
 }

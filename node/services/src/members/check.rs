@@ -28,20 +28,20 @@ pub enum Refusal {
     #[error("{0}")]
     Rules(Rejection),
     /// Only a majority can commit anything.
-    #[error("of the {voters} voters that would be left only {answering} answer")]
+    #[error("of the {voters} remaining voters, only {answering} answer")]
     NoQuorum {
         /// That would be left.
         voters: usize,
         answering: usize,
     },
     /// One step at a time.
-    #[error("another change of members is still under way")]
+    #[error("another membership change is still under way")]
     UnderWay,
     /// Its vote would count against a majority.
-    #[error("node {node} does not answer, so it gets no vote")]
+    #[error("node {node} does not answer, so it cannot become a voter")]
     Silent { node: u64 },
     /// Somebody must lead.
-    #[error("node {node} leads, and no other voter that stays could take the lead now")]
+    #[error("node {node} is the leader, and no remaining voter can take over now")]
     NoSuccessor {
         /// The leader.
         node: u64,
@@ -74,9 +74,9 @@ impl Refusal {
     pub const fn help(&self) -> &'static str {
         match self {
             Self::Rules(rejection) => rejection.help(),
-            Self::NoQuorum { .. } => "bring the silent voters back, or take their votes first",
+            Self::NoQuorum { .. } => "restart the unresponsive voters, or demote them first",
             Self::UnderWay => "wait until it is done: `plantao member diff` shows its steps",
-            Self::Silent { .. } => "start that node, or look at the link to it, and try again",
+            Self::Silent { .. } => "start that node, or check the link to it, and try again",
             Self::NoSuccessor { .. } => "wait until another voter has caught up, and try again",
             Self::Request(error) => error.help(),
         }

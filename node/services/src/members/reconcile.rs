@@ -45,11 +45,11 @@ struct LeaderObservations {
 enum StepError {
     #[error("the membership does not change")]
     Change(#[from] ChangeError),
-    #[error("the lead is not handed over")]
+    #[error("leadership is not handed over")]
     HandOver(#[from] TransferError),
-    #[error("the log does not take it")]
+    #[error("the change cannot be written to the log")]
     Propose(#[from] Error),
-    #[error("the rules refuse it")]
+    #[error("the cluster rejects the change")]
     Refused(#[source] plantao_domain::Rejection),
 }
 

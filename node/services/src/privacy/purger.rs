@@ -76,7 +76,10 @@ impl Purger {
 
     async fn purge(&self, wanted: PurgeRow, done: u64) -> anyhow::Result<()> {
         let consensus = self.requests.consensus();
-        ensure!(consensus.disk_space().own() <= DiskSpace::Enough, "the disk has no room for a new copy of the rows");
+        ensure!(
+            consensus.disk_space().own() <= DiskSpace::Enough,
+            "the disk has no room for a new copy of the database"
+        );
         ensure!(
             self.archiver.has_fresh_keys(wanted.key_changes, PATIENCE).await,
             "the archive has not replaced its keys; if it is turned off, remove its folder"
@@ -93,7 +96,7 @@ impl Purger {
             .await?;
         let (began, mut term) = (Instant::now(), consensus.status().term);
         while !consensus.shorten_log(index).await? {
-            ensure!(began.elapsed() < PATIENCE, "the log is not shortened");
+            ensure!(began.elapsed() < PATIENCE, "the Raft log has not been compacted yet");
             sleep(LOOK_EVERY).await;
             // openraft never runs a purge that it put off as the leader of an earlier term, and takes no index twice.
             if consensus.status().term != term {
@@ -110,7 +113,7 @@ impl Purger {
         });
         let old_rows = rewriting.await??;
         let is_gone = || Ok(old_files.iter().chain([&old_rows]).all(|path| !path.exists()));
-        ensure!(self.until(PATIENCE, is_gone).await?, "old files of the log or of the rows are still there");
+        ensure!(self.until(PATIENCE, is_gone).await?, "old files of the log or of the database are still there");
         let folders = [self.data.log(), self.data.state()];
         blocking(move || folders.iter().filter(|folder| folder.exists()).try_for_each(|folder| sync_dir(folder)))
             .await??;

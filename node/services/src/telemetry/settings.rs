@@ -16,11 +16,11 @@ pub enum LogFormat {
 settings! {
     /// What is logged, and how.
     pub struct LogSettings in "log" {
-        /// Filter, as "info" or "plantao_node=debug".
+        /// Log filter, such as "info" or "plantao_node=debug".
         level: String = "level", default("\"info\""), text("a filter, as \"info\"", |text| {
             (!text.is_empty() && text.parse::<EnvFilter>().is_ok()).then(|| text.to_owned())
         });
-        /// "json" or "text".
+        /// Log format: "json" or "text".
         format: LogFormat = "format", default("\"json\""), word(&[("json", LogFormat::Json), ("text", LogFormat::Text)]);
     }
 }

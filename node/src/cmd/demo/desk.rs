@@ -78,9 +78,9 @@ async fn practise(officer: &Cluster, now_ms: i64) -> anyhow::Result<()> {
         .version;
     let scope = v1::IncidentScope { lost_place: "disco de backup".into(), to_ms: now_ms, ..Default::default() };
     for (step, text) in [
-        (Step::Phase(IncidentPhase::Identification.into()), "O disco sumiu do armário da gerência."),
+        (Step::Phase(IncidentPhase::Identification.into()), "O disco sumiu do armário do gestor."),
         (Step::Scope(scope), ""),
-        (Step::Phase(IncidentPhase::Containment.into()), "A TI conferiu que a senha de papel continua lacrada."),
+        (Step::Phase(IncidentPhase::Containment.into()), "A TI conferiu que a chave de recuperação continua lacrada."),
     ] {
         let entry = Some(v1::IncidentEntry { step: Some(step), text: text.into(), ..Default::default() });
         officer

@@ -30,7 +30,7 @@ pub(super) async fn open(network: &LocalNetwork) -> anyhow::Result<Door> {
     let (folder, now) = (network.directory().join("porta"), SystemTime::now());
     let certificate = BrowserCertificates::open(&folder, &[SubjectName::Dns(NAME.to_owned())], now)?;
     let operator = operator(network)?;
-    let unit = operator.admin_nodes().first().context("the network has no admin endpoint")?;
+    let unit = operator.admin_nodes().first().context("the cluster has no admin endpoint")?;
     // A kept network still listens on the ports of its last run.
     unit.close_door().await?;
     let (port, programs_port) = (free_port(8_443)?, free_port(7_404)?);
@@ -52,7 +52,7 @@ pub(super) async fn open(network: &LocalNetwork) -> anyhow::Result<Door> {
 
 /// A program that knows only the door writes on while the unit behind it is killed.
 pub(super) async fn tell(network: &mut LocalNetwork, figures: &mut Figures, teller: &Teller) -> anyhow::Result<()> {
-    teller.step("Um programa que só conhece a porta continua gravando quando uma unidade cai");
+    teller.step("Um programa que só conhece o acesso de contingência continua gravando quando uma unidade cai");
     let mut context = network.context("sistema");
     (context.endpoints, context.follow_members) = (vec![open(network).await?.programs], false);
     (context.admin_endpoints, context.nodes) = Default::default();
@@ -64,7 +64,7 @@ pub(super) async fn tell(network: &mut LocalNetwork, figures: &mut Figures, tell
     let first = network.position(serving().await?)?;
     network.kill(first).await?;
     let began = Instant::now();
-    super::cut_off::register(&program, unit, "Olívia Porto").await.context("the door led to no other unit")?;
+    super::cut_off::register(&program, unit, "Olívia Porto").await.context("the gateway led to no other unit")?;
     let (took, second) = (began.elapsed(), network.position(serving().await?)?);
     let [lost, next] = [super::name(network, first)?, super::name(network, second)?];
     let text = format!("{lost} caiu; o mesmo endereço gravou por {next} em {}", seconds(took));

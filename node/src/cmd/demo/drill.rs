@@ -11,7 +11,7 @@ use std::time::Duration;
 /// Gives the node that runs it, and its number.
 pub(super) async fn start(network: &LocalNetwork) -> anyhow::Result<(AdminNode, u32)> {
     let operator = Cluster::open(&network.context("operador"), &ConnectOptions::default())?;
-    let node = operator.admin_nodes().first().context("the network has no admin endpoint")?;
+    let node = operator.admin_nodes().first().context("the cluster has no admin endpoint")?;
     let request = StartDrillRequest { scenario: DrillScenario::StorageFailure.into(), copy: String::new() };
     Ok((node.clone(), node.start_drill(request).await?.number))
 }

@@ -44,7 +44,7 @@ pub(super) async fn prepare(
 ) -> anyhow::Result<Stage> {
     let begun = Instant::now();
     teller.room_lang.into_iter().for_each(|lang| Teller::print(&say::starting(lang)));
-    teller.line("Plantão: uma rede de demonstração nesta máquina (centro, jardins e cofre, externo)");
+    teller.line("Plantão: um cluster de demonstração neste computador (centro, jardins e cofre, externo)");
     start(network, missing).await?;
     let new = !missing.is_empty();
     let what = if new { "criada" } else { "religada" };
@@ -191,7 +191,7 @@ fn tool(network: &LocalNetwork) -> String {
 fn what_to_try(network: &LocalNetwork, day: Option<&str>, switches: &Switches) -> String {
     let plantao = tool(network);
     let day = day.map(|day| format!(" --day {day}")).unwrap_or_default();
-    let mut text = String::from("\nA rede está no ar. Em outro terminal, experimente:\n");
+    let mut text = String::from("\nO cluster está no ar. Em outro terminal, experimente:\n");
     for (command, meaning) in [
         ("status -W".to_owned(), "quem lidera, quem está em dia"),
         (format!("agenda list --unit centro{day}"), "a agenda de um dia"),
@@ -200,10 +200,7 @@ fn what_to_try(network: &LocalNetwork, day: Option<&str>, switches: &Switches) -
         ("bench book --clients 16 --seconds 10".to_owned(), "agendamentos por segundo"),
         ("digest".to_owned(), "as três cópias são iguais?"),
         ("-c demo-auditoria audit list".to_owned(), "quem viu o quê"),
-        (
-            "-c demo-operador person list".to_owned(),
-            "quem entra na página; person confirm é a segunda pessoa de um convite",
-        ),
+        ("-c demo-operador person list".to_owned(), "quem entra no sistema web; person confirm confirma um convite"),
     ] {
         text.push_str(&format!("  # {meaning}\n  {plantao} {command}\n"));
     }

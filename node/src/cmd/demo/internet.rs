@@ -34,9 +34,9 @@ impl Switches {
         let file = file.display();
         format!(
             "\nTire a internet de uma unidade: ela continua trabalhando.\n  \
-             # em 10 s, a página de {UNIT} diz PODE TRABALHAR, PROVISÓRIO\n  \
+             # em 10 s, o sistema web de {UNIT} diz PODE TRABALHAR, PROVISÓRIO\n  \
              touch {file}\n  \
-             # nela, agende, escreva e fotografe; na página de centro, ocupe o mesmo horário da mesma profissional\n  \
+             # nele, agende, escreva e fotografe; no de centro, ocupe o mesmo horário da mesma profissional\n  \
              {plantao} outbox\n  \
              # a internet volta: tudo é entregue, e o horário disputado vira uma Pendência em {UNIT}\n  \
              rm {file}\n"

@@ -76,7 +76,7 @@ pub struct DemoOptions {
 /// When the network cannot be made or asked; a promise that did not hold is no error but the exit code 10.
 pub async fn run(options: DemoOptions, lang: Lang) -> anyhow::Result<ExitCode> {
     let mut interrupts = Interrupts::new().context("cannot wait for signals")?;
-    let place = Place::new(options.dir.as_deref()).context("cannot make the directory of the network")?;
+    let place = Place::new(options.dir.as_deref()).context("cannot make the directory of the cluster")?;
     let teller = Teller::new((!options.once && std::io::stdout().is_terminal()).then_some(lang));
     let mut network = None;
     let told = tokio::select! {

@@ -52,10 +52,10 @@ pub(super) fn what_to_try(network: &LocalNetwork, pages: &[Page], door: &Door) -
     let page = pages.first()?;
     let node = network.nodes().get(page.at)?;
     Some(format!(
-        "\nDerrube o computador de {}: a recepção continua na mesma aba, pela porta.\n  \
+        "\nDerrube o servidor de {}: a recepção continua na mesma aba, pelo acesso de contingência.\n  \
          # entre como julia neste navegador, que aceita só os certificados da demonstração\n  \
          chromium {} https://{}/agenda\n  \
-         # o nó e a página caem; continue agendando\n  \
+         # o nó e o sistema web caem; continue agendando\n  \
          kill -9 {} {}\n  \
          # o endereço único para programas é {}",
         node.name(),

@@ -17,7 +17,7 @@ const LOOK_PAUSE: Duration = Duration::from_millis(500);
 pub(super) async fn tell(network: &LocalNetwork, figures: &mut Figures, teller: &Teller) -> anyhow::Result<()> {
     teller.step("A prova 3-2-1: três cópias, duas mídias, uma fora, nenhum erro");
     let operator = Cluster::open(&network.context("operador"), &ConnectOptions::default())?;
-    let node = operator.admin_nodes().first().context("the network has no admin endpoint")?.clone();
+    let node = operator.admin_nodes().first().context("the cluster has no admin endpoint")?.clone();
     let begun = Instant::now();
     let proof = loop {
         let asked = node.prove(ProveRequest::default(), |_| {}).await;

@@ -47,11 +47,11 @@ pub(super) async fn tell(
 ) -> anyhow::Result<ExitCode> {
     let begun = Instant::now();
     let mut figures = Figures { timers: options.timers.as_str(), ..Figures::default() };
-    teller.line("Plantão: a história inteira, com três processos reais nesta máquina");
-    teller.step("A rede: centro e jardins (com chaves, fjall) e cofre (externo, sem chave, sled)");
+    teller.line("Plantão: todos os cenários de falha, com três processos reais neste computador");
+    teller.step("O cluster: centro e jardins (com chaves, fjall) e cofre (externo, sem chave, sled)");
     start(network, missing).await?;
     figures.create_ms = millis(begun.elapsed());
-    teller.line(&format!("   no ar em {}: autoridade nova, três votantes, TLS mútuo", seconds(begun.elapsed())));
+    teller.line(&format!("   no ar em {}: AC nova, três votantes, TLS mútuo", seconds(begun.elapsed())));
     let files = clinic(options, directory).await?;
     // A read that fails ends the story, and a machine that is busy with other things may need a while.
     let mut patient = ConnectOptions::default();

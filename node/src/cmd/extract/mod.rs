@@ -109,10 +109,10 @@ impl Extract {
         self.create_out()?;
         let (view, tail) = node.rows(Reach::Committed)?;
         let slot = rows::recovery_slot(&view)?
-            .context("this copy has no rows: use another one, or its archive with --from")?;
+            .context("this copy has no database: use another one, or its archive with --from")?;
         let root = Slot::decode(&slot.0)?
             .open_recovery(node.cluster, &phrase)
-            .context("the paper passphrase does not open this network's recovery slot")?;
+            .context("the recovery key does not belong to this cluster")?;
         let chunks = |id: ChunkId| {
             let path = config.chunk_dir().join(chunk_path(id.as_bytes()).trim_start_matches("chunks/"));
             Ok(read_bounded(&path, FILE_BYTES_MAX).ok().filter(|bytes| chunk_id(bytes) == id))
@@ -210,7 +210,8 @@ impl Extract {
         }
         writeln!(
             out,
-            "left out: passwords, keys, settings, legal holds, the officer's files, and what clinicians dismissed"
+            "left out: passwords, keys, settings, legal holds, the data protection officer's files, and what clinicians \
+             dismissed"
         )?;
         let (given_up, lost): (Vec<_>, Vec<_>) =
             found.incomplete_images.into_iter().partition(|(_, is_given_up)| *is_given_up);

@@ -176,7 +176,10 @@ impl<'a> Walk<'a> {
     }
 
     fn named(&self, kind: u8, id: &[u8; 16]) -> Result<Named> {
-        self.directory.get(&(kind, *id)).cloned().context("it refers to something that is not in the directory")
+        self.directory
+            .get(&(kind, *id))
+            .cloned()
+            .context("it refers to a unit, room or professional that is not registered")
     }
 
     fn unit(&mut self, id: [u8; 16], row: &UnitRow) -> Result<()> {

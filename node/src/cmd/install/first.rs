@@ -82,7 +82,7 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
             let residence =
                 Residence::ask(&mut machine, config.node.country.parse()?, arguments.basis.clone(), console)?;
             machine.check_country(&config)?;
-            let why = "the authority is encrypted and needs the paper passphrase: add --recovery-file FILE";
+            let why = "the CA is encrypted and needs the recovery key: add --recovery-file FILE";
             let phrase = crate::cmd::unseal::paper(
                 arguments.recovery_file.as_deref().filter(|file| file.exists()),
                 why,
@@ -93,7 +93,7 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
             let starting = start(&machine, &config, &authority, &contexts, residence, console);
             return runtime.block_on(starting).context(NOT_FINISHED);
         }
-        Some(Unfinished::Join) => bail!("this machine has an unfinished installation: repeat `plantaod join`"),
+        Some(Unfinished::Join) => bail!("this server has an unfinished installation: repeat `plantaod join`"),
         None => {}
     }
     let archive = arguments.archive();
@@ -107,12 +107,8 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
         defaults::removable_medium(),
     )?;
     let medium = std::path::absolute(medium)?;
-    ensure!(
-        !machine.holds(&medium),
-        "{} is on a disk of this machine: mount a USB stick for the authority",
-        medium.display()
-    );
-    ensure!(!medium.join("ca.crt").exists(), "{} holds an authority already: use an empty medium", medium.display());
+    ensure!(!machine.holds(&medium), "{} is on a disk of this server: mount a USB drive for the CA", medium.display());
+    ensure!(!medium.join("ca.crt").exists(), "{} already holds a CA: use an empty drive", medium.display());
     let residence = Residence::ask(&mut machine, Country::default(), arguments.basis.clone(), console)?;
     let is_new = !Contexts::load_or_empty(&contexts)?.contexts.contains_key(network.as_str());
     ensure!(is_new, "you have a context of this name already: remove it with plantao context rm {network}");
@@ -173,7 +169,8 @@ async fn start(
         let key = contexts.with_file_name(authority.cluster().as_str()).join(format!("{}.key", access.name));
         Service::Trial.write_key(Some(key_box), &std::path::absolute(key)?, &[])?;
     }
-    let cluster = access.grant(authority).await.context("the node runs, but your access is missing")?;
+    let cluster =
+        access.grant(authority).await.context("the node is running, but your operator access was not set up")?;
     let page = Request::of_page(authority.cluster(), 1).identity.to_string();
     for record in authority.list()?.iter().filter(|record| record.identity == page) {
         cluster.admit(record.into()).await?;

@@ -54,15 +54,12 @@ pub(super) async fn join_through(
 ) -> anyhow::Result<()> {
     machine.holds_peer_port = stand_in.is_some();
     if let Some(unfinished) = &machine.unfinished {
-        ensure!(
-            *unfinished == Unfinished::Join,
-            "this machine has an unfinished installation: repeat `plantaod setup`"
-        );
+        ensure!(*unfinished == Unfinished::Join, "this server has an unfinished installation: repeat `plantaod setup`");
         let config = machine.resume()?;
         let name = &config.node.name;
         ensure!(
             *name == invitation.name.as_str(),
-            "this machine has joined as {name}: repeat the command with that name"
+            "this server has joined as {name}: repeat the command with that name"
         );
         if let Some(stand_in) = stand_in.take() {
             free_port(stand_in, &config).await;
@@ -97,7 +94,7 @@ pub(super) async fn join_through(
         }
         Found::NoName { why } | Found::NotUs { why } => {
             return Err(anyhow!(why).context(format!(
-                "the network cannot call this machine at {}: correct the address or the firewall, and repeat this command",
+                "the cluster cannot connect to this server at {}: correct the address or the firewall, and repeat this command",
                 ports.peer()
             )));
         }
@@ -136,7 +133,7 @@ pub(super) async fn join_through(
     if let Some(key_box) = &machine.key_box {
         locking::report_keepers(key_box, &config, console).await?;
     }
-    joined.rooted.context("the paper passphrase did not open the root key: stop the node and run `plantaod unseal`")
+    joined.rooted.context("the recovery key did not open the root key: stop the node and run `plantaod unseal`")
 }
 
 /// The machine's credentials, on the network by which it meets the inviting node.
@@ -152,7 +149,7 @@ fn tls(invitation: &Invitation, machine: &mut Machine<'_>, console: Console) -> 
 async fn tls_through(stand_in: &StandIn, invitation: &Invitation) -> anyhow::Result<ClientTls> {
     let (tls, expected) = (invitation.tls()?, invitation.target().expected);
     let way = stand_in.way_to(&tls, expected).await;
-    Ok(tls.with_network(way.context("the node that made the invitation is not connected to this machine")?))
+    Ok(tls.with_network(way.context("the node that made the invitation is not connected to this server")?))
 }
 
 /// The units have no majority between the end of the stand-in and the start of the node, and they use the node as a relay only if
@@ -188,14 +185,14 @@ async fn ask_for_offer(
         if !invitation.is_called {
             return Err(cause.context(format!(
                 "no open invitation at {address}: keep `plantao member add` running, and open that port in the firewall. \
-                 If that machine is behind CGNAT, begin with a machine that has a public address: plantao member add NAME \
+                 If that server is behind CGNAT, begin with a server that has a public address: plantao member add NAME \
                  --off-site --call HOST"
             )));
         }
         if began.elapsed() >= SILENCE_MAX {
             return Err(cause.context(format!(
-                "the network did not call this machine at {address}: keep `plantao member add` running, check that address, \
-                 and open that port in this machine's firewall"
+                "the cluster did not connect to this server at {address}: keep `plantao member add` running, check that \
+                 address, and open that port in this server's firewall"
             )));
         }
         sleep(ASK_EVERY).await;
@@ -213,7 +210,7 @@ fn compare_clocks(own_seconds: i64, network_ms: i64) -> anyhow::Result<()> {
     let moment = |seconds: i64| format_rfc3339(seconds.saturating_mul(1_000)).unwrap_or_default();
     ensure!(
         network_ms == 0 || own_seconds.abs_diff(network_ms / 1_000) <= CLOCKS_APART_SECONDS_MAX,
-        "the clock of this computer says {}, and that of the network says {}: set the wrong one with timedatectl, and \
+        "the clock of this server says {}, and that of the cluster says {}: set the wrong one with timedatectl, and \
          repeat this command",
         moment(own_seconds),
         moment(network_ms / 1_000)

@@ -19,7 +19,7 @@ use std::str::FromStr;
 use std::time::{Duration, Instant};
 
 pub(in crate::cmd) const OFF_SITE: &str =
-    "the off-site node is never locked: it has no root key, and it opens the units after a power cut";
+    "the off-site node is never locked: it has no root key, and it unlocks the units after a power cut";
 /// A node needs a few seconds to choose its first keeper, and five more for each member that it cannot call.
 const KEEPER_TIME_MAX: Duration = Duration::from_secs(20);
 
@@ -105,7 +105,7 @@ pub(in crate::cmd) async fn start_service(
         Started::Process { process, log }
     };
     let answers = started.wait_until(async || key_box.folder.closure().is_ok()).await;
-    answers.context("the service plantao-unlock does not run")
+    answers.context("the service plantao-unlock is not running")
 }
 
 /// Tries the keepers as the closed box will, and says what opens this computer.

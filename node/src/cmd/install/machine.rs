@@ -137,7 +137,7 @@ impl MachineArguments {
         };
         let (unfinished, key_box) = (Unfinished::read(&file), KeyBox::find(&file)?);
         if unfinished.is_none() {
-            ensure!(!file.exists(), "this machine has a node already: {} exists", file.display());
+            ensure!(!file.exists(), "this server has a node already: {} exists", file.display());
             let is_empty = contents(&data).next().is_none();
             ensure!(is_empty, "{} is not empty: it may hold patients' data, so move it away yourself", data.display());
             let lock = KeyBox::directory(&file);
@@ -182,7 +182,7 @@ impl Machine<'_> {
         let (first, host) = (self.arguments.port, called_at.host.parse()?);
         ensure!(
             called_at.first == first,
-            "the invitation is for a machine with --port {}: give `plantao member add` and this command the same --port",
+            "the invitation is for a server with --port {}: give `plantao member add` and this command the same --port",
             called_at.first
         );
         let listener = SocketAddr::new(self.listen_ip(Some(self.arguments.host.first().unwrap_or(&host))), first + 2);
@@ -256,7 +256,7 @@ impl Machine<'_> {
     pub(super) fn prepare(&mut self, name: &Slug, ports: &Ports, purpose: Purpose) -> anyhow::Result<Config> {
         self.reserve()?;
         // Another one may have finished while this one asked its questions.
-        ensure!(!self.file.exists(), "this machine has a node already: {} exists", self.file.display());
+        ensure!(!self.file.exists(), "this server has a node already: {} exists", self.file.display());
         create_dir_durably(&self.keys)?;
         if self.is_to_lock {
             self.make_box(name)?;
@@ -275,7 +275,7 @@ impl Machine<'_> {
         self.check_country(&config)?;
         let is_boxed = |source: &SlotSource| source.file().is_some_and(|file| KeyFolder::of(file).is_some());
         let are_boxed = config.slots.root.iter().chain([&config.slots.storage]).all(is_boxed);
-        ensure!(!self.is_to_lock || are_boxed, "a locked computer makes its own keys: leave out the settings of slots");
+        ensure!(!self.is_to_lock || are_boxed, "a locked server generates its own keys: remove the slots settings");
         let peer = Some(config.listen.peer).filter(|_| !self.holds_peer_port);
         for address in [config.listen.public, config.listen.admin].into_iter().chain(peer) {
             TcpListener::bind(address).with_context(|| format!("{address} cannot be opened: choose another --port"))?;
@@ -390,7 +390,7 @@ impl Machine<'_> {
         let directory = self.file.parent().unwrap_or(Path::new("/"));
         fs::create_dir_all(directory)?;
         let is_free = self.lock.insert(fs::File::open(directory)?).try_lock().is_ok();
-        ensure!(is_free, "another setup or join is running on this machine: end it first");
+        ensure!(is_free, "another setup or join is running on this server: end it first");
         Ok(())
     }
 

@@ -23,7 +23,7 @@ pub(in crate::cmd) struct Move {
 pub(in crate::cmd) fn move_to(Move { address: new, config }: &Move, console: Console) -> anyhow::Result<()> {
     ensure!(
         !new.is_unspecified() && UdpSocket::bind((*new, 0)).is_ok(),
-        "{new} is not an address of this computer: see ip address"
+        "{new} is not an address of this server: see ip address"
     );
     let (page, peer) = (config.config.with_file_name("web.env"), config.load()?.node.peer_address);
     let settings = if page.exists() { std::fs::read_to_string(&page)? } else { String::new() };
@@ -31,7 +31,7 @@ pub(in crate::cmd) fn move_to(Move { address: new, config }: &Move, console: Con
     let first = |text: &str| text.trim().trim_matches('"').split([',', ':']).next()?.parse::<Ipv4Addr>().ok();
     let old = first(hosts).or(first(&peer));
     let old =
-        old.context("the settings name no IP address to replace: if this computer has a DNS name, correct its record")?;
+        old.context("the settings name no IP address to replace: if this server has a DNS name, correct its record")?;
     // In another network, the same private address is another computer.
     let contexts = Contexts::default_path()
         .ok()

@@ -80,7 +80,8 @@ impl Page<'_> {
             Started::Process { process, log }
         };
         let listens = started.wait_for(https).await;
-        listens.with_context(|| format!("the node runs, but its page does not start: see {}", started.log()))?;
+        listens
+            .with_context(|| format!("the node is running, but its web app does not start: see {}", started.log()))?;
 
         let host = setting("PLANTAO_WEB_HOST").split(',').next().unwrap_or_default();
         self.console.say(say::page_at(lang, Ports { host: host.to_owned(), first: http.port() }.public()));

@@ -42,7 +42,7 @@ pub(in crate::cmd) struct Relay {
 }
 
 pub(in crate::cmd) async fn relay(arguments: &Relay, console: Console) -> anyhow::Result<()> {
-    ensure!(arguments.machine.has_host(), "add --host with the name by which the units call the hub");
+    ensure!(arguments.machine.has_host(), "add --host with the name that the units use to connect to the relay");
     let inspect = || arguments.machine.inspect(&arguments.config, console);
     let (address, lang) = (inspect()?.peer_listener(), console.lang);
     let clock: SharedClock = Arc::new(SystemClock);

@@ -36,11 +36,11 @@ impl Residence {
         let given = ("--country", machine.country.clone());
         let country: Country = console.ask(given, &say::ask_own_country(lang), Some(default.to_string()))?;
         let basis = match (country.is_abroad(), basis) {
-            (false, Some(_)) => bail!("--basis: data in Brazil needs no basis"),
+            (false, Some(_)) => bail!("--basis: data in Brazil needs no legal basis for a transfer"),
             (true, None) if is_terminal => {
                 Some(console.ask(("--basis", None), &say::ask_basis(lang, &country), None)?)
             }
-            (true, None) => bail!("a machine outside Brazil needs a legal basis (LGPD art. 33): add --basis TEXT"),
+            (true, None) => bail!("a server outside Brazil needs a legal basis (LGPD art. 33): add --basis TEXT"),
             (_, basis) => basis,
         };
         machine.country = Some(country.clone());
@@ -55,7 +55,7 @@ impl Residence {
                 console.say(say::country_not_recorded(console.lang, command));
                 Ok(())
             }
-            written => written.context("the network has not recorded the country"),
+            written => written.context("the cluster has not recorded the country"),
         }
     }
 

@@ -53,7 +53,7 @@ impl Service {
             fs::read_dir(path)?.try_for_each(|entry| self.give(&entry?.path()))?;
         }
         lchown(path, Some(user), Some(group))
-            .with_context(|| format!("{} cannot get an owner: format its medium as ext4", path.display()))
+            .with_context(|| format!("cannot set the owner of {}: format its drive as ext4", path.display()))
     }
 
     /// Lets the service read a file, or enter a directory, that stays root's.

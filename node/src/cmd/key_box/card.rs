@@ -24,7 +24,7 @@ pub(in crate::cmd) fn check_is_elsewhere(file: &Path, own: &[&Path]) -> anyhow::
     let is_beside = file != "-" && own.iter().any(|own| Volume::of(own).shares_a_disk_with(&volume));
     ensure!(
         !is_beside,
-        "{} is on this computer's disk, where it would open the data to a thief: use a USB stick or /dev/shm",
+        "{} is on this server's disk, where a thief could use it to unlock the data: use a USB drive or /dev/shm",
         file.display()
     );
     Ok(())
@@ -34,7 +34,11 @@ pub(in crate::cmd) fn check_is_elsewhere(file: &Path, own: &[&Path]) -> anyhow::
 pub(in crate::cmd) fn check_place(file: Option<&Path>) -> anyhow::Result<()> {
     match file {
         Some(file) => {
-            ensure!(!file.exists(), "{} exists already, and may be another card: name a new file", file.display())
+            ensure!(
+                !file.exists(),
+                "{} already exists, and may be another unlock code: name a new file",
+                file.display()
+            )
         }
         None => ensure!(std::io::stdin().is_terminal(), NEEDS_FILE),
     }
@@ -58,14 +62,14 @@ pub(in crate::cmd) fn hand_over(name: &str, file: Option<&Path>, console: Consol
         }
         console.say(say::other_card(lang));
     }
-    bail!("the card was not typed back, so it is void and nothing has changed")
+    bail!("you did not retype the unlock code, so it is void and nothing has changed")
 }
 
 /// The text of a card, from `file` or from the terminal.
 pub(in crate::cmd) fn read(file: Option<&Path>, console: Console) -> anyhow::Result<Zeroizing<String>> {
     if let Some(file) = file {
         let bytes = Zeroizing::new(read_bounded(file, FILE_BYTES_MAX)?);
-        return plantao_client::text_file::decode(&bytes).context("the card's file holds no text");
+        return plantao_client::text_file::decode(&bytes).context("the unlock code's file holds no text");
     }
     ensure!(std::io::stdin().is_terminal(), NEEDS_FILE);
     Ok(Zeroizing::new(rpassword::prompt_password(say::ask_card(console.lang))?))

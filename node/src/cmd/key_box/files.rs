@@ -91,7 +91,7 @@ impl BoxedFile {
 impl OpenBox<'_> {
     /// Puts `bytes` into the box, and then a link at `path`. It overwrites a file that was there.
     pub(in crate::cmd) fn insert(&mut self, path: &Path, owner: Owner, bytes: &[u8]) -> anyhow::Result<()> {
-        ensure!(self.contents.files.len() < FILES_MAX, "the box takes at most 64 files");
+        ensure!(self.contents.files.len() < FILES_MAX, "the key store holds at most 64 files");
         let name = blake3::hash(path.as_os_str().as_encoded_bytes()).to_hex()[..16].to_owned();
         let file = BoxedFile { name, owner, bytes: bytes.to_vec(), next: None };
         let place = file.place(&self.place.folder);

@@ -28,7 +28,7 @@ use std::path::{Path, PathBuf};
 
 const COPIES: [&str; 2] = ["box", "box2"];
 const BOX_BYTES_MAX: u64 = 16 << 20;
-const CLOSED: &str = "this computer is locked: type its card on its page, or run plantaod lock card";
+const CLOSED: &str = "this server is locked: type its unlock code in its web app, or run plantaod lock card";
 
 /// Where a computer's box is.
 #[derive(Clone)]

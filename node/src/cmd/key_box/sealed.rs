@@ -19,8 +19,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use zeroize::Zeroizing;
 
-pub(super) const DAMAGED: &str =
-    "the box with this computer's keys is damaged: replace this node with plantao member replace";
+pub(super) const DAMAGED: &str = "this server's key store is damaged: replace this node with plantao member replace";
 const MAGIC: &[u8] = b"PLTBOX01";
 /// The frame is sealed like a row with this key.
 const PLACE: &[u8] = b"box";
@@ -160,7 +159,7 @@ impl SealedBox {
         self.slots.retain(|node, _| !former.contains_key(&node.0));
         for &KeeperAddress { node, .. } in &keepers {
             let secret = former.get(&node).copied().unwrap_or_else(|| random(&SystemEntropy));
-            anyhow::ensure!(!self.slots.contains_key(&NodeId(node)), "{node} is no keeper's number");
+            anyhow::ensure!(!self.slots.contains_key(&NodeId(node)), "{node} is not the number of an unlock server");
             self.wrap(&key, Opener::Keeper(node, &secret))?;
             contents.keeper_secrets.insert(node, secret);
         }

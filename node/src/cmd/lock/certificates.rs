@@ -18,7 +18,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant, SystemTime};
 
 const START_TIME_MAX: Duration = Duration::from_secs(120);
-const NO_NETWORK: &str = "locking needs this computer's node to run, and a majority: see plantao status";
+const NO_NETWORK: &str = "locking needs this server's node to run, and a majority: see plantao status";
 
 pub(super) struct Issuer(Authority);
 
@@ -34,11 +34,8 @@ impl Unit<'_> {
         }
         let file = self.arguments.recovery_file.as_deref();
         file.map(check).transpose()?;
-        let phrase = paper(
-            file,
-            "the authority is encrypted and needs the paper passphrase: add --recovery-file FILE",
-            self.console,
-        )?;
+        let phrase =
+            paper(file, "the CA is encrypted and needs the recovery key: add --recovery-file FILE", self.console)?;
         Ok(Issuer(Authority::open_with(&medium, Some(Passphrase::new(&phrase.to_text())))?))
     }
 
@@ -119,14 +116,14 @@ impl Issuer {
         let (serial, file) = (Leaf::read(&paths.certificate)?.serial, paths.certificate.display());
         let record = self.0.list()?.into_iter().find(|record| record.serial == serial);
         Ok(Request::like(
-            &record.with_context(|| format!("this authority has not issued {file}: use the network's newest stick"))?,
+            &record.with_context(|| format!("this CA has not issued {file}: use the cluster's newest CA drive"))?,
         )?)
     }
 
     /// Most units have no operator's access, so the command makes one of its own, whose key stays in this process.
     fn connect(&self, unit: &Unit<'_>) -> anyhow::Result<(Cluster, IssuedRecord)> {
         let node = Leaf::read(&unit.config.tls.certificate)?.identity;
-        ensure!(node.cluster() == self.0.cluster(), "this is the authority of another network");
+        ensure!(node.cluster() == self.0.cluster(), "this is the CA of another cluster");
         let (name, memory) =
             (format!("lock-{}", node.node_id().unwrap_or_default()).parse()?, tempfile::tempdir_in("/dev/shm")?);
         let request = Request { terms: Terms::default(), ..Request::of_operator(self.0.cluster(), &name) };

@@ -24,7 +24,7 @@ impl Unit<'_> {
         locking::check_level_of(&self.config)?;
         check_swap()?;
         let only = File::open(self.config_file.with_file_name("."))?;
-        ensure!(only.try_lock().is_ok(), "another plantaod lock is running on this machine: end it first");
+        ensure!(only.try_lock().is_ok(), "another plantaod lock is running on this server: end it first");
         let (key_box, issuer) = match found {
             Some(key_box) => (key_box, None),
             None => self.begin().await.map(|(key_box, issuer)| (key_box, Some(issuer)))?,

@@ -14,7 +14,7 @@ use plantao_client::lock::CardVerdict;
 use plantao_text::lock::machine as say;
 use std::path::{Path, PathBuf};
 
-const UNFINISHED: &str = "the locking of this computer is not finished: repeat plantaod lock";
+const UNFINISHED: &str = "the locking of this server is not finished: repeat plantaod lock";
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Lock {
@@ -96,9 +96,9 @@ impl Unit<'_> {
         self.console.say(match key_box.try_card(&typed, now_ms(&self.config))? {
             CardVerdict::Opened => say::card_opened(lang),
             CardVerdict::Right => say::card_right(lang),
-            CardVerdict::Mistyped => bail!("this card has a typing mistake: check each letter and try again"),
+            CardVerdict::Mistyped => bail!("this unlock code has a typing mistake: check each letter and try again"),
             CardVerdict::Foreign => bail!(
-                "this is not this computer's card: it may be another unit's, a replaced one, or the paper passphrase"
+                "this is not this server's unlock code: it may be another unit's, a replaced one, or the recovery key"
             ),
         });
         Ok(())
@@ -111,7 +111,11 @@ impl Unit<'_> {
         let own =
             own.into_iter().chain([KeyBox::directory(&self.config_file)]).chain(self.page().needed_while_locked());
         let is_needed = own.into_iter().any(|own| real(&file).starts_with(real(&own)));
-        ensure!(!is_needed, "{} must stay on the disk, because this computer needs it to be opened", file.display());
+        ensure!(
+            !is_needed,
+            "{} must stay on the disk, because this server needs it in order to unlock",
+            file.display()
+        );
         key_box.opened()?.take(&file)?;
         self.console.say(say::added(self.console.lang, file.display()));
         Ok(())
@@ -145,7 +149,8 @@ impl Unit<'_> {
         ensure!(open.contents.stage == Stage::Done, UNFINISHED);
         ensure!(
             open.contents.had_stick,
-            "this computer's keys were not only on a stick: only a new or securely erased disk ends their remnants"
+            "this server's keys were not kept only on a key drive, so traces of them may remain until its disk is \
+             replaced or securely erased"
         );
         open.contents.may_hold_old_keys = false;
         open.save()?;

@@ -6,7 +6,7 @@ use crate::storage::recovery::MarkError;
 #[derive(Debug, thiserror::Error)]
 pub(super) enum RecoverError {
     /// Another network than the operator meant.
-    #[error("this directory belongs to the network {network}, and {given:?} was confirmed")]
+    #[error("this directory belongs to the cluster {network}, but you confirmed {given:?}")]
     OtherNetwork {
         /// The directory's.
         network: String,
@@ -20,7 +20,7 @@ pub(super) enum RecoverError {
         voters: String,
     },
     /// One survivor goes on.
-    #[error("--keep names {kept:?}, and exactly the node of this directory, {node}, must be kept")]
+    #[error("--keep names {kept:?}, but must name only the node of this directory, {node}")]
     Kept {
         /// What was named.
         kept: String,
@@ -28,7 +28,7 @@ pub(super) enum RecoverError {
         node: String,
     },
     /// Nobody knows what it acknowledged.
-    #[error("this directory cannot be what the network goes on with: {why}")]
+    #[error("the cluster cannot be recovered from this directory: {why}")]
     Untrusted {
         /// What is wrong.
         why: String,
@@ -53,13 +53,13 @@ impl RecoverError {
     /// What to do about it.
     pub(super) const fn help(&self) -> &'static str {
         match self {
-            Self::OtherNetwork { .. } => "check which machine and which configuration this is",
+            Self::OtherNetwork { .. } => "check which server and which configuration this is",
             Self::Majority { .. } => "start these nodes: they elect a leader by themselves",
             Self::Kept { .. } => {
                 "choose the survivor with `plantaod quorum show --against`; every other node joins as a new one"
             }
             Self::Untrusted { .. } => {
-                "look with `plantaod verify`; take another survivor, or read what is left with `plantaod extract`"
+                "check with `plantaod verify`; take another survivor, or read what is left with `plantaod extract`"
             }
             Self::Mark(mark) => mark.help(),
         }

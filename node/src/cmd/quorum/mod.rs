@@ -129,7 +129,7 @@ fn show(arguments: &Show) -> anyhow::Result<ExitCode> {
             .with_context(|| format!("{} is not the JSON of `plantaod quorum show`", path.display()))?;
         ensure!(
             other.cluster_id == ours.cluster_id && other.incarnation == ours.incarnation,
-            "{} is of another network or incarnation",
+            "{} is from another cluster or incarnation",
             path.display()
         );
         others.push(other);
@@ -159,7 +159,7 @@ fn entry(last: &EntryPlace) -> String {
 }
 
 fn print(out: &mut impl Write, shown: &Shown) -> std::io::Result<()> {
-    writeln!(out, "network   {} ({}), incarnation {}", shown.cluster, shown.cluster_id, shown.incarnation)?;
+    writeln!(out, "cluster   {} ({}), incarnation {}", shown.cluster, shown.cluster_id, shown.incarnation)?;
     let (keyed, voter) = (if shown.keyed { "keyed" } else { "keyless" }, if shown.voter { "voter" } else { "learner" });
     writeln!(out, "node      {} ({}), {keyed}, {voter}", shown.node, shown.name)?;
     let last = shown.last.map_or_else(|| "no entry".to_owned(), |last| format!("last is {}", entry(&last)));
@@ -297,10 +297,10 @@ fn plan(
     );
     let identity = &survivor.identity;
     let us = identity.node.0;
-    let member = survivor.membership.member(us).context("this node is no member")?;
+    let member = survivor.membership.member(us).context("this node is not a member")?;
     let terms = [survivor.log.vote.map(|vote| vote.term), survivor.last.map(|last| last.term)];
     let highest = terms.into_iter().flatten().max().unwrap_or_default();
-    let incarnation = identity.incarnation.checked_add(1).context("there are no more incarnations")?;
+    let incarnation = identity.incarnation.checked_add(1).context("the incarnation numbers are exhausted")?;
     let dropped = survivor.membership.voters().into_iter().filter(|voter| *voter != us).map(NodeId);
     let command = Command::NoteRecovery {
         recovery: Recovery {
@@ -326,7 +326,7 @@ fn plan(
         node: us,
         incarnation,
         base: survivor.last.map(EntryPlace::from),
-        term: highest.checked_add(1).context("there are no more terms")?,
+        term: highest.checked_add(1).context("the Raft term numbers are exhausted")?,
         payloads: vec![
             offline::alone(us, &member.member)?.to_vec(),
             offline::proposal(Bytes::from(envelope))?.to_vec(),
@@ -340,10 +340,10 @@ fn propose(survivor: &Survivor) -> anyhow::Result<()> {
     let shown = survivor.shown(false);
     print(&mut Translated::default(), &shown)?;
     let question = format!(
-        "Nothing was done. This network would go on as incarnation {} with {} as its only voter; every other member is \
+        "Nothing was done. This cluster would go on as incarnation {} with {} as its only voter; every other member is \
          refused from then on, for good. First try to start any other voter, and compare survivors with `plantaod quorum \
-         show --against`. If units behind NAT have only lost their hub, replace it with `plantaod relay` instead. \
-         To do it, add: --confirm {} --reason TEXT",
+         show --against`. If units behind NAT have only lost their relay, replace it with `plantaod relay` instead. To do \
+         it, add: --confirm {} --reason TEXT",
         shown.incarnation.saturating_add(1),
         shown.name,
         shown.cluster
@@ -356,7 +356,7 @@ fn report(identity: &NodeIdentity, plan: &BegunRecovery, output: Output) -> anyh
     let next = vec![
         "plantaod run".to_owned(),
         "plantao status".to_owned(),
-        "plantao member add NAME for each new computer".to_owned(),
+        "plantao member add NAME for each new server".to_owned(),
     ];
     let mut out = Translated::default();
     if output == Output::Json {
@@ -374,7 +374,7 @@ fn report(identity: &NodeIdentity, plan: &BegunRecovery, output: Output) -> anyh
         return Ok(());
     }
     let (name, network) = (&identity.name, &identity.cluster_name);
-    writeln!(out, "network {network} goes on as incarnation {} with {name} alone", identity.incarnation)?;
+    writeln!(out, "cluster {network} goes on as incarnation {} with {name} alone", identity.incarnation)?;
     let last = plan.base.map_or(0, |base| base.index);
     writeln!(out, "everything up to entry {last} is kept; next: {}", next.join("; "))?;
     Ok(())

@@ -92,7 +92,7 @@ async fn write_log(
     let base = plan.base.map(EntryId::from);
     if let Some(base) = base.filter(|base| wal.state().last < Some(*base)) {
         // A snapshot led past the log: what lies between is in the state, as openraft's own start would find.
-        wal.purge(base).await.context("the log cannot be brought to its snapshot")?;
+        wal.purge(base).await.context("the log cannot be aligned with its snapshot")?;
     }
     let planned = entries(plan);
     let written = compare(&wal, base, &planned).await?;
@@ -104,7 +104,7 @@ async fn write_log(
     }
     after(Step::Entries)?;
     wal.save_committed(planned.last().map(|entry| entry.id));
-    wal.close().await.context("the log cannot be closed in order")?;
+    wal.close().await.context("the log cannot be closed cleanly")?;
     after(Step::Committed)
 }
 
@@ -113,7 +113,7 @@ async fn compare(wal: &Wal, base: Option<EntryId>, planned: &[LogEntry]) -> anyh
     let first = base.map_or(0, |base| base.index + 1);
     let found = wal.read(first..u64::MAX, None).await.context("the log cannot be read")?;
     if found.len() > planned.len() || planned.get(..found.len()) != Some(&found) {
-        let why = "its log went on since the recovery was begun".to_owned();
+        let why = "its log has grown since the recovery began".to_owned();
         bail!(super::error::told(&RecoverError::Untrusted { why }));
     }
     Ok(found.len())
@@ -133,5 +133,5 @@ async fn verify(
     let state = wal.state();
     let whole = compare(&wal, plan.base.map(EntryId::from), &planned).await? == planned.len();
     ensure!(whole && state.last == last && state.committed == last, "the log does not hold what was written to it");
-    wal.close().await.context("the log cannot be closed in order")
+    wal.close().await.context("the log cannot be closed cleanly")
 }

@@ -114,7 +114,7 @@ impl Survivor {
         let runtime = tokio::runtime::Builder::new_current_thread().build()?;
         runtime.block_on(survivor.follow(&wal))?;
         if survivor.untrusted.is_none() && survivor.membership.member(survivor.identity.node.0).is_none() {
-            survivor.untrusted = Some("by its own log it is no member".to_owned());
+            survivor.untrusted = Some("its own log shows that it is not a member".to_owned());
         }
         Ok(survivor)
     }
@@ -131,7 +131,8 @@ impl Survivor {
                 if let Some(membership) = membership_of(&entry.payload)? {
                     self.membership = membership;
                 } else if let Some(envelope) = proposal_of(&entry.payload)? {
-                    let envelope = codec::decode_envelope(&envelope).context("an entry of its log does not decode")?;
+                    let envelope =
+                        codec::decode_envelope(&envelope).context("an entry of its log cannot be decoded")?;
                     self.last_time = self.last_time.max(Some(envelope.proposed_at));
                 }
             }
@@ -183,10 +184,7 @@ impl Shown {
     pub(super) fn loss(&self) -> String {
         let index = self.last.map_or(0, |last| last.index);
         match &self.last_written_at {
-            Some(at) => format!(
-                "nothing up to entry {index}; what others acknowledged after it, so nothing that was acknowledged \
-                 before {at}"
-            ),
+            Some(at) => format!("nothing up to entry {index}; only writes that other nodes acknowledged after {at}"),
             None => format!("nothing up to entry {index}; whatever others acknowledged after it"),
         }
     }

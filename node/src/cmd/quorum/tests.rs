@@ -248,14 +248,14 @@ fn what_is_shown_is_read_back_and_names_the_bound() {
     let mut text = Vec::new();
     print(&mut text, &shown).unwrap();
     let golden = "\
-network   rede-teste (07070707-0707-0707-0707-070707070707), incarnation 1
+cluster   rede-teste (07070707-0707-0707-0707-070707070707), incarnation 1
 node      3 (cofre), keyless, voter
 log       last is entry 918 of term 7, last write at 1970-01-01T00:00:05Z; committed for certain up to 900, applied up to 900
 member    1 (centro) at centro:7402, voter
 member    2 (jardins) at jardins:7402, voter
 member    3 (cofre) at cofre:7402, voter, this node
 begun     a recovery was begun here and is not finished: repeat `plantaod quorum recover`
-lost      nothing up to entry 918; what others acknowledged after it, so nothing that was acknowledged before 1970-01-01T00:00:05Z
+lost      nothing up to entry 918; only writes that other nodes acknowledged after 1970-01-01T00:00:05Z
 ";
     assert_eq!(String::from_utf8(text).unwrap(), golden);
 }

@@ -46,6 +46,6 @@ pub(super) fn report(people: &[Person], time: &str) {
         console.say(format_args!("  {login}  {name} ({})", plantao_text::audit::told(console.lang, role)));
     }
     say(format!(
-        "end the access of those who left with {END}, and ask a manager to review the others on the page Pessoas"
+        "end the access of those who left with {END}, and ask a manager to review the others on the web app's Pessoas page"
     ));
 }

@@ -21,17 +21,17 @@ impl Unfinished {
         create_dir_durably(data.root())?;
         let lock = data
             .lock()
-            .with_context(|| format!("a node or another restore uses {root}: restore on an empty machine"))?;
+            .with_context(|| format!("a node or another restore uses {root}: restore on an empty server"))?;
         ensure!(
             !data.identity().exists(),
             "{root} is a node's directory: move it away and keep it, or choose another node.data_dir"
         );
         if data.restoring().exists() {
-            clear(&data).context("what an interrupted restore left cannot be removed")?;
+            clear(&data).context("the files of an interrupted restore cannot be removed")?;
         }
         let of_a_node = [data.recovery(), data.superseded(), data.starts(), data.peers(), data.journal()];
         if let Some(found) = written(&data).iter().chain(&of_a_node).find(|path| has_content(path)) {
-            bail!("{} is left of another node: move it away, or choose another node.data_dir", found.display());
+            bail!("{} is left over from another node: move it away, or choose another node.data_dir", found.display());
         }
         create_dir_durably(&data.restoring())?;
         data.create()?;

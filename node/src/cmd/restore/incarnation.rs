@@ -165,7 +165,7 @@ pub(super) fn begin(
     let lost_outboxes = if has_outboxes { lost_before_restore(&state, node, gap)? } else { Vec::new() };
     let us = node_actor(&Identity::Node { cluster: identity.cluster_name.parse()?, id: node.0 });
     let (member, description) = first_node(config);
-    let cluster = rows::cluster(&state)?.context("the archive holds no network")?;
+    let cluster = rows::cluster(&state)?.context("the archive holds no cluster")?;
     let mut rows = Overlay::new(state);
     rows.write(later.ended);
     rows.write(plantao_domain::people::programs::without_secrets(&rows)?);
@@ -188,7 +188,11 @@ pub(super) fn begin(
         applied.index += 1;
         let envelope = Envelope { proposed_at: at, ..node_envelope(node, actor, command, at, &*platform.entropy) };
         let done = plantao_domain::apply(&rows, LogId { term: applied.term, index: applied.index }, &envelope)?;
-        ensure!(matches!(done.outcome, Outcome::Confirmed { .. }), "the restored rows refuse: {:?}", done.outcome);
+        ensure!(
+            matches!(done.outcome, Outcome::Confirmed { .. }),
+            "the restored database rejected a step: {:?}",
+            done.outcome
+        );
         rows.write(done.changes);
     }
     let (changes, membership) = (rows.into_changes(), Some(offline::state_alone(applied, &member)?));

@@ -74,7 +74,7 @@ pub fn run(arguments: &Restore, runtime: &Handle) -> anyhow::Result<()> {
     let (config, archive) = (arguments.config.load()?, &arguments.archive);
     restore(&config, (archive, &archive.paper()?), Choices { mailing, images }, arguments.output, runtime)?;
     if arguments.output == Output::Text {
-        writeln!(Translated::default(), "next: plantaod run; then plantao member add NAME for each other computer")?;
+        writeln!(Translated::default(), "next: plantaod run; then plantao member add NAME for each other server")?;
     }
     Ok(())
 }
@@ -122,7 +122,7 @@ pub(super) fn restore(
         return Ok(writeln!(std::io::stdout(), "{report:#}")?);
     }
     let NodeIdentity { cluster_name, node, name, .. } = identity;
-    writeln!(out, "network {cluster_name} is restored up to its change of {time} (entry {})", replayed.last.index)?;
+    writeln!(out, "cluster {cluster_name} is restored up to its change of {time} (entry {})", replayed.last.index)?;
     writeln!(out, "{counts}")?;
     if !computers.is_empty() {
         writeln!(out, "backups of computers: {}", computers.join(", "))?;
@@ -134,14 +134,15 @@ pub(super) fn restore(
     let newest = format_rfc3339(sources.newest().until_ms).unwrap_or_default();
     writeln!(
         out,
-        "if the clinic changed its keys after {newest}, this network has the former keys and paper again: run plantao keys rotate"
+        "if the clinic changed its keys after {newest}, this cluster has the former keys and recovery key again: run \
+         plantao keys rotate"
     )?;
     match revoked {
         Some(Ok(count)) => writeln!(out, "{count} revoked certificates stay revoked")?,
         Some(Err(error)) => writeln!(
             out,
-            "the archived list of revoked certificates was not installed: {}\n\
-             if you kept the old authority, run `plantao pki crl --push` after the start",
+            "the archived list of revoked certificates was not installed: {}\nif you kept the old CA, run `plantao pki \
+             crl --push` after the start",
             error_chain(&error)
         )?,
         None => {}
@@ -157,18 +158,18 @@ pub(super) fn restore(
         )?;
     }
     if absent > 0 {
-        writeln!(out, "{absent} images are not whole on this copy: look for another disk or bucket")?;
+        writeln!(out, "{absent} images are incomplete on this copy: look for another disk or bucket")?;
     }
     if choices.mailing == Mailing::End {
-        writeln!(out, "e-mail is off in the restored network")?;
+        writeln!(out, "e-mail is off in the restored cluster")?;
     } else if recipients > 0 {
         writeln!(
             out,
-            "warning: the restored network sends e-mail to the clinic's real recipients ({recipients})\n\
+            "warning: the restored cluster sends e-mail to the clinic's real recipients ({recipients})\n\
              if this is only a rehearsal, stop this node, and restore again with --no-mail"
         )?;
     }
-    writeln!(out, "this is node {node} ({name}), the only computer of the restored network until you add the others")?;
+    writeln!(out, "this is node {node} ({name}), the only server of the restored cluster until you add the others")?;
     Ok(())
 }
 
@@ -201,7 +202,7 @@ impl NewNode {
         let node = match tls.identity() {
             Identity::Node { cluster, id } if cluster.as_str() == head.grant.network => NodeId(id),
             Identity::Node { cluster, .. } => bail!(
-                "this archive is of the network {0}, not {cluster}: run setup with --network {0}, or use a certificate of {0}",
+                "this archive is of the cluster {0}, not {cluster}: run setup with --network {0}, or use a certificate of {0}",
                 head.grant.network
             ),
             other => bail!(
@@ -214,7 +215,7 @@ impl NewNode {
             cluster_name: head.grant.network.clone(),
             node,
             name: config.node.name.clone(),
-            incarnation: sources.incarnation_max().checked_add(1).context("there are no more incarnations")?,
+            incarnation: sources.incarnation_max().checked_add(1).context("the incarnation numbers are exhausted")?,
             keyed: true,
             raised: None,
         };
@@ -228,7 +229,7 @@ impl NewNode {
             engine: config.storage.engine,
             seal: seal.clone(),
         };
-        let state = rebuild::open(&options, &snapshots).context("the state cannot be made")?.store;
+        let state = rebuild::open(&options, &snapshots).context("the node's database cannot be created")?.store;
 
         let progress = Progress::new();
         let replayed =

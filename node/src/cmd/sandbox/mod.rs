@@ -34,7 +34,7 @@ pub(super) fn run(runtime: &Handle) -> anyhow::Result<()> {
     let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
     crate::crypto::process::close_to_others().context("core dumps cannot be turned off")?;
     let (mut root, mut order) = (Zeroizing::new([0; KEY_BYTES]), String::new());
-    std::io::stdin().read_exact(&mut *root).context("a node starts this command: use `plantao drill run`")?;
+    std::io::stdin().read_exact(&mut *root).context("only a node runs this command: use `plantao drill run`")?;
     std::io::stdin().lock().read_line(&mut order)?;
     let order: Order = serde_json::from_str(&order)?;
     let is_rotated = order.is_rotated;
@@ -46,7 +46,7 @@ pub(super) fn run(runtime: &Handle) -> anyhow::Result<()> {
     let answer = rehearse(order, RootKey::from_bytes(&root), runtime).map_err(|error| match error.downcast_ref() {
         Some(ReadError::Loss(lost) | ReadError::NoSnapshot(lost)) => format!("missing or damaged: {}", lost.join(", ")),
         Some(ReadError::Foreign { .. }) if is_rotated => {
-            "this copy is foreign, or was not attached since the keys were rotated and needs the former paper"
+            "this copy belongs to another cluster, or has had no backup since the key rotation and needs the former recovery key"
                 .to_owned()
         }
         _ => format!("{error:#}"),

@@ -261,13 +261,13 @@ impl LinkCaps {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CalendarFault {
     /// Neither a window nor `else`.
-    #[error("\"{entry}\" is no entry: write it as \"07:00-20:00 1 Mbit/s\" or \"else unlimited\"")]
+    #[error("\"{entry}\" is not an entry: write it as \"07:00-20:00 1 Mbit/s\" or \"else unlimited\"")]
     Entry {
         /// As it stands there.
         entry: String,
     },
     /// Not a time of the day.
-    #[error("\"{time}\" is no time of the day, 00:00 to 24:00")]
+    #[error("\"{time}\" is not a time of the day, 00:00 to 24:00")]
     Time {
         /// As it stands there.
         time: String,
@@ -279,7 +279,7 @@ pub enum CalendarFault {
         entry: String,
     },
     /// Not a rate.
-    #[error("\"{rate}\" is no rate: write \"1 Mbit/s\", \"500 kbit/s\", \"none\" or \"unlimited\"")]
+    #[error("\"{rate}\" is not a rate: write \"1 Mbit/s\", \"500 kbit/s\", \"none\" or \"unlimited\"")]
     Rate {
         /// As it stands there.
         rate: String,
@@ -291,16 +291,16 @@ pub enum CalendarFault {
         entry: String,
     },
     /// `else` stands there twice.
-    #[error("\"else\" may stand once")]
+    #[error("\"else\" may appear only once")]
     TwoElse,
     /// Not a node's name.
-    #[error("\"{link}\" is no node's name: lowercase letters, digits and hyphens, 1 to 32, or *")]
+    #[error("\"{link}\" is not a node name: lowercase letters, digits and hyphens, 1 to 32, or *")]
     Link {
         /// As it stands there.
         link: String,
     },
     /// A link has two calendars.
-    #[error("the link {link} has a calendar already")]
+    #[error("the link {link} already has a schedule")]
     SameLink { link: String },
     /// More than anybody needs.
     #[error("there are more than {most} {what}")]

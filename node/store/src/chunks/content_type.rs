@@ -71,7 +71,7 @@ impl ContentType {
 
 /// How a message calls what was found; `None` is nothing that is taken.
 pub fn describe(found: Option<ContentType>) -> &'static str {
-    found.map_or("nothing that is taken", ContentType::as_str)
+    found.map_or("an unsupported format", ContentType::as_str)
 }
 
 impl fmt::Display for ContentType {

@@ -13,7 +13,7 @@ pub enum OpenStoreError {
     #[error("cannot use the chunk directory")]
     Directory(#[source] FsError),
     /// Another node has it: two nodes on one directory would count one copy twice.
-    #[error("cannot take the chunk directory")]
+    #[error("the chunk directory cannot be locked")]
     Lock(#[source] LockError),
 }
 
@@ -55,7 +55,7 @@ pub enum PutError {
     #[error("a sync of the chunk directory failed")]
     Sync(#[source] io::Error),
     /// A sync failed earlier: what the system holds in memory cannot be trusted to reach the disk.
-    #[error("no chunk is taken since a sync failed; restart the node")]
+    #[error("the node accepts no chunks since a disk sync failed; restart it")]
     Poisoned,
     /// The chunk directory was removed while the node runs.
     #[error("the chunk directory is gone")]

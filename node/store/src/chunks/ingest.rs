@@ -60,7 +60,7 @@ pub enum IngestError {
         declared: u64,
     },
     /// It begins like something else.
-    #[error("the content was declared as {declared} and begins like {}", describe(*found))]
+    #[error("the content was declared as {declared}, but looks like {}", describe(*found))]
     OtherType {
         declared: ContentType,
         /// What it is; `None` for nothing that is taken.

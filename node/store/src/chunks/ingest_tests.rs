@@ -108,7 +108,7 @@ fn what_is_not_what_it_was_declared_to_be_is_refused_before_it_is_stored() {
     let text = b"not an image".to_vec();
     let nothing = IngestError::OtherType { declared: ContentType::Jpeg, found: None };
     assert_eq!(cut(declared(&text), &text, &[5]).unwrap_err(), nothing);
-    assert!(nothing.to_string().contains("nothing that is taken"));
+    assert!(nothing.to_string().contains("an unsupported format"));
 }
 
 /// The sink's own error comes through, and ends the upload.

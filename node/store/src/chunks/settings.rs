@@ -13,25 +13,25 @@ const WEEK: Duration = Duration::from_secs(7 * 86_400);
 settings! {
     /// How sealed chunks of images are kept.
     pub struct ChunkSettings in "chunks" {
-        /// Directory of sealed chunks of images, absolute and outside node.data_dir; absent: inside it.
+        /// Absolute path, outside node.data_dir, for the encrypted chunks of images. If unset, they are stored inside node.data_dir.
         directory: Option<PathBuf> = "directory", optional("\"/srv/plantao/chunks\""), path();
-        /// Free space of that disk that images leave to the log and the state.
+        /// Space to keep free on the image disk, for the Raft log and the database. The node refuses images that would use it.
         reserve_bytes: u64 = "reserve", default("\"1 GiB\""), bytes(0..=1 << 50);
-        /// Further free space that backups of other computers leave to the agenda, the charts and images.
+        /// Additional space to keep free for the agenda, charts and images. The node refuses computers' backups that would use it.
         backup_reserve_bytes: u64 = "backup_reserve", default("\"5 GiB\""), bytes(0..=1 << 50);
-        /// Chunks written, and as many read, at once.
+        /// Maximum number of concurrent chunk writes, and of concurrent chunk reads.
         workers: usize = "workers", default("4"), number(1..=64);
-        /// Bytes a second that are read again to find rot.
+        /// Bytes per second that the scrub reads to find damaged chunks.
         scrub_bytes_per_second: u64 = "scrub_rate", default("\"4 MiB\""), bytes(1 << 10..=1 << 34);
-        /// A copy is checked again after so long.
+        /// Time between two checks of the same chunk by the scrub.
         scrub_interval: Duration = "scrub_interval", default("\"30d\""), duration(SECOND..=YEAR);
-        /// For trials on one machine: this node's disk counts as one of its own, and each proof says that it is simulated.
+        /// For trials on one computer: counts this node's disk as a separate disk, and marks each 3-2-1 proof as simulated.
         simulated_media: bool = "simulated_media", default("false"), boolean();
-        /// How often what should be here is compared with the names in the directory; reads no chunk.
+        /// How often the node lists its chunk directory to find missing chunks. This reads only file names.
         compare_interval: Duration = "compare_interval", default("\"10min\""), duration(SECOND..=WEEK);
-        /// From the decision that a chunk is left over until its file is deleted.
+        /// Delay between marking a chunk as unused and deleting its file.
         delete_after: Duration = "delete_after", default("\"3d\""), duration(SECOND..=YEAR);
-        /// Age at which a chunk that no image names counts as left over.
+        /// Age at which a chunk that belongs to no image is marked as unused.
         orphan_after: Duration = "orphan_after", default("\"8d\""), duration(SECOND..=YEAR);
     }
 }
@@ -46,12 +46,12 @@ impl ChunkSettings {
 settings! {
     /// What images may take of the links to other nodes.
     pub struct LinkSettings in "links" {
-        /// Caps of images by link and hour, as "cofre = 07:00-20:00 1 Mbit/s, else unlimited; * = else 20 Mbit/s"; the link "archive" leads to disks and buckets.
+        /// Bandwidth limits for images by node and time of day, such as "cofre = 07:00-20:00 1 Mbit/s, else unlimited; * = else 20 Mbit/s". The name "archive" limits backups to disks and buckets.
         caps: LinkCaps = "bulk", default("\"else unlimited\""),
             explained_text("text, as \"cofre = 07:00-20:00 1 Mbit/s, else unlimited\"", |text| {
                 LinkCaps::parse(text).map_err(|faults| faults.iter().map(ToString::to_string).collect())
             });
-        /// Time zone of those hours.
+        /// Time zone of the hours in links.bulk.
         zone: Zone = "zone", default("\"America/Sao_Paulo\""),
             text("the name of a time zone, as \"America/Sao_Paulo\"", |text| Zone::parse(text).ok());
     }

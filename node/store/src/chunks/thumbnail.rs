@@ -41,7 +41,7 @@ pub enum ThumbnailError {
     #[error("the image is too large for a thumbnail")]
     TooLarge,
     /// It does not decode, or in a way that is not supported.
-    #[error("the image does not decode")]
+    #[error("the image cannot be decoded")]
     Decode,
     /// The small picture could not be written.
     #[error("the thumbnail does not encode")]

@@ -36,7 +36,7 @@ const PATIENT_ID_LABEL: &[u8] = b"plt1 patient id\x01";
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum KeyError {
     /// No root key: the node serves no content.
-    #[error("this node is sealed: it has no root key")]
+    #[error("this node lacks the root key")]
     Sealed,
     /// The root key is not the one that wraps this cluster's epoch keys.
     #[error("the root key does not open the key of epoch {epoch}")]

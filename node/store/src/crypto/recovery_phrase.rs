@@ -24,19 +24,19 @@ const TEXT_BYTES_MAX: usize = 1024;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum PhraseError {
     /// Groups are missing or doubled.
-    #[error("a recovery phrase has 32 letters and digits, this one has {found}")]
+    #[error("a recovery key has 32 letters and digits, this one has {found}")]
     Length {
         /// How many there are, not counting spaces and hyphens.
         found: usize,
     },
     /// A character that no phrase has.
-    #[error("group {group} of the recovery phrase has a character that is never in one")]
+    #[error("group {group} of the recovery key has a character that recovery keys never contain")]
     Symbol {
         /// Which group of four, from 1.
         group: usize,
     },
     /// All characters are possible, together they are not.
-    #[error("the recovery phrase has a typing error: its check does not match")]
+    #[error("the recovery key has a typing error: its checksum does not match")]
     Check,
 }
 

@@ -185,7 +185,7 @@ pub enum OpenError {
     #[error("the frame has {bytes} bytes, fewer than any frame")]
     Truncated { bytes: usize },
     /// The magic is missing.
-    #[error("these bytes are not a sealed frame")]
+    #[error("these bytes are not an encrypted frame")]
     NotAFrame,
     /// Sealed by a later version.
     #[error("the frame uses algorithm {0}, which this version does not know")]
@@ -202,7 +202,7 @@ pub enum OpenError {
         found: Kind,
     },
     /// Another key is needed.
-    #[error("the frame was sealed under key {found} version {version}")]
+    #[error("the frame was encrypted under key {found} version {version}")]
     OtherKey {
         /// The key that is needed.
         found: KeyId,

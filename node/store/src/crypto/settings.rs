@@ -8,9 +8,9 @@ use std::path::Path;
 settings! {
     /// Where the secrets are that open this node's slots.
     pub struct SlotSettings in "slots" {
-        /// What opens this disk: { key_file = … }, { passphrase_file = … } or { credential = … }.
+        /// Secret that decrypts this node's storage key: { key_file = … }, { passphrase_file = … } or { credential = … }.
         storage: SlotSource = "storage", given("{ key_file = \"/media/chave/storage.key\" }"), slot_form();
-        /// What opens patients' content; units only, an off-site node has none.
+        /// Secret that decrypts the root key, which protects patient data. Only units set it; an off-site node has no root key.
         root: Option<SlotSource> = "root", optional("{ key_file = \"/media/chave/root.key\" }"), slot_form();
         /// Memory for deriving a key from a passphrase.
         passphrase_memory_kib: u32 = "passphrase_memory", default("\"64 MiB\""),

@@ -45,13 +45,13 @@ pub enum OtherCopy {
 #[derive(Debug, thiserror::Error)]
 pub enum SlotFileError {
     /// Neither copy exists.
-    #[error("there is no slot at {path}")]
+    #[error("there is no key slot at {path}")]
     Missing {
         /// Where the first copy would be.
         path: PathBuf,
     },
     /// No copy is sound; this is what is wrong with the better one.
-    #[error("no copy of the slot at {path} is sound")]
+    #[error("every copy of the key slot at {path} is damaged")]
     NoneSound {
         /// The first copy.
         path: PathBuf,
@@ -81,7 +81,7 @@ impl SlotFileError {
     pub fn help(&self) -> &'static str {
         match self {
             Self::Missing { .. } => "a unit gets its slots from `plantaod init` or `join`; restore the slots directory",
-            Self::NoneSound { .. } => "restore the slots directory, or join the node anew under a fresh id",
+            Self::NoneSound { .. } => "restore the slots directory, or join the node again under a fresh id",
             Self::Read { .. } => "check the disk and the directory's owner and mode (700)",
             Self::Write { .. } => "check the disk's free space and the directory's owner and mode (700)",
         }

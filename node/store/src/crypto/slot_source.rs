@@ -74,7 +74,7 @@ pub enum SourceError {
     #[error("{path} is not a regular file")]
     NotAFile { path: PathBuf },
     /// Others than the owner may read or write it.
-    #[error("{path} is open to others than its owner (mode {mode:03o})")]
+    #[error("{path} is accessible to other users (mode {mode:03o})")]
     Exposed {
         path: PathBuf,
         /// Its permission bits.
@@ -87,7 +87,7 @@ pub enum SourceError {
     #[error("{path} does not hold a key of 32 bytes, plain, in hexadecimal or in base64")]
     NotAKey { path: PathBuf },
     /// 32 equal bytes are not random.
-    #[error("{path} holds the same byte 32 times, which is no random key")]
+    #[error("{path} holds the same byte 32 times, which is not a random key")]
     NotRandom { path: PathBuf },
     /// Empty, a short word, or not one line of text.
     #[error("{path} does not hold one line of at least 12 characters")]
@@ -109,7 +109,7 @@ impl SourceError {
             Self::NotAFile { .. } => "give the path of the file itself",
             Self::Exposed { .. } => "run `chmod 600` on the file and make the daemon's user its owner",
             Self::TooLarge { .. } | Self::NotAKey { .. } | Self::NotRandom { .. } => {
-                "make a new key: `openssl rand -hex 32 > FILE`; the slot must then be made anew"
+                "make a new key: `openssl rand -hex 32 > FILE`; the slot must then be made again"
             }
             Self::NotAPassphrase { .. } => "write the passphrase, of 12 characters or more, as the file's only line",
             Self::NoCredentials { .. } => "add `LoadCredential=` to the unit file and start the daemon by systemd",

@@ -124,7 +124,7 @@ pub enum SlotError {
     #[error("the slot has format version {0}, which this version does not know")]
     UnknownVersion(u8),
     /// The slot is sound, the secret is not the one it was made with.
-    #[error("the secret does not open the slot")]
+    #[error("the passphrase or key file does not open the key slot")]
     WrongSecret,
     /// A passphrase was given for a slot that opens with a key, or the other way round.
     #[error("the slot opens with a {expected:?}, a {given:?} was given")]
@@ -159,7 +159,7 @@ pub enum SlotError {
         found: SlotPurpose,
     },
     /// Argon2id did not run.
-    #[error("cannot stretch the passphrase: {0}")]
+    #[error("cannot derive a key from the passphrase: {0}")]
     Stretch(argon2::Error),
 }
 
@@ -176,7 +176,7 @@ pub enum SlotDamage {
     #[error("its digest does not match")]
     Digest,
     /// The digest matches, but no program writes such a head.
-    #[error("its head is impossible")]
+    #[error("its header is invalid")]
     Head,
     /// The secret fits and the wrapped key does not open.
     #[error("the key inside does not open")]
@@ -188,13 +188,13 @@ impl SlotError {
     pub fn help(&self) -> &'static str {
         match self {
             Self::Damaged(_) => {
-                "restore the slot's file from its second copy, or make a new slot with the recovery phrase"
+                "restore the slot's file from its second copy, or make a new slot with the recovery key"
             }
             Self::UnknownVersion(_) => "run the version of plantaod that made the slot, or a later one",
-            Self::WrongSecret => "check the passphrase, key file or credential; three typing errors are no harm",
+            Self::WrongSecret => "check the passphrase, key file or credential; wrong attempts lock nothing",
             Self::OtherSecretKind { .. } => "name the source the slot was made with in the configuration",
             Self::OtherCluster { .. } | Self::OtherNode { .. } => {
-                "do not copy slots between directories: join the node anew and it makes its own"
+                "do not copy slots between directories: join the node again and it makes its own"
             }
             Self::OtherPurpose { .. } => "check whether the slot files were renamed or swapped",
             Self::Stretch(_) => "free memory: opening the slot takes as much as its parameters say, 64 MiB by default",

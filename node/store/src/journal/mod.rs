@@ -39,10 +39,10 @@ pub struct Read {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum NoteError {
     /// The reserve is used up: the log took nothing for too long.
-    #[error("the journal of reads is full")]
+    #[error("the read audit journal is full")]
     Full,
     /// The disk failed; the node must stop.
-    #[error("the journal of reads cannot be written")]
+    #[error("the read audit journal cannot be written")]
     Broken,
 }
 

@@ -46,13 +46,13 @@ const MOVED_AT_ONCE: usize = 1_024;
 #[derive(Debug, thiserror::Error)]
 pub enum JournalError {
     /// A file of it cannot be read, written or removed.
-    #[error("the journal of reads cannot be kept")]
+    #[error("the read audit journal cannot be kept")]
     File(#[source] FsError),
     /// Its directory cannot be listed, or a segment not be opened.
-    #[error("the journal of reads cannot be opened")]
+    #[error("the read audit journal cannot be opened")]
     Open(#[source] io::Error),
     /// An entry that was synced is not there or not whole.
-    #[error("the journal of reads is damaged at entry {sequence}")]
+    #[error("the read audit journal is damaged at entry {sequence}")]
     Damaged {
         /// The first entry that is not good.
         sequence: u64,

@@ -35,7 +35,7 @@ pub enum FsError {
     #[error("{path} is not a regular file")]
     NotAFile { path: PathBuf },
     /// Others than the owner may read or write it.
-    #[error("{path} is open to others than its owner (mode {mode:03o}): it must be 600 or 400")]
+    #[error("{path} is accessible to other users (mode {mode:03o}): it must be 600 or 400")]
     Exposed {
         path: PathBuf,
         /// Its permission bits.

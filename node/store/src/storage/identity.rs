@@ -71,8 +71,8 @@ impl IdentityError {
     /// What to do about it.
     pub const fn help(&self) -> &'static str {
         match self {
-            Self::Read(_) | Self::Write(_) => "check the directory's owner and rights, and the disk",
-            Self::Absent => "run `plantaod init` for the first node of a network, or `plantaod join` for another one",
+            Self::Read(_) | Self::Write(_) => "check the directory's owner and permissions, and the disk",
+            Self::Absent => "run `plantaod init` for the first node of a cluster, or `plantaod join` for another one",
             Self::Damaged => {
                 "do not repair it by hand: set the directory aside and let the node join afresh under a new number"
             }

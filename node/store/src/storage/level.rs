@@ -18,7 +18,7 @@ pub const PROGRAM: &str = env!("CARGO_PKG_VERSION");
 #[derive(Debug, thiserror::Error)]
 pub enum LevelError {
     /// A newer program wrote it, and the network's upgrade was ended with that.
-    #[error("the network is at format level {level}{}, and this program ({PROGRAM}) reads up to {newest}", by(.program))]
+    #[error("the cluster is at format level {level}{}, and this program ({PROGRAM}) reads up to {newest}", by(.program))]
     TooOld {
         /// What it would have to read.
         level: u32,
@@ -49,9 +49,9 @@ impl LevelError {
     pub const fn help(&self) -> &'static str {
         match self {
             Self::TooOld { .. } => {
-                "install that version of plantaod, or a newer one; if `upgrade.level_max` is set, take it away"
+                "install that version of plantaod, or a newer one; if `upgrade.level_max` is set, remove it"
             }
-            Self::Note(_) => "check the directory's owner and rights, and the disk",
+            Self::Note(_) => "check the directory's owner and permissions, and the disk",
         }
     }
 }

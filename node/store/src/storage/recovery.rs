@@ -71,7 +71,9 @@ struct Framed<T> {
 #[derive(Debug, thiserror::Error)]
 pub enum MarkError {
     /// It is a member of the past.
-    #[error("the network went on without this node: it is at incarnation {incarnation}, and this directory is older")]
+    #[error(
+        "the cluster was recovered without this node: it is at incarnation {incarnation}, and this directory is older"
+    )]
     Superseded {
         /// The newer incarnation.
         incarnation: u32,
@@ -80,13 +82,13 @@ pub enum MarkError {
     #[error("a quorum recovery was begun in this directory and is not finished")]
     Unfinished,
     /// A mark is there and cannot be understood.
-    #[error("the mark {file} is damaged, or of another version")]
+    #[error("the marker file {file} is damaged, or from another version")]
     Damaged {
         /// Its name.
         file: &'static str,
     },
     /// A mark cannot be read or written.
-    #[error("a mark of the data directory cannot be read or written")]
+    #[error("a marker file in the data directory cannot be read or written")]
     File(#[source] FsError),
 }
 
@@ -105,12 +107,12 @@ impl MarkError {
     pub const fn help(&self) -> &'static str {
         match self {
             Self::Superseded { .. } => {
-                "set this data directory aside, keep it until everything is found again, and join as a new node: \
-                 `plantao member add NAME`, `plantaod join`"
+                "set this data directory aside, keep it until you are sure that no data is missing, and join as a new \
+                 node: `plantao member add NAME`, `plantaod join`"
             }
-            Self::Unfinished => "repeat the same `plantaod quorum recover`: it goes on where it stopped",
+            Self::Unfinished => "repeat the same `plantaod quorum recover`: it resumes where it stopped",
             Self::Damaged { .. } => "set this data directory aside and join as a new node",
-            Self::File(_) => "check the directory's owner and rights, and the disk",
+            Self::File(_) => "check the directory's owner and permissions, and the disk",
         }
     }
 }

@@ -13,6 +13,6 @@ pub trait PayloadSeal: Send + Sync {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum OpenError {
     /// Damaged, moved from elsewhere, or sealed under another key.
-    #[error("the sealed bytes are damaged, out of place, or of another key")]
+    #[error("the encrypted bytes are damaged, misplaced, or belong to another key")]
     Rejected,
 }

@@ -72,11 +72,11 @@ impl Lacks {
 impl fmt::Display for Lacks {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Start => write!(f, "the node was started since, from another copy of it"),
+            Self::Start => write!(f, "the node has since been started from another copy of the directory"),
             Self::Entries { had, has } => {
                 write!(f, "the node had the log up to {had}, and the directory has it up to {has}")
             }
-            Self::Vote => write!(f, "it lacks a vote that the node gave"),
+            Self::Vote => write!(f, "it lacks a vote that the node cast"),
         }
     }
 }

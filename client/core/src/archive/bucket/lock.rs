@@ -93,7 +93,7 @@ impl Bucket {
         if let Some(last) = rest.last()
             && !self.is_locked(last, goal_ms).await?
         {
-            return Err(CallError::Unanswered("the server does not extend a lock".into()));
+            return Err(CallError::Unanswered("the server refuses to extend an object lock".into()));
         }
         Ok(self.retention(&oldest).await?.map(|(mode, _)| mode))
     }

@@ -55,7 +55,7 @@ impl Relayed {
     async fn serve(&self, mut request: Request<Body>) -> Response<Body> {
         let admitted = self.admit(&mut request);
         let Ok(_permit) = self.under_way.try_acquire() else {
-            return Status::resource_exhausted("too many requests of other nodes' programs; try another node")
+            return Status::resource_exhausted("too many client requests forwarded by other nodes; try another node")
                 .into_http();
         };
         let answered = match admitted {
@@ -88,7 +88,7 @@ impl Relayed {
         }
         if !self.consensus.member(from).is_some_and(|member| member.keyed) {
             return Err(Status::permission_denied(format!(
-                "node {from} has no root key, so it may not pass on requests of programs; call another node"
+                "node {from} has no root key, so it may not forward client requests; connect to another node"
             )));
         }
         let caller = node.and_then(|node| node.bring(chain).ok());

@@ -117,10 +117,10 @@ impl Relay {
         match answer.await {
             Ok(response) => response,
             Err(error) if never_left(&error) => self.nobody(),
-            Err(_) => {
-                Status::unavailable("the node that was to answer went away; send it again with the same request id")
-                    .into_http()
-            }
+            Err(_) => Status::unavailable(
+                "the node that was handling the request disconnected; send it again with the same request id",
+            )
+            .into_http(),
         }
     }
 }
@@ -135,5 +135,5 @@ fn never_left(error: &(dyn std::error::Error + 'static)) -> bool {
 pub(in crate::app) fn progress(trust: &Trust) -> String {
     let Some(verifying) = trust.verifying() else { return "this node is starting".to_owned() };
     let left = verifying.left().map_or_else(String::new, |left| format!(", about {} s left", left.as_secs() + 1));
-    format!("this node still verifies its data after a start: {} % done{left}", verifying.percent())
+    format!("this node is still verifying its data after a start: {} % done{left}", verifying.percent())
 }

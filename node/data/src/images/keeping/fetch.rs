@@ -21,7 +21,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(60);
 #[derive(Debug, thiserror::Error)]
 pub(super) enum FetchError {
     /// Nothing names it any more, or it is to be deleted.
-    #[error("nothing names the chunk any more")]
+    #[error("no file uses the chunk any more")]
     NotWanted,
     /// Each node that could be asked has no good copy.
     #[error("no node has a good copy")]

@@ -21,7 +21,7 @@ pub enum RepositoryError {
     OtherDigest,
     #[error("the repository has no such file")]
     NoSuchFile,
-    #[error("this address shows the repository as it was, and cannot change it")]
+    #[error("this address is a read-only view of the repository at an earlier time")]
     OnlyReads,
     #[error("the disk of this node has no more room for backups")]
     NoRoom,
@@ -52,7 +52,9 @@ impl RepositoryError {
             Self::OtherDigest => "run the backup again; if this repeats, test the computer's memory",
             Self::NoSuchFile => "if restic deleted it, bring it back with `plantao computer undelete`",
             Self::OnlyReads => "run restic with --no-lock",
-            Self::NoRoom => "give the node a larger disk, or back up less; chunks.backup_reserve stays free for care",
+            Self::NoRoom => {
+                "give the node a larger disk, or back up less; chunks.backup_reserve stays free for the clinic's own data"
+            }
         }
     }
 }

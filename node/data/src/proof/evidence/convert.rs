@@ -53,7 +53,7 @@ impl EvidenceService for PeerEvidenceService {
         self.gate.admit(caller, request.get_ref().header.as_ref())?;
         let own = self.own.clone();
         let told = plantao_node_base::work::blocking(move || own.now()).await.ok().flatten();
-        let told = told.ok_or_else(|| Status::unavailable("the data directory cannot be looked at; see its log"))?;
+        let told = told.ok_or_else(|| Status::unavailable("the data directory cannot be examined; see its log"))?;
         Ok(Response::new(wire::StateEvidenceResponse {
             applied_index: told.applied_index,
             content: Bytes::copy_from_slice(&told.content),

@@ -29,7 +29,7 @@ impl Requests {
     pub(in crate::requests) fn identified_by(&self, value: &str) -> Result<Vec<[u8; 16]>, Error> {
         let found = objects(self.view(), self.keyed(IDENTIFIER, value.as_bytes())?)?;
         if found.len() == rows::PAGE_ROWS_MAX {
-            return Err(Error::Invalid { field: "identifier", why: "has too many holders: add the patient" });
+            return Err(Error::Invalid { field: "identifier", why: "matches too many records: name the patient too" });
         }
         Ok(found)
     }

@@ -105,7 +105,7 @@ fn changed(view: &dyn View, unit: UnitId, since: ClusterTime) -> Result<Vec<(Aud
             return Ok(found);
         }
     }
-    Err(Error::Invalid { field: "since_ms", why: "has too many changes since: take a later time" })
+    Err(Error::Invalid { field: "since_ms", why: "has too many changes after it: choose a later time" })
 }
 
 fn chart_of(entry: &AuditEntry) -> Option<PatientId> {

@@ -148,7 +148,9 @@ impl Requests {
             queue.arrivals.iter().filter(|(request, _)| **request != parts.request).map(|(_, arrival)| arrival.bytes);
         let bytes: u64 = queue.files.values().map(|file| file.file_bytes()).chain(arriving).sum();
         if bytes + parts.bytes > FILE_BYTES_MAX || queue.files.len() + queue.arrivals.len() >= FILES_MAX {
-            return Err(Error::OutboxFull { why: "has no room for this file: 5,000 files of 2 GiB together may wait" });
+            return Err(Error::OutboxFull {
+                why: "has no room for this file: it holds at most 5,000 files and 2 GiB in all",
+            });
         }
         if free_bytes.is_some_and(|free| free < parts.bytes + FREE_BYTES_MIN) {
             return Err(Error::OutboxFull { why: "has no room for this file: its disk is nearly full" });

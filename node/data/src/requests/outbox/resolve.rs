@@ -95,7 +95,7 @@ impl Requests {
     ) -> Result<Vec<Draft>, Error> {
         let refused = |rejection| Error::Rejected(rejection, self.consensus().progress().index);
         if item.topic != Topic::Booking && (resolution.slot.is_some() || resolution.encaixe_reason.is_some()) {
-            return Err(Error::Invalid { field: "slot", why: "is given, and this item is no booking" });
+            return Err(Error::Invalid { field: "slot", why: "is given, and this item is not a booking" });
         }
         if let (Object::Patient(id), Some(content)) = (item.object, self.wanted_patient(steps)?) {
             return Ok(vec![Draft::AmendPatient { id, seen_version: 0, content, reason: String::new() }]);

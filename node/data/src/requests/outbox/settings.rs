@@ -17,20 +17,20 @@ pub const PROVISIONAL_SPAN_MAX: Duration = EXTENDED_MAX.saturating_add(OFF_TIME_
 settings! {
     /// What a unit may do while its node has no majority.
     pub struct OutboxSettings in "outbox" {
-        /// Short name of the unit whose provisional work this node takes; absent: the unit named like the node's site, or like the node.
+        /// Short name of the unit whose work this node accepts while it is cut off. If unset, it is the unit named like the node's site, or like the node.
         unit: Option<String> = "unit", optional("\"jardins\""), text("the short name of a unit", |text| {
             let fits = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
             ((1..=32).contains(&text.len()) && text.bytes().all(fits)).then(|| text.to_owned())
         });
-        /// The node takes provisional work once it has had no majority for this long.
+        /// The node starts accepting provisional work once it has been cut off from the majority for this long.
         after: Duration = "after", default("\"10s\""), duration(Duration::from_secs(1)..=Duration::from_secs(3_600));
-        /// Provisional work ends this long after the last majority, not counting up to 30 days with the computer off; 0s turns it off, and sign-ins too; absent: 72h, or never in the network's only unit.
+        /// How long a cut-off node accepts provisional work; up to 30 days with the server off do not count. `0s` turns off provisional work and sign-ins while cut off. If unset: 72h, or no limit in the cluster's only unit.
         accept_for: Option<Duration> = "accept_for", optional("\"72h\""), duration(Duration::ZERO..=ACCEPT_FOR_MAX);
-        /// Whether a manager may extend that time, up to 14 days in all; absent: only if `accept_for` is absent.
+        /// Whether a manager may extend `accept_for`, up to 14 days in all. If unset, this is allowed only when `accept_for` is unset too.
         may_extend: Option<bool> = "may_extend", optional("true"), boolean();
-        /// Requests that may wait.
+        /// Maximum number of provisional requests in the outbox.
         requests_max: u32 = "requests_max", default("20000"), number(1..=20_000);
-        /// A directory on a second disk, for a copy of all that waits. Each node needs one of its own.
+        /// Directory on a second disk that holds a copy of the outbox. Each node needs its own.
         mirror: Option<PathBuf> = "mirror", optional("\"/mnt/second/plantao-outbox\""), path();
     }
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 settings! {
     /// Who opens a chart.
     pub struct PeopleSettings in "people" {
-        /// A unit treats a patient with a booking or record this close to now. Set it alike on all units.
+        /// For access to charts, a unit counts as treating a patient who has a booking or record there within this time of now. Use the same value on all units.
         treats_within: Duration = "treats_within", default("\"30d\""), duration(Duration::from_secs(3_600)..=YEAR);
     }
 }

@@ -19,7 +19,7 @@ pub enum Error {
     #[error("the caller's role does not allow this")]
     Denied,
     /// The certificate names a unit that is not registered.
-    #[error("the certificate's unit is not registered in this network")]
+    #[error("the certificate's unit is not registered in this cluster")]
     UnknownUnit,
     /// No such object.
     #[error("{0} is not known")]
@@ -28,7 +28,7 @@ pub enum Error {
     #[error("{0}")]
     Rejected(Rejection, u64),
     /// This node has no root key.
-    #[error("this node is sealed: it keeps content and cannot open it")]
+    #[error("this node has no root key, so it cannot decrypt patient data")]
     Sealed,
     /// No leader answers, or this node lags too far; nothing was proposed.
     #[error("{why}")]
@@ -48,7 +48,7 @@ pub enum Error {
     #[error("too many requests are under way")]
     Busy,
     /// The index of names and telephones is not complete yet.
-    #[error("this node still prepares the search for patients after its start")]
+    #[error("this node is still building its patient search index after its start")]
     Indexing,
     /// A majority of the voters has no room for more; nothing was proposed.
     #[error("the disks of {low} of {voters} nodes are nearly full: nothing is written until there is room")]
@@ -58,7 +58,7 @@ pub enum Error {
         voters: usize,
     },
     /// A time to restore that lies ahead.
-    #[error("this time is still to come: the network's clocks say {}", format_time(*now))]
+    #[error("this time is in the future: the cluster's clocks say {}", format_time(*now))]
     StillToCome {
         /// The network's time.
         now: ClusterTime,
@@ -73,7 +73,7 @@ pub enum Error {
     #[error("this patient was erased or is hidden, or their key is gone, so the content cannot be opened")]
     Erased,
     /// A typing error, or another paper.
-    #[error("this is not the paper passphrase that was asked for")]
+    #[error("this is not the recovery key that was asked for")]
     WrongPaper,
     /// It may take effect, now or later.
     #[error("it is not known whether the request takes effect")]
@@ -85,7 +85,7 @@ pub enum Error {
     #[error("the state of this node cannot be read")]
     State(#[from] ViewFault),
     /// Something sealed does not open although its key is here.
-    #[error("sealed content does not open")]
+    #[error("encrypted content cannot be decrypted")]
     Damaged,
     /// Unknown, over, signed out, or on a node that was cut off for too long.
     #[error("the session or invitation is not valid")]
@@ -141,32 +141,32 @@ impl Error {
             Self::UnknownUnit => "register the unit first, or use a certificate of a registered unit",
             Self::NotFound(_) => "check the id",
             Self::Rejected(rejection, _) => rejection.help(),
-            Self::Sealed => "ask a unit's node, or give this node its root slot's key",
+            Self::Sealed => "ask a unit's node, or restart this node with its key file (slots.root)",
             Self::Unavailable { .. } => {
                 "send it again in a moment, to this or another node; `plantao status` shows why"
             }
-            Self::TooStale { .. } => "allow more, ask another node, or read linearizable",
+            Self::TooStale { .. } => "allow staler data, ask another node, or use a linearizable read",
             Self::Busy => "send it again after a short pause",
             Self::Indexing => "search again in a minute, or ask another node",
             Self::DisksFull { .. } => {
-                "free space on these nodes, or give them larger disks; writes go on by themselves. `plantao doctor` names them"
+                "free space on these nodes, or give them larger disks; writes resume automatically. `plantao doctor` names them"
             }
             Self::NeedsMajority => "use the node of another unit, or wait; plantao status names the cause",
             Self::OutboxFull { .. } => "work on paper until the link is back; `plantao outbox` shows what waits",
-            Self::CutOffTooLong => "restore the link; what waits stays in the outbox",
-            Self::StillToCome { .. } => "give a time that is over",
-            Self::OtherPlan => "look at the new plan, then apply that one: `plantao undo plan`",
+            Self::CutOffTooLong => "restore the link; the undelivered work stays in the outbox",
+            Self::StillToCome { .. } => "give a time in the past",
+            Self::OtherPlan => "check the new plan, then apply that one: `plantao undo plan`",
             Self::NoCopy => {
-                "plug the disk into this node's computer and name it with --from; the node's user must be able to read it"
+                "plug the disk into this node's server and name it with --from; the node's user must be able to read it"
             }
             Self::Erased => {
                 "ask the data protection officer; if nobody erased the patient, read another copy: `plantaod extract --from DIR`"
             }
-            Self::WrongPaper => "check each group of the paper, and that it is the right sheet",
+            Self::WrongPaper => "check each group of characters, and that it is the right recovery key",
             Self::Unknown => "send it again with the same request id: it is done at most once",
             Self::Journal(NoteError::Full) => "restore the connection to the other nodes; the agenda is still readable",
             Self::Journal(NoteError::Broken) | Self::State(_) => {
-                "look at this node's log and disk; ask another node meanwhile"
+                "check this node's log and disk; ask another node meanwhile"
             }
             Self::Damaged => "read it from another node, and run `plantaod verify` on this one",
         }

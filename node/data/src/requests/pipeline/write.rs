@@ -150,7 +150,7 @@ impl Requests {
             let deadline = deadline::bounded(REQUEST_TIME_MAX);
             let applied =
                 self.0.parts.forwarder.propose(Bytes::from(bytes), deadline).await.map_err(|error| match error {
-                    ForwardError::NoLeader => Error::Unavailable { why: "no leader takes writes at the moment" },
+                    ForwardError::NoLeader => Error::Unavailable { why: "no leader accepts writes at the moment" },
                     ForwardError::Busy => Error::Busy,
                     ForwardError::Malformed(_) => {
                         Error::Invalid { field: "request", why: "too large for one log entry" }

@@ -191,9 +191,9 @@ impl Requests {
         let mut lines = Vec::new();
         if !file.is_empty() {
             let invalid = |why| Error::Invalid { field: "list", why };
-            let list = ErasureList::parse(file).ok_or(invalid("this file is no whole erasure list"))?;
+            let list = ErasureList::parse(file).ok_or(invalid("this file is not a complete erasure list"))?;
             if list.network_id.as_bytes() != self.keyring().cluster().as_bytes() {
-                return Err(invalid("this is the erasure list of another network"));
+                return Err(invalid("this is the erasure list of another cluster"));
             }
             (loaded.is_verified, loaded.until_ms) =
                 (list.is_signed_by(&self.signing_keys()?.signer().public()), list.until_ms);

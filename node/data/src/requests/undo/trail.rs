@@ -80,7 +80,7 @@ fn check(objects: &BTreeSet<Object>) -> Result<(), Error> {
 }
 
 fn too_many() -> Error {
-    Error::Invalid { field: "scope", why: "has too many changes since: take one patient or a later time" }
+    Error::Invalid { field: "scope", why: "has too many changes after it: choose one patient or a later time" }
 }
 
 fn module_of(object: Object) -> Option<Module> {

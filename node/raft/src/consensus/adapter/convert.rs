@@ -40,7 +40,7 @@ pub enum ConvertError {
     #[error("entry {index} of the message does not follow the one before it")]
     Gap { index: u64 },
     /// The payload of an entry.
-    #[error("entry {index} of the message does not decode")]
+    #[error("entry {index} of the message cannot be decoded")]
     Entry {
         index: u64,
         #[source]

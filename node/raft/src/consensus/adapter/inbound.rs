@@ -32,7 +32,7 @@ pub enum InboundError {
     #[error("the message is malformed")]
     Malformed(#[from] ConvertError),
     /// The vote in it is another node's.
-    #[error("node {from} speaks in the name of node {claimed}")]
+    #[error("node {from} claims to be node {claimed}")]
     Impostor {
         /// The caller.
         from: u64,
@@ -40,7 +40,7 @@ pub enum InboundError {
         claimed: u64,
     },
     /// The caller is an old copy of its node, or a second machine under its number.
-    #[error("nothing that node {from} says counts here")]
+    #[error("this node ignores messages from node {from}")]
     Objected {
         /// The caller.
         from: u64,
@@ -60,10 +60,10 @@ pub enum InboundError {
     #[error("the snapshot cannot be used")]
     Snapshot(#[source] ApplyError),
     /// There is no room for the entries. They can be sent again.
-    #[error("the disk of this node is nearly full: it takes no entries")]
+    #[error("the disk of this node is nearly full: it accepts no log entries")]
     DiskFull,
     /// This node verifies its rows after a start: it neither leads nor replaces them yet.
-    #[error("this node still verifies its data after a start")]
+    #[error("this node is still verifying its data after a start")]
     Verifying,
     /// Raft has stopped.
     #[error("replication has stopped")]

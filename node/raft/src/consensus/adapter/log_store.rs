@@ -74,7 +74,7 @@ pub enum DecodeEntryError {
     #[error("a blank log entry has content")]
     NotBlank,
     /// A membership that does not parse.
-    #[error("the membership in a log entry does not parse")]
+    #[error("the membership in a log entry cannot be parsed")]
     Membership(#[source] serde_json::Error),
 }
 

@@ -294,7 +294,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         };
         self.network.recognition.takes_part().map_err(|suspended| unreachable(&suspended))?;
         if self.network.pace.is_silent_in(request.vote.leader_id.term) {
-            return Err(unreachable(&std::io::Error::other("this leader gives way")));
+            return Err(unreachable(&std::io::Error::other("this leader is stepping down")));
         }
         if self.is_stale_heartbeat() {
             return Err(unreachable(&std::io::Error::other("a fresh heartbeat follows")));

@@ -67,7 +67,7 @@ impl Progress {
 #[derive(Debug, thiserror::Error)]
 pub enum ApplyError {
     /// Written by a newer version, or damaged in spite of every check.
-    #[error("entry {index} of the log does not decode")]
+    #[error("entry {index} of the log cannot be decoded")]
     Entry {
         index: u64,
         #[source]
@@ -94,7 +94,7 @@ pub enum ApplyError {
     #[error("the snapshot cannot be made or read")]
     Snapshot(#[source] snapshot::Error),
     /// The state holds a membership that does not parse.
-    #[error("the membership in the state does not parse")]
+    #[error("the membership in the state cannot be parsed")]
     Membership(#[source] serde_json::Error),
     /// The thread is gone, after a panic or at the end.
     #[error("the thread that applies entries has stopped")]

@@ -53,10 +53,10 @@ const WRITE_EVERY: Duration = Duration::from_secs(1);
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Objection {
     /// Its directory is an old copy.
-    #[error("its data directory is an old copy: {0}")]
+    #[error("its data directory was rolled back: {0}")]
     OldCopy(Lacks),
     /// Another machine runs under its number.
-    #[error("another machine runs under its number, at {address}")]
+    #[error("another server runs with its node number, at {address}")]
     Twice {
         /// Where that one is.
         address: String,

@@ -88,12 +88,12 @@ pub(in crate::consensus) struct Greeting {
 
 /// This node is suspended, so it neither sends nor answers Raft calls.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("this node takes no part: `plantao status` says why")]
+#[error("this node is excluded from the cluster: `plantao status` says why")]
 pub struct Suspended;
 
 /// A follower denies what it acknowledged.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("node {node} no longer has entry {index}, which it had acknowledged: its data directory is an old copy")]
+#[error("node {node} no longer has entry {index}, which it had acknowledged: its data directory was rolled back")]
 pub struct Reverted {
     node: u64,
     index: u64,

@@ -57,7 +57,7 @@ pub enum TransferError {
         lag: u64,
     },
     /// It has not verified its rows yet.
-    #[error("node {node} still verifies its data after a start")]
+    #[error("node {node} is still verifying its data after a start")]
     Verifying { node: u64 },
     /// Its clock is not the network's: it would have to hand over again at once.
     #[error("the clock of node {node} is off by {offset_ms} ms")]

@@ -129,7 +129,7 @@ impl Visit {
     async fn open(&self, open: Open, mut connection: Box<dyn Socket>) -> io::Result<()> {
         if Some(open.node_id) == self.own_number() {
             let Some(inlet) = self.inlets.of(open.port()) else {
-                return respond(&mut connection, "that port is closed to other computers").await;
+                return respond(&mut connection, "that port is closed to other servers").await;
             };
             respond(&mut connection, "").await?;
             inlet.accept(Stream::Foreign(connection)).await;

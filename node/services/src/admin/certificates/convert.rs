@@ -16,7 +16,8 @@ pub(super) fn revoke(request: &v1::RevokeCertificatesRequest) -> Result<Command,
 }
 
 fn certificate(wire: &v1::Certificate) -> Result<Certificate, Error> {
-    let identity = wire.identity.parse().map_err(|_| Error::Invalid { field: "identity", why: "is no identity" })?;
+    let identity =
+        wire.identity.parse().map_err(|_| Error::Invalid { field: "identity", why: "is not an identity" })?;
     Ok(Certificate {
         serial: wire.serial.clone(),
         identity: wire.identity.clone(),

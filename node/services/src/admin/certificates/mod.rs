@@ -55,7 +55,7 @@ impl CertificateServices {
     ) -> Result<T, Status> {
         let tls = Arc::clone(&self.tls);
         let done = plantao_node_base::work::blocking(move || work(&tls)).await;
-        done.map_err(|_| Status::internal("the installation was cut off; look at the node's log"))?.map_err(refused)
+        done.map_err(|_| Status::internal("the installation was interrupted; check the node's log"))?.map_err(refused)
     }
 
     fn request(&self) -> Result<Arc<KeyRequest>, InstallError> {

@@ -48,7 +48,7 @@ impl Mailboxes {
         check_size(answer.encoded_len())?;
         let mut all = self.open();
         let mailbox = all.values_mut().find(|mailbox| mailbox.page.fingerprint == answer.fingerprint);
-        mailbox.ok_or_else(|| Status::not_found("no page calls with this certificate"))?.certificate_pem =
+        mailbox.ok_or_else(|| Status::not_found("no web app is connected with this certificate"))?.certificate_pem =
             answer.certificate_pem;
         Ok(())
     }
@@ -65,7 +65,7 @@ impl Mailboxes {
         let mut all = self.open();
         let before = all.remove(&leaf.key).filter(|before| before.page.fingerprint == page.fingerprint);
         if all.len() >= PAGES_MAX {
-            return Err(Status::resource_exhausted("too many pages call this node"));
+            return Err(Status::resource_exhausted("too many web apps are connected to this node"));
         }
         let certificate_pem = before.map(|before| before.certificate_pem).unwrap_or_default();
         let until = Instant::now() + KEPT_FOR;

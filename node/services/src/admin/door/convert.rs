@@ -25,7 +25,7 @@ pub(super) fn wish(request: v1::OpenDoorRequest) -> Result<Wish, Error> {
     let others_differ = ports.challenge != ports.programs || ports.programs == 0;
     if [0, ports.challenge, ports.programs].contains(&ports.pages) || !others_differ || (!is_supplied && challenge == 0)
     {
-        return Err(Error::Invalid { field: "port", why: "must differ from 0 and from the door's other ports" });
+        return Err(Error::Invalid { field: "port", why: "must differ from 0 and from the gateway's other ports" });
     }
     let source = if is_kept {
         Source::Kept

@@ -17,8 +17,9 @@ impl rpc::admin::DoorService for Door {
         let (this, wish) = (self.clone(), convert::wish(request.into_inner()).map_err(|error| status(&error))?);
         // An order that stopped halfway would leave a door without a certificate.
         let opening = work::spawn(async move { Box::pin(this.open_for(operator, wish)).await });
-        let opened =
-            opening.await.map_err(|_| Status::internal("the order was cut off; look with `plantao door show`"))?;
+        let opened = opening
+            .await
+            .map_err(|_| Status::internal("the command was interrupted; check with `plantao gateway show`"))?;
         let not_revoked = opened.map_err(refuse)?.unwrap_or_default();
         let door = Some(convert::door(self).map_err(|error| status(&error))?);
         Ok(Response::new(v1::OpenDoorResponse { door, not_revoked }))
@@ -38,10 +39,11 @@ fn refuse(obstacle: Obstacle) -> Status {
     let (code, help) = match &obstacle {
         Obstacle::Request(error) => return status(error),
         Obstacle::NoGate => (2682, "start the off-site node, or add one: plantao member add NAME --off-site"),
-        Obstacle::Name(_) => {
-            (2683, "point the name at the off-site node in the DNS, wait until that holds, and repeat the command")
-        }
-        Obstacle::Caa(_) => (2684, "add the record, wait until the DNS gives it, and repeat the command"),
+        Obstacle::Name(_) => (
+            2683,
+            "point the name at the off-site node in the DNS, wait for the change to propagate, and repeat the command",
+        ),
+        Obstacle::Caa(_) => (2684, "add the record, wait for it to propagate, and repeat the command"),
         Obstacle::Dns(_) => (
             2684,
             "check the name servers of the unit and of the domain, add the record if it is missing, and repeat the command",
@@ -50,7 +52,7 @@ fn refuse(obstacle: Obstacle) -> Status {
             2685,
             "check that the name leads to the off-site node, and that the port is free there and open in its firewall",
         ),
-        Obstacle::Authority(_) => (2686, "mend what the authority names, and repeat the command"),
+        Obstacle::Authority(_) => (2686, "fix what the CA reports, and repeat the command"),
         Obstacle::Certificate(_) => {
             (2687, "give a valid chain for that name with --certificate, and its key with --certificate-key")
         }

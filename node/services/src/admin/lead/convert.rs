@@ -17,7 +17,7 @@ use plantao_proto::admin::v1;
 /// What an operator asks for.
 pub(crate) fn handover(request: &v1::TransferLeadershipRequest) -> Result<Handover, Error> {
     if request.failback && request.to_node_id != 0 {
-        return Err(Error::Invalid { field: "to_node_id", why: "a failback goes where the lead belongs" });
+        return Err(Error::Invalid { field: "to_node_id", why: "a failback always goes to the preferred leader" });
     }
     let node = |id: u64| (id != 0).then_some(NodeId(id));
     Ok(Handover {
@@ -152,7 +152,7 @@ pub(super) fn change_of(
 }
 
 fn missing(field: &'static str) -> Error {
-    Error::Invalid { field, why: "is missing, or outside its bounds" }
+    Error::Invalid { field, why: "is missing, or out of range" }
 }
 
 /// The policy in force at `now`, without the parts that have expired.

@@ -98,7 +98,7 @@ impl rpc::admin::LeadService for LeadServices {
         let (requests, forced) = (self.requests.clone(), self.forced.clone());
         let standing =
             work::spawn(async move { lead::stand(&requests, &forced, actor, &request.reason, deadline).await });
-        let stood = standing.await.map_err(|_| Status::internal("it was cut off; look with `plantao status`"))?;
+        let stood = standing.await.map_err(|_| Status::internal("it was interrupted; check with `plantao status`"))?;
         let stood = stood.map_err(|error| refused(&error))?;
         Ok(Response::new(v1::StandForElectionResponse {
             node_id: node,

@@ -63,8 +63,8 @@ impl rpc::admin::NoticeService for Notices {
         self.requests.operator(&peer_identity(&request)?.identity).map_err(|error| status(&error))?;
         let addresses = self.pages.retire().await.map_err(|error| Status::internal(format!("{error:#}")))?;
         if addresses.is_empty() {
-            let help = "stop the page first: systemctl disable --now plantao-web";
-            let text = "this node has no stopped page".to_owned();
+            let help = "stop the web app first: systemctl disable --now plantao-web";
+            let text = "this node has no stopped web app".to_owned();
             return Err(error_status(Code::FailedPrecondition, text, NO_STOPPED_PAGE, help, true));
         }
         Ok(Response::new(v1::RetirePagesResponse { addresses }))

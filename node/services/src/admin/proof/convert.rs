@@ -51,7 +51,8 @@ fn cursor(token: &[u8]) -> Result<Option<ImageCursor>, Status> {
         return Ok(None);
     }
     let whole = token.split_first_chunk::<8>().and_then(|(at, image)| Some((at, <[u8; 16]>::try_from(image).ok()?)));
-    let (at, image) = whole.ok_or_else(|| Status::invalid_argument("page_token: give back the one that you got"))?;
+    let (at, image) =
+        whole.ok_or_else(|| Status::invalid_argument("page_token: send the token of the previous answer"))?;
     Ok(Some(ImageCursor { at: ClusterTime::from_key(*at), image: ImageId::from_bytes(image) }))
 }
 

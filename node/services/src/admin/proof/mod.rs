@@ -96,7 +96,7 @@ impl ProofServices {
 fn refused(error: ProveError) -> Status {
     match error {
         ProveError::State(fault) => status_of(&fault.into()),
-        ProveError::CutOff => Status::unavailable("the node stops; ask another"),
+        ProveError::CutOff => Status::unavailable("the node is shutting down; ask another"),
     }
 }
 
@@ -143,7 +143,7 @@ impl rpc::admin::ProofService for ProofServices {
         if let plantao_node_data::proof::CopiesOf::Image(id) = of
             && page.objects.is_empty()
         {
-            return Err(Status::not_found(format!("there is no image {id}: an upload that is open is none yet")));
+            return Err(Status::not_found(format!("there is no image {id}, or its upload has not finished")));
         }
         Ok(Response::new(convert::copies(&page)))
     }

@@ -50,7 +50,7 @@ impl rpc::admin::UpgradeService for UpgradeServices {
         let upgrades = self.upgrades.clone();
         let raising = work::spawn(async move { upgrades.finalize(actor, seen_level, to_level, reason, dry_run).await });
         let raised =
-            raising.await.map_err(|_| Status::internal("it was cut off; look with `plantao upgrade status`"))?;
+            raising.await.map_err(|_| Status::internal("it was interrupted; check with `plantao upgrade status`"))?;
         let (level, changed) = raised.map_err(|refusal| convert::refused(&refusal))?;
         Ok(Response::new(v1::FinalizeUpgradeResponse { level, changed }))
     }

@@ -58,7 +58,7 @@ pub(crate) fn state(state: i32) -> Checked<command::AppointmentState> {
         Ok(Wire::Closed) => command::AppointmentState::Closed,
         Ok(Wire::Cancelled) => command::AppointmentState::Cancelled,
         Ok(Wire::NoShow) => command::AppointmentState::NoShow,
-        Ok(Wire::Unspecified) | Err(_) => return invalid("state", "is no state that this version knows"),
+        Ok(Wire::Unspecified) | Err(_) => return invalid("state", "is not a state that this version knows"),
     })
 }
 
@@ -136,7 +136,7 @@ pub(crate) fn appointment(
 pub(crate) fn agenda_of(of: Option<&v1::list_appointments_request::Of>) -> Checked<AgendaOf> {
     use v1::list_appointments_request::Of;
     match of {
-        None => invalid("of", "is missing: whose agenda?"),
+        None => invalid("of", "is missing: say whose agenda to read"),
         Some(Of::UnitId(id)) => Ok(AgendaOf::Unit(unit_id("unit_id", id)?)),
         Some(Of::PractitionerId(id)) => Ok(AgendaOf::Practitioner(practitioner_id("practitioner_id", id)?)),
         Some(Of::RoomId(id)) => Ok(AgendaOf::Room(room_id("room_id", id)?)),

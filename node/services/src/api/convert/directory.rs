@@ -111,7 +111,7 @@ pub(crate) fn zone_draft(request: &v1::SetUnitZoneRequest) -> Checked<Draft> {
     let v1::UnitZone { unit_id: unit, name } = request.zone.clone().unwrap_or_default();
     // The name is replicated, so it must be in the bundled data: another computer may lack what this system has.
     if jiff::tz::TimeZone::get(&name).is_err() {
-        return invalid("zone.name", "is no time zone such as America/Manaus");
+        return invalid("zone.name", "is not a valid time zone such as America/Manaus");
     }
     Ok(Draft::Plain(Command::SetUnitZone(plantao_domain::directory::SetUnitZone(
         unit_id("zone.unit_id", &unit)?,

@@ -9,7 +9,7 @@ use plantao_proto::public::v1;
 pub(super) fn explain_clock(rejection: &Rejection, late: Late, wired: &mut v1::Rejection) {
     let [limit, now] = [late.not_after, late.now]
         .map(|time| format_rfc3339(time.millis()).unwrap_or_else(|| time.millis().to_string()));
-    wired.message = format!("{rejection}: its time limit is {limit}, and the clocks of this network say {now}");
+    wired.message = format!("{rejection}: its time limit is {limit}, and the clocks of this cluster say {now}");
     wired.help = "nothing was done: set the clock of the computer that sent the request, then send it again".to_owned();
     wired.clock_ms = late.now.millis();
 }

@@ -29,7 +29,7 @@ pub(crate) fn module_filter(value: i32) -> Checked<Option<audit::Module>> {
     match v1::Module::try_from(value) {
         Ok(v1::Module::Unspecified) => Ok(None),
         Ok(wanted) => Ok(MODULES.iter().find(|(_, wire)| *wire == wanted).map(|(ours, _)| *ours)),
-        Err(_) => invalid("module", "is no module that this version knows"),
+        Err(_) => invalid("module", "is not a module that this version knows"),
     }
 }
 

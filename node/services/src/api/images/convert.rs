@@ -52,7 +52,7 @@ fn media_type(value: i32) -> Checked<MediaType> {
     let wanted = v1::MediaType::try_from(value).ok();
     match MEDIA_TYPES.iter().find(|(_, wire)| Some(*wire) == wanted) {
         Some((ours, _)) => Ok(*ours),
-        None => invalid("media_type", "is no type of image that is taken"),
+        None => invalid("media_type", "is not a supported image type"),
     }
 }
 
@@ -133,7 +133,7 @@ pub(super) fn variant(value: i32) -> Checked<Variant> {
     match v1::ImageVariant::try_from(value) {
         Ok(v1::ImageVariant::Unspecified | v1::ImageVariant::Original) => Ok(Variant::Original),
         Ok(v1::ImageVariant::Thumbnail) => Ok(Variant::Thumbnail),
-        Err(_) => invalid("variant", "is no variant that this version knows"),
+        Err(_) => invalid("variant", "is not a variant that this version knows"),
     }
 }
 

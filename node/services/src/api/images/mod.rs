@@ -298,7 +298,7 @@ async fn pass_over(stream: &mut Streaming<v1::PutImageRequest>, view: UploadView
 fn out_of_order() -> Status {
     refuse_request(requests::Error::Invalid {
         field: "part",
-        why: "is not the one that comes now: begin, chunk, finish",
+        why: "is out of order: the order is begin, chunk, finish",
     })
 }
 

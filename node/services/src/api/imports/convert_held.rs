@@ -24,7 +24,7 @@ fn key(item: &v1::HeldItem) -> Checked<HeldKey> {
 pub(super) fn drafts(request: &v1::HoldItemsRequest) -> Checked<Vec<HeldDraft>> {
     bounded(&request.items, |item| {
         let Some((reason, _)) = HELD_REASONS.into_iter().find(|(_, wire)| *wire == item.reason()) else {
-            return invalid("items.reason", "is no reason that this version knows");
+            return invalid("items.reason", "is not a reason that this version knows");
         };
         let record = item.record.as_ref().map(|record| {
             Checked::Ok(PlainRecord {
@@ -47,7 +47,7 @@ pub(super) fn settlement(request: &v1::SettleHeldRequest) -> Checked<(HeldVerdic
         v1::HeldVerdict::Cleared => HeldVerdict::Cleared,
         v1::HeldVerdict::Dismissed => HeldVerdict::Dismissed,
         v1::HeldVerdict::Approved => HeldVerdict::Approved,
-        v1::HeldVerdict::Unspecified => return invalid("verdict", "is no verdict that this version knows"),
+        v1::HeldVerdict::Unspecified => return invalid("verdict", "is not a verdict that this version knows"),
     };
     Ok((verdict, bounded(&request.items, key)?))
 }

@@ -92,7 +92,7 @@ pub(super) fn retraction_draft(request: &v1::RetractItemRequest) -> Checked<Impo
             ImportDraft::RetractConsent { id: convert::consent_id("id", &request.id)?, seen_version, reason }
         }
         v1::ItemKind::Block => ImportDraft::RetractBlock(convert::appointment_id("id", &request.id)?),
-        _ => return invalid("kind", "is no record, consent or block"),
+        _ => return invalid("kind", "is not a record, consent or block"),
     })
 }
 
@@ -125,7 +125,7 @@ fn query(item: &v1::ItemQuery) -> Checked<Query> {
         v1::ItemKind::Image => Wanted::File(Kind::Image),
         v1::ItemKind::Document => Wanted::File(Kind::Document),
         v1::ItemKind::Objection => Wanted::Objection,
-        v1::ItemKind::Unspecified => return invalid("items.kind", "is no kind that this version knows"),
+        v1::ItemKind::Unspecified => return invalid("items.kind", "is not a kind that this version knows"),
     };
     if !matches!(item.sha256.len(), 0 | 32) {
         return invalid("items.sha256", "must be 32 bytes");
@@ -245,7 +245,7 @@ pub(super) fn item_cursor(token: &[u8]) -> Checked<ItemCursor> {
     let parts = token.split_first().and_then(|(stage, number)| Some((*stage, number.try_into().ok()?)));
     match parts {
         Some((stage, number)) => Ok(ItemCursor { stage, number: u64::from_be_bytes(number) }),
-        None => invalid("token", "is not one that was given"),
+        None => invalid("token", "is not a value that the cluster returned"),
     }
 }
 

@@ -32,7 +32,7 @@ pub(super) async fn open_draft(desk: &Desk, actor: &Actor, request: &v1::OpenCop
         one.id == request.clinician_id && one.roles.iter().any(|own| own == role(Role::Clinician))
     };
     if !with_access(desk)?.iter().any(is_named) {
-        return invalid("clinician_id", "is no active clinician");
+        return invalid("clinician_id", "is not an active clinician");
     }
     Ok(Draft::Plain(Command::OpenCopy(open)))
 }
@@ -90,7 +90,7 @@ pub(super) async fn page_of_copy(
     request: &v1::ReadCopyRequest,
 ) -> Checked<v1::ReadCopyResponse> {
     let Some(from) = CopyCursor::parse(&request.page_token) else {
-        return invalid("page_token", "is no token of this list");
+        return invalid("page_token", "is not a valid token of this list");
     };
     let requests = desk.requests();
     let ((found, next), mut names) = (requests.read_copy(actor, request.number, from).await?, BTreeMap::new());

@@ -47,7 +47,7 @@ pub(super) fn recent_time(field: &'static str, ms: i64) -> Checked<ClusterTime> 
 /// The rules refuse all but two capital letters, and know no list.
 pub(in crate::api) fn known_country(code: &str) -> Checked<String> {
     if code.len() == 2 && code.bytes().all(|letter| letter.is_ascii_uppercase()) && !places::is_country(code) {
-        return invalid("country", "is no country code of ISO 3166, such as BR, US or GB");
+        return invalid("country", "is not a valid country code of ISO 3166, such as BR, US or GB");
     }
     line("country", code, 0, 2)
 }
@@ -59,8 +59,9 @@ pub(super) fn page_of<T: Matter>(
     keeps: impl Fn(&T) -> bool,
 ) -> Checked<(Vec<T>, Bytes)> {
     let (size, token) = convert::page(asked)?;
-    let number =
-        |token: &[u8]| token.try_into().map(u32::from_be_bytes).or(invalid("page.token", "is no token of this list"));
+    let number = |token: &[u8]| {
+        token.try_into().map(u32::from_be_bytes).or(invalid("page.token", "is not a valid token of this list"))
+    };
     let (mut before, mut found) = (optional(&token, number)?, Vec::new());
     while found.len() < size {
         let page = rules::matters::<T>(view, before, rows::PAGE_ROWS_MAX)?;
@@ -117,7 +118,7 @@ fn duty(duty: &Duty) -> v1::Duty {
 pub(super) async fn settings_draft(_: &Desk, _: &Actor, request: &v1::SetDeskSettingsRequest) -> Checked<Draft> {
     let Some(set) = &request.settings else { return invalid("settings", "is missing") };
     let hour = |field, hour| {
-        u8::try_from(hour).ok().filter(|hour| *hour < 24).map_or(invalid(field, "is no hour from 0 to 23"), Ok)
+        u8::try_from(hour).ok().filter(|hour| *hour < 24).map_or(invalid(field, "is not an hour from 0 to 23"), Ok)
     };
     let limit = |field, limit| {
         if (5..=10_000).contains(&limit) { Ok(limit) } else { invalid(field, "must be from 5 to 10,000") }

@@ -110,7 +110,7 @@ fn scope(asked: &v1::IncidentScope) -> Checked<Scope> {
             until: recent_time("to_ms", asked.to_ms)?,
             keys_lost: asked.keys_lost,
         },
-        _ => return invalid("scope", "must name 1 to 20 people or programs, or else one lost place"),
+        _ => return invalid("scope", "must name 1 to 20 people or programs, or else one lost device"),
     };
     Ok(scope)
 }

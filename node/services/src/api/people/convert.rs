@@ -46,7 +46,7 @@ pub(in crate::api) fn caller(peer: &PeerIdentity, metadata: &MetadataMap) -> Res
     let import = match text(plantao_proto::imports::KEY).map(str::parse::<plantao_domain::ImportId>) {
         None => None,
         Some(Ok(import)) => Some(import),
-        Some(Err(_)) => return invalid(plantao_proto::imports::KEY, "is no UUID"),
+        Some(Err(_)) => return invalid(plantao_proto::imports::KEY, "is not a valid UUID"),
     };
     Ok(Caller {
         import,
@@ -109,7 +109,7 @@ fn duties(asked: &v1::Duties) -> Result<Duties, Error> {
     let units = asked.unit_ids.iter().map(|id| unit_id("unit_ids", id)).collect::<Result<_, _>>()?;
     let roles: Option<Vec<Role>> = asked.roles.iter().map(|role| role.parse().ok().and_then(role_of)).collect();
     let Some(duties) = roles.and_then(|roles| Duties::new(&roles, units)) else {
-        return invalid("role", "is no role of a person");
+        return invalid("role", "is not a role of a person");
     };
     if duties.mixes_operator() {
         return invalid("role", "an operator cannot have another role");

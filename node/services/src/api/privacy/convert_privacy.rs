@@ -92,8 +92,9 @@ pub(super) async fn erasures(
 ) -> Checked<v1::ListErasuresResponse> {
     requests.may_in_privacy(&actor, Action::Read).await?;
     let (size, token) = page(request.page.as_ref())?;
-    let number =
-        |token: &[u8]| token.try_into().map(u32::from_be_bytes).or(invalid("page.token", "is no token of this list"));
+    let number = |token: &[u8]| {
+        token.try_into().map(u32::from_be_bytes).or(invalid("page.token", "is not a valid token of this list"))
+    };
     let size = size.min(ERASURES_PER_PAGE_MAX);
     let found = rows::erasures(&**requests.state(), optional(&token, number)?, size)?;
     Ok(v1::ListErasuresResponse {

@@ -59,7 +59,7 @@ pub(super) fn selection(request: &v1::SelectRequest) -> Checked<(Selection, Exte
 }
 
 fn named(name: &str) -> Checked<Type> {
-    Type::named(name).map_or_else(|| invalid("type", "is none that this node serves"), Ok)
+    Type::named(name).map_or_else(|| invalid("type", "is not supported by this node"), Ok)
 }
 
 fn range(range: v1::TimeRange) -> Checked<Interval> {
@@ -85,7 +85,7 @@ fn cursor(token: &[u8]) -> Checked<Cursor> {
     let parts = token
         .split_first_chunk()
         .and_then(|(rank, id)| Some(Cursor { rank: i64::from_be_bytes(*rank), id: id.try_into().ok()? }));
-    parts.map_or_else(|| invalid("page.token", "is not one that was given"), Ok)
+    parts.map_or_else(|| invalid("page.token", "is not a value that the cluster returned"), Ok)
 }
 
 pub(super) fn page(requests: &Requests, page: Page) -> Checked<v1::SelectResponse> {

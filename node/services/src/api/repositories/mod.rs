@@ -34,14 +34,13 @@ impl rpc::public::RepositoryService for RepositoryServices {
         request: Request<v1::ListRepositoryRequest>,
     ) -> Result<Response<v1::ListRepositoryResponse>, Status> {
         let message = from_page(request)?;
-        let after = match &*message.page_token {
-            [] => None,
-            token => Some(
-                token
-                    .try_into()
-                    .map_err(|_| refuse(Error::Invalid { field: "page_token", why: "is not one of ours" }))?,
-            ),
-        };
+        let after =
+            match &*message.page_token {
+                [] => None,
+                token => Some(token.try_into().map_err(|_| {
+                    refuse(Error::Invalid { field: "page_token", why: "was not issued by this cluster" })
+                })?),
+            };
         let kind = kind(message.kind()).map_err(refuse)?;
         let page = self.0.list(&access(message.access), kind, after).await.map_err(status)?;
         let listed = |(name, bytes): &([u8; 32], u64)| v1::ListedRepositoryFile {

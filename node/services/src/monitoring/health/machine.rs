@@ -64,12 +64,12 @@ impl DiskFault {
     pub const fn remedy(self) -> &'static str {
         match self {
             Self::Full => {
-                "make room on that disk (df, du) or move the directory to a larger one, and start the node: it catches up, \
-                 and what was acknowledged is on the others"
+                "make room on that disk (df, du) or move the directory to a larger one, and start the node: it catches \
+                 up, and the other nodes have all acknowledged writes"
             }
             Self::ReadOnly => {
-                "look for errors of the disk (dmesg), mount it for writing again or replace it, and start the node; a disk \
-                 that is replaced comes back as a new member: plantao member replace"
+                "look for errors of the disk (dmesg), mount it for writing again or replace it, and start the node; with \
+                 a new disk, the node must join as a new member: plantao member replace"
             }
         }
     }

@@ -85,18 +85,22 @@ impl HealthServices {
             fault(
                 table::NO_LEADER.code,
                 "no leader is known",
-                "look whether a majority of the voters runs: plantao status",
+                "check whether a majority of the voters runs: plantao status",
             );
         }
         if self.parts.about.node.keyed && self.parts.requests.keyring().is_sealed() {
-            fault(table::SEALED.code, "this node is sealed", "give it the root slot's key and start it again");
+            fault(
+                table::SEALED.code,
+                "this node lacks the root key",
+                "restore the key file of slots.root and restart the node",
+            );
         }
         if let Some(disk) = self.parts.requests.consensus().disk_fault(status.node) {
             let code = if disk == DiskFault::Full { table::DISK_LOW.code } else { table::DISK_HANGS.code };
             fault(
                 code,
                 &format!("the disk of this node {}", disk.verb()),
-                "look at its space and its errors: plantao doctor",
+                "check its space and its errors: plantao doctor",
             );
         }
         if self.parts.about.certificate.borrow().not_after < self.now_ms() / 1_000 {
@@ -293,7 +297,7 @@ impl rpc::admin::HealthService for HealthServices {
         let (this, began) = (self.clone(), Instant::now());
         let lookups = self.time_lookups().await;
         let looking = work::blocking(move || this.facts(lookups));
-        let facts = looking.await.map_err(|_| Status::internal("looking was cut off; ask again"))??;
+        let facts = looking.await.map_err(|_| Status::internal("the check was interrupted; ask again"))??;
         let answer = v1::DiagnoseResponse {
             node_id: self.parts.about.node.node.0,
             node_name: self.parts.about.node.name.clone(),
@@ -311,7 +315,9 @@ impl rpc::admin::HealthService for HealthServices {
         request: Request<v1::WatchEventsRequest>,
     ) -> Result<Response<Self::WatchEventsStream>, Status> {
         let permit = Arc::clone(&self.followers).try_acquire_owned().map_err(|_| {
-            Status::resource_exhausted("too many follow the events of this node; end one, or ask another node")
+            Status::resource_exhausted(
+                "too many clients are following this node's events; stop one, or ask another node",
+            )
         })?;
         let (sender, answers) = mpsc::channel(PAGE);
         work::spawn(self.clone().stream_events(request.into_inner(), sender, permit));

@@ -20,7 +20,7 @@ type RowRef<'a> = (&'a [u8], &'a [u8]);
 
 /// The bytes are not what a [`Bundler`] makes: the engine gave back something else than was written.
 #[derive(Debug, thiserror::Error)]
-#[error("rows that are kept together do not parse")]
+#[error("rows that are kept together cannot be parsed")]
 struct Malformed;
 
 /// The rows of a bundle, in order. An error is the last item.

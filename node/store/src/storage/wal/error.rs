@@ -65,7 +65,7 @@ pub enum WalError {
 #[derive(Debug, thiserror::Error)]
 pub enum OpenWalError {
     /// A log, or its watermark, is there already.
-    #[error("the raft log in {directory} exists already and has been used")]
+    #[error("the raft log in {directory} already exists and has been used")]
     Exists { directory: PathBuf },
     /// The watermark is there, the log is not: the disk was wiped or replaced.
     #[error(

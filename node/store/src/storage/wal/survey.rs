@@ -194,7 +194,7 @@ impl fmt::Display for Survey {
         let lost = self.lost();
         match self.known() {
             Some(known) if !lost.0.is_empty() => {
-                write!(f, ", entries {lost} of {} to {} do not read back", known.start(), known.end())
+                write!(f, ", entries {lost} of {} to {} are unreadable", known.start(), known.end())
             }
             _ if self.unread_bytes > 0 => write!(f, ", {} bytes of it are no record", self.unread_bytes),
             _ => Ok(()),
