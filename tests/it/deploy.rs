@@ -66,20 +66,15 @@ fn every_alert_has_a_page_in_both_languages_and_every_page_its_alert() {
     let known: BTreeSet<String> =
         tool.lines().filter_map(|line| line.strip_prefix("    \"")?.strip_suffix("\",")).map(str::to_owned).collect();
     assert_eq!(alerts, known, "rules and text/src/alerts.rs");
-    let index = read("docs/operations/alerts.md");
     let rules = read("deploy/prometheus/rules.yml");
-    let listed = index.lines().filter(|line| line.starts_with("| [")).count();
-    assert_eq!(listed, alerts.len(), "rows of docs/operations/alerts.md");
     for alert in &alerts {
-        assert!(index.contains(&format!("[{alert}](alerts/{alert}.md)")), "{alert} is not in the index");
-        // The page and the index say how urgent it is, and what Prometheus says of it.
+        // The page says how urgent it is, and what Prometheus says of it.
         let rule = rules.split("- alert: ").find(|rule| rule.lines().next() == Some(alert)).unwrap();
         let of = |key: &str| rule.split(key).nth(1).and_then(|rest| rest.lines().next()).unwrap().trim();
         let severity = of("severity: ").trim_end_matches(" }");
         let summary = of("summary: ").trim_matches('"');
         let page = read(&format!("docs/operations/alerts/{alert}.md"));
         assert!(page.contains(&format!("{summary} Severity: {severity}.\n")), "{alert}: {summary} ({severity})");
-        assert!(index.contains(&format!("| {severity} | {summary} |")), "{alert}: {summary} ({severity})");
         assert!(rule.contains(&format!("runbook: plantao explain {alert}\n")), "{alert} does not say where to read on");
     }
 }
@@ -374,16 +369,4 @@ pub(crate) async fn a_probe_tells_a_node_that_runs_from_one_that_does_not(world:
         let elsewhere = probe(node.config(), &["--set", "listen.metrics=127.0.0.1:1"]);
         assert_eq!(elsewhere.status.code(), Some(1), "{}", String::from_utf8_lossy(&elsewhere.stderr));
     }
-}
-
-#[test]
-fn every_metric_is_described_and_every_described_metric_exists() {
-    let page = read("docs/metrics.md");
-    let described: BTreeSet<&str> =
-        page.lines().filter_map(|line| line.strip_prefix("| `plantao_")?.split('`').next()).collect();
-    let declared: BTreeSet<&str> = metrics::ALL
-        .iter()
-        .map(|(name, _, _)| name.strip_prefix("plantao_").expect("names begin with plantao_"))
-        .collect();
-    assert_eq!(declared, described, "names in node/data/src/metrics.rs and rows of docs/metrics.md");
 }

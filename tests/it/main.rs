@@ -24,6 +24,7 @@ mod planted;
 mod privacy;
 mod protect;
 mod public_paths;
+mod reference;
 mod status;
 mod support;
 

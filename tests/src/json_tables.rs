@@ -1,10 +1,12 @@
-//! The tables of `docs/json.md`, and whether a document is as they say.
+//! The schema in `tests/json/schema.txt`, and whether a document follows it.
 
 use serde_json::{Map, Value};
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
 
-/// The page, read.
+/// Its first lines describe its format.
+pub const SCHEMA: &str = include_str!("../json/schema.txt");
+
+/// The schema, parsed.
 #[derive(Debug)]
 pub struct Tables {
     /// By `kind`; the shared shapes too, under their names.
@@ -22,20 +24,18 @@ struct Section {
 }
 
 impl Tables {
-    /// Reads the page of this tree.
+    /// Parses [`SCHEMA`].
     #[must_use]
     pub fn read() -> Self {
-        let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../docs/json.md");
-        let text = std::fs::read_to_string(path).unwrap();
         let (mut sections, mut shared, mut name) = (BTreeMap::<String, Section>::new(), BTreeSet::new(), None);
         let mut in_shared = false;
-        for line in text.lines() {
-            if let Some(title) = line.strip_prefix("## ") {
+        for line in SCHEMA.lines() {
+            if let Some(title) = line.strip_prefix("== ") {
                 in_shared = title == "Shared shapes";
                 name = None;
-            } else if let Some(title) = line.strip_prefix("### `") {
-                let title = title.trim_end_matches('`').to_owned();
-                assert!(!sections.contains_key(&title), "docs/json.md: {title} twice");
+            } else if let Some(title) = line.strip_prefix("= ") {
+                let title = title.to_owned();
+                assert!(!sections.contains_key(&title), "tests/json/schema.txt: {title} twice");
                 sections.insert(title.clone(), Section::default());
                 if in_shared {
                     shared.insert(title.clone());
@@ -63,6 +63,22 @@ impl Tables {
     pub fn names(&self) -> BTreeSet<&str> {
         let paths = self.sections.values().flat_map(|section| section.keys.keys());
         paths.filter_map(|path| path.trim_end_matches("[]").rsplit('.').next()).collect()
+    }
+
+    /// The path of every key of a kind, including those inside shared shapes.
+    #[must_use]
+    pub fn paths(&self, kind: &str) -> BTreeSet<String> {
+        let mut paths = BTreeSet::new();
+        for (path, types) in self.sections.get(kind).into_iter().flat_map(|section| &section.keys) {
+            paths.insert(path.trim_end_matches("[]").to_owned());
+            for name in types {
+                let (shape, list) = name.strip_prefix("list of ").map_or((name.as_str(), ""), |shape| (shape, "[]"));
+                if self.shared.contains(shape) {
+                    paths.extend(self.paths(shape).iter().map(|below| format!("{path}{list}.{below}")));
+                }
+            }
+        }
+        paths
     }
 
     /// What is not as the tables say; nothing when all is.
@@ -155,7 +171,7 @@ impl Tables {
             kind => match kind.strip_prefix("list of ") {
                 Some(kind) => value.as_array().is_some_and(|all| all.iter().all(|one| self.is(kind, one))),
                 None => {
-                    assert!(self.shared.contains(kind), "docs/json.md: {kind} is no type");
+                    assert!(self.shared.contains(kind), "tests/json/schema.txt: {kind} is no type");
                     value.is_object()
                 }
             },
@@ -165,12 +181,12 @@ impl Tables {
 
 impl Section {
     fn line(&mut self, line: &str) {
-        if let Some(row) = line.strip_prefix("| `") {
+        if let Some(row) = line.strip_prefix("  ") {
             let cells: Vec<&str> = row.split(" | ").collect();
-            assert!(cells.len() == 3 && cells[2].len() > 2, "docs/json.md: {line}");
+            assert!(cells.len() == 3 && !cells[2].is_empty(), "tests/json/schema.txt: {line}");
             let types = cells[1].split(" or ").map(str::to_owned).collect();
-            let known = self.keys.insert(cells[0].trim_end_matches('`').to_owned(), types);
-            assert!(known.is_none(), "docs/json.md, twice: {line}");
+            let known = self.keys.insert(cells[0].to_owned(), types);
+            assert!(known.is_none(), "tests/json/schema.txt, twice: {line}");
         } else if self.keys.is_empty() && line.starts_with('`') {
             let quoted = line.split('`').skip(1).step_by(2);
             self.commands = quoted.filter(|text| text.starts_with("plantao")).map(str::to_owned).collect();
@@ -207,7 +223,7 @@ fn plural(section: &Section, document: &mut Map<String, Value>) {
 /// It is not as the tables say.
 pub fn holds(document: &Value) {
     let faults = Tables::read().faults(document);
-    assert!(faults.is_empty(), "docs/json.md: {faults:#?}\n{document:#}");
+    assert!(faults.is_empty(), "tests/json/schema.txt: {faults:#?}\n{document:#}");
 }
 
 /// What a command printed as JSON, null where it printed nothing: held, and its failure too.

@@ -45,7 +45,16 @@ pub fn sources() -> BTreeMap<String, String> {
 
 /// Rust text without comments and without the content of strings; lines keep their numbers.
 pub fn code_of(text: &str) -> String {
-    let bytes = text.as_bytes();
+    code_and_strings(text).0
+}
+
+/// The content of each string literal in Rust text, with its escapes as written.
+pub fn strings_of(text: &str) -> Vec<String> {
+    code_and_strings(text).1
+}
+
+fn code_and_strings(text: &str) -> (String, Vec<String>) {
+    let (bytes, mut strings) = (text.as_bytes(), Vec::new());
     let at = |i: usize| bytes.get(i).copied().unwrap_or(0);
     let (mut code, mut i) = (Vec::with_capacity(bytes.len()), 0);
     while i < bytes.len() {
@@ -83,23 +92,27 @@ pub fn code_of(text: &str) -> String {
                 }
                 let end = [b"\"".as_slice(), &b"#".repeat(hashes)].concat();
                 i += hashes + 2;
+                let start = i;
                 while i < bytes.len() && !bytes[i..].starts_with(&end) {
                     if at(i) == b'\n' {
                         code.push(b'\n');
                     }
                     i += 1;
                 }
+                strings.extend(text.get(start..i).map(str::to_owned));
                 i += end.len();
                 code.extend_from_slice(b"\"\"");
             }
             (b'"', _) => {
                 i += 1;
+                let start = i;
                 while i < bytes.len() && at(i) != b'"' {
                     if at(i) == b'\n' {
                         code.push(b'\n');
                     }
                     i += if at(i) == b'\\' && at(i + 1) != b'\n' { 2 } else { 1 };
                 }
+                strings.extend(text.get(start..i).map(str::to_owned));
                 i += 1;
                 code.extend_from_slice(b"\"\"");
             }
@@ -118,7 +131,7 @@ pub fn code_of(text: &str) -> String {
             }
         }
     }
-    String::from_utf8_lossy(&code).into_owned()
+    (String::from_utf8_lossy(&code).into_owned(), strings)
 }
 
 /// Whether a name in Rust may have this byte.
@@ -129,6 +142,16 @@ pub fn is_word(byte: u8) -> bool {
 /// Fails with the rule and a line for each place that breaks it.
 pub fn assert_none(rule: &str, found: &[String]) {
     assert!(found.is_empty(), "{rule}:\n  {}", found.join("\n  "));
+}
+
+/// Fails unless the generated file at `path` holds `text`. With `PLANTAO_UPDATE_GOLDEN` it writes the file first.
+pub fn assert_current(path: &str, text: &str) {
+    if std::env::var_os("PLANTAO_UPDATE_GOLDEN").is_some() {
+        std::fs::write(root().join(path), text).unwrap();
+    }
+    let stored = std::fs::read_to_string(root().join(path)).unwrap();
+    let differs = stored.lines().zip(text.lines()).find(|(one, other)| one != other);
+    assert!(stored == text, "{path} is stale: run this test with PLANTAO_UPDATE_GOLDEN=1\n{differs:#?}");
 }
 
 /// `text` of a page without what stands in fences.

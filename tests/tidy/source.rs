@@ -374,7 +374,7 @@ const CODE_FILES: &[(&str, &str)] = &[
 fn every_code_is_explained_and_every_explained_code_exists() {
     assert_eq!(codes_in("PLT-1204, PLT-12040 and PLT-9001."), BTreeSet::from([1204, 9001]));
     assert_eq!(numbers_in("Self::A => 1204, x.1205 warn(2301, b) 12_34"), BTreeSet::from([1204, 2301]));
-    let page = std::fs::read_to_string(root().join("docs/errors.md")).unwrap();
+    let page = std::fs::read_to_string(root().join("docs/reference/errors.md")).unwrap();
     let entries = page.lines().filter(|line| line.starts_with("### PLT-") || line.starts_with("| PLT-"));
     let explained: BTreeSet<u32> = entries.filter_map(|line| codes_in(&line[..12]).into_iter().next()).collect();
     let sources = sources();
@@ -387,7 +387,7 @@ fn every_code_is_explained_and_every_explained_code_exists() {
         made.extend(numbers);
     }
     let missing: Vec<String> = made.difference(&explained).map(|code| format!("PLT-{code:04}")).collect();
-    assert_none("codes without an entry in docs/errors.md", &missing);
+    assert_none("codes without an entry in docs/reference/errors.md", &missing);
     let stale: Vec<String> = explained.difference(&made).map(|code| format!("PLT-{code:04}")).collect();
-    assert_none("entries of docs/errors.md for codes that nothing gives", &stale);
+    assert_none("entries of docs/reference/errors.md for codes that nothing gives", &stale);
 }

@@ -1,4 +1,4 @@
-//! Writes `docs/errors.md` and `text/src/codes/generated.txt` from the errors in the code and from the entries of
+//! Writes `docs/reference/errors.md` and `text/src/codes/generated.txt` from the errors in the code and from the entries of
 //! [`plantao_text::codes`]. After a change of either, run
 //! `PLANTAO_UPDATE_GOLDEN=1 cargo test -p plantao-text --test errors`, then read the difference.
 #![allow(clippy::unwrap_used, reason = "tests")]
@@ -131,21 +131,21 @@ fn beside_errors() -> BTreeMap<u32, Beside> {
 const INTRODUCTION: &str = "\
 # Error codes
 
-Every refusal and failure that a person can meet carries a number, printed as `PLT-nnnn`. A number never changes its
-meaning. `plantao explain PLT-1204` says the same in a terminal, in Portuguese with `--lang pt-br`.
+> Generated from the errors in the code and `text/src/codes` by `text/tests/errors.rs`. Do not edit this page.
 
-| range | what | did anything change? |
+Every error, warning and event has a code of the form `PLT-nnnn`, which never changes its meaning.
+`plantao explain PLT-1204` prints the explanation in a terminal, in Portuguese unless you add `--lang en`.
+
+| range | meaning | did the request change anything? |
 |---|---|---|
-| 1000 to 1999 | the network decided: no. Every node agrees, and the refusal is in the audit trail | no |
-| 2000 to 2999 | this node cannot do it now; another node, or a later try, may | no, except for 2104 |
-| 3000 to 3999 | this node's own data is not as it must be | no |
-| 9000 to 9999 | the tool `plantao` met it before or after it asked the network | see the entry |
+| 1000 to 1999 | The cluster refused the request. Every node would do so, and the audit trail records the refusal. | no |
+| 2000 to 2999 | This node cannot serve the request now. Another node or a later attempt may succeed. | no, except perhaps with 2104 |
+| 3000 to 3999 | This node found a problem in its own data. | no |
+| 9000 to 9999 | The CLI found the problem, before or after it contacted the cluster. | see the entry |
 
-On the wire the number is in the metadata key `plantao-code`, what to do in `plantao-help-bin`, and
-`plantao-outcome: not-done` says that a failed write was not proposed and never will be. A failed write *without* that
-key is of unknown outcome (2104): ask again with the same request id.
-
-This page is made from the errors in the code and from `text/src/codes`; a test holds it to both.
+A gRPC error carries the number in the metadata key `plantao-code`, and the remedy in `plantao-help-bin`.
+With `plantao-outcome: not-done`, the failed write was not applied and never will be.
+Without that key, its outcome is unknown (2104), so [retry with the same request id](../integrate/retries.md).
 ";
 
 fn entry(code: &Code, beside: &Beside) -> String {
@@ -165,6 +165,9 @@ fn entry(code: &Code, beside: &Beside) -> String {
         line("More", more);
     }
     line("Português", &format!("{} → {}", code.what(Lang::PtBr), code.fix(Lang::PtBr)));
+    if let Some(why) = code.why(Lang::PtBr) {
+        line("Causa", why);
+    }
     text
 }
 
@@ -173,10 +176,10 @@ fn the_page_of_errors_is_what_the_code_and_the_texts_say() {
     let beside = beside_errors();
     let mut page = INTRODUCTION.to_owned();
     let sections = [
-        (1_000, "Decided by the network"),
-        (2_000, "This node, now"),
-        (3_000, "This node's own data"),
-        (9_000, "The tool"),
+        (1_000, "Refused by the cluster"),
+        (2_000, "Conditions of one node"),
+        (3_000, "Problems in a node's data"),
+        (9_000, "Errors of the CLI"),
     ];
     for (from, title) in sections {
         page.push_str(&format!("\n## {title}\n"));
@@ -185,7 +188,15 @@ fn the_page_of_errors_is_what_the_code_and_the_texts_say() {
             page.push_str(&entry(code, &beside.get(&code.number).cloned().unwrap_or_default()));
         }
     }
-    assert_current("docs/errors.md", &page);
+    assert_current("docs/reference/errors.md", &page);
+}
+
+#[test]
+fn every_code_has_a_cause_in_both_languages() {
+    for lang in [Lang::En, Lang::PtBr] {
+        let without = Vec::from_iter(codes::all().filter(|code| code.why(lang).is_none()).map(|code| code.number));
+        assert!(without.is_empty(), "text/src/codes lacks `why` in {lang:?} for {without:?}");
+    }
 }
 
 const GENERATED_HEAD: &str = "\

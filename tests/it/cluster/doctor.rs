@@ -190,18 +190,8 @@ async fn events(network: &Network, name: &str) -> Result<Vec<Event>, String> {
     Ok(found)
 }
 
-/// Ids and cases that a Rust source makes after `before`, as `before"D31", "ok"`.
-fn cases_in(file: &str, before: &str) -> BTreeSet<(String, String)> {
-    let text = std::fs::read_to_string(root().join(file)).unwrap();
-    let strings = |rest: &str| {
-        let mut parts = rest.split('"').skip(1).step_by(2);
-        Some((parts.next()?.to_owned(), parts.next()?.to_owned()))
-    };
-    text.split(before).skip(1).filter_map(strings).filter(|(id, _)| id.len() == 3 && id.starts_with('D')).collect()
-}
-
 #[test]
-fn every_case_of_the_doctor_is_in_both_languages_and_on_its_page() {
+fn every_case_of_the_doctor_is_in_both_languages() {
     let of_nodes: BTreeSet<_> = CASES.iter().map(|case| (case.id.to_owned(), case.name.to_owned())).collect();
     let text = "text/src/doctor.rs";
     let list = std::fs::read_to_string(root().join(text)).unwrap();
@@ -213,16 +203,4 @@ fn every_case_of_the_doctor_is_in_both_languages_and_on_its_page() {
         strings.chunks(4).map(|four| (four[0].to_owned(), four[1].to_owned())).collect()
     };
     assert_eq!(of_nodes, portuguese, "cases of the nodes and their Portuguese");
-    let of_tool = cases_in(text, "own(");
-    assert!(of_tool.len() > 10, "{of_tool:?}");
-    let page = std::fs::read_to_string(root().join("docs/operations/doctor.md")).unwrap();
-    let mut on_page = BTreeSet::new();
-    for line in page.lines().filter(|line| line.starts_with("| D")) {
-        let id = &line[2..5];
-        let cases = line.rsplit('|').nth(1).unwrap();
-        let names = cases.split('`').skip(1).step_by(2);
-        on_page.extend(names.filter(|name| !name.contains('.')).map(|name| (id.to_owned(), name.to_owned())));
-    }
-    let all: BTreeSet<_> = of_nodes.union(&of_tool).cloned().collect();
-    assert_eq!(all, on_page, "cases in the code and on the page");
 }

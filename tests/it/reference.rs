@@ -1,0 +1,218 @@
+//! Generates `docs/reference`, except the page of errors, which `text/tests/errors.rs` writes. Each test fails when its page is
+//! stale. `PLANTAO_UPDATE_GOLDEN=1 cargo test -p plantao-tests --test it reference` rewrites the pages.
+
+use crate::support::world::PROGRAM;
+use plantao_node::health::CASES;
+use plantao_node::telemetry::metrics;
+use plantao_tests::json_tables::{SCHEMA, Tables};
+use plantao_text::{Lang, doctor, door};
+use plantao_tidy::{assert_current, assert_none, root, strings_of};
+use std::collections::{BTreeMap, BTreeSet};
+use std::os::unix::process::CommandExt as _;
+use std::process::Command;
+
+fn read(path: &str) -> String {
+    std::fs::read_to_string(root().join(path)).unwrap()
+}
+
+fn assert_page(name: &str, title: &str, source: &str, body: &str) {
+    let mark = format!("> Generated from {source} by `tests/it/reference.rs`. Do not edit this page.");
+    assert_current(&format!("docs/reference/{name}.md"), &format!("# {title}\n\n{mark}\n\n{body}"));
+}
+
+fn row(cells: &[&str]) -> String {
+    String::from_iter(cells.iter().map(|cell| format!("| {} ", cell.replace('|', "\\|")))) + "|\n"
+}
+
+fn table_head(titles: &[&str]) -> String {
+    format!("\n{}{}|\n", row(titles), "|---".repeat(titles.len()))
+}
+
+/// The first word of `line` is the name under which the program is installed.
+fn output(program: &str, line: &str) -> String {
+    let (name, arguments) = line.split_once(' ').unwrap();
+    let mut command = Command::new(program);
+    command.arg0(name).args(arguments.split(' ')).env_clear().env("PLANTAO_LANG", "en").env("COLUMNS", "100");
+    let output = command.output().unwrap();
+    assert!(output.status.success(), "{line}: {output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
+/// The help of `command` and of all commands below it, in the format of the CLI's golden file.
+fn help_pages(program: &str, command: &str) -> String {
+    let help = output(program, &format!("{command} --help"));
+    let listed = help.lines().skip_while(|line| *line != "Commands:").take_while(|line| !line.is_empty());
+    let names = listed.filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
+    let below = names.filter(|name| !["", "help"].contains(name));
+    let below = String::from_iter(below.map(|name| help_pages(program, &format!("{command} {name}"))));
+    format!("\n== {command}\n{help}{below}")
+}
+
+#[test]
+fn the_page_of_commands_is_current() {
+    // The CLI's own test keeps its golden file current, which saves starting it for each command.
+    let all = format!(
+        "\n{}{}{}",
+        read("cli/tests/golden/help.en.txt"),
+        help_pages(PROGRAM, "plantaod"),
+        help_pages(env!("CARGO_BIN_EXE_plantao-web-under-test"), "plantao-web")
+    );
+    assert!(all.contains("\n== plantaod restore\n"), "the list of commands was not understood");
+    let mut body =
+        "This page has the help of the CLI [`plantao`](#plantao), the node [`plantaod`](#plantaod) and the web app \
+        [`plantao-web`](#plantao-web).\n[Using the CLI](../cli.md) gives the rules that all commands share.\n"
+            .to_owned();
+    for page in all.split("\n== ").skip(1) {
+        let (command, help) = page.split_once('\n').unwrap();
+        let level = "#".repeat(1 + command.split_whitespace().count());
+        let help = help.trim_end().trim_end_matches("Global options: plantao --help").trim_end();
+        body += &format!("\n{level} {}\n\n```text\n{help}\n```\n", command.trim());
+    }
+    assert_page("commands", "Commands", "the programs' `--help`", &body);
+}
+
+const SETTINGS: &str = "\
+A node reads its settings from `/etc/plantao/plantaod.toml`.
+Environment variables override the file, and `--set KEY=VALUE` overrides both.
+`plantaod check-config` checks the file, and rejects unknown keys.
+
+The column *value* shows the default, or an example if the setting has no default.
+";
+
+#[test]
+fn the_page_of_settings_is_current() {
+    let mut body = SETTINGS.to_owned();
+    for part in output(PROGRAM, "plantaod check-config --reference").split("\n\n[").skip(1) {
+        let (section, keys) = part.split_once("]\n").unwrap();
+        body += &format!("\n## {section}\n{}", table_head(&["setting", "value", "meaning"]));
+        for pair in Vec::from_iter(keys.lines()).chunks(2) {
+            let (key, value) = pair[1].trim_start_matches("# ").split_once(" = ").unwrap();
+            let unset = if pair[1].starts_with('#') { "unset; for example " } else { "" };
+            body += &row(&[&format!("`{section}.{key}`"), &format!("{unset}`{value}`"), pair[0][1..].trim()]);
+        }
+    }
+    assert_page("settings", "Settings", "`plantaod check-config --reference`", &body);
+}
+
+/// Each line of `promised` has a kind and its keys.
+fn lost_keys(tables: &Tables, promised: &str) -> Vec<String> {
+    let mut lost = Vec::new();
+    for (kind, keys) in promised.lines().filter_map(|line| line.split_once(": ")) {
+        let paths = tables.paths(kind);
+        lost.extend(keys.split_whitespace().filter(|key| !paths.contains(*key)).map(|key| format!("{kind}: {key}")));
+    }
+    lost
+}
+
+#[test]
+fn the_page_of_json_is_current_and_has_lost_no_key() {
+    const KEYS: &str = "tests/json/keys.txt";
+    let tables = Tables::read();
+    assert_eq!(lost_keys(&tables, "exit_error: code gone\ngone: id"), ["exit_error: gone", "gone: id"]);
+    // This comes before any file is written, so that regenerating cannot hide a loss.
+    assert_none("scripts rely on these keys, which the schema has lost", &lost_keys(&tables, &read(KEYS)));
+    let mut keys = "# tests/it/reference.rs adds each new key. Never remove a key that was released.\n".to_owned();
+    keys.extend(tables.kinds().map(|kind| format!("{kind}: {}\n", Vec::from_iter(tables.paths(kind)).join(" "))));
+    assert_current(KEYS, &keys);
+
+    let (mut body, mut is_in_table) = (String::new(), false);
+    for line in SCHEMA.lines().filter(|line| !line.starts_with('#')) {
+        if let Some((key, rest)) = line.strip_prefix("  ").and_then(|line| line.split_once(" | ")) {
+            if !is_in_table {
+                body += &table_head(&["key", "type", "meaning"]);
+            }
+            body += &format!("| `{key}` | {rest} |\n");
+        } else {
+            body += &match line.split_once(' ') {
+                Some(("==", title)) => format!("## {title}\n"),
+                Some(("=", kind)) => format!("### `{kind}`\n"),
+                _ => format!("{line}\n"),
+            };
+        }
+        is_in_table = line.starts_with("  ");
+    }
+    assert_page("json", "JSON output", "`tests/json/schema.txt`", &body);
+}
+
+const METRICS: &str = "\
+Each node serves its metrics in the Prometheus text format, at the address in the setting `listen.metrics`.
+That port uses plain HTTP, so keep it on the loopback address or on a separate network.
+No label or value contains personal data.
+[Alerts](../operations/alerts.md) lists the files for Prometheus and Grafana.
+
+The label `plane` names one of a node's three ports: `public` for programs, `admin` for operators and `peer` for other nodes.
+Nodes replicate through long-lived streams.
+`plantao_requests_total` counts each stream once, so it says little about the traffic between nodes.
+
+A *chunk* is a piece of an image file.
+The *outbox* holds the provisional work of [a unit without internet](../operations/cut-off-unit.md).
+A [*claim*](../operations/claims.md) is a statement about the cluster's health that the nodes check against evidence.
+";
+
+#[test]
+fn the_page_of_metrics_is_current() {
+    let mut body = format!("{METRICS}{}", table_head(&["name", "kind", "meaning"]));
+    body.extend(metrics::ALL.iter().map(|&(name, kind, help)| row(&[&format!("`{name}`"), kind, help])));
+    assert_page("metrics", "Metrics", "`node/data/src/metrics.rs`", &body);
+}
+
+const CHECKS: &str = "\
+This page lists every result of [`plantao doctor`](../operations/doctor.md), with its remedy after the arrow.
+With `-o json`, the key `id` names the check, and `case` the result.
+The sign … stands for a name or a measured value.
+";
+
+#[test]
+fn the_page_of_checks_is_current() {
+    let (values, languages) = (vec!["…".to_owned(); 9], [Lang::En, Lang::PtBr]);
+    let mut checks = BTreeMap::<String, String>::new();
+    let mut add = |id: &str, case: &str, texts: [(String, &'static str); 2]| {
+        let [en, pt] = texts.map(|(seen, fix)| if fix.is_empty() { seen } else { format!("{seen} → {fix}") });
+        checks.entry(id.to_owned()).or_default().push_str(&row(&[&format!("`{case}`"), &en, &pt]));
+    };
+    for case in CASES {
+        let portuguese = doctor::of_node(case.id, case.name, &values).unwrap();
+        add(case.id, case.name, [(case.told(&values), case.help), portuguese]);
+    }
+    // The lists of the CLI's own cases are private, so each string of their source is tried as a name.
+    let strings = strings_of(&read("text/src/doctor.rs"));
+    for case in strings.iter().zip(&strings[1..]).filter_map(|(id, name)| doctor::of_tool(id, name)) {
+        add(case.id, case.name, languages.map(|lang| case.told(lang, &values)));
+    }
+    for name in BTreeSet::from_iter(strings_of(&read("text/src/door.rs"))) {
+        let texts = languages.map(|lang| door::lack(lang, &name)).map(|(seen, fix)| (seen.to_owned(), fix));
+        // An unknown name comes back as its own text.
+        if texts[0].0 != name {
+            add("D38", &name, texts);
+        }
+    }
+    assert!(checks["D38"].contains("`ok`") && checks["D38"].contains("`one-unit`"));
+    let (mut body, head) = (CHECKS.to_owned(), table_head(&["case", "English", "português"]));
+    for (id, rows) in checks {
+        let [en, pt] = languages.map(|lang| doctor::subject(lang, &id));
+        body += &format!("\n## {id}: {en} ({pt})\n{head}{rows}");
+    }
+    assert_page("checks", "Checks of the doctor", "the texts of `plantao doctor`", &body);
+}
+
+const ALERTS: &str = "\
+Each [Prometheus alert](../operations/alerts.md) links to the page that says what to do, in English and in Portuguese.
+An alert fires once its condition has held for the time in the column *after*.
+";
+
+#[test]
+fn the_page_of_alerts_is_current() {
+    let mut rows = BTreeSet::new();
+    for rule in read("deploy/prometheus/rules.yml").split("- alert: ").skip(1) {
+        let of = |key: &str| rule.split_once(key).and_then(|(_, rest)| rest.lines().next());
+        let name = rule.lines().next().unwrap();
+        rows.insert(row(&[
+            of("severity: ").unwrap().trim_end_matches(" }"),
+            &format!("[{name}](../operations/alerts/{name}.md) ([português](../operations/alertas/{name}.md))"),
+            of("  for: ").unwrap_or("0s"),
+            of("summary: ").unwrap().trim_matches('"'),
+        ]));
+    }
+    let body = format!("{ALERTS}{}{}", table_head(&["severity", "alert", "after", "summary"]), String::from_iter(rows));
+    assert_page("alerts", "List of alerts", "`deploy/prometheus/rules.yml`", &body);
+}
