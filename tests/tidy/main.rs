@@ -7,3 +7,4 @@ mod install;
 mod layers;
 mod manual;
 mod source;
+mod terms;

@@ -4,8 +4,13 @@ use plantao_tidy::{assert_none, outside_fences, texts};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// These pages quote whole sentences in both languages.
-const REFERENCES: &[&str] =
-    &["docs/errors.md", "docs/formats.md", "docs/json.md", "docs/operacao/glossario.md", "docs/operations/glossary.md"];
+const REFERENCES: &[&str] = &[
+    "docs/formats.md",
+    "docs/reference/checks.md",
+    "docs/reference/errors.md",
+    "docs/operacao/glossario.md",
+    "docs/operations/glossary.md",
+];
 const TO_PORTUGUESE: &str = "[Em português](";
 const TO_ENGLISH: &str = "[In English](";
 
@@ -25,8 +30,8 @@ fn prose(text: &str) -> Vec<String> {
 
 #[test]
 fn every_page_is_in_a_table_of_contents() {
-    const CONTENTS: [&str; 2] = ["SUMMARY.md", "SUMARIO.md"];
-    const INDEXES: [&str; 3] = ["decisions/README.md", "operations/alerts.md", "operacao/alertas.md"];
+    const CONTENTS: [&str; 3] = ["SUMMARY.md", "SUMARIO.md", "internals.md"];
+    const INDEXES: [&str; 2] = ["decisions/README.md", "reference/alerts.md"];
     let pages = pages("docs/");
     let mut listed = BTreeSet::from(CONTENTS.map(str::to_owned));
     for index in CONTENTS.into_iter().chain(INDEXES) {
@@ -36,7 +41,7 @@ fn every_page_is_in_a_table_of_contents() {
         listed.extend(links.map(|link| resolve(index, link)).filter(may_list));
     }
     let missing: Vec<String> = pages.into_keys().filter(|path| !listed.contains(path)).collect();
-    assert_none("add these pages to docs/SUMMARY.md or docs/SUMARIO.md", &missing);
+    assert_none("add these pages to docs/SUMMARY.md, docs/SUMARIO.md or docs/internals.md", &missing);
 }
 
 /// The path that `link` leads to from the page at `path`.
@@ -128,5 +133,18 @@ fn every_promise_names_a_test_that_exists() {
             let exists = sources.iter().any(|(path, text)| path.starts_with("tests/it/") && text.contains(&function));
             assert!(exists, "tests/it has no {test}");
         }
+    }
+}
+
+/// The content security policy of `/ajuda` forbids scripts and style elements, and a printable file can load no other file.
+#[test]
+fn every_diagram_stands_alone_and_is_shown() {
+    let pages = pages("docs/");
+    for (path, svg) in texts().into_iter().filter(|(path, _)| path.starts_with("docs/diagrams/")) {
+        assert!(svg.contains("xmlns=\"http://www.w3.org/2000/svg\""), "{path} is no SVG image");
+        for element in ["<script", "<style", "<image", "<foreignObject"] {
+            assert!(!svg.contains(element), "{path} has {element}");
+        }
+        assert!(pages.values().any(|page| page.contains(&path["docs/".len()..])), "no page shows {path}");
     }
 }

@@ -1,4 +1,4 @@
-//! The Portuguese of this crate keeps to `terms.md`, and covers what the client library and the nodes say in English.
+//! The Portuguese of this crate covers what the client library and the nodes say in English.
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 use plantao_text::reasons::portuguese;
@@ -17,20 +17,6 @@ fn crate_root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
-/// Words that another one replaced, each with the one to use.
-fn replaced() -> Vec<(String, String)> {
-    let terms = std::fs::read_to_string(crate_root().join("terms.md")).unwrap();
-    let rows = terms.lines().filter(|line| line.starts_with("| ")).skip(1).map(|line| {
-        let cells: Vec<&str> = line.trim_matches('|').split('|').map(str::trim).collect();
-        (cells[1].to_owned(), cells[2].to_owned())
-    });
-    let words = rows.flat_map(|(say, not)| {
-        let not: Vec<String> = not.split(", ").filter(|word| !word.is_empty()).map(str::to_owned).collect();
-        not.into_iter().map(move |word| (word, say.clone()))
-    });
-    words.collect()
-}
-
 /// Whether `text` has these words as words of their own, in any case.
 fn has(text: &str, words: &str) -> bool {
     let text = text.to_lowercase();
@@ -39,24 +25,6 @@ fn has(text: &str, words: &str) -> bool {
         let after = text[at + words.len()..].chars().next();
         [before, after].into_iter().flatten().all(|c| !c.is_alphanumeric())
     })
-}
-
-#[test]
-fn one_concept_has_one_word() {
-    let replaced = replaced();
-    assert!(replaced.len() > 20, "{replaced:?}");
-    assert!(has("um Enlace caiu", "enlace") && !has("enlaces", "enlace"));
-    let mut sources = Vec::new();
-    files(&crate_root().join("src"), &mut sources);
-    let mut found = Vec::new();
-    for path in sources {
-        for (number, line) in std::fs::read_to_string(&path).unwrap().lines().enumerate() {
-            for (word, say) in replaced.iter().filter(|(word, _)| has(line, word)) {
-                found.push(format!("{}:{}: “{word}”: say “{say}”", path.display(), number + 1));
-            }
-        }
-    }
-    assert!(found.is_empty(), "{}", found.join("\n"));
 }
 
 /// The literals that follow `before` in a source, up to its tests, with `{}` for each value.

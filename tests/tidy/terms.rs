@@ -1,0 +1,101 @@
+//! Messages, help, the web app and the manual keep to the terms of `text/terms.md`, in both languages.
+
+use plantao_tidy::{assert_none, outside_fences, strings_of, texts};
+
+const PRODUCT: [&str; 7] = ["cli/", "client/", "domain/", "node/", "proto/", "text/", "web/"];
+const FOR_OPERATORS: [&str; 3] = ["docs/operacao/", "docs/operations/", "text/src/help.txt"];
+/// They list the former words, which clinics have printed.
+const GLOSSARIES: [&str; 2] = ["docs/operations/glossary.md", "docs/operacao/glossario.md"];
+
+/// The passages of a file that users read.
+fn passages(path: &str, text: &str) -> Vec<String> {
+    let lines_except = |text: &str, start: &str| -> Vec<String> {
+        text.lines().filter(|line| !line.starts_with(start)).map(str::to_owned).collect()
+    };
+    let is_product = PRODUCT.iter().any(|start| path.starts_with(start)) && !path.contains("test");
+    let is_manual = (path.starts_with("docs/") || path.starts_with("README")) && !GLOSSARIES.contains(&path);
+    match path.rsplit('.').next() {
+        // Its tables pair the terms with the names in the code.
+        _ if path == "docs/architecture.md" => lines_except(&outside_fences(text), "|"),
+        // Its English lines include what released nodes say.
+        _ if path == "text/src/reasons.txt" => {
+            text.lines().filter(|line| line.starts_with('=')).map(str::to_owned).collect()
+        }
+        Some("md") if is_manual => outside_fences(text).lines().map(str::to_owned).collect(),
+        Some("txt") if is_product => lines_except(text, "#"),
+        Some("html" | "svg") if is_product || is_manual => {
+            without(&without(text, "{", "}"), "<", ">").lines().map(str::to_owned).collect()
+        }
+        Some("rs") if is_product => {
+            let strings = strings_of(text.split("mod tests {").next().unwrap());
+            // One or two words are usually a key or a command.
+            strings.into_iter().filter(|string| string.split_whitespace().count() > 2).collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+/// `text` with a comma in place of each part from `open` to `close`.
+fn without(mut text: &str, open: &str, close: &str) -> String {
+    let mut kept = String::new();
+    while let Some((before, rest)) = text.split_once(open)
+        && let Some((_, after)) = rest.split_once(close)
+    {
+        kept.extend([before, ","]);
+        text = after;
+    }
+    kept + text
+}
+
+/// In lower case, without code, placeholders and the targets of links.
+fn prose(passage: &str) -> String {
+    let text = without(&without(&without(passage, "`", "`"), "{", "}"), "](", ")");
+    Vec::from_iter(text.replace("\\n", " ").replace('\\', " ").split_whitespace()).join(" ").to_lowercase()
+}
+
+/// A part of a longer word, a flag, a path or a setting does not count.
+fn has(prose: &str, phrase: &str) -> bool {
+    let joins = |c: char| c.is_alphanumeric() || "-_/=".contains(c);
+    prose.contains(phrase)
+        && prose.match_indices(phrase).any(|(at, _)| {
+            let (before, after) = (&prose[..at], &prose[at + phrase.len()..]);
+            !before.trim_end_matches('.').ends_with(joins) && !after.trim_start_matches('.').starts_with(joins)
+        })
+}
+
+#[test]
+fn only_prose_counts() {
+    let finds = |path: &str, text: &str| passages(path, text).iter().any(|passage| has(&prose(passage), "door"));
+    assert!(finds("docs/a.md", "Open the Door.") && finds("cli/src/a.rs", "f(\"open the \\\n door\")"));
+    assert!(
+        finds("web/templates/a.html", "<p>door</p>") && !finds("web/templates/a.html", "<p id=\"door\">{{ door }}")
+    );
+    assert!(!finds("docs/a.md", "`door`, [a](door), --door, door.js, indoor"));
+    assert!(!finds("cli/src/a.rs", "door(\"door\", \"it is {door}\") // \"at the door\""));
+}
+
+#[test]
+fn one_concept_has_one_word() {
+    let texts = texts();
+    let mut former = Vec::new();
+    for row in texts["text/terms.md"].lines().filter(|line| line.starts_with("| ")).skip(1) {
+        let (term, words) = row.trim_matches('|').rsplit_once('|').unwrap();
+        former.extend(words.split(',').map(|word| (word.trim(), term.trim())).filter(|(word, _)| !word.is_empty()));
+    }
+    assert!(former.len() > 50, "{former:?}");
+    let mut found = Vec::new();
+    for (path, text) in &texts {
+        let all = Vec::from_iter(passages(path, text).iter().map(|passage| prose(passage))).join("\n");
+        for (word, term) in &former {
+            let applies = match word.chars().next_back() {
+                Some('¹') => path.starts_with("text/"),
+                Some('²') => FOR_OPERATORS.iter().any(|start| path.starts_with(start)),
+                _ => true,
+            };
+            if applies && has(&all, word.trim_end_matches(['¹', '²'])) {
+                found.push(format!("{path}: “{word}”: say “{term}”"));
+            }
+        }
+    }
+    assert_none("a word that text/terms.md has replaced", &found);
+}
