@@ -6,12 +6,13 @@ use std::{env, fs, io};
 
 const DOCS: &str = "../docs";
 /// A new page must enter one of these lists (`tests/tidy/manual.rs`). Watching all of `docs` would rebuild after each edit.
-const WATCHED: [&str; 6] = [
+const WATCHED: [&str; 7] = [
     "SUMARIO.md",
     "SUMMARY.md",
     "decisions/README.md",
-    "operacao/alertas.md",
-    "operations/alerts.md",
+    "internals.md",
+    "reference/alerts.md",
+    "diagrams",
     "equipe/imagens",
 ];
 /// An editor's temporary file must not enter the list, because the build would fail once it is gone.

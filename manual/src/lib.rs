@@ -1,4 +1,4 @@
-//! The manual as HTML, which needs no node or internet (`docs/decisions/manual.md`).
+//! The manual as HTML, which needs no node or internet (`docs/decisions/development.md`).
 //! [`export`] makes static files for the packages. [`Manual`] renders and searches the same pages for a server.
 
 mod render;
@@ -33,6 +33,8 @@ const PORTUGUESE: Language =
     Language { tag: "pt-BR", contents: "SUMARIO.md", emergency: "Emergência", printable: "emergencia.html" };
 const ENGLISH: Language =
     Language { tag: "en", contents: "SUMMARY.md", emergency: "Emergency", printable: "emergency.html" };
+/// The developers' table of contents. The search skips its pages.
+const INTERNALS: &str = "internals.md";
 /// Only a [`Manual`] has this page.
 const CODES_SOURCE: &str = "codigos.md";
 const PORTUGUESE_PATHS: [&str; 6] =
@@ -62,14 +64,28 @@ pub fn export(sources: &Files) -> io::Result<Files> {
             None => site.insert(path.clone(), bytes.clone()),
         };
     }
+    for (old, new) in moved_pages() {
+        let target = "../".repeat(old.matches('/').count()) + &new.replace(".md", ".html");
+        let body = format!("<meta http-equiv=\"refresh\" content=\"0; url={target}\"><a href=\"{target}\">{new}</a>");
+        site.insert(old.replace(".md", ".html"), document(&language_of(new), new, &body).into());
+    }
+    // The renderer escapes the other characters.
+    let embed = |path: &str| {
+        Some(format!("data:image/svg+xml,{}", text(sources, path).ok()?.replace('%', "%25").replace('#', "%23")))
+    };
     site.insert("index.html".into(), page(sources, PORTUGUESE.contents)?.into());
     for language in [PORTUGUESE, ENGLISH] {
         site.insert(
             language.printable.into(),
-            document(&language, language.emergency, &printable(sources, &language)?).into(),
+            document(&language, language.emergency, &printable(sources, &language, &embed)?).into(),
         );
     }
     Ok(site)
+}
+
+/// Each former path of a page, with its present one. Printed runbooks and bookmarks have the former.
+fn moved_pages() -> impl Iterator<Item = (&'static str, &'static str)> {
+    include_str!("../../deploy/debian/moved-pages.txt").lines().filter_map(|line| line.split_once(' '))
 }
 
 fn page(sources: &Files, path: &str) -> io::Result<Vec<u8>> {
@@ -100,14 +116,17 @@ fn linked_body(sources: &Files, path: &str, markdown: &str, root: &str) -> Strin
     })
 }
 
-/// The file links only to itself, so that it works alone on a USB stick.
-fn printable(sources: &Files, language: &Language) -> io::Result<String> {
+/// The file links only to itself, so that it works alone on a USB stick. `diagram` gives the address of an SVG file.
+fn printable(sources: &Files, language: &Language, diagram: &dyn Fn(&str) -> Option<String>) -> io::Result<String> {
     let Language { contents, emergency, .. } = language;
     let part = text(sources, contents)?.split("\n## ").find(|part| part.lines().next() == Some(emergency));
     let part = part.ok_or_else(|| io::Error::other(format!("{contents} has no part \"{emergency}\"")))?;
     let pages = render::links(part);
     let address = |from: &str, link: &str| {
         let (target, anchor) = resolve(from, link)?;
+        if target.ends_with(".svg") {
+            return diagram(&target);
+        }
         Some(format!("#p{}-{anchor}", pages.iter().position(|page| *page == target)?))
     };
     let mut body = render::body(&format!("# {part}"), "", &|link| address(contents, link));

@@ -1,7 +1,7 @@
 //! Ranks the sections of the manual with BM25F: a word counts more in a heading than in the text, and rare words count most.
 
 use crate::words::{is_one_edit_apart, terms};
-use crate::{CODES_PAGE, CODES_SOURCE, ENGLISH, Files, PORTUGUESE, language_of, render, text};
+use crate::{CODES_PAGE, CODES_SOURCE, ENGLISH, Files, INTERNALS, PORTUGUESE, language_of, render, text};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap};
 
@@ -66,9 +66,12 @@ type Alternatives<'a> = Vec<(&'a str, f32)>;
 impl Index {
     pub(crate) fn new(sources: &Files) -> Self {
         let mut index = Self { entries: Vec::new(), postings: HashMap::new(), synonyms: synonyms() };
+        let internals = render::links(text(sources, INTERNALS).unwrap_or_default());
         for (page, path) in sources.keys().enumerate() {
             if let Some(stem) = path.strip_suffix(".md")
-                && ![PORTUGUESE.contents, ENGLISH.contents].contains(&path.as_str())
+                && ![PORTUGUESE.contents, ENGLISH.contents, INTERNALS].contains(&path.as_str())
+                && !internals.contains(path)
+                && !path.starts_with("decisions/")
             {
                 index.insert_page(page, stem, text(sources, path).unwrap_or_default(), page_weight(path));
             }
@@ -187,14 +190,14 @@ impl Index {
     }
 }
 
-/// Portuguese pages about tasks come first, then Portuguese references, English pages, and the developers' decisions.
+/// Portuguese pages about tasks come first, then Portuguese references, English pages, and the generated reference.
 fn page_weight(path: &str) -> f32 {
     const REFERENCES: [&str; 5] =
         [CODES_SOURCE, "operacao/glossario.md", "operacao/alertas.md", "operations/alertas/", "equipe/sbis"];
     match path {
         _ if REFERENCES.iter().any(|start| path.starts_with(start)) => 0.7,
         _ if language_of(path).tag == PORTUGUESE.tag => 1.0,
-        _ if path.starts_with("decisions/") || path == "errors.md" => 0.3,
+        _ if path.starts_with("reference/") => 0.3,
         _ => 0.5,
     }
 }

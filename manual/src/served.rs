@@ -1,7 +1,7 @@
 //! The manual for a server, which adds its own frame. Each request renders its page, and the first search builds the index.
 
 use crate::search::{Hit, Index};
-use crate::{CODES_SOURCE, ENGLISH, Files, PORTUGUESE, language_of, linked_body, printable, render, text};
+use crate::{CODES_SOURCE, ENGLISH, Files, PORTUGUESE, language_of, linked_body, moved_pages, printable, render, text};
 use std::sync::OnceLock;
 
 /// The page that explains each error code, under an anchor such as `plt-2001`.
@@ -56,11 +56,12 @@ impl Manual {
     /// The page at `path`, or the contents for an empty path. Its links start with `root`.
     pub fn page(&self, root: &str, path: &str) -> Option<Page> {
         if let Some(language) = [PORTUGUESE, ENGLISH].iter().find(|language| language.printable == path) {
-            let body_html = printable(&self.sources, language).ok()?;
+            let body_html = printable(&self.sources, language, &|diagram| Some(format!("{root}{diagram}"))).ok()?;
             return Some(Page { language: language.tag, title_html: language.emergency.into(), body_html });
         }
-        let path =
+        let path: String =
             if path.is_empty() { PORTUGUESE.contents.into() } else { format!("{}.md", path.strip_suffix(".html")?) };
+        let path = moved_pages().find(|(old, _)| *old == path).map_or(path, |(_, new)| new.to_owned());
         let markdown = text(&self.sources, &path).ok()?;
         Some(Page {
             language: language_of(&path).tag,

@@ -20,7 +20,10 @@ fn every_link_picture_and_anchor_exists_and_the_printable_files_stand_alone() {
     for (path, bytes) in site.iter().filter(|(path, _)| path.ends_with(".html")) {
         let html = String::from_utf8_lossy(bytes);
         let links = ["<a href=\"", "<img src=\""].into_iter().flat_map(|start| html.split(start).skip(1));
-        for link in links.filter_map(|rest| rest.split('"').next()).filter(|link| !link.contains("://")) {
+        for link in links
+            .filter_map(|rest| rest.split('"').next())
+            .filter(|link| !link.contains("://") && !link.starts_with("data:"))
+        {
             let link = percent_decoded(link);
             let (target, anchor) = resolve(path, &link).unwrap();
             let has_anchor =
@@ -36,6 +39,10 @@ fn every_link_picture_and_anchor_exists_and_the_printable_files_stand_alone() {
     assert!(followed > 1000, "only {followed} links");
     assert!(broken.is_empty(), "{broken:#?}");
     for printable in ["emergencia.html", "emergency.html"] {
-        assert!(String::from_utf8_lossy(&site[printable]).contains("plantaod restore"), "{printable}");
+        let html = String::from_utf8_lossy(&site[printable]);
+        assert!(html.contains("plantaod restore") && html.contains("<img src=\"data:image/svg+xml,%3C"), "{printable}");
     }
+    assert!(
+        String::from_utf8_lossy(&site["operacao/porta.html"]).contains("url=../operacao/acesso-de-contingencia.html")
+    );
 }

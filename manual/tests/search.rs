@@ -7,10 +7,11 @@ use std::sync::LazyLock;
 static FILES: Embedded = embed!("../../docs");
 /// The codes compete for the first places, as they do in the product.
 static MANUAL: LazyLock<Manual> = LazyLock::new(|| {
-    let codes = include_str!("../../docs/errors.md").split("### PLT-").skip(1).map(|entry| {
+    let codes = include_str!("../../docs/reference/errors.md").split("### PLT-").skip(1).map(|entry| {
         let line = entry.lines().find_map(|line| line.strip_prefix("- **Português:** ")).unwrap();
         let (what, fix) = line.split_once(" → ").unwrap_or((line, ""));
-        Explanation { number: entry[..4].parse().unwrap(), what, why: None, fix }
+        let why = entry.lines().find_map(|line| line.strip_prefix("- **Causa:** "));
+        Explanation { number: entry[..4].parse().unwrap(), what, why, fix }
     });
     Manual::new(FILES.iter().map(|&(path, bytes)| (path.into(), bytes.into())).collect(), &Vec::from_iter(codes))
 });
@@ -93,12 +94,44 @@ fn odd_and_overlong_queries_find_nothing() {
 
 #[test]
 fn every_page_and_picture_is_embedded_and_no_other_path_opens() {
-    for path in read("../docs".as_ref()).unwrap().keys().filter(|path| path.ends_with(".md") || path.ends_with(".png"))
+    for path in read("../docs".as_ref())
+        .unwrap()
+        .keys()
+        .filter(|path| [".md", ".png", ".svg"].iter().any(|end| path.ends_with(end)))
     {
         assert!(FILES.iter().any(|(name, _)| name == path), "{path} is new: touch docs/SUMMARY.md");
     }
     assert!(MANUAL.page("/ajuda/", "").unwrap().body_html.contains("href=\"/ajuda/equipe/agenda.html\""));
     assert!(exists("emergencia") && !exists("../README") && !exists("equipe"));
+    assert!(MANUAL.page("/ajuda/", "emergencia.html").unwrap().body_html.contains("src=\"/ajuda/diagrams/"));
+}
+
+#[test]
+fn every_former_address_opens_and_hides_no_page() {
+    for (old, _) in include_str!("../../deploy/debian/moved-pages.txt").lines().filter_map(|line| line.split_once(' '))
+    {
+        assert!(exists(old.trim_end_matches(".md")) && FILES.iter().all(|(name, _)| *name != old), "{old}");
+    }
+}
+
+#[test]
+fn former_terms_find_the_present_pages() {
+    for (query, page) in [
+        ("perdi a senha de papel", "operacao/chave-perdida"),
+        ("ponto central", "operacao/relay"),
+        ("meio parado", "operacao/degradado"),
+        ("cópia antiga", "operacao/no-revertido"),
+    ] {
+        let found = first_three(query);
+        assert!(found.iter().any(|section| section.starts_with(page)), "{query}: {found:?}");
+    }
+}
+
+#[test]
+fn internals_open_but_are_not_searched() {
+    for (query, page) in [("byte formats", "formats"), ("design decisions", "decisions/README")] {
+        assert!(exists(page) && MANUAL.search(query).iter().all(|hit| !hit.address.starts_with(page)), "{query}");
+    }
 }
 
 #[test]

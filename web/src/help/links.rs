@@ -15,7 +15,7 @@ const SECTIONS: &[(&str, &str)] = &[
     ("/arquivo", "equipe/fotos-e-documentos.html#arquivo-no-paciente-errado"),
     ("/bloqueio", "equipe/encaixes-e-bloqueios.html#bloquear-um-horário"),
     ("/cartao", "equipe/computador-trancado.html"),
-    ("/certificado", "operacao/pagina.html#sem-alerta-no-navegador"),
+    ("/certificado", "operacao/sistema-web.html#sem-alerta-no-navegador"),
     ("/convite", "equipe/entrar.html#criar-o-seu-acesso"),
     ("/copias", "equipe/copia-do-paciente.html#baixar-a-cópia"),
     ("/desfazer", "equipe/alguem-apagou.html#desfazer-as-mudanças-de-um-dia"),

@@ -1,4 +1,4 @@
-//! The manual at `/ajuda` (`docs/decisions/manual.md`). It needs no session, node or key, so a locked computer serves it too.
+//! The manual at `/ajuda` (`docs/decisions/development.md`). It needs no session, node or key, so a locked computer serves it too.
 
 mod links;
 
@@ -44,7 +44,7 @@ struct Screen {
     hits: Vec<Hit>,
     /// `None` for a search, and for a path that the manual does not have.
     page: Option<Page>,
-    /// The table of contents after its first section, which is the staff's.
+    /// The table of contents without its second section, which is the staff's.
     folded_html: String,
 }
 
@@ -80,7 +80,13 @@ impl Screen {
         if query.is_empty() {
             let mut page = MANUAL.page(ROOT, path);
             let contents = page.as_mut().filter(|_| path.is_empty()).map(|page| &mut page.body_html);
-            let folded = contents.and_then(|html| Some(html.split_off(html.match_indices("<h2").nth(1)?.0)));
+            let folded = contents.and_then(|html| {
+                let [first, staff, rest, ..] = Vec::from_iter(html.match_indices("<h2").map(|(at, _)| at))[..] else {
+                    return None;
+                };
+                let rest = html.split_off(rest);
+                Some(String::from_iter(html.drain(first..staff)) + &rest)
+            });
             Self { page, folded_html: folded.unwrap_or_default(), hits: Vec::new(), query }
         } else {
             Self { page: None, folded_html: String::new(), hits: MANUAL.search(&query), query }
