@@ -1,5 +1,5 @@
-# Two units and an off-site node in containers of one computer, to try a network on: three nodes on one disk are no three
-# copies. `deploy/compose/up.sh` makes the authority, the keys, the tokens and the joins, and starts them one by one.
+# Two units and an off-site node in containers of one computer, for trials only: three nodes on one disk are not three
+# copies. `deploy/compose/up.sh` makes the CA, the keys, the tokens and the joins, and starts them one by one.
 x-node: &node
   image: plantao:0.4.0
   user: "${PLANTAO_USER:-10001:10001}"
@@ -52,7 +52,7 @@ services:
     volumes:
       - ./network/jardins/web:/var/lib/plantao-web
     healthcheck: { disable: true }
-  # The operator's tool and the steps before a node runs: `docker compose run --rm tool status`.
+  # The CLI and the steps before a node runs: `docker compose run --rm tool status`.
   tool:
     image: plantao:0.4.0
     user: "${PLANTAO_USER:-10001:10001}"

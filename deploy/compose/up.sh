@@ -1,7 +1,7 @@
 #!/bin/sh
-# Makes a network of two units and an off-site node in containers, as docs/operations/install.md does it on computers, and
-# starts it. Run again, it starts what is there. Everything lies in deploy/compose/network, keys beside data: a network to try
-# things on, never a clinic's. `COMPOSE="docker-compose"` names another tool.
+# Makes a cluster of two units and an off-site node in containers, as docs/operations/install.md does it on servers, and
+# starts it. Run again, it starts what is there. Everything lies in deploy/compose/network, keys beside data: use it for
+# trials, never for a clinic. `COMPOSE="docker-compose"` names another tool.
 #   deploy/container/build.sh && deploy/compose/up.sh
 #   deploy/compose/up.sh down        stops it and keeps its files
 set -eu
@@ -75,7 +75,7 @@ await() {
     tries=0
     until tool status -o json 2>/dev/null | tr -d ' \n' | grep -q "$1"; do
         tries=$((tries + 1))
-        if [ "$tries" -ge 60 ]; then echo "the network does not come up: $compose logs" >&2; exit 1; fi
+        if [ "$tries" -ge 60 ]; then echo "the cluster did not start within two minutes; read the logs: $compose logs" >&2; exit 1; fi
         sleep 2
     done
 }
@@ -95,7 +95,7 @@ join() {
 
 if [ ! -e network/ready ]; then
     if [ -e network/authority ]; then
-        echo "deploy/compose/network is half made; remove it and begin again" >&2
+        echo "deploy/compose/network is incomplete, because an earlier run did not finish; remove it and begin again" >&2
         exit 1
     fi
     own
@@ -116,7 +116,7 @@ if [ ! -e network/ready ]; then
     $compose up -d cofre
     await '"voters":3'
     : > network/ready
-    echo "network/paper.txt holds the paper passphrase: print it, keep the paper elsewhere, delete the file"
+    echo "network/paper.txt holds the recovery key: print it, keep the printout in another place, and delete the file"
 else
     $compose up -d centro jardins cofre
     await '"leader_id":[0-9]'
@@ -128,4 +128,4 @@ for name in centro jardins; do
 done
 $compose up -d centro-web jardins-web
 tool status
-echo "the units' pages: http://localhost:7480 and http://localhost:7481"
+echo "the units' web apps: http://localhost:7480 and http://localhost:7481"

@@ -1,8 +1,8 @@
-# An off-site node of a network: votes, keeps every sealed copy, opens nothing (no root slot), leads last. One node, so one
+# An off-site node: it votes and stores all data, has no root key to decrypt it, and is the last choice as leader. Keep one
 # replica: a second one would be another node, with an identity, keys and a volume of its own.
 #
 # Before it, once (docs/operations/deploy.md): the secrets `plantao-tls` (node.crt, node.key, ca.crt) and `plantao-keys`
-# (storage), then the Job of offsite-join.yaml with a token. The kubelet has no certificate of this network and cannot call the
+# (storage), then the Job of offsite-join.yaml with a token. The kubelet has no Plantão certificate and cannot call the
 # gRPC health service, so the probes run `plantaod probe` in the container.
 apiVersion: v1
 kind: Namespace
@@ -41,7 +41,7 @@ data:
     [raft]
     prefer_leader = false
 ---
-# Where the units and the operators reach it; `peer_address` is its outer name. A node learns of a leader by that leader's calls, so
+# Where the units and the operators reach it; `peer_address` is its public name. A node learns of a leader by that leader's calls, so
 # they must come in before the pod is ready.
 apiVersion: v1
 kind: Service
@@ -163,7 +163,7 @@ spec:
           secret: { secretName: plantao-keys, defaultMode: 288 }
 ---
 # In: the units on the peer port, operators on the admin port, Prometheus on the metrics port.
-# Out: the units' peer ports, the mail server and names. Nothing else.
+# Out: the units' peer ports, the mail server and DNS. Nothing else.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -174,7 +174,7 @@ spec:
     matchLabels: { app: plantao-offsite }
   policyTypes: [Ingress, Egress]
   ingress:
-    # The units' outer addresses: put yours here.
+    # The units' public addresses: put yours here.
     - from:
         - ipBlock: { cidr: 203.0.113.0/24 }
       ports:

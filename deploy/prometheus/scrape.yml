@@ -1,5 +1,5 @@
-# Part of prometheus.yml. `network` keeps networks apart that one Prometheus watches; `place` is `unit` or `off-site`: an
-# off-site node is sealed on purpose, and no alert is due for it.
+# Part of prometheus.yml. `network` separates the clusters that one Prometheus watches; `place` is `unit` or `off-site`: an
+# off-site node lacks the root key by design, so that raises no alert.
 rule_files: [rules.yml]
 scrape_configs:
   - job_name: plantao

@@ -23,7 +23,7 @@ photo = file.read_bytes()
 everybody = patients.ListPatientsRequest()
 patient = network.call(PatientServiceStub, "ListPatients", everybody).patients[0]
 
-# Without the patient's consent the network refuses the image.
+# Without the patient's consent the cluster refuses the image.
 consent = consents.GrantConsentRequest(
     header=header(),
     consent_id=new_id(),
