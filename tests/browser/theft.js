@@ -82,7 +82,7 @@ incident("open Furto");
 incident("scope 1 --lost 'Computador do Centro' --keys-safe");
 await go(officer, "/privacidade/incidente?id=1");
 for (const text of [await officer.innerText("#theft"), incident("show 1")]) {
-  assert.match(text, /A rede não abriu o computador centro.*a rede recusou.*visto aberto pela última vez/s);
+  assert.match(text, /A rede não desbloqueou o computador centro.*a rede recusou.*visto desbloqueado pela última vez/s);
   assert.match(text, new RegExp(`Júlia Prado, de .* no navegador ${code}`));
   assert.equal(text.match(/Alguém na tela de entrada/g).length, 1, "only curl came without a session");
 }
@@ -98,7 +98,7 @@ await sees(afar, "O desbloqueio automático de centro foi liberado");
 await locked.getByText("Posso atender?").waitFor({ timeout: 90_000 });
 assert.equal(JSON.parse(incident("show 1 -o json")).file.theft.computers[0].verdict, "opened");
 await officer.reload();
-await sees(officer, "O computador centro foi aberto de novo");
+await sees(officer, "O computador centro foi desbloqueado de novo");
 
 step("a block that reaches neither the keeper nor the log is no success");
 drop("cofre", "input", "iifname != lo");

@@ -20,7 +20,7 @@ const bookings = [await renata.book(patient, seat, "08:00"), await renata.book(p
 const [chart, agenda] = [`/prontuario?paciente=${patient}`, `/agenda?dia=${DAY}`];
 
 const step = (name) => console.log(`-- ${name}`);
-const mails = () => (existsSync("../acme/mails") ? readFileSync("../acme/mails", "utf8") : "").split("pela porta").length - 1;
+const mails = () => (existsSync("../acme/mails") ? readFileSync("../acme/mails", "utf8") : "").split("pelo acesso de contingência").length - 1;
 /** Faster than a pointer, so that all clicks come before the pages notice any silence. */
 const press = (page, name) => page.getByRole("button", { name, exact: true }).first().dispatchEvent("click");
 /** The confirmation shows while the chart below it still waits for its style sheet. */
@@ -130,7 +130,7 @@ const invited = await manager.evaluate(async (form) => (await fetch("/pessoas", 
 assert(invited.includes(`${HOME}/convite/`), invited);
 
 step("the door does not close unasked, and a note that met a stopped worker is not called saved");
-assert.match(run("plantao gateway close 2>&1 || true"), /trabalhando pela porta agora \(centro\)[^]*--yes/);
+assert.match(run("plantao gateway close 2>&1 || true"), /trabalhando pelo acesso de contingência agora \(centro\)[^]*--yes/);
 await fill(room, { texto: "Ainda não salva" });
 const tools = await room.context().newCDPSession(room);
 await tools.send("ServiceWorker.enable");
