@@ -7,7 +7,7 @@ use plantao_client::Id;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-/// Numbers of refusals, as `docs/errors.md` lists them.
+/// Numbers of refusals, as `docs/reference/errors.md` lists them.
 pub(crate) mod refusal {
     pub(crate) const EXPIRED: u32 = 1101;
     pub(crate) const REQUEST_ID_REUSED: u32 = 1102;

@@ -1,5 +1,5 @@
 //! What a status carries besides its text: the keys of its metadata. Which numbers there are, and what they mean, is
-//! said where they are given and in `docs/errors.md`.
+//! said where they are given and in `docs/reference/errors.md`.
 
 /// Metadata key with the number of `PLT-nnnn`, in decimal, on a status that has one.
 pub const CODE_KEY: &str = "plantao-code";

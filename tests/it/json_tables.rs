@@ -1,4 +1,4 @@
-//! `docs/json.md` says of every document that programs read which keys it has: held against the golden files, against the
+//! `docs/reference/json.md` says of every document that programs read which keys it has: held against the golden files, against the
 //! sources, and against what commands print.
 
 use plantao_tests::json_tables::{Tables, holds};

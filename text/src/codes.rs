@@ -11,7 +11,7 @@
 //! ```
 //! An entry has English of its own (`en`, `en fix`) in two cases: the error's sentence has values in it, or somebody at the
 //! tool is better served by another advice. `text/tests/errors.rs` writes `generated.txt` and the page, and fails when either
-//! is stale. `docs/decisions/crates.md` says why the errors keep their English.
+//! is stale. `docs/decisions/development.md` says why the errors keep their English.
 
 use super::Lang;
 use std::sync::LazyLock;

@@ -257,7 +257,7 @@ impl Options {
         if self.lan { 5 } else { 40 }
     }
 
-    /// The first so many vote, and the others replicate (`docs/decisions/members-and-recovery.md`).
+    /// The first so many vote, and the others replicate (`docs/decisions/membership.md`).
     pub(super) const fn voters(&self) -> u64 {
         if self.nodes < VOTERS_MAX { self.nodes } else { VOTERS_MAX }
     }

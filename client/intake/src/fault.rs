@@ -4,7 +4,7 @@
 /// Why something is not imported, or not all of it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[expect(missing_docs, reason = "each message says it")]
-// `docs/errors.md` is made from these messages, which must stay on one line.
+// `docs/reference/errors.md` is made from these messages, which must stay on one line.
 #[rustfmt::skip]
 pub enum Fault {
     #[error("the line is longer than {} bytes", crate::LINE_BYTES_MAX)]

@@ -1,4 +1,4 @@
-//! Tells the network what stays out, so that each chart that it may belong to warns (docs/decisions/import-doubt.md).
+//! Tells the network what stays out, so that each chart that it may belong to warns (docs/decisions/import.md).
 //!
 //! | what stays out | the network gets | until |
 //! |---|---|---|

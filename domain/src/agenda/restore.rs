@@ -1,4 +1,4 @@
-//! Bringing bookings back to how they were (docs/decisions/restore.md).
+//! Bringing bookings back to how they were (docs/decisions/undo.md).
 //!
 //! ```text
 //! A: 9 h, was 10 h      both present slots are freed first, then the old ones are taken in the order of the list:

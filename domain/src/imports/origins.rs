@@ -1,5 +1,5 @@
 //! What an item brings along when a clinic moves from one network to another, so that the next import of its old program finds
-//! it again (docs/decisions/leaving.md).
+//! it again (docs/decisions/import.md).
 //!
 //! The id of a patient derives from the source's label with a secret key, and each network has its own. So the label's new id
 //! gets a note that leads to the patient, and the patient's mark names that id.

@@ -3,7 +3,7 @@
 use super::Rejection;
 
 impl Rejection {
-    /// The stable number of this refusal, as printed after `PLT-` and explained in `docs/errors.md`.
+    /// The stable number of this refusal, as printed after `PLT-` and explained in `docs/reference/errors.md`.
     pub const fn code(&self) -> u16 {
         match self {
             Self::Denied => 1001,

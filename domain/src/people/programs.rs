@@ -1,4 +1,4 @@
-//! Programs that sign in with a secret (docs/decisions/fhir.md).
+//! Programs that sign in with a secret (docs/decisions/people.md).
 //!
 //! ```text
 //! Register, NewSecret, a wider Regrant ─► Confirm, by a second person ─► IssueToken, each hour ─► End

@@ -1,4 +1,4 @@
-//! Replaces the root key, the epoch and the paper passphrase of a running network (docs/decisions/rotation.md).
+//! Replaces the root key, the epoch and the paper passphrase of a running network (docs/decisions/encryption.md).
 //!
 //! ```text
 //! Propose ─► NotePaper: typed back ─► Confirm: a manager ─► a wait, if the paper or the stick is lost

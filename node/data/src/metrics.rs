@@ -9,7 +9,7 @@ macro_rules! names {
     ($($(#[$doc:meta])* $constant:ident = $name:literal, $kind:ident, $unit:ident, $help:literal;)*) => {
         $($(#[$doc])* #[doc = $help] pub const $constant: &str = $name;)*
 
-        /// Name, kind and help of each, for the reference in `docs/metrics.md`.
+        /// Name, kind and help of each, for the reference in `docs/reference/metrics.md`.
         pub const ALL: &[(&str, &str, &str)] = &[$(($name, stringify!($kind), $help),)*];
 
         /// Gives the recorder the help of each metric.
@@ -23,66 +23,88 @@ macro_rules! names {
 }
 
 names! {
-    RAFT_TERM = "plantao_raft_term", gauge, Count, "Current term.";
+    RAFT_TERM = "plantao_raft_term", gauge, Count, "The current Raft term, which grows with each election.";
     RAFT_LEADER = "plantao_raft_leader", gauge, Count, "1 while this node leads.";
     RAFT_LEADER_KNOWN = "plantao_raft_leader_known", gauge, Count, "1 while this node knows a leader.";
-    RAFT_APPLIED = "plantao_raft_applied_index", gauge, Count, "Last log index applied.";
-    RAFT_COMMITTED = "plantao_raft_committed_index", gauge, Count, "Last log index known to be committed.";
-    RAFT_LAST = "plantao_raft_last_index", gauge, Count, "Last log index on this disk.";
-    RAFT_LEADER_CONTACT = "plantao_raft_leader_contact_seconds", gauge, Seconds, "Time since this node last heard from a leader, or since it started.";
-    STATE_ROWS = "plantao_state_rows", gauge, Count, "Rows in this node's database.";
-    JOURNAL_BACKLOG = "plantao_journal_backlog_entries", gauge, Count, "Read audit entries that this node has not sent to the audit trail yet.";
-    KEYRING_UNSEALED = "plantao_keyring_unsealed", gauge, Count, "1 if this node has the root key, otherwise 0.";
-    CLAIMS = "plantao_claims", gauge, Count, "Protection claims, which the cluster verifies about itself, by `claim` and `state` (holds, fails, unknown, limit).";
+    RAFT_APPLIED = "plantao_raft_applied_index", gauge, Count, "Index of the last write that this node has applied.";
+    RAFT_COMMITTED = "plantao_raft_committed_index", gauge, Count,
+        "Index of the last write that this node knows to be committed.";
+    RAFT_LAST = "plantao_raft_last_index", gauge, Count, "Index of the last write on this node's disk.";
+    RAFT_LEADER_CONTACT = "plantao_raft_leader_contact_seconds", gauge, Seconds,
+        "Time since this node last heard from a leader, or since it started if it has heard from none.";
+    STATE_ROWS = "plantao_state_rows", gauge, Count, "Number of rows in this node's database.";
+    JOURNAL_BACKLOG = "plantao_journal_backlog_entries", gauge, Count,
+        "Reads that this node has noted but not yet sent to the audit trail.";
+    KEYRING_UNSEALED = "plantao_keyring_unsealed", gauge, Count,
+        "1 if this node has the root key, which decrypts patient data; otherwise 0.";
+    CLAIMS = "plantao_claims", gauge, Count,
+        "Claims about the whole cluster, by `claim` and `state` (holds, fails, unknown, limit), as this node sees them.";
     CLAIM_EVIDENCE_AGE = "plantao_claim_evidence_age_seconds", gauge, Seconds,
-        "Age of the oldest evidence for the protection claims that hold, by `claim`.";
-    PAGES_SILENT = "plantao_pages_silent", gauge, Count, "Web apps that have stopped contacting this node.";
-    CERTIFICATE_LEFT = "plantao_certificate_left_seconds", gauge, Seconds, "Time until this node's certificate expires.";
+        "The age of the oldest evidence among the claims of this `claim` that hold. NaN if none holds.";
+    PAGES_SILENT = "plantao_pages_silent", gauge, Count,
+        "Web apps that used this node and have stopped connecting to it.";
+    CERTIFICATE_LEFT = "plantao_certificate_left_seconds", gauge, Seconds,
+        "Time until this node's certificate expires.";
     CERTIFICATE_RENEWAL = "plantao_certificate_renewal_seconds", gauge, Seconds,
-        "Time until this node's certificate is due for renewal, with a third of its lifetime left; negative when overdue.";
+        "Time until the certificate is due for renewal, which is when a third of its life is left. It is negative after that.";
     CERTIFICATE_LIFE_LEFT = "plantao_certificate_life_left_ratio", gauge, Count,
-        "Remaining share of the lifetime of this node's certificate, from 1 to 0.";
-    CERTIFICATE_RELOAD_FAILED = "plantao_certificate_reload_failed", gauge, Count, "1 while this node cannot use its certificate files.";
-    LINKS_CUT = "plantao_links_cut", gauge, Count, "Broken links between running nodes; each direction counts once.";
+        "Remaining share of the certificate's life, from 1 (new) to 0 (expired).";
+    CERTIFICATE_RELOAD_FAILED = "plantao_certificate_reload_failed", gauge, Count,
+        "1 while this node cannot use its certificate files.";
+    LINKS_CUT = "plantao_links_cut", gauge, Count,
+        "Broken links between running nodes. A link that is broken in both directions counts twice.";
     TIME_AHEAD = "plantao_network_time_ahead_seconds", gauge, Seconds,
-        "How far the cluster's time is ahead of the clocks; 0 below a minute.";
-    DISK_FREE = "plantao_disk_free_bytes", gauge, Bytes, "Free bytes on the disk that holds the data or the image chunks.";
-    DISK_SIZE = "plantao_disk_size_bytes", gauge, Bytes, "Size of the disk that holds the data or the image chunks.";
-    REQUESTS = "plantao_requests_total", counter, Count, "Requests by API (`plane`) and result.";
-    REQUEST_SECONDS = "plantao_request_seconds", summary, Seconds, "Latency of unary requests by API (`plane`).";
+        "How far the cluster's time is ahead of the servers' clocks. It is 0 if the difference is under a minute.";
+    DISK_FREE = "plantao_disk_free_bytes", gauge, Bytes,
+        "Free space on the disk that holds the data (`disk=\"data\"`) or the images (`disk=\"chunks\"`).";
+    DISK_SIZE = "plantao_disk_size_bytes", gauge, Bytes, "Size of the disk that holds the data or the images.";
+    REQUESTS = "plantao_requests_total", counter, Count, "Requests, with the labels `plane` and `result`.";
+    REQUEST_SECONDS = "plantao_request_seconds", summary, Seconds,
+        "Duration of requests that are not streams, with the label `plane`.";
     CHUNKS_HELD = "plantao_chunks_held", gauge, Count, "Chunks of images on this disk.";
-    CHUNK_BYTES_HELD = "plantao_chunk_bytes_held", gauge, Bytes, "Bytes of the image chunks on this disk.";
-    CHUNKS_BAD = "plantao_chunks_bad", gauge, Count, "Damaged chunks found on this disk since the node started.";
-    IMAGE_UPLOADS = "plantao_image_uploads", gauge, Count, "Uploads that this node has under way.";
+    CHUNK_BYTES_HELD = "plantao_chunk_bytes_held", gauge, Bytes, "Size of the chunk files on this disk.";
+    CHUNKS_BAD = "plantao_chunks_bad", gauge, Count,
+        "Damaged chunks that this node has found on its disk since it started.";
+    IMAGE_UPLOADS = "plantao_image_uploads", gauge, Count, "Uploads in progress on this node.";
     IMAGE_BYTES_IN = "plantao_image_received_bytes_total", counter, Bytes, "Bytes of images received from clients.";
     IMAGE_BYTES_OUT = "plantao_image_sent_bytes_total", counter, Bytes, "Bytes of images sent to clients.";
-    IMAGES_COMMITTED = "plantao_images_committed_total", counter, Count, "Images committed through this node.";
-    CHUNKS_HEALED = "plantao_chunks_healed_total", counter, Count, "Chunks on this disk that were repaired during a read.";
-    CHUNKS_HEDGED = "plantao_chunks_hedged_total", counter, Count, "Chunk reads that also asked another node.";
+    IMAGES_COMMITTED = "plantao_images_committed_total", counter, Count,
+        "Uploads that this node has completed and acknowledged.";
+    CHUNKS_HEALED = "plantao_chunks_healed_total", counter, Count,
+        "Damaged or missing chunks that this node replaced while it read an image.";
+    CHUNKS_HEDGED = "plantao_chunks_hedged_total", counter, Count,
+        "Reads of a chunk for which this node also asked a further node.";
     COPIES_EXPECTED_BYTES = "plantao_image_copies_expected_bytes", gauge, Bytes,
-        "Bytes of image chunks that this node is assigned to store.";
+        "Size of all the chunks that this node should hold.";
     COPIES_BACKLOG = "plantao_image_copies_backlog_chunks", gauge, Count,
-        "Chunks that this node should store and has not confirmed yet.";
-    COPIES_BACKLOG_BYTES = "plantao_image_copies_backlog_bytes", gauge, Bytes, "Bytes of the chunks that this node should store and has not confirmed yet.";
+        "Chunks that this node should hold and lacks.";
+    COPIES_BACKLOG_BYTES = "plantao_image_copies_backlog_bytes", gauge, Bytes,
+        "Size of the chunks that this node lacks.";
     COPIES_BACKLOG_SECONDS = "plantao_image_copies_backlog_seconds", gauge, Seconds,
-        "Estimated time to fetch the missing chunks; NaN if there is no estimate.";
+        "Estimated time to fetch the chunks that this node lacks; NaN if unknown.";
     COPIES_OLDEST_CHECK = "plantao_image_copies_oldest_check_seconds", gauge, Seconds,
-        "Longest time since any chunk on this node was verified.";
+        "Longest time that any chunk on this node has gone without a check for damage.";
     COPIES_FETCHED = "plantao_image_copies_fetched_total", counter, Count, "Chunks fetched from other nodes.";
-    COPIES_FETCHED_BYTES = "plantao_image_copies_fetched_bytes_total", counter, Bytes, "Bytes of the chunks that this node should store and has not confirmed yet.";
+    COPIES_FETCHED_BYTES = "plantao_image_copies_fetched_bytes_total", counter, Bytes,
+        "Size of the chunks fetched from other nodes.";
     COPIES_WITHOUT_SOURCE = "plantao_image_copies_without_source_chunks", gauge, Count,
         "Chunks that this node lacks and that no other node could supply.";
-    COPIES_UNLINKED = "plantao_image_copies_unlinked_total", counter, Count, "Unused chunks that were deleted.";
-    TOMBSTONES = "plantao_image_tombstones", gauge, Count, "Chunks that wait to be deleted on some node.";
+    COPIES_UNLINKED = "plantao_image_copies_unlinked_total", counter, Count, "Unused chunks deleted from this disk.";
+    TOMBSTONES = "plantao_image_tombstones", gauge, Count, "Unused chunks that some node must still delete.";
     ARCHIVE_STALLED = "plantao_archive_stalled", gauge, Count, "1 while the archive is paused or cannot be written.";
     ARCHIVE_BYTES = "plantao_archive_bytes", gauge, Bytes, "Bytes of this node's archive, without images.";
-    OUTBOX_ACCEPTING = "plantao_outbox_accepting", gauge, Count, "1 while this node is cut off and takes provisional work.";
-    OUTBOX_REQUESTS = "plantao_outbox_requests", gauge, Count, "Provisional changes that exist only on this node.";
-    OUTBOX_FILES = "plantao_outbox_files", gauge, Count, "Images and documents that exist only on this node.";
-    OUTBOX_FILE_BYTES = "plantao_outbox_file_bytes", gauge, Bytes, "Bytes of the files in the outbox.";
-    OUTBOX_OLDEST = "plantao_outbox_oldest_seconds", gauge, Seconds, "Age of the oldest request in the outbox; 0 if it is empty.";
-    OUTBOX_MIRROR_FAILING = "plantao_outbox_mirror_failing", gauge, Count, "1 while the outbox's mirror cannot be written.";
-    PENDING_ITEMS = "plantao_pending_items", gauge, Count, "Pending items of all units that wait for a person.";
+    OUTBOX_ACCEPTING = "plantao_outbox_accepting", gauge, Count,
+        "1 while this node is cut off and takes provisional work.";
+    OUTBOX_REQUESTS = "plantao_outbox_requests", gauge, Count,
+        "Provisional changes that exist only on this node, without files and sign-ins.";
+    OUTBOX_FILES = "plantao_outbox_files", gauge, Count, "Images and documents that wait in this node's outbox.";
+    OUTBOX_FILE_BYTES = "plantao_outbox_file_bytes", gauge, Bytes, "Size of the files in the outbox.";
+    OUTBOX_OLDEST = "plantao_outbox_oldest_seconds", gauge, Seconds,
+        "Age of the oldest change or file that waits; 0 without any.";
+    OUTBOX_MIRROR_FAILING = "plantao_outbox_mirror_failing", gauge, Count,
+        "1 while this node cannot write the mirror of its outbox.";
+    PENDING_ITEMS = "plantao_pending_items", gauge, Count,
+        "Open pending items of all units, up to 1,000 for each unit.";
     SOURCES_LATE = "plantao_sources_late", gauge, Count, "Sources of regular imports whose next export is overdue.";
     TASK_FAILURES = "plantao_task_failures_total", counter, Count, "Failures of background tasks, by task.";
     UPTIME = "plantao_uptime_seconds", gauge, Seconds, "Time since this process started.";

@@ -1,5 +1,5 @@
 //! Quorum recovery on a running node. A majority of the voters is permanently lost, and an operator tells this node to
-//! continue alone (docs/decisions/members-and-recovery.md). This module checks that the majority is really lost. After
+//! continue alone (docs/decisions/membership.md). This module checks that the majority is really lost. After
 //! the node has stopped, the code of `plantaod quorum recover` rewrites the data directory.
 //!
 //! ```text

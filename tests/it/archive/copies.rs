@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 /// With `sha256sum`, `openssl` and all five drills.
 pub(crate) fn the_page_works_as_printed(clinic: &Clinic) {
     let has_openssl = clinic.desk.run(&clinic.world, "openssl version").status.success();
-    let page = include_str!("../../../docs/operations/archive.md");
+    let page = include_str!("../../../docs/operations/backups.md");
     for command in commands(&sections(page, &["The first copy on a disk", "Drills", "Check a copy"])) {
         if command.contains("openssl") && !has_openssl {
             skip("openssl is not on this machine");

@@ -1,5 +1,5 @@
 //! The officer's desk through the real `plantao`, on a network that `plantaod setup` and `member add` install.
-//! Every JSON document is compared with `docs/json.md`.
+//! Every JSON document is compared with `docs/reference/json.md`.
 
 use crate::first_day::site::{Running, Site, eventually};
 use plantao_test_needs::has_tools;

@@ -56,7 +56,7 @@ fn the_runbooks_about_keys_and_old_disks_work_as_written() {
 
     a_computer_is_stolen(&mut clinic);
     an_operator_is_dismissed(&mut clinic);
-    let lost = page!("lost-passphrase", "senha-perdida");
+    let lost = page!("lost-recovery-key", "chave-perdida");
     let (own_computer, paper_or_stick) = lost.split_once("## The paper or every stick is lost").unwrap();
     the_paper_and_the_stick_are_lost(&mut clinic, paper_or_stick);
 
@@ -75,7 +75,7 @@ fn a_computer_is_stolen(clinic: &mut Clinic) {
     clinic.site.stop("jardins", Signal::KILL);
     clinic.site.until(OFFICE, "plantao member list", 0, "");
     clinic.site.run(OFFICE, "cp papel.txt antigo");
-    clinic.follow(page!("stolen-computer", "computador-furtado"));
+    clinic.follow(page!("stolen-server", "servidor-furtado"));
 
     let keys = &clinic.site.json(OFFICE, "plantao keys status")["keys"];
     assert!(keys["epoch"] == 2 && keys["rotation"]["may_destroy_old_paper"] == true, "{keys}");
@@ -86,7 +86,7 @@ fn a_computer_is_stolen(clinic: &mut Clinic) {
     let general = page!("certificates": ["Change the keys"], "certificados": ["Trocar as chaves"]);
     let yearly =
         page!("certificates": ["Check the paper once a year"], "certificados": ["Confira o papel uma vez por ano"]);
-    let executed = transcript(page!("stolen-computer", "computador-furtado"));
+    let executed = transcript(page!("stolen-server", "servidor-furtado"));
     assert!(transcript(&general).iter().all(|step| executed.contains(step)));
     clinic.site.follow(&yearly);
 }

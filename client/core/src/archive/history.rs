@@ -7,7 +7,7 @@
 //! one branch: a restore gives `restored`   two branches: a person must choose
 //! ```
 //! Heads of older programs state only an incarnation. Their series form one history unless they contradict
-//! each other (docs/decisions/histories.md).
+//! each other (docs/decisions/backups.md).
 
 use super::catalog::{Catalog, Period, periods};
 use super::lineage::{Fork, HistoryId};

@@ -9,7 +9,7 @@
 //!       chunks/3f/3fa9…                sealed chunks of images, named by their digest
 //!       outbox/                        sealed provisional work that the network lacks; no head names it
 //! ```
-//! A place is a node's data directory, a removable disk or a bucket. No file ever changes (docs/decisions/archive.md).
+//! A place is a node's data directory, a removable disk or a bucket. No file ever changes (docs/decisions/backups.md).
 
 #[cfg(feature = "s3")]
 mod bucket;

@@ -1,5 +1,5 @@
 //! The door: the off-site node under a DNS name, through which browsers and programs reach a unit that works
-//! (`docs/decisions/door.md`).
+//! (`docs/decisions/networking.md`).
 //!
 //! ```text
 //!            off-site node                        stand-in: a unit that works

@@ -1,4 +1,4 @@
-//! Finds trouble, and reports it (`docs/decisions/claims.md`).
+//! Finds trouble, and reports it (`docs/decisions/operating.md`).
 //!
 //! ```text
 //! evidence   outages, pages, mail_check ─► signs, which every node hears ─┐

@@ -2,7 +2,7 @@
 //! (`seal.rs`).
 //!
 //! Two libraries compute the same result. `aes-gcm` handles short messages. From [`LONG_BYTES`] on, `ring` is three to
-//! four times as fast, and TLS needs it anyway (docs/decisions/sealing.md).
+//! four times as fast, and TLS needs it anyway (docs/decisions/encryption.md).
 
 use aes_gcm::aead::inout::InOutBuf;
 use aes_gcm::{AeadInOut, Aes256Gcm, KeyInit, Nonce, Tag};

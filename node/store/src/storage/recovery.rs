@@ -1,6 +1,6 @@
 //! Two marker files beside the identity. One records a quorum recovery that began here and has not finished. The other
 //! records that the network continued in a newer incarnation without this node. A node with either marker does not run.
-//! `cmd::quorum` decides what to write and in which order (docs/decisions/members-and-recovery.md).
+//! `cmd::quorum` decides what to write and in which order (docs/decisions/membership.md).
 //!
 //! Each is one line of JSON and one line with its BLAKE3, as the identity is.
 

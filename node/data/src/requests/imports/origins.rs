@@ -1,4 +1,4 @@
-//! Where another network had imported items from (docs/decisions/leaving.md).
+//! Where another network had imported items from (docs/decisions/import.md).
 
 use super::write::Booking;
 use crate::requests::{Error, Requests};
