@@ -1,5 +1,5 @@
 //! Why something went wrong, in Portuguese. Nodes, the client library and the operating system speak English and put their
-//! sentences together with colons: `10.0.0.1:7401: by.cpf: is no CPF: 11 digits (PLT-1401); correct the field`. Each part
+//! sentences together with colons: `10.0.0.1:7401: by.cpf: is not a valid CPF: it needs 11 digits (PLT-1401); correct the field`. Each part
 //! that is known is translated, with the names and numbers in it; addresses and paths stay as they are.
 
 use super::{Lang, codes, pairs};

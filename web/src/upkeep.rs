@@ -42,7 +42,7 @@ async fn prepare_restart(app: &App) -> Result<(), String> {
     program::rehearse().await?;
     // One of these forms may start an import, so the check comes last.
     let _ = timeout(DRAIN_TIME_MAX, transport::posts_answered()).await;
-    if app.imports.is_working() { Err("the page is working on an import".to_owned()) } else { Ok(()) }
+    if app.imports.is_working() { Err("the web app is working on an import".to_owned()) } else { Ok(()) }
 }
 
 /// `--check`: the steps of a start that need no port.

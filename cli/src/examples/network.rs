@@ -159,7 +159,7 @@ pub(super) static EXAMPLES: &[Examples] = &[
     of(
         "backup verify",
         "plantao backup verify /media/backup",
-        "plantao backup verify /media/backup --recovery-file chave.txt",
+        "plantao backup verify /media/backup --recovery-file papel.txt",
         &[Done, Failed, Usage, Degraded, Refused, NotFound, Integrity, Busy],
     ),
     of(

@@ -19,7 +19,7 @@ pub(super) static EXAMPLES: &[Examples] = &[
     ),
     of("keys status", "plantao keys status", "plantao keys status -o json", READ),
     of("keys cancel", "plantao keys cancel", "plantao keys cancel --yes", CHANGE),
-    of("keys check-paper", "plantao keys check-paper", "plantao keys check-paper --recovery-file chave.txt", CHANGE),
+    of("keys check-paper", "plantao keys check-paper", "plantao keys check-paper --recovery-file papel.txt", CHANGE),
     of("erasure", "plantao erasure list", "plantao erasure report 3 --out provas", GOAL),
     of("erasure list", "plantao erasure list", "plantao erasure list -o json", READ),
     of("erasure report", "plantao erasure report 3", "plantao erasure report 3 --out provas", GOAL),

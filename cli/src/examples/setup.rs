@@ -114,8 +114,8 @@ pub(super) static EXAMPLES: &[Examples] = &[
     ),
     of(
         "member demote",
-        "plantao member demote jardins --reason 'enlace ruim'",
-        "plantao member demote 2 --reason 'enlace ruim' --yes",
+        "plantao member demote jardins --reason 'link ruim'",
+        "plantao member demote 2 --reason 'link ruim' --yes",
         MEMBERS_CHANGE,
     ),
     of(

@@ -37,7 +37,7 @@ impl NetworkClock {
     fn learn(&self, network_ms: i64) {
         let behind_ms = network_ms.saturating_sub(self.own_ms());
         self.behind_ms.store(behind_ms, Ordering::Relaxed);
-        tracing::warn!(behind_ms, "this computer's clock is not the network's; the request is dated again");
+        tracing::warn!(behind_ms, "this computer's clock differs from the cluster's; retrying with the cluster's time");
     }
 
     fn redated(&self, header: &RequestHeader, refusal: &Refusal) -> Option<RequestHeader> {

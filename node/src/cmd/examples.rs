@@ -21,14 +21,14 @@ Exit codes: 0 done, 1 refused or failed, 2 usage";
 
 /// Of `plantaod init`.
 pub const INIT: &str = "Examples:
-  plantaod init --cluster estetica-sul --recovery-file chave.txt
-  plantaod init --config centro/plantaod.toml --cluster estetica-sul --recovery-file /run/chave.txt
+  plantaod init --cluster estetica-sul --recovery-file papel.txt
+  plantaod init --config centro/plantaod.toml --cluster estetica-sul --recovery-file /run/papel.txt
 Exit codes: 0 done, 1 failed, 2 usage or configuration";
 
 /// Of `plantaod join`.
 pub const JOIN: &str = "Examples:
   plantaod join jardins@centro.example:7402/MZXW6YTBOI --host jardins.example
-  plantaod join --peer cofre.example:7402 --token-file token --certificate new.crt --key new.key --recovery-file chave.txt
+  plantaod join --peer cofre.example:7402 --token-file token --certificate new.crt --key new.key --recovery-file papel.txt
 Exit codes: 0 done, 1 refused or failed, 2 usage or configuration";
 
 /// Of `plantaod relay`.
@@ -88,7 +88,7 @@ Exit codes: 0 done, 1 failed, 2 usage or configuration";
 /// Of `plantaod verify`.
 pub const VERIFY: &str = "Examples:
   plantaod verify --config /etc/plantao/plantaod.toml
-  plantaod verify --from /media/backup --recovery-file chave.txt -o json
+  plantaod verify --from /media/backup --recovery-file papel.txt -o json
 Exit codes: 0 intact, 1 failed, 2 usage or configuration, 9 damage found";
 
 /// Of `plantaod log-copies`.
@@ -99,20 +99,20 @@ Exit codes: 0 each entry is intact on some node, 1 failed, 2 usage, 9 an entry i
 
 /// Of `plantaod extract`.
 pub const EXTRACT: &str = "Examples:
-  plantaod extract --config cofre/plantaod.toml --recovery-file chave.txt --versions --out documentos
-  plantaod extract --from /media/backup --recovery-file chave.txt --affected --identity julia --since 2026-12-01 --out lista
+  plantaod extract --config cofre/plantaod.toml --recovery-file papel.txt --versions --out documentos
+  plantaod extract --from /media/backup --recovery-file papel.txt --affected --identity julia --since 2026-12-01 --out lista
 Exit codes: 0 done, 1 failed, 2 usage or configuration, 9 something is damaged or missing";
 
 /// Of `plantaod restore`.
 pub const RESTORE: &str = "Examples:
-  plantaod restore --from /media/backup --recovery-file chave.txt
-  plantaod restore --from /media/backup --from s3://clinica/plantao --recovery-file chave.txt --at \"2026-12-22 17:55\"
+  plantaod restore --from /media/backup --recovery-file papel.txt
+  plantaod restore --from /media/backup --from s3://clinica/plantao --recovery-file papel.txt --at \"2026-12-22 17:55\"
 Exit codes: 0 done, 1 failed, 2 usage, configuration or a time outside the backup, 9 damaged or another cluster's files";
 
 /// Of `plantaod unseal`.
 pub const UNSEAL: &str = "Examples:
   plantaod unseal
-  plantaod unseal --config /etc/plantao/plantaod.toml --recovery-file /media/backup/chave.txt
+  plantaod unseal --config /etc/plantao/plantaod.toml --recovery-file /media/backup/papel.txt
 Exit codes: 0 done, 1 failed, 2 usage or configuration";
 
 /// Of `plantaod quorum`.

@@ -174,7 +174,7 @@ mod tests {
         std::fs::create_dir(&out).unwrap();
         std::fs::write(out.join("plantaod.1"), "other").unwrap();
         let refused = man(&WriteManual { out: out.clone(), force: false }, tree()).unwrap_err().to_string();
-        assert!(refused.contains("plantaod.1 is there") && refused.contains("--force"), "{refused}");
+        assert!(refused.contains("plantaod.1 already exists") && refused.contains("--force"), "{refused}");
         assert_eq!(std::fs::read_dir(&out).unwrap().count(), 1);
         man(&WriteManual { out: out.clone(), force: true }, tree()).unwrap();
         assert_eq!(std::fs::read_dir(&out).unwrap().count(), 3);

@@ -119,7 +119,7 @@ async fn node(config: Config, arguments: &ConfigArguments) -> anyhow::Result<()>
             return Err(stopped.into());
         }
         farewell = removal => {
-            warn!(what_now = "keep or erase its disk", "this node was removed from its network, and closes");
+            warn!(what_now = "keep or erase its disk", "this node was removed from its cluster, and stops");
             let is_marked = crate::storage::fs::write_durably(&directory.join(REMOVED), &[]).is_ok();
             farewell.close(async { tokio::time::timeout(STOP_TIME_MAX, app.stop()).await.is_ok() && is_marked }).await;
             return Ok(());
@@ -145,7 +145,7 @@ async fn node(config: Config, arguments: &ConfigArguments) -> anyhow::Result<()>
 async fn go_on_alone(config: Config, order: Order) -> anyhow::Result<()> {
     let recovering = tokio::task::spawn_blocking(move || quorum::recover_own(&config, &order));
     let incarnation = recovering.await.context("the recovery was interrupted; repeat `plantaod quorum recover`")??;
-    info!(incarnation, "the network goes on with this node alone; it starts anew");
+    info!(incarnation, "the cluster continues with this node alone; the node restarts");
     Err(anyhow::Error::new(program::start_anew())
         .context("the directory is recovered, but the process could not restart itself: start it"))
 }

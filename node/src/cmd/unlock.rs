@@ -116,7 +116,7 @@ impl Service {
             return Err(Closure::Removed);
         }
         let failed = |error: anyhow::Error| {
-            warn!(error = format!("{error:#}"), "no keeper can open this computer");
+            warn!(error = format!("{error:#}"), "no unlock server can unlock this server");
             Closure::NoAnswer
         };
         let (sealed, mut closure) = (self.key_box.read().map_err(|_| Closure::Damaged)?, Closure::NoKeeper);

@@ -61,7 +61,7 @@ impl Issue {
     pub(super) fn unavailable() -> Self {
         Self::new(
             503,
-            "this unit is overloaded or cannot reach a majority of the network, and nothing was done",
+            "this unit is overloaded or cannot reach a majority of the cluster, and nothing was done",
             "repeat the request",
         )
     }

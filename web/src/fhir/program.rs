@@ -130,6 +130,6 @@ impl Program {
         known()
             .get(room)
             .cloned()
-            .ok_or_else(|| Issue::new(422, "the network has no such room", "choose one from /Location"))
+            .ok_or_else(|| Issue::new(422, "the cluster has no such room", "choose one from /Location"))
     }
 }

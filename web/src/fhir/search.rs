@@ -157,7 +157,7 @@ async fn select(program: &Program, selection: Selection, query: &Query) -> Resul
         }
     }
     if page.recovered_since {
-        let what = "the network was restored after _since, so some changes may have been undone";
+        let what = "the cluster was restored after _since, so some changes may have been undone";
         return Err(Issue::new(410, what, "copy the clinic again, and compare it with your copy").coded(NOT_ACCEPTED));
     }
     if size == 0 && page.total.is_none() {

@@ -130,7 +130,7 @@ fn degraded() -> Vec<Asked> {
     sealed.unsealed = false;
     sealed.certificate_not_after_ms = MOMENT + 9 * DAY_MS + 1;
     let ends = "this node's certificate expires in 9 days, and a third of its life or less is left";
-    let help = "renew it where the authority is kept: plantao pki renew --nodes";
+    let help = "renew it on the computer that has the CA: plantao pki renew --nodes";
     sealed.warnings = vec![Warning { code: 2301, message: ends.into(), help: help.into(), ..Default::default() }];
     asked(vec![Ok(leader), Ok(sealed), Err("connection refused")])
 }

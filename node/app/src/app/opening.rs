@@ -314,8 +314,8 @@ impl Core {
         let deadline = Instant::now() + self.consensus.timers().election_max() * 2;
         match self.consensus.step_down(deadline).await {
             Ok(()) => info!("this node does not lead"),
-            Err(error @ TransferError::NoCandidate) => info!(%error, "nobody is there to take the lead"),
-            Err(error) => warn!(%error, "the lead was not handed over; the others elect by themselves"),
+            Err(error @ TransferError::NoCandidate) => info!(%error, "no other node can become leader"),
+            Err(error) => warn!(%error, "leadership was not transferred; the other nodes hold an election"),
         }
     }
 

@@ -82,7 +82,7 @@ impl Door {
             let stays = |node: &u64| fit.contains(node) || (fit.is_empty() && self.offers_of(&status, *node).is_some());
             let chosen = current.filter(stays).or(fit.first().copied());
             if chosen != current {
-                info!(node = chosen, ?offer, "the door has another stand-in");
+                info!(node = chosen, ?offer, "the gateway has another serving unit");
                 stand_in.send_replace(chosen);
             }
             sleep(LOOK_EVERY).await;
@@ -110,7 +110,7 @@ impl Door {
                     return Some(listener);
                 }
                 Err(error) if self.memory().unbound.insert(port, error.to_string()).is_none() => {
-                    warn!(port, %error, "a port of the door cannot be opened");
+                    warn!(port, %error, "the gateway cannot listen on one of its ports");
                 }
                 Err(_) => {}
             }

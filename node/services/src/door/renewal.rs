@@ -70,8 +70,8 @@ impl Door {
                 && since.elapsed() >= (turns * 1.max(*attempts)).min(PAUSE_MAX.max(turns))
             {
                 match self.order_next(open).await {
-                    Ok(()) => info!("the door has a new certificate"),
-                    Err(error) => warn!(error = format!("{error:#}"), "the door's certificate was not renewed"),
+                    Ok(()) => info!("the gateway has a new certificate"),
+                    Err(error) => warn!(error = format!("{error:#}"), "the gateway's certificate was not renewed"),
                 }
                 (since, *attempts) = (Instant::now(), *attempts + 1);
             }

@@ -70,7 +70,7 @@ impl RootKeyPeers {
                 Ok(Some(root)) => {
                     return match keep.store_root_key(self.requests.keyring(), root) {
                         Ok(()) => info!("this node is unsealed; its root slot is written"),
-                        Err(error) => error!(%error, "the root key cannot be kept; use the paper passphrase"),
+                        Err(error) => error!(%error, "the root key cannot be stored; use the recovery key"),
                     };
                 }
                 Err(refusal) => {

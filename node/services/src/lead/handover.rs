@@ -94,6 +94,6 @@ pub async fn hand_over(
         Err(error) => return Err(error.into()),
     }
     let gap = begun.elapsed();
-    tracing::info!(from = status.node, to, cause = ?wanted.cause, "the lead was handed over");
+    tracing::info!(from = status.node, to, cause = ?wanted.cause, "leadership was transferred");
     Ok(HandoverOutcome { from: status.node, to, gap, term: consensus.status().term })
 }

@@ -46,7 +46,7 @@ impl BookFile {
         let found: Option<Book> = plain.and_then(|plain| minicbor::decode(&plain).ok());
         if found.is_none() && path.exists() {
             warn!(
-                "the secrets of locked units cannot be read; a unit that is closed now needs another keeper or its card"
+                "the secrets of locked units cannot be read; a locked server now needs another unlock server or its unlock code"
             );
         }
         let saved = found.unwrap_or_default();

@@ -41,7 +41,7 @@ impl Locks {
                 self.0.parts.tls.server().admissions().pin_locked(key);
             }
             if let Err(error) = self.pass_orders_on().await {
-                debug!(%error, "the orders about locked computers are logged later");
+                debug!(%error, "the orders about locked servers are logged later");
             }
             sleep(LOOK_EVERY).await;
         }
@@ -153,7 +153,7 @@ impl Locks {
         });
         let (answer, is_news) = deciding.await?;
         if is_news {
-            info!(unit = unit.0, refusal = answer.err().map(Closure::word), "a locked computer asked to be opened");
+            info!(unit = unit.0, refusal = answer.err().map(Closure::word), "a locked server asked to be unlocked");
             self.share(&[unit], keepers.into_iter().filter(|keeper| answers.contains_key(keeper)).collect()).await?;
         }
         Ok(answer)

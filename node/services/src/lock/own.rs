@@ -83,7 +83,7 @@ impl Locks {
         let mut memory = Memory::default();
         loop {
             if let Err(error) = self.look_at_own(&mut memory).await {
-                debug!(error = format!("{error:#}"), "the keepers of this computer are supplied later");
+                debug!(error = format!("{error:#}"), "this server's unlock servers get their secrets later");
             }
             sleep(LOOK_EVERY).await;
         }

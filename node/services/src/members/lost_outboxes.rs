@@ -78,7 +78,7 @@ impl LostOutboxes {
             let period = Interval { start: start.max(row.joined_at).max(since), end };
             if period.start < period.end && !requests.has_noted_lost_outbox(node)? {
                 requests.note_lost_outbox(&self.identity, node, unit, period).await?;
-                info!(node = node.0, "a silent node has left the network; its provisional work may be lost");
+                info!(node = node.0, "an unresponsive node has left the cluster; its provisional work may be lost");
             }
         }
         Ok(())

@@ -126,7 +126,7 @@ impl Levels {
         if level > identity.level() {
             let raised = Raised { level, program: PROGRAM.to_owned() };
             *identity = identity.begin_level(path, raised).map_err(LevelError::Note)?;
-            tracing::info!(level, "this directory is marked with the network's format level; older programs refuse it");
+            tracing::info!(level, "this directory is marked with the cluster's format level; older programs refuse it");
         }
         Ok(())
     }

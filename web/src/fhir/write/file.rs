@@ -178,7 +178,7 @@ fn describe(sent: &Members, attachment: &Value, data: String) -> Result<(v1::Ima
     let bytes =
         BASE64.decode(&data).map_err(|_| Issue::new(400, "attachment.data is not Base64", "encode it with padding"))?;
     if bytes.len() > FILE_BYTES_MAX {
-        return Err(Issue::new(413, "the file is larger than 16 MiB", "send it through the page or over gRPC"));
+        return Err(Issue::new(413, "the file is larger than 16 MiB", "send it through the web app or over gRPC"));
     }
     if attachment["size"].as_u64().is_some_and(|size| size != bytes.len() as u64) {
         return Err(Issue::new(422, "attachment.size is not the size of the data", "send the whole file"));

@@ -130,7 +130,7 @@ impl Requests {
         let (view, now) = (&**self.state(), self.consensus().time());
         let unit = self.outbox_state()?.1.or(rows::units(view, None, 1)?.first().map(|(id, _)| *id));
         if let (None, Some(unit)) = (rows::request_result(view, name.request())?, unit) {
-            error!(file = %name, "a request in the outbox is damaged, or of another network; it is set aside");
+            error!(file = %name, "a request in the outbox is damaged, or of another cluster; it is set aside");
             // An id of its own, so that a good copy of the request can still be imported.
             let id = derived_request("damaged", &[name.request().as_bytes()]);
             let written_at = self.outbox().on_disk(move |files| files.written_at(name)).await?.unwrap_or(now).min(now);

@@ -443,7 +443,7 @@ impl Recognition {
         // Only what is certain is written down.
         let noted = if is_certain { plantao_node_base::work::blocking(note).await.unwrap_or(Ok(())) } else { note() };
         if let Err(error) = noted {
-            tracing::error!(%error, "the data directory cannot be marked as an old copy; the others refuse it all the same");
+            tracing::error!(%error, "the data directory cannot be marked as rolled back; the other nodes still refuse it");
         }
     }
 

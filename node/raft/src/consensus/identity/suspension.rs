@@ -156,7 +156,7 @@ impl Suspensions {
                 code = if matches!(suspension, Suspension::Twice { .. }) { "PLT-2322" } else { "PLT-2321" },
                 by,
                 reason = ?suspension,
-                "another machine runs, or ran, under this node's number: this one takes no part until it is started again"
+                "another server runs, or ran, under this node's number: this one takes no part until it is started again"
             );
             state.lasting = Some(suspension.clone());
         }
@@ -200,7 +200,7 @@ impl State {
             code = "PLT-2321",
             by = old_copy.told_by,
             lacks = ?old_copy.lacks,
-            "this data directory is an old copy: this node takes no part, and can only return as a new member"
+            "this node was rolled back: it takes no part, and can only return as a new member"
         );
         self.lasting = Some(Suspension::OldCopy(old_copy));
         self.starts.as_mut().map_or(Ok(()), |starts| starts.mark(old_copy))

@@ -152,7 +152,7 @@ impl SteadyClock {
         let Some(explained) = deadline.explained_by(usual, [steady_ms, clock_ms]) else { return usual };
         tracing::warn!(
             by_ms = explained - usual,
-            "network time was behind: a program's clock and this network's agree"
+            "cluster time was behind: a program's clock and this cluster's agree"
         );
         self.set(now, explained);
         explained

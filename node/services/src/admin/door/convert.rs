@@ -14,7 +14,7 @@ pub(super) fn wish(request: v1::OpenDoorRequest) -> Result<Wish, Error> {
     if !is_dns_name(&name) {
         return Err(Error::Invalid {
             field: "name",
-            why: "needs a DNS name such as porta.clinica.example, without https:// or a port",
+            why: "needs a DNS name such as acesso.clinica.example, without https:// or a port",
         });
     }
     let is_kept = request.certificate_pem.is_empty() && request.acme_directory.is_empty();

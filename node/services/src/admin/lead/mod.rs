@@ -77,7 +77,7 @@ impl rpc::admin::LeadService for LeadServices {
         let request = request.into_inner();
         let change =
             convert::change_of(request.change, self.requests.clock().now()).map_err(|error| status_of(&error))?;
-        tracing::info!(?change, "an operator changes what is done about the lead");
+        tracing::info!(?change, "an operator changes the leadership policy");
         let changed = lead::change_policy(&self.requests, actor, change, request.reason).await;
         Ok(Response::new(v1::SetLeadPolicyResponse { changed: changed.map_err(|error| refused(&error))? }))
     }

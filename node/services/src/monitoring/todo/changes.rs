@@ -64,18 +64,22 @@ pub(crate) fn checksum(requests: &Requests) -> Result<String, Error> {
 /// Everything that has a holder, in Portuguese and without a secret.
 pub(crate) fn inventory(requests: &Requests) -> Result<Vec<String>, Error> {
     let (view, now, mut all) = (requests.view(), requests.consensus().time(), BTreeSet::new());
-    all.extend(rows::cluster(view)?.map(|row| format!("Objeto: senha de papel nº {}", row.epoch)));
+    all.extend(rows::cluster(view)?.map(|row| format!("Objeto: chave de recuperação nº {}", row.epoch)));
     all.extend(["Objeto: pendrive da autoridade certificadora", "Objeto: pendrive de reserva"].map(str::to_owned));
     for one in requests.consensus().status().members {
         let (node, name, address) = (NodeId(one.id), &one.member.name, &one.member.peer_address);
         let (page, _) = Fact::Page(node).read(view)?.unwrap_or_default();
-        let page = page.split_whitespace().next().map(|page| format!(", página https://{page}")).unwrap_or_default();
+        let page =
+            page.split_whitespace().next().map(|page| format!(", sistema web https://{page}")).unwrap_or_default();
         all.insert(format!("Senha de root: {name}, nó {node}, em {address}{page}"));
         all.insert(format!(
             "Provedor: {} {name}",
             if one.member.keyed { "internet e roteador de" } else { "servidor" }
         ));
-        all.extend(lock::rows::lock(view, node)?.map(|_| format!("Objeto: cartão de {name}, com todas as cópias")));
+        all.extend(
+            lock::rows::lock(view, node)?
+                .map(|_| format!("Objeto: código de desbloqueio de {name}, com todas as cópias")),
+        );
     }
     let copies = Backup::all(view, now)?;
     all.extend(copies.iter().map(|copy| format!("Objeto: backup {}", copy.called(&copies))));
