@@ -47,7 +47,7 @@ mod tests {
 
     #[test]
     fn an_operator_runs_what_a_node_prints_about_itself() {
-        let help = "it comes back as a new member: plantao member reinit n2 --reason \"old copy\" --confirm n2";
+        let help = "add it again as a new member: plantao member reinit n2 --reason \"old copy\" --confirm n2";
         let warning = Warning { code: 2321, help: help.to_owned(), ..Default::default() };
         let status = |name: &str| GetStatusResponse {
             node_name: name.to_owned(),

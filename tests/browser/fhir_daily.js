@@ -46,7 +46,7 @@ await finds(`Appointment?date=2040-01-02&location.organization=${units.jardins}`
 await finds("Appointment?date=2040-01-03", [], all);
 await finds("Appointment?date=2040-01-02", [night], desk);
 await desk.get(`Appointment?date=2040-01-02&location.organization=${units.centro}`, 403);
-const diagnosis = { reasonReference: [{ reference: "#c" }], contained: [{ resourceType: "Condition", id: "c", subject: to(ana), code: { text: "Sarcoma" } }] };
+const diagnosis = { reasonCode: [{ text: "Sarcoma" }], reasonReference: [{ reference: "#c" }], contained: [{ resourceType: "Condition", id: "c", subject: to(ana), code: { text: "Sarcoma" } }] };
 await all.put({ ...night, ...diagnosis });
 assert.doesNotMatch(JSON.stringify([await desk.put({ ...(await desk.get(path(night))), comment: "cedo" }), await desk.all("Appointment?date=2040-01-02")]), /Sarcoma/);
 assert.deepEqual((await all.get(path(night))).contained, diagnosis.contained);

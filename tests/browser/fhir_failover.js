@@ -8,7 +8,7 @@ import { drop, lead, mend, pullPlug } from "./computer.js";
 import { Program, renata, times, units } from "./fhir_program.js";
 import { allergy, note, path, patient, to } from "./fhir_tools.js";
 
-const cloud = await new Program("Nuvem", new Client("acme", "https://porta.clinica.example", "root.crt")).admit({ alcance: "rede" });
+const cloud = await new Program("Nuvem", new Client("acme", "https://acesso.clinica.example", "root.crt")).admit({ alcance: "rede" });
 const local = await new Program("Balcão").admit();
 await until(() => succeeds("grep -q 'programa foi confirmado' ../acme/mails"));
 const eduardo = await renata.invite("eduardo", "Eduardo Rocha", "clinician", "centro");

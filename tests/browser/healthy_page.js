@@ -149,7 +149,7 @@ await page.context().close();
 
 /** A browser whose worker of 0.3.0 takes its own error for silence. */
 async function stuck() {
-  const body = source("../released/fe19ac3a/door.js").replace('door: ""', 'door: "https://porta.clinica.example"');
+  const body = source("../released/fe19ac3a/door.js").replace('door: ""', 'door: "https://acesso.clinica.example"');
   const tab = await equipped((context) => context.route("**/door.js", (route) => route.fulfill({ contentType: "text/javascript", body })));
   await tab.goto("about:blank");
   await tab.context().serviceWorkers()[0].evaluate("delete AbortSignal.any");

@@ -50,7 +50,7 @@ await sees(desk, "Dados salvos.");
 await look(desk, "trancado-pela-porta");
 const secret = await desk.evaluate(async () => (await (await caches.match("/state")).json()).secret);
 const knock = `curl --silent --noproxy '*' --cacert ../acme/root.crt -H 'plantao-browser: ${secret}' -H 'plantao-request: POST /cartao'`;
-assert.match(run(`${knock} -d cartao=x https://porta.clinica.example`), /só vale no computador da própria unidade/);
+assert.match(run(`${knock} -d cartao=x https://acesso.clinica.example`), /só vale no computador da própria unidade/);
 const [form] = await Promise.all([desk.context().waitForEvent("page"), click(desk, "Desbloquear com o código")]);
 await submit(form, "Desbloquear o computador", { cartao: cardOf("centro") });
 await sees(form, "Posso atender?");
@@ -77,7 +77,7 @@ await until(() => julia.get("/").then(({ text }) => text.includes("suspendeu o d
 
 step("the incident says that it stayed closed, and who came with the ended browser");
 run("plantao pki issue --name encarregada --role dpo --out .");
-const incident = (line) => run(`plantao --cert encarregada.crt --key encarregada.key --endpoint porta.clinica.example:7404 privacy incident ${line}`);
+const incident = (line) => run(`plantao --cert encarregada.crt --key encarregada.key --endpoint acesso.clinica.example:7404 privacy incident ${line}`);
 incident("open Furto");
 incident("scope 1 --lost 'Computador do Centro' --keys-safe");
 await go(officer, "/privacidade/incidente?id=1");

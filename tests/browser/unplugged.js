@@ -10,7 +10,7 @@ import { Client, DAY, PASSWORD, managersLink, origin, run, seats, succeeds, unti
 import { AT_THE_DOOR, drop, lead, mend, on, powerOn, pullCable, pullPlug, ready, returned } from "./computer.js";
 import { quickVisit } from "./quick_visit.js";
 
-const [HOME, DOOR, NAME] = [origin("centro"), "porta.clinica.example", "Zuleica Brandão"];
+const [HOME, DOOR, NAME] = [origin("centro"), "acesso.clinica.example", "Zuleica Brandão"];
 const renata = await new Client("centro").accept(managersLink, "renata", true);
 await renata.invite("julia", "Júlia Prado", "reception", "centro");
 await renata.invite("eduardo", "Eduardo Rocha", "clinician", "centro");

@@ -31,7 +31,7 @@ fn kind_of(document: &Value) -> Option<&str> {
 }
 
 #[test]
-fn every_golden_document_is_as_the_page_says() {
+fn every_golden_document_is_as_the_schema_says() {
     let (tables, mut kinds, mut wrong) = (Tables::read(), BTreeSet::new(), Vec::new());
     for (path, text) in texts() {
         if !path.starts_with("cli/tests/golden/") || path.contains("/help.") {
@@ -69,7 +69,7 @@ fn words_of_sources() -> (String, BTreeSet<String>) {
 }
 
 #[test]
-fn every_kind_and_every_key_of_the_page_is_in_the_sources_and_every_kind_of_the_sources_on_the_page() {
+fn every_kind_and_every_key_of_the_schema_is_in_the_sources_and_every_kind_of_the_sources_in_the_schema() {
     let (tables, (sources, words)) = (Tables::read(), words_of_sources());
     let kinds: BTreeSet<&str> = tables.kinds().collect();
     let gone: Vec<&&str> = kinds.iter().filter(|kind| !words.contains(**kind)).collect();
@@ -82,7 +82,7 @@ fn every_kind_and_every_key_of_the_page_is_in_the_sources_and_every_kind_of_the_
     let made: Vec<&str> = made.collect();
     assert!(made.len() > 40, "{made:?}");
     let untold: Vec<&&str> = made.iter().filter(|kind| !kinds.contains(**kind)).collect();
-    assert!(untold.is_empty(), "these kinds are not on the page: {untold:?}");
+    assert!(untold.is_empty(), "these kinds are not in tests/json/schema.txt: {untold:?}");
     let names = tables.names();
     assert!(names.len() > 200, "{}", names.len());
     let gone: Vec<&&str> = names.iter().filter(|name| !words.contains(**name)).collect();
@@ -90,7 +90,7 @@ fn every_kind_and_every_key_of_the_page_is_in_the_sources_and_every_kind_of_the_
 }
 
 #[test]
-fn every_command_with_a_document_is_on_the_page() {
+fn every_command_with_a_document_is_in_the_schema() {
     let tables = Tables::read();
     let told: BTreeSet<&str> = tables.commands().collect();
     let all = texts();
@@ -114,7 +114,7 @@ fn every_command_with_a_document_is_on_the_page() {
 
 /// Those that need no network.
 #[test]
-fn what_commands_without_a_network_print_is_as_the_page_says() {
+fn what_commands_without_a_network_print_is_as_the_schema_says() {
     let place = tempfile::tempdir().unwrap();
     let mut seen = BTreeSet::new();
     for line in [

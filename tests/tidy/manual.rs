@@ -136,6 +136,20 @@ fn every_promise_names_a_test_that_exists() {
     }
 }
 
+#[test]
+fn every_test_that_a_clinical_hazard_names_exists() {
+    let (pages, sources) = (pages("docs/"), texts());
+    for page in ["operations/hazards.md", "operacao/riscos-clinicos.md"] {
+        let lines = pages[page].lines().filter(|line| line.starts_with("- **Test"));
+        let tests = Vec::from_iter(lines.flat_map(|line| line.split('`').skip(1).step_by(2)));
+        assert!(!tests.is_empty(), "{page}");
+        for test in tests {
+            let function = format!("fn {test}(");
+            assert!(sources.values().any(|text| text.contains(&function)), "{page}: no test is named {test}");
+        }
+    }
+}
+
 /// The content security policy of `/ajuda` forbids scripts and style elements, and a printable file can load no other file.
 #[test]
 fn every_diagram_stands_alone_and_is_shown() {

@@ -17,7 +17,9 @@ use std::time::{Duration, Instant};
 pub(crate) fn the_page_works_as_printed(clinic: &Clinic) {
     let has_openssl = clinic.desk.run(&clinic.world, "openssl version").status.success();
     let page = include_str!("../../../docs/operations/backups.md");
-    for command in commands(&sections(page, &["The first copy on a disk", "Drills", "Check a copy"])) {
+    let drills = include_str!("../../../docs/operations/drills.md");
+    let [first, check] = ["The first copy on a disk", "Check a copy"].map(|heading| sections(page, &[heading]));
+    for command in commands(&format!("{first}\n{drills}\n{check}")) {
         if command.contains("openssl") && !has_openssl {
             skip("openssl is not on this machine");
         } else {
@@ -53,7 +55,7 @@ pub(crate) fn an_unchanged_run_writes_almost_nothing_and_nothing_in_clear(clinic
     assert!(pruned["used_chunks"] != 0 && pruned["waiting_chunks"] == 1 && pruned["removed"] == false, "{pruned}");
     clinic.output(0, &format!("rm {stray} disco/chunks/unnamed.json"));
     clinic.output(0, &format!("plantao backup forget {}", &second["copy"]["id"].as_str().unwrap()[..8]));
-    clinic.says(0, "plantao backup status", "Nenhuma cópia fora da rede");
+    clinic.says(0, "plantao backup status", "Nenhuma cópia fora do cluster");
 }
 
 pub(crate) async fn only_operators_get_files_and_only_those_of_the_archive(clinic: &Clinic) {
@@ -107,7 +109,7 @@ pub(crate) fn a_fat32_disk_is_refused_on_the_first_day(clinic: &Clinic) {
 pub(crate) fn verify_says_what_a_restore_would_give(clinic: &Clinic) {
     clinic.output(0, "plantao backup attach conferido");
     let verify = "plantao backup verify conferido --lang en";
-    for words in ["The history is continuous", "gives the data of", "Without the paper passphrase"] {
+    for words in ["The timeline is continuous", "gives the data of", "Without the recovery key"] {
         clinic.says(0, verify, words);
     }
     let replayed = clinic.json(0, "plantao backup verify conferido --recovery-file papel.txt");

@@ -127,7 +127,7 @@ fn a_folder_is_named_and_a_missing_disk_is_refused(site: &Site) {
     let said =
         site.run("centro", "plantao backup attach pasta && plantao backup detach pasta && plantao backup status");
     assert_eq!(said.matches("é uma pasta comum").count(), 2, "{said}");
-    assert!(said.contains("Nenhuma cópia fora da rede") && !said.contains("ejetar"), "{said}");
+    assert!(said.contains("Nenhuma cópia fora do cluster") && !said.contains("ejetar"), "{said}");
     assert_eq!(copies(site, "folder")[0]["offline"], false);
 
     let said = port(site).by_hand("a", &format!("{ATTACH} && plantao backup detach /media/cofre/plantao"));

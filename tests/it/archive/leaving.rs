@@ -264,7 +264,7 @@ async fn a_copy_has_a_name_an_outbox_is_named_and_an_accepted_loss_fails_no_late
     let mut clinic = Clinic::start(&[]).await;
     clinic.says(0, "plantao backup attach disco --folder --name 'Disco azul'", "Disco azul (");
     clinic.says(2, "plantao backup attach outro --folder --name 'disco AZUL'", "outra cópia tem este nome");
-    clinic.says(0, "plantao backup verify disco --lang en", "paper 1, of");
+    clinic.says(0, "plantao backup verify disco --lang en", "recovery key 1, of");
     clinic.world.network.kill_all().await;
     clinic.output(0, "mv centro/data velho && rm -r velho/chunks jardins/data cofre/data && find disco/chunks -type f -size +1000k -delete");
     clinic.output(0, "mkdir -p velho/outbox && touch velho/outbox/0000000001-x.request");

@@ -156,7 +156,7 @@ pub(crate) async fn what_a_node_does_not_know_is_refused(world: &World) {
         unspecified.encode_to_vec().into(),
     )
     .await;
-    assert_refused("no state", "1401", "state: is no state", &answer.unwrap_err());
+    assert_refused("no state", "1401", "state: is not a state", &answer.unwrap_err());
 
     // The operator's port.
     let (certificate, key) = network.credentials("rede/operator/plantonista");

@@ -113,7 +113,7 @@ pub(crate) async fn a_new_node_is_refused_with_its_token_unspent(world: &mut Wor
     for (wrong, words) in [
         ("0.0.0.0:7402", ["node.peer_address", "every interface"]),
         ("::1:7402", ["\"::1:7402\"", "\"[::1]:7402\""]),
-        (&address(FREE + 1, 7402).to_string(), ["does not reach this node", "The token is not spent"]),
+        (&address(FREE + 1, 7402).to_string(), ["does not reach this node", "The token is still valid"]),
     ] {
         set(network, "moema", "peer_address", wrong);
         let refused = format!("{:?}", network.join(at, &token).await.unwrap_err());

@@ -57,7 +57,7 @@ pub(crate) async fn clocks_that_were_hours_ahead_stop_no_write(world: &mut World
         until("an operator to see it", || async {
             let (code, said) = tool(&world.network, &[command]).await;
             let is_told =
-                said.contains("the network's time is 7 h 5") && said.contains(" ahead of the clocks, until 20");
+                said.contains("the cluster's time is 7 h 5") && said.contains(" ahead of the clocks, until 20");
             if is_told { Ok(()) } else { Err(format!("{command}: {code} {said}")) }
         })
         .await;

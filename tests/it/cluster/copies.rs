@@ -120,7 +120,7 @@ pub(crate) async fn an_old_copy_beside_a_healthy_network_is_refused_and_returns(
     put_back(world, "jardins", &old);
     world.network.run_node("jardins").await;
     let (what, help) = warning(world, "jardins", OLD_COPY).await;
-    assert!(what.contains("old copy"), "{what}");
+    assert!(what.contains("rolled back"), "{what}");
     assert!(help.contains("plantao member reinit jardins") && help.contains("--confirm jardins"), "{help}");
     let more = records(world, "centro", 5).await;
     // It knows it without being told again.
@@ -252,7 +252,7 @@ pub(crate) async fn of_two_machines_with_one_identity_the_connected_one_stays(wo
     voters(&world.network, &THREE, &THREE).await;
     let mut clone = Machine::start(world, &copy);
     let (what, _) = warning(world, "centro", TWICE).await;
-    assert!(what.contains("two machines run as jardins") && what.contains(":7502"), "{what}");
+    assert!(what.contains("two servers run as jardins") && what.contains(":7502"), "{what}");
     tool(&world.network, &THREE, 4, "", &["status", "--check"]).await;
     let written = records(world, "jardins", 10).await;
     world.network.kill("centro").await;

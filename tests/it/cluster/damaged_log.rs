@@ -56,7 +56,7 @@ fn refuses(network: &Network, name: &str, rot: &Rot) {
     let output = network.run("run", network.node(name), &[]);
     let said = text(&output);
     assert!(!output.status.success(), "{name} runs: {said}");
-    assert!(said.contains("do not read back") && said.contains("must not vote"), "{said}");
+    assert!(said.contains("are unreadable") && said.contains("must not vote"), "{said}");
     assert!(!said.contains("panicked"), "{said}");
     assert!(rot.is_as_left(), "the log of {name} was changed");
 }

@@ -20,7 +20,7 @@ use std::time::{Duration, Instant, SystemTime};
 
 /// What a node that stops logs about its lead.
 const LEADS_NO_MORE: &str = "this node does not lead";
-const NO_SUCCESSOR: &str = "nobody is there to take the lead";
+const NO_SUCCESSOR: &str = "no other node can become leader";
 
 /// Books in a day of its own and looks whether the leader's side has it.
 async fn a_booking_goes_through(world: &World, node: &str, seen_by: &str, start: i64) {
@@ -358,7 +358,7 @@ pub(crate) async fn a_read_is_answered_only_when_it_is_written_down(world: &mut 
     drop(pipe);
     asking.abort();
     assert!(asking.await.is_err(), "shown before it is written down");
-    assert!(world.network.log("jardins").contains("the journal of reads cannot be written"));
+    assert!(world.network.log("jardins").contains("the read audit journal cannot be written"));
     fs::remove_file(segment).unwrap();
     world.network.run_node("jardins").await;
     world.network.digests_agree().await;

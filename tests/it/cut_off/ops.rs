@@ -51,7 +51,7 @@ async fn a_connected_unit_is_ready_and_its_writes_are_confirmed(world: &World) {
     let outbox = operator(world).json(0, "outbox").await;
     assert_eq!(column(&outbox["nodes"], "state"), ["ready", "ready", "sealed"]);
     operator(world).until(0, "status --check", "").await;
-    operator(world).until(4, "doctor --all", "this node takes the work of jardins").await;
+    operator(world).until(4, "doctor --all", "this node accepts provisional work for jardins").await;
     let written = script(world).json(0, "patient register --unit jardins --name Conectada").await;
     assert_eq!(written["write"]["outcome"], "confirmed");
 }
@@ -72,7 +72,7 @@ async fn a_script_works_while_its_unit_is_cut_off(world: &World) -> [String; 3] 
     let booked = script.json(13, &format!("agenda book --patient p-1 --id c-1 {SLOT}")).await;
     script.json(13, &format!("agenda arrive c-1 --seen-version {}", booked["write"]["version"])).await;
     let said = script.says(0, "agenda list --unit jardins --day 2027-03-08").await;
-    assert!(["arrived", "(provisional)", "forecast of one node"].iter().all(|word| said.contains(word)), "{said}");
+    assert!(["arrived", "(provisional)", "view of one node"].iter().all(|word| said.contains(word)), "{said}");
     let consent = "--patient p-1 --unit jardins --id t-1 --purpose clinical-images --from 2020-01-01T00:00Z";
     script.json(13, &format!("consent grant {consent} --term termo.pdf")).await;
     let photograph = script.json(13, "image put foto.dcm --patient p-1 --consent t-1").await;

@@ -54,11 +54,11 @@ fn setup_is_finished_by_repeating_it(site: &mut Site) {
     site.nodes.insert("centro".to_owned(), first.word_after("processo").parse().unwrap());
     let (code, text) = first.end();
     assert!(code == 1 && text.contains("repita este comando") && text.contains(":7443"), "{text}");
-    assert!(text.contains("no mesmo disco dos dados") && !text.contains("pronta"), "{text}");
+    assert!(text.contains("no mesmo disco dos dados") && !text.contains("pronto"), "{text}");
     drop(taken);
     let mut second = site.spawn("centro", &setup);
     site.pages.push(second.word_after("PID").parse().unwrap());
-    assert!(second.succeed().contains("Rede clinica pronta"));
+    assert!(second.succeed().contains("Cluster clinica pronto"));
     page_works(site, "centro");
     assert!(!site.path("centro/tls/revoked.pem").exists());
     site.until("centro", &setup, 1, "já tem um nó");
@@ -70,7 +70,7 @@ fn join_is_finished_by_repeating_it(site: &mut Site) {
     let join = format!("plantaod join {} --host {address}", inviting.word_after("plantaod join"));
     if fs::exists(FAKETIME).unwrap() {
         let slow = format!("LD_PRELOAD={FAKETIME} FAKETIME=-1d DONT_FAKE_MONOTONIC=1 {join}");
-        site.until("jardins", &slow, 1, "o relógio deste computador");
+        site.until("jardins", &slow, 1, "o relógio deste servidor");
         assert_eq!(site.run("jardins", "find . -type f"), "");
     }
     let mut first = site.spawn("jardins", &join);

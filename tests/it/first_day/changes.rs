@@ -30,7 +30,10 @@ fn a_unit_moves_is_sold_and_closes_and_the_list_knows_what_remains() {
     );
     site.run(OFFICE, "plantao person invite renata --name 'Renata Lima' --role manager --unit jardins");
     site.until(OFFICE, "plantao lock status | grep jardins", 0, "cofre");
-    site.run(OFFICE, "plantao runbook --out . && grep noturna sucessor.md && grep 'cartão de jardins' sucessor.md");
+    site.run(
+        OFFICE,
+        "plantao runbook --out . && grep noturna sucessor.md && grep 'código de desbloqueio de jardins' sucessor.md",
+    );
     let lists = |site: &Site, text| site.until(OFFICE, "plantao todo --lang en -o json; true", 0, text);
     assert!(!lists(&site, "").contains("runbooks"));
 
@@ -60,7 +63,7 @@ fn a_unit_moves_is_sold_and_closes_and_the_list_knows_what_remains() {
     site.stop("moema", Signal::KILL);
     let remove =
         |name| format!("plantao member remove {name} --reason venda --confirm {name} --allow-fewer-voters --lang en");
-    assert!(site.run(OFFICE, &remove("moema")).contains("may still be open"));
+    assert!(site.run(OFFICE, &remove("moema")).contains("may still be unlocked"));
     site.start("moema");
     site.until(OFFICE, "plantao lock status --lang en | grep moema", 0, "has confirmed");
     site.until("moema", "plantaod run", 1, "removed");

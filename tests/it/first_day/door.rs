@@ -1,7 +1,7 @@
 //! The door, with both units behind NAT, a name server and an ACME authority. The office is a desk inside Centro.
 //!
 //! ```text
-//! escritorio, centro ── router ──┐            ┌── cofre 203.0.113.3 = porta.clinica.example
+//! escritorio, centro ── router ──┐            ┌── cofre 203.0.113.3 = acesso.clinica.example
 //!            jardins ── router ──┴── internet ┴── acme 203.0.113.5: dnsmasq and Pebble
 //! ```
 
@@ -17,8 +17,8 @@ use std::fs;
 use std::time::{Duration, Instant};
 
 const MANUAL: &str = include_str!("../../../docs/operacao/instalar.md");
-const NAME: &str = "porta.clinica.example";
-const OPEN: &str = "plantao gateway open porta.clinica.example --programs";
+const NAME: &str = "acesso.clinica.example";
+const OPEN: &str = "plantao gateway open acesso.clinica.example --programs";
 const PEBBLE: &str = "--acme https://203.0.113.5:14000/dir --acme-ca ../acme/server-root.crt";
 
 pub(super) struct Clinic {
@@ -217,15 +217,16 @@ fn the_door_opens_only_when_all_is_in_place_and_renews_its_certificate_with_eith
     clinic.run_long(&format!("! {OPEN} {PEBBLE} --without-caa >said 2>&1 && grep PLT-2685 said"));
     clinic.site.until(OFFICE, &format!("! {listens}"), 0, "");
     let record = clinic.open();
+    // Released versions call the command `door`.
     assert!(clinic.site.run(OFFICE, "plantao door show").contains(&record));
     clinic.site.until(OFFICE, "plantao doctor", 4, "nenhum navegador");
     let stranger = format!("curl --silent --noproxy '*' --cacert ../acme/root.crt https://{NAME}/entrar");
-    assert!(!clinic.site.until(OFFICE, &stranger, 0, "porta do Plantão").contains("<form"));
+    assert!(!clinic.site.until(OFFICE, &stranger, 0, "acesso de contingência do Plantão").contains("<form"));
 
     // A mistyped authority and a mistyped name change nothing, and a bare command keeps every setting.
     clinic.site.until(OFFICE, &format!("{OPEN} {}", PEBBLE.replace("/dir", "/dir?x")), 6, "PLT-2684");
-    clinic.run_long("! plantao door open ok.example --without-caa && plantao door open");
-    let shown = clinic.site.run(OFFICE, "plantao door show");
+    clinic.run_long("! plantao gateway open ok.example --without-caa && plantao gateway open");
+    let shown = clinic.site.run(OFFICE, "plantao gateway show");
     assert!(shown.contains(&record) && shown.contains(&format!("{NAME}:7404")), "{shown}");
 
     clinic.site.run("centro", "ip route add prohibit 203.0.113.5");
@@ -248,7 +249,7 @@ fn the_door_opens_only_when_all_is_in_place_and_renews_its_certificate_with_eith
         clinic.site.spawn("acme", "exec openssl s_server -quiet -www -accept 443 -cert server.crt -key server.key");
     clinic.publish(&format!("--host-record={NAME},203.0.113.5"));
     warns(&clinic, "PLT-2372");
-    clinic.site.run(OFFICE, "plantao door close");
+    clinic.site.run(OFFICE, "plantao gateway close");
     clinic.site.until(OFFICE, &format!("! {listens}"), 0, "");
     clinic.site.until(OFFICE, "plantao status --check", 0, "");
 }
@@ -282,7 +283,7 @@ fn a_stock_client_that_knows_only_the_door_loses_and_doubles_no_write_and_a_new_
     site.run(OFFICE, "plantao pki issue --node 2 --days 3 --out ponte && mkdir -p ../cofre2 && mv ponte ../cofre2");
     let mut relaying = site.spawn("cofre2", "exec plantaod relay ponte/node-2.crt --host 203.0.113.3");
     site.until(OFFICE, "plantao status --check", 4, "PLT-2314");
-    site.until(OFFICE, "plantao door show", 0, "falta contato com o nó externo");
+    site.until(OFFICE, "plantao gateway show", 0, "falta contato com o nó externo");
     let mut inviting = site.spawn(OFFICE, "plantao member replace cofre --invite --reason perdido --confirm cofre");
     relaying.answer(&format!("plantaod join {}", inviting.word_after("plantaod join")));
     inviting.answer(&relaying.word_after("Código"));

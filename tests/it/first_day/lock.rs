@@ -36,7 +36,7 @@ pub(super) fn wait_for_box(site: &Site, unit: &str, closure: Option<&str>) {
 }
 
 fn wait_for_keeper(site: &Site, unit: &str, keeper: &str) {
-    site.until(unit, &format!("plantaod lock | grep 'quem o abre.*{keeper}'"), 0, "");
+    site.until(unit, &format!("plantaod lock | grep 'quem o desbloqueia.*{keeper}'"), 0, "");
 }
 
 pub(super) fn type_card(site: &Site, unit: &str) -> String {
@@ -91,7 +91,7 @@ fn a_locked_unit_returns_after_a_power_cut_and_opens_for_no_thief() {
     site.run(OFFICE, "! plantao todo | grep -e PLT-2353 -e other-secrets");
     restart(&mut site, &["centro", "cofre"]);
     wait_for_box(&site, "centro", None);
-    assert!(type_card(&site, "centro").contains("Este é o cartão"));
+    assert!(type_card(&site, "centro").contains("Este é o código de desbloqueio"));
     site.until(OFFICE, &format!("{software} --endpoint 10.0.0.1:7400 patient get ana"), 0, "Ana Prado");
     site.until("centro", "plantao digest", 0, "");
 
@@ -103,14 +103,17 @@ fn a_locked_unit_returns_after_a_power_cut_and_opens_for_no_thief() {
         wait_for_box(&site, "jardins", Some("other-router"));
     }
     site.run("jardins", "! cat keys/root.key && ! plantaod verify");
-    site.until(OFFICE, REMOVE, 0, "não foi aberto");
+    site.until(OFFICE, REMOVE, 0, "não foi desbloqueado");
     restart(&mut site, &["jardins"]);
     wait_for_box(&site, "jardins", Some("removed"));
 
-    site.until(OFFICE, "plantao lock status", 0, "não foi aberto");
+    site.until(OFFICE, "plantao lock status", 0, "não foi desbloqueado");
     runtime.block_on(rotate_keys(&site, &people, ""));
     site.until(OFFICE, "plantao todo", 0, "PLT-2353");
-    site.run(OFFICE, "! plantao lock status | grep 'foi aberto' && plantao lock status --since 1s | grep 'foi aberto'");
+    site.run(
+        OFFICE,
+        "! plantao lock status | grep 'foi desbloqueado' && plantao lock status --since 1s | grep 'foi desbloqueado'",
+    );
     site.run(OFFICE, "plantao todo done other-secrets && ! plantao todo | grep other-secrets");
     site.run(OFFICE, "plantao todo reopen other-secrets | grep 'todo done other-secrets'");
     site.until(OFFICE, "plantao todo reopen other-secrets", 7, "nem um passo");
@@ -179,7 +182,7 @@ fn keepers_count_the_silence_and_the_cards_need_neither_hub_nor_clock() {
     site.internet().renumber("jardins", 22);
     restart(&mut site, &ALL);
     both_work(&site, &software, UNITS, 8);
-    site.until("cofre", "cat mails", 0, "O computador de jardins foi aberto");
+    site.until("cofre", "cat mails", 0, "O computador de jardins foi desbloqueado");
 
     // No majority exists while both units wait.
     for offset in ["+10d", "+9h"] {
@@ -194,7 +197,7 @@ fn keepers_count_the_silence_and_the_cards_need_neither_hub_nor_clock() {
     restart(&mut site, &UNITS);
     for unit in UNITS {
         wait_for_box(&site, unit, Some("no-answer"));
-        assert!(type_card(&site, unit).contains("está aberto"));
+        assert!(type_card(&site, unit).contains("está desbloqueado"));
     }
     set_clocks(&mut site, "+10d");
     for unit in UNITS {
@@ -207,7 +210,7 @@ fn keepers_count_the_silence_and_the_cards_need_neither_hub_nor_clock() {
     }
     set_clocks(&mut site, "+9h");
     site.boot("cofre");
-    site.until("cofre", "cat mails", 0, "O computador de jardins foi aberto com o cartão");
+    site.until("cofre", "cat mails", 0, "O computador de jardins foi desbloqueado com o código");
 
     // A thief with the router and an empty clock battery. The keeper dies right after its answer.
     set_clocks(&mut site, "-400d");
@@ -216,7 +219,7 @@ fn keepers_count_the_silence_and_the_cards_need_neither_hub_nor_clock() {
     wait_for_box(&site, "jardins", None);
     set_clocks(&mut site, "+9h");
     restart(&mut site, &["cofre", "centro"]);
-    site.until(OFFICE, REMOVE, 0, "jardins: aberto em");
+    site.until(OFFICE, REMOVE, 0, "jardins: desbloqueado em");
 }
 
 #[test]
@@ -228,7 +231,7 @@ fn keeper_and_card_open_in_any_order_and_after_a_new_root_and_a_new_keeper() {
     let mut lose_power = |site: &mut Site, order: [&str; 3]| {
         restart(site, &order);
         both_work(site, &software, UNITS, hours.next().unwrap());
-        UNITS.iter().for_each(|unit| assert!(type_card(site, unit).contains("Este é o cartão")));
+        UNITS.iter().for_each(|unit| assert!(type_card(site, unit).contains("Este é o código de desbloqueio")));
     };
     for order in [[0, 2, 1], [1, 0, 2], [1, 2, 0], [2, 0, 1], [2, 1, 0]] {
         lose_power(&mut site, order.map(|nth| ALL[nth]));

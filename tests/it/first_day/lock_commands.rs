@@ -89,5 +89,5 @@ fn an_operator_locks_a_unit_blocks_it_without_a_majority_and_gets_a_verdict() {
     assert_eq!(document(&site, "plantao lock status", 0)["locks"][1]["blocked"], false);
     let removed = &document(&site, &format!("{remove} --allow-fewer-voters"), 0)["locks"][0];
     assert_eq!(json!([removed["blocked"], removed["verdict"]]), json!([true, "not_opened"]));
-    site.until(OFFICE, "plantao lock status --since 1h --lang en", 0, "jardins (2): not opened");
+    site.until(OFFICE, "plantao lock status --since 1h --lang en", 0, "jardins (2): not unlocked");
 }

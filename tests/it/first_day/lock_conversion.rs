@@ -71,10 +71,10 @@ fn is_cut_after(site: &mut Site, mut writes: u32) -> bool {
     site.note_processes("manaus", &said);
     if writes == 0 {
         site.cut_power("manaus");
-    } else if said.contains("só o cartão o abre") {
+    } else if said.contains("só o código de desbloqueio o destranca") {
         // The last cut came before a keeper had its secret. systemd would have started the node, which sends it.
         site.start("manaus");
-        site.until("manaus", LOCK, 0, "quem o abre");
+        site.until("manaus", LOCK, 0, "quem o desbloqueia");
     }
     writes == 0
 }

@@ -23,7 +23,7 @@ use plantao_client::pki::{Authority, Error, Passphrase, Request, Terms};
 use plantao_test_needs::has_tools;
 use plantao_tests::benchmark::within;
 use rustix::process::Signal;
-use site::{Site, transcript};
+use site::{Site, transcript, with_direct_numbers};
 use std::fs;
 use std::time::{Duration, Instant, SystemTime};
 
@@ -68,7 +68,7 @@ fn the_manual_leads_from_empty_machines_through_every_disaster() {
     let access =
         site.run("notebook", "plantao context setup 10.0.0.3 --dir /media/autoridade --timeout 2 --name notebook");
     assert!(access.contains("vale 30 dias"), "{access}");
-    site.follow(include_str!("../../../docs/operacao/maioria-perdida.md"));
+    site.follow(&with_direct_numbers(include_str!("../../../docs/operacao/maioria-perdida.md")));
     site.until(OFFICE, "plantao pending --unit centro", 0, "possível perda");
     site.until(OFFICE, &format!("{software} patient find --name prado"), 0, "Ana Prado");
 
@@ -76,8 +76,9 @@ fn the_manual_leads_from_empty_machines_through_every_disaster() {
     ["cofre", "centro2", "jardins2"].into_iter().for_each(|machine| site.stop(machine, Signal::KILL));
     let mistyped = "plantaod setup --network estetica-sol --name centro --host 10.0.0.9 --authority /media/outra \
                     --restore /media/backup --recovery-file papel.txt";
-    site.until("engano", mistyped, 1, "este backup é da rede estetica-sul, e não de estetica-sol");
+    site.until("engano", mistyped, 1, "este backup é do cluster estetica-sul, e não de estetica-sol");
     let said = site.follow(include_str!("../../../docs/operacao/tudo-perdido.md"));
+    assert!(said.contains("Cluster estetica-sul pronto"), "{said}");
     assert!(said.contains("(America/Sao_Paulo): quem saiu") && said.contains("  julia  Júlia Reis ("), "{said}");
     assert!(site.run("reserva", "plantao person list --due").contains("julia"));
     assert!(site.run("reserva", "plantao unit list").contains("Unidade Centro"));

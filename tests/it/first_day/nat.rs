@@ -216,9 +216,9 @@ fn the_hub_is_named(site: &Site) {
     assert_eq!((&status["may_lose"], &status["hubs"]), (&json!(0), &json!(["cofre"])), "{status}");
     assert_eq!(site.json(OFFICE, "plantao member list")["may_lose"], 0);
     let remove = "plantao member remove cofre --reason teste --confirm cofre --allow-fewer-voters";
-    site.until(OFFICE, remove, 2, "antes, adicione outro computador com endereço público");
+    site.until(OFFICE, remove, 2, "antes, adicione outro servidor com endereço público");
     let (_, doctor) = site.spawn(OFFICE, "plantao doctor").end();
-    let pairs = ["centro ⇄ cofre direta; só centro consegue chamar", "centro ⇄ jardins por meio de cofre"];
+    let pairs = ["centro ⇄ cofre direta; só centro consegue conectar", "centro ⇄ jardins por meio de cofre"];
     let doctor = doctor.split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(
         pairs.iter().all(|pair| doctor.contains(pair)) && !doctor.contains("D33") && !doctor.contains("D36"),

@@ -403,6 +403,12 @@ fn forget_keys(home: &Path) {
     }
 }
 
+/// Adapts a page to [`Site::installed`], where `jardins` is node 2 and `cofre` is at 10.0.0.3. The manual installs
+/// `cofre` before `jardins`, and at a public address.
+pub(crate) fn with_direct_numbers(page: &str) -> String {
+    page.replace(" 203.0.113.3", " 10.0.0.3").replace("revoke 3 ", "revoke 2 ").replace("--node 3 ", "--node 2 ")
+}
+
 /// Machine, command, and the lines below it.
 pub(crate) fn transcript(page: &str) -> Vec<(&str, &str, Vec<&str>)> {
     let mut steps: Vec<(&str, &str, Vec<&str>)> = Vec::new();

@@ -68,8 +68,11 @@ pub(super) fn the_office_reads_the_list_and_the_logs(site: &Site) {
     assert_eq!(urgency("d12-hub"), "accepted");
     site.run(OFFICE, "! (plantao status; plantao doctor) | grep 'só se alcançam'");
     assert_eq!([urgency("door-closed"), urgency("units")], ["risk", ""]);
-    site.run(OFFICE, "plantao status | grep 'door open' && plantao todo accept door-closed --reason 'sem nome de DNS'");
-    site.run(OFFICE, "! plantao status | grep 'door open' && plantao todo reopen door-closed");
+    site.run(
+        OFFICE,
+        "plantao status | grep 'gateway open' && plantao todo accept door-closed --reason 'sem nome de DNS'",
+    );
+    site.run(OFFICE, "! plantao status | grep 'gateway open' && plantao todo reopen door-closed");
 
     assert!(site.run(OFFICE, "plantao logs jardins -n 1000").contains("node started"));
     assert!(document(site, "plantao logs jardins --page", 0).to_string().contains("ready http="));

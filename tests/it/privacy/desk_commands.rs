@@ -39,7 +39,7 @@ impl Desk {
         let mut asked = desk.on_terminal(&format!("{setup} --no-lock"), "Brasil\n");
         desk.0.adopt(FIRST, &mut asked);
         let said = asked.succeed();
-        assert!(said.contains("País onde fica este computador") && said.contains("duas letras, como BR"), "{said}");
+        assert!(said.contains("País onde fica este servidor") && said.contains("duas letras, como BR"), "{said}");
 
         desk.0.run(FIRST, "plantao unit add centro --name Centro");
         for (name, role) in [("lgpd", "dpo"), ("sala", "clinician"), ("software", "integration")] {

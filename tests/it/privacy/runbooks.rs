@@ -3,7 +3,7 @@
 //! `.ci/run privacy` sets `PLANTAO_FULL_SIZE`, which adds the loss of the stick alone.
 
 use super::{People, wait_for_erasure};
-use crate::first_day::site::{Site, eventually, transcript};
+use crate::first_day::site::{Site, eventually, transcript, with_direct_numbers};
 use crate::first_day::{OFFICE, program};
 use crate::support::manual::sections;
 use plantao_client::config::Context;
@@ -57,7 +57,7 @@ fn the_runbooks_about_keys_and_old_disks_work_as_written() {
     a_computer_is_stolen(&mut clinic);
     an_operator_is_dismissed(&mut clinic);
     let lost = page!("lost-recovery-key", "chave-perdida");
-    let (own_computer, paper_or_stick) = lost.split_once("## The paper or every stick is lost").unwrap();
+    let (own_computer, paper_or_stick) = lost.split_once("## The recovery key or every CA drive is lost").unwrap();
     the_paper_and_the_stick_are_lost(&mut clinic, paper_or_stick);
 
     clinic.reach_page();
@@ -66,7 +66,7 @@ fn the_runbooks_about_keys_and_old_disks_work_as_written() {
     });
     old_disks_are_disposed_of(&mut clinic);
 
-    clinic.site.follow(own_computer);
+    clinic.site.follow(&with_direct_numbers(own_computer));
     clinic.site.until(OFFICE, "plantao unit list", 12, "PLT-9042");
     clinic.site.run("reserva", "plantao unit list");
 }
@@ -84,8 +84,7 @@ fn a_computer_is_stolen(clinic: &mut Clinic) {
 
     // The general page has the same commands, and then the yearly check.
     let general = page!("certificates": ["Change the keys"], "certificados": ["Trocar as chaves"]);
-    let yearly =
-        page!("certificates": ["Check the paper once a year"], "certificados": ["Confira o papel uma vez por ano"]);
+    let yearly = page!("certificates": ["Check the recovery key once a year"], "certificados": ["Confira a chave de recuperação uma vez por ano"]);
     let executed = transcript(page!("stolen-server", "servidor-furtado"));
     assert!(transcript(&general).iter().all(|step| executed.contains(step)));
     clinic.site.follow(&yearly);
@@ -127,10 +126,10 @@ fn old_disks_are_disposed_of(clinic: &mut Clinic) {
     let copies = site.json(OFFICE, "plantao backup status");
     let old = copies["copies"].as_array().unwrap().iter().find(|copy| copy["medium"] != "node").unwrap();
     let page = page!(
-        "archive": ["Dispose of old disks", "Free space on a disk or in a bucket"],
+        "backups": ["Dispose of old disks", "Free space on a disk or in a bucket"],
         "backup": ["Descartar discos antigos", "Liberar espaço em um disco ou bucket"]
     );
-    let page = page.replace("3f9a01c2", &old["id"].as_str().unwrap()[..8]);
+    let page = with_direct_numbers(&page).replace("3f9a01c2", &old["id"].as_str().unwrap()[..8]);
     let (disposal, check) = page.split_once("Then check the report").unwrap();
     // Only the stolen node and the old disk may be left waiting.
     eventually(|| {

@@ -19,7 +19,7 @@ async fn passwords_come_only_with_a_manager_and_no_command_reports_what_it_did_n
     let people = People::of(&office.clinic.world).await;
     assert!(office.json("status").get("computers").is_none());
     office.refuses(2, &format!("{ADD} --folder exames"), "PLT-9012");
-    office.refuses(7, &format!("{ADD} --via cofre --timeout 2"), "estes nós têm página: centro, jardins");
+    office.refuses(7, &format!("{ADD} --via cofre --timeout 2"), "estes nós têm sistema web: centro, jardins");
     office.refuses(7, "set caixa --quota 1GiB", "PLT-9009");
     office.refuses(2, "set caixa", "--quota");
 

@@ -111,14 +111,14 @@ fn every_recipient_hears_once_of_a_dead_page_a_reset_manager_and_the_end_of_mail
     site.until(OFFICE, "plantao doctor", 4, "D26");
     expect(&site, "] a página de jardins", "dona");
     site.run(OFFICE, "plantao person reset renata");
-    expect(&site, "gerência foi redefinida", "dona");
+    expect(&site, "gestor foi redefinida", "dona");
     site.until(OFFICE, "plantao events", 0, "PLT-2344");
 
     // The next leader knows who has been served.
     site.until(OFFICE, &format!("plantao switchover --to {next} --yes --reason teste"), 0, "");
     site.run("centro", "rm full");
     expect(&site, "] a página de jardins", "dona rh ti");
-    expect(&site, "gerência foi redefinida", "dona rh ti");
+    expect(&site, "gestor foi redefinida", "dona rh ti");
     start_page(&mut site);
     expect(&site, "Resolvido: a página de jardins", "dona rh ti");
 

@@ -223,7 +223,7 @@ fn every_step_of_the_printed_runbooks_works() {
         OFFICE,
         "plantao status --check",
         0,
-        "SEM RESERVA · 1 de 1 votante responde; nenhum computador pode falhar",
+        "SEM RESERVA · 1 de 1 votante responde; nenhum servidor pode falhar",
     );
 
     let tools = "verify; plantaod quorum show; plantaod quorum recover --keep jardins; plantaod extract --recovery-file papel.txt --out x";
