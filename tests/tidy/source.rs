@@ -280,7 +280,8 @@ fn every_decision_that_is_named_has_a_page() {
     let made_up = concat!("(docs/deci", "sions/raft-log.md), see docs/deci", "sions/ and docs/deci", "sions/no.txt");
     assert_eq!(decisions_in(made_up), BTreeSet::from([concat!("docs/deci", "sions/raft-log.md").to_owned()]));
     let (mut found, mut count) = (Vec::new(), 0);
-    for (path, text) in texts() {
+    // The files of a release never change, and name the pages of that release.
+    for (path, text) in texts().into_iter().filter(|(path, _)| !path.starts_with("tests/released/")) {
         let named = decisions_in(&text);
         count += named.len();
         found.extend(named.iter().filter(|page| !root().join(page).exists()).map(|page| format!("{path}: {page}")));

@@ -128,6 +128,6 @@ async fn a_node_that_cannot_is_left_for_others_and_each_is_asked_once() {
     assert_eq!(cluster.add_record(record(1)).await.unwrap().attempts, 2);
     other.trouble(&[], Some(Trouble::Sealed));
     let error = cluster.add_record(record(2)).await.unwrap_err();
-    assert!(matches!(&error, Error::Unavailable(answer) if answer.message.contains("sealed")), "{error}");
+    assert!(matches!(&error, Error::Unavailable(answer) if answer.message.contains("lacks the root key")), "{error}");
     assert_eq!((scene.clinic.seen().len(), other.seen().len()), (2, 1));
 }

@@ -234,7 +234,7 @@ impl Trial {
         // One record is the clinic's first.
         let old = Some(self.stolen.len() as u64 + 1);
         assert_eq!(records(9, "recusado", "--from disco"), None);
-        clinic.says(9, "plantaod verify --from disco --recovery-file papel.txt", "paper 2, made at");
+        clinic.says(9, "plantaod verify --from disco --recovery-file papel.txt", "recovery key 2, made at");
         assert_eq!(records(0, "com-perda", "--from disco --accept-loss"), old);
         assert_eq!(records(0, "de-antes", &format!("--from disco --at {}", self.stolen_at)), old);
     }
