@@ -20,6 +20,7 @@ mod limits;
 mod media;
 mod outline;
 mod recognise;
+mod scratch;
 mod table;
 mod text;
 pub mod values;
@@ -33,6 +34,7 @@ pub use item::*;
 pub use limits::Limits;
 pub use media::examine;
 pub use outline::*;
+pub use scratch::scratch_directory;
 pub use table::{
     Corrections, CorrectionsError, CorrectionsFault, MarkAnswer, chart_alias, guard_cell, is_administrative,
     is_chart_number, read_file_rows,

@@ -7,6 +7,7 @@ use super::inspect::Output;
 use super::lacks::{Lacks, Walked};
 use crate::archive::{replay, scratch_state};
 use crate::storage::scan::Counts;
+use plantao_client::import::intake::scratch_directory;
 use plantao_client::time::format_rfc3339;
 use serde_json::json;
 use std::io::Write as _;
@@ -37,7 +38,7 @@ impl ReplayArguments {
         let (from, recovery_file, history) = (self.from.clone(), self.recovery_file.clone(), self.history.clone());
         let archive = ArchiveArguments { from, recovery_file, history, ..ArchiveArguments::default() };
         let sources = archive.open(&archive.paper()?, runtime)?;
-        let (scratch, progress) = (tempfile::tempdir()?, Progress::new());
+        let (scratch, progress) = (tempfile::tempdir_in(scratch_directory())?, Progress::new());
         let state = scratch_state(scratch.path(), sources.cluster()).map_err(anyhow::Error::from_boxed)?;
         let replayed =
             replay(&sources, None, &*state, &|files| progress.show(format_args!("rows: {files} files read")))?;

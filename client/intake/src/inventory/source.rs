@@ -279,7 +279,7 @@ impl Scratch {
 /// On a locked computer it is in memory, because the disk would keep its blocks for a thief.
 fn nameless_file() -> io::Result<File> {
     let is_locked = std::fs::exists("/run/plantao-keys/socket").unwrap_or(false);
-    if is_locked { tempfile::tempfile_in("/dev/shm") } else { tempfile::tempfile() }
+    if is_locked { tempfile::tempfile_in("/dev/shm") } else { tempfile::tempfile_in(crate::scratch_directory()) }
 }
 
 /// A member that must have the size and the checksum of its entry. It never expands beyond that size.

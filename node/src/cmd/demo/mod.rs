@@ -28,6 +28,7 @@ mod today;
 
 use crate::local_network::{Error, LocalNetwork, NetworkOptions, NodeSpec, Timers};
 use anyhow::Context;
+use plantao_client::import::intake::scratch_directory;
 use plantao_client::synthetic::{self, SyntheticOptions};
 use plantao_text::Lang;
 use std::io::IsTerminal as _;
@@ -195,7 +196,9 @@ impl Place {
     fn new(kept: Option<&Path>) -> std::io::Result<Self> {
         match kept {
             Some(directory) => Ok(Self::Kept(directory.to_owned())),
-            None => tempfile::Builder::new().prefix("plantao-demo-").tempdir().map(Self::Temporary),
+            None => {
+                tempfile::Builder::new().prefix("plantao-demo-").tempdir_in(scratch_directory()).map(Self::Temporary)
+            }
         }
     }
 

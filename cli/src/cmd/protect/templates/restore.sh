@@ -28,7 +28,8 @@ dumps=$target${PLANTAO_PREFIX-}/var/lib/plantao-protect/@NAME@/dumps
 complete='@COMPLETE@'
 incomplete='@INCOMPLETE@'
 
-work=$(mktemp -d)
+# {{O cache do restic pode ser grande, e o /tmp pode ficar na memória.|The cache of restic can be large, and /tmp may be in memory.}}
+work=$(mktemp -d -p "${TMPDIR:-/var/tmp}" 2>/dev/null || mktemp -d)
 trap 'rm -rf "$work"' EXIT
 trap 'exit 1' HUP INT TERM
 cat >"$work/ca.pem" <<'END_OF_FILE'
