@@ -56,6 +56,10 @@ spec:
   ports:
     - { name: admin, port: 7401, targetPort: admin }
     - { name: peer, port: 7402, targetPort: peer }
+    # The node listens on these only after `plantao gateway open`.
+    - { name: gateway, port: 443, targetPort: gateway }
+    - { name: acme, port: 80, targetPort: acme }
+    - { name: programs, port: 7404, targetPort: programs }
 ---
 # The pod's own name in the cluster, as a StatefulSet wants it.
 apiVersion: v1
@@ -104,6 +108,9 @@ spec:
         fsGroup: 10001
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
+        # Lets the gateway listen on ports 80 and 443 without a capability.
+        sysctls:
+          - { name: net.ipv4.ip_unprivileged_port_start, value: "80" }
       initContainers:
         # A secret's files are readable by the group here, and a node refuses such a certificate key.
         - name: certificates
@@ -127,6 +134,9 @@ spec:
             - { name: admin, containerPort: 7401 }
             - { name: peer, containerPort: 7402 }
             - { name: metrics, containerPort: 7403 }
+            - { name: gateway, containerPort: 443 }
+            - { name: acme, containerPort: 80 }
+            - { name: programs, containerPort: 7404 }
           startupProbe:
             exec: { command: ["/usr/bin/plantaod", "probe"] }
             periodSeconds: 5
@@ -162,7 +172,7 @@ spec:
         - name: keys
           secret: { secretName: plantao-keys, defaultMode: 288 }
 ---
-# In: the units on the peer port, operators on the admin port, Prometheus on the metrics port.
+# In: the units on the peer port, operators on the admin port, Prometheus on the metrics port, anyone on the gateway's ports.
 # Out: the units' peer ports, the mail server and DNS. Nothing else.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -185,6 +195,11 @@ spec:
             matchLabels: { kubernetes.io/metadata.name: monitoring }
       ports:
         - { protocol: TCP, port: 7403 }
+    # Browsers, programs and the certificate authority connect to the gateway from any address.
+    - ports:
+        - { protocol: TCP, port: 443 }
+        - { protocol: TCP, port: 80 }
+        - { protocol: TCP, port: 7404 }
   egress:
     - to:
         - ipBlock: { cidr: 203.0.113.0/24 }

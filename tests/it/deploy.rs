@@ -238,6 +238,14 @@ fn the_image_is_empty_but_for_the_programs_and_every_manifest_names_it() {
     assert!(!kubernetes.contains("root = {") && !kubernetes.contains("root.key"), "an off-site node has no root slot");
     let egress = kubernetes.split_once("  egress:").unwrap().1;
     assert!(egress.contains("port: 465 }") && egress.contains("port: 587 }"), "the off-site node sends e-mail");
+    let ingress = between(&kubernetes, "  ingress:", "  egress:");
+    let from_anywhere = ingress.split_once("- ports:").unwrap().1;
+    for (name, port) in [("gateway", 443), ("acme", 80), ("programs", 7404)] {
+        assert!(kubernetes.contains(&format!("port: {port}, targetPort: {name} }}")), "the service lacks {name}");
+        assert!(kubernetes.contains(&format!("name: {name}, containerPort: {port} }}")), "the pod lacks {name}");
+        assert!(from_anywhere.contains(&format!("port: {port} }}")), "the policy blocks {name}");
+    }
+    assert!(kubernetes.contains("ip_unprivileged_port_start, value: \"80\""), "the node cannot listen on port 80");
     let sections: Vec<&str> = kubernetes.lines().filter_map(|line| line.strip_prefix("kind: ")).collect();
     let expected =
         ["Namespace", "ConfigMap", "Service", "Service", "PersistentVolumeClaim", "StatefulSet", "NetworkPolicy"];
