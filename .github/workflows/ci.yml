@@ -28,7 +28,7 @@ jobs:
     outputs:
       commands: ${{ steps.plan.outputs.commands }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - id: plan
@@ -50,16 +50,16 @@ jobs:
       # The tests make namespaces and mounts. Their overlays need a /tmp that is not an overlay itself.
       options: --privileged --init --shm-size 2g --volume /tmp
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # The step `upgrade` builds the released versions from the history.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 20
           package-manager-cache: false
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - name: Prepare Debian
@@ -67,12 +67,23 @@ jobs:
           git config --global --add safe.directory "$PWD"
           rustup component add clippy rustfmt
           apt-get update && apt-get install --yes python3-venv
+      # Only for the gate of every change: one cache fits GitHub's quota, and a release is built from nothing.
+      - if: matrix.command == '.ci/run'
+        uses: actions/cache@v6
+        with:
+          path: |
+            /usr/local/cargo/registry
+            target/debug/.fingerprint
+            target/debug/build
+            target/debug/deps
+            target/lint
+          key: build-${{ hashFiles('Cargo.lock', 'Cargo.toml', '.github/workflows/ci.yml') }}
       - name: Run the steps
         env:
           COMMAND: ${{ matrix.command }}
         run: bash -c "$COMMAND"
       - if: failure()
-        uses: actions/upload-artifact@v5
+        uses: actions/upload-artifact@v7
         with:
           name: logs-${{ strategy.job-index }}
           path: |
@@ -81,7 +92,7 @@ jobs:
             target/soak
       # The files carry a throw-away signature. The real key never reaches this service.
       - if: github.ref_type == 'tag' && contains(matrix.command, 'packages')
-        uses: actions/upload-artifact@v5
+        uses: actions/upload-artifact@v7
         with:
           name: publish
           path: target/publish
@@ -94,7 +105,7 @@ jobs:
     needs: plan
     if: contains(needs.plan.outputs.commands, 'packages')
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: rustup default 1.95 && sudo apt-get update && sudo apt-get install --yes musl-tools
