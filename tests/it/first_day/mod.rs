@@ -123,7 +123,7 @@ fn a_revoked_key_ends_everywhere(site: &mut Site) {
 #[ignore = "tier long"]
 fn only_confirmed_machines_join_and_their_number_decides_the_voters() {
     let mut site = Site::installed();
-    site.until("centro", "plantaod setup", 1, "já tem um nó");
+    assert!(site.until("centro", "plantaod setup", 1, "já tem um nó").contains("de um nó removido"));
     site.until("moema", "plantaod join", 2, "not provided:\n  <INVITATION>\n");
     site.until("centro", "plantao pki list | grep -c 'provisório'", 0, "2");
     site.until("centro", "plantao notice show", 0, "plantao notice set");

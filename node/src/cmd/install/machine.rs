@@ -137,7 +137,12 @@ impl MachineArguments {
         };
         let (unfinished, key_box) = (Unfinished::read(&file), KeyBox::find(&file)?);
         if unfinished.is_none() {
-            ensure!(!file.exists(), "this server has a node already: {} exists", file.display());
+            ensure!(
+                !file.exists(),
+                "this server has a node already: {} exists; to reuse the server of a removed node, rescue any \
+                 provisional work from it, then erase its disk and install the system again",
+                file.display()
+            );
             let is_empty = contents(&data).next().is_none();
             ensure!(is_empty, "{} is not empty: it may hold patients' data, so move it away yourself", data.display());
             let lock = KeyBox::directory(&file);
