@@ -25,6 +25,9 @@ crate::sentences::sentences! {
     starts_by_itself() =
         "Para o próximo backup, basta conectar este disco ao servidor de uma unidade.",
         "For the next backup, just plug this disk into a unit's server.";
+    not_noted_in_outage() =
+        "A cópia pode ser restaurada, mas o cluster não confirmou o registro dela. Repita o backup quando o cluster voltar a gravar.",
+        "The copy can be restored, but the cluster has not confirmed recording it. Repeat the backup when the cluster accepts writes again.";
     failure_not_noted() =
         "O cluster não registrou esta falha, e só vai avisar quando a cópia estiver atrasada.",
         "The cluster did not record this failure, and will warn only when the copy is overdue.";

@@ -189,7 +189,9 @@ fn the_only_unit_works_on_every_day_and_its_runbooks_replace_either_computer() {
     }
     chain.sees("centro", "/", "Não há prazo");
     let back_up = "plantao backup attach /media/backup --folder --country BR --lang en";
-    assert!(chain.site.run("centro", back_up).contains("provisional work: 11"));
+    let said = chain.site.run("centro", back_up);
+    assert!(said.contains("provisional work: 11"), "{said}");
+    assert!(!said.contains("error PLT") && !said.contains("is up to date"), "{said}");
     chain.follow_runbook("cofre", ("cofre2", ""));
     chain.site.until("centro", &format!("{back_up} && ! ls /media/backup/outbox/*"), 0, "up to date");
 

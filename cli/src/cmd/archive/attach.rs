@@ -216,7 +216,10 @@ async fn write(
     };
     // A network without a majority, or in the middle of an upgrade, needs its copy most.
     let recorded = record::attached(node, job.network, &held).await;
-    if let Err(failure) = &recorded {
+    let is_outage = recorded.as_ref().is_err_and(|failure| matches!(failure.exit(), Exit::NoLeader | Exit::Unknown));
+    if is_outage {
+        session.out.line(&say::not_noted_in_outage(session.out.lang));
+    } else if let Err(failure) = &recorded {
         let why = told(failure, session.out.lang, &Subject::default());
         session.out.line(&ArchiveSay::NotNoted { why: why.trim_end() }.say(session.out.lang));
     }
@@ -224,7 +227,7 @@ async fn write(
     super::bucket::warn(&place.protect(when::now_ms().min(catalog.head.until_ms)).await, session);
     let reader = Reader::of(session);
     let mut report = reader.attached(&held, progress, job.network);
-    if !outboxes.lacking.is_empty() && progress.missing_chunks == 0 {
+    if (is_outage || !outboxes.lacking.is_empty()) && progress.missing_chunks == 0 {
         report.table.footer[0] = plantao_text::outbox::written_without_all(session.out.lang);
     }
     report.table.footer.splice(..0, outboxes.lines);
