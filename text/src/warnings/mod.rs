@@ -128,6 +128,12 @@ mod tests {
     use super::*;
 
     #[test]
+    fn the_expiry_of_the_gateways_certificate_continues_the_incident_of_its_warning() {
+        let subject = |name: &str, values: &[String]| Kind::named(name).unwrap().subject(values).unwrap();
+        assert_eq!(subject("DOOR_CERTIFICATE_EXPIRED", &[]), subject("DOOR_CERTIFICATE_ENDS", &["3".to_owned()]));
+    }
+
+    #[test]
     fn each_warning_has_a_remedy_in_both_languages_and_agrees_with_the_others_of_its_code() {
         let meaning = |kind: &Kind| (kind.urgency, kind.mail, kind.is_of_network(), kind.task.title);
         for kind in ALL {

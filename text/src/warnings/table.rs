@@ -421,6 +421,12 @@ table! {
         pt "faltam {days} dias para o fim do certificado do acesso de contingência\n\
             repita plantao gateway open para renová-lo ou ver por que não foi renovado",
         en "the gateway's certificate has {days} days left\nrepeat plantao gateway open to renew it or to see why not";
+    DOOR_CERTIFICATE_EXPIRED() = 2374, Today, Sent, Some(GoesOn), CERTIFICATES,
+        id "thedoor'scertificatehasdaysleft",
+        pt "o certificado do acesso de contingência venceu, e os navegadores o recusam\n\
+            repita plantao gateway open para renová-lo ou ver por que não foi renovado",
+        en "the gateway's certificate has expired, and browsers refuse it\n\
+            repeat plantao gateway open to renew it or to see why not";
     DOOR_KEY_EXPOSED() = 2375, Today, Sent, None, DOOR,
         id "acomputerfrombeforethekeyrotationhasthedoor'skey",
         pt "um servidor de antes da troca de chaves tem a chave do acesso de contingência\n\

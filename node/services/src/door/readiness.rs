@@ -164,8 +164,10 @@ impl Door {
         let now_ms = self.requests().consensus().clock_time().millis();
         let (left_ms, life_ms) =
             row.validity.map_or((0, 0), |(from, end)| (end.millis() - now_ms, end.millis() - from.millis()));
-        if left_ms <= EXPIRY_WARNING_MS.min(life_ms / 6) {
-            let days = left_ms.max(0) / DAY_MS;
+        if left_ms < 0 {
+            raised.add(table::DOOR_CERTIFICATE_EXPIRED.with([]));
+        } else if left_ms <= EXPIRY_WARNING_MS.min(life_ms / 6) {
+            let days = left_ms / DAY_MS;
             raised.add(table::DOOR_CERTIFICATE_ENDS.with([&days]));
         }
         if row.generation != self.generation() {
