@@ -29,6 +29,13 @@ crate::sentences::sentences! {
         "the storage space for the provisional work of {name}\n\
          This is an estimate by the pace so far. Without space, {name} refuses new photographs or changes.\n\
          Restore the link before that.";
+    no_room(name) =
+        "o espaço para o trabalho provisório de {name}\n\
+         O espaço acabou, e {name} já recusa fotos ou alterações novas. O que já foi salvo continua salvo.\n\
+         Anote em papel e peça à TI para restabelecer a conexão agora.",
+        "the storage space for the provisional work of {name}\n\
+         The space is used up, and {name} refuses new photographs or changes. What it has saved stays saved.\n\
+         Work on paper, and restore the link now.";
     opening(name) =
         "o prazo do desbloqueio automático de {name}\n\
          Depois do prazo, esse computador pede o código de desbloqueio da unidade quando for ligado.\n\

@@ -52,8 +52,9 @@ impl Deadlines {
         let (name, topic) = (links::name(&status, status.node), |what| format!("{what}-{}", status.node));
         let remedy = report.extension_until.map(|_| say::may_extend(lang)).unwrap_or_default();
         let work = Deadline::new(&topic("work"), since_ms, report.term_ms, say::own_work(lang, &name, remedy));
-        let room = Deadline { notice_ms: DAY_MS, ..Deadline::new(&topic("room"), since_ms, 0, say::room(lang, &name)) };
         let is_full = report.state == State::Full && report.cut_off_since.is_some() && report.requests > 0;
+        let text = if is_full { say::no_room(lang, &name) } else { say::room(lang, &name) };
+        let room = Deadline { notice_ms: DAY_MS, ..Deadline::new(&topic("room"), since_ms, 0, text) };
         let all = [(work, report.until), (room, report.full_at.or(is_full.then(|| self.requests.consensus().time())))];
         Ok(all.into_iter().filter_map(|(one, at)| Some(Deadline { at_ms: at?.millis(), ..one })).collect())
     }
