@@ -115,7 +115,8 @@ impl ArchiveSay<'_> {
         let (pt_br, en) = match self {
             Self::Gap { node, from, to } => (
                 format!(
-                    "O backup de {node} tem uma lacuna de {from} a {to}. Esses horários só voltam de outro nó ou de um disco que os tenha."
+                    "O backup de {node} tem uma lacuna de {from} a {to}. Para restaurar um momento desse \
+                     período, é preciso outro nó ou um disco que o cubra."
                 ),
                 format!(
                     "The archive of {node} has a gap from {from} to {to}. Only another node or a disk that has that time can restore it."
@@ -166,11 +167,11 @@ impl ArchiveSay<'_> {
             Self::ImagesAwaited(count) => (
                 format!(
                     "Blocos de imagens que a restauração ainda não trouxe: {count}.\n\
-                     Execute plantao backup restore-images com a cópia restaurada e repita."
+                     Execute plantao backup restore-images com o backup usado na restauração e repita este comando."
                 ),
                 format!(
                     "Chunks of images that the restore has not brought yet: {count}.\n\
-                     Run plantao backup restore-images with the restored copy, and repeat."
+                     Run plantao backup restore-images with the backup that you restored from, and repeat this command."
                 ),
             ),
             Self::NotNoted { why } => (

@@ -78,7 +78,10 @@ impl CertificateSay {
                 )
             }
             Self::Finished { bundle } => {
-                format!("Agora só a nova raiz vale. Troque o ca.crt de todos os que usam o cluster por {bundle}.")
+                format!(
+                    "Agora o cluster só confia no novo certificado raiz. Troque o ca.crt de todos os que \
+                 usam o cluster por {bundle}."
+                )
             }
         }
     }
@@ -102,7 +105,7 @@ impl CertificateSay {
             ),
             Self::Switches { nodes, others } => format!(
                 "The new root signs from now on, and these nodes get a certificate signed by it, one after the other: \
-                 {}. {others} other certificates go on under the old root until they are renewed.",
+                 {}. {others} other certificates remain signed by the old root until they are renewed.",
                 nodes.join(", ")
             ),
             Self::Switched { others } => format!(

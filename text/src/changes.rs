@@ -5,12 +5,12 @@ crate::sentences::sentences! {
         "{name} confirmou que parou e, se tem tranca, que tirou as chaves da memória. Os dados continuam no disco: \
          guarde-o ou apague-o; senão, trate-o como furtado.",
         "{name} has confirmed that it has stopped, and, if it has a lock, that it has dropped its keys from memory. \
-         The data stays on its disk: keep or erase that disk, or else treat it as stolen.";
+         The data stays on its disk: store that disk safely or erase it, or else treat it as stolen.";
     may_be_open(name) =
         "{name} não confirmou que se trancou, e ainda pode estar desbloqueado. Desligue-o e guarde ou apague o disco; \
          senão, trate-o como furtado.",
-        "{name} has not confirmed that it has locked itself, and may still be unlocked. Switch it off, and keep or \
-         erase its disk, or else treat it as stolen.";
+        "{name} has not confirmed that it has locked itself, and may still be unlocked. Switch it off, and \
+         store its disk safely or erase it, or else treat it as stolen.";
     open_while_powered(name) =
         "Se {name} não ficou sem energia desde o último contato, ainda pode estar desbloqueado, com as chaves na memória.",
         "If {name} has had power since its last contact, it may still be unlocked, with its keys in memory.";
@@ -23,7 +23,7 @@ crate::sentences::sentences! {
         "▲ Isto suspende os navegadores de {name} ({count}). Quem trabalha pelo acesso de contingência fica parado \
          até um gestor confirmá-los em Proteção → avise um gestor antes",
         "▲ This suspends the browsers of {name} ({count}). Staff who work through the gateway stop until a manager \
-         confirms them on Proteção → tell a manager first";
+         confirms the browsers on the page Proteção → tell a manager first";
     portable_router(name) =
         "{name} é uma máquina virtual ou usa rede por USB. Se o roteador dele é o próprio hospedeiro ou um modem, o \
          ladrão o leva junto, e a mudança de lugar não é detectada. Nesse caso, só suspender o desbloqueio automático \
@@ -68,8 +68,8 @@ crate::sentences::sentences! {
          recolha todas as cópias do código de desbloqueio, se há tranca; um gestor encerra os navegadores em \
          Proteção; encerre os programas e backups só dessa unidade",
         "the retired unit {unit} may have left unlock codes, browsers and programs behind\n\
-         collect every copy of its unlock code, if it is locked; a manager ends its browsers on Proteção; end the \
-         programs and backups of that unit alone";
+         collect every copy of its unlock code, if its server has a lock; a manager revokes its browsers on the \
+         page Proteção; remove the programs and backups that only that unit used";
     even_voters(count, name) =
         "há {count} votantes, e o sistema suportaria mais uma falha se {name} votasse\n\
          plantao member promote {name} --reason 'número ímpar'",
@@ -84,7 +84,7 @@ crate::sentences::sentences! {
     left_by_operator() = "Este operador criou o seguinte:", "This operator has made the following:";
     legacy_stays() =
         "Tudo isso continua valendo. Para encerrar, repita o comando com --cascade.",
-        "All of that stays valid. To end it, repeat the command with --cascade.";
+        "All of that stays valid. To revoke it, repeat the command with --cascade.";
     misses_new_hub(name) =
         "{name} não responde, e não ficará sabendo do endereço novo. Ligue-o antes; ou, depois, aponte para lá o nome de DNS antigo ou o node.search_addresses dele.",
         "{name} does not answer, and will not learn the new address. Switch it on first; or later point the old DNS name, or its node.search_addresses, there.";
@@ -94,11 +94,13 @@ crate::sentences::sentences! {
     unknown_makers(names) =
         "O cluster não sabe quem fez estas chaves. Revogue as que estavam naquele computador: {names}",
         "The cluster does not know who made these keys. Revoke those that were on that computer: {names}";
-    end_them() = "Encerrar isso também? Os programas com essas chaves param. [s/N]", "End these too? Programs with these keys will stop. [y/N]";
+    end_them() =
+        "Encerrar isso também? Os programas com essas chaves param. [s/N]",
+        "Revoke these too? Programs with these keys will stop. [y/N]";
     legacy_unknown() =
         "As chaves e os convites que este operador fez podem continuar valendo. Para vê-los, repita o comando em outro computador.",
         "The keys and invitations that this operator made may still be valid. To see them, repeat the command on another computer.";
-    all_ended() = "Tudo isso foi encerrado.", "All of that has ended.";
+    all_ended() = "Tudo isso foi encerrado.", "All of that was revoked.";
     type_paper_back() =
         "Digite a chave de recuperação, como você a anotou: ",
         "Type the recovery key back, as you wrote it down: ";

@@ -12,14 +12,17 @@ crate::sentences::sentences! {
          Restore the link. {remedy}";
     may_extend() =
         "Um gestor pode prorrogar o prazo na página “Posso atender?” da unidade, também depois que ele vencer.",
-        "A manager can extend the work on the unit's page “Posso atender?”, also after the deadline.";
+        "A manager can extend the time limit of provisional work on the unit's page “Posso atender?”, also \
+         after the deadline.";
     silent_work(name) =
         "o modo provisório de {name}\n\
-         Isso vale se o computador ficou ligado e nenhum gestor prorrogou o prazo. Depois dele, {name} só consulta a agenda do dia \
+         Essa data supõe que o computador ficou ligado e que nenhum gestor prorrogou o prazo. Depois dela, \
+         {name} só consulta a agenda do dia \
          e as alergias desses pacientes.\n\
          Telefone para {name}: a página “Posso atender?” de lá mostra o prazo exato, e se um gestor pode prorrogá-lo.",
         "the provisional work of {name}\n\
-         This holds if its server stayed on and no manager has extended the work. After that, {name} reads only the \
+         This deadline applies if the unit's server stayed on and no manager has extended it. After that, \
+         {name} reads only the \
          day's agenda and those patients' allergies.\n\
          Phone {name}: its page “Posso atender?” shows the exact deadline, and whether a manager can extend it.";
     room(name) =

@@ -9,7 +9,7 @@ crate::sentences::sentences! {
         "{place} is a folder on a file server. It is not an offline copy: ransomware can reach it.";
     write_on_disk(name) =
         "Escreva este nome no disco, pois as mensagens vão chamá-lo assim: {name}",
-        "Write this name on the disk, because messages will call it so: {name}";
+        "Write this name on the disk, because messages refer to the disk by it: {name}";
     authenticators_of_then() =
         "senhas e autenticadores também são os do momento restaurado: quem os trocou depois precisa de um novo \
          convite (plantao person reset)",

@@ -276,7 +276,7 @@ static OF_NODES: &[(&str, &str, &str, &str)] = &[
     (
         "D16",
         "shared",
-        "{0} guarda imagens no mesmo disco: os dois valem por uma só cópia",
+        "{0} guarda imagens no mesmo disco: se o disco falhar, as duas cópias se perdem",
         "passe as imagens de um deles para outro disco: plantao compliance 321",
     ),
     (
@@ -382,7 +382,7 @@ static OF_NODES: &[(&str, &str, &str, &str)] = &[
         "D25",
         "locked",
         "{0} está em {1}, que não é criptografado: a tranca protege nomes e prontuários, mas não ids e horários",
-        "só o LUKS protege esses também, e pede uma senha a cada falta de energia; ignore se a tranca basta",
+        "só o LUKS protege também ids e horários, e pede uma senha a cada falta de energia; ignore se a tranca basta",
     ),
     ("D25", "unknown", "daqui não dá para ver se {0} está em um disco criptografado ({1})", ""),
     ("D26", "ok", "sistemas web que usam este nó: {0}", ""),
@@ -613,7 +613,11 @@ static OF_TOOL: &[OwnCase] = &[
     own(
         "D39",
         "readable",
-        ("quem furtar este servidor trancado pode usar {0}", "a thief of this locked server can use {0}"),
+        (
+            "apesar da tranca, quem furtar este servidor pode usar {0}",
+            "despite the lock, a thief of this server \
+         can use {0}",
+        ),
         (
             "rode plantaod lock add ARQUIVO e depois troque a chave: plantao pki renew --help",
             "run plantaod lock add FILE, and then replace the key: plantao pki renew --help",

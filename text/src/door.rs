@@ -106,11 +106,11 @@ static LACKS: &[(&str, [(&str, &str); 2])] = &[
         [
             (
                 "nenhum navegador em uso mostrou que chega ao acesso de contingência",
-                "cada navegador mostra isso sozinho no próximo uso",
+                "cada navegador testa esse acesso sozinho no próximo uso",
             ),
             (
                 "no browser in use has shown that it reaches the gateway",
-                "each browser shows that by itself at its next use",
+                "each browser tests the gateway automatically when it is next used",
             ),
         ],
     ),

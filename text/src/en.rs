@@ -353,8 +353,8 @@ pub(crate) fn say(say: &Say) -> String {
                 }
                 Finding::Refuted => {
                     format!(
-                        "■ {node}: could not prove that it holds a chunk{times}{image} → look at its disk; its copies \
-                         do not count"
+                        "■ {node}: could not prove that it holds a chunk{times}{image} → check that node's \
+                         disk; its copies do not count towards the 3-2-1 rule"
                     )
                 }
                 Finding::Overdue => {

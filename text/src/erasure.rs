@@ -171,6 +171,6 @@ crate::sentences::sentences! {
         "Nada é eliminado automaticamente. O encarregado pede a eliminação na página /privacidade.",
         "Nothing is erased automatically. The data protection officer requests an erasure on the page /privacidade.";
     lift_on_page() =
-        "Duas pessoas retiram um bloqueio legal na página /privacidade.",
-        "Two people lift a legal hold on the page /privacidade.";
+        "Para retirar um bloqueio legal são necessárias duas pessoas, na página /privacidade.",
+        "Lifting a legal hold needs two people, on the page /privacidade.";
 }

@@ -90,7 +90,8 @@ impl HistorySay<'_> {
             ),
             Self::ChooseWithFlag { place } => (
                 format!(
-                    "Uma restauração vai perguntar qual linha do tempo usar. Para que valha a do cluster em uso: \
+                    "Uma restauração vai perguntar qual linha do tempo usar. Para escolher desde já a do \
+                     cluster em uso: \
                      plantao backup attach --take-over {place}"
                 ),
                 format!(

@@ -31,9 +31,9 @@ crate::sentences::sentences! {
         "This server relays in place of node {number}, at {address}. It has no vote and stores nothing. Leave it running.";
     nobody_calls(number) =
         "Nenhuma unidade se conectou. Confira se o nome do servidor perdido aponta para este (ou o search_addresses \
-         de cada unidade), se a porta está aberta no firewall e se {number} é o número dele.",
+         de cada unidade), se a porta está aberta no firewall e se {number} é o número do nó perdido.",
         "No unit has connected. Check that the lost server's name (or each unit's search_addresses) points at this \
-         one, that the firewall lets the port through, and that {number} is its number.";
+         one, that the firewall lets the port through, and that {number} is the lost server's node number.";
     relayed(nodes, number) =
         "Nós conectados a este servidor: {nodes}. Quando plantao status mostrar um líder, execute no seu computador, \
          com o nome do servidor perdido:\n    plantao member replace NOME --invite --reason perdido\n\

@@ -59,8 +59,9 @@ crate::sentences::sentences! {
         "{name} respondeu de {address} com o código {code}.", "{name} answered from {address} with the code {code}.";
     ask_code() = "O novo servidor mostra o mesmo código? [s/N]", "Does the new server show the same code? [y/N]";
     script_sends_code() =
-        "Sem terminal, nem s nem --yes confirmam: envie pela entrada padrão o código que o novo servidor mostra.",
-        "Without a terminal, neither y nor --yes confirms: write the code that the new server shows to standard input.";
+        "Sem terminal, nem “s” nem --yes confirmam: envie pela entrada padrão o código que o novo servidor mostra.",
+        "Without a terminal, neither “y” nor --yes confirms: write the code that the new server shows to \
+         standard input.";
     joined(name, network) = "{name} entrou no cluster {network}.", "{name} has joined the cluster {network}.";
     waiting_for_start(name) = "Aguardando {name} iniciar…", "Waiting for {name} to start…";
     catching_up(name, entries) =
@@ -116,7 +117,9 @@ crate::sentences::sentences! {
         "Atenção: sem --host, programas em Python ou Node.js recusam este nó. Para plantaod relay, isso não importa.",
         "Warning: without --host, Python and Node.js programs refuse this node. That does not matter for plantaod relay.";
     lease_valid() = "válido", "valid";
-    lease_left(days) = "válido; sem uso, mais {days} dias", "valid; {days} more days without use";
+    lease_left(days) =
+        "válido; será suspenso se ficar mais {days} dias sem uso",
+        "valid; lapses if unused for {days} more days";
     lease_lapsed() = "suspenso por falta de uso", "lapsed for lack of use";
     lease_expired() = "vencido", "expired";
     lease_provisional(state) = "{state} (provisório; existe outro sem prazo)", "{state} (temporary; a lasting one exists)";

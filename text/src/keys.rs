@@ -18,8 +18,10 @@ crate::sentences::sentences! {
          novo no sistema web. [s/N]",
         "Change the encryption keys and the recovery key of {label}? Everybody will have to sign in to the web app again. [y/N]";
     ask_again(time) =
-        "A última troca de chaves foi em {time}. Começar outra? Responda não para concluir os passos daquela. [s/N]",
-        "The last key rotation was on {time}. Begin another one? Answer no to finish the steps of that one. [y/N]";
+        "A última troca de chaves foi em {time}. Começar outra? Responda “não” para concluir os passos da \
+         última. [s/N]",
+        "The last key rotation was on {time}. Begin another one? Answer “no” to finish the steps of the last \
+         one. [y/N]";
     not_begun(time) =
         "Nenhuma troca nova foi iniciada. Concluindo os passos da troca de {time}.",
         "No new rotation was begun. Finishing the steps of the rotation of {time}.";
@@ -101,7 +103,7 @@ crate::sentences::sentences! {
         "Esta troca mudou só a chave de recuperação, e por isso autenticadores e contas continuam valendo. Depois de \
          um furto, faça outra, sem --not-exposed.",
         "This rotation has changed only the recovery key, so authenticators and accounts stay valid. After a theft, \
-         make another one without --not-exposed.";
+         rotate the keys again without --not-exposed.";
     only_paper_under_way() =
         "a troca em andamento muda só a chave de recuperação; para continuá-la, repita com --not-exposed; se algo \
          vazou, execute antes plantao keys cancel",

@@ -168,7 +168,7 @@ impl LeadSay {
             Self::LeadsAlready { node } if pt_br => format!("{node} já lidera; nada mudou"),
             Self::LeadsAlready { node } => format!("{node} leads already; nothing changed"),
             Self::Undo if pt_br => "Para desfazer: plantao failback ou outro plantao switchover".to_owned(),
-            Self::Undo => "Undo: plantao failback, or plantao switchover back".to_owned(),
+            Self::Undo => "Undo: plantao failback, or another plantao switchover".to_owned(),
             Self::FailoverPlan { from: Some(from), to } if pt_br => {
                 format!("Plano: {from} → {to}; se {from} não passar a liderança, os votantes elegem {to}")
             }

@@ -365,7 +365,8 @@ pub const COMPUTER_REMOVED: Step = [
 /// For at most an hour, a computer can delete its own backups.
 pub const PRUNING_ALLOWED: Step = [
     "a TI permitiu apagar backups de um computador",
-    "Por até uma hora, esse computador pode apagar os próprios backups. O que ele apagar pode voltar por 30 dias.",
+    "Por até uma hora, esse computador pode apagar os próprios backups. O que ele apagar pode ser recuperado \
+     por 30 dias.",
     "Se ninguém planejou essa limpeza, peça à TI que a desfaça com plantao computer undelete.",
 ];
 /// restic has tried to forget the last complete snapshot.
@@ -383,7 +384,8 @@ pub const WORK_EXTENDED: Step = [
 /// A learner has replaced a silent voter.
 pub const VOTE_MOVED: Step = [
     "o voto de um computador parado passou para outro",
-    "Assim a rede suporta mais uma falha. Quando voltar, ele continua atendendo a unidade dele, sem votar.",
+    "Assim a rede suporta mais uma falha. Quando voltar, o computador parado continua atendendo a unidade dele, \
+     sem votar.",
     "Nada. A TI vê quem vota em: plantao member list",
 ];
 /// The off-site node takes visitors from the internet.

@@ -148,7 +148,8 @@ crate::sentences::sentences! {
         "Esta é a visão de um só nó: ela inclui o trabalho provisório dele e pode não ter o das outras unidades.",
         "This is the view of one node: it includes that node's provisional work, and may lack the work of other units.";
     unit_is_silent() =
-        "Atenção: uma unidade está sem contato e pode ter dado este horário a outro paciente. Este agendamento vale; avise a unidade.",
+        "Atenção: uma unidade está sem contato e pode ter dado este horário a outro paciente. Este agendamento \
+         está confirmado; avise a unidade.",
         "Warning: a unit is out of contact and may have given this slot to another patient. This booking stands; tell that unit.";
     keep_the_disk(node) =
         "{node} não responde e pode ter trabalho provisório só no disco dele. Guarde o disco e importe: plantao outbox import DIRETÓRIO",
@@ -165,7 +166,8 @@ crate::sentences::sentences! {
         "The copy also has the outbox of {node}, encrypted. Requests of provisional work: {count}.";
     not_copied(count, node) =
         "▲ Faltam na cópia {count} alterações provisórias de {node} → faça backup em um disco, nessa unidade; um bucket não as guarda",
-        "▲ The copy lacks {count} provisional changes of {node} → back up to a disk, in that unit; a bucket does not take them";
+        "▲ The copy lacks {count} provisional changes of {node} → back up to a disk, in that unit; a backup to \
+         a bucket does not include them";
     still_on_copy(place) =
         "▲ A cópia guarda trabalho provisório que o cluster não tem → se aquele servidor se perdeu: plantao outbox \
          import {place}",
@@ -199,7 +201,7 @@ crate::sentences::sentences! {
         "▲ {node} está isolado desde {since}, além de outbox.accept_for, e não aceita mais trabalho → restabeleça a \
          conexão; o sistema web de lá diz se um gestor pode prorrogar",
         "▲ {node} has been cut off since {since}, longer than outbox.accept_for, and takes no more work → restore its \
-         link; its web app says whether a manager can extend the work";
+         link; its web app says whether a manager can extend the time limit";
     full(node) =
         "▲ A caixa de saída de {node} está cheia, ou o disco falha → restabeleça a conexão e confira o disco: plantao doctor",
         "▲ The outbox of {node} is full, or its disk fails → restore its link, and check the disk: plantao doctor";

@@ -27,7 +27,7 @@ crate::sentences::sentences! {
         "▲ Nothing is confirmed while {name} restarts, because the cluster depends on that node.";
     ask(label) = "Reiniciar em {label}? [s/N]", "Restart on {label}? [y/N]";
     restarting(name) = "Reiniciando: {name}…", "Restarting: {name}…";
-    nothing_outdated() = "Todos já rodam o programa instalado.", "All of them run the installed program already.";
+    nothing_outdated() = "Todos já rodam a versão instalada.", "All of them run the installed program already.";
     planned() = "na fila", "planned";
     back() = "voltou", "back";
     refused() = "não reiniciou", "not restarted";

@@ -80,8 +80,8 @@ crate::sentences::sentences! {
         "▲ {name}: the backup is late → check that the computer is on, that it reaches its unit's web app, and that \
          the script is installed";
     do_first_backup(name) =
-        "▲ {name}: ainda não há backup que conte → instale o script nesse computador e execute um backup",
-        "▲ {name}: no backup counts yet → install the script on that computer, and run a backup";
+        "▲ {name}: ainda não há backup utilizável → instale o script nesse computador e execute um backup",
+        "▲ {name}: there is no usable backup yet → install the script on that computer, and run a backup";
     copies_follow(name, size) =
         "▲ {name}: {size} ainda a caminho de outro local; o cluster copia sozinho",
         "▲ {name}: {size} still on the way to another site; the cluster copies it by itself";
@@ -89,11 +89,14 @@ crate::sentences::sentences! {
         "▲ {name}: {size} ainda por copiar para outro local → veja os nós e as conexões com plantao status, e o limite links.bulk",
         "▲ {name}: {size} not yet copied to another site → check the nodes and links with plantao status, and the limit links.bulk";
     do_raise_quota(name, size) =
-        "▲ {name}: a cota está quase cheia, e o que é apagado ainda conta por 30 dias → plantao computer set {name} --quota {size}",
-        "▲ {name}: the quota is nearly full, and deleted files still count for 30 days → plantao computer set {name} --quota {size}";
+        "▲ {name}: a cota está quase cheia, e o que é apagado ainda ocupa a cota por 30 dias → plantao computer \
+         set {name} --quota {size}",
+        "▲ {name}: the quota is nearly full, and deleted files still use quota for 30 days → plantao computer \
+         set {name} --quota {size}";
     may_prune(name, time) =
         "▲ {name}: o restic pode apagar backups até {time} → para encerrar antes: plantao computer prune {name} --end",
-        "▲ {name}: restic may delete backups until {time} → to end that earlier: plantao computer prune {name} --end";
+        "▲ {name}: restic is allowed to delete backups until {time} → to end that earlier: plantao computer \
+         prune {name} --end";
     is_removed(name, time) =
         "▲ {name}: os backups serão apagados em {time} → para desfazer: plantao computer undelete {name}",
         "▲ {name}: its backups will be deleted on {time} → to undo that: plantao computer undelete {name}";
@@ -178,8 +181,10 @@ crate::sentences::sentences! {
         "2. See what would be deleted. Use only --keep-within… policies: with --keep-last or --keep-daily, fake snapshots push out good ones.";
     then_prune() = "3. Apague.", "3. Delete.";
     may_undelete(name) =
-        "O que o restic apagar pode voltar por 30 dias, e conta na cota até lá: plantao computer undelete {name}",
-        "What restic deletes can come back for 30 days, and counts against the quota until then: plantao computer undelete {name}";
+        "O que o restic apagar pode ser recuperado por 30 dias, e conta na cota até lá: plantao computer \
+         undelete {name}",
+        "What restic deletes can be recovered for 30 days, and counts against the quota until then: plantao \
+         computer undelete {name}";
     pruning_ended(name) = "{name} só pode acrescentar arquivos.", "{name} can only add files.";
     repair_does() =
         "Isso refaz o índice (restic repair index --read-all-packs; na versão 0.14, rebuild-index --read-all-packs) e faz um backup completo.",

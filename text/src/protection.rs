@@ -342,8 +342,13 @@ impl Facts {
     }
 
     fn offline_backup(&self) -> Line {
-        let plugged = if self.has_plugged_disk { " Um disco que continua conectado não conta." } else { "" };
-        let folder = if self.has_folder { " Uma pasta em um computador não conta." } else { "" };
+        let plugged = if self.has_plugged_disk {
+            " Um disco que continua conectado não protege contra \
+         ransomware."
+        } else {
+            ""
+        };
+        let folder = if self.has_folder { " Uma pasta em um computador não protege contra ransomware." } else { "" };
         let advice = match self.attached_ms_ago {
             Some(..=OVERDUE_MS) => None,
             _ if self.has_plugged_disk => Some("Quando o backup terminar, desconecte o disco e guarde-o."),

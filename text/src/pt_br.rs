@@ -383,7 +383,8 @@ pub(crate) fn say(say: &Say) -> String {
                     format!("▲ {node}: uma cópia está a caminho{times}{image} → plantao status mostra o que falta")
                 }
                 Finding::Refuted => format!(
-                    "■ {node}: não comprovou um bloco que diz ter{times}{image} → veja o disco; as cópias deste nó não contam"
+                    "■ {node}: não comprovou um bloco que diz ter{times}{image} → veja o disco; as cópias deste \
+                     nó não contam para a regra 3-2-1"
                 ),
                 Finding::Overdue => {
                     format!("▲ {node}: a conferência das cópias está atrasada → aumente chunks.scrub_rate nesse nó")

@@ -67,8 +67,9 @@ crate::sentences::sentences! {
     end_person(name) = "Encerrar o acesso de {name}? [s/N]", "End the access of {name}? [y/N]";
     named_then(name, then) = "{name} (na época, {then})", "{name} (then {then})";
     former_names(login, names) =
-        "O usuário {login} já teve estes nomes: {names}. Tudo o que ele fez continua sendo dele.",
-        "The login {login} has had these names: {names}. Everything that it did is still its own.";
+        "O usuário {login} já teve estes nomes: {names}. As ações feitas com qualquer desses nomes são desse \
+         mesmo usuário.",
+        "The login {login} has had these names: {names}. Actions under any of these names belong to this same login.";
     proposed(login, roles, units) =
         "Aguarda uma segunda pessoa: {login} como {roles}, em {units} → plantao person confirm {login}",
         "Waits for a second person: {login} as {roles}, in {units} → plantao person confirm {login}";

@@ -7,7 +7,7 @@ crate::sentences::sentences! {
          anterior, e perde o acesso no passo switch. Inicie-o antes, ou copie o ca.crt da autoridade certificadora \
          para /var/lib/plantao-web, reinicie-o e repita o switch.",
         "Warning: the web app of these nodes has not confirmed the new root: {nodes}. It is stopped or of an earlier \
-         version, and loses its access at the step switch. Start it before, or copy the CA's ca.crt to \
+         version, and loses its access at the step “switch”. Start it first, or copy the CA's ca.crt to \
          /var/lib/plantao-web, restart it and repeat switch.";
     own_roots() = "O contexto deste computador já tem o novo ca.crt.", "This computer's context has the new ca.crt already.";
     own_renewed() = "O certificado deste computador foi renovado.", "This computer's certificate is renewed.";

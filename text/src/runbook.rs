@@ -351,7 +351,7 @@ fn lost(network: &Network, place: &Place) -> Page {
              trabalhando pelo acesso de contingência, ela fica parada até um gestor confirmar os navegadores em \
              *Proteção*: avise-o antes.",
             "A chave raiz que estava nele continua válida: sem tranca nem disco criptografado, o ladrão lê todos os \
-             dados dos pacientes. Se ele era trancado, suspenda já o desbloqueio automático dele na página \
+             dados dos pacientes. Se ele tinha tranca, suspenda já o desbloqueio automático dele na página \
              *Proteção*; `plantao lock status` diz se ele foi desbloqueado de novo. Avise hoje o encarregado de \
              dados. Troque as chaves com `plantao keys rotate`.",
         )

@@ -67,7 +67,7 @@ table! {
         "saves only provisionally\ncheck its internet link, and the other servers";
     BAD_DISK() = Alarm,
         "o disco está cheio ou não grava\nveja o espaço e os erros do disco: plantao doctor",
-        "its disk is full or takes no writes\nlook at the disk's space and errors: plantao doctor";
+        "the server's disk is full or rejects writes\nlook at the disk's space and errors: plantao doctor";
     REFUSES_IMAGES() = Alarm,
         "não consegue guardar imagens\nconfira o espaço, o disco e as permissões da pasta chunks; o motivo está em: plantao logs",
         "cannot store images\ncheck the space, the disk and the permissions of its folder chunks; the cause is in: plantao logs";

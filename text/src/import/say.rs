@@ -16,7 +16,8 @@ crate::sentences::sentences! {
     columns_found(titles) = "colunas encontradas: {titles}", "columns found: {titles}";
     rows_wait(count) =
         "Agendamentos que podem estar cancelados e ficaram como estavam: {count} → responda à pergunta acima com --columns",
-        "Bookings that may be cancelled and were left as they are: {count} → answer the question above with --columns";
+        "Bookings that the source may have cancelled, and that the import left unchanged: {count} → answer the \
+         question above with --columns";
     kept() = "só guardar", "only kept";
     columns_of_unread(file) = "Colunas de {file}, que não foi lido:", "Columns of {file}, which was not read:";
     only_kept(titles) = "guardadas sem interpretar: {titles}", "stored without being interpreted: {titles}";
@@ -28,15 +29,18 @@ crate::sentences::sentences! {
         "Recursos FHIR que não são de nenhum paciente e ficam de fora: {count}",
         "FHIR resources that are about no patient, and stay out: {count}";
 
-    blocks(count) = "Dos agendamentos, são bloqueios de horário: {count}", "Of the bookings, blocks without a patient: {count}";
+    blocks(count) =
+        "Dos agendamentos, são bloqueios de horário: {count}",
+        "Bookings that only block a time slot, without a patient: {count}";
     awaiting_clinician(count) =
         "Registros que esperam um profissional de saúde na página Importar, se ainda não estão no prontuário: {count}",
         "Records that wait for a clinician on the page Importar, unless the chart has them: {count}";
     new_names() = "Nomes que ganhariam um cadastro:", "Names that would be registered:";
-    block_reasons() = "Títulos que virariam bloqueio:", "Titles that would become blocks:";
+    block_reasons() = "Títulos que virariam bloqueio:", "Titles that would become blocked time slots:";
     stored_in_doubt(count) =
         "Itens que uma importação anterior gravou, e que hoje ficariam retidos: {count}. Confira cada um, e retire o que estiver errado.",
-        "Items that an earlier import has stored, and that would be held today: {count}. Check each, and withdraw what is wrong.";
+        "Items that an earlier import has stored, and that an import would now hold back for review: {count}. \
+         Check each, and withdraw what is wrong.";
     stored_item(place, id, patient, code) =
         "{place}: {id}, do paciente {patient} (PLT-{code})",
         "{place}: {id}, of patient {patient} (PLT-{code})";
@@ -69,7 +73,9 @@ crate::sentences::sentences! {
     more_held(count) =
         "e mais {count}: -o json lista as chaves, e um só comando aceita várias decisões",
         "and {count} more: -o json lists their keys, and one command takes many decisions";
-    ask_to_decide() = "Quer ver os dois lados de cada um e decidir agora? [s/N]", "See both sides of each and decide now? [y/N]";
+    ask_to_decide() =
+        "Quer comparar cada um com o paciente já cadastrado e decidir agora? [s/N]",
+        "Compare each with the registered patient and decide now? [y/N]";
     held_title(number, count, key) = "{number} de {count}: {key}", "{number} of {count}: {key}";
     ask_decision() =
         "[m] mesma pessoa, [o] outra pessoa, [p] parar por aqui, Enter para pular:",

@@ -35,15 +35,16 @@ crate::sentences::sentences! {
     moving_keys() = "Trocando os arquivos de chave. O nó reinicia…", "Replacing the key files. The node restarts…";
     replacing_certificates() = "Trocando os certificados. O nó reinicia…", "Replacing the certificates. The node restarts…";
     kept_by(keepers) =
-        "Este servidor está trancado. Depois de uma falta de energia, quem o desbloqueia é: {keepers}.",
-        "This server is locked. After a power cut, it is unlocked by: {keepers}.";
+        "Este servidor tem tranca. Depois de uma falta de energia, quem o desbloqueia é: {keepers}.",
+        "This server has a lock. After a power cut, it is unlocked by: {keepers}.";
     no_keeper() =
-        "Este servidor está trancado. Até ele alcançar um nó em outro local, só o código de desbloqueio o destranca \
+        "Este servidor tem tranca. Até ele alcançar um nó em outro local, só o código de desbloqueio o destranca \
          depois de uma falta de energia.",
-        "This server is locked. Until it reaches a node at another site, only the unlock code unlocks it after a power cut.";
+        "This server has a lock. Until it reaches a node at another site, only the unlock code unlocks it after \
+         a power cut.";
     card_only() =
-        "Este servidor está trancado, e só o código de desbloqueio o destranca.",
-        "This server is locked, and only the unlock code unlocks it.";
+        "Este servidor tem tranca, e só o código de desbloqueio o destranca.",
+        "This server has a lock, and only the unlock code unlocks it.";
     old_keys() =
         "Chaves antigas podem restar neste disco. Para eliminar esse risco, substitua o nó, usando um disco novo ou \
          apagado com segurança.",
@@ -53,11 +54,13 @@ crate::sentences::sentences! {
         "{file} is not in use any more. Destroy the key drive that held it, and its copies. Then run: plantaod lock \
          --stick-destroyed";
     stick_forgotten() =
-        "Este servidor agora conta como trancado, sem chaves antigas.",
-        "This server now counts as locked, without old keys.";
+        "Este servidor agora consta como protegido pela tranca, sem restos de chaves antigas.",
+        "This server is now recorded as having a lock and no leftover old keys.";
     operator_revoked(name) =
-        "O acesso do operador {name} termina: a chave dele esteve neste disco, e não está nos contextos deste usuário. Para ter outro: plantao context setup --help",
-        "The access of the operator {name} ends: its key has been on this disk, and is not in this user's contexts. To get another: plantao context setup --help";
+        "O acesso do operador {name} será revogado: a chave dele esteve neste disco, e não está nos contextos \
+         deste usuário. Para ter outro: plantao context setup --help",
+        "The access of the operator {name} is being revoked: its key has been on this disk, and is not in this \
+         user's contexts. To get another: plantao context setup --help";
     key_left(file) =
         "Um ladrão ainda lê {file}. Para guardar essa chave também: plantaod lock add {file}",
         "A thief can still read {file}. To keep that key in memory too: plantaod lock add {file}";
@@ -65,6 +68,6 @@ crate::sentences::sentences! {
         "{file} agora fica só na memória, e os programas o leem como antes. Uma cópia pode restar no disco: troque essa chave.",
         "{file} is now in memory only, and programs read it as before. A copy may remain on the disk, so replace that key.";
     turned_off() =
-        "Este servidor não está mais trancado: as chaves estão no disco. O código de desbloqueio não serve mais.",
-        "This server is not locked any more: its keys are on its disk. The unlock code has no further use.";
+        "Este servidor não tem mais tranca: as chaves estão no disco. O código de desbloqueio não serve mais.",
+        "This server no longer has a lock: its keys are on its disk. The unlock code has no further use.";
 }

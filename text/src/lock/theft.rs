@@ -3,18 +3,23 @@
 crate::sentences::sentences! {
     locked() = "Trancado", "Locked";
     locked_means() =
-        "Quem o furtar desligado não lê os dados dos pacientes, a menos que tenha o código de desbloqueio ou que a \
+        "Quem furtar este computador desligado não lê os dados dos pacientes, a menos que tenha o código de \
+         desbloqueio ou que a \
          rede o desbloqueie.",
-        "A thief who takes it switched off cannot read patients' data, unless the thief has its unlock code or the \
+        "A thief who takes this server switched off cannot read patients' data, unless the thief has its unlock \
+         code or the \
          cluster unlocks it.";
     old_keys() = "Trancado, podem restar chaves antigas", "Locked, old keys may remain";
     old_keys_means() =
-        "Ele foi trancado depois de instalado. Um especialista pode recuperar chaves antigas do disco e ler os dados.",
-        "It was locked after its installation. An expert may recover old keys from its disk, and read the data.";
+        "Este computador só recebeu a tranca depois de instalado. Um especialista pode recuperar chaves antigas \
+         do disco e ler os dados.",
+        "The lock was added after this server was installed. An expert may recover old keys from its disk, and \
+         read the data.";
     not_locked() = "Sem tranca", "Not locked";
     not_locked_means() =
-        "Quem o furtar lê os dados de todos os pacientes, a menos que a TI tenha protegido o disco ou as chaves de outra forma.",
-        "A thief reads all patients' data, unless the operator has protected its disk or its keys in another way.";
+        "Quem furtar este computador lê os dados de todos os pacientes, a menos que a TI tenha protegido o \
+         disco ou as chaves de outra forma.",
+        "A thief reads all patients' data, unless the operator has protected the server's disk or keys in another way.";
     no_computer() =
         "O alcance do incidente não cita nenhum computador de unidade. Se um foi levado, escreva no alcance o nome \
          que ele tem na rede.",

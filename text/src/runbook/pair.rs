@@ -27,8 +27,8 @@ pub(super) fn lost(network: &Network, Place { name, number, keyed, .. }: &Place,
     } else {
         (
             "A unidade **continua trabalhando em modo provisório**, sem prazo, a menos que a TI tenha definido um. \
-             Esse trabalho só existe no servidor dela: **conecte o disco de backup todo dia**. Se o servidor é \
-             trancado, ele pede o código de desbloqueio depois de cada falta de energia.",
+             Esse trabalho só existe no servidor dela: **conecte o disco de backup todo dia**. Se o servidor \
+             tem tranca, ele pede o código de desbloqueio depois de cada falta de energia.",
             "Confira a internet da unidade. No painel do provedor, confira a fatura e ligue o servidor.",
             " --off-site --call ENDEREÇO",
             "ENDEREÇO é o endereço público do servidor novo. A unidade confirma sozinha o trabalho provisório logo depois do primeiro comando.",

@@ -13,9 +13,9 @@ crate::sentences::sentences! {
          lost for good: plantao quorum show";
     paused() =
         "a troca automática de líder está em pausa: se o líder parar, nada é confirmado\n\
-         ao terminar o serviço: plantao resume; se nenhum nó lidera, plantao status diz qual eleger",
+         ao terminar a manutenção: plantao resume; se nenhum nó lidera, plantao status diz qual eleger",
         "automatic changes of leader are paused: if the leader stops, nothing is confirmed\n\
-         when the work is over: plantao resume; if no node leads, plantao status says which one to elect";
+         when your maintenance is over: plantao resume; if no node leads, plantao status says which one to elect";
     no_unit() =
         "nenhuma unidade que responde consegue abrir os dados dos pacientes\n\
          resolva primeiro os itens sobre unidades sem a chave raiz ou que não respondem",
@@ -52,7 +52,8 @@ crate::sentences::sentences! {
          depois de alguns dias de uso, atualize o disco de backup e conclua, sem volta: plantao upgrade finalize --reason \
          'versão nova'",
         "all nodes run the new version, and the upgrade is not finished\n\
-         after some days of use, update the backup disk and finish for good: plantao upgrade finalize --reason 'new \
+         after some days of use, update the backup disk and finalize the upgrade, which cannot be undone: \
+         plantao upgrade finalize --reason 'new \
          version'";
     few_voters() =
         "o cluster tem menos de três votantes: se um servidor parar, nada é confirmado\n\
@@ -160,8 +161,8 @@ crate::sentences::sentences! {
          avise o encarregado de dados, que a pede de novo na página Privacidade; só se ele desistir, dê o passo como \
          feito",
         "{cause} has cancelled erasure {number}, and its patients are still in the cluster\n\
-         tell the data protection officer, who requests it again on the page Privacidade; tick the step off only if \
-         they decide against it";
+         tell the data protection officer, who requests it again on the page Privacidade; tick the step off \
+         only if they no longer want the erasure";
     hidden_patients(number) =
         "a eliminação {number} oculta pacientes: a recepção não os encontra, e ninguém abre os prontuários deles\n\
          o encarregado de dados e um gestor decidem na página Privacidade, e plantao erasure list mostra em que pé eles estão; avise a recepção para não cadastrar de novo quem sumiu da busca",
@@ -192,10 +193,10 @@ crate::sentences::sentences! {
         "the stolen server of {name} (node {node}) had the root key that is still in use\n\
          plantao keys rotate, without --not-exposed";
     unless_unopened() =
-        "; ele estava trancado, então basta que o código de desbloqueio esteja seguro, que ele tenha se trancado ou \
-         ficado sem energia e que plantao lock status mostre que ninguém o desbloqueou",
-        "; it was locked, so it is enough that its unlock code is safe, that it has locked itself or lost its power, \
-         and that plantao lock status shows that nobody unlocked it";
+        "; o servidor tinha tranca, então você pode dispensar a troca de chaves se o código de desbloqueio está \
+         seguro, o servidor se trancou ou ficou sem energia, e plantao lock status mostra que ninguém o desbloqueou",
+        "; the server had a lock, so you may skip the key rotation if its unlock code is safe, it has locked \
+         itself or lost its power, and plantao lock status shows that nobody unlocked it";
     may_be_open() =
         "; ele não confirmou que se trancou, e ainda pode estar desbloqueado",
         "; it has not confirmed that it has locked itself, and may still be unlocked";
@@ -203,7 +204,7 @@ crate::sentences::sentences! {
         "a troca da raiz dos certificados não terminou, e a raiz antiga ainda vale\n\
          plantao pki rotate-ca finish conclui a troca ou diz o que falta",
         "the change of the root certificate is not finished, and the old root is still trusted\n\
-         plantao pki rotate-ca finish ends the change, or says what is missing";
+         plantao pki rotate-ca finish completes the change, or says what is missing";
     old_script(name) =
         "o computador {name} não faz backup desde que o script dele deixou de valer\n\
          instale nele o script novo e execute-o; se você ainda não gerou um: plantao computer renew {name}",

@@ -90,15 +90,15 @@ table! {
         en "the disk of {name} is nearly full\nfree space there, or give it a larger disk; its node goes on by itself";
     DISK_HANGS(name) = 2308, Today, Sent, Some(Saves), CANNOT_STORE,
         id "thediskof{name}hangs:thatnodestoresnothing,andisnospare",
-        pt "o disco de {name} travou: esse nó não grava e não conta como reserva\n\
+        pt "o disco de {name} travou: esse nó não grava e não cobre a falha de outro\n\
             procure erros de disco nesse servidor: journalctl -k; o nó volta sozinho quando o disco funcionar",
-        en "the disk of {name} hangs: that node stores nothing, and is no spare\n\
+        en "the disk of {name} hangs: that node stores nothing, and cannot cover for another that fails\n\
             look for disk errors on that server: journalctl -k; its node goes on by itself when the disk works again";
     DISK_REFUSES(name) = 2308, Today, Sent, Some(Saves), CANNOT_STORE,
         id "thediskof{name}refuseswrites:thatnodestoresnothing,andisnospare",
-        pt "o disco de {name} recusa gravações: esse nó não conta como reserva\n\
+        pt "o disco de {name} recusa gravações: esse nó não cobre a falha de outro\n\
             procure erros de disco nesse servidor: journalctl -k; o nó volta sozinho quando o disco funcionar",
-        en "the disk of {name} refuses writes: that node stores nothing, and is no spare\n\
+        en "the disk of {name} refuses writes: that node stores nothing, and cannot cover for another that fails\n\
             look for disk errors on that server: journalctl -k; its node goes on by itself when the disk works again";
     NAME_FAILS(address, name) = 2310, Today, Reminded, Some(Spare), NO_LINK,
         pt "este nó não consegue resolver {address}, o nome de {name}\n\
@@ -377,9 +377,10 @@ table! {
     QUOTA_NEARLY_USED(name) = 2364, Risk, Sent, None, COMPUTER,
         id "thebackupsof{name}haveusedninetenthsoftheirquota",
         pt "os backups de {name} já usam nove décimos da cota\n\
-            aumente-a com plantao computer set --quota, ou apague backups antigos; o que é apagado conta por 30 dias",
+            aumente-a com plantao computer set --quota, ou apague backups antigos; o que é apagado ainda ocupa \
+            a cota por 30 dias",
         en "the backups of {name} have used nine tenths of their quota\n\
-            raise it with plantao computer set --quota, or prune; deleted files count for 30 days";
+            raise it with plantao computer set --quota, or prune; deleted files still use quota for 30 days";
 
     // E-mail and pages
     MONITOR_UNREACHED(address) = 2340, Soon, Reminded, None, MONITOR,
@@ -420,13 +421,14 @@ table! {
         id "thedoor'scertificatehasdaysleft",
         pt "faltam {days} dias para o fim do certificado do acesso de contingência\n\
             repita plantao gateway open para renová-lo ou ver por que não foi renovado",
-        en "the gateway's certificate has {days} days left\nrepeat plantao gateway open to renew it or to see why not";
+        en "the gateway's certificate has {days} days left\nrepeat plantao gateway open to renew it or to see \
+         why the renewal fails";
     DOOR_CERTIFICATE_EXPIRED() = 2374, Today, Sent, Some(GoesOn), CERTIFICATES,
         id "thedoor'scertificatehasdaysleft",
         pt "o certificado do acesso de contingência venceu, e os navegadores o recusam\n\
             repita plantao gateway open para renová-lo ou ver por que não foi renovado",
         en "the gateway's certificate has expired, and browsers refuse it\n\
-            repeat plantao gateway open to renew it or to see why not";
+            repeat plantao gateway open to renew it or to see why the renewal fails";
     DOOR_KEY_EXPOSED() = 2375, Today, Sent, None, DOOR,
         id "acomputerfrombeforethekeyrotationhasthedoor'skey",
         pt "um servidor de antes da troca de chaves tem a chave do acesso de contingência\n\
@@ -464,9 +466,10 @@ table! {
             theft";
     OPERATORS_LOCKED_IN() = 2382, Risk, NotSent, None, LOCK,
         id "everyoperator'saccessisonalockedcomputer",
-        pt "todo acesso de operador está em um servidor trancado\n\
+        pt "todo acesso de operador está em um servidor com tranca, e não funciona enquanto ele está trancado\n\
             crie um acesso em outro computador: plantao context setup --help",
-        en "every operator's access is on a locked server\nget access on another computer: plantao context setup --help";
+        en "every operator's access is on a server with a lock, and is unusable while that server is \
+         locked\nget access on another computer: plantao context setup --help";
     CARD_UNCHECKED() = 2383, Soon, Sent, None, CARD,
         pt "o código de desbloqueio deste servidor não é conferido há seis meses\n\
             digite-o no sistema web da unidade, em /cartao; se ele se perdeu: plantaod lock --new-card",

@@ -64,14 +64,17 @@ pub(super) const ROTATION: Task = task("Há uma troca de chaves em andamento", "
 pub(super) const PAPER: Task =
     task("A chave de recuperação não é conferida há mais de um ano", "Confira-a junto com a TI.");
 pub(super) const ERASURE_LIST: Task =
-    task("Falta conferir a lista de eliminações", "Se houve eliminações, ela chegou por e-mail.")
+    task("Falta conferir a lista de eliminações", "Se houve eliminações, a lista chegou por e-mail.")
         .at("Ver a lista", "/privacidade/lista");
 pub(super) const INVITATIONS: Task =
-    task("Há pessoas que precisam de um novo convite", "O aplicativo delas é anterior à troca de chaves.")
+    task("Há pessoas que precisam de um novo convite", "O aplicativo autenticador delas é anterior à troca de chaves.")
         .at("Ver as pessoas", "/pessoas");
 pub(super) const COMPUTER: Task = task(AS_LISTED, TELL_IT).at("Ver o computador", "#computers");
-pub(super) const BROWSERS: Task =
-    task("Há navegadores suspensos", "Confirme os que continuam na clínica.").at("Ver os navegadores", "#browsers");
+pub(super) const BROWSERS: Task = task("Há navegadores suspensos", "Confirme os que continuam na clínica.").at(
+    "Ver os \
+     navegadores",
+    "#browsers",
+);
 pub(super) const DOOR: Task =
     task("Há um problema no acesso de contingência, que a equipe usa quando o computador para", TELL_IT);
 pub(super) const LOCK_REFUSED: Task =

@@ -81,7 +81,8 @@ pub enum CorrectionsFault {
     #[error("this is not TOML; put names of files, titles and words into double quotes, and name each only once")]
     Syntax,
     #[error(
-        "the key is not known; write kind, dates, duration, columns, statuses, or notes and struck with import or ignore"
+        "the key is not known; write kind, dates, duration, columns, statuses, notes or struck; \
+         the last two take “import” or “ignore”"
     )]
     UnknownKey,
     #[error("the kind is not known; write patients, practitioners, agenda, records, files or ignore")]
