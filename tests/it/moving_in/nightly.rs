@@ -156,6 +156,14 @@ pub(super) async fn a_withdrawn_consent_is_revoked_and_no_undo_brings_it_back(wo
     assert_eq!(codes(&folder.import(&software, &plain).await), [9265]);
     folder.import(&software, &update).await;
     assert_eq!(revoked().await, [true, true]);
+
+    // The extract of another network brings its revocation along, so the old text cannot revive the consent.
+    let terms = r#""provision":{"period":{"start":"2025-07-01","end":"2025-08-01"},"purpose":[{"system":"urn:plantao:consent-purpose","code":"research"}]}"#;
+    folder.write("extrato.json", consent("4", terms).replace("active", "inactive"));
+    assert_eq!((folder.import(&software, &update).await.consents.new, revoked().await), (1, vec![true; 3]));
+    folder.write("extrato.json", consent("4", terms));
+    assert!(codes(&folder.import(&software, &update).await).contains(&9275));
+    assert_eq!(revoked().await, [true; 3]);
 }
 
 pub(super) async fn the_wrong_file_is_undone_and_the_right_one_starts_afresh(world: &World) {

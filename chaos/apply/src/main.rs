@@ -1,0 +1,62 @@
+//! Applies a log of visits as a node does, without a network, and prints the number of entries and the digest of the rows.
+//! `chaos cost` counts the instructions of [`apply_log`].
+#![expect(clippy::print_stdout, reason = "the result of the program")]
+
+mod visits;
+
+use anyhow::ensure;
+use plantao_domain::upgrade::LEVEL_NEWEST;
+use plantao_domain::{LogId, Outcome, Overlay, codec, digest};
+use plantao_node_base::entropy::SystemEntropy;
+use plantao_node_store::crypto::{StorageKey, StorageSeal};
+use plantao_node_store::storage::checkpoint::Owner;
+use plantao_node_store::storage::level::Levels;
+use plantao_node_store::storage::rebuild;
+use plantao_node_store::storage::snapshot::Snapshots;
+use plantao_node_store::storage::state::{Batch, EngineKind, EntryId, StateStore};
+use std::path::Path;
+use std::sync::Arc;
+use visits::{CLUSTER, NODE};
+
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
+/// A busy node applies several committed entries as one batch.
+const GROUP_ENTRIES: usize = 16;
+
+fn main() -> anyhow::Result<()> {
+    let (directory, log) = (tempfile::tempdir()?, visits::log());
+    let store = open(directory.path())?;
+    apply_log(&*store, &log)?;
+    println!("{} {}", log.len(), data_encoding::HEXLOWER.encode(&store.meta().content));
+    Ok(())
+}
+
+fn open(directory: &Path) -> anyhow::Result<Arc<dyn StateStore>> {
+    let levels = Arc::new(Levels::unmarked(LEVEL_NEWEST));
+    levels.reach(LEVEL_NEWEST)?;
+    let seal = StorageSeal::new(StorageKey::generate(&SystemEntropy), CLUSTER, NODE, &SystemEntropy);
+    let (seal, owner) = (Arc::new(seal.following(levels)), Owner { cluster: CLUSTER, incarnation: 1, node: NODE });
+    let snapshots = Snapshots::open(&directory.join("snapshots"), seal.clone())?;
+    let options = rebuild::Options { dir: directory.join("state"), owner, engine: EngineKind::Fjall, seal };
+    Ok(rebuild::open(&options, &snapshots)?.store)
+}
+
+#[inline(never)]
+fn apply_log(store: &dyn StateStore, log: &[Vec<u8>]) -> anyhow::Result<()> {
+    let (mut at, mut chain) = (LogId { term: 1, index: 0 }, digest::CHAIN_START);
+    for group in log.chunks(GROUP_ENTRIES) {
+        let mut rows = Overlay::new(store);
+        for entry in group {
+            at.index += 1;
+            let done = plantao_domain::apply(&rows, at, &codec::decode_envelope(entry)?)?;
+            ensure!(matches!(done.outcome, Outcome::Confirmed { changed: true, .. }), "{at:?}: {:?}", done.outcome);
+            chain = digest::chain(&chain, at, entry, &codec::encode_outcome(&done.outcome));
+            rows.write(done.changes);
+        }
+        let applied = EntryId { term: at.term, node: NODE.0, index: at.index };
+        store.apply(Batch { changes: rows.into_changes(), applied, chain, ..Batch::default() })?;
+    }
+    store.checkpoint()?;
+    Ok(())
+}

@@ -1,0 +1,138 @@
+//! Records the log of a clinic whose desks take turns. Its bytes are the same in every run.
+
+use plantao_domain::audit::Object;
+use plantao_domain::cluster::NodeDescription;
+use plantao_domain::command::{AppointmentState, Overlap, ReadNote, Slot, Tag, WrappedKey};
+use plantao_domain::upgrade::LEVEL_NEWEST;
+use plantao_domain::*;
+
+pub(crate) const CLUSTER: ClusterId = ClusterId::from_bytes([1; 16]);
+pub(crate) const NODE: NodeId = NodeId(1);
+const UNIT: UnitId = UnitId::from_bytes([2; 16]);
+
+const DESKS: usize = 20;
+const PATIENTS: usize = 400;
+const VISITS: usize = 2_000;
+/// As in `chaos scale --only aged`.
+const READS_OF_VISIT: usize = 20;
+const START_MS: i64 = 1_800_000_000_000;
+/// The log then lasts long enough for stored answers to expire.
+const ENTRY_EVERY_MS: i64 = 200;
+const SLOT_MS: i64 = 30 * 60 * 1_000;
+
+pub(crate) fn log() -> Vec<Vec<u8>> {
+    let mut log = Log::default();
+    log.create_cluster();
+    let desks = [(); DESKS].map(|()| log.open_desk());
+    let patients = [(); PATIENTS].map(|()| log.register_patient());
+    for (round, patients) in (0..).zip(patients.chunks(DESKS).cycle().take(VISITS / DESKS)) {
+        let [start, end] = [round, round + 1].map(|nth| ClusterTime::saturating_from_millis(START_MS + nth * SLOT_MS));
+        let mut visits = Vec::from_iter(desks.into_iter().zip(patients).map(|((practitioner, room), patient)| {
+            log.visit(*patient, Slot { unit: UNIT, practitioner, room, interval: Interval { start, end } }).into_iter()
+        }));
+        while let Some(steps) = visits.iter_mut().map(Iterator::next).collect::<Option<Vec<_>>>() {
+            steps.into_iter().for_each(|(role, command)| log.append(role, command));
+        }
+    }
+    log.entries
+}
+
+#[derive(Default)]
+struct Log {
+    entries: Vec<Vec<u8>>,
+    ids: u64,
+    reads: u64,
+}
+
+impl Log {
+    fn create_cluster(&mut self) {
+        let [name, site, country, medium, peer_address] = ["centro", "sp", "BR", "ssd", "centro:7402"].map(String::from);
+        let create = Command::CreateCluster {
+            cluster_id: CLUSTER,
+            name: "clinica".into(),
+            recovery_slot: sealed(32),
+            epoch_key: sealed(32),
+            search_key: self.key(),
+            tag_key: self.key(),
+            first_node: NodeDescription { name, site, country, medium, peer_address, keyed: true, voter: true },
+            level: Some(LEVEL_NEWEST),
+        };
+        self.append(Role::Node, create);
+        let unit = Command::RegisterUnit { unit: UNIT, slug: "centro".into(), key: self.key(), content: sealed(256) };
+        self.append(Role::Manager, unit);
+    }
+
+    fn open_desk(&mut self) -> (PractitionerId, RoomId) {
+        let (practitioner, room) = (PractitionerId::from_bytes(self.id()), RoomId::from_bytes(self.id()));
+        self.append(Role::Manager, Command::RegisterPractitioner { practitioner, unit: UNIT, content: sealed(256) });
+        self.append(Role::Manager, Command::RegisterRoom { room, unit: UNIT, content: sealed(256) });
+        (practitioner, room)
+    }
+
+    fn register_patient(&mut self) -> PatientId {
+        let (patient, key) = (PatientId::from_bytes(self.id()), self.key());
+        let tokens = vec![Tag(digest::of_bytes(patient.as_bytes()))];
+        self.append(Role::Reception, Command::RegisterPatient { patient, unit: UNIT, key, tokens, content: sealed(256) });
+        patient
+    }
+
+    /// The booking, the arrival, the reads of the chart, a note, and the end.
+    fn visit(&mut self, patient: PatientId, slot: Slot) -> [(Role, Command); 5] {
+        let (appointment, record) = (AppointmentId::from_bytes(self.id()), RecordId::from_bytes(self.id()));
+        let change = |seen_version, state| {
+            Command::ChangeAppointmentState { appointment, seen_version, state, reason: Sealed::default() }
+        };
+        let reads = [(); READS_OF_VISIT].map(|()| self.read(patient)).into();
+        let (kind, authored_at, overlap) = ("Observation".into(), self.now(), Overlap::Refuse);
+        [
+            (Role::Reception, Command::Book { appointment, patient, slot, overlap, content: sealed(256), tokens: None }),
+            (Role::Reception, change(1, AppointmentState::Arrived)),
+            (Role::Node, Command::NoteReads { node: NODE, journal: JournalId::from_bytes([3; 16]), reads }),
+            (Role::Clinician, Command::AddRecord { record, patient, unit: UNIT, kind, authored_at, content: sealed(768) }),
+            (Role::Clinician, change(2, AppointmentState::Closed)),
+        ]
+    }
+
+    fn read(&mut self, patient: PatientId) -> ReadNote {
+        self.reads += 1;
+        let (actor, at, object) = (actor(Role::Clinician), self.now(), Object::Record(RecordId::from_bytes(self.id())));
+        ReadNote { sequence: self.reads, actor, at, object, patient: Some(patient), allowed: true, version: Some(1) }
+    }
+
+    fn append(&mut self, role: Role, command: Command) {
+        let envelope = Envelope {
+            request_id: RequestId::from_bytes(self.id()),
+            content_tag: Tag::default(),
+            actor: actor(role),
+            via: NODE,
+            not_after: ClusterTime::saturating_from_millis(self.now().millis() + Envelope::LIFETIME_MS),
+            proposed_at: self.now(),
+            command,
+        };
+        self.entries.push(codec::encode_envelope(&envelope));
+    }
+
+    fn now(&self) -> ClusterTime {
+        ClusterTime::saturating_from_millis(START_MS + self.entries.len() as i64 * ENTRY_EVERY_MS)
+    }
+
+    /// The time and then scattered bits, as the client library makes them.
+    fn id(&mut self) -> [u8; 16] {
+        self.ids += 1;
+        let scattered = self.ids.wrapping_mul(0x9e37_79b9_7f4a_7c15);
+        ((self.now().millis() as u128) << 80 | u128::from(scattered) << 16).to_be_bytes()
+    }
+
+    fn key(&mut self) -> WrappedKey {
+        WrappedKey { key_id: KeyId::from_bytes(self.id()), epoch: 1, frame: sealed(32) }
+    }
+}
+
+fn actor(role: Role) -> Actor {
+    Actor { id: ActorId::from_bytes([4; 16]), role, unit: (role == Role::Clinician).then_some(UNIT), through: None }
+}
+
+/// The rules never open a frame, so only its length matters.
+fn sealed(plaintext_bytes: usize) -> Sealed {
+    Sealed(vec![7; plaintext_bytes + plantao_node_store::crypto::seal::OVERHEAD_BYTES])
+}
