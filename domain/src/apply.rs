@@ -29,7 +29,7 @@ use crate::rule::{About, Case, Done, Right, Rule, Ruling, Stop};
 use crate::terms::Actor;
 use crate::time::ClusterTime;
 use crate::trail::{Action, AuditEntry, Object};
-use crate::view::{Changes, Overlay, View, ViewFault};
+use crate::view::{Changes, Overlay, View, ViewFault, merge};
 
 /// Kept answers that one entry deletes at most: twice as many as come between two such entries.
 const PURGED_MAX: usize = 64;
@@ -53,7 +53,7 @@ pub struct Applied {
 /// # Errors
 /// The rows cannot be read or trusted: there is no answer then, and the node must stop applying.
 pub fn apply(view: &dyn View, log_id: LogId, envelope: &Envelope) -> Result<Applied, ViewFault> {
-    let exists = members::rows::cluster(view)?.is_some();
+    let exists = view.get(&members::rows::cluster_key())?.is_some();
     if !exists && !matches!(envelope.command, Command::CreateCluster { .. }) {
         return Ok(Applied::nothing(Outcome::Rejected(Rejection::WrongClusterState)));
     }
@@ -185,12 +185,12 @@ fn rule(
             Ok(Outcome::Rejected(rejection))
         }
         Ok(Done { refusal: Some(rejection), changes: written, .. }) => {
-            changes.extend(written);
+            merge(changes, written);
             trail.add(changes, entry(&right, envelope, at, Err(&rejection)));
             Ok(Outcome::Rejected(rejection))
         }
         Ok(Done { version, changed, node, about, reads, changes: written, refusal: None }) => {
-            changes.extend(written);
+            merge(changes, written);
             if let Some(node) = node {
                 right.object = Object::Node(node);
             }

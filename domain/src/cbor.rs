@@ -38,9 +38,26 @@ pub enum DecodeError {
     Trailing,
 }
 
-pub(crate) fn append<T: Encode<()>>(mut bytes: Vec<u8>, value: &T) -> Vec<u8> {
-    minicbor::encode(value, &mut bytes).expect("writing to a vector cannot fail");
-    bytes
+/// Most pieces of CBOR are one byte. minicbor's own writer for vectors calls `memcpy` for each.
+struct Appender(Vec<u8>);
+
+impl minicbor::encode::Write for Appender {
+    type Error = std::convert::Infallible;
+
+    #[inline]
+    fn write_all(&mut self, bytes: &[u8]) -> Result<(), Self::Error> {
+        match bytes {
+            [byte] => self.0.push(*byte),
+            _ => self.0.extend_from_slice(bytes),
+        }
+        Ok(())
+    }
+}
+
+pub(crate) fn append<T: Encode<()>>(bytes: Vec<u8>, value: &T) -> Vec<u8> {
+    let mut encoder = minicbor::Encoder::new(Appender(bytes));
+    encoder.encode(value).expect("writing to a vector cannot fail");
+    encoder.into_writer().0
 }
 
 pub(crate) fn parse<T: for<'b> Decode<'b, ()>>(bytes: &[u8]) -> Result<T, DecodeError> {

@@ -61,6 +61,11 @@ pub enum Order {
 /// Rows to write: `Some` puts, `None` deletes. Ordered, so that every replica writes the same bytes in the same order.
 pub type Changes = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
 
+/// Puts `later` on top of `changes`. Most often there is nothing below, and no key needs to be sorted in again.
+pub(crate) fn merge(changes: &mut Changes, later: Changes) {
+    if changes.is_empty() { *changes = later } else { changes.extend(later) }
+}
+
 /// Rows in memory: for tests and models.
 #[derive(Clone, Default, Debug, PartialEq, Eq)]
 pub struct MemView {
@@ -81,6 +86,12 @@ impl MemView {
     /// All rows in order.
     pub fn rows(&self) -> &BTreeMap<Vec<u8>, Vec<u8>> {
         &self.rows
+    }
+}
+
+impl FromIterator<Row> for MemView {
+    fn from_iter<I: IntoIterator<Item = Row>>(rows: I) -> Self {
+        Self { rows: rows.into_iter().collect() }
     }
 }
 
@@ -106,17 +117,25 @@ impl View for MemView {
 pub struct Overlay<'a, V: ?Sized> {
     below: &'a V,
     changes: Changes,
+    /// The [`kind_bit`] of each key in `changes`. Most reads are of other kinds, and need no search.
+    kinds: u128,
+}
+
+/// Two kinds may share a bit, which only costs a search.
+fn kind_bit(key: &[u8]) -> u128 {
+    1 << (key.first().copied().unwrap_or_default() % 128)
 }
 
 impl<'a, V: View + ?Sized> Overlay<'a, V> {
     /// No changes yet.
     pub fn new(below: &'a V) -> Self {
-        Self { below, changes: Changes::new() }
+        Self { below, changes: Changes::new(), kinds: 0 }
     }
 
     /// Adds the changes of one more command.
     pub fn write(&mut self, changes: Changes) {
-        self.changes.extend(changes);
+        changes.keys().for_each(|key| self.kinds |= kind_bit(key));
+        merge(&mut self.changes, changes);
     }
 
     /// Everything written so far.
@@ -127,7 +146,8 @@ impl<'a, V: View + ?Sized> Overlay<'a, V> {
 
 impl<V: View + ?Sized> View for Overlay<'_, V> {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault> {
-        match self.changes.get(key) {
+        let may_have = self.kinds & kind_bit(key) != 0;
+        match may_have.then(|| self.changes.get(key)).flatten() {
             Some(value) => Ok(value.clone()),
             None => self.below.get(key),
         }

@@ -222,18 +222,21 @@ pub fn appointment(view: &dyn View, id: AppointmentId) -> Result<Option<Appointm
     read(view, &appointment_key(id))
 }
 
-/// First part of the keys of an agenda's bookings of one occupancy and length class.
-fn agenda_prefix(of: AgendaOf, occupancy: Occupancy, class: LengthClass) -> Vec<u8> {
-    let (kind, owner) = of.parts();
-    key(prefix::AGENDA, &[&[kind], owner, &[occupancy.byte(), class.byte()]])
+/// First part of the keys of an agenda's bookings of one occupancy, length class and start. It has room for the rest.
+fn agenda_prefix(of: AgendaOf, occupancy: Occupancy, class: LengthClass, start: ClusterTime) -> Vec<u8> {
+    let ((kind, owner), mut key) = (of.parts(), Vec::with_capacity(AGENDA_KEY_BYTES));
+    key.extend([prefix::AGENDA.byte(), kind]);
+    key.extend(owner);
+    key.extend([occupancy.byte(), class.byte()]);
+    key.extend(start.to_key());
+    key
 }
 
 /// Key of a booking in an agenda; says everything about it that a search for overlaps asks.
 pub fn agenda_key(of: AgendaOf, occupancy: Occupancy, interval: Interval, id: AppointmentId) -> Vec<u8> {
-    let mut key = agenda_prefix(of, occupancy, LengthClass::of(interval));
-    key.extend_from_slice(&interval.start.to_key());
-    key.extend_from_slice(id.as_bytes());
-    key.extend_from_slice(&interval.end.to_key());
+    let mut key = agenda_prefix(of, occupancy, LengthClass::of(interval), interval.start);
+    key.extend(id.as_bytes());
+    key.extend(interval.end.to_key());
     key
 }
 
@@ -253,7 +256,7 @@ pub fn long_bookings(view: &dyn View, of: AgendaOf, class: LengthClass) -> Resul
 /// length of its class before it has ended.
 pub fn agenda_range(of: AgendaOf, occupancy: Occupancy, class: LengthClass, interval: Interval) -> KeyRange {
     let start = interval.start.millis().saturating_sub(class.length_ms_max()).saturating_add(1);
-    let bound = |at: ClusterTime| [agenda_prefix(of, occupancy, class), at.to_key().to_vec()].concat();
+    let bound = |at| agenda_prefix(of, occupancy, class, at);
     KeyRange { from: bound(ClusterTime::saturating_from_millis(start)), to: bound(interval.end) }
 }
 
@@ -370,7 +373,7 @@ pub fn agenda_entries(
         }
         let mut range = agenda_range(of, occupancy, class, interval);
         if let Some(AgendaCursor { start, appointment }) = after {
-            let last = [&agenda_prefix(of, occupancy, class), &start.to_key()[..], appointment.as_bytes()].concat();
+            let last = [&agenda_prefix(of, occupancy, class, start)[..], appointment.as_bytes()].concat();
             range = range.after_all_with(&last);
         }
         entries.extend(overlapping(view, range, interval, limit)?);

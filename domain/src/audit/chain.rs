@@ -1,7 +1,7 @@
 //! The chain: how an entry is added, and how a reader proves that none is missing or changed.
 
 use super::rows::{self, AuditPlace, TrailHead};
-use super::run::{AuditRun, RUN_ENTRIES_MAX};
+use super::run::{HashedRun, RUN_ENTRIES_MAX};
 use crate::level::{LEVEL_SMALL_ROWS, level};
 use crate::planted::{Bug, planted};
 use crate::row::{mark, put};
@@ -61,11 +61,13 @@ pub(crate) struct Trail {
     head: TrailHead,
     index: u64,
     entries: Vec<AuditEntry>,
+    /// One for each of `entries`.
+    digests: Vec<[u8; 32]>,
 }
 
 impl Trail {
     pub(crate) fn new(head: TrailHead, index: u64) -> Self {
-        Self { head, index, entries: Vec::new() }
+        Self { head, index, entries: Vec::new(), digests: Vec::new() }
     }
 
     pub(crate) fn head(&mut self) -> &mut TrailHead {
@@ -97,14 +99,16 @@ impl Trail {
             mark(changes, rows::audit_by_day_key(unit, days.start, place));
         }
         self.entries.push(entry);
+        self.digests.push(self.head.digest);
     }
 
     /// Writes the entries and the head, and gives the entries. `view` has the rows before this log entry.
     pub(crate) fn finish(self, view: &dyn View, changes: &mut Changes) -> Result<Vec<AuditEntry>, ViewFault> {
         let is_shared = self.entries.len() > 1 && level(view)? >= LEVEL_SMALL_ROWS;
         let run_length = if is_shared { usize::from(RUN_ENTRIES_MAX) } else { 1 };
-        for (ordinal, run) in (0..=u16::MAX).step_by(run_length).zip(self.entries.chunks(run_length)) {
-            put(changes, rows::audit_key(AuditPlace { index: self.index, ordinal }), &AuditRun(run.to_vec()));
+        let runs = self.entries.chunks(run_length).zip(self.digests.chunks(run_length));
+        for (ordinal, (entries, digests)) in (0..=u16::MAX).step_by(run_length).zip(runs) {
+            put(changes, rows::audit_key(AuditPlace { index: self.index, ordinal }), &HashedRun { entries, digests });
         }
         put(changes, rows::trail_head_key(), &self.head);
         Ok(self.entries)

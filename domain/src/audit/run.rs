@@ -30,18 +30,31 @@ macro_rules! for_fields {
     }};
 }
 
-fn expected_after(entry: &AuditEntry) -> AuditEntry {
-    AuditEntry { sequence: entry.sequence.saturating_add(1), previous: entry_digest(entry), ..entry.clone() }
+fn expected_after(entry: &AuditEntry, digest: [u8; 32]) -> AuditEntry {
+    AuditEntry { sequence: entry.sequence.saturating_add(1), previous: digest, ..entry.clone() }
 }
 
 impl Encode<()> for AuditRun {
     fn encode<W: encode::Write>(&self, encoder: &mut Encoder<W>, (): &mut ()) -> Result<(), encode::Error<W::Error>> {
-        if self.0.len() > 1 {
-            encoder.encode(self.0.len())?;
+        encoder.encode(HashedRun { entries: &self.0, digests: &Vec::from_iter(self.0.iter().map(entry_digest)) })?.ok()
+    }
+}
+
+/// A run to be written. Its writer has computed the digest of each entry for the chain already.
+pub(super) struct HashedRun<'a> {
+    pub(super) entries: &'a [AuditEntry],
+    pub(super) digests: &'a [[u8; 32]],
+}
+
+impl Encode<()> for HashedRun<'_> {
+    fn encode<W: encode::Write>(&self, encoder: &mut Encoder<W>, (): &mut ()) -> Result<(), encode::Error<W::Error>> {
+        let Self { entries, digests } = *self;
+        if entries.len() > 1 {
+            encoder.encode(entries.len())?;
         }
-        encoder.encode(self.0.first())?;
-        for (before, entry) in self.0.iter().zip(self.0.iter().skip(1)) {
-            let (expected, mut mask) = (expected_after(before), 0);
+        encoder.encode(entries.first())?;
+        for ((before, digest), entry) in entries.iter().zip(digests).zip(entries.iter().skip(1)) {
+            let (expected, mut mask) = (expected_after(before, *digest), 0);
             macro_rules! compare {
                 ($field:ident, $bit:expr) => {
                     if entry.$field != expected.$field {
@@ -73,7 +86,7 @@ impl<'b> Decode<'b, ()> for AuditRun {
         let count = count.ok_or_else(|| decode::Error::message("no run has this length"))?;
         let (mut entries, mut entry) = (Vec::new(), decoder.decode::<AuditEntry>()?);
         for _ in 1..count {
-            let (mask, mut next) = (decoder.u16()?, expected_after(&entry));
+            let (mask, mut next) = (decoder.u16()?, expected_after(&entry, entry_digest(&entry)));
             macro_rules! read_field {
                 ($field:ident, $bit:expr) => {
                     if mask & $bit != 0 {

@@ -105,6 +105,12 @@ pub fn may_block<T>(call: impl FnOnce() -> T) -> T {
     if others < WAITING_MAX { tokio::task::block_in_place(call) } else { call() }
 }
 
+/// Runs each step of a future that reads many rows inside one [`may_block`]. Each read would otherwise wake a thread of its own,
+/// and each thread keeps a heap.
+pub async fn may_block_throughout<T>(mut future: BoxFuture<'_, T>) -> T {
+    std::future::poll_fn(|context| may_block(|| future.poll_unpin(context))).await
+}
+
 /// Lets others have the processor for so long, from a thread that may wait; no time passes in a simulation.
 pub fn rest(time: Duration) {
     if !is_inline() {

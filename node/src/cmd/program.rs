@@ -134,9 +134,9 @@ fn async_threads() -> usize {
 
 /// How long the end of the program waits for work that nobody waits for any more.
 const LEFT_OVER_TIME_MAX: Duration = Duration::from_secs(5);
-/// The pool wakes its idle threads in turn. With its default of 10 s, a few tasks a second keep all threads of a burst alive, and
-/// their memory too.
-const IDLE_THREAD_TIME_MAX: Duration = Duration::from_secs(1);
+/// The pool wakes its idle threads in turn. With a longer time, ordinary load keeps all threads of a burst alive, each with a
+/// heap of some 2 MiB. Starting a thread takes far less time than this.
+const IDLE_THREAD_TIME_MAX: Duration = Duration::from_millis(20);
 
 /// Does what the command line says.
 pub fn main() -> ExitCode {

@@ -21,7 +21,7 @@ use bytes::{Buf as _, Bytes};
 use std::any::Any;
 use std::sync::Arc;
 use tonic::Status;
-use tonic::codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
+use tonic::codec::{BufferSettings, Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
 
 include!(concat!(env!("OUT_DIR"), "/rpc.rs"));
 
@@ -88,6 +88,11 @@ impl<D: Decoder<Error = Status, Item: Send> + Clone + Send + 'static> Codec for 
     }
 }
 
+/// Each call allocates two buffers, and most messages are far below tonic's 8 KiB. The second number is tonic's own.
+fn small_buffer() -> BufferSettings {
+    BufferSettings::new(1 << 10, 32 << 10)
+}
+
 struct Writer;
 
 impl Encoder for Writer {
@@ -96,6 +101,10 @@ impl Encoder for Writer {
 
     fn encode(&mut self, message: Outgoing, to: &mut EncodeBuf<'_>) -> Result<(), Status> {
         message.write(to).map_err(|error| Status::internal(error.to_string()))
+    }
+
+    fn buffer_settings(&self) -> BufferSettings {
+        small_buffer()
     }
 }
 
@@ -109,6 +118,10 @@ impl Decoder for Reader {
 
     fn decode(&mut self, from: &mut DecodeBuf<'_>) -> Result<Option<Decoded>, Status> {
         (self.0)(from.copy_to_bytes(from.remaining())).map(Some)
+    }
+
+    fn buffer_settings(&self) -> BufferSettings {
+        small_buffer()
     }
 }
 

@@ -1,6 +1,7 @@
 //! How much memory the unfinished requests of each port may hold. Together it is less than 200 MiB.
 
 use http::Request;
+use plantao_node_base::memory;
 use plantao_node_raft::transport::{Budget, BudgetLimits, PeerIdentity, Plane};
 use tonic::Status;
 use tonic::body::Body;
@@ -30,10 +31,13 @@ pub(super) struct Budgets {
 
 impl Budgets {
     pub(super) fn new() -> Self {
-        let budget = |identity_mib: usize, total_mib: usize| {
-            Budget::new(BudgetLimits { identity_bytes: identity_mib << 20, total_bytes: total_mib << 20 })
+        let budget = |identity_mib: u64, total_mib: u64| {
+            let [identity_bytes, total_bytes] = [identity_mib, total_mib].map(|mib| (mib << 20) as usize);
+            Budget::new(BudgetLimits { identity_bytes, total_bytes })
         };
-        Self { public: budget(64, 96), admin: budget(6, 12), consensus: budget(16, 32), bulk: budget(32, 56) }
+        // The other ports need their room for the largest messages of an operator or a node.
+        let public = budget(memory::scaled(64), memory::scaled(96));
+        Self { public, admin: budget(6, 12), consensus: budget(16, 32), bulk: budget(32, 56) }
     }
 
     /// The same request, with a body that is charged to its caller.
@@ -49,7 +53,7 @@ impl Budgets {
             Plane::Peer if CONSENSUS_SERVICES.into_iter().any(is_of) => &self.consensus,
             Plane::Peer => &self.bulk,
         };
-        let caller = head.extensions.get::<PeerIdentity>().map(|peer| peer.identity.actor_id()).unwrap_or_default();
+        let caller = head.extensions.get::<PeerIdentity>().map(|peer| peer.actor_id).unwrap_or_default();
         let is_lasting = LASTING_STREAMS.contains(&head.uri.path());
         let body = if is_lasting { budget.meter_lasting(caller, body) } else { budget.meter(caller, body) }?;
         Ok(Request::from_parts(head, body))

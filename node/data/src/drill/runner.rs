@@ -15,7 +15,7 @@ use plantao_domain::archive::{
 };
 use plantao_domain::{Actor, Command, rows};
 use plantao_node_base::entropy::SystemEntropy;
-use plantao_node_base::machine::memory_available;
+use plantao_node_base::memory;
 use plantao_node_base::work::blocking;
 use plantao_node_raft::disk_space::free_bytes;
 use plantao_node_store::storage::fs::{DataDir, create_dir_durably};
@@ -231,7 +231,7 @@ impl Drills {
         loop {
             let directory = self.0.data.root().to_owned();
             let (disk, memory) =
-                blocking(move || (free_bytes(&directory), memory_available())).await.unwrap_or_default();
+                blocking(move || (free_bytes(&directory), memory::free_percent())).await.unwrap_or_default();
             if disk.is_some_and(|free| free < self.0.free_bytes_min) {
                 return "the clinic needs the disk space";
             }

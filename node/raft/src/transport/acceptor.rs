@@ -232,6 +232,8 @@ impl futures_util::Stream for Incoming {
 pub struct PeerIdentity {
     /// Whom the certificate speaks for.
     pub identity: Identity,
+    /// [`Identity::actor_id`], which every request needs.
+    pub actor_id: [u8; 16],
     /// Last second of the certificate, Unix time.
     pub not_after: i64,
     pub fingerprint: Fingerprint,
@@ -408,7 +410,7 @@ impl HandshakeContext {
             }
             return;
         }
-        let Some(of_identity) = Shares::take(&self.identities, peer.identity.actor_id()) else {
+        let Some(of_identity) = Shares::take(&self.identities, peer.actor_id) else {
             self.counters.crowded.fetch_add(1, Ordering::Relaxed);
             debug!(identity = %peer.identity, "too many connections of one identity");
             return;
@@ -437,6 +439,7 @@ impl HandshakeContext {
             Leaf::from_der(first).map_err(|error| invalid(Box::<dyn std::error::Error + Send + Sync>::from(error)))?;
         let peer = PeerIdentity {
             identity: leaf.identity.clone(),
+            actor_id: leaf.identity.actor_id(),
             not_after: leaf.not_after,
             fingerprint: leaf.fingerprint,
             leaf: Arc::new(leaf),

@@ -28,6 +28,7 @@ impl PeerIdentity {
         let leaf = Leaf::from_der(chain.first().unwrap_or(&none))?;
         Ok(Self {
             identity: leaf.identity.clone(),
+            actor_id: leaf.identity.actor_id(),
             not_after: leaf.not_after,
             fingerprint: leaf.fingerprint,
             leaf: Arc::new(leaf),

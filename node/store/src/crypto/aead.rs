@@ -4,9 +4,14 @@
 //! Two libraries compute the same result. `aes-gcm` handles short messages. From [`LONG_BYTES`] on, `ring` is three to
 //! four times as fast, and TLS needs it anyway (docs/decisions/encryption.md).
 
+use aes_gcm::aead::consts::U12;
 use aes_gcm::aead::inout::InOutBuf;
-use aes_gcm::{AeadInOut, Aes256Gcm, KeyInit, Nonce, Tag};
+use aes_gcm::aes::Aes256Enc;
+use aes_gcm::{AeadInOut, AesGcm, KeyInit, Nonce, Tag};
 use ring::aead as long;
+
+/// GCM only ever encrypts blocks, so this spares each message the round keys for decryption.
+type Aes256Gcm = AesGcm<Aes256Enc, U12>;
 
 pub(super) const KEY_BYTES: usize = 32;
 pub(super) const TAG_BYTES: usize = 16;

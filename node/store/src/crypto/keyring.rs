@@ -201,9 +201,14 @@ impl Keyring {
         if let Some(key) = read(shard).get(owner, wrapped.key_id).filter(|key| key.version() == self.generation()) {
             return Ok(key);
         }
-        let key = Arc::new(self.newest_version(self.unwrap(owner, wrapped)?)?);
+        let key = Arc::new(self.uncached_key(owner, wrapped)?);
         write(shard).insert(owner, wrapped.key_id, Arc::clone(&key), self.shard_keys_max);
         Ok(key)
+    }
+
+    /// As [`Self::data_key`], for a pass over all patients, which would only push the keys in use out of the cache.
+    pub fn uncached_key(&self, owner: KeyOwner, wrapped: &WrappedKey) -> Result<DataKey, KeyError> {
+        self.newest_version(self.unwrap(owner, wrapped)?)
     }
 
     /// The stored key itself, past the cache.

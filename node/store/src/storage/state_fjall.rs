@@ -10,6 +10,7 @@ use super::state::engine::{Engine, EngineError, RawBatch, RawView, Visit};
 use fjall::compaction::Leveled;
 use fjall::{Database, Keyspace, KeyspaceCreateOptions, PersistMode};
 use plantao_domain::view::Order;
+use plantao_node_base::memory;
 use std::fs;
 use std::path::Path;
 use std::sync::Arc;
@@ -71,7 +72,7 @@ impl FjallEngine {
     /// [`FjallEngine::open`] with another memtable: tests want table files from few rows.
     pub(crate) fn open_with(dir: &Path, memtable_bytes: u64) -> Result<Self, EngineError> {
         let database = Database::builder(dir)
-            .cache_size(CACHE_BYTES)
+            .cache_size(memory::scaled(CACHE_BYTES))
             .max_journaling_size(JOURNAL_BYTES_MAX)
             .max_cached_files(Some(FILES_MAX))
             .worker_threads(1)

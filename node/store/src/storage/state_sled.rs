@@ -13,6 +13,7 @@ use bundle::{Bundler, Keyed};
 use bundles::Bundles;
 use filter::KeyFilter;
 use plantao_domain::view::Order;
+use plantao_node_base::memory;
 use signposts::Signposts;
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -47,7 +48,7 @@ impl SledBase {
     pub(crate) fn open(dir: &Path) -> Result<Self, EngineError> {
         let database = sled::Config::new()
             .path(dir)
-            .cache_capacity(CACHE_BYTES)
+            .cache_capacity(memory::scaled(CACHE_BYTES))
             // No thread of its own that could fail unseen: the checkpoint flushes.
             .flush_every_ms(None)
             .open()

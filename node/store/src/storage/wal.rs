@@ -23,6 +23,7 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use bytes::Bytes;
+use plantao_node_base::memory;
 use tokio::sync::{Semaphore, mpsc, watch};
 
 use super::fs::{DataDir, create_dir_durably, sync_dir};
@@ -144,8 +145,8 @@ impl Default for WalOptions {
         Self {
             chunk_bytes: 8 * 1024 * 1024,
             // Two seconds of full load.
-            cache_bytes: 8 * 1024 * 1024,
-            unsynced_bytes_max: 32 * 1024 * 1024,
+            cache_bytes: memory::scaled(8 << 20) as usize,
+            unsynced_bytes_max: memory::scaled(32 << 20) as usize,
             // Half of the promised second: the write itself may meet a slow disk.
             watermark_interval: Duration::from_millis(500),
         }

@@ -15,7 +15,13 @@ use plantao_domain::command::{Batch, Grouping, Part};
 use plantao_domain::outcome::{Field, What};
 use plantao_domain::upgrade::LEVEL_HISTORIES;
 use plantao_domain::{Actor, Command, Envelope, ImportId, Outcome, Rejection, codec};
+use plantao_node_base::work::may_block_throughout;
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+/// The import then writes less than a node's engine moves from memory to disk. It never stops, because the memory may be taken
+/// by something that does not end.
+const LOW_MEMORY_PAUSE: Duration = Duration::from_millis(250);
 
 /// One validated write of a batch.
 #[derive(Clone)]
@@ -77,6 +83,9 @@ impl Requests {
         Box::pin(async move {
             let _permit = self.admit()?;
             self.require_majority(caller)?;
+            if caller.import.is_some() && self.consensus().is_any_low_on_memory() {
+                tokio::time::sleep(LOW_MEMORY_PAUSE).await;
+            }
             let actor = self.caller(caller).await?;
             for draft in drafts {
                 let draft = if let BatchDraft::Write(draft) = draft { Some(draft) } else { None };
@@ -85,7 +94,8 @@ impl Requests {
             let tag = self.with_keys(|| tag(self.keyring(), &actor, "WriteBatch", &caller.canonical(canonical)))?;
             let empty = Command::Batch(Batch { grouping, parts: Vec::new() });
             let mut outer = envelope(self.node(), header, tag, actor, empty);
-            let mut answers = self.send_batch(&outer, grouping, drafts.iter().collect(), caller).await?;
+            let sending = self.send_batch(&outer, grouping, drafts.iter().collect(), caller);
+            let mut answers = may_block_throughout(Box::pin(sending)).await?;
 
             // A rotation has ended the epoch of a new patient's key. What failed goes again, under an id that a retry of
             // the caller finds too. Other refusals go along, because they hold back the writes that build on them.

@@ -81,7 +81,12 @@ impl Requests {
             self.check_write_of_program(caller, Some(&draft)).await?;
             let canonical = caller.canonical(canonical);
             let tag = self.with_keys(|| tag(self.keyring(), &actor, method, &canonical))?;
-            match self.send_or_keep(caller, Offer { header, tag, actor, draft }).await {
+            let offer = Offer { header, tag, actor, draft };
+            let written = match caller.accepts_provisional {
+                true => Box::pin(self.send_or_keep(caller, offer)).await,
+                false => self.without_forecast().send(offer, caller.import).await,
+            };
+            match written {
                 // Found out by reading at the read index: the same answer as from the log, without an entry.
                 Err(Error::Rejected(rejection, index)) => Ok(Written::new(Outcome::Rejected(rejection), index)),
                 other => other,
@@ -98,7 +103,7 @@ impl Requests {
 
     pub(in crate::requests) async fn send(&self, offer: Offer, import: Option<ImportId>) -> Result<Written, Error> {
         let Offer { header, tag, actor, draft } = offer;
-        let with_new_key = matches!(draft, Draft::Patient { .. } | Draft::Unit { .. }).then(|| draft.clone());
+        let with_new_key = matches!(draft, Draft::Patient { .. } | Draft::Unit { .. }).then(|| Box::new(draft.clone()));
         let command = self.command(draft).await?;
         if let Command::MergePatients(merge) = &command {
             Box::pin(self.check_opens_no_chart(&actor, merge)).await?;
@@ -109,7 +114,7 @@ impl Requests {
         // A rotation has ended the epoch of the new key. The first id keeps its refusal, so this takes another one. The
         // caller's retry comes here again, and then finds the registration.
         self.applied(written).await?;
-        let command = self.command(draft).await?.within(import);
+        let command = Box::pin(self.command(*draft)).await?.within(import);
         let header = Header { request_id: RequestId::from_bytes(random(&*self.0.parts.entropy)), ..header };
         self.propose(envelope(self.node(), header, tag, actor, command)).await
     }

@@ -201,7 +201,7 @@ mod tests {
             let (mut table, mut naive) = (Table::default(), BTreeMap::new());
             for (number, who) in changes {
                 let id = PatientId::from_bytes([number; 16]);
-                table.set(id, who.as_ref().map(Traits::of));
+                table.set(id, who.as_ref().map(|who| Traits::of(who).into()));
                 naive.insert(id, who.as_ref().map(Traits::of));
             }
             let words = |spelling| Criterion::Words(Name::new(&typed.name), spelling);
@@ -228,7 +228,7 @@ mod tests {
         for number in 0..10_000_u32 {
             let phones = vec![format!("119{:08}", number * 7_919)];
             let who = DemographicsContent { name: "Maria Silva Santos".to_owned(), phones, ..Default::default() };
-            table.set(PatientId::from_bytes(u128::from(number).to_be_bytes()), Some(Traits::of(&who)));
+            table.set(PatientId::from_bytes(u128::from(number).to_be_bytes()), Some(Traits::of(&who).into()));
         }
         for criterion in
             [Criterion::Phone("00007919".into()), Criterion::Words(Name::new("Zuleica"), Spelling::OneTypo)]

@@ -3,6 +3,7 @@
 
 use super::criterion::Traits;
 use super::index::STEP;
+use super::table::Signed;
 use crate::requests::{Error, Requests};
 use plantao_domain::command::KeyOwner;
 use plantao_domain::view::Order;
@@ -13,9 +14,9 @@ const ROWS_OF_PATIENT: usize = 3;
 
 impl Requests {
     /// `ids` are in order.
-    pub(super) fn traits_of_all(&self, ids: &[PatientId]) -> Result<Vec<Option<Traits>>, Error> {
+    pub(super) fn traits_of_all(&self, ids: &[PatientId]) -> Result<Vec<Option<Signed>>, Error> {
         if ids.len() <= STEP || plantao_client_core::work::is_inline() {
-            return ids.iter().map(|id| self.traits_of(*id)).collect();
+            return ids.iter().map(|id| Ok(self.traits_of(*id)?.map(Signed::from))).collect();
         }
         let threads = std::thread::available_parallelism().map_or(1, usize::from);
         std::thread::scope(|scope| {
@@ -28,9 +29,9 @@ impl Requests {
         })
     }
 
-    fn traits_of_run(&self, ids: &[PatientId]) -> Result<Vec<Option<Traits>>, Error> {
+    fn traits_of_run(&self, ids: &[PatientId]) -> Result<Vec<Option<Signed>>, Error> {
         let (Some(&first), Some(&last)) = (ids.first(), ids.last()) else { return Ok(Vec::new()) };
-        let mut scanned = MemView::default();
+        let mut scanned = Vec::new();
         for [from, to] in [
             [first, last].map(rows::patient_key),
             [first, last].map(KeyOwner::Patient).map(rows::data_key_key),
@@ -38,13 +39,14 @@ impl Requests {
         ] {
             let found =
                 self.view().range(&from, &rows::successor(&to), Order::Ascending, ids.len() * ROWS_OF_PATIENT)?;
-            scanned.write(&found.into_iter().map(|(key, value)| (key, Some(value))).collect());
+            scanned.extend(found);
         }
+        let scanned = MemView::from_iter(scanned);
         let of = |id: &PatientId| match self.scanned_traits(&scanned, *id) {
             Some(traits) if !rows::is_hidden(self.view(), *id)? => Ok(Some(traits)),
             _ => self.traits_of(*id),
         };
-        ids.iter().map(of).collect()
+        ids.iter().map(|id| Ok(of(id)?.map(Signed::from))).collect()
     }
 
     /// `None` for anything but an ordinary patient whose rows were all scanned.
@@ -52,7 +54,7 @@ impl Requests {
         let head = rows::patient(scanned, id).ok()?.filter(|head| head.withdrawn_at.is_none())?;
         let version = rows::patient_version(scanned, id, head.version).ok()??;
         let wrapped = rows::data_key(scanned, KeyOwner::Patient(id)).ok()?.filter(|key| !key.is_erased())?;
-        let key = self.keyring().data_key(KeyOwner::Patient(id), &wrapped).ok()?;
+        let key = self.keyring().uncached_key(KeyOwner::Patient(id), &wrapped).ok()?;
         Some(Traits::of(
             &self.open_demographics_with(&key, id, head.version, &version.content).ok()?.with_whole_name(head.version),
         ))

@@ -77,6 +77,18 @@ impl Filter {
     }
 }
 
+/// Traits with their terms. Any thread can work those out, while only one can change the table.
+pub(super) struct Signed {
+    traits: Traits,
+    terms: Vec<Term>,
+}
+
+impl From<Traits> for Signed {
+    fn from(traits: Traits) -> Self {
+        Self { terms: traits.terms(), traits }
+    }
+}
+
 struct Block {
     columns: Zeroizing<[Bits; COLUMNS]>,
     patients: [Option<(PatientId, Traits)>; BLOCK_PATIENTS],
@@ -108,7 +120,7 @@ pub(super) struct Table {
 
 impl Table {
     /// Replaces a patient's traits, or wipes them.
-    pub(super) fn set(&mut self, id: PatientId, traits: Option<Traits>) {
+    pub(super) fn set(&mut self, id: PatientId, signed: Option<Signed>) {
         if let Some(place) = self.places.remove(&id) {
             let (block, at) = self.block_of(place);
             let (word, bit) = bit_of(at);
@@ -116,13 +128,13 @@ impl Table {
             block.patients[at] = None;
             self.free.push(place);
         }
-        let Some(traits) = traits else { return };
+        let Some(Signed { traits, terms }) = signed else { return };
         // Without a free place, all places so far are taken.
         let place = self.free.pop().unwrap_or(self.places.len() as u32);
         self.places.insert(id, place);
         let (block, at) = self.block_of(place);
         let (word, bit) = bit_of(at);
-        traits.terms().into_iter().for_each(|term| block.columns[usize::from(term.0)][word] |= bit);
+        terms.into_iter().for_each(|term| block.columns[usize::from(term.0)][word] |= bit);
         block.patients[at] = Some((id, traits));
     }
 

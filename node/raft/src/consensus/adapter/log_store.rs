@@ -80,12 +80,12 @@ pub enum DecodeEntryError {
 
 /// The bytes of an entry's payload.
 pub(in crate::consensus) fn encode(payload: &EntryPayload) -> io::Result<Bytes> {
-    let mut bytes = BytesMut::new();
+    let proposal_bytes = if let EntryPayload::Normal(proposal) = payload { proposal.payload.len() } else { 0 };
+    let mut bytes = BytesMut::with_capacity(2 + proposal_bytes);
     bytes.put_u8(VERSION);
     match payload {
         EntryPayload::Blank => bytes.put_u8(KIND_BLANK),
         EntryPayload::Normal(proposal) => {
-            bytes.reserve(proposal.payload.len() + 1);
             bytes.put_u8(KIND_NORMAL);
             bytes.put_slice(&proposal.payload);
         }

@@ -3,6 +3,7 @@
 //! ```text
 //! its disk is full, hangs or refuses   it counts as no spare, does not lead, and passes its callers on
 //! it applies entries late              it is not handed the lead, and imports wait for it
+//! its memory is nearly used up         imports slow down
 //! the leader cannot get a write done   every node treats that like a lost majority
 //! ```
 
@@ -75,6 +76,7 @@ pub(in crate::consensus) struct Report {
     writes_stall: bool,
     gave_up_lead: bool,
     only_relays: bool,
+    is_low_on_memory: bool,
     pub(in crate::consensus) applied: u64,
     advanced_at: Instant,
     /// What this node had applied when the peer last reached its goal, and when that was.
@@ -90,6 +92,7 @@ impl Report {
             writes_stall: hello.writes_stall,
             gave_up_lead: hello.gave_up_lead,
             only_relays: hello.only_relays,
+            is_low_on_memory: hello.low_on_memory,
             applied,
             advanced_at: before.filter(|before| before.applied >= applied).map_or(now, |before| before.advanced_at),
             goal: before.map(|before| before.goal).filter(|(goal, _)| applied < *goal).unwrap_or((own_applied, now)),
@@ -195,6 +198,12 @@ impl Consensus {
     pub fn slow_voter(&self) -> Option<String> {
         let is_slow = |id| self.0.fitness.of_peer(id).is_some_and(|report| report.holds_up_imports());
         self.status().members.into_iter().find(|member| member.voter && is_slow(member.id)).map(|slow| slow.member.name)
+    }
+
+    /// Whether this node or another one has nearly used up its memory.
+    pub fn is_any_low_on_memory(&self) -> bool {
+        let is_low = |report: &Report| report.is_low_on_memory && report.at.elapsed() <= AGE_MAX;
+        plantao_node_base::memory::is_short() || self.0.fitness.known().peers.values().any(is_low)
     }
 
     /// Whether the lead should not go to this peer by itself.

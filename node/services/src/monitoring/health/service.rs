@@ -189,7 +189,7 @@ impl HealthServices {
             snapshot_index: status.snapshot_index,
             purged_index: status.purged_index,
             snapshot_distance: snapshot_distance(setup.snapshot_entries, requests.state().count(), status.node),
-            memory_available: plantao_node_base::machine::memory_available(),
+            memory_available: plantao_node_base::memory::free_percent(),
             files_max: machine::files_max(),
             swap: machine::swap().map(|_| encryption::plain_swap()),
             dumps_possible: machine::dumps_possible(),

@@ -1,15 +1,15 @@
 //! An in-memory cache of the rows that the rules read. Applies read the same few rows (cluster, unit, patient, head of
 //! the trail) repeatedly, and ask the engine twice for each row that they add. The cache holds only rows that were
-//! read. It also remembers absent keys until the next write to the engine, by which time most of them exist. It never
-//! calls an engine itself.
+//! read. It also remembers absent keys, such as those of an agenda without blocks. It never calls an engine itself.
 //!
 //! The cache always matches the engine. Readers fill it under the shared lock of one index, and writers change it under
 //! the exclusive lock, in the same step as the engine.
 
+use foldhash::fast::RandomState;
+use plantao_node_base::memory;
 use quick_cache::Weighter;
-use quick_cache::sync::Cache;
-use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use quick_cache::sync::{Cache, DefaultLifecycle};
+use std::sync::Arc;
 
 /// Keys, values and what keeping them costs, together.
 const CACHE_BYTES: u64 = 8 * 1024 * 1024;
@@ -19,72 +19,56 @@ const ROW_BYTES_MAX: usize = 2 * 1024;
 const ENTRY_BYTES: usize = 96;
 /// Rows of the usual size that fit.
 const ROWS: usize = 32 * 1024;
-/// Keys that were looked for in vain, at most.
-const ABSENT_MAX: usize = 4 * 1024;
+
+/// `None` for a key that the engine lacks.
+type Value = Option<Arc<[u8]>>;
 
 #[derive(Clone)]
 struct ByBytes;
 
-impl Weighter<Vec<u8>, Arc<[u8]>> for ByBytes {
-    fn weight(&self, key: &Vec<u8>, value: &Arc<[u8]>) -> u64 {
-        (key.len() + value.len() + ENTRY_BYTES) as u64
+impl Weighter<Vec<u8>, Value> for ByBytes {
+    fn weight(&self, key: &Vec<u8>, value: &Value) -> u64 {
+        (key.len() + value.as_ref().map_or(0, |value| value.len()) + ENTRY_BYTES) as u64
     }
 }
 
-pub(super) struct RowCache {
-    rows: Cache<Vec<u8>, Arc<[u8]>, ByBytes>,
-    absent: Mutex<BTreeSet<Vec<u8>>>,
-}
+pub(super) struct RowCache(Cache<Vec<u8>, Value, ByBytes, RandomState>);
 
 impl RowCache {
     pub(super) fn new() -> Self {
-        Self { rows: Cache::with_weighter(ROWS, CACHE_BYTES, ByBytes), absent: Mutex::default() }
-    }
-
-    fn absent(&self) -> MutexGuard<'_, BTreeSet<Vec<u8>>> {
-        self.absent.lock().unwrap_or_else(PoisonError::into_inner)
+        Self(Cache::with(
+            ROWS,
+            memory::scaled(CACHE_BYTES),
+            ByBytes,
+            RandomState::default(),
+            DefaultLifecycle::default(),
+        ))
     }
 
     /// The row, or that there is none; `None` if that is not known here.
     pub(super) fn get(&self, key: &[u8]) -> Option<Option<Vec<u8>>> {
-        match self.rows.get(key) {
-            Some(value) => Some(Some(value.to_vec())),
-            None => self.absent().contains(key).then_some(None),
-        }
+        Some(self.0.get(key)?.as_deref().map(<[u8]>::to_vec))
     }
 
     /// Keeps what was read.
     pub(super) fn note(&self, key: &[u8], value: Option<&[u8]>) {
-        match value {
-            Some(value) if value.len() <= ROW_BYTES_MAX => self.rows.insert(key.to_vec(), value.into()),
-            Some(_) => {}
-            None => {
-                let mut absent = self.absent();
-                if absent.len() < ABSENT_MAX {
-                    absent.insert(key.to_vec());
-                }
-            }
+        if value.is_none_or(|value| value.len() <= ROW_BYTES_MAX) {
+            self.0.insert(key.to_vec(), value.map(Arc::from));
         }
     }
 
-    /// Takes over what the engine gets, for rows that are kept.
+    /// Takes over what the engine gets, for rows that are kept. A new row is not kept, because most are never read.
     pub(super) fn write<'a>(&self, changes: impl IntoIterator<Item = (&'a Vec<u8>, &'a Option<Vec<u8>>)>) {
-        self.absent().clear();
         for (key, value) in changes {
-            if !self.rows.contains_key(key) {
-                continue;
-            }
-            match value.as_deref() {
-                Some(value) if value.len() <= ROW_BYTES_MAX => self.rows.insert(key.clone(), value.into()),
-                _ => drop(self.rows.remove(key)),
+            if let (Some((_, Some(_))), Some(value)) = (self.0.remove(key), value) {
+                self.note(key, Some(value));
             }
         }
     }
 
     /// Forgets everything: other rows came.
     pub(super) fn clear(&self) {
-        self.absent().clear();
-        self.rows.clear();
+        self.0.clear();
     }
 }
 
@@ -126,6 +110,6 @@ mod tests {
         for number in 0..100_000_u32 {
             cache.note(&number.to_be_bytes(), Some(&[0; 1024]));
         }
-        assert!(cache.rows.weight() <= CACHE_BYTES);
+        assert!(cache.0.weight() <= CACHE_BYTES);
     }
 }

@@ -71,6 +71,11 @@ impl Checksum {
 
     /// Takes away a domain row with its parts, as the engine has it now. `length` is that of its value.
     pub(crate) fn remove_row(&mut self, raw: &dyn RawView, key: &[u8], length: usize) -> Result<(), Error> {
+        // An empty value has no seal, so its stored bytes are known.
+        if length == 0 {
+            self.remove(key, &[]);
+            return Ok(());
+        }
         for key in rows::stored_keys(key, length) {
             if let Some(stored) = guarded("read", || raw.get(&key))? {
                 self.remove(&key, &stored);

@@ -9,8 +9,8 @@
 //! `generations` comes before all of them. Readers hold `live` shared for one call. An apply holds it exclusively while it buffers its rows or flushes the
 //! buffer. So no reader sees half a batch, or the head of a long row with the parts of another version.
 //!
-//! The engine may be slow, and readers run on the threads that heartbeats need too. So a reader waits for the engine or for
-//! `live` only inside `may_block`, and `meta` is published outside of `live`.
+//! The engine may be slow, and readers run on the threads that heartbeats need too. So a reader waits for the engine, or long
+//! for `live`, only inside `may_block`, and `meta` is published outside of `live`.
 
 mod rewrite;
 mod views;
@@ -32,6 +32,7 @@ use crate::storage::checkpoint::{Checkpoint, Record};
 use crate::storage::fs::write_durably;
 use crate::storage::row_seal::RowSeal;
 use crate::storage::threads::Threads;
+use parking_lot::{RwLock, RwLockReadGuard};
 use plantao_domain::View;
 use plantao_domain::planted::{Bug, planted};
 use plantao_domain::rows::{is_put_once, owner_key};
@@ -40,10 +41,14 @@ use plantao_node_base::work::may_block;
 use std::collections::{BTreeSet, VecDeque};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError, RwLock, RwLockReadGuard, Weak};
+use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::time::Duration;
 
 /// Its presence tells the next start not to trust the directory, whatever a scan says.
 pub(crate) const DISTRUST: &str = "DISTRUST";
+/// A reader waits this long for `live` on its own thread. `may_block` would start a thread for each waiting request, and each
+/// thread keeps a heap of its own.
+const WRITE_TIME_USUAL: Duration = Duration::from_millis(20);
 
 /// The one flag that a fault sets, shared with frozen views.
 pub(crate) struct Poison {
@@ -123,6 +128,8 @@ pub(crate) struct SealedState {
     applies: Mutex<()>,
     checkpoint: Mutex<Checkpoint>,
     live: Arc<RwLock<Live>>,
+    /// A reader has waited in vain for `live`, so the next ones do not hold up their threads.
+    is_write_slow: AtomicBool,
     /// The `meta` of `live`, changed under its exclusive lock.
     published: Mutex<Arc<StateMeta>>,
     /// What the engine holds, as far as it was read. Noted under the shared lock of `live`, changed under its exclusive one.
@@ -158,6 +165,7 @@ impl SealedState {
             checkpoint: Mutex::new(checkpoint),
             published: Mutex::new(Arc::new(meta.clone())),
             live: Arc::new(RwLock::new(Live::new(cell, meta))),
+            is_write_slow: AtomicBool::new(false),
             cache: RowCache::new(),
             windows: WindowCache::new(),
         }
@@ -168,7 +176,13 @@ impl SealedState {
     }
 
     fn read_live(&self) -> RwLockReadGuard<'_, Live> {
-        self.live.try_read().unwrap_or_else(|_| may_block(|| self.live.read().unwrap_or_else(PoisonError::into_inner)))
+        let patience = if self.is_write_slow.load(Ordering::Relaxed) { Duration::ZERO } else { WRITE_TIME_USUAL };
+        self.live.try_read_for(patience).unwrap_or_else(|| {
+            self.is_write_slow.store(true, Ordering::Relaxed);
+            let live = may_block(|| self.live.read());
+            self.is_write_slow.store(false, Ordering::Relaxed);
+            live
+        })
     }
 
     fn publish(&self, meta: &Arc<StateMeta>) {
@@ -246,7 +260,7 @@ impl SealedState {
     /// Gives the engine what waits. The caller holds `applies`.
     fn flush_write_buffer(&self) -> Result<(), Error> {
         let writes = {
-            let live = self.live.read().unwrap_or_else(PoisonError::into_inner);
+            let live = self.live.read();
             if !live.waiting.is_due() {
                 return Ok(());
             }
@@ -256,7 +270,7 @@ impl SealedState {
                 (&live.meta, &mut live.cell.checksum()),
             ))?
         };
-        let mut live = self.live.write().unwrap_or_else(PoisonError::into_inner);
+        let mut live = self.live.write();
         let Live { cell, waiting, .. } = &mut *live;
         self.poison.note(waiting.find_ends(cell.engine()))?;
         // Before the engine: whatever it says then, nothing is read any more that was not written.
@@ -304,7 +318,7 @@ impl SealedState {
         self.poison.note(checkpoint.write(record).map_err(Error::File))?;
         let next = Live::new(Arc::new(cell), meta.clone());
         let previous = {
-            let mut live = self.live.write().unwrap_or_else(PoisonError::into_inner);
+            let mut live = self.live.write();
             self.cache.clear();
             self.windows.clear();
             self.publish(&next.meta);
@@ -323,13 +337,13 @@ impl StateStore for SealedState {
         }
         let _one = self.applies.lock().unwrap_or_else(PoisonError::into_inner);
         let is_torn = planted(Bug::BatchTorn) && batch.applied.index.is_multiple_of(64);
-        let prepared = self.prepare(&self.live.read().unwrap_or_else(PoisonError::into_inner), batch);
+        let prepared = self.prepare(&self.live.read(), batch);
         let Prepared { mut changes, next, has_membership } = self.poison.note(prepared)?;
         if is_torn {
             changes.truncate(changes.len().saturating_sub(1));
         }
         let is_full = {
-            let mut live = self.live.write().unwrap_or_else(PoisonError::into_inner);
+            let mut live = self.live.write();
             live.views.retain(|view| view.strong_count() > 0);
             for view in live.views.iter().filter_map(Weak::upgrade) {
                 let mut view = view.lock().unwrap_or_else(PoisonError::into_inner);
@@ -398,7 +412,7 @@ impl StateStore for SealedState {
         let (cell, meta) = self.live();
         let past = self.poison.note(UndoBuffer::begin(cell.engine(), &*self.seal, KEPT_BYTES_MAX))?;
         let past = Arc::new(Mutex::new(past));
-        self.live.write().unwrap_or_else(PoisonError::into_inner).views.push(Arc::downgrade(&past));
+        self.live.write().views.push(Arc::downgrade(&past));
         let (live, seal, poison) = (Arc::clone(&self.live), Arc::clone(&self.seal), Arc::clone(&self.poison));
         Ok(Box::new(FrozenState { past, live, cell, meta, seal, poison, ahead: VecDeque::new() }))
     }
@@ -449,7 +463,7 @@ impl FrozenState {
     fn next(&mut self) -> Result<Option<Row>, Error> {
         if self.ahead.is_empty() {
             self.poison.check_history()?;
-            let _live = self.live.read().unwrap_or_else(PoisonError::into_inner);
+            let _live = self.live.read();
             let mut past = self.past.lock().unwrap_or_else(PoisonError::into_inner);
             self.ahead = self.poison.note(past.step(self.cell.engine(), &*self.seal))?.into();
         }

@@ -16,13 +16,15 @@ use super::{Error, StateMeta, fill, rows};
 use crate::storage::row_seal::RowSeal;
 use plantao_domain::Changes;
 use plantao_domain::view::Order;
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+use std::ops::Range;
 
 /// Applied rows that wait to be written to the engine. They are not sealed yet.
-#[derive(Default)]
 pub(super) struct WriteBuffer {
-    rows: Changes,
+    /// By the first byte of their keys. Every entry reads kinds that seldom change, and finds their maps empty.
+    kinds: Vec<Kind>,
     /// Lengths of the engine's values that the waiting rows replace.
     replaced: BTreeMap<Vec<u8>, usize>,
     bytes: usize,
@@ -30,51 +32,68 @@ pub(super) struct WriteBuffer {
     is_due: bool,
     /// Of that, a membership.
     has_membership: bool,
+}
+
+#[derive(Clone, Default)]
+struct Kind {
+    rows: Changes,
     /// What the engine was given last.
     given: Changes,
-    /// By the first byte of keys.
-    ends: BTreeMap<u8, End>,
+    /// An upper bound on the engine's keys; `None` while it is not known.
+    end: Option<Vec<u8>>,
+    end_before_given: Option<Vec<u8>>,
 }
 
-/// An upper bound on the engine's keys of one kind of rows.
-#[derive(Clone, Default)]
-struct End {
-    now: Vec<u8>,
-    /// Before `given`; `None` while it is not known.
-    before: Option<Vec<u8>>,
+fn kind_of(key: &[u8]) -> usize {
+    key.first().copied().unwrap_or_default().into()
 }
 
-fn first(key: &[u8]) -> u8 {
-    key.first().copied().unwrap_or_default()
+/// A search for a new highest key would compare it with every key on its way.
+fn find<'a>(rows: &'a Changes, key: &[u8]) -> Option<&'a Option<Vec<u8>>> {
+    if key > rows.last_key_value()?.0.as_slice() { None } else { rows.get(key) }
+}
+
+impl Default for WriteBuffer {
+    fn default() -> Self {
+        let kinds = vec![Kind::default(); usize::from(u8::MAX) + 1];
+        Self { kinds, replaced: BTreeMap::new(), bytes: 0, is_due: false, has_membership: false }
+    }
 }
 
 impl WriteBuffer {
     /// The row, or that there is none; `None` if that is not known here.
     pub(super) fn get(&self, key: &[u8]) -> Option<Option<&[u8]>> {
-        if let Some(known) = self.rows.get(key).or_else(|| self.given.get(key)) {
-            return Some(known.as_deref());
+        let kind = &self.kinds[kind_of(key)];
+        match find(&kind.rows, key).or_else(|| find(&kind.given, key)) {
+            Some(known) => Some(known.as_deref()),
+            None => (key > kind.end_before_given.as_deref()?).then_some(None),
         }
-        let end = self.ends.get(&first(key))?.before.as_deref()?;
-        (key > end).then_some(None)
     }
 
-    /// What the engine's rows lack.
-    pub(super) fn rows(&self) -> &Changes {
-        &self.rows
+    /// What the engine's rows lack, in key order.
+    pub(super) fn rows(&self) -> impl Iterator<Item = (&Vec<u8>, &Option<Vec<u8>>)> {
+        self.kinds.iter().flat_map(|kind| &kind.rows)
+    }
+
+    /// At least those of [`Self::rows`] that lie in the range. Only the rare range over several kinds needs a copy.
+    pub(super) fn covering(&self, range: &Range<&[u8]>) -> Cow<'_, Changes> {
+        let (first, end) = (kind_of(range.start), kind_of(range.end) + usize::from(range.end.len() > 1));
+        match self.kinds.get(first..end).unwrap_or_default() {
+            [kind] => Cow::Borrowed(&kind.rows),
+            kinds => Cow::Owned(kinds.iter().flat_map(|kind| kind.rows.clone()).collect()),
+        }
     }
 
     /// Takes a change over; `old_length` is that of the value before, if there was one.
     pub(super) fn note(&mut self, key: Vec<u8>, value: Option<Vec<u8>>, old_length: Option<usize>) {
-        if let Some(length) = old_length
-            && !self.rows.contains_key(&key)
-        {
-            self.replaced.insert(key.clone(), length);
-        }
-        let length = |value: &Option<Vec<u8>>| value.as_ref().map_or(0, Vec::len);
-        let key_length = key.len();
-        self.bytes += key_length + length(&value);
-        if let Some(before) = self.rows.insert(key, value) {
-            self.bytes -= key_length + length(&before);
+        self.bytes += value.as_ref().map_or(0, Vec::len);
+        match self.kinds[kind_of(&key)].rows.entry(key) {
+            Entry::Occupied(mut row) => self.bytes -= row.insert(value).map_or(0, |before| before.len()),
+            Entry::Vacant(row) => {
+                self.bytes += row.key().len();
+                self.replaced.extend(old_length.map(|length| (row.key().clone(), length)));
+                row.insert(value);
+            }
         }
     }
 
@@ -102,9 +121,11 @@ impl WriteBuffer {
         (meta, checksum): (&StateMeta, &mut Checksum),
     ) -> Result<RawBatch, Error> {
         self.replaced.iter().try_for_each(|(key, length)| checksum.remove_row(raw, key, *length))?;
-        let mut writes = RawBatch::with_capacity(self.rows.len() + 3);
-        for (key, value) in &self.rows {
-            rows::put(&mut writes, seal, key, value.as_deref(), self.replaced.get(key).copied());
+        let mut writes = RawBatch::with_capacity(self.kinds.iter().map(|kind| kind.rows.len()).sum::<usize>() + 3);
+        let mut replaced = self.replaced.iter().peekable();
+        for (key, value) in self.rows() {
+            let old_length = replaced.next_if(|(old, _)| *old == key).map(|(_, length)| *length);
+            rows::put(&mut writes, seal, key, value.as_deref(), old_length);
         }
         checksum.add_batch(&writes);
         fill::put_meta(&mut writes, seal, (meta, checksum), self.has_membership);
@@ -113,33 +134,31 @@ impl WriteBuffer {
 
     /// Learns where the engine's rows end, of the kinds of rows that wait, where that is not known yet. Before it gets them.
     pub(super) fn find_ends(&mut self, raw: &dyn RawView) -> Result<(), Error> {
-        let mut next = self.rows.keys().next().map(|key| first(key));
-        while let Some(kind) = next {
-            if let Entry::Vacant(end) = self.ends.entry(kind) {
-                let mut now = Vec::new();
+        for (byte, kind) in (0..u8::MAX).zip(&mut self.kinds) {
+            if kind.end.is_none() && !kind.rows.is_empty() {
+                let mut end = Vec::new();
                 guarded("read", || {
-                    raw.range(&[kind], &[kind.saturating_add(1)], Order::Descending, &mut |key, _| {
-                        now = key.to_vec();
+                    raw.range(&[byte], &[byte + 1], Order::Descending, &mut |key, _| {
+                        end = key.to_vec();
                         false
                     })
                 })?;
-                end.insert(End { now, before: None });
+                kind.end = Some(end);
             }
-            next = self.rows.range(vec![kind.saturating_add(1)]..).next().map(|(key, _)| first(key));
         }
         Ok(())
     }
 
     /// The engine has it all now.
     pub(super) fn give(&mut self) {
-        self.given = std::mem::take(&mut self.rows);
-        self.ends.values_mut().for_each(|end| end.before = Some(end.now.clone()));
-        let mut last = self.given.keys().next_back();
-        while let Some(key) = last {
-            if let Some(end) = self.ends.get_mut(&first(key)).filter(|end| end.now < *key) {
-                end.now.clone_from(key);
+        for kind in &mut self.kinds {
+            kind.given = std::mem::take(&mut kind.rows);
+            kind.end_before_given.clone_from(&kind.end);
+            if let (Some(end), Some((last, _))) = (&mut kind.end, kind.given.last_key_value())
+                && *end < *last
+            {
+                end.clone_from(last);
             }
-            last = self.given.range(..vec![first(key)]).next_back().map(|(key, _)| key);
         }
         self.replaced.clear();
         (self.bytes, self.is_due, self.has_membership) = (0, false, false);

@@ -7,11 +7,12 @@
 //! The cache matches what a reader sees, including rows in the write buffer. Readers fill windows under the shared lock
 //! of one index, and each apply changes them under the exclusive lock. The cache never calls an engine itself.
 
+use foldhash::fast::RandomState;
 use plantao_domain::rows::window_bytes;
 use plantao_domain::view::{Order, Row};
+use plantao_node_base::memory;
 use quick_cache::Weighter;
-use quick_cache::sync::Cache;
-use std::collections::BTreeMap;
+use quick_cache::sync::{Cache, DefaultLifecycle};
 use std::ops::Range;
 use std::slice::ChunksExact;
 use std::sync::Arc;
@@ -55,13 +56,12 @@ impl Tails {
         self.sorted.chunks_exact(self.each.max(1))
     }
 
-    /// With other marks (`true`) and without some (`false`).
-    fn changed(&self, changes: &BTreeMap<&[u8], bool>) -> Option<Self> {
-        let kept = self.iter().filter(|tail| !changes.contains_key(tail));
-        let mut tails: Vec<&[u8]> =
-            kept.chain(changes.iter().filter(|(_, put)| **put).map(|(tail, _)| *tail)).collect();
-        tails.sort_unstable();
-        Self::of(tails)
+    /// With one more mark, or without one. `None` as for [`Self::of`].
+    fn changed(&self, tail: &[u8], is_put: bool) -> Option<Self> {
+        let (before, rest) = self.sorted.split_at(self.iter().take_while(|other| *other < tail).count() * self.each);
+        let sorted = [before, if is_put { tail } else { &[] }, rest.strip_prefix(tail).unwrap_or(rest)].concat();
+        let fits = !tail.is_empty() && [0, tail.len()].contains(&self.each) && sorted.len() <= KEYS_MAX * tail.len();
+        fits.then(|| Self { each: tail.len(), sorted: sorted.into() })
     }
 }
 
@@ -74,11 +74,17 @@ impl Weighter<Vec<u8>, Tails> for ByBytes {
     }
 }
 
-pub(super) struct WindowCache(Cache<Vec<u8>, Tails, ByBytes>);
+pub(super) struct WindowCache(Cache<Vec<u8>, Tails, ByBytes, RandomState>);
 
 impl WindowCache {
     pub(super) fn new() -> Self {
-        Self(Cache::with_weighter(WINDOWS, CACHE_BYTES, ByBytes))
+        Self(Cache::with(
+            WINDOWS,
+            memory::scaled(CACHE_BYTES),
+            ByBytes,
+            RandomState::default(),
+            DefaultLifecycle::default(),
+        ))
     }
 
     /// The rows of a range, if it is a search that windows answer; what is not kept yet is asked of `load`, a window at a
@@ -122,16 +128,12 @@ impl WindowCache {
 
     /// Takes over what was written, for windows that are kept.
     pub(super) fn write<'a>(&self, changes: impl IntoIterator<Item = (&'a Vec<u8>, &'a Option<Vec<u8>>)>) {
-        let mut changed: BTreeMap<&[u8], BTreeMap<&[u8], bool>> = BTreeMap::new();
         for (key, value) in changes {
             let Some((window, tail)) = window_bytes(key).and_then(|bytes| key.split_at_checked(bytes)) else {
                 continue;
             };
-            changed.entry(window).or_default().insert(tail, value.is_some());
-        }
-        for (window, changes) in changed {
             let Some(tails) = self.0.peek(window) else { continue };
-            match tails.changed(&changes) {
+            match tails.changed(tail, value.is_some()) {
                 Some(tails) => self.0.insert(window.to_vec(), tails),
                 None => drop(self.0.remove(window)),
             }

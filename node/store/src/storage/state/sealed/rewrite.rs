@@ -68,8 +68,7 @@ impl SealedState {
         for some in keys.chunks(LAST_ROUND_ROWS) {
             let mut batch = RawBatch::new();
             for key in some {
-                let value =
-                    self.poison.note(self.before(&self.live.read().unwrap_or_else(PoisonError::into_inner), key))?;
+                let value = self.poison.note(self.before(&self.live.read(), key))?;
                 let old = rows::get(cell.engine(), &*self.seal, key)?;
                 if old != value {
                     let old_length = old.map(|old| old.len());
@@ -84,7 +83,7 @@ impl SealedState {
     }
 
     fn replace_changed(&self, next: Option<BTreeSet<Vec<u8>>>) -> BTreeSet<Vec<u8>> {
-        let mut live = self.live.write().unwrap_or_else(PoisonError::into_inner);
+        let mut live = self.live.write();
         std::mem::replace(&mut live.changed, next).unwrap_or_default()
     }
 }

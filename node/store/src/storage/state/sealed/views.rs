@@ -79,7 +79,7 @@ impl View for GuardedView<'_> {
         store.poison.check().map_err(view_fault)?;
         let read = |range: Range<&[u8]>, order, limit| {
             let bounds = (range.start, range.end);
-            range_over(live.waiting.rows(), range, order, limit, |limit| {
+            range_over(&live.waiting.covering(&range), range, order, limit, |limit| {
                 may_block(|| rows::range(live.cell.engine(), &*store.seal, bounds, order, limit, usize::MAX))
             })
         };

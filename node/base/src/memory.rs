@@ -1,0 +1,110 @@
+//! How much memory the node may use, and how much of that is free (docs/memory.md). The machine limits it, and so does each
+//! control group above the process, such as a container or a systemd service with `MemoryMax`.
+
+use crate::machine::read_proc;
+use plantao_client_core::work::is_inline;
+use std::path::Path;
+use std::sync::{LazyLock, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+/// What Linux leaves of a machine with 1 GB. From here on, caches and queues have their full sizes.
+const AMPLE_BYTES: u64 = 896 << 20;
+/// More than an import adds before the other nodes learn of the shortage.
+const FREE_BYTES_MIN: u64 = 96 << 20;
+const LOOK_EVERY: Duration = Duration::from_millis(500);
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+struct Memory {
+    limit_bytes: u64,
+    /// Cached files count as free, because Linux drops them before it kills a process.
+    free_bytes: u64,
+}
+
+/// The size of a cache or a queue on this machine: `full`, or with little memory down to half of that.
+pub fn scaled(full: u64) -> u64 {
+    static LIMIT_BYTES: LazyLock<u64> = LazyLock::new(|| read(&read_proc).map_or(u64::MAX, |it| it.limit_bytes));
+    full * (*LIMIT_BYTES).clamp(AMPLE_BYTES / 2, AMPLE_BYTES) / AMPLE_BYTES
+}
+
+/// `None` if the system hides it.
+pub fn free_percent() -> Option<u64> {
+    let Memory { limit_bytes, free_bytes } = read(&read_proc)?;
+    free_bytes.saturating_mul(100).checked_div(limit_bytes)
+}
+
+/// Whether bulk work must slow down. Never in a simulation.
+pub fn is_short() -> bool {
+    static LATEST: Mutex<Option<(Instant, bool)>> = Mutex::new(None);
+    if is_inline() {
+        return false;
+    }
+    let mut latest = LATEST.lock().unwrap_or_else(PoisonError::into_inner);
+    latest.take_if(|(at, _)| at.elapsed() >= LOOK_EVERY);
+    let look = || (Instant::now(), read(&read_proc).is_some_and(|memory| memory.free_bytes < FREE_BYTES_MIN));
+    latest.get_or_insert_with(look).1
+}
+
+type ReadFile<'a> = &'a dyn Fn(&str) -> Option<String>;
+
+fn read(file: ReadFile<'_>) -> Option<Memory> {
+    let of_machine = file("/proc/meminfo").and_then(|text| {
+        Some(Memory { limit_bytes: field(&text, "MemTotal:")? << 10, free_bytes: field(&text, "MemAvailable:")? << 10 })
+    });
+    let groups = file("/proc/self/cgroup").unwrap_or_default();
+    groups.lines().flat_map(|line| of_groups(file, line)).chain(of_machine).reduce(|one, other| Memory {
+        limit_bytes: one.limit_bytes.min(other.limit_bytes),
+        free_bytes: one.free_bytes.min(other.free_bytes),
+    })
+}
+
+/// The limits of the group in one line of `/proc/self/cgroup` and of those above it, in version 2 or 1 of the interface.
+fn of_groups(file: ReadFile<'_>, line: &str) -> Vec<Memory> {
+    let (root, path, limit, used) = match line.split_once(':').and_then(|(_, rest)| rest.split_once(':')) {
+        Some(("", path)) => ("/sys/fs/cgroup", path, "memory.max", "anon "),
+        Some(("memory", path)) => ("/sys/fs/cgroup/memory", path, "memory.limit_in_bytes", "total_rss "),
+        _ => return Vec::new(),
+    };
+    let of_group = |group: &Path| {
+        let text = |name| file(&format!("{root}{}", group.join(name).display()));
+        let limit_bytes: u64 = text(limit)?.trim().parse().ok()?;
+        Some(Memory { limit_bytes, free_bytes: limit_bytes.saturating_sub(field(&text("memory.stat")?, used)?) })
+    };
+    Path::new(path).ancestors().filter_map(of_group).collect()
+}
+
+fn field(text: &str, name: &str) -> Option<u64> {
+    text.lines().find_map(|line| line.strip_prefix(name))?.split_whitespace().next()?.parse().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn with(files: &[(&str, &str)]) -> Option<[u64; 2]> {
+        let file = |path: &str| files.iter().find(|(name, _)| *name == path).map(|(_, text)| (*text).to_owned());
+        read(&file).map(|memory| [memory.limit_bytes, memory.free_bytes])
+    }
+
+    #[test]
+    fn the_tightest_of_the_machine_and_its_groups_counts() {
+        let machine = ("/proc/meminfo", "MemTotal:    4 kB\nMemFree: 1 kB\nMemAvailable:     2 kB\n");
+        assert_eq!(with(&[machine]), Some([4_096, 2_048]));
+        assert_eq!(with(&[("/proc/meminfo", "garbage"), ("/proc/self/cgroup", "::")]), None);
+        let service = [
+            machine,
+            ("/proc/self/cgroup", "0::/system.slice/plantaod.service\n"),
+            ("/sys/fs/cgroup/system.slice/plantaod.service/memory.max", "max\n"),
+            ("/sys/fs/cgroup/system.slice/memory.max", "3000\n"),
+            ("/sys/fs/cgroup/system.slice/memory.stat", "anon_thp 9\nanon 100\nfile 2900\n"),
+        ];
+        assert_eq!(with(&service), Some([3_000, 2_048]));
+        // A container sees its own group at the root, under whatever name.
+        let container = [
+            machine,
+            ("/proc/self/cgroup", "5:pids:/\n4:memory:/docker/a1\n"),
+            ("/sys/fs/cgroup/memory/memory.limit_in_bytes", "1000\n"),
+            ("/sys/fs/cgroup/memory/memory.stat", "rss 1\ntotal_rss 900\n"),
+        ];
+        assert_eq!(with(&container), Some([1_000, 100]));
+    }
+}
