@@ -180,6 +180,12 @@ impl Internet {
         }
     }
 
+    /// The address of one public machine leads to another, which keeps its own too.
+    pub(crate) fn redirect_address(&self, from: &str, to: &str) {
+        self.shell(from, "ip address flush dev wan");
+        self.shell(to, &format!("ip address add {}/24 dev wan", self.address(from)));
+    }
+
     /// The router of `machine` forwards the port for nodes, and no other.
     pub(crate) fn forward_port(&self, machine: &str) {
         let rule =

@@ -158,6 +158,18 @@ fn the_office_follows_a_lost_hub_to_a_new_address() {
 #[test]
 #[ignore = "tier long"]
 fn a_unit_that_was_off_while_the_provider_changed_returns_under_its_new_address() {
+    miss_the_new_hub(|site| {
+        site.run("lapa", r#"sed -i '/^\[node]/a search_addresses = "203.0.113.4:7402"' plantaod.toml"#);
+    });
+}
+
+#[test]
+#[ignore = "tier long"]
+fn a_unit_that_was_off_finds_the_new_hub_at_the_address_of_the_former_one() {
+    miss_the_new_hub(|site| site.internet_mut().redirect_address("cofre", "cofre2"));
+}
+
+fn miss_the_new_hub(remedy: fn(&mut Site)) {
     let Some(mut site) = with_spare_hub() else { return };
     site.internet_mut().behind_nat("lapa", 13, PRIVATE);
     site.follow(BEHIND_NAT);
@@ -169,7 +181,7 @@ fn a_unit_that_was_off_while_the_provider_changed_returns_under_its_new_address(
     let said = site.join(site.spawn(OFFICE, replace), "cofre2", "");
     assert!(said.contains("lapa não responde, e não ficará sabendo"), "{said}");
 
-    site.run("lapa", r#"sed -i '/^\[node]/a search_addresses = "203.0.113.4:7402"' plantaod.toml"#);
+    remedy(&mut site);
     site.run("lapa", r#"sed -i 's/^peer_address.*/peer_address = "192.168.15.10:7402"/' plantaod.toml"#);
     site.start("lapa");
     both_work(&site, &software, ["centro", "lapa"], 9);
