@@ -5,8 +5,8 @@ use clap::{Parser, Subcommand};
 use plantao_chaos_common::ground::{self, CommandRun};
 use plantao_chaos_common::wires;
 use plantao_chaos_measure::{
-    compare, etcd, failover, flips, growth, large_image, many_chunks, nine, overload, power, scale, scarce, straggler,
-    thin_line,
+    compare, cost, etcd, failover, flips, growth, large_image, many_chunks, nine, overload, power, scale, scarce,
+    straggler, thin_line,
 };
 use std::process::ExitCode;
 
@@ -73,6 +73,8 @@ enum Command {
     Compare(compare::Compare),
     /// A network with a million records in turn with a small one: is it as fast, in how much memory?
     Growth(growth::Growth),
+    /// The instructions of a log entry and of a call, and the memory of a node; needs valgrind
+    Cost(cost::Cost),
     /// Ten years of a large network: import, disk space, search, restart, restore, etcd, and fifty units
     Scale(scale::Scale),
     /// The off-site node behind a thin line, with images waiting for it: do bookings notice, and when do records get there?
@@ -107,6 +109,7 @@ pub async fn main() -> ExitCode {
         Command::Nine(arguments) => nine::run(arguments),
         Command::Compare(arguments) => compare::run(arguments),
         Command::Growth(arguments) => growth::run(arguments),
+        Command::Cost(arguments) => cost::run(arguments),
         Command::Scale(arguments) => scale::run(arguments),
         Command::ThinLine(arguments) => thin_line::run(arguments),
         Command::ManyChunks(arguments) => many_chunks::run(arguments),

@@ -36,6 +36,7 @@ fn allowed_arrows() -> BTreeMap<&'static str, Vec<&'static str>> {
         ("cli", vec!["client", "proto", "text", "text/help"]),
         ("manual", vec![]),
         ("web", vec!["client", "manual", "proto", "text"]),
+        ("chaos/apply", vec!["domain", "node/base", "node/store"]),
         ("chaos/common", vec!["client/core", "node/local", "proto"]),
         ("chaos/measure", vec!["chaos/common", "client", "node", "node/local", "proto"]),
         ("chaos", vec!["chaos/common", "chaos/measure", "client", "domain", "node", "proto"]),

@@ -46,7 +46,8 @@ struct Log {
 
 impl Log {
     fn create_cluster(&mut self) {
-        let [name, site, country, medium, peer_address] = ["centro", "sp", "BR", "ssd", "centro:7402"].map(String::from);
+        let [name, site, country, medium, peer_address] =
+            ["centro", "sp", "BR", "ssd", "centro:7402"].map(String::from);
         let create = Command::CreateCluster {
             cluster_id: CLUSTER,
             name: "clinica".into(),
@@ -72,23 +73,35 @@ impl Log {
     fn register_patient(&mut self) -> PatientId {
         let (patient, key) = (PatientId::from_bytes(self.id()), self.key());
         let tokens = vec![Tag(digest::of_bytes(patient.as_bytes()))];
-        self.append(Role::Reception, Command::RegisterPatient { patient, unit: UNIT, key, tokens, content: sealed(256) });
+        self.append(
+            Role::Reception,
+            Command::RegisterPatient { patient, unit: UNIT, key, tokens, content: sealed(256) },
+        );
         patient
     }
 
     /// The booking, the arrival, the reads of the chart, a note, and the end.
     fn visit(&mut self, patient: PatientId, slot: Slot) -> [(Role, Command); 5] {
         let (appointment, record) = (AppointmentId::from_bytes(self.id()), RecordId::from_bytes(self.id()));
-        let change = |seen_version, state| {
-            Command::ChangeAppointmentState { appointment, seen_version, state, reason: Sealed::default() }
+        let change = |seen_version, state| Command::ChangeAppointmentState {
+            appointment,
+            seen_version,
+            state,
+            reason: Sealed::default(),
         };
         let reads = [(); READS_OF_VISIT].map(|()| self.read(patient)).into();
         let (kind, authored_at, overlap) = ("Observation".into(), self.now(), Overlap::Refuse);
         [
-            (Role::Reception, Command::Book { appointment, patient, slot, overlap, content: sealed(256), tokens: None }),
+            (
+                Role::Reception,
+                Command::Book { appointment, patient, slot, overlap, content: sealed(256), tokens: None },
+            ),
             (Role::Reception, change(1, AppointmentState::Arrived)),
             (Role::Node, Command::NoteReads { node: NODE, journal: JournalId::from_bytes([3; 16]), reads }),
-            (Role::Clinician, Command::AddRecord { record, patient, unit: UNIT, kind, authored_at, content: sealed(768) }),
+            (
+                Role::Clinician,
+                Command::AddRecord { record, patient, unit: UNIT, kind, authored_at, content: sealed(768) },
+            ),
             (Role::Clinician, change(2, AppointmentState::Closed)),
         ]
     }

@@ -1,13 +1,15 @@
-//! The commands of `chaos` that measure real processes and that no gate runs, one module for each.
+//! The commands of `chaos` that measure real processes, one module for each.
 //!
 //! The test build does not optimise this crate. Each `run` returns a boxed future, so that its code is compiled here and not in
 //! the optimised crate that awaits it. Take figures from a release build.
 #![allow(missing_docs, reason = "a comment that only repeats a name is left out")]
 
 pub mod compare;
+pub mod cost;
 pub mod etcd;
 pub mod failover;
 pub mod flips;
+mod group;
 pub mod growth;
 pub mod large_image;
 pub mod many_chunks;

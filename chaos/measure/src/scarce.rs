@@ -6,6 +6,9 @@
 //! writes flow ─► nothing left for one node, and callers that want more of it ─► given back ─► started again if it ended
 //! ```
 
+pub use crate::group::NoGroups;
+
+use crate::group::Group;
 use anyhow::Context;
 use plantao_chaos_common::aftermath::Aftermath;
 use plantao_chaos_common::ground::{CommandRun, Ground, Standing, exit, millis, say, until_signal, yes};
@@ -16,7 +19,7 @@ use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Node, Time
 use rustix::process::{Pid, Resource, Rlimit, getrlimit, prlimit};
 use serde::Serialize;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 use tokio::io::AsyncReadExt;
@@ -35,13 +38,6 @@ const SILENCE_MAX: Duration = Duration::from_secs(10);
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 /// Acknowledged writes between two phases.
 const FLOWING: usize = 200;
-
-/// It cannot be measured here.
-#[derive(Debug, thiserror::Error)]
-#[error("no control group with a limit of threads and one of memory can be made under /sys/fs/cgroup: it needs root")]
-pub struct NoGroups {
-    source: Option<std::io::Error>,
-}
 
 /// For how long.
 #[derive(Debug, clap::Args)]
@@ -114,7 +110,7 @@ pub fn run(arguments: &Scarce) -> CommandRun<'_> {
 
 async fn measure(arguments: &Scarce, standing: &Standing) -> anyhow::Result<ExitCode> {
     // Before a network is made.
-    drop((Group::of(Shortage::Threads)?, Group::of(Shortage::Memory)?));
+    drop((Group::for_threads()?, Group::for_memory("scarce")?));
     let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
     let options = NetworkOptions::clinic(standing.program.clone(), cluster, Timers::Wan);
     let mut network = LocalNetwork::create(&standing.directory, &options).await?;
@@ -254,7 +250,8 @@ impl Squeeze {
             let before = prlimit(Some(number), Resource::Nofile, Rlimit { current, maximum })?;
             return Ok(Self::Descriptors { pid: number, before });
         }
-        let group = Group::of(shortage)?;
+        let group =
+            if matches!(shortage, Shortage::Memory) { Group::for_memory("scarce") } else { Group::for_threads() }?;
         group.take(pid)?;
         let threads = entries("task")?.saturating_add(THREADS_LEFT);
         group.limit(if shortage == Shortage::Threads { threads } else { MEMORY_LEFT })?;
@@ -270,60 +267,6 @@ impl Squeeze {
             },
             Self::Group(group) => group.release(),
         }
-    }
-}
-
-/// A control group of one process, of either version of the interface; gone when dropped.
-struct Group {
-    /// The group that it stands in, to which its process goes back.
-    parent: PathBuf,
-    directory: PathBuf,
-    limit: &'static str,
-}
-
-impl Group {
-    fn of(shortage: Shortage) -> anyhow::Result<Self> {
-        let root = Path::new("/sys/fs/cgroup");
-        let (first, limit_of_first, limit_of_second) = match shortage {
-            Shortage::Memory => ("memory", "memory.limit_in_bytes", "memory.max"),
-            _ => ("pids", "pids.max", "pids.max"),
-        };
-        let of_first = root.join(first);
-        let (parent, limit) =
-            if of_first.is_dir() { (of_first, limit_of_first) } else { (root.to_owned(), limit_of_second) };
-        let directory = parent.join(format!("plantao-chaos-{}-{}", std::process::id(), shortage.word()));
-        fs::create_dir(&directory).map_err(|source| NoGroups { source: Some(source) })?;
-        let group = Self { parent, directory, limit };
-        if group.directory.join(limit).is_file() { Ok(group) } else { Err(NoGroups { source: None }.into()) }
-    }
-
-    fn write(&self, file: &str, text: &str) -> anyhow::Result<()> {
-        let path = self.directory.join(file);
-        fs::write(&path, text).with_context(|| format!("cannot write {}", path.display()))
-    }
-
-    fn take(&self, pid: u32) -> anyhow::Result<()> {
-        self.write("cgroup.procs", &pid.to_string())
-    }
-
-    fn limit(&self, most: u64) -> anyhow::Result<()> {
-        self.write(self.limit, &most.to_string())
-    }
-
-    /// Gives enough again, and lets the process go.
-    fn release(self) -> anyhow::Result<()> {
-        self.write(self.limit, if self.limit == "memory.limit_in_bytes" { "-1" } else { "max" })
-    }
-}
-
-impl Drop for Group {
-    fn drop(&mut self) {
-        // A group with a process in it stays; this is the last that knows of it.
-        let inside = fs::read_to_string(self.directory.join("cgroup.procs")).unwrap_or_default();
-        for pid in inside.lines() {
-            let _ = fs::write(self.parent.join("cgroup.procs"), pid);
-        }
-        let _ = fs::remove_dir(&self.directory);
     }
 }
 

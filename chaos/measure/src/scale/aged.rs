@@ -1,15 +1,14 @@
 //! A network that staff have filled visit by visit, with a tenth of the visits and with all of them. Unlike an import, this has
 //! random ids, changes and audited reads.
 
-use super::{clinic, discard, mebibytes, network, settle, weeks};
-use anyhow::ensure;
+use super::{clinic, discard, mebibytes, network, settle, wait_for_snapshot, weeks};
 use futures_util::future::try_join_all;
 use plantao_chaos_common::desk::Desk;
 use plantao_chaos_common::ground::{Standing, say};
 use plantao_chaos_common::operator::resident_peak;
 use plantao_client::ConnectOptions;
 use plantao_node::storage::fs::DataDir;
-use plantao_node_local::local_network::{LocalNetwork, Node};
+use plantao_node_local::local_network::LocalNetwork;
 use plantao_proto::public::v1::Demographics;
 use serde_json::{Map, Value, json};
 use std::time::{Duration, Instant};
@@ -24,7 +23,6 @@ const OPENINGS: usize = 4;
 const NOTE_BYTES: usize = 700;
 /// The archive runs every 30 s, and the off-site node then moves its rows into sled.
 const REST: Duration = Duration::from_secs(45);
-const SNAPSHOT_TIME_MAX: Duration = Duration::from_secs(600);
 
 pub(super) async fn measure(standing: &Standing, visits: u32) -> anyhow::Result<Value> {
     let (small, tenth) = Box::pin(after(standing, visits / 10)).await?;
@@ -57,10 +55,7 @@ async fn after(standing: &Standing, visits: u32) -> anyhow::Result<(LocalNetwork
     let restart = restarted.elapsed().as_secs_f64();
     let mut nodes = Map::new();
     for (node, memory) in network.nodes().iter().zip(memory) {
-        while !has_snapshot(node) {
-            ensure!(restarted.elapsed() < SNAPSHOT_TIME_MAX, "{} makes no snapshot", node.name());
-            sleep(Duration::from_millis(100)).await;
-        }
+        wait_for_snapshot(node).await?;
         let data = DataDir::new(node.data_dir());
         let parts = [data.state(), data.snapshots(), node.data_dir().join("archive")];
         let [rows, snapshot, archive] =
@@ -91,9 +86,4 @@ async fn work(network: &LocalNetwork, patients: impl Iterator<Item = u32>) -> an
         }
     }
     Ok(())
-}
-
-fn has_snapshot(node: &Node) -> bool {
-    let files = std::fs::read_dir(DataDir::new(node.data_dir()).snapshots()).into_iter().flatten().flatten();
-    files.map(|file| file.path()).any(|path| path.extension().is_some_and(|end| end == "snapshot"))
 }

@@ -4,12 +4,14 @@
 //! import   beside PostgreSQL: time, disk, bookings meanwhile      search   a tenth of the patients, and all of them
 //! recover  all nodes restart; from a disk to the first booking    etcd     `chaos compare`      units   the leader's uplink
 //! aged     disk, memory and a bucket's upload after visits as staff make them
+//! memory   an import, a snapshot, a new member and a restart, with each node under a limit
 //! ```
 //! It judges no figure, because they depend on the machine. `docs/performance.md` has them.
 
 mod aged;
 mod clinic;
 mod import;
+mod memory;
 mod postgres;
 mod recover;
 mod search;
@@ -18,7 +20,8 @@ mod weeks;
 use anyhow::{Context as _, ensure};
 use plantao_chaos_common::ground::{self, CommandRun, Ground, Standing, beside, say, until_signal};
 use plantao_chaos_common::operator::Operator;
-use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Timers};
+use plantao_node::storage::fs::DataDir;
+use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Node, Timers};
 use serde_json::{Map, Value, json};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
@@ -27,6 +30,7 @@ use std::time::{Duration, Instant};
 use tokio::process::Command;
 
 const CATCHING_UP_MAX: Duration = Duration::from_secs(3_600);
+const SNAPSHOT_TIME_MAX: Duration = Duration::from_secs(600);
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum)]
 enum Part {
@@ -34,6 +38,7 @@ enum Part {
     Import,
     Search,
     Recover,
+    Memory,
     Etcd,
     Units,
 }
@@ -47,7 +52,7 @@ pub struct Scale {
         value_enum,
         value_name = "PART,…",
         value_delimiter = ',',
-        default_value = "aged,import,search,recover,etcd,units"
+        default_value = "aged,import,search,recover,memory,etcd,units"
     )]
     only: Vec<Part>,
     /// Runs of each measurement; the median counts.
@@ -62,12 +67,15 @@ pub struct Scale {
     /// Search: patients of the large network.
     #[arg(long, default_value_t = 500_000, value_parser = clap::value_parser!(u32).range(10..=5_000_000))]
     search_patients: u32,
-    /// Recover: records; there are a tenth as many patients and bookings.
+    /// Recover and memory: records; there are a tenth as many patients and bookings.
     #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u32).range(10..=100_000_000))]
     records: u32,
     /// Recover: images. The directory needs four times as much space.
     #[arg(long, value_name = "BYTES", default_value = "20GB", value_parser = ground::bytes)]
     images: u64,
+    /// Memory: the limit of each node. This part needs root.
+    #[arg(long, value_name = "BYTES", default_value = "512MiB", value_parser = ground::bytes)]
+    memory: u64,
     /// Units: the sizes of the simulated networks.
     #[arg(long, value_name = "N,…", value_delimiter = ',', default_value = "3,10,25,50",
         value_parser = clap::value_parser!(u8).range(3..=50))]
@@ -98,6 +106,7 @@ async fn measure(arguments: &Scale, standing: &Standing) -> anyhow::Result<ExitC
             Part::Recover => {
                 ("recover", Box::pin(recover::measure(standing, arguments.records, arguments.images, runs)).await?)
             }
+            Part::Memory => ("memory", Box::pin(memory::measure(standing, arguments.records, arguments.memory)).await?),
             Part::Etcd => ("etcd", etcd(standing, arguments.runs).await?),
             Part::Units => ("units", units(&arguments.nodes, arguments.line).await?),
         };
@@ -149,6 +158,20 @@ async fn settle(network: &LocalNetwork) -> anyhow::Result<()> {
         say("  a node is still catching up");
     }
     Ok(())
+}
+
+async fn wait_for_snapshot(node: &Node) -> anyhow::Result<()> {
+    let began = Instant::now();
+    while !has_snapshot(node) {
+        ensure!(began.elapsed() < SNAPSHOT_TIME_MAX, "{} makes no snapshot", node.name());
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+    Ok(())
+}
+
+fn has_snapshot(node: &Node) -> bool {
+    let files = std::fs::read_dir(DataDir::new(node.data_dir()).snapshots()).into_iter().flatten().flatten();
+    files.map(|file| file.path()).any(|path| path.extension().is_some_and(|end| end == "snapshot"))
 }
 
 /// Stops it and frees its disk space.

@@ -1,0 +1,124 @@
+//! `chaos cost`: what a fixed amount of work costs a node, in figures that do not depend on the machine's load. Valgrind counts
+//! the instructions. The gate compares the test build with `chaos/cost.json`.
+
+use anyhow::{Context as _, ensure};
+use futures_util::future::try_join_all;
+use plantao_chaos_common::desk::Desk;
+use plantao_chaos_common::ground::{CommandRun, Ground, Standing, exit, say, until_signal, yes};
+use plantao_chaos_common::operator::{command, resident_peak};
+use plantao_client::ConnectOptions;
+use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Timers};
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+const GROWTH_PERCENT_MAX: u64 = 10;
+const APPLYING: &str = "chaos_apply::apply_log";
+/// The task of one call, from its headers to its answer. Raft and the connection have other tasks.
+const ANSWERING: &str = "<hyper::proto::h2::server::H2Stream<*> as core::future::future::Future>::poll";
+const CALLS: u64 = 400;
+const NOTE_BYTES: usize = 700;
+/// Together enough to fill the caches of the log and the engine.
+const DESKS: usize = 8;
+const VISITS_OF_DESK: usize = 150;
+const REPORT_BYTES: usize = 30_000;
+
+/// What to compare with.
+#[derive(Debug, clap::Args)]
+pub struct Cost {
+    /// Figures that --json has written. The command fails if one has grown by a tenth.
+    #[arg(long, value_name = "FILE")]
+    against: Option<PathBuf>,
+    #[command(flatten)]
+    ground: Ground,
+}
+
+/// Runs it.
+pub fn run(arguments: &Cost) -> CommandRun<'_> {
+    Box::pin(async move { until_signal(measure(arguments, &arguments.ground.stand()?)).await })
+}
+
+async fn measure(arguments: &Cost, standing: &Standing) -> anyhow::Result<ExitCode> {
+    fs::create_dir_all(&standing.directory)?;
+    let figures = BTreeMap::from([
+        ("instructions_of_entry", of_entry(standing).await?),
+        ("instructions_of_call", Box::pin(of_call(standing)).await?),
+        ("peak_mebibytes", Box::pin(peak_bytes(standing)).await? >> 20),
+    ]);
+    figures.iter().for_each(|(name, value)| say(&format!("{name}: {value}")));
+    let held = arguments.against.as_deref().map_or(Ok(true), |path| holds(&figures, path))?;
+    arguments.ground.write(&figures)?;
+    Ok(exit(held))
+}
+
+fn holds(figures: &BTreeMap<&str, u64>, path: &Path) -> anyhow::Result<bool> {
+    let text = fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
+    let (recorded, mut held) = (serde_json::from_slice::<BTreeMap<String, u64>>(&text)?, true);
+    for (name, value) in figures {
+        let before = recorded.get(*name).with_context(|| format!("{} lacks {name}", path.display()))?;
+        let is_within = value * 100 < before * (100 + GROWTH_PERCENT_MAX);
+        say(&format!("{name} has grown by less than a tenth from {before}: {}", yes(is_within)));
+        held &= is_within;
+    }
+    Ok(held)
+}
+
+async fn of_entry(standing: &Standing) -> anyhow::Result<u64> {
+    let profile = standing.directory.join("entry.callgrind");
+    let output =
+        command(&callgrind(APPLYING, &profile), &standing.program.with_file_name("chaos-apply")).output().await;
+    let output = output.context("cannot start valgrind; install it")?;
+    ensure!(output.status.success(), "chaos-apply failed: {}", String::from_utf8_lossy(&output.stderr));
+    let entries: u64 = String::from_utf8(output.stdout)?.split(' ').next().unwrap_or_default().parse()?;
+    Ok(instructions(&profile)? / entries)
+}
+
+async fn of_call(standing: &Standing) -> anyhow::Result<u64> {
+    let profile = standing.directory.join("call.callgrind");
+    let mut network = one_node(standing, "calls", callgrind(ANSWERING, &profile)).await?;
+    let desk = Desk::open(network.connect(&ConnectOptions::default())?).await?;
+    for _ in 0..CALLS / 2 {
+        desk.book().await?;
+        desk.add_record(NOTE_BYTES).await?;
+    }
+    network.stop_all().await?;
+    Ok(instructions(&profile)? / CALLS)
+}
+
+async fn peak_bytes(standing: &Standing) -> anyhow::Result<u64> {
+    // The number of processors decides that of the threads, and each thread has a heap.
+    let one_processor = ["taskset", "--cpu-list", &rustix::thread::sched_getcpu().to_string()].map(String::from);
+    let network = one_node(standing, "memory", one_processor.into()).await?;
+    let work = async |_| {
+        let desk = Desk::open(network.connect(&ConnectOptions::default())?).await?;
+        for _ in 0..VISITS_OF_DESK {
+            desk.visit(0, REPORT_BYTES).await?;
+        }
+        anyhow::Ok(())
+    };
+    try_join_all((0..DESKS).map(work)).await?;
+    resident_peak(&network.nodes()[0])
+}
+
+async fn one_node(standing: &Standing, name: &str, launcher: Vec<String>) -> anyhow::Result<LocalNetwork> {
+    let mut options = NetworkOptions::clinic(standing.program.clone(), name.parse()?, Timers::Wan);
+    options.nodes.truncate(1);
+    let mut network = LocalNetwork::create(&standing.directory.join(name), &options).await?;
+    network.stop_all().await?;
+    network.start_through(0, launcher)?;
+    network.start(0).await?;
+    Ok(network)
+}
+
+/// The words that count a program's instructions inside one function.
+fn callgrind(function: &str, profile: &Path) -> Vec<String> {
+    let (only, to) = (format!("--toggle-collect={function}"), format!("--callgrind-out-file={}", profile.display()));
+    ["valgrind", "--quiet", "--tool=callgrind", &only, &to].map(String::from).into()
+}
+
+fn instructions(profile: &Path) -> anyhow::Result<u64> {
+    let text = fs::read_to_string(profile).with_context(|| format!("cannot read {}", profile.display()))?;
+    let total = text.lines().find_map(|line| line.strip_prefix("totals: ")?.parse().ok());
+    total.filter(|total| *total > 0).context("valgrind counted nothing: the measured function has another name now")
+}

@@ -1,0 +1,80 @@
+//! Control groups that limit the threads or the memory of a node.
+
+use anyhow::Context;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+/// It cannot be measured here.
+#[derive(Debug, thiserror::Error)]
+#[error("no control group with a limit of threads and one of memory can be made under /sys/fs/cgroup: it needs root")]
+pub struct NoGroups {
+    source: Option<std::io::Error>,
+}
+
+/// A control group of one process, of either version of the interface; gone when dropped.
+pub(crate) struct Group {
+    /// The group that it stands in, to which its process goes back.
+    parent: PathBuf,
+    directory: PathBuf,
+    limit: &'static str,
+}
+
+impl Group {
+    pub(crate) fn for_memory(name: &str) -> anyhow::Result<Self> {
+        Self::create(name, "memory", ["memory.limit_in_bytes", "memory.max"])
+    }
+
+    pub(crate) fn for_threads() -> anyhow::Result<Self> {
+        Self::create("threads", "pids", ["pids.max"; 2])
+    }
+
+    /// In the first version it stands below this process's own group. The second forbids that while a group has processes.
+    fn create(name: &str, controller: &str, [of_first, of_second]: [&'static str; 2]) -> anyhow::Result<Self> {
+        let (root, groups) = (Path::new("/sys/fs/cgroup"), fs::read_to_string("/proc/self/cgroup")?);
+        let own = groups.lines().find_map(|line| line.split_once(&format!(":{controller}:/")));
+        let (parent, limit) = match own.map(|(_, own)| root.join(controller).join(own)) {
+            Some(own) if own.is_dir() => (own, of_first),
+            Some(_) => (root.join(controller), of_first),
+            None => (root.to_owned(), of_second),
+        };
+        let directory = parent.join(format!("plantao-chaos-{}-{name}", std::process::id()));
+        fs::create_dir(&directory).map_err(|source| NoGroups { source: Some(source) })?;
+        let group = Self { parent, directory, limit };
+        if group.directory.join(limit).is_file() { Ok(group) } else { Err(NoGroups { source: None }.into()) }
+    }
+
+    fn write(&self, file: &str, text: &str) -> anyhow::Result<()> {
+        let path = self.directory.join(file);
+        fs::write(&path, text).with_context(|| format!("cannot write {}", path.display()))
+    }
+
+    pub(crate) fn take(&self, pid: u32) -> anyhow::Result<()> {
+        self.write("cgroup.procs", &pid.to_string())
+    }
+
+    /// The words that start a program inside it.
+    pub(crate) fn launcher(&self) -> Vec<String> {
+        let processes = self.directory.join("cgroup.procs").display().to_string();
+        ["sh", "-c", r#"echo $$ >"$0" && exec "$@""#, &processes].map(String::from).into()
+    }
+
+    pub(crate) fn limit(&self, most: u64) -> anyhow::Result<()> {
+        self.write(self.limit, &most.to_string())
+    }
+
+    /// Gives enough again, and lets the process go.
+    pub(crate) fn release(self) -> anyhow::Result<()> {
+        self.write(self.limit, if self.limit == "memory.limit_in_bytes" { "-1" } else { "max" })
+    }
+}
+
+impl Drop for Group {
+    fn drop(&mut self) {
+        // A group with a process in it stays; this is the last that knows of it.
+        let inside = fs::read_to_string(self.directory.join("cgroup.procs")).unwrap_or_default();
+        for pid in inside.lines() {
+            let _ = fs::write(self.parent.join("cgroup.procs"), pid);
+        }
+        let _ = fs::remove_dir(&self.directory);
+    }
+}
