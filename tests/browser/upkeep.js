@@ -46,7 +46,6 @@ await click(page, "Sala Azul");
 await submit(page, "Desativar");
 await sees(page, `Ainda há agendamentos por vir: ${DAY.split("-").reverse().join("/")} 09:00`);
 await inspect(page, "unidade");
-assert.match(run("plantao room retire centro-sala-1 --lang en 2>&1 || true"), /Future bookings to move or cancel: 1\b/);
 software(`agenda cancel ${coming} --seen-version 1`);
 await submit(page, "Desativar");
 await sees(page, "Fora de uso");

@@ -52,7 +52,6 @@ crate::sentences::sentences! {
         "the backup script of {name} has the web app's former address\n\
          plantao computer renew {name}, and install and run the new script";
 
-    open_bookings(count) = "Agendamentos futuros a remarcar ou cancelar: {count}", "Future bookings to move or cancel: {count}";
     what_remains() = "A unidade não tem agendamentos futuros. O que falta fica em plantao todo:", "The retired unit has no future bookings. What remains stays in plantao todo:";
     retired_people(unit, count) =
         "pessoas que só trabalham em {unit}, que está fora de uso, e ainda entram: {count}\n\

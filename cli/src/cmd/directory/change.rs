@@ -8,12 +8,7 @@ use crate::options::Write;
 use crate::session::{Change, Session};
 use clap::Args;
 use plantao_client::Id;
-use plantao_proto::public::v1::list_appointments_request::Of;
-use plantao_proto::public::v1::{self, AppointmentState, EntryKind};
-
-/// The code of a refusal that names only the first of the future bookings.
-const STILL_BOOKED: u32 = 1231;
-const CENTURY_MS: i64 = 100 * 365 * 86_400_000;
+use plantao_proto::public::v1::{self, EntryKind};
 
 #[derive(Debug, Args)]
 pub(crate) struct RenameArgs {
@@ -58,13 +53,7 @@ pub(super) async fn retire(kind: EntryKind, args: RetireArgs, session: &Session)
         EntryKind::Room => "room.retire",
         EntryKind::Unit | EntryKind::Unspecified => "unit.retire",
     };
-    let written = cluster.retire_entry(&header, request).await;
-    if written.as_ref().is_err_and(|failure| failure.code() == STILL_BOOKED)
-        && let Ok(count @ 1..) = count_open_bookings(&cluster, kind, id).await
-    {
-        session.advise(&plantao_text::changes::open_bookings(session.out.lang, count));
-    }
-    let exit = session.written(Change { action, object: id }, &header, written)?;
+    let exit = session.written(Change { action, object: id }, &header, cluster.retire_entry(&header, request).await)?;
     if kind == EntryKind::Unit && !args.undo && exit == Exit::Done {
         session.advise(&plantao_text::changes::what_remains(session.out.lang));
         let items = crate::leader_list::ask(session).await.into_iter().flat_map(|(_, list)| list.items);
@@ -73,17 +62,6 @@ pub(super) async fn retire(kind: EntryKind, args: RetireArgs, session: &Session)
         }
     }
     Ok(exit)
-}
-
-async fn count_open_bookings(cluster: &ClusterCalls, kind: EntryKind, id: Id) -> Result<usize, Failure> {
-    let of = match kind {
-        EntryKind::Practitioner => Of::PractitionerId(id.to_wire()),
-        EntryKind::Room => Of::RoomId(id.to_wire()),
-        EntryKind::Unit | EntryKind::Unspecified => Of::UnitId(id.to_wire()),
-    };
-    let now_ms = crate::when::now_ms();
-    let (_, coming) = cluster.appointments(&of, now_ms, now_ms + CENTURY_MS).await?;
-    Ok(coming.iter().filter(|one| matches!(one.state(), AppointmentState::Booked | AppointmentState::Arrived)).count())
 }
 
 async fn find(cluster: &ClusterCalls, kind: EntryKind, text: &str) -> Result<Id, Failure> {
