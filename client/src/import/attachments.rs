@@ -194,7 +194,10 @@ impl Run<'_> {
             if upload.file.date.is_none() && upload.content.taken.is_none() {
                 self.ledger.set_aside(place, Fault::NoCameraDate);
             }
-        } else if upload.consent.is_some_and(|consent| self.objections.consents.contains(&consent)) {
+        } else if upload
+            .consent
+            .is_some_and(|id| self.objections.consents.contains(&id) && !self.objections.revoked.contains(&id))
+        {
             // The signed term of a refusal is kept, and names no consent.
             upload.consent = None;
         }

@@ -151,6 +151,14 @@ fn origin(kind: &str, item: &str, source: String, brought: &[String]) -> Result<
     Ok(v1::ItemOrigin { kind: kind.into(), id: id(item)?.to_wire(), source, brought, ..Default::default() })
 }
 
+/// Both stages need such a line.
+fn superseded_consent(line: Option<&Carried>) -> Option<&str> {
+    match line? {
+        Carried::Gone { kind, id, is_superseded: true, .. } if kind == "consent" => Some(id),
+        _ => None,
+    }
+}
+
 /// Whether the export is an extract of this network. Without an answer it counts as one, because that replaces nothing.
 pub(super) async fn is_of(network: &Network, export: &Arc<Export>) -> bool {
     let export = Arc::clone(export);
@@ -174,7 +182,8 @@ impl Run<'_> {
         let reader = tokio::task::spawn_blocking(move || {
             export.lines(part, &mut |number, line| {
                 let line = serde_json::from_slice::<Carried>(line).ok();
-                let is_wanted = line.as_ref().map_or(Stage::AfterItems, Carried::stage) == stage;
+                let is_wanted = line.as_ref().map_or(Stage::AfterItems, Carried::stage) == stage
+                    || superseded_consent(line.as_ref()).is_some();
                 if is_wanted && sender.blocking_send((number, line)).is_err() {
                     ControlFlow::Break(())
                 } else {
@@ -186,6 +195,10 @@ impl Run<'_> {
         let mut removed = Removed::default();
         while let Some((line, carried)) = lines.recv().await {
             place.line = line;
+            if let Some(consent) = superseded_consent(carried.as_ref()).filter(|_| stage == Stage::BeforePatients) {
+                self.objections.superseded.insert(consent.to_owned());
+                continue;
+            }
             if let Some(carried) = carried.as_ref().filter(|_| self.network.is_own_extract) {
                 removed.add(place, carried);
             }

@@ -28,6 +28,10 @@ pub(super) struct Objections {
     pub(super) of_patients: HashMap<Id, Option<i64>>,
     /// Those consents.
     pub(super) consents: HashSet<Id>,
+    /// Of those, the ones that are stored as revoked.
+    pub(super) revoked: HashSet<Id>,
+    /// What an import had replaced or undone in the network of an extract. Such an id stays free, and leads to its successor.
+    pub(super) superseded: HashSet<String>,
     /// Consents to photographs that a dry run would have granted, by patient.
     pub(super) foreseen: HashMap<Id, Vec<v1::Consent>>,
 }
@@ -36,6 +40,8 @@ pub(super) struct Objections {
 pub(super) struct Stated {
     answer: Answer,
     is_dated: bool,
+    /// It was revoked in another network, and is stored here as revoked.
+    is_revocation: bool,
     pub(super) request: v1::GrantConsentRequest,
 }
 
@@ -45,6 +51,10 @@ impl Run<'_> {
             [consent.valid_from, consent.valid_until].map(|at| at.map(|at| self.instant(chart.unit, at)));
         let has = |purpose| consent.purposes.contains(&purpose);
         let purposes: Vec<i32> = consent.purposes.iter().map(|purpose| wire(*purpose).into()).collect();
+        let is_revocation = self.network.can.keeps_imports
+            && was_revoked_in_plantao(&consent)
+            && !self.objections.superseded.contains(&consent.id);
+        self.objections.revoked.extend(is_revocation.then_some(id));
         if consent.answer != Answer::Given {
             self.objections.consents.insert(id);
             let refused_ms = self.objections.of_patients.entry(chart.patient).or_default();
@@ -75,7 +85,15 @@ impl Run<'_> {
             document: consent.document,
             ..Default::default()
         };
-        Stated { answer: consent.answer, is_dated: from.is_some(), request }
+        Stated { answer: consent.answer, is_dated: from.is_some(), is_revocation, request }
+    }
+}
+
+/// Only then are its terms known exactly. Another program's inactive consent may never have been a permission.
+fn was_revoked_in_plantao(consent: &Consent) -> bool {
+    consent.answer == Answer::Withdrawn && consent.valid_from.is_some() && {
+        let provision = Members::parse(&consent.document).get("provision");
+        provision["purpose"].as_array().into_iter().flatten().any(|one| one["system"] == PURPOSE_SYSTEM)
     }
 }
 
@@ -97,6 +115,10 @@ impl Stated {
         self.answer == Answer::Given
     }
 
+    pub(super) fn is_stored(&self) -> bool {
+        self.is_given() || self.is_revocation
+    }
+
     pub(super) async fn write(
         &mut self,
         network: &Network,
@@ -105,7 +127,7 @@ impl Stated {
     ) -> Outcome {
         self.request.consent_id = finding.id.clone();
         if !self.is_given() {
-            return self.object(network, finding).await;
+            return self.object(network, query, finding).await;
         }
         if !finding.exists {
             return network.unless_overtaken(self.grant(network).await, query).await;
@@ -144,15 +166,15 @@ impl Stated {
         outcome
     }
 
-    async fn object(&self, network: &Network, finding: &v1::ItemFinding) -> Outcome {
+    async fn object(&self, network: &Network, query: &v1::ItemQuery, finding: &v1::ItemFinding) -> Outcome {
         let (patient_id, unit_id) = (self.request.patient_id.clone(), self.request.unit_id.clone());
         let was_noted = has_objection(network, &patient_id, &unit_id).await?;
         if !was_noted && network.can.keeps_imports {
             let request = v1::NoteObjectionRequest { header: None, patient_id: patient_id.clone(), unit_id };
             network.write(|cluster| cluster.note_objection(request)).await?;
         }
-        if !finding.exists && network.can.keeps_imports && self.was_revoked_in_plantao() {
-            return self.store_revoked(network).await;
+        if !finding.exists && self.is_revocation {
+            return network.unless_overtaken(self.store_revoked(network).await, query).await;
         }
         let stored = match consents_of(network, &patient_id).await {
             // A dry run has not registered the patient.
@@ -181,20 +203,13 @@ impl Stated {
         Ok(Change::Updated)
     }
 
-    /// Only then are its terms known exactly. Another program's inactive consent may never have been a permission.
-    fn was_revoked_in_plantao(&self) -> bool {
-        let provision = Members::parse(&self.request.document).get("provision");
-        let mut purposes = provision["purpose"].as_array().into_iter().flatten();
-        self.answer == Answer::Withdrawn && self.is_dated && purposes.any(|one| one["system"] == PURPOSE_SYSTEM)
-    }
-
     /// Takes the consent's id, so that a program that sends it again cannot revive it. Both writes share one log entry, so the
     /// consent is never valid here.
     async fn store_revoked(&self, network: &Network) -> Outcome {
         let Some(writer) = network.writer().await? else { return Ok(Change::New) };
         // A consent that was revoked before it began has an empty period, which a grant may not have.
-        let valid_until_ms = self.request.valid_until_ms.max(self.request.valid_from_ms + 1);
-        let grant = v1::GrantConsentRequest { valid_until_ms, ..self.request.clone() };
+        let mut grant = self.request.clone();
+        grant.valid_until_ms += i64::from(grant.valid_until_ms == grant.valid_from_ms);
         let writes = [Write::GrantConsent(grant), revocation(&self.request.consent_id, 1)];
         let writes = writes.map(|write| v1::BatchWrite { write: Some(write) }).into();
         let request = v1::WriteBatchRequest { header: None, mode: v1::BatchMode::AllOrNothing.into(), writes };

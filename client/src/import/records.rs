@@ -320,7 +320,7 @@ fn nameless(request: &v1::AddRecordRequest) -> v1::NamelessRecord {
 fn expectation(one: &Identified<Entry>) -> Option<Expected> {
     let (kind, document) = match &one.item.content {
         Content::Record { request, is_entered_in_error: false, .. } => (Kind::Record, &request.document),
-        Content::Consent(stated) if stated.is_given() => (Kind::Consent, &stated.request.document),
+        Content::Consent(stated) if stated.is_stored() => (Kind::Consent, &stated.request.document),
         _ => return None,
     };
     Expected::of(kind, one.place, &one.finding, &one.query.sha256, document.len() as u64)

@@ -164,6 +164,15 @@ pub(super) async fn a_withdrawn_consent_is_revoked_and_no_undo_brings_it_back(wo
     folder.write("extrato.json", consent("4", terms));
     assert!(codes(&folder.import(&software, &update).await).contains(&9275));
     assert_eq!(revoked().await, [true; 3]);
+
+    // What an import had only replaced there keeps its id free, so the source's label still leads to the successor.
+    let id = Id::random().unwrap().to_string();
+    folder.write("extrato.json", consent(&id, terms).replace("active", "inactive"));
+    folder.write("index.ndjson", r#"{"path":"","patient":"","kind":"","version":1,"bytes":0}"#);
+    folder.write("patients.ndjson", export.lines().next().unwrap());
+    let mark = r#""source":"termos","brought":[],"by_content":false,"is_superseded":true"#;
+    folder.write("carried.ndjson", format!(r#"{{"line":"gone","kind":"consent","id":"{id}",{mark}}}"#));
+    assert_eq!((folder.import(&software, &update).await.consents.new, revoked().await.len()), (0, 3));
 }
 
 pub(super) async fn the_wrong_file_is_undone_and_the_right_one_starts_afresh(world: &World) {
