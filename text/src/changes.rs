@@ -85,8 +85,8 @@ crate::sentences::sentences! {
         "Tudo isso continua valendo. Para encerrar, repita o comando com --cascade.",
         "All of that stays valid. To revoke it, repeat the command with --cascade.";
     misses_new_hub(name) =
-        "{name} não responde, e não ficará sabendo do endereço novo. Ligue-o antes; ou, depois, aponte para lá o nome de DNS antigo ou o node.search_addresses dele.",
-        "{name} does not answer, and will not learn the new address. Switch it on first; or later point the old DNS name, or its node.search_addresses, there.";
+        "{name} não responde, e não ficará sabendo do endereço novo. Ligue-o antes; ou, depois, aponte para lá o nome de DNS antigo ou o node.search_addresses dele. Se ele tem tranca, vai pedir o código de desbloqueio.",
+        "{name} does not answer, and will not learn the new address. Switch it on first; or later point the old DNS name, or its node.search_addresses, there. If it has the lock, it will need its unlock code.";
     its_key(name) = "a chave {name}", "the key {name}";
     its_invitation(login) = "o convite de {login}", "the invitation of {login}";
     its_rotation() = "a troca de chaves em andamento", "the key rotation that is under way";

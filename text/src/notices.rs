@@ -168,8 +168,8 @@ impl Trouble {
         Self {
             title: format!("a importação de {} está incompleta", left.source),
             can_work: format!(
-                "Sim, mas falta no Plantão uma parte do que está no outro sistema. {} Os prontuários afetados por linhas retidas \
-                 mostram um aviso.",
+                "Sim, mas falta no Plantão uma parte do que está no outro sistema. {} Os prontuários com dados à espera de \
+                 conferência mostram um aviso.",
                 left.sentence()
             ),
             what_to_do:

@@ -183,7 +183,13 @@ impl Internet {
     /// The address of one public machine leads to another, which keeps its own too.
     pub(crate) fn redirect_address(&self, from: &str, to: &str) {
         self.shell(from, "ip address flush dev wan");
-        self.shell(to, &format!("ip address add {}/24 dev wan", self.address(from)));
+        // A trial node listens only at its own address.
+        let [former, own] = [from, to].map(|machine| self.address(machine));
+        let chain = format!("type nat hook prerouting priority dstnat; ip daddr {former} dnat to {own};");
+        self.shell(
+            to,
+            &format!("ip address add {former}/24 dev wan; nft 'table ip former {{ chain in {{ {chain} }}; }}'"),
+        );
     }
 
     /// The router of `machine` forwards the port for nodes, and no other.

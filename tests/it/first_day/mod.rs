@@ -193,7 +193,7 @@ fn after_two_unattended_years_everything_that_kept_calling_can_book() {
     }
     book(&site, 24, 2);
     let leases = site.run("centro", "plantao pki list");
-    assert_eq!(leases.matches("suspenso").count(), 1, "{leases}");
+    assert_eq!(leases.matches("suspenso por falta de uso").count(), 1, "{leases}");
     assert!(!site.spawn("centro", "plantao status").end().1.contains("PLT-2662"));
     assert!(site.spawn(OFFICE, &format!("{idle} unit list")).end().1.contains("plantao pki admit"));
     site.run(OFFICE, &format!("plantao pki admit parado && {idle} unit list"));

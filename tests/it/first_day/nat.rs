@@ -158,7 +158,7 @@ fn the_office_follows_a_lost_hub_to_a_new_address() {
 #[test]
 #[ignore = "tier long"]
 fn a_unit_that_was_off_while_the_provider_changed_returns_under_its_new_address() {
-    miss_the_new_hub(|site| {
+    returns_after(|site| {
         site.run("lapa", r#"sed -i '/^\[node]/a search_addresses = "203.0.113.4:7402"' plantaod.toml"#);
     });
 }
@@ -166,21 +166,37 @@ fn a_unit_that_was_off_while_the_provider_changed_returns_under_its_new_address(
 #[test]
 #[ignore = "tier long"]
 fn a_unit_that_was_off_finds_the_new_hub_at_the_address_of_the_former_one() {
-    miss_the_new_hub(|site| site.internet_mut().redirect_address("cofre", "cofre2"));
+    returns_after(|site| site.internet_mut().redirect_address("cofre", "cofre2"));
 }
 
-fn miss_the_new_hub(remedy: fn(&mut Site)) {
-    let Some(mut site) = with_spare_hub() else { return };
+#[test]
+#[ignore = "tier long"]
+fn a_unit_that_was_off_learns_of_its_removal_from_the_new_hub() {
+    let Some((mut site, _)) = miss_the_new_hub() else { return };
+    site.internet_mut().redirect_address("cofre", "cofre2");
+    site.run(OFFICE, "plantao member remove lapa --reason vendida --confirm lapa");
+    site.start("lapa");
+    site.until(OFFICE, "plantao lock status --lang en | grep lapa", 0, "has confirmed");
+}
+
+/// Also gives the command line of a program.
+fn miss_the_new_hub() -> Option<(Site, String)> {
+    let mut site = with_spare_hub()?;
     site.internet_mut().behind_nat("lapa", 13, PRIVATE);
     site.follow(BEHIND_NAT);
     let software = set_up_clinic(&site);
     site.join(site.spawn(OFFICE, "plantao member add lapa"), "lapa", "");
+    both_work(&site, &software, ["centro", "lapa"], 8);
     site.stop("lapa", Signal::KILL);
     site.until(OFFICE, "plantao status", 0, "lapa não responde");
     let replace = "plantao member replace cofre --invite --call 203.0.113.4 --reason provedor --confirm cofre";
     let said = site.join(site.spawn(OFFICE, replace), "cofre2", "");
     assert!(said.contains("lapa não responde, e não ficará sabendo"), "{said}");
+    Some((site, software))
+}
 
+fn returns_after(remedy: fn(&mut Site)) {
+    let Some((mut site, software)) = miss_the_new_hub() else { return };
     remedy(&mut site);
     site.run("lapa", r#"sed -i 's/^peer_address.*/peer_address = "192.168.15.10:7402"/' plantaod.toml"#);
     site.start("lapa");

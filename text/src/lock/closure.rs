@@ -64,9 +64,9 @@ closures! {
 crate::sentences::sentences! {
     card() = "Digite o código de desbloqueio da unidade na página dela.", "Type the unit's unlock code in its web app.";
     wait() =
-        "O computador se desbloqueia sozinho quando a conexão voltar. Para não esperar, digite o código de \
+        "O computador se desbloqueia sozinho quando a conexão voltar. Se isso não acontecer, ou para não esperar, digite o código de \
          desbloqueio da unidade na página dela.",
-        "The server unlocks by itself when the connection is back. To unlock it at once, type the unit's unlock code \
+        "The server unlocks by itself when the connection is back. If it does not, or to unlock it at once, type the unit's unlock code \
          in its web app.";
     allow() =
         "Digite o código de desbloqueio da unidade na página dela. Sem o código, um gestor libera o desbloqueio \

@@ -1,6 +1,7 @@
 //! Channels: tonic over our own connector. A channel connects when first used, reconnects by itself, and takes the
 //! credentials that are current at each new connection.
 
+use super::certificate::Leaf;
 use super::clock::ClockFault;
 use super::credentials::Credentials;
 use super::gather::Gathered;
@@ -163,6 +164,13 @@ impl ClientTls {
         let time_max = time_max + began.elapsed() * HANDSHAKE_ROUND_TRIPS;
         let securing = timeout_at(began + time_max, self.secure(stream, target.expected));
         securing.await.map_err(|_| ConnectError::Timeout(time_max))?
+    }
+
+    /// The number of the node that proves its identity at `address`, if one does.
+    pub async fn node_at(&self, address: &str) -> Option<u64> {
+        let target = Target { address: address.to_owned(), expected: ExpectedServer::AnyNode };
+        let connection = self.dial(&target, &ChannelOptions::default()).await.ok()?;
+        Leaf::from_der(connection.stream.get_ref().1.peer_certificates()?.first()?).ok()?.identity.node_id()
     }
 
     /// The configuration for one connection to `expected`.

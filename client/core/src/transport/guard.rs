@@ -14,7 +14,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 /// Wraps a stream, and fails once the peer's certificate is revoked.
 pub struct Guarded<S> {
-    stream: S,
+    pub(super) stream: S,
     /// Polled with each read, of which HTTP/2 always has one waiting: so the end wakes the connection's own task.
     revoked: Pin<Box<dyn Future<Output = ()> + Send>>,
     over: bool,

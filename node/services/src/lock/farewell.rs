@@ -62,8 +62,16 @@ impl Farewell {
     }
 
     async fn ask(&self, has_closed: bool) -> Vec<bool> {
-        let asking = self.members.iter().map(|member| self.locks.ask_if_removed(member, &self.tls, has_closed));
+        let asking = self.members.iter().map(|member| self.ask_at(member, has_closed));
         futures_util::future::join_all(asking).await.into_iter().flatten().collect()
+    }
+
+    /// Asks a member, or a node that has joined since and taken its address, as a new hub does.
+    async fn ask_at(&self, member: &KeeperAddress, has_closed: bool) -> Option<bool> {
+        let node = self.tls.node_at(&member.address).await?;
+        let is_newer = node >= rows::cluster(self.locks.view()).ok()??.next_node.0;
+        let there = (node == member.node || is_newer).then(|| KeeperAddress { node, ..member.clone() })?;
+        self.locks.ask_if_removed(&there, &self.tls, has_closed).await.ok()
     }
 }
 
