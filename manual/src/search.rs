@@ -41,6 +41,8 @@ pub struct Hit {
     pub excerpt: String,
     /// It is in the staff's guides, or explains the code that was asked for. These come first.
     pub is_for_staff: bool,
+    /// No section fits the query better.
+    pub is_best: bool,
 }
 
 pub(crate) struct Index {
@@ -130,6 +132,7 @@ impl Index {
             *shown.entry(entry.page).and_modify(|count| *count += 1).or_insert(1) <= HITS_PER_PAGE_MAX
         });
         let score_min = ranked.first().map_or(0.0, |(_, best)| best * STAFF_SHARE_MIN);
+        let best = ranked.first().map(|(entry, _)| entry.address.clone());
         let (mut staff, others): (Vec<_>, Vec<_>) =
             ranked.into_iter().partition(|(entry, score)| entry.address.starts_with("equipe/") || score.is_infinite());
         staff.retain(|(_, score)| *score >= score_min);
@@ -138,6 +141,7 @@ impl Index {
             title: entry.title.clone(),
             excerpt: excerpt(&entry.text, &words),
             is_for_staff,
+            is_best: best.as_ref() == Some(&entry.address),
         };
         let first = staff.into_iter().take(HITS_MAX).map(|(entry, _)| hit(entry, true));
         first.chain(others.into_iter().take(HITS_MAX).map(|(entry, _)| hit(entry, false))).collect()
