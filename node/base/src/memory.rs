@@ -23,6 +23,9 @@ struct Memory {
 /// The size of a cache or a queue on this machine: `full`, or with little memory down to half of that.
 pub fn scaled(full: u64) -> u64 {
     static LIMIT_BYTES: LazyLock<u64> = LazyLock::new(|| read(&read_proc).map_or(u64::MAX, |it| it.limit_bytes));
+    if is_inline() {
+        return full;
+    }
     full * (*LIMIT_BYTES).clamp(AMPLE_BYTES / 2, AMPLE_BYTES) / AMPLE_BYTES
 }
 

@@ -13,6 +13,7 @@ use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use plantao_client_core::work::is_inline;
 use std::any::Any;
+use std::cell::Cell;
 use std::io;
 use std::marker::PhantomData;
 use std::pin::Pin;
@@ -92,15 +93,20 @@ pub fn may_block<T>(call: impl FnOnce() -> T) -> T {
     /// Each waiting call keeps a thread. Above this number, calls hold up other tasks, which slows down new requests.
     const WAITING_MAX: usize = 64;
     static WAITING: AtomicUsize = AtomicUsize::new(0);
+    thread_local!(static IS_WAITING: Cell<bool> = const { Cell::new(false) });
     struct Waiting;
     impl Drop for Waiting {
         fn drop(&mut self) {
+            IS_WAITING.set(false);
             WAITING.fetch_sub(1, Ordering::Relaxed);
         }
     }
-    if !Handle::try_current().is_ok_and(|runtime| runtime.runtime_flavor() == RuntimeFlavor::MultiThread) {
+    if IS_WAITING.get()
+        || !Handle::try_current().is_ok_and(|runtime| runtime.runtime_flavor() == RuntimeFlavor::MultiThread)
+    {
         return call();
     }
+    IS_WAITING.set(true);
     let (others, _waiting) = (WAITING.fetch_add(1, Ordering::Relaxed), Waiting);
     if others < WAITING_MAX { tokio::task::block_in_place(call) } else { call() }
 }
