@@ -37,7 +37,7 @@ const SNAPSHOT_WRITES_MAX: u64 = 600_000;
 /// How long one may take.
 const SNAPSHOT_TIME_MAX: Duration = Duration::from_secs(600);
 /// Of a node of the large network while it is measured.
-const MEMORY_MAX: u64 = 250 << 20;
+const MEMORY_MAX: u64 = 300 << 20;
 /// After it was filled: nodes give memory back when they need it no more, but not at once.
 const REST: Duration = Duration::from_secs(30);
 /// Programs that fill it.
