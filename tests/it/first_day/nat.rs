@@ -114,7 +114,9 @@ fn a_new_public_computer_replaces_a_lost_hub_and_nobody_visits_a_unit() {
     site.until(OFFICE, "plantao digest", 0, "");
     site.run("jardins", &format!("{software} agenda get v8-0 && {software} agenda get v9-0"));
     let all = mails(&site, "Computador retirado da rede: cofre não responde");
-    assert!(!all.contains("Resolvido: cofre"), "the lost computer never came back: {all}");
+    // A new computer that needs more than three seconds to start has an incident of its own, under the same name.
+    let [begun, resolved] = ["] cofre não responde", "Resolvido: cofre"].map(|words| all.matches(words).count());
+    assert!(resolved < begun, "the lost computer never came back: {all}");
 }
 
 #[test]
