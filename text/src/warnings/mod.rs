@@ -129,7 +129,8 @@ mod tests {
 
     #[test]
     fn the_expiry_of_the_gateways_certificate_continues_the_incident_of_its_warning() {
-        let subject = |name: &str, values: &[String]| Kind::named(name).unwrap().subject(values).unwrap();
+        let subject =
+            |name: &str, values: &[String]| Kind::named(name).and_then(|kind| kind.subject(values)).expect(name);
         assert_eq!(subject("DOOR_CERTIFICATE_EXPIRED", &[]), subject("DOOR_CERTIFICATE_ENDS", &["3".to_owned()]));
     }
 

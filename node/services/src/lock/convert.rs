@@ -40,18 +40,17 @@ impl Locks {
         Ok(minicbor::decode(&rpc::call(channel, Request::new(request)).await?.ledgers)?)
     }
 
-    /// Whether that member of this network names this very node.
+    /// Whether that member of this network names this very node, and the incarnation that it belongs to.
     pub(super) async fn ask_if_removed(
         &self,
         member: &KeeperAddress,
         tls: &ClientTls,
         has_closed: bool,
-    ) -> anyhow::Result<bool> {
+    ) -> anyhow::Result<(bool, u32)> {
         let calling = rpc::call(member.channel(tls)?, Request::new(v1::FarewellRequest { has_closed }));
         let (answer, us) = (tokio::time::timeout(FAREWELL_TIME_MAX, calling).await??, &self.0.parts.us);
-        let is_ours = answer.cluster_id == us.cluster.as_bytes()[..] && answer.incarnation >= us.incarnation;
-        anyhow::ensure!(is_ours);
-        Ok(answer.removed_node_id == us.node)
+        anyhow::ensure!(answer.cluster_id == us.cluster.as_bytes()[..]);
+        Ok((answer.removed_node_id == us.node, answer.incarnation))
     }
 
     pub(super) async fn send_deposit(&self, to: NodeId, deposit: &Deposit) -> anyhow::Result<()> {

@@ -41,6 +41,8 @@ pub struct Farewell {
     locks: Locks,
     tls: ClientTls,
     members: Vec<KeeperAddress>,
+    /// The number of the first node that joins after those that this node knows.
+    next_node: u64,
 }
 
 impl Farewell {
@@ -68,10 +70,15 @@ impl Farewell {
 
     /// Asks a member, or a node that has joined since and taken its address, as a new hub does.
     async fn ask_at(&self, member: &KeeperAddress, has_closed: bool) -> Option<bool> {
-        let node = self.tls.node_at(&member.address).await?;
-        let is_newer = node >= rows::cluster(self.locks.view()).ok()??.next_node.0;
-        let there = (node == member.node || is_newer).then(|| KeeperAddress { node, ..member.clone() })?;
-        self.locks.ask_if_removed(&there, &self.tls, has_closed).await.ok()
+        let own = self.locks.0.parts.us.incarnation;
+        if let Ok((is_removed, incarnation)) = self.locks.ask_if_removed(member, &self.tls, has_closed).await {
+            return (incarnation >= own).then_some(is_removed);
+        }
+        let node = self.tls.node_at(&member.address).await.filter(|node| *node >= self.next_node)?;
+        let newer = KeeperAddress { node, ..member.clone() };
+        let (is_removed, incarnation) = self.locks.ask_if_removed(&newer, &self.tls, has_closed).await.ok()?;
+        // The rehearsal of a restore has newer nodes too, and counts every real node as removed.
+        (incarnation == own).then_some(is_removed)
     }
 }
 
@@ -120,7 +127,8 @@ impl Locks {
         let others = others.filter(|one| one.id != own.0 && !is_removed(self.view(), one.id));
         let members =
             others.map(|one| KeeperAddress { node: one.id, name: one.member.name, address: one.member.peer_address });
-        let farewell = Farewell { locks: self.clone(), tls, members: members.collect() };
+        let next_node = rows::cluster(self.view())?.map_or(u64::MAX, |cluster| cluster.next_node.0);
+        let farewell = Farewell { locks: self.clone(), tls, members: members.collect(), next_node };
         let answers =
             if Fact::FarewellKey(own).read(self.view())?.is_some() { farewell.ask(false).await } else { Vec::new() };
         // One member's word does not count against another's.
