@@ -355,7 +355,7 @@ impl Fault {
             Self::DoubtfulColumn => (9338, "in the --columns file, set the column to its meaning or to keep; add --update if its rows are already imported"),
             Self::DoubtfulKind => (9339, "set kind for this table in the --columns file"),
             Self::MostlyEnded => (9340, "if yes means alive or active, choose keep or status; otherwise put the rows with yes into a file of their own"),
-            Self::FormerMeaning => (9341, "undo that import with `plantao import undo`, and import again; if staff have corrected the charts, add --trust-export"),
+            Self::FormerMeaning => (9341, "run `plantao import undo` for each import from the newest back to that one, and import again; if staff have corrected the charts, add --trust-export"),
             Self::MarksUnread => (9327, "save it as XLSX, or put notes = \"ignore\" and struck = \"import\" into the --columns file"),
             Self::OlderExport => (9328, "export again; if the older state is the right one, repeat with --trust-export"),
             Self::Vanished => (9329, "cancel all such bookings with --missing cancel, or leave them with --missing keep"),

@@ -117,6 +117,22 @@ pub(super) async fn a_corrected_answer_is_no_success_while_its_false_allergies_s
     }
     assert!(folder.import(&software, &ImportOptions { trusts_export: true, ..options.clone() }).await.is_clean());
     assert!(folder.import(&software, &options).await.is_clean());
+
+    // The advice of that message takes both meanings back.
+    for (meaning, name) in [("alergias", "Leocádia"), ("obito", "Asdrúbal")] {
+        let options = ImportOptions { is_update: true, ..of_source(&format!("vivos-{meaning}")) };
+        let folder =
+            Folder::with(&[("pacientes.csv", &format!("Código;Nome;Nascimento;Vivo\n1;{name} Tavora;05/02/1942;✓\n"))]);
+        let wrong = folder.import_corrected(&software, &options, &format!("colunas = {{ Vivo = '{meaning}' }}")).await;
+        let corrected = folder.import_corrected(&software, &options, "colunas = { Vivo = 'guardar' }").await;
+        assert_eq!(codes(&corrected), [9341]);
+        for report in [corrected, wrong] {
+            nightly::undo(&software, &report).await;
+        }
+        assert!(folder.import(&software, &options).await.is_clean());
+        assert_eq!(state(&software, name).await, (0, vec![]));
+        assert_eq!(plantao_client::patients::death(&patient(&software, name).await.1), None);
+    }
 }
 
 pub(super) async fn a_death_outlasts_an_export_that_has_lost_it(world: &World) {

@@ -5,7 +5,7 @@ use plantao_client::import::{Fault, MissingBookings, UndoMode, undo_import};
 use plantao_client::synthetic::cpf;
 use v1::AppointmentState::{Arrived, Booked, Cancelled};
 
-async fn undo(cluster: &Cluster, report: &ImportReport) {
+pub(super) async fn undo(cluster: &Cluster, report: &ImportReport) {
     let foretold = undo_import(cluster, report.id.unwrap(), UndoMode::Count, &|_| {}).await.unwrap();
     assert_eq!(undo_import(cluster, report.id.unwrap(), UndoMode::Apply, &|_| {}).await.unwrap(), foretold);
 }

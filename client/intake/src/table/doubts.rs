@@ -208,9 +208,17 @@ fn is_gone(heading: &Heading, row: &Row, at: usize) -> bool {
         || ((5..12).contains(&value.len()) && is_word(&key(value)))
 }
 
+/// "Faleceu em março" is about the patient. "Mãe faleceu" and "óbito do pai" are not.
+pub(super) fn states_death(cell: &str) -> bool {
+    let text = key(cell);
+    let mut words = text.split(' ').skip_while(|word| *word == "paciente");
+    words.next().is_some_and(|word| word == "faleceu" || DEAD.contains(&word))
+        && words.next().is_none_or(|word| matches!(word, "em" | "dia" | "no" | "ha") || cells::is_digits(word))
+}
+
 /// Whether a cell in a column of deaths says so: by a mark, a word, or a part of a date.
 pub(super) fn says_dead(cell: &str) -> bool {
     (cells::is_mark(cell) && !cell.contains('?'))
-        || DEAD.contains(&key(cell).as_str())
+        || states_death(cell)
         || cell.matches(|c: char| c.is_ascii_digit()).count() >= 4
 }

@@ -102,7 +102,7 @@ impl Table {
             }
             // A chart shows these, and every column of a record. The reader of a calendar's titles looks for itself.
             Some(Meaning::Allergies | Meaning::Title | Meaning::File | Meaning::FileName) => false,
-            _ => self.kind != TableKind::Records && values::mentions_allergy(row.cells.get(at)?),
+            _ => self.kind != TableKind::Records && values::may_name_allergy("", row.cells.get(at)?),
         };
         is_possible.then_some(Doubt::Possible { problem, is_answered })
     }

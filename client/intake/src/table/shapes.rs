@@ -1,6 +1,6 @@
 //! What the values of a column look like, whatever its title. A list of titles never knows the next program's.
 
-use super::cells;
+use super::{cells, doubts};
 use crate::item::{Moment, Status};
 use crate::outline::TableKind;
 use crate::values::{self, DateOrder};
@@ -41,6 +41,7 @@ pub(super) struct Census {
     times: u32,
     stamps: u32,
     days: u32,
+    deaths: u32,
     has_cancelled: bool,
 }
 
@@ -78,6 +79,8 @@ impl Census {
                 _ if time.second() == 0 && time.minute() % 5 == 0 => &mut self.times,
                 _ => &mut self.stamps,
             } += 1;
+        } else {
+            self.deaths += u32::from(doubts::states_death(value));
         }
     }
 
@@ -93,6 +96,10 @@ impl Census {
             () if are_most(self.marks) && !is_constant && !has_numbers => Some(Shape::Marks),
             () if are_most(self.times) => Some(Shape::Times),
             () if are_most(self.days + self.times + self.stamps) && self.filled < self.rows => Some(Shape::Dates),
+            // Among other remarks, the answer `obito` would take every date for a death.
+            () if kind == TableKind::Patients && self.deaths > 0 && self.deaths + self.days == judged => {
+                Some(Shape::Dates)
+            }
             () => None,
         }
     }

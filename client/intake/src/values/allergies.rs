@@ -7,7 +7,12 @@ const DENIALS: &str = "nao n nega negado negativo nenhuma nenhum sem nada ndn nd
                        denies false falso 0";
 const DENIAL_FILLERS: &str = "alergia alergias alergico alergica a e o de medicamentos medicamento medicamentosa medicamentosas \
                               conhecida conhecidas possui possuo tem tenho tive teve ha refere relata consta informado informada \
-                              sabe sei saiba sou que eu me lembre ate hoje momento paciente known drug allergies";
+                              sabe sei saiba sou que eu me lembre ate hoje momento paciente known drug allergies ram";
+/// Whole texts that give no answer. Their words are no fillers, because "alergia não investigada" is an allergy.
+const NO_ANSWERS: &str = "nao perguntado,nao foi perguntado,nao questionado,nao avaliado,nao verificado,nao preenchido,\
+                          nao respondeu,nao respondido,nao se aplica,sem informacao,sem informacoes,sem resposta,not asked";
+/// Before "não sabe", these say that only the substance is unknown.
+const AFFIRMATIONS: &str = "tem tenho teve tive possui possuo sou refere relata alergico alergica";
 /// How words begin that speak of an allergy, and how those of the speciality do.
 const MENTIONS: [&str; 4] = ["alerg", "allerg", "anafil", "anaphyl"];
 const SPECIALITY: [&str; 4] = ["alergo", "alergist", "allergo", "allergist"];
@@ -18,12 +23,18 @@ fn is_among(words: &str, word: &str) -> bool {
     words.split(' ').any(|known| known == word)
 }
 
-/// "Nega alergias" is a denial. "Nega, exceto dipirona" is none.
+/// "Nega alergias" and "não perguntado" name no allergy. "Nega, exceto dipirona" and "tem, não sabe a quê" do.
 pub fn denies_allergy(text: &str) -> bool {
-    let text = super::key_or_symbol(text);
+    let (repeats_question, text) = (text.contains(['?', ':']), super::key_or_symbol(text));
     let has_denial = text.split(' ').any(|word| is_among(DENIALS, word));
+    let affirms = !repeats_question
+        && (text.contains("nao sabe") || text.contains("nao sei"))
+        && text.split(' ').take_while(|word| !is_among(DENIALS, word)).any(|word| is_among(AFFIRMATIONS, word));
     text.is_empty()
-        || (has_denial && text.split(' ').all(|word| is_among(DENIALS, word) || is_among(DENIAL_FILLERS, word)))
+        || NO_ANSWERS.split(',').any(|known| known == text)
+        || (has_denial
+            && !affirms
+            && text.split(' ').all(|word| is_among(DENIALS, word) || is_among(DENIAL_FILLERS, word)))
 }
 
 /// Whether a sentence of a free text speaks of an allergy, and does not deny it.
@@ -38,12 +49,27 @@ pub(crate) fn mentions_allergy(text: &str) -> bool {
 
 pub(crate) fn is_allergy_title(title: &str) -> bool {
     let title = key(title);
-    IN_TITLES.iter().any(|part| title.contains(part))
+    IN_TITLES.iter().any(|part| title.contains(part)) || is_reaction_title(&title)
+}
+
+/// Whether the key of a title speaks of adverse drug reactions, which charts abbreviate as RAM.
+pub(crate) fn is_reaction_title(title: &str) -> bool {
+    is_among(title, "ram") || title.contains("reacoes advers")
+}
+
+/// "RAM: dipirona" in a free text. Alone, the word may be a name or a telephone extension.
+pub(crate) fn mentions_reaction(text: &str) -> bool {
+    text.match_indices("RAM:").any(|(at, _)| {
+        let (before, rest) = text.split_at(at);
+        !before.ends_with(char::is_alphabetic) && !denies_allergy(rest.split(['.', ';', '\n']).next().unwrap_or(rest))
+    })
 }
 
 /// Whether a value under this title may name an allergy.
 pub fn may_name_allergy(title: &str, value: &str) -> bool {
-    (is_allergy_title(title) && !denies_allergy(value)) || mentions_allergy(value)
+    (!title.is_empty() && is_allergy_title(title) && !denies_allergy(value))
+        || mentions_allergy(value)
+        || mentions_reaction(value)
 }
 
 /// Whether a value under this title may name a medicine that the patient takes.

@@ -9,7 +9,7 @@ mod statuses;
 mod tests;
 
 pub use allergies::{denies_allergy, may_name_allergy, may_name_medicine};
-pub(crate) use allergies::{is_allergy_title, mentions_allergy};
+pub(crate) use allergies::{is_allergy_title, is_reaction_title, mentions_allergy, mentions_reaction};
 pub use contact::{PHONES_MAX, cpf, email, phones};
 pub(crate) use contact::{add_area_code, area_code};
 pub use dates::{DateOrder, birth_date, date, date_order, moment, time};
