@@ -123,9 +123,12 @@ impl Requests {
     pub async fn sign_in(&self, call: Call<'_>, attempt: Attempt) -> Result<(Written, ActorId), Error> {
         // The right to come in from outside is checked against what the network knows now.
         let seeing = self.seeing(call.caller);
-        if attempt.is_outside && matches!(attempt.claim, Claim::New { .. }) && seeing.is_local() && !self.has_majority()
-        {
-            return Err(Error::NeedsMajority);
+        if attempt.is_outside && matches!(attempt.claim, Claim::New { .. }) && seeing.is_local() {
+            // With slow round trips, a node is cut off before its last confirmation has run out.
+            self.require_majority(call.caller)?;
+            if !self.has_majority() {
+                return Err(Error::NeedsMajority);
+            }
         }
         seeing.check_sign_in(call, attempt).await
     }
