@@ -287,7 +287,7 @@ impl Stage {
         let stage = Self { work, unit: random()?, practitioners: ids()?, rooms: ids()?, patients: ids()? };
         let slug = format!("carga-{}", &stage.unit.to_string()[..8]);
         let unit_id = stage.unit.to_wire();
-        let unit = v1::Unit { id: unit_id.clone(), slug: slug.clone(), name: slug, ..v1::Unit::default() };
+        let unit = v1::Unit { id: unit_id.clone(), name: format!("Teste de {slug}"), slug, ..v1::Unit::default() };
         cluster.register_unit(v1::RegisterUnitRequest { header: None, unit: Some(unit) }).await?;
         for (nth, id) in stage.practitioners.iter().enumerate() {
             let practitioner = v1::Practitioner {
