@@ -20,6 +20,10 @@ pub const RECORD_TYPES: [(&str, &str, &str); 15] = [
     ("ServiceRequest", "code", "category"),
 ];
 
+/// The members of a booking that hold or name parts of a chart.
+pub const BOOKING_CHART_MEMBERS: [&str; 5] =
+    ["basedOn", "contained", "reasonCode", "reasonReference", "supportingInformation"];
+
 /// The identifiers by which a search finds a patient, a booking or a file. Nodes keep those of patients in memory.
 pub const IDENTIFIERS_MAX: usize = 16;
 /// The longest value among them.

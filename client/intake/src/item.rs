@@ -295,6 +295,15 @@ pub struct Consent {
     pub document: Bytes,
 }
 
+impl Consent {
+    /// Its purposes without an assumed treatment; privacy if it names no other.
+    pub fn named_purposes(&self) -> Vec<Purpose> {
+        let mut named = self.purposes.clone();
+        named.retain(|purpose| !self.is_treatment_assumed || *purpose != Purpose::Treatment);
+        if named.is_empty() { vec![Purpose::Privacy] } else { named }
+    }
+}
+
 /// Where a booking is in its life.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "snake_case")]

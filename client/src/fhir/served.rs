@@ -6,6 +6,7 @@ use crate::import::intake::Item;
 use crate::import::intake::fhir::read_alone;
 use crate::import::is_cpf_system;
 use crate::{Id, images, readable};
+use plantao_proto::fhir::BOOKING_CHART_MEMBERS;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::selected::Content;
 use serde_json::value::{RawValue, to_raw_value};
@@ -29,9 +30,6 @@ pub const DOCUMENT_TYPES: [(&str, &str); 13] = [
     ("mp4", "video/mp4"),
     ("docx", "application/vnd.openxmlformats-officedocument.wordprocessingml.document"),
 ];
-
-/// The members of a booking that hold or name parts of a chart.
-const OF_CHART: [&str; 5] = ["basedOn", "contained", "reasonCode", "reasonReference", "supportingInformation"];
 
 /// A resource whose members keep their text: in FHIR, 1.50 says more than 1.5.
 #[derive(Clone, Default)]
@@ -104,7 +102,7 @@ impl Members {
     }
 
     fn of_chart(&self) -> &'static [&'static str] {
-        if self.get("resourceType") == "Appointment" { &OF_CHART } else { &[] }
+        if self.get("resourceType") == "Appointment" { &BOOKING_CHART_MEMBERS } else { &[] }
     }
 
     fn extensions(&self) -> Vec<Box<RawValue>> {

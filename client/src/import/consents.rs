@@ -1,7 +1,8 @@
 //! Consents. Only a plain yes is granted. Anything else is an *objection*: the network notes it, so that no later import brings
 //! a photograph of this patient without a consent.
 
-use super::intake::{Answer, Consent, Fault, Purpose};
+use super::intake::fhir::read_alone;
+use super::intake::{Answer, Consent, Fault, Item, Purpose};
 use super::labels::sha256;
 use super::ledger::{Change, Outcome, Trouble};
 use super::network::{CODE_EXISTS, Network, shown};
@@ -50,7 +51,9 @@ impl Run<'_> {
         let [from, until] =
             [consent.valid_from, consent.valid_until].map(|at| at.map(|at| self.instant(chart.unit, at)));
         let has = |purpose| consent.purposes.contains(&purpose);
-        let purposes: Vec<i32> = consent.purposes.iter().map(|purpose| wire(*purpose).into()).collect();
+        // In an objection, treatment stands for "no purpose named".
+        let is_exact = self.network.can.knows_privacy && consent.answer == Answer::Given;
+        let purposes = if is_exact { wire_all(&consent.named_purposes()) } else { wire_all(&consent.purposes) };
         let is_revocation = self.network.can.keeps_imports
             && was_revoked_in_plantao(&consent)
             && !self.objections.superseded.contains(&consent.id);
@@ -110,6 +113,10 @@ pub const fn wire(purpose: Purpose) -> v1::Purpose {
     }
 }
 
+fn wire_all(purposes: &[Purpose]) -> Vec<i32> {
+    purposes.iter().map(|purpose| wire(*purpose).into()).collect()
+}
+
 impl Stated {
     pub(super) fn is_given(&self) -> bool {
         self.answer == Answer::Given
@@ -142,17 +149,26 @@ impl Stated {
         }
         // A consent is never rewritten, and a revocation closes photographs: replace it only for other terms.
         let stored = consents_of(network, &self.request.patient_id).await?;
-        if stored.iter().any(|stored| stored.id == finding.id && self.has_terms_of(stored)) {
+        if let Some(stored) = stored.iter().find(|stored| stored.id == finding.id)
+            && self.has_terms_of(network, stored).await?
+        {
             return Ok(Change::Unchanged);
         }
         self.request.consent_id = network.retract(query, finding).await?;
         self.grant(network).await.map(|_| Change::Updated)
     }
 
-    fn has_terms_of(&self, stored: &v1::Consent) -> bool {
+    async fn has_terms_of(&self, network: &Network, stored: &v1::Consent) -> Result<bool, Trouble> {
         let ours = &self.request;
-        (&ours.purposes, ours.valid_from_ms, ours.valid_until_ms)
-            == (&stored.purposes, stored.valid_from_ms, stored.valid_until_ms)
+        let has_period = (ours.valid_from_ms, ours.valid_until_ms) == (stored.valid_from_ms, stored.valid_until_ms);
+        if !has_period || ours.purposes == stored.purposes {
+            return Ok(has_period);
+        }
+        // Below level 7 an import adds treatment to a consent for privacy. That is no change in the source.
+        let request = v1::GetConsentRequest { read: Some(network.read), consent_id: stored.id.clone() };
+        let document = network.ask(network.cluster.get_consent(request)).await?.consent.unwrap_or_default().document;
+        let Ok((Item::Consent(said), _)) = read_alone(&document) else { return Ok(false) };
+        Ok(wire_all(&said.purposes) == stored.purposes && wire_all(&said.named_purposes()) == ours.purposes)
     }
 
     async fn grant(&self, network: &Network) -> Outcome {

@@ -37,6 +37,8 @@ pub(super) struct Abilities {
     pub(super) keeps_imports: bool,
     /// It is at format level 6.
     pub(super) holds_items: bool,
+    /// It is at format level 7.
+    pub(super) knows_privacy: bool,
     pub(super) may_encaixe: bool,
     pub(super) may_register_places: bool,
     pub(super) own_unit: Option<Id>,
@@ -80,6 +82,7 @@ impl Network {
                 compares: true,
                 keeps_imports: answer.keeps_imports,
                 holds_items: answer.holds_items,
+                knows_privacy: answer.knows_privacy,
                 may_encaixe: answer.may_encaixe,
                 may_register_places: answer.may_register_places,
                 own_unit: Id::from_wire(&answer.own_unit_id).ok(),

@@ -348,6 +348,38 @@ pub(crate) async fn finance_reads_the_times_of_an_agenda_and_none_of_its_texts(w
     }
 }
 
+pub(crate) async fn reception_neither_reads_nor_erases_the_diagnosis_in_a_booking(world: &World) {
+    const WHOLE: &str = r#"{"resourceType":"Appointment", "reasonCode":[{"text":"Sarcoma"}]}"#;
+    let (software, desk) = (world.through("centro"), world.network.client("centro/reception/tabela", &["centro"]));
+    let [foreign, own] = [0, 1].map(|nth| wire::BookRequest {
+        document: WHOLE.into(),
+        ..booking(world.patients[0], world.centro.slot(0, NOON + 150 * DAY + (nth + 1) * 3_600_000, 30))
+    });
+    software.book(foreign.clone()).await.unwrap();
+    desk.book(own.clone()).await.unwrap();
+    let get = |booked: &wire::BookRequest| wire::GetAppointmentRequest {
+        read: None,
+        appointment_id: booked.appointment_id.clone(),
+        content: true,
+    };
+    let text = |answer: wire::GetAppointmentResponse| answer.appointment.unwrap().document;
+    assert_eq!(text(desk.get_appointment(get(&own)).await.unwrap()), WHOLE);
+    let amend = |document: &'static str| wire::AmendAppointmentRequest {
+        header: None,
+        appointment_id: foreign.appointment_id.clone(),
+        seen_version: 1,
+        amendment: Some(wire::amend_appointment_request::Amendment::Document(document.into())),
+    };
+    for erasing in ["{}", r#"{"resourceType":"Appointment","reasonCode":[]}"#] {
+        assert_eq!(desk.amend_appointment(amend(erasing)).await.unwrap_err().code(), Some(1001));
+    }
+    let commented = r#"{"comment":"cedo","resourceType":"Appointment"}"#;
+    desk.amend_appointment(amend(commented)).await.unwrap();
+    assert_eq!(text(desk.get_appointment(get(&foreign)).await.unwrap()), commented);
+    let both = r#"{"comment":"cedo","reasonCode":[{"text":"Sarcoma"}],"resourceType":"Appointment"}"#;
+    assert_eq!(text(software.get_appointment(get(&foreign)).await.unwrap()), both);
+}
+
 fn leaf(authority: &Authority, uri: String, change: impl FnOnce(&mut UncheckedLeaf)) -> SignedLeaf {
     let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap().as_secs();
     let now = i64::try_from(now).unwrap();

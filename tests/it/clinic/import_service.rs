@@ -4,6 +4,7 @@ use crate::support::gallery::{dicom, image, put};
 use crate::support::world::{DAY, MINUTE, NOON, PEOPLE, World, appointments, booking, code, id};
 use bytes::Bytes;
 use plantao_client::images::sha256_of;
+use plantao_client::import::{ImportOptions, Importer};
 use plantao_client::{Cluster, Id};
 use plantao_proto::public::v1::{self as wire, AppointmentState, ItemKind, UndoStep};
 use std::collections::BTreeMap;
@@ -21,6 +22,7 @@ async fn a_network_marks_imports_and_undoes_them() {
     an_undo_brings_back_what_an_update_changed_as_far_as_the_caller_may(&world).await;
     imports_are_listed_for_those_who_import_and_for_operators(&world).await;
     calls_without_an_import_or_of_a_bad_form_are_refused(&world).await;
+    a_consent_for_privacy_permits_no_treatment_and_an_update_leaves_an_older_one(&world).await;
     world.network.digests_agree().await;
 }
 
@@ -50,6 +52,38 @@ async fn verdict(cluster: &Cluster, query: wire::ItemQuery) -> (bool, bool) {
     let found = compare(cluster, query).await;
     assert!(found.exists, "{found:?}");
     (found.is_same, found.is_changed_by_staff)
+}
+
+async fn a_consent_for_privacy_permits_no_treatment_and_an_update_leaves_an_older_one(world: &World) {
+    let (software, patient, older, newer) = (world.through("centro"), world.patients[0], id(), id());
+    let line = |consent: Id, language: &str| {
+        let resource = serde_json::json!({
+            "resourceType": "Consent", "id": consent.to_string(), "status": "active", "language": language,
+            "patient": { "reference": format!("Patient/{patient}") }, "dateTime": "2020-01-01T00:00:00Z",
+            "scope": { "coding": [{ "code": "patient-privacy" }] },
+        });
+        format!("{resource}\n")
+    };
+    let below_level_7 = wire::GrantConsentRequest {
+        consent_id: older.to_wire(),
+        patient_id: patient.to_wire(),
+        unit_id: world.centro.unit.to_wire(),
+        purposes: vec![wire::Purpose::Treatment.into()],
+        valid_from_ms: 1_577_836_800_000,
+        document: line(older, "pt").into(),
+        ..Default::default()
+    };
+    announce(world).await.1.grant_consent(below_level_7).await.unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    std::fs::write(directory.path().join("records.ndjson"), line(older, "pt-BR") + &line(newer, "pt-BR")).unwrap();
+    let options = ImportOptions { source: Some(SOURCE.to_owned()), is_update: true, ..Default::default() };
+    let report = Importer::new(&software).with(options).run(directory.path(), &|_| {}).await.unwrap();
+    assert!(report.is_clean(), "{report:?}");
+    for (consent, purpose) in [(older, wire::Purpose::Treatment), (newer, wire::Purpose::Privacy)] {
+        let request = wire::GetConsentRequest { read: None, consent_id: consent.to_wire() };
+        let stored = software.get_consent(request).await.unwrap().consent.unwrap();
+        assert_eq!((stored.purposes, stored.revoked), (vec![purpose.into()], false));
+    }
 }
 
 type Counts = BTreeMap<(ItemKind, UndoStep), u64>;

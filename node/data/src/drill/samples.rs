@@ -52,8 +52,9 @@ impl Samples {
     ) -> Result<(Self, Vec<ChunkId>), Error> {
         let (view, mut samples, mut chunks, mut bytes) = (plain.view(), Self::default(), Vec::new(), 0);
         for (id, row) in reservoir::<AppointmentRow>(view, prefix::APPOINTMENT, entropy)? {
-            let document = unless_erased(plain.of_patient(row.patient, &id, 1, Kind::Appointment, &row.content))?;
-            samples.bookings.extend(document.map(|document| Sample { id, version: 1, sha256: sha256(&document) }));
+            let (version, frame) = row.document_frame(row.document.as_ref());
+            let document = unless_erased(plain.of_patient(row.patient, &id, version, Kind::Appointment, frame))?;
+            samples.bookings.extend(document.map(|document| Sample { id, version, sha256: sha256(&document) }));
         }
         for (id, RecordRow { patient, version, .. }) in reservoir(view, prefix::RECORD, entropy)? {
             let stored = rows::record_version(view, RecordId::from_bytes(id), version)?.ok_or(Error::Damaged)?;

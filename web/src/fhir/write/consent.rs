@@ -1,15 +1,17 @@
 //! A `Consent` as a permission or its revocation.
 
-use super::{Change, Planning, REASON, check_same_patient, patient_id, sent};
+use super::{Change, Planning, REASON, check_same_patient, file, patient_id, sent};
 use crate::fhir::issue::Issue;
 use crate::when;
+use plantao_client::Id;
+use plantao_client::clinical::file_named_by;
 use plantao_client::import::intake::{Answer, Consent, Fault, Purpose};
 use plantao_client::import::wire_purpose;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::batch_write::Write;
 use plantao_proto::public::v1::selected::Content;
 
-pub(super) async fn change(planning: &Planning<'_>, mut said: Consent) -> Result<Change, Issue> {
+pub(super) async fn change(planning: &Planning<'_>, said: Consent) -> Result<Change, Issue> {
     let patient = patient_id(&said.patient)?;
     match (said.answer, planning.current) {
         (Answer::Given, Some(same @ Content::Consent(stored)))
@@ -31,12 +33,12 @@ pub(super) async fn change(planning: &Planning<'_>, mut said: Consent) -> Result
         }
         (Answer::Doubtful(fault), _) => return Err(sent::refusal(422, fault)),
     }
-    if said.is_treatment_assumed {
-        said.purposes.retain(|purpose| *purpose != Purpose::Treatment);
-    }
-    if said.purposes.is_empty() {
+    let purposes = said.named_purposes();
+    if purposes == [Purpose::Privacy] {
         planning.program.require_upgrade(422, "a consent that names no purpose but privacy")?;
-        said.purposes.push(Purpose::Privacy);
+    }
+    if planning.current.is_none() {
+        check_source(planning, patient).await?;
     }
     let unit_id = planning.unit_of_chart(patient).await?;
     let zone = planning.program.zone(&unit_id);
@@ -51,7 +53,7 @@ pub(super) async fn change(planning: &Planning<'_>, mut said: Consent) -> Result
         consent_id: planning.id.to_wire(),
         patient_id: patient.to_wire(),
         unit_id,
-        purposes: said.purposes.into_iter().map(|purpose| wire_purpose(purpose).into()).collect(),
+        purposes: purposes.into_iter().map(|purpose| wire_purpose(purpose).into()).collect(),
         valid_from_ms,
         valid_until_ms,
         document: planning.document.clone(),
@@ -70,6 +72,28 @@ pub(super) async fn change(planning: &Planning<'_>, mut said: Consent) -> Result
         return Err(Issue::unchangeable("a consent", "set it to inactive, and create another"));
     }
     Ok(planning.unless_stored(Write::GrantConsent(grant), after))
+}
+
+/// A file that is unknown may still follow its consent.
+async fn check_source(planning: &Planning<'_>, patient: Id) -> Result<(), Issue> {
+    let (program, sent) = (planning.program, &planning.sent.members);
+    for (member, part) in [("sourceReference", "reference"), ("sourceAttachment", "url")] {
+        let Some(id) = file_named_by(&sent.get(member)[part]) else { continue };
+        let found = match program.find("DocumentReference", id).await {
+            Err(issue) if issue.status == 403 || issue.status == 410 => None,
+            found => found?,
+        };
+        if let Some(Content::File(form)) = found.map(|stored| stored.content)
+            && !file::is_of_patient(program, &form, patient).await?
+        {
+            return Err(Issue::new(
+                422,
+                "the consent's source is a file of another patient",
+                "refer to this patient's own form",
+            ));
+        }
+    }
+    Ok(())
 }
 
 fn revocation(stored: &v1::Consent) -> Change {

@@ -130,16 +130,19 @@ async fn check_replaced(program: &Program, sent: &Members, patient: Id) -> Resul
             Err(issue) if issue.status == 410 => continue,
             found => found?.map(|stored| stored.content),
         };
-        let (Some(Content::File(former)), Content::Patient(own)) =
-            (former, program.read("Patient", patient).await?.content)
-        else {
-            return Err(unknown());
-        };
-        if ![own.id, own.merged_into_id].iter().chain(&own.duplicate_ids).any(|id| *id == former.patient_id) {
+        let Some(Content::File(former)) = former else { return Err(unknown()) };
+        if !is_of_patient(program, &former, patient).await? {
             return Err(unknown());
         }
     }
     Ok(())
+}
+
+/// Merged registrations count as one patient.
+pub(super) async fn is_of_patient(program: &Program, file: &v1::Image, patient: Id) -> Result<bool, Issue> {
+    let found = program.find("Patient", patient).await?;
+    let Some(Content::Patient(own)) = found.map(|stored| stored.content) else { return Ok(false) };
+    Ok([own.id, own.merged_into_id].iter().chain(&own.duplicate_ids).any(|id| *id == file.patient_id))
 }
 
 /// A consent's `sourceAttachment` that becomes a file of its own.

@@ -1,6 +1,7 @@
 //! Requests about the day of a clinic: agendas, charts, files, and the directory of units, professionals and rooms.
 
 pub(super) mod allergies;
+mod booking_chart;
 pub mod booking_service;
 pub(super) mod chart;
 pub mod computers;

@@ -9,7 +9,7 @@ use plantao_domain::audit::{Action, Module};
 use plantao_domain::imports::{Detail, Named, Standing, Subject, block_standing, current_subject, named, standing};
 use plantao_domain::outcome::{Resource, What};
 use plantao_domain::rows::{self, AppointmentRow, Occupancy};
-use plantao_domain::upgrade::{LEVEL_DOUBTS, LEVEL_HISTORIES};
+use plantao_domain::upgrade::{LEVEL_DOUBTS, LEVEL_EVIDENCE, LEVEL_HISTORIES};
 use plantao_domain::*;
 use plantao_node_base::work;
 use plantao_node_store::crypto::{self, SearchTerm};
@@ -100,6 +100,7 @@ pub struct Comparison {
     pub findings: Vec<Finding>,
     pub keeps_imports: bool,
     pub holds_items: bool,
+    pub knows_privacy: bool,
     pub may_encaixe: bool,
     pub may_register_places: bool,
 }
@@ -122,6 +123,7 @@ impl Requests {
             findings: findings.await.map_err(|_| Error::Damaged)??,
             keeps_imports: self.level()? >= LEVEL_HISTORIES,
             holds_items: self.level()? >= LEVEL_DOUBTS,
+            knows_privacy: self.level()? >= LEVEL_EVIDENCE,
             may_encaixe: rights.has(Module::Agenda, Action::Encaixe, None),
             may_register_places: rights.has(Module::Directory, Action::Create, None),
         })

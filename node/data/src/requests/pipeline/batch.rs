@@ -14,7 +14,7 @@ use plantao_domain::audit::Object;
 use plantao_domain::command::{Batch, Grouping, Part};
 use plantao_domain::outcome::{Field, What};
 use plantao_domain::upgrade::LEVEL_HISTORIES;
-use plantao_domain::{Actor, Command, Envelope, ImportId, Outcome, Rejection, codec};
+use plantao_domain::{Actor, Command, Envelope, Outcome, Rejection, codec};
 use plantao_node_base::work::may_block_throughout;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -134,7 +134,7 @@ impl Requests {
             let sealed = if draft.needs().any(|object| refused.contains(&object)) {
                 Err(Error::Rejected(Rejection::BatchBroken, 0))
             } else {
-                sketch.seal_part(draft.clone(), caller.import).await
+                sketch.seal_part(&outer.actor, draft.clone(), caller).await
             };
             let command = match sealed {
                 Err(Error::Rejected(rejection, _)) => {
@@ -167,10 +167,14 @@ impl Requests {
         self.propose_batch(outer, Batch { grouping, parts }).await
     }
 
-    async fn seal_part(&self, draft: BatchDraft, import: Option<ImportId>) -> Result<Command, Error> {
+    async fn seal_part(&self, actor: &Actor, draft: BatchDraft, caller: &Caller) -> Result<Command, Error> {
         match draft {
-            BatchDraft::Write(draft) => Ok(self.command(draft).await?.within(import)),
-            BatchDraft::Import(draft) => Box::pin(self.seal_for_import(import, draft)).await,
+            BatchDraft::Write(mut draft) => {
+                self.keep_hidden_members(actor, &mut draft).await?;
+                self.check_erasure_tokens(caller, &draft)?;
+                Ok(self.command(draft).await?.within(caller.import))
+            }
+            BatchDraft::Import(draft) => Box::pin(self.seal_for_import(caller.import, draft)).await,
         }
     }
 

@@ -330,7 +330,7 @@ impl Requests {
         // The document names the treatment, and often the patient.
         self.may_read(actor, Module::Patients, unit, Object::Appointment(id), Some(row.patient)).await?;
         self.note(actor, Object::Appointment(id), Some(row.patient), Some(row.version)).await?;
-        let document = self.document_of(id, &row)?;
+        let document = self.document_for(actor, id, &row)?;
         let service = self.service_of(id, &row, row.service.as_ref())?;
         Ok((row, document, service))
     }

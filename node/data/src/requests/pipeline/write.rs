@@ -82,9 +82,10 @@ impl Requests {
             let canonical = caller.canonical(canonical);
             let tag = self.with_keys(|| tag(self.keyring(), &actor, method, &canonical))?;
             let offer = Offer { header, tag, actor, draft };
-            let written = match caller.accepts_provisional {
-                true => Box::pin(self.send_or_keep(caller, offer)).await,
-                false => self.without_forecast().send(offer, caller.import).await,
+            let written = match self.check_erasure_tokens(caller, &offer.draft) {
+                Err(refused) => Err(refused),
+                Ok(()) if caller.accepts_provisional => Box::pin(self.send_or_keep(caller, offer)).await,
+                Ok(()) => self.without_forecast().send(offer, caller.import).await,
             };
             match written {
                 // Found out by reading at the read index: the same answer as from the log, without an entry.
@@ -102,7 +103,8 @@ impl Requests {
     }
 
     pub(in crate::requests) async fn send(&self, offer: Offer, import: Option<ImportId>) -> Result<Written, Error> {
-        let Offer { header, tag, actor, draft } = offer;
+        let Offer { header, tag, actor, mut draft } = offer;
+        self.keep_hidden_members(&actor, &mut draft).await?;
         let with_new_key = matches!(draft, Draft::Patient { .. } | Draft::Unit { .. }).then(|| Box::new(draft.clone()));
         let command = self.command(draft).await?;
         if let Command::MergePatients(merge) = &command {

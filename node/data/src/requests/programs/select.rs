@@ -45,7 +45,7 @@ impl Requests {
             Type::Record(_) => record,
         };
         let (_, what) = kind.area();
-        let found = self.open_selected(object, self.permitted(actor, object, what).await?)?;
+        let found = self.open_selected(actor, object, self.permitted(actor, object, what).await?)?;
         if found.kind == kind { Ok(found) } else { Err(Error::NotFound(what)) }
     }
 
@@ -153,7 +153,7 @@ impl Requests {
     }
 
     /// Only an erasure removes the rows of a head.
-    pub(super) fn open_selected(&self, object: Object, head: Head) -> Result<Selected, Error> {
+    pub(super) fn open_selected(&self, actor: &Actor, object: Object, head: Head) -> Result<Selected, Error> {
         let (view, id) = (self.view(), id_of(object));
         let gone = |kind| Selected { kind, id, changed_at: None, content: Content::Gone, read: None };
         let (kind, version, changed_at, content) = match object {
@@ -165,7 +165,7 @@ impl Requests {
             }
             Object::Appointment(id) => {
                 let row = rows::appointment(view, id)?.ok_or(Error::Erased)?;
-                let document = self.document_of(id, &row)?;
+                let document = self.document_for(actor, id, &row)?;
                 let service = self.service_of(id, &row, row.service.as_ref())?;
                 (Type::Appointment, row.version, row.changed_at, Content::Booking { row, document, service })
             }

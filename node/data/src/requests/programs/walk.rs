@@ -157,7 +157,8 @@ impl Walk {
             return Ok(None);
         }
         self.listed.insert(object);
-        let found = self.requests.open_selected(object, Head { is_gone: head.is_gone || !is_visible, ..head })?;
+        let found =
+            self.requests.open_selected(&self.actor, object, Head { is_gone: head.is_gone || !is_visible, ..head })?;
         Ok(self.fits(&found)?.then_some(found))
     }
 

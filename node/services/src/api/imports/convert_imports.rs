@@ -161,6 +161,7 @@ pub(super) fn comparison(comparison: Comparison, actor: &Actor) -> v1::CompareIt
         findings: comparison.findings.into_iter().map(finding).collect(),
         keeps_imports: comparison.keeps_imports,
         holds_items: comparison.holds_items,
+        knows_privacy: comparison.knows_privacy,
         may_encaixe: comparison.may_encaixe,
         may_register_places: comparison.may_register_places,
         own_unit_id: wire_unit(actor.unit),
