@@ -217,6 +217,32 @@ fn replace_hub(site: &mut Site, relaying: &mut Running) {
 
 #[test]
 #[ignore = "tier long"]
+fn a_new_unit_catches_up_after_a_restart_amid_the_entries_from_before_the_relay() {
+    let Some(mut site) = with_spare_hub() else { return };
+    let steps: Vec<_> = BEHIND_NAT.split_inclusive("```\n\n").collect();
+    site.follow(steps[0]);
+    site.run(
+        "centro",
+        "plantao unit add centro --name Centro && plantao pki issue --name i --role integration --out .",
+    );
+    site.run("centro", "{ echo id,nome; for n in {a..z}{a..z}{a..c}; do echo $n,Ana Pr$n; done; } >pacientes.csv");
+    site.run("centro", "plantao --cert i.crt --key i.key import --unit centro pacientes.csv");
+    site.follow(steps[1]);
+
+    site.run("cofre", "tc qdisc add dev wan root tbf rate 500kbit burst 4kb latency 200ms");
+    let mut inviting = site.spawn("centro", "plantao member add jardins");
+    let mut joining = site.apply(&inviting, "jardins", "");
+    inviting.answer(&joining.word_after("Código"));
+    site.adopt("jardins", &mut joining);
+    site.until("jardins", "cat plantaod.log", 0, "marked with the cluster's format level");
+    site.stop("jardins", Signal::KILL);
+    site.run("cofre", "tc qdisc delete dev wan root");
+    site.start("jardins");
+    site.until("centro", "plantao status --check", 0, "só se alcançam por meio de cofre");
+}
+
+#[test]
+#[ignore = "tier long"]
 fn commands_reach_a_unit_behind_a_hub_and_a_line_of_800_ms() {
     let internet = Internet::new().filter(|_| has_python("fcntl") && fs::exists("/dev/net/tun").unwrap());
     let Some(mut internet) = internet else {

@@ -53,15 +53,11 @@ impl Route {
 #[derive(Default, Debug)]
 pub(in crate::consensus) struct Routes {
     known: BTreeMap<u64, Route>,
-    /// Further addresses that the operator has named.
-    hints: Vec<String>,
+    /// Further addresses, from the operator or from joining.
+    pub(super) hints: Vec<String>,
 }
 
 impl Routes {
-    pub(in crate::consensus) fn with_hints(hints: Vec<String>) -> Self {
-        Self { hints, ..Self::default() }
-    }
-
     /// Takes the membership as it is now: an address that is new there is where its node is called.
     pub(in crate::consensus) fn follow(&mut self, members: &BTreeMap<u64, String>) {
         self.known.retain(|node, _| members.contains_key(node));

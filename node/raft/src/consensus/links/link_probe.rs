@@ -38,10 +38,22 @@ pub(in crate::consensus) fn callees(status: &Status) -> Vec<u64> {
 pub struct PeerAddresses {
     /// Where this node is to be called.
     pub address: String,
-    /// Whom a new node calls that no member has called yet.
+    /// The members at the time of joining.
     pub seeds: BTreeMap<u64, String>,
     /// Where else a silent member is looked for.
     pub hints: Vec<String>,
+}
+
+impl PeerAddresses {
+    /// The nodes that `node` stays in touch with, and where else it looks for them.
+    ///
+    /// A new node replays the memberships from before it joined. Those may lack the relay, or have a former address of it, and
+    /// behind NAT the rest of the log arrives only through that relay. So the seeds count until a membership names this node.
+    fn around(&self, node: u64, members: BTreeMap<u64, String>) -> (BTreeMap<u64, String>, Vec<String>) {
+        let seeds = if members.contains_key(&node) { BTreeMap::new() } else { self.seeds.clone() };
+        let hints = self.hints.iter().chain(seeds.values()).cloned().collect();
+        (seeds.into_iter().chain(members).collect(), hints)
+    }
 }
 
 /// Calls the other nodes for as long as this one runs, and looks for those that are silent. Dropping it is fine at any time.
@@ -53,7 +65,7 @@ async fn greet_all(consensus: Consensus, us: Affiliation, channels: PeerChannels
     let mut surveyor = Surveyor::new(us.node);
     let mut calls: JoinSet<HelloOutcome> = JoinSet::new();
     let mut under_way = BTreeSet::new();
-    let mut routes = Routes::with_hints(about.hints.clone());
+    let mut routes = Routes::default();
     loop {
         while let Some(ended) = calls.try_join_next() {
             match ended {
@@ -72,9 +84,9 @@ async fn greet_all(consensus: Consensus, us: Affiliation, channels: PeerChannels
         let learners = status.members.iter().filter(|member| !member.voter).map(|member| member.id);
         consensus.0.pace.learners.follow(learners, tokio::time::Instant::now());
         let member = |member: &MemberStatus| (member.id, member.member.peer_address.clone());
-        let members: BTreeMap<u64, String> = status.members.iter().map(member).collect();
-        let is_new = members.is_empty();
-        let members = if is_new { about.seeds.clone() } else { members };
+        let (members, hints) = about.around(status.node, status.members.iter().map(member).collect());
+        let is_new = status.member(status.node).is_none();
+        routes.hints.clone_from(&hints);
         routes.follow(&members);
         let links = consensus.reachability();
         links.retain(&members.keys().copied().chain([status.node]).collect());
@@ -87,7 +99,7 @@ async fn greet_all(consensus: Consensus, us: Affiliation, channels: PeerChannels
         let known = links.links(&[], now);
         let mut map = surveyor.map(&called_at, &known, tokio::time::Instant::now());
         if !known.iter().any(|link| link.from == status.node && link.is_direct()) {
-            map.hints.clone_from(&about.hints);
+            map.hints = hints;
         }
         // A node serves as a relay only over links that are reported, so both ends of a control connection greet each other.
         let mut greeted = &channels.tunnels().listeners() | &map.listens_at;
@@ -198,6 +210,17 @@ fn may_follow(peer: u64, answer: Option<&Result<HelloResponse, tonic::Status>>, 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_new_node_keeps_its_relay_while_it_replays_earlier_memberships() {
+        let members = |all: &[&str]| (1..).zip(all.iter().map(ToString::to_string)).collect::<BTreeMap<u64, _>>();
+        let about = PeerAddresses { seeds: members(&["unit:1", "relay:1"]), ..PeerAddresses::default() };
+        assert_eq!(about.around(3, members(&[])).0, about.seeds);
+        assert_eq!(about.around(3, members(&["unit:1"])).0, about.seeds, "the founder was alone");
+        assert!(about.around(3, members(&["unit:1", "former:1"])).1.contains(&"relay:1".to_owned()));
+        let joined = members(&["unit:1", "later:1", "own:1"]);
+        assert_eq!(about.around(3, joined.clone()), (joined, Vec::new()));
+    }
 
     // A copy of its directory runs at x, and says so; the one at a knows nothing of that.
     #[test]
