@@ -124,7 +124,9 @@ crate::sentences::sentences! {
     lease_expired() = "vencido", "expired";
     lease_provisional(state) = "{state} (provisório; existe outro sem prazo)", "{state} (temporary; a lasting one exists)";
     lease_revoked() = "revogado", "revoked";
-    page_at(address) = "Sistema web da unidade: http://{address}", "The unit's web app: http://{address}";
+    page_at(secure, plain) =
+        "Sistema web da unidade, para os favoritos: https://{secure} · página de status: http://{plain}",
+        "The unit's web app, to bookmark: https://{secure} · status page: http://{plain}";
     page_inside_ipv6(file) =
         "Os navegadores da rede IPv6 (/64) deste servidor contam como dentro da clínica. Para mudar: \
          PLANTAO_WEB_INSIDE, em {file}.",

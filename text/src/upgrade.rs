@@ -58,7 +58,7 @@ impl UpgradeSay {
             Self::Silent => "não responde".to_owned(),
             Self::ReadsUpTo(level) => format!("só lê até o formato {level}"),
             Self::Level { level, common: Some(common) } => {
-                format!("Formato dos dados: {level} · todos os nós leem até o {common}")
+                format!("Formato dos dados: {level} · o mais novo que todos os nós leem: {common}")
             }
             Self::Level { level, common: None } => {
                 format!("Formato dos dados: {level} · nem todos os nós respondem")
@@ -89,7 +89,7 @@ impl UpgradeSay {
             Self::Silent => "does not answer".to_owned(),
             Self::ReadsUpTo(level) => format!("reads up to level {level} only"),
             Self::Level { level, common: Some(common) } => {
-                format!("Format level: {level} · every node reads up to level {common}")
+                format!("Format level: {level} · the newest that every node reads: {common}")
             }
             Self::Level { level, common: None } => format!("Format level: {level} · not every node answers"),
             Self::GoesOn { waiting } => {

@@ -48,6 +48,8 @@ fn view(lang: Lang, code: &Code) -> Report {
     let why = code.why(lang).map(|why| (Word::Reason, why.into()));
     let fields = [(Word::Code, name.as_str().into()), (Word::What, code.what(lang).into())];
     let exits = exit.map(|exit| (Word::Exit, format!("{} ({})", exit.code(), exit.meaning(lang)).into()));
+    // The Portuguese texts have no such part.
+    let footer = code.more().filter(|_| lang == Lang::En).map(str::to_owned).into_iter().collect();
     let rest = std::iter::once((Word::Fix, code.fix(lang).into())).chain(exits);
     Report {
         kind: "explanation",
@@ -62,7 +64,7 @@ fn view(lang: Lang, code: &Code) -> Report {
                 "exit_code": exit.map(Exit::code),
             }),
         ),
-        table: Table::pairs(lang, fields.into_iter().chain(why).chain(rest).collect()),
+        table: Table { footer, ..Table::pairs(lang, fields.into_iter().chain(why).chain(rest).collect()) },
     }
 }
 

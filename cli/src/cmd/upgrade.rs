@@ -185,9 +185,7 @@ async fn finalize(args: FinalizeArgs, session: &Session) -> Result<Exit, Failure
         note(UpgradeSay::NoWayBack { to });
         let trial = FinalizeUpgradeRequest { dry_run: true, ..request.clone() };
         node.finalize_upgrade(trial).await.map_err(Failure::of_order)?;
-        if args.dry_run {
-            note(UpgradeSay::WouldDo);
-        } else {
+        if !args.dry_run {
             session.confirm_name(args.confirm.as_deref(), Named::Network, &seen.cluster_name, &label)?;
         }
     }
@@ -204,8 +202,8 @@ async fn finalize(args: FinalizeArgs, session: &Session) -> Result<Exit, Failure
 fn done(lang: Lang, before: u32, level: u32, asked: Option<u32>, changed: bool) -> Report {
     let say = match asked {
         Some(_) if changed => UpgradeSay::Done { level },
-        Some(_) => UpgradeSay::WouldDo,
-        None => UpgradeSay::AlreadySo { level },
+        Some(to) if to > level => UpgradeSay::WouldDo,
+        _ => UpgradeSay::AlreadySo { level },
     };
     Report {
         kind: "upgrade_finalize",

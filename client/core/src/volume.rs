@@ -72,12 +72,19 @@ impl Volume {
         let kind = match mount.kind.as_str() {
             // The automounter found nothing to mount.
             "autofs" => VolumeKind::Own,
+            "tmpfs" | "ramfs" | "devtmpfs" if is_system_folder(&mount.point) => VolumeKind::Own,
             kind if SHARES.contains(&kind) || (kind.starts_with("fuse") && device.is_none()) => VolumeKind::Share,
             _ => VolumeKind::Disk,
         };
         let folder = mount.root.join(path.strip_prefix(&mount.point).unwrap_or(&path)).components().collect();
         Self { kind, path, mount_point: mount.point, folder, device, disks }
     }
+}
+
+/// Where systems mount memory by themselves, such as `/media`, `/mnt` and `/run/user/0`. Memory at a disk's own mount point
+/// was put there on purpose, as in a trial.
+fn is_system_folder(point: &Path) -> bool {
+    point.parent() == Some(Path::new("/")) || ["/run", "/dev", "/mnt/wsl"].iter().any(|above| point.starts_with(above))
 }
 
 /// The folders at which `/etc/fstab` mounts something.
@@ -277,6 +284,16 @@ mod tests {
         assert_eq!(of("/nowhere/HD externo2").mount_point, Path::new("/"));
         assert_eq!([of("/nowhere/nas/x").kind, of("/nowhere/auto").kind], [VolumeKind::Share, VolumeKind::Own]);
         assert_eq!(Volume::of(&std::env::temp_dir().join("not/there")).kind, VolumeKind::Own);
+    }
+
+    #[test]
+    fn a_folder_in_the_memory_of_the_system_is_no_disk() {
+        let table = "1 0 0:901 / /media rw - tmpfs none rw\n\
+                     2 1 0:902 / /media/plugged rw - exfat none rw\n\
+                     3 0 0:903 / /run/user/7 rw - ramfs none rw\n";
+        let kinds = ["/media/unplugged/plantao", "/run/user/7/plantao", "/media/plugged/plantao"]
+            .map(|path| Volume::among(&mounts(table.as_bytes()), Path::new(path)).kind);
+        assert_eq!(kinds, [VolumeKind::Own, VolumeKind::Own, VolumeKind::Disk]);
     }
 
     #[test]

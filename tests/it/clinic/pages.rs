@@ -119,7 +119,7 @@ fn links_use_the_address_that_the_operator_named_for_the_persons_unit() {
     let said = site.follow(
         "```console\ncentro# plantaod setup --network clinica --name centro --authority /media/autoridade --page-host centro.example\n```",
     );
-    assert!(said.contains("http://centro.example:7480"), "{said}");
+    assert!(said.contains("https://centro.example:7443") && said.contains("http://centro.example:7480"), "{said}");
     site.join(site.spawn("centro", "plantao member add jardins"), "jardins", "--page-host jardins.example");
     for unit in ["centro", "jardins"] {
         site.run("centro", &format!("plantao unit add {unit} --name Unidade"));

@@ -49,7 +49,9 @@ fn the_office_upgrades_units_behind_nat_under_load_and_stops_at_a_broken_program
     site.until(OFFICE, "rm -f parte.json; plantao support --to parte.json", 3, "jardins/logs");
     site.run(OFFICE, "plantao member remove jardins --reason furto --confirm jardins --allow-fewer-voters");
     site.until(OFFICE, "plantao todo", 0, "tinha a chave raiz");
+    site.until(OFFICE, "plantao lock status", 0, "como furtado");
     site.run(OFFICE, "plantao erasure destroyed --node 3 --yes && ! plantao todo | grep 'tinha a chave raiz'");
+    site.until(OFFICE, "plantao lock status >trancas && ! grep 'como furtado' trancas", 0, "");
     site.stop("centro", Signal::KILL);
     site.until(OFFICE, "plantao todo --check", 5, "NADA É CONFIRMADO");
 }

@@ -43,7 +43,8 @@ impl<'a> View<'a> {
                 _ => {}
             }
         }
-        footer.extend(computers.iter().filter(|one| !one.keys_replaced).filter_map(|one| closing(lang, one)));
+        let unsettled = computers.iter().filter(|one| !(one.keys_replaced || (one.is_removed && one.is_destroyed)));
+        footer.extend(unsettled.filter_map(|one| closing(lang, one)));
         if computers.iter().any(|computer| !is_locked(computer) && !computer.is_removed) {
             footer.push(say::how_to_lock(lang));
         }

@@ -5,7 +5,8 @@ use super::{caller, refuse};
 use crate::lock::{EventKind, Locks, Survey, Verdict};
 use crate::monitoring::board::Fact;
 use crate::privacy::{exposure_ended_at, left_at};
-use plantao_domain::{Actor, NodeId, Role};
+use plantao_domain::privacy::Holder;
+use plantao_domain::{Actor, NodeId, Role, rows};
 use plantao_node_data::requests::{Caller, Error};
 use plantao_node_raft::consensus::is_removed;
 use plantao_proto::public::v1;
@@ -80,6 +81,8 @@ fn computer(locks: &Locks, unit: NodeId, survey: Option<Survey>) -> Result<v1::C
         closed_ms: crate::lock::closed_at(view, unit)?.map_or(0, |at| at.millis()),
         has_portable_router: Fact::PortableRouter(unit).read(view)?.is_some(),
         keys_replaced: left.is_some() && left <= rotated,
+        is_destroyed: rows::destroyed_at(view, Holder::Node(unit))?.is_some()
+            && rows::stolen_at(view, Holder::Node(unit))?.is_none(),
         ..v1::ComputerLock::default()
     };
     let Some(Survey { orders, is_running, has_router, keepers, verdict, last_open_ms, events, .. }) = survey else {

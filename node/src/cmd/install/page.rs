@@ -84,7 +84,8 @@ impl Page<'_> {
             .with_context(|| format!("the node is running, but its web app does not start: see {}", started.log()))?;
 
         let host = setting("PLANTAO_WEB_HOST").split(',').next().unwrap_or_default();
-        self.console.say(say::page_at(lang, Ports { host: host.to_owned(), first: http.port() }.public()));
+        let at = |first| Ports { host: host.to_owned(), first }.public();
+        self.console.say(say::page_at(lang, at(https.port()), at(http.port())));
         if !setting("PLANTAO_WEB_INSIDE").is_empty() {
             self.console.say(say::page_inside_ipv6(lang, self.settings_file().display()));
         }
