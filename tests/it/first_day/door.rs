@@ -214,7 +214,7 @@ fn the_door_opens_only_when_all_is_in_place_and_renews_its_certificate_with_eith
     clinic.site.until(OFFICE, &format!("{OPEN} {PEBBLE}"), 6, "PLT-2683");
     // The name leads to another computer.
     clinic.publish(&format!("--host-record={NAME},203.0.113.4"));
-    clinic.run_long(&format!("! {OPEN} {PEBBLE} --without-caa >said 2>&1 && grep PLT-2685 said"));
+    clinic.run_long(&format!("! {OPEN} {PEBBLE} --without-caa >said 2>&1 && grep PLT-2685 said && grep NET_BIND said"));
     clinic.site.until(OFFICE, &format!("! {listens}"), 0, "");
     let record = clinic.open();
     // Released versions call the command `door`.
@@ -252,6 +252,26 @@ fn the_door_opens_only_when_all_is_in_place_and_renews_its_certificate_with_eith
     clinic.site.run(OFFICE, "plantao gateway close");
     clinic.site.until(OFFICE, &format!("! {listens}"), 0, "");
     clinic.site.until(OFFICE, "plantao status --check", 0, "");
+}
+
+#[test]
+#[ignore = "tier long"]
+fn the_door_opens_and_renews_when_the_authority_asks_for_renewal_at_once() {
+    let Some(mut clinic) = Clinic::new(3_600) else { return };
+    fs::write(clinic.site.path("acme/renew_now.py"), include_str!("renew_now.py")).unwrap();
+    let _advice = clinic.site.spawn("acme", "exec python3 renew_now.py");
+    clinic.site.until("acme", "curl --noproxy '*' --cacert server-root.crt https://203.0.113.5:14001/dir", 0, "");
+    clinic.publish(&format!("--host-record={NAME},203.0.113.3"));
+    // The last visit of `open` gets through only after the renewal.
+    let late = "nft add table ip late && nft add chain ip late in '{ type filter hook input priority 0; }' &&
+                nft add rule ip late in tcp dport 443 meta length gt 200 reject with tcp reset";
+    clinic.site.run("cofre", late);
+    let mut opening = clinic.site.spawn(OFFICE, &format!("{OPEN} {} --without-caa", PEBBLE.replace("14000", "14001")));
+    clinic.site.until("acme", "test $(sort -u asked | wc -l) -ge 2", 0, "");
+    clinic.site.run("cofre", "sleep 3; nft delete table ip late");
+    opening.wait();
+    opening.succeed();
+    clinic.serial();
 }
 
 #[test]

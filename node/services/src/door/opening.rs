@@ -284,7 +284,10 @@ impl Door {
             return Ok(());
         }
         let visit = || async {
-            anyhow::ensure!(certificate_at(&name, ports.pages).await? == key.leaf(), "another server answers there");
+            let (shown, open) = (certificate_at(&name, ports.pages).await?, self.open());
+            // A unit may have renewed the certificate already, if the authority asked for that.
+            let current = open.as_ref().and_then(|open| open.secrets.as_ref()).map_or(&key, |(_, current)| current);
+            anyhow::ensure!(shown == current.leaf(), "another server answers there");
             Ok(())
         };
         until_it_answers(&name, ports.pages, visit).await

@@ -50,7 +50,8 @@ fn refuse(obstacle: Obstacle) -> Status {
         ),
         Obstacle::Port(..) => (
             2685,
-            "check that the name leads to the off-site node, and that the port is free there and open in its firewall",
+            "check that the name leads to the off-site node, and that the port is free there and open in its firewall; \
+             a port below 1024 needs CAP_NET_BIND_SERVICE",
         ),
         Obstacle::Authority(_) => (2686, "fix what the CA reports, and repeat the command"),
         Obstacle::Certificate(_) => {
