@@ -89,12 +89,12 @@ pub(crate) async fn run(command: NoticeCommand, session: &Session) -> Result<Exi
         NoticeCommand::Test { report: false, node: None } => return test_all(&network, session).await,
         NoticeCommand::Test { report, node } => {
             let (admin, name) = choose(&network, node).await?;
-            admin.send_test(SendTestRequest { report }).await.map_err(Failure::of_lead)?;
+            admin.send_test(SendTestRequest { report }).await.map_err(|error| failure_at(&name, error))?;
             Some(remarks::mail_accepted(lang, name))
         }
         NoticeCommand::RetirePage { node } => {
             let (admin, name) = choose(&network, Some(node)).await?;
-            let retired = admin.retire_pages().await.map_err(Failure::of_lead)?;
+            let retired = admin.retire_pages().await.map_err(|error| failure_at(&name, error))?;
             Some(remarks::page_retired(lang, name, retired.join(", ")))
         }
     };
@@ -127,7 +127,7 @@ async fn test_all(network: &Cluster, session: &Session) -> Result<Exit, Failure>
             Some(Ok(())) => session.out.remark(&remarks::mail_accepted(lang, name)),
             Some(Err(error)) => {
                 complain(claims::test_failed(lang, name));
-                outcome = Err(Failure::of_lead(error));
+                outcome = Err(failure_at(name, error));
             }
             None => {
                 complain(claims::untested(lang, name));
@@ -138,6 +138,14 @@ async fn test_all(network: &Cluster, session: &Session) -> Result<Exit, Failure>
     let exit = outcome?;
     session.out.report(&view(lang, network.mail().await?))?;
     Ok(exit)
+}
+
+/// Names the node in its refusal, because the address that answered may be that of its relay.
+fn failure_at(node: &str, mut error: plantao_client::Error) -> Failure {
+    if let plantao_client::Error::Unavailable(answer) = &mut error {
+        node.clone_into(&mut answer.endpoint);
+    }
+    Failure::of_lead(error)
 }
 
 /// The node of this name, or else the leader.

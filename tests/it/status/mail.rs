@@ -128,7 +128,8 @@ fn an_incident_costs_one_message_and_its_end_another() {
 
     site.run(OFFICE, &format!("{set} --smtp-ca estetica-sul/ca.crt --to saiu@clinica.example"));
     site.until(OFFICE, "plantao notice show | grep -c 'foi alterada'", 0, "1");
-    site.until(OFFICE, "plantao notice test --node centro", 6, "550");
+    let refused = site.until(OFFICE, "plantao notice test --node centro", 6, "550");
+    assert!(refused.contains("centro: "), "{refused}");
     expect(&site, &["a configuração dos avisos por e-mail foi alterada", "Teste de aviso"]);
     let dead = leader(&site);
     site.stop(&dead, Signal::KILL);

@@ -34,6 +34,8 @@ pub struct Outages {
     identity: Identity,
     file: PathBuf,
     state: Arc<Mutex<State>>,
+    /// The last confirmation before this start.
+    pub(crate) off_since: Option<ClusterTime>,
 }
 
 struct State {
@@ -62,7 +64,7 @@ impl Outages {
             requests.recall_contact(at, Duration::from_millis(waited_ms.try_into().unwrap_or(0)));
         }
         let state = State { working_since: None, waiting_since: Some(Instant::now()), confirmed_at };
-        Self { requests, identity, file, state: Arc::new(Mutex::new(state)) }
+        Self { requests, identity, file, state: Arc::new(Mutex::new(state)), off_since: confirmed_at }
     }
 
     pub(crate) fn condition(&self) -> Condition {

@@ -12,6 +12,7 @@ use plantao_node_data::requests::Error;
 use plantao_node_store::storage::fs::{read_bounded, write_durably};
 use plantao_text::Lang::PtBr;
 use plantao_text::deadlines as say;
+use std::ops::Range;
 use tokio::time::Instant;
 
 /// An older end is no news.
@@ -25,13 +26,15 @@ impl Notices {
         let saved = read_bounded(&file, FILE_BYTES_MAX).ok().and_then(|bytes| codec::decode_row(&bytes).ok());
         let mut sent: Vec<String> = saved.unwrap_or_default();
         let mut due = Vec::<Notice>::new();
+        let off_ms = self.outages.off_since.map_or(0..0, |since| since.millis()..self.now().millis());
         loop {
             courier.collect(LOOK_EVERY * 3, self.retry_pause()).await;
             // Rows that cannot be read stop the node.
             let Some(mail) = rows::mail(self.requests.view()).ok().filter(|mail| !mail.server.is_empty()) else {
                 continue;
             };
-            let unsent = self.due_notices().unwrap_or_default().into_iter().filter(|notice| !sent.contains(&notice.id));
+            let unsent =
+                self.due_notices(&off_ms).unwrap_or_default().into_iter().filter(|notice| !sent.contains(&notice.id));
             // The courier knows a notice by its id and its time.
             let first_time =
                 |new: &Notice| due.iter().find(|known| known.id == new.id).map_or(new.at, |known| known.at);
@@ -50,7 +53,7 @@ impl Notices {
         }
     }
 
-    fn due_notices(&self) -> Result<Vec<Notice>, Error> {
+    fn due_notices(&self, off_ms: &Range<i64>) -> Result<Vec<Notice>, Error> {
         let (deadlines, condition) = (&self.todo.deadlines, self.outages.condition());
         // A node that has just started, or has just got its line back, does not know yet who is silent.
         if condition.lasting < self.retry_pause() {
@@ -70,7 +73,8 @@ impl Notices {
         if leads || !condition.is_confirmed {
             all.extend(deadlines.of_credentials(PtBr)?);
         }
-        for one in all.iter().filter(|one| (-ENDED_MS_MAX..=one.notice_ms).contains(&(one.at_ms - now.millis()))) {
+        // The rows of a node that has returned and does not lead may lack a renewal.
+        for one in all.iter().filter(|one| is_news(one, now.millis(), leads.then_some(off_ms))) {
             let has_ended = one.at_ms <= now.millis();
             let id = format!("{}.{}", one.id, if has_ended { "ended" } else { "near" });
             due.push(notice(id, say::mail(&one.text, &deadlines.moment(PtBr, one.at_ms), has_ended)));
@@ -99,5 +103,26 @@ impl Notices {
             || self.requests.term_with(self.requests.accept_for_ms()).is_some();
         // The notice and its row share 16 KiB.
         Ok(all.iter().take(10).map(line).chain((!has_term).then(|| format!("\n{}", say::NO_DEADLINE))).collect())
+    }
+}
+
+/// An end that came while this node was off counts from the node's start.
+fn is_news(deadline: &Deadline, now_ms: i64, off_ms: Option<&Range<i64>>) -> bool {
+    let at_ms = off_ms.filter(|off| off.contains(&deadline.at_ms)).map_or(deadline.at_ms, |off| off.end);
+    (-ENDED_MS_MAX..=deadline.notice_ms).contains(&(at_ms - now_ms))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_deadline_that_passed_while_the_nodes_were_off_is_news_for_a_week_after_their_start() {
+        let is_sent = |day: i64, today: i64| {
+            let deadline = Deadline { id: String::new(), at_ms: day * DAY_MS, notice_ms: DAY_MS, text: String::new() };
+            is_news(&deadline, today * DAY_MS, Some(&(10 * DAY_MS..40 * DAY_MS)))
+        };
+        assert_eq!([9, 11, 41, 42].map(|day| is_sent(day, 40)), [false, true, true, false]);
+        assert!(!is_sent(11, 48));
     }
 }
