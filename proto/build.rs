@@ -227,7 +227,10 @@ fn planes(set: &FileDescriptorSet) -> String {
     for plane in ["public", "admin", "peer"] {
         let package = format!("plantao.{plane}.v1");
         let _ = writeln!(text, "/// The services of `{package}`.\npub mod {plane} {{ {IMPORTS}");
-        for service in set.file.iter().filter(|file| file.package() == package).flat_map(|file| &file.service) {
+        let services = set.file.iter().filter(|file| file.package() == package).flat_map(|file| &file.service);
+        let names = Vec::from_iter(services.clone().map(|service| format!("{package}.{}", service.name())));
+        let _ = writeln!(text, "/// Their full names.\npub const SERVICES: &[&str] = &{names:?};");
+        for service in services {
             let generated = format!("crate::{plane}::v1::{}_server::{}", snake_case(service.name()), service.name());
             text += &service_trait(service, &generated);
             text += &method_table(service, &generated, &package);

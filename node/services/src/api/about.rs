@@ -5,6 +5,7 @@ use anyhow::Context;
 use plantao_node_base::work::blocking;
 use plantao_node_data::requests::Requests;
 use plantao_proto::public::v1;
+use plantao_proto::rpc::public::SERVICES;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -19,19 +20,9 @@ const LOOK_EVERY: Duration = Duration::from_millis(500);
 /// The service name that stands for the whole server. A load balancer asks for it by default.
 const ALL: &str = "";
 
-/// The public services, and whether each is reported as serving on a node without the root key. Such a node answers
-/// reads of the agenda but refuses every booking, so clients should use another node.
-const SERVICES: [(&str, bool); 9] = [
-    (v1::agenda_service_server::SERVICE_NAME, false),
-    (v1::audit_service_server::SERVICE_NAME, true),
-    (v1::change_service_server::SERVICE_NAME, true),
-    (v1::consent_service_server::SERVICE_NAME, false),
-    (v1::directory_service_server::SERVICE_NAME, false),
-    (v1::file_service_server::SERVICE_NAME, false),
-    (v1::image_service_server::SERVICE_NAME, false),
-    (v1::patient_service_server::SERVICE_NAME, false),
-    (v1::record_service_server::SERVICE_NAME, false),
-];
+/// The services that are reported as serving on a node without the root key. Such a node also answers reads of the
+/// agenda, but it refuses every booking, so clients should use another node.
+const WORK_SEALED: [&str; 2] = [v1::audit_service_server::SERVICE_NAME, v1::change_service_server::SERVICE_NAME];
 
 /// Adds reflection of what `descriptors` has.
 ///
@@ -85,8 +76,8 @@ impl Serving {
     }
 
     async fn publish(&self, condition: Condition) {
-        for (service, works_sealed) in SERVICES {
-            self.reporter.set_service_status(service, condition.status(works_sealed)).await;
+        for service in SERVICES {
+            self.reporter.set_service_status(service, condition.status(WORK_SEALED.contains(service))).await;
         }
         self.reporter.set_service_status(ALL, condition.status(false)).await;
     }
@@ -125,7 +116,7 @@ impl Serving {
 
     /// Ends the health watch streams, because an open stream would delay the server's shutdown.
     pub async fn end_streams(mut self) {
-        for (service, _) in SERVICES {
+        for service in SERVICES {
             self.reporter.clear_service_status(service).await;
         }
         self.reporter.clear_service_status(ALL).await;
@@ -158,6 +149,7 @@ mod tests {
         };
         let all = Condition { leaves: false, sealed: false };
         assert_eq!(told(all).await, [Some(open); 3]);
+        assert_eq!(check("plantao.public.v1.BatchService").await.ok(), Some(open));
         assert_eq!(told(Condition { sealed: true, ..all }).await, [Some(closed), Some(closed), Some(open)]);
         assert_eq!(told(Condition { leaves: true, ..all }).await, [Some(closed); 3]);
         assert_eq!(
