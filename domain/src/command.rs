@@ -969,4 +969,7 @@ pub enum Command {
     /// Two similar registrations are two people.
     #[n(205)]
     TellApart(#[n(0)] patients::TellApart),
+    /// How to recognise a patient after the erasure.
+    #[n(206)]
+    NoteErasureTokens(#[n(0)] privacy::NoteErasureTokens),
 }

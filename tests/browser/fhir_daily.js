@@ -2,8 +2,9 @@
 
 import assert from "node:assert/strict";
 import { randomBytes, randomUUID } from "node:crypto";
+import { writeFileSync } from "node:fs";
 import https from "node:https";
-import { run, seats, until, within } from "./clinic.js";
+import { run, seats, software, until, within, world } from "./clinic.js";
 import { Program, erase, renata, units } from "./fhir_program.js";
 import { allergy, booking, bundle, consent, entry, file, note, path, patient, to } from "./fhir_tools.js";
 
@@ -49,9 +50,14 @@ await desk.get(`Appointment?date=2040-01-02&location.organization=${units.centro
 const diagnosis = { reasonCode: [{ text: "Sarcoma" }], reasonReference: [{ reference: "#c" }], contained: [{ resourceType: "Condition", id: "c", subject: to(ana), code: { text: "Sarcoma" } }] };
 await all.put({ ...night, ...diagnosis });
 assert.doesNotMatch(JSON.stringify([await desk.put({ ...(await desk.get(path(night))), comment: "cedo" }), await desk.all("Appointment?date=2040-01-02")]), /Sarcoma/);
+await desk.put({ ...(await desk.get(path(night))), comment: "tarde", end: "2040-01-02T23:40:00-04:00", minutesDuration: undefined });
+await desk.put({ ...(await desk.get(path(night))), reasonCode: [{ text: "Rotina" }] }, 403);
 assert.deepEqual((await all.get(path(night))).contained, diagnosis.contained);
 const { reference } = (await all.get(`Practitioner/${there.profissional}`)).extension[0].valueReference;
 assert.equal((await all.get(reference)).extension[0].valueCode, "America/Manaus");
+
+// A drill compares a booking with its current document.
+run("mkdir ensaio && plantao backup attach ensaio && plantao drill run ransomware --from ensaio");
 
 // A replaced report says so everywhere, until its replacement is withdrawn.
 const report = (more, bytes = "%PDF-1.4") => ({ ...file(ana, "laudo.pdf", "application/pdf", bytes), ...more });
@@ -60,6 +66,7 @@ const [copy, replaces] = [await app.copy(), { relatesTo: [{ code: "replaces", ta
 const marks = async () => (await eduardo.get(`/documentos?paciente=${ana.id}`)).text.match(/Substituído|Preliminar/g);
 await app.put({ ...draft, docStatus: "final" }, 422);
 await app.create(report({ ...replaces, subject: to(bia) }), 422);
+await app.create({ ...consent(bia), sourceReference: to(draft) }, 422);
 const final = await app.create(report({ ...replaces, ...numbered("L") }));
 await finds("DocumentReference?identifier=L&status=current", [final]);
 await desk.get("DocumentReference?identifier=L", 403);
@@ -86,20 +93,48 @@ for (const [whose, size] of [[ana, 900], [bia, 300_000]]) {
   assert(bytes.equals((await eduardo.get(address.replace("/documento", "/arquivo"))).bytes));
 }
 
-// However an erased patient came, no POST brings them back.
+// However an erased patient came, no request brings them back.
 const condition = (one) => `identifier=urn:vendor|${one.identifier[0].value}`;
 const forms = [
   (one) => app.send("POST", "Patient", one),
   (one) => app.send("POST", "Patient", one, { "if-none-exist": condition(one) }),
   (one, more = []) => app.send("POST", "", bundle("transaction", [{ fullUrl: "urn:uuid:1", resource: one, request: { method: "POST", url: "Patient", ifNoneExist: condition(one) } }, ...more])),
+  (one) => ((own) => app.send("PUT", path(own), own))({ ...one, id: randomUUID() }),
+  (one) => app.send("POST", "", bundle("transaction", [entry(note("urn:uuid:1", "x")), entry({ ...one, id: randomUUID() }, { fullUrl: "urn:uuid:1" })].slice(one.active ? 0 : 1))),
+  async (one) => ({ status: parseInt((await app.expect(200, "POST", "", bundle("batch", [entry(one)]))).entry[0].response.status) }),
 ];
-for (const [nth, first] of forms.entries()) {
-  const vera = patient("Vera", `Cunha ${"ABC"[nth]}`, numbered(`v${nth}`));
-  await first(vera);
-  const [stored] = await app.all(`Patient?${condition(vera)}`);
+const register = (name, more = "") => software(`patient register --unit centro --name '${name}' --birth-date 1980-02-29 ${more}`);
+const byStaff = async ({ name: [{ family }], identifier }) => {
+  register(`Vera ${family}`);
+  await app.put({ ...(await app.all(`Patient?name=Vera ${family}`))[0], identifier });
+};
+const byImport = ({ name: [{ family }], identifier: [{ value }] }) => {
+  writeFileSync("pacientes.csv", `codigo;nome;nascimento\n${value};Vera ${family};29/02/1980\n`);
+  run(`${world.software} import pacientes.csv --unit centro --source antigo`);
+};
+const erased = async (stored) => {
   await erase(stored);
   await until(async () => (await app.send("GET", path(stored))).status === 410);
-  for (const again of forms) assert.equal((await again(vera)).status, 410, `${nth} ${again}`);
+};
+for (const [nth, first] of [...forms, byStaff, byImport].entries()) {
+  const vera = patient("Vera", `Cunha X${"abcdefgh"[nth]}`, numbered(`v${nth}`));
+  await first(vera);
+  await erased((await app.all(`Patient?identifier=v${nth}`))[0]);
+  for (const again of forms) assert.equal((await again({ ...vera, active: true })).status, 410, `${nth} ${again}`);
+  assert.equal((await forms[3](patient("VERA", "Casada", numbered(`v${nth}`)))).status, 410);
+  // She really returns, and her twin has the same number.
+  await byStaff(vera);
+  assert.equal((await forms[1](vera)).status, 200);
+  assert.equal((await forms[3](patient("Lia", "Cunha", numbered(`v${nth}`)))).status, 201);
+}
+// A CPF leaves a token only if a program has had the patient.
+for (const [name, value, status] of [["Olga", "52998224725", 410], ["Rute", "46258753906", 201]]) {
+  const stored = { resourceType: "Patient", id: randomUUID() };
+  register(`${name} Dias`, `--cpf ${value} --id ${stored.id}`);
+  if (status === 410) await app.get(path(stored));
+  await erase(stored);
+  await until(async () => (await eduardo.get(`/prontuario?paciente=${stored.id}`)).status === 410);
+  await app.expect(status, "POST", "Patient", patient(name, "Dias", { identifier: [{ system: "https://saude.gov.br/fhir/sid/cpf", value }] }));
 }
 // Of different people who race for one number, only the winner has a note.
 await Promise.all(["Caio", "Davi", "Eva", "Flora", "Gil", "Hugo"].map((name) => forms[2](patient(name, name, numbered("race")), [entry(note("urn:uuid:1", name))])));

@@ -292,6 +292,7 @@ impl Command {
             | Self::ConfirmErasure(_)
             | Self::CancelErasure(_)
             | Self::NoteDrained(_)
+            | Self::NoteErasureTokens(_)
             | Self::Erase(_)
             | Self::Sweep(_)
             | Self::SignErasureList(_)

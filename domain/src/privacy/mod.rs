@@ -16,6 +16,7 @@ mod restore;
 mod retention;
 mod rights;
 mod sweep;
+mod tokens;
 mod wait;
 
 use crate::erasures as rows;
@@ -33,4 +34,5 @@ pub use request::{Cancel, Confirm, PATIENTS_MAX, Request, WAIT_DAYS};
 pub use restore::{carry_over, erase_listed, hide, stop_waiting};
 pub use retention::{Retention, SetRetention, expired, retention};
 pub use rows::{Basis, Chosen, ErasureRow, HoldRow, Holder, Interruption, Stage};
+pub use tokens::{NoteErasureTokens, with_erasure_token};
 pub use wait::{CountMinutes, DRAINED_MS_MAX, NoteDrained, is_waiting, undrained_units};

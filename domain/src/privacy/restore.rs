@@ -5,6 +5,7 @@ use super::list::{holders, visible};
 use super::request::undecide;
 use super::rows::{self, Basis, ErasureRow, Interruption, PrivacyHead, Stage};
 use super::sweep::{destroy_key, list_key, sweep};
+use super::tokens::carry_tokens;
 use crate::id::{KeyId, PatientId};
 use crate::imports::{self, Subject};
 use crate::keys::rows::{KeyOwner, data_key_key};
@@ -101,6 +102,7 @@ pub fn carry_over(restored: &dyn View, newest: &dyn View, at: ClusterTime) -> Re
         Ok(())
     })?;
     imports::carry_notes(&mut edit, newest)?;
+    carry_tokens(&mut edit, newest, at)?;
     for prefix in [prefix::DESTROYED, prefix::FORGOTTEN_COPY] {
         each(newest, of_kind(prefix), &mut |key, _| copy(&mut edit, key.to_vec()))?;
     }

@@ -44,6 +44,7 @@ macro_rules! with_table {
             PATIENT_TOKEN = 0x32: (rows::PatientTokenRow, 1, Deleted);
             SAME_PERSON = 0x33: (Vec<PatientId>, 4, Deleted);
             TOLD_APART = 0x34: (Vec<PatientId>, 7, Deleted);
+            ERASURE_TOKEN = 0x35: (Mark, 7, Kept);
 
             // Agenda
             APPOINTMENT = 0x40: (rows::AppointmentRow, 1, Deleted);

@@ -92,6 +92,10 @@ pub(crate) fn cancel(number: u32) -> Command {
     Command::CancelErasure(Cancel(number))
 }
 
+pub(crate) fn note_tokens(n: u8) -> Command {
+    Command::NoteErasureTokens(NoteErasureTokens { patient: patient(n), tokens: vec![tag(n)], is_listed: false })
+}
+
 fn erase(number: u32) -> Command {
     Command::Erase(Erase(number))
 }

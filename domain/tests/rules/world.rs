@@ -208,7 +208,7 @@ pub(crate) fn entitled(command: &Command) -> Actor {
         Rename(_) | Retire(_) | AmendPerson(_) | SettleDuties(_) => Role::Manager,
         ProposeRotation(_) | NotePaper(_) | CancelRotation(_) | DeclareDestroyed(_) => Role::Operator,
         NoteRoot(_) | SwitchKeys(_) | RewrapKeys(_) | NotePurged(_) | CountMinutes(_) => Role::Node,
-        NoteDrained(_) | Erase(_) | Sweep(_) | SignErasureList(_) => Role::Node,
+        NoteDrained(_) | NoteErasureTokens(_) | Erase(_) | Sweep(_) | SignErasureList(_) => Role::Node,
         SetRetention(_) | SetHold(_) | LoadErasureList(_) | ReleasePatient(_) => Role::Dpo,
         RequestErasure(_) | LiftHold(_) => return signed_in(2, Role::Dpo),
         ConfirmRotation(_) | ConfirmErasure(_) | CancelErasure(_) => return signed_in(1, Role::Manager),

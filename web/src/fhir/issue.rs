@@ -22,6 +22,9 @@ const STATUSES: [(u16, &[u32]); 9] = [
     (504, &[2104]),
 ];
 const DENIED: u32 = 1001;
+const ERASED: u32 = 1212;
+pub(super) const ERASED_FIX: &str =
+    "delete your copy; if the person has returned, ask staff to register them, and update that patient";
 pub(super) const NOT_ACCEPTED: u32 = 1401;
 
 #[derive(Clone, Debug)]
@@ -142,6 +145,7 @@ impl From<Error> for Issue {
             401 => return Self::no_token(),
             403 if code == DENIED => "ask the clinic for this program's role and unit, and whether it may write",
             404 => "check the id",
+            410 if code == ERASED => ERASED_FIX,
             429 | 503 => "repeat the request",
             _ if code == plantao_client::error::CODE_SLOT_TAKEN => "choose another time",
             _ => error.help(),

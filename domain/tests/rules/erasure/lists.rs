@@ -27,6 +27,22 @@ fn restored(then: &World, newest: &World) -> (World, u64) {
 }
 
 #[test]
+fn erasure_tokens_outlast_the_sweep_and_a_restore_to_an_earlier_time() {
+    assert_eq!(clinic_at(6).send(note_tokens(1)), rejected(Rejection::LevelTooLow { needs: 7, level: 6 }));
+    let mut world = clinic_at(7);
+    let number = begin(&mut world, &[1], Basis::Request);
+    wait_out(&mut world);
+    let listed = NoteErasureTokens { patient: patient(1), tokens: vec![tag(2)], is_listed: true };
+    assert_eq!(world.send_as(officer(), Command::NoteErasureTokens(listed)), confirmed(0, true));
+    done(&mut world, [note_tokens(1), erase(number)]);
+    sweep(&mut world, number);
+    for mut then in [clinic_at(6), clinic_at(7)] {
+        then.rows.write(&carry_over(&then.rows, &world.rows, time(START)).unwrap());
+        assert_eq!(with_erasure_token(&then.rows, tag(1)).unwrap(), [patient(1)]);
+    }
+}
+
+#[test]
 fn a_restore_to_any_step_of_an_erasure_revives_nobody() {
     let mut world = clinic();
     let mut moments = vec![(world.clone(), 0)];

@@ -89,6 +89,16 @@ impl Steward {
         let is_fresh = |word: rows::Drained| word.minute >= due && now_ms - word.at.millis() < DRAINED_MS_MAX / 2;
         let has_reported = rows::drained(self.view(), self.requests.node())?.is_some_and(is_fresh);
         if self.is_unit && !has_reported && self.requests.is_outbox_drained() {
+            // The leader may have no root key. It waits for this report, which counts for every erasure that is due.
+            for row in rows::open_erasures(self.view())? {
+                if matches!(row.stage, Stage::Waiting(due) if due <= minute) {
+                    for one in row.patients {
+                        if let Some(note) = self.requests.erasure_tokens(one.patient).await? {
+                            self.submit(Command::NoteErasureTokens(note)).await?;
+                        }
+                    }
+                }
+            }
             self.submit(Command::NoteDrained(NoteDrained(minute))).await?;
         }
         Ok(())

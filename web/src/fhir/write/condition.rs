@@ -1,8 +1,8 @@
 //! The conditional create of a patient: it finds the one who has an identifier, or derives the id that racing requests share.
-//! An erasure leaves only the id, so a derived id also keeps a program that sends all its patients again from bringing one back.
+//! A derived id also recognises an erased patient for whom the nodes have no erasure tokens, as below format level 7.
 
 use super::{NOT_ONE_PERSON, Sent, Target, patient, sent};
-use crate::fhir::issue::Issue;
+use crate::fhir::issue::{ERASED_FIX, Issue};
 use crate::fhir::program::{Program, Stored};
 use data_encoding::HEXLOWER;
 use futures_util::future::try_join_all;
@@ -94,8 +94,7 @@ async fn free_id(program: &Program, sent: &Sent, person: &v1::Demographics, own:
     match try_join_all(ids.iter().map(|id| program.find("Patient", *id))).await {
         Ok(found) => Ok(ids.last().copied().filter(|_| matches!(found.last(), Some(None)))),
         Err(issue) if issue.status == 410 => {
-            let fix = "delete your copy; if the person has returned, register them with a PUT and a new UUID";
-            Err(Issue::new(410, "the patient who had this identifier was erased", fix))
+            Err(Issue::new(410, "the patient who had this identifier was erased", ERASED_FIX))
         }
         Err(issue) => Err(issue),
     }

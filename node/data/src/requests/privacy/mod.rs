@@ -6,6 +6,7 @@ pub mod accesses;
 pub mod oversight;
 pub mod patient_copy;
 pub(super) mod rotation;
+mod tokens;
 
 use super::people::or_erased;
 use super::{Error, Requests};
@@ -117,19 +118,19 @@ impl Requests {
         self.note(actor, Object::Patient(patient), Some(patient), Some(0)).await?;
         let binding = of_patient(patient, patient.as_bytes(), HOLD_VERSION, Kind::Reason);
         let reason =
-            self.key_of_hold(patient).await.and_then(|key| Ok(self.open(&key, binding, &row.reason)?.to_vec()));
+            self.key_even_if_hidden(patient).await.and_then(|key| Ok(self.open(&key, binding, &row.reason)?.to_vec()));
         let row = HoldRow { lifted_by: privacy::first_lifter(self.view(), &row)?, ..row };
         Ok(OpenHold { patient, reason: String::from_utf8_lossy(&or_erased(reason)?).into_owned(), row })
     }
 
     pub(super) async fn hold_command(&self, patient: PatientId, reason: &str) -> Result<Command, Error> {
-        let key = self.key_of_hold(patient).await?;
+        let key = self.key_even_if_hidden(patient).await?;
         let binding = of_patient(patient, patient.as_bytes(), HOLD_VERSION, Kind::Reason);
         Ok(Command::SetHold(SetHold(patient, self.seal_text(&key, binding, reason))))
     }
 
-    /// The one use of a hidden patient's key: a hold must be able to stop their erasure too.
-    async fn key_of_hold(&self, patient: PatientId) -> Result<Arc<DataKey>, Error> {
+    /// A hold must be able to stop a hidden patient's erasure too, and that erasure needs its tokens.
+    async fn key_even_if_hidden(&self, patient: PatientId) -> Result<Arc<DataKey>, Error> {
         let owner = KeyOwner::Patient(patient);
         match rows::data_key(self.view(), owner)? {
             Some(wrapped) if !wrapped.is_erased() && rows::is_hidden(self.view(), patient)? => {
@@ -199,6 +200,12 @@ impl Requests {
                 (list.is_signed_by(&self.signing_keys()?.signer().public()), list.until_ms);
             let (state, keys) = (self.state().clone(), by_key(&list.keys));
             lines = blocking(move || privacy::holders(&*state, &keys)).await.map_err(|_| Error::Busy)??;
+        }
+        for patient in Vec::from_iter(lines.iter().filter_map(|line| line.patient)) {
+            if let Some(note) = self.erasure_tokens(patient).await? {
+                let note = Command::NoteErasureTokens(privacy::NoteErasureTokens { is_listed: true, ..note });
+                self.propose_once(actor, note).await?.confirmed()?;
+            }
         }
         if loaded.is_verified {
             lines = self.hide_changed(actor, lines, &mut loaded).await?;

@@ -6,7 +6,7 @@ use crate::requests::privacy::patient_copy::all_pages;
 use crate::requests::programs::ALLERGY;
 use crate::requests::{Caller, Draft, Error, Requests};
 use plantao_domain::access::{Decision, decide};
-use plantao_domain::audit::{Action, Module, Object};
+use plantao_domain::audit::{Action, AuditEntry, Module, Object};
 use plantao_domain::imports::is_erased_or_hidden;
 use plantao_domain::outcome::What;
 use plantao_domain::people::programs::program;
@@ -78,12 +78,24 @@ pub(super) fn reaches(view: &dyn View, actor: &Actor, patient: PatientId) -> Res
 /// Whether the program may have a copy of a patient whom it does not reach any more. Only the trail outlasts an erasure.
 pub(super) fn has_known(view: &dyn View, actor: &Actor, patient: PatientId) -> Result<bool, ViewFault> {
     let Some(own) = actor.unit else { return Ok(true) };
+    is_in_trail(view, patient, &|entry| {
+        Ok(entry.actor.id == actor.id || (entry.action == Action::Create && entry.unit == Some(own)))
+    })
+}
+
+/// Whether such an access to the patient has succeeded.
+pub(in crate::requests) fn is_in_trail(
+    view: &dyn View,
+    patient: PatientId,
+    fits: &dyn Fn(&AuditEntry) -> Result<bool, ViewFault>,
+) -> Result<bool, ViewFault> {
     let mut after = None;
     loop {
         let page = rows::audit_of_patient(view, patient, after, PAGE_ROWS_MAX)?;
-        let mut done = page.iter().map(|(_, entry)| entry).filter(|entry| entry.refusal == 0);
-        if done.any(|entry| entry.actor.id == actor.id || (entry.action == Action::Create && entry.unit == Some(own))) {
-            return Ok(true);
+        for (_, entry) in &page {
+            if entry.refusal == 0 && fits(entry)? {
+                return Ok(true);
+            }
         }
         let Some((last, _)) = page.last() else { return Ok(false) };
         after = Some(*last);
