@@ -44,6 +44,7 @@ pub(super) async fn an_update_follows_the_source_and_spares_the_staffs_work(worl
     let (eulalia, mut who) = patient(&software, "Eulália").await;
     let (fausto, _) = patient(&software, "Fausto").await;
     who.phones = vec!["11977770000".to_owned()];
+    let with_number = std::mem::take(&mut who.document);
     let amend = v1::AmendPatientRequest {
         header: None,
         patient_id: eulalia.to_wire(),
@@ -51,6 +52,7 @@ pub(super) async fn an_update_follows_the_source_and_spares_the_staffs_work(worl
         demographics: Some(who),
     };
     software.amend_patient(amend).await.unwrap();
+    assert_eq!(patient(&software, "Eulália").await.1.document, with_number, "a correction without a document keeps it");
     let appointment_id = bookings(&software, fausto).await[1].id.clone();
     let arrive = v1::ChangeAppointmentStateRequest {
         appointment_id,

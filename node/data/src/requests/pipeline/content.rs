@@ -68,6 +68,10 @@ impl DemographicsContent {
 
     /// Takes the optional fields that this draft leaves out, because a program that knows nothing of them must not remove them.
     pub(in crate::requests) fn inherit(&mut self, stored: Self) {
+        // Other programs find the patient by the identifiers in that document.
+        if self.document.is_empty() && crate::requests::programs::identifier_values(&stored.document).next().is_some() {
+            self.document = stored.document;
+        }
         self.social_name = self.social_name.take().or(stored.social_name);
         self.death = self.death.take().or(stored.death);
     }
