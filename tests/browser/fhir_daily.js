@@ -99,8 +99,8 @@ const forms = [
   (one) => app.send("POST", "Patient", one),
   (one) => app.send("POST", "Patient", one, { "if-none-exist": condition(one) }),
   (one, more = []) => app.send("POST", "", bundle("transaction", [{ fullUrl: "urn:uuid:1", resource: one, request: { method: "POST", url: "Patient", ifNoneExist: condition(one) } }, ...more])),
-  (one) => ((own) => app.send("PUT", path(own), own))({ ...one, id: randomUUID() }),
-  (one) => app.send("POST", "", bundle("transaction", [entry(note("urn:uuid:1", "x")), entry({ ...one, id: randomUUID() }, { fullUrl: "urn:uuid:1" })].slice(one.active ? 0 : 1))),
+  (one, _, id = randomUUID()) => app.send("PUT", `Patient/${id}`, { ...one, id }),
+  (one, _, id = randomUUID()) => app.send("POST", "", bundle("transaction", [entry(note("urn:uuid:1", "x")), entry({ ...one, id }, { fullUrl: "urn:uuid:1" })].slice(one.active ? 0 : 1))),
   async (one) => ({ status: parseInt((await app.expect(200, "POST", "", bundle("batch", [entry(one)]))).entry[0].response.status) }),
 ];
 const register = (name, more = "") => software(`patient register --unit centro --name '${name}' --birth-date 1980-02-29 ${more}`);
@@ -119,13 +119,14 @@ const erased = async (stored) => {
 for (const [nth, first] of [...forms, byStaff, byImport].entries()) {
   const vera = patient("Vera", `Cunha X${"abcdefgh"[nth]}`, numbered(`v${nth}`));
   await first(vera);
-  await erased((await app.all(`Patient?identifier=v${nth}`))[0]);
-  for (const again of forms) assert.equal((await again({ ...vera, active: true })).status, 410, `${nth} ${again}`);
-  assert.equal((await forms[3](patient("VERA", "Casada", numbered(`v${nth}`)))).status, 410);
+  const [stored] = await app.all(`Patient?identifier=v${nth}`);
+  await erased(stored);
+  for (const again of forms) assert.equal((await again({ ...vera, active: true }, [], stored.id)).status, 410, `${nth} ${again}`);
+  assert.equal((await forms[0](patient("VERA", "Casada", numbered(`v${nth}`)))).status, 410);
   // She really returns, and her twin has the same number.
-  await byStaff(vera);
+  await (nth % 2 ? byStaff : forms[3])(vera);
   assert.equal((await forms[1](vera)).status, 200);
-  assert.equal((await forms[3](patient("Lia", "Cunha", numbered(`v${nth}`)))).status, 201);
+  assert.equal((await forms[0](patient("Lia", "Cunha", numbered(`v${nth}`)))).status, 201);
 }
 // A CPF leaves a token only if a program has had the patient.
 for (const [name, value, status] of [["Olga", "52998224725", 410], ["Rute", "46258753906", 201]]) {

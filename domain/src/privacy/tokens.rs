@@ -35,6 +35,16 @@ pub struct NoteErasureTokens {
 impl NoteErasureTokens {
     /// Two for each of sixteen identifiers, under four spellings of the name.
     pub const TOKENS_MAX: usize = 128;
+
+    /// The rows that it writes.
+    #[must_use]
+    pub fn rows(&self) -> Changes {
+        let mut changes = Changes::new();
+        for Tag(token) in &self.tokens {
+            mark(&mut changes, key(prefix::ERASURE_TOKEN, &[token, self.patient.as_bytes()]));
+        }
+        changes
+    }
 }
 
 impl Rule for NoteErasureTokens {
@@ -52,11 +62,7 @@ impl Rule for NoteErasureTokens {
 
     fn decide(&self, case: &Case<'_>) -> Ruling {
         patients::check_active(case.view, self.patient)?;
-        let mut changes = Changes::new();
-        for Tag(token) in &self.tokens {
-            mark(&mut changes, key(prefix::ERASURE_TOKEN, &[token, self.patient.as_bytes()]));
-        }
-        Ok(Done::unlisted(changes))
+        Ok(Done::unlisted(self.rows()))
     }
 }
 

@@ -59,7 +59,8 @@ pub(super) fn name(patient: Id) -> String {
 }
 
 pub(super) fn registration(unit: Id, patient: Id) -> wire::RegisterPatientRequest {
-    let demographics = Some(wire::Demographics { name: name(patient), ..Default::default() });
+    let document = format!(r#"{{"resourceType":"Patient","identifier":[{{"value":"n{patient}"}}]}}"#).into();
+    let demographics = Some(wire::Demographics { name: name(patient), document, ..Default::default() });
     wire::RegisterPatientRequest { header: None, patient_id: patient.to_wire(), unit_id: unit.to_wire(), demographics }
 }
 

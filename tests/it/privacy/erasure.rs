@@ -1,7 +1,7 @@
 //! Ten patients are erased: from the product at once, from every file soon after, and from whatever is restored.
 
 use super::charts::{self, LONG_AGO, NODES, OPERATOR, SETTINGS, UNITS, Visit, extracted, read_name, read_record};
-use super::search::{Find, Opened, Search, files};
+use super::search::{Find, Opened, Search, files, owner};
 use super::{People, is_listed, wait_for_erasure, wait_for_report};
 use crate::archive::{Clinic, Process};
 use crate::clinic::undo::now;
@@ -12,6 +12,9 @@ use plantao_client::archive::{ErasedKey, ErasureList};
 use plantao_client::services::{LINEARIZABLE, LOCAL};
 use plantao_client::time::{parse_rfc3339, unix_ms};
 use plantao_client::{Cluster, Id};
+use plantao_domain::View as _;
+use plantao_domain::rows::prefix::ERASURE_TOKEN;
+use plantao_domain::view::Order;
 use plantao_node::crypto::archive_seal::ArchiveKeys;
 use plantao_proto::public::v1::{self as wire, ErasureStage, PlaceState};
 use plantao_test_needs::{has_python, has_tools};
@@ -299,6 +302,11 @@ impl Trial {
         assert!(keys == 0 && reach_ms(&said) >= erased_ms && said["erased_patients"] == ERASED, "{keys}: {said}");
         let (said, keys) = self.restore("--from gaveta --erasures falsa.txt");
         assert!(keys == ERASED && said["erased_patients"] == 0 && said["hidden_patients"] == ERASED, "{keys}: {said}");
+
+        let open = |keys: &[_]| Opened::erasing(&self.clinic.path("gaveta"), &self.clinic.path("papel.txt"), keys);
+        let restored = open(&[open(&[]).wrapped(owner(self.erased[0])).key_id]);
+        let tokens = restored.state.range(&[ERASURE_TOKEN], &[ERASURE_TOKEN + 1], Order::Ascending, 9).unwrap();
+        assert_eq!(tokens.len(), 1, "a program must not bring the listed patient back");
 
         let shown = |list: &str| {
             extracted(&self.clinic, &format!("--from gaveta --recovery-file papel.txt {list}"), &self.erased)

@@ -4,7 +4,7 @@
 
 use plantao_client::Id;
 use plantao_domain::rows::{self, KeyOwner, WrappedKey};
-use plantao_domain::{ClusterId, KeyId, PatientId, codec};
+use plantao_domain::{ClusterId, ClusterTime, KeyId, PatientId, codec};
 use plantao_node::archive::{Loss, Secret, Sources, replay, scratch_state};
 use plantao_node::crypto::archive_seal::ArchiveKeys;
 use plantao_node::crypto::light_seal;
@@ -39,10 +39,19 @@ pub(super) struct Opened {
 
 impl Opened {
     pub(super) fn new(place: &Path, paper: &Path) -> Self {
+        Self::erasing(place, paper, &[])
+    }
+
+    /// As with an erasure list that names these keys.
+    pub(super) fn erasing(place: &Path, paper: &Path, keys: &[KeyId]) -> Self {
         let paper = RecoveryPhrase::parse(fs::read_to_string(paper).unwrap().trim()).unwrap();
         let (runtime, places) = (tokio::runtime::Handle::current(), [place.display().to_string()]);
         block_in_place(|| {
-            let sources = Sources::open(runtime, &places, Secret::Paper(paper), Loss::Refuse).unwrap();
+            let mut sources = Sources::open(runtime, &places, Secret::Paper(paper), Loss::Refuse).unwrap();
+            sources
+                .erasures_mut()
+                .verified
+                .extend(keys.iter().map(|key| (*key, ClusterTime::saturating_from_millis(1))));
             let (cluster, scratch) = (sources.cluster(), tempfile::tempdir().unwrap());
             let state = scratch_state(scratch.path(), cluster).unwrap();
             replay(&sources, None, &*state, &|_| ()).unwrap();

@@ -24,7 +24,7 @@ const STATUSES: [(u16, &[u32]); 9] = [
 const DENIED: u32 = 1001;
 const ERASED: u32 = 1212;
 pub(super) const ERASED_FIX: &str =
-    "delete your copy; if the person has returned, ask staff to register them, and update that patient";
+    "delete your copy; if the person has returned, register them with a PUT and a new UUID";
 pub(super) const NOT_ACCEPTED: u32 = 1401;
 
 #[derive(Clone, Debug)]

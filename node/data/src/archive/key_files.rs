@@ -7,13 +7,15 @@
 //! So rows of any time get the keys of the newest time. A key that is on an erasure list is never put back.
 
 use super::content::RowsFile;
+use super::erasures::Erasures;
 use super::error::ReadError;
+use crate::requests::privacy::tokens::missing_erasure_tokens;
 use plantao_domain::command::{KeyOwner, WrappedKey};
 use plantao_domain::rows::{self, prefix};
 use plantao_domain::{Changes, ClusterId, ClusterTime, KeyId, MemView, Overlay, View, ViewFault, codec, rotation};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_store::crypto::{Keyring, RootKey};
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::sync::Arc;
 
 /// What key files hold.
@@ -76,7 +78,7 @@ impl ArchivedKeys {
         &self,
         view: &dyn View,
         (cluster, root): (ClusterId, &RootKey),
-        erased: &BTreeMap<KeyId, ClusterTime>,
+        lists: &Erasures,
         at: ClusterTime,
     ) -> Result<PutBack, ReadError> {
         let (mut rows, mut lost, held) = (Overlay::new(view), 0, rows::key_rows(view)?);
@@ -103,9 +105,18 @@ impl ArchivedKeys {
                 codec::decode_row::<WrappedKey>(&value).map_err(|_| fault())?,
             );
             let (archived, is_listed) =
-                (self.frames.get(&own.key_id).map_or(&[][..], Vec::as_slice), erased.contains_key(&own.key_id));
+                (self.frames.get(&own.key_id).map_or(&[][..], Vec::as_slice), lists.verified.contains_key(&own.key_id));
             let candidates = || std::iter::once(&own).chain(archived.iter().rev());
-            let key = match candidates().find(|key| !is_listed && keyring.opens(owner, key)) {
+            let whole = candidates().find(|key| keyring.opens(owner, key));
+            // A backup from before an erasure has the patient's key, and lacks the tokens.
+            if let (KeyOwner::Patient(patient), Some(whole)) = (owner, whole)
+                && (is_listed || lists.doubted.contains_key(&own.key_id))
+                && let Ok(key) = keyring.data_key(owner, whole)
+                && let Some(tokens) = missing_erasure_tokens(&keyring, view, patient, &key)?
+            {
+                rows.write(tokens.rows());
+            }
+            let key = match whole.filter(|_| !is_listed) {
                 Some(key) => key.clone(),
                 None => {
                     // A marker without a list is a loss that an earlier restore has accepted.

@@ -246,7 +246,7 @@ impl Replay<'_> {
         let is_ancestor = catalogs.first().is_some_and(|one| one.head.incarnation != sources.history().incarnation());
         let keys = sources.archived_keys(if is_ancestor { catalogs } else { &[] })?;
         let (erased, at) = (&sources.erasures().verified, ClusterTime::saturating_from_millis(meta.last_time));
-        let found = keys.put_back(&self.store, (sources.cluster(), sources.root()), erased, at)?;
+        let found = keys.put_back(&self.store, (sources.cluster(), sources.root()), sources.erasures(), at)?;
         if found.lost > 0 {
             sources.note_loss(keys.unreadable.into_iter().chain([format!("the keys of {} patients", found.lost)]));
         }

@@ -26,6 +26,13 @@ writes! {
         &self,
         request: Request<v1::FindPatientsRequest>,
     ) -> Result<Response<v1::FindPatientsResponse>, Status> {
+        if let Some(v1::find_patients_request::By::Erased(person)) = &request.get_ref().by {
+            let (actor, reading) = self.begin_for_any(&request, request.get_ref().read.as_ref()).await?;
+            let person = convert::demographics_content(Some(person)).map_err(refuse)?;
+            self.0.check_erasure_tokens(&actor, &person).map_err(refuse)?;
+            let as_of = convert::as_of(&reading, self.0.node());
+            return Ok(Response::new(v1::FindPatientsResponse { as_of, ..Default::default() }));
+        }
         let (requests, (actor, reading)) = self.open(&request, request.get_ref().read.as_ref()).await?;
         let search = convert::search(request.get_ref().by.as_ref()).map_err(refuse)?;
         let found = match request.get_ref().by {

@@ -82,8 +82,14 @@ fn label(program: &Program, identifier: &Value, person: Option<&v1::Demographics
     format!("fhir#{}#{holder}", HEXLOWER.encode(&digest[..16]))
 }
 
-/// The id of `own`, unless a patient has it. Refuses if any id that another form of this request would have given is erased.
+/// The id of `own`, unless a patient has it. Refuses a person who was erased, under whatever id.
 async fn free_id(program: &Program, sent: &Sent, person: &v1::Demographics, own: String) -> Result<Option<Id>, Issue> {
+    if program.is_upgraded() {
+        let document =
+            json!({ "resourceType": "Patient", "identifier": sent.members.get("identifier") }).to_string().into();
+        let by = Some(v1::find_patients_request::By::Erased(v1::Demographics { document, ..person.clone() }));
+        program.cluster.find_patients(v1::FindPatientsRequest { read: Some(LINEARIZABLE), by }).await?;
+    }
     let all = identifiers(sent, person);
     // Any other number may have been a relative's.
     let personal =

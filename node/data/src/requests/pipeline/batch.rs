@@ -171,7 +171,6 @@ impl Requests {
         match draft {
             BatchDraft::Write(mut draft) => {
                 self.keep_hidden_members(actor, &mut draft).await?;
-                self.check_erasure_tokens(caller, &draft)?;
                 Ok(self.command(draft).await?.within(caller.import))
             }
             BatchDraft::Import(draft) => Box::pin(self.seal_for_import(caller.import, draft)).await,

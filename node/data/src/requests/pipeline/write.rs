@@ -82,10 +82,9 @@ impl Requests {
             let canonical = caller.canonical(canonical);
             let tag = self.with_keys(|| tag(self.keyring(), &actor, method, &canonical))?;
             let offer = Offer { header, tag, actor, draft };
-            let written = match self.check_erasure_tokens(caller, &offer.draft) {
-                Err(refused) => Err(refused),
-                Ok(()) if caller.accepts_provisional => Box::pin(self.send_or_keep(caller, offer)).await,
-                Ok(()) => self.without_forecast().send(offer, caller.import).await,
+            let written = match caller.accepts_provisional {
+                true => Box::pin(self.send_or_keep(caller, offer)).await,
+                false => self.without_forecast().send(offer, caller.import).await,
             };
             match written {
                 // Found out by reading at the read index: the same answer as from the log, without an entry.

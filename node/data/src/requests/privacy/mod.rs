@@ -6,7 +6,7 @@ pub mod accesses;
 pub mod oversight;
 pub mod patient_copy;
 pub(super) mod rotation;
-mod tokens;
+pub(crate) mod tokens;
 
 use super::people::or_erased;
 use super::{Error, Requests};

@@ -1,15 +1,16 @@
 //! Keeps programs from registering an erased patient again (docs/decisions/privacy.md).
 
-use crate::requests::caller::Named;
+use crate::requests::pipeline::{content, seal::of_patient};
 use crate::requests::programs::{identifier_values, is_in_trail};
-use crate::requests::{Caller, DemographicsContent, Draft, Error, Requests};
+use crate::requests::{DemographicsContent, Error, Requests};
 use plantao_client_core::words::fold;
 use plantao_domain::command::Tag;
 use plantao_domain::imports::is_erased_or_hidden;
 use plantao_domain::people::programs::program;
 use plantao_domain::privacy::{NoteErasureTokens, with_erasure_token};
-use plantao_domain::upgrade::LEVEL_EVIDENCE;
-use plantao_domain::{PatientId, Rejection, rows};
+use plantao_domain::upgrade::{LEVEL_EVIDENCE, level};
+use plantao_domain::{Actor, PatientId, Rejection, View, ViewFault, rows};
+use plantao_node_store::crypto::{DataKey, KeyError, Keyring, Kind};
 
 /// The digits of a CPF and of a CNS.
 const NATIONAL_DIGITS: [usize; 2] = [11, 15];
@@ -20,65 +21,75 @@ impl Requests {
     /// # Errors
     /// The rows cannot be read.
     pub async fn erasure_tokens(&self, patient: PatientId) -> Result<Option<NoteErasureTokens>, Error> {
-        let tokens = match self.tokens_of_versions(patient).await {
-            // A registration that does not open must not hold up its erasure.
-            Err(Error::Sealed | Error::Damaged | Error::Erased) => return Ok(None),
-            tokens => tokens?,
-        };
-        for token in &tokens {
-            if !with_erasure_token(self.view(), *token)?.contains(&patient) {
-                return Ok(Some(NoteErasureTokens { patient, tokens, is_listed: false }));
-            }
+        match self.key_even_if_hidden(patient).await {
+            Err(Error::Sealed | Error::Damaged | Error::Erased | Error::NotFound(_)) => Ok(None),
+            key => Ok(missing_erasure_tokens(self.keyring(), self.view(), patient, &*key?)?),
         }
-        Ok(None)
     }
 
-    /// Refuses a program's registration of an erased patient. Staff register a person who has really returned.
-    pub(in crate::requests) fn check_erasure_tokens(&self, caller: &Caller, draft: &Draft) -> Result<(), Error> {
-        let (Some(Named::Program(_)), Draft::Patient { content, .. }) = (&caller.person, draft) else { return Ok(()) };
+    /// Only a program may ask, because the answer confirms a guess about an erased person.
+    ///
+    /// # Errors
+    /// This person was erased, or the caller is no program.
+    pub fn check_erasure_tokens(&self, actor: &Actor, content: &DemographicsContent) -> Result<(), Error> {
+        let refuse = |rejection| Err(Error::Rejected(rejection, self.consensus().progress().index));
+        if program(self.view(), actor.id)?.is_none() {
+            return refuse(Rejection::Denied);
+        }
         for number in numbers(content) {
-            for token in self.tokens_of_number(&number, content)? {
+            for token in self.with_keys(|| tokens_of_number(self.keyring(), &number, content))? {
                 for patient in with_erasure_token(self.view(), token)? {
                     if is_erased_or_hidden(self.view(), patient)? {
-                        return Err(Error::Rejected(Rejection::PatientErased, self.consensus().progress().index));
+                        return refuse(Rejection::PatientErased);
                     }
                 }
             }
         }
         Ok(())
     }
+}
 
-    /// A program's copy may be of any version. A registration whose import was undone has no tokens.
-    async fn tokens_of_versions(&self, patient: PatientId) -> Result<Vec<Tag>, Error> {
-        let row = match rows::patient(self.view(), patient)? {
-            Some(row) if row.withdrawn_at.is_none() && self.level()? >= LEVEL_EVIDENCE => row,
-            _ => return Ok(Vec::new()),
+/// Of all versions, because a program's copy may be of any. A registration whose import was undone has none.
+pub(crate) fn missing_erasure_tokens(
+    keyring: &Keyring,
+    view: &dyn View,
+    patient: PatientId,
+    key: &DataKey,
+) -> Result<Option<NoteErasureTokens>, ViewFault> {
+    let row = match rows::patient(view, patient)? {
+        Some(row) if row.withdrawn_at.is_none() && level(view)? >= LEVEL_EVIDENCE => row,
+        _ => return Ok(None),
+    };
+    let is_shared = is_in_trail(view, patient, &|entry| Ok(program(view, entry.actor.id)?.is_some()))?;
+    let (mut tokens, mut is_missing) = (Vec::new(), false);
+    for version in (1..=row.version).rev() {
+        let context = of_patient(patient, patient.as_bytes(), version, Kind::Demographics).context(keyring.cluster());
+        let stored = rows::patient_version(view, patient, version)?;
+        // A version that does not open must not hold up the erasure.
+        let Some(person) =
+            stored.and_then(|stored| content::decode(&keyring.open(key, &context, &stored.content).ok()?))
+        else {
+            continue;
         };
-        let key = self.key_even_if_hidden(patient).await?;
-        let (view, mut tokens) = (self.view(), Vec::new());
-        let is_shared = is_in_trail(view, patient, &|entry| Ok(program(view, entry.actor.id)?.is_some()))?;
-        for version in (1..=row.version).rev() {
-            let frame = rows::patient_version(view, patient, version)?.ok_or(Error::Erased)?.content;
-            let person = self.open_demographics_with(&key, patient, version, &frame)?;
-            for number in numbers(&person).iter().filter(|number| is_shared || !is_national(number)) {
-                for token in self.tokens_of_number(number, &person)? {
-                    if tokens.len() < NoteErasureTokens::TOKENS_MAX && !tokens.contains(&token) {
-                        tokens.push(token);
-                    }
+        for number in numbers(&person).iter().filter(|number| is_shared || !is_national(number)) {
+            for token in tokens_of_number(keyring, number, &person).unwrap_or_default() {
+                if tokens.len() < NoteErasureTokens::TOKENS_MAX && !tokens.contains(&token) {
+                    is_missing |= !with_erasure_token(view, token)?.contains(&patient);
+                    tokens.push(token);
                 }
             }
         }
-        Ok(tokens)
     }
+    Ok(is_missing.then_some(NoteErasureTokens { patient, tokens, is_listed: false }))
+}
 
-    /// A number alone may be a family's, or mean another person in another system.
-    fn tokens_of_number(&self, number: &str, person: &DemographicsContent) -> Result<Vec<Tag>, Error> {
-        let (name, born) = (fold(&person.name), &person.birth_date);
-        let words = Vec::from_iter(name.split_whitespace());
-        let by_birth = words.first().filter(|_| !born.is_empty()).map(|first| format!("{first}\t{born}"));
-        let texts = [words.join(" ")].into_iter().chain(by_birth).map(|who| format!("{who}\n{number}"));
-        texts.map(|text| self.with_keys(|| self.keyring().people_digest("erased", text.as_bytes()))).collect()
-    }
+/// A number alone may be a family's, or mean another person in another system.
+fn tokens_of_number(keyring: &Keyring, number: &str, person: &DemographicsContent) -> Result<Vec<Tag>, KeyError> {
+    let (name, born) = (fold(&person.name), &person.birth_date);
+    let words = Vec::from_iter(name.split_whitespace());
+    let by_birth = words.first().filter(|_| !born.is_empty()).map(|first| format!("{first}\t{born}"));
+    let texts = [words.join(" ")].into_iter().chain(by_birth).map(|who| format!("{who}\n{number}"));
+    texts.map(|text| keyring.people_digest("erased", text.as_bytes())).collect()
 }
 
 /// Without their systems, because an imported table names none.

@@ -3,7 +3,7 @@
 use super::*;
 use plantao_node_data::requests::Search;
 
-fn demographics_content(demographics: Option<&v1::Demographics>) -> Checked<DemographicsContent> {
+pub(crate) fn demographics_content(demographics: Option<&v1::Demographics>) -> Checked<DemographicsContent> {
     let Some(d) = demographics else { return invalid("demographics", "is missing") };
     if d.phones.len() > 8 {
         return invalid("demographics.phones", "are more than 8");
@@ -91,7 +91,7 @@ pub(crate) fn search(by: Option<&v1::find_patients_request::By>) -> Checked<Sear
         Some(By::Phone(text)) => last_digits(text).map(Search::Phone),
         Some(By::Name(text)) => name_words(text).map(Search::Name),
         Some(By::Text(text) | By::Typing(text)) => typed_search(text),
-        Some(By::Like(who)) => demographics_content(Some(who)).map(Search::Like),
+        Some(By::Like(who) | By::Erased(who)) => demographics_content(Some(who)).map(Search::Like),
     }
 }
 
