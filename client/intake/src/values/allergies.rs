@@ -13,8 +13,10 @@ const NO_ANSWERS: &str = "nao perguntado,nao foi perguntado,nao questionado,nao 
                           nao respondeu,nao respondido,nao se aplica,sem informacao,sem informacoes,sem resposta,not asked";
 /// Before "não sabe", these say that only the substance is unknown.
 const AFFIRMATIONS: &str = "tem tenho teve tive possui possuo sou refere relata alergico alergica";
-/// How words begin that speak of an allergy, and how those of the speciality do.
-const MENTIONS: [&str; 4] = ["alerg", "allerg", "anafil", "anaphyl"];
+/// Who may answer for the patient. They are no fillers, because "mãe não tem" says nothing of the patient.
+const INFORMANTS: &str = "mae pai responsavel acompanhante familiar genitora";
+/// How words begin that speak of an allergy, and how those of the speciality do. APLV is the allergy to cow's milk.
+const MENTIONS: [&str; 5] = ["alerg", "allerg", "anafil", "anaphyl", "aplv"];
 const SPECIALITY: [&str; 4] = ["alergo", "alergist", "allergo", "allergist"];
 /// How the words of a column's title begin, or go on in a database's `TEMALERGIA`.
 const IN_TITLES: [&str; 7] = ["alerg", "allerg", "anafil", "anaphyl", "hipersensib", "intoleran", "reacao"];
@@ -26,6 +28,10 @@ fn is_among(words: &str, word: &str) -> bool {
 /// "Nega alergias" and "não perguntado" name no allergy. "Nega, exceto dipirona" and "tem, não sabe a quê" do.
 pub fn denies_allergy(text: &str) -> bool {
     let (repeats_question, text) = (text.contains(['?', ':']), super::key_or_symbol(text));
+    let text = match text.split_once(' ') {
+        Some((who, said)) if is_among(INFORMANTS, who) && said.split(' ').next() == Some("nega") => said,
+        _ => text.as_str(),
+    };
     let has_denial = text.split(' ').any(|word| is_among(DENIALS, word));
     let affirms = !repeats_question
         && (text.contains("nao sabe") || text.contains("nao sei"))
@@ -40,10 +46,11 @@ pub fn denies_allergy(text: &str) -> bool {
 /// Whether a sentence of a free text speaks of an allergy, and does not deny it.
 pub(crate) fn mentions_allergy(text: &str) -> bool {
     // Most cells have none of these pairs, and need no closer look.
-    let is_pair = |pair: &[u8]| [b"rg", b"af", b"ax"].iter().any(|known| pair.eq_ignore_ascii_case(*known));
+    let is_pair = |pair: &[u8]| [b"rg", b"af", b"ax", b"pl"].iter().any(|known| pair.eq_ignore_ascii_case(*known));
     let may = text.as_bytes().windows(2).any(is_pair);
-    let begins = |starts: [&str; 4], word: &str| starts.iter().any(|start| word.starts_with(start));
-    let mentions = |sentence: &str| key(sentence).split(' ').any(|it| begins(MENTIONS, it) && !begins(SPECIALITY, it));
+    let begins = |starts: &[&str], word: &str| starts.iter().any(|start| word.starts_with(start));
+    let mentions =
+        |sentence: &str| key(sentence).split(' ').any(|it| begins(&MENTIONS, it) && !begins(&SPECIALITY, it));
     may && text.split(['.', ';', '\n']).any(|sentence| mentions(sentence) && !denies_allergy(sentence))
 }
 

@@ -31,6 +31,9 @@ fn an_allergy_reaches_the_chart_unless_it_is_denied() {
     let gives_record = |cell: &str| read(&format!("Nome;Celular;Alergias\nAna;;{cell}\n")).items().len() == 2;
     assert_eq!(["Dipirona", "sim", "Nega, exceto látex", "não pode AAS"].map(gives_record), [true; 4]);
     assert_eq!(["nega", "Não", "NENHUMA", "Nega alergias", "-", ""].map(gives_record), [false; 6]);
+    assert_eq!(["mãe nega", "Pai nega alergias"].map(gives_record), [false; 2]);
+    assert_eq!(["mãe alérgica", "mãe não sabe", "mãe nega, exceto ovo"].map(gives_record), [true; 3]);
+    assert!(crate::values::may_name_allergy("Obs", "Tem APLV"));
 }
 
 #[test]
