@@ -64,6 +64,24 @@ await sees(room, /Nega alergias · Eduardo Rocha · \d\d/);
 await until(async () => (await room.inputValue("#texto")) === "Queixa de dor");
 assert.match(await copy(ana), /Nega alergias · Eduardo Rocha/);
 
+// An open chart stops denying once somebody else records an allergy, and not before.
+const bia = await arrive();
+await deny(bia);
+await room.goto(`${origin("centro")}/prontuario?paciente=${bia.id}`);
+await fill(room, { texto: "Pela metade" });
+const checked = async () => (await (await room.waitForResponse(/presenca.*prontuario=/)).json()).chart;
+await eduardo.post("/prontuario", { paciente: bia.id, novo: randomUUID(), texto: "Sem queixas" });
+await until(checked);
+assert.equal(await checked(), undefined, "an unchanged chart is not read again");
+await sees(room, "Nega alergias");
+await cloud.create(allergy(bia, "Dipirona"));
+await sees(room, "podem ter mudado");
+assert.doesNotMatch(await room.innerText(".alerts"), /Nega alergias|Nenhum medicamento/);
+assert.equal(await room.inputValue("#texto"), "Pela metade");
+await room.click("text=Ver o prontuário atual");
+await sees(room, "Alergia: Dipirona");
+await until(async () => (await room.inputValue("#texto")) === "Pela metade");
+
 const WAYS = {
   page: write,
   fhir: (who) => cloud.create(allergy(who, "Dipirona")),

@@ -4,7 +4,7 @@ import { followContent, followPulse, raise } from "./banner.js";
 import { follow, isLeaving, question } from "./silence.js";
 import { go, hasWorker, pause } from "./tab.js";
 
-/** @typedef {{version: string, tone: string, word: string, door: boolean | null, unlocked: boolean, banner?: string, pending?: number, privacy?: number, protection?: number, copies?: number | null}} Beat */
+/** @typedef {{version: string, tone: string, word: string, door: boolean | null, unlocked: boolean, banner?: string, chart?: {digest?: string, version?: string}, pending?: number, privacy?: number, protection?: number, copies?: number | null}} Beat */
 
 const SILENCE_MS = 10_000;
 const ANSWER_MS = 6_000;
@@ -13,6 +13,7 @@ const IDLE_WARNING_MS = 60_000;
 const PAUSE_MS = 100;
 const RETRY_MS = 1_000;
 const REPORT_MS = 30_000;
+const CHART_MS = 3_000;
 /** About an hour of the grid. */
 const PAST_PIXELS = 100;
 
@@ -32,6 +33,7 @@ let hasAskedForWorker = false;
 const loadedAt = Date.now();
 let usedAt = loadedAt;
 let reportedAt = usedAt;
+let chartAskedAt = 0;
 
 /** @param {string} id @param {Document} page @returns {HTMLElement} */
 const part = (id, page = document) => /** @type {HTMLElement} */ (page.getElementById(id));
@@ -73,6 +75,28 @@ function showTasks(id, title, count = 0) {
   if (!tab) return;
   tab.dataset.count = String(count);
   tab.textContent = count ? `${title} · ${count}` : title;
+}
+
+/** @returns {HTMLElement | null} */
+const chartTop = () => document.querySelector("[data-digest]:not([data-digest=''])");
+
+/** Makes a pulse check the open chart. After a change that is an audited read, so a hidden tab waits. @returns {string} */
+function chartField() {
+  const top = chartTop();
+  if (!top || document.hidden || performance.now() - chartAskedAt < CHART_MS) return "";
+  chartAskedAt = performance.now();
+  return `&prontuario=${top.dataset.chart}&visto=${top.dataset.seen}`;
+}
+
+/** An outdated chart keeps its warnings and denies nothing. A reload is an audited read, so the person decides. @param {Beat} beat @returns {void} */
+function followChart({ chart }) {
+  const top = chartTop();
+  if (!top || !chart) return;
+  top.dataset.seen = chart.version;
+  if (chart.digest === top.dataset.digest) return;
+  top.dataset.digest = "";
+  for (const line of top.querySelectorAll(":scope > :is(.mute, .question)")) line.remove();
+  top.prepend(/** @type {HTMLTemplateElement} */ (part("outdated")).content);
 }
 
 /** A gap can end without a new version. The waits double, because each look is an audited read. @returns {boolean} */
@@ -168,7 +192,7 @@ async function offerCard() {
 
 /** @returns {Promise<void>} */
 async function pulse() {
-  const answer = await ask(`${person ? "/presenca" : "/pulso"}?versao=${version}&pessoa=${person}&unidade=${unit}`);
+  const answer = await ask(`${person ? "/presenca" : "/pulso"}?versao=${version}&pessoa=${person}&unidade=${unit}${chartField()}`);
   if (answer.status === 401) {
     document.body.replaceChildren();
     go(isAgenda ? `/entrar?volta=${encodeURIComponent(location.pathname + location.search)}` : "/entrar", "replace");
@@ -189,6 +213,7 @@ async function pulse() {
     go(wanted?.startsWith("/agenda?") ? wanted : "/inicio", "replace");
   }
   keepWorker(beat.door);
+  followChart(beat);
   const isOutdated = isOutdatedBy(beat);
   // Each refresh of an agenda is an audited read, so a hidden tab waits until somebody looks.
   if (isOutdated && document.hidden) await pause(RETRY_MS);

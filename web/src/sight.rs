@@ -34,7 +34,7 @@ pub(crate) struct Sight {
     pub(crate) own_node: Cluster,
     /// The place in `nodes` of the one that answers the pages.
     pub(crate) best: usize,
-    /// Counts changes for each unit; the empty id counts those that concern all.
+    /// Counts changes for each unit; the empty id counts those that concern all. A single byte counts those of some charts.
     pub(crate) changes: BTreeMap<Vec<u8>, u64>,
 }
 
@@ -148,6 +148,12 @@ impl Sight {
             }
             _ => "",
         }
+    }
+
+    /// Differs whenever this patient's chart may have changed. Ids with the same last byte share a count.
+    pub(crate) fn chart_version(&self, patient: &[u8]) -> String {
+        let changes = patient.last().and_then(|last| self.changes.get([*last].as_slice())).unwrap_or(&0);
+        format!("{}-{changes}-{}", self.since_ms, self.waiting())
     }
 
     /// Differs whenever an open page of this unit is outdated.

@@ -5,16 +5,22 @@ use super::notes::Note;
 use super::other_data::{InChart, is_mark};
 use super::record::Entry;
 use crate::fields::id_text;
+use crate::problem::Problem;
 use crate::visit::Visit;
+use data_encoding::HEXLOWER;
 use plantao_client::clinical::Allergy;
+use plantao_client::images::sha256_of;
 use plantao_client::import::intake::values::{key, may_name_allergy, may_name_medicine};
 use plantao_client::readable::{AllergyAnswer, Fact};
+use plantao_client::services::LOCAL;
 use plantao_proto::fhir::ALLERGY;
 use plantao_proto::public::v1::{self, GapKind};
+use std::collections::BTreeSet;
 
 /// The kinds of records that stand at the top whatever their age, each with its word. If a chart has too many, the last kinds are cut.
 pub(super) const PINNED: [(&str, &str); 4] =
     [(ALLERGY, "Alergia"), ("Flag", "Atenção"), (Note::Medicine.kind(), "Em uso"), ("MedicationRequest", "Prescrito")];
+const HEADS_PER_PAGE: u32 = 500;
 
 #[derive(Default)]
 pub(super) struct Top {
@@ -37,6 +43,8 @@ pub(super) struct Top {
     pub(super) medicines: Vec<(&'static str, Entry, usize)>,
     pub(super) possible_medicines: Vec<String>,
     pub(super) is_whole: bool,
+    /// See [`digest`]. Empty if the top is cut short.
+    pub(super) digest: String,
 }
 
 pub(super) struct Duplicate {
@@ -60,6 +68,11 @@ impl Top {
             crate::gaps::for_staff(visit, &Vec::from_iter(chart.gaps.iter().filter(|gap| !has_own_line(gap)).cloned()));
         let mut top = Self {
             duplicates: duplicates(chart),
+            digest: if chart.more_pinned {
+                String::new()
+            } else {
+                digest(pinned.iter().map(|it| &it.head), &chart.gaps)
+            },
             has_more: chart.more_pinned,
             has_pending: chart.has_pending,
             is_whole: chart.gaps.is_empty() && gaps.is_empty() && !chart.more_pinned,
@@ -126,6 +139,35 @@ impl Top {
             }
         }
         self.possible_allergies.extend((!of_columns.is_empty()).then(|| (of_columns.join(" · "), "outros-dados")));
+    }
+}
+
+/// Changes with the pinned records, and when records begin or cease to wait outside the chart. An outage alone leaves it as it is.
+fn digest<'a>(heads: impl Iterator<Item = &'a v1::RecordHead>, gaps: &[v1::Gap]) -> String {
+    use GapKind::{AwaitsClinician, HeldImport, Pending, SameCpf};
+    let pinned = heads.filter(|head| PINNED.iter().any(|(kind, _)| *kind == head.kind));
+    let versions =
+        pinned.map(|it| format!("{} {};", id_text(&it.id), if it.number == 0 { it.version } else { it.number }));
+    let waiting = gaps.iter().filter(|gap| matches!(gap.kind(), AwaitsClinician | HeldImport | Pending | SameCpf));
+    let parts: BTreeSet<_> = versions.chain(waiting.map(|gap| format!("{};", gap.kind))).collect();
+    HEXLOWER.encode(&sha256_of(String::from_iter(parts).as_bytes()))
+}
+
+/// For the pulse of an open chart. It opens no record, but the list is an audited read.
+pub(super) async fn current_digest(visit: &Visit) -> Result<String, Problem> {
+    let patient_id = visit.call.fields.id("prontuario")?;
+    let mut all = v1::ListRecordsResponse::default();
+    loop {
+        let page = Some(v1::Page { size: HEADS_PER_PAGE, token: all.next_page_token });
+        let request =
+            v1::ListRecordsRequest { read: Some(LOCAL), patient_id: patient_id.clone(), page, ..Default::default() };
+        let found = visit.cluster.list_records(request).await?;
+        all.records.extend(found.records);
+        all.gaps.extend(found.gaps);
+        all.next_page_token = found.next_page_token;
+        if all.next_page_token.is_empty() {
+            return Ok(digest(all.records.iter(), &all.gaps));
+        }
     }
 }
 

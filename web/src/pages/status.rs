@@ -1,5 +1,6 @@
 //! *Posso atender?*, and the pulse that keeps open pages true.
 
+use super::chart_top::current_digest;
 use super::claims::Shown;
 use crate::banner::Banner;
 use crate::call::{Answer, Call, Cookie};
@@ -18,6 +19,8 @@ use std::time::Duration;
 
 /// `live.js` takes ten seconds without an answer for silence.
 const PULSE: Duration = Duration::from_secs(2);
+/// With [`PULSE`], less than `live.js` waits for an answer.
+const CHART_WAIT_MAX: Duration = Duration::from_secs(3);
 
 #[derive(Template)]
 #[template(path = "status.html")]
@@ -127,6 +130,15 @@ pub(super) async fn pulse_of_person(call: Call) -> Answer {
         beat["privacy"] = visit.privacy_tasks.into();
         beat["protection"] = visit.handover_tasks.into();
         beat["copies"] = visit.copy_tasks.into();
+        let version = visit.call.fields.id("prontuario").ok().map(|id| visit.call.sight.chart_version(&id));
+        if let Some(version) = version.filter(|version| version.as_str() != visit.call.fields.get("visto")) {
+            match tokio::time::timeout(CHART_WAIT_MAX, Box::pin(current_digest(&visit))).await {
+                Ok(Ok(digest)) => beat["chart"] = serde_json::json!({"digest": digest, "version": version}),
+                // Each refusal is audited, so the page must stop asking.
+                Ok(Err(problem)) if problem.status.is_client_error() => beat["chart"] = serde_json::json!({}),
+                _ => {}
+            }
+        }
     }
     Ok(json(&beat))
 }
