@@ -125,6 +125,12 @@ await sees(manager, "Telefones para “(11) 3000-4000”");
 await submit(manager, "Salvar");
 assert.deepEqual([await manager.inputValue("[name=cpf]"), await manager.inputValue("[name=telefones]")], ["", "(11) 3000-4000"]);
 await eduardo.post(`/prontuario?paciente=${twin}`, { novo: randomUUID(), texto: "Escrito para a outra Bianca" });
+const [stale, staleFile] = [await open(`${origin("centro")}/entrar`), await open(`${origin("centro")}/entrar`)];
+for (const tab of [stale, staleFile]) await submit(tab, "Entrar", { usuario: "eduardo", senha: PASSWORD });
+await stale.goto(`${origin("centro")}/agendamento?paciente=${twin}`);
+assert.equal(await stale.inputValue(".booking-slot [name=paciente]"), bianca);
+await stale.goto(`${origin("centro")}/prontuario?paciente=${twin}`);
+await staleFile.goto(`${origin("centro")}/documentos?paciente=${twin}&adicionar=1`);
 await click(manager, "Separar…");
 await sees(manager, "São duas pessoas?");
 await submit(manager, "Separar os cadastros");
@@ -133,8 +139,18 @@ assert(!(await find(manager, "97777-0001").isVisible()));
 // What was written meanwhile may be in the wrong chart. Each chart says so until a professional writes in it again.
 const MIXED = /juntado por engano ao de outra pessoa/;
 await julia.book(twin, here, "10:30");
+// A form from before the separation asks first, also one of version 0.3.0.
+await eduardo.post(chart, { novo: randomUUID(), enviado: "", texto: "Sem ver o aviso" }, 412);
+await submit(stale, "Salvar", { texto: "Prontuário conferido" });
+await staleFile.setInputFiles("[name=arquivo]", { name: "laudo.pdf", mimeType: "application/pdf", buffer: Buffer.from("%PDF-1.4\n%%EOF") });
+await staleFile.click(".sheet button.primary");
+for (const tab of [stale, staleFile]) await sees(tab, "foi separado do de Bianca Davila");
+await staleFile.click(".sheet button.primary");
+await staleFile.waitForURL(/feito=documento/);
+assert.equal(await stale.inputValue("[name=texto]"), "Prontuário conferido");
 for (const id of [bianca, twin]) assert.match(await read(eduardo, `/prontuario?paciente=${id}`), MIXED);
-await eduardo.post(chart, { novo: randomUUID(), texto: "Prontuário conferido" });
+await submit(stale, "Salvar");
+for (const tab of [stale, staleFile]) await tab.close();
 assert.doesNotMatch(await read(eduardo, chart), MIXED);
 assert.match(await read(eduardo, `/prontuario?paciente=${twin}`), MIXED);
 

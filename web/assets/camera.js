@@ -119,7 +119,7 @@ async function take(input) {
     const same = `${file.size} ${file.name}`;
     // By the server's clock, which the browser's need not match.
     chosenAt.set(same, chosenAt.get(same) ?? Number(field("[name=agora]").value) + Date.now() - loadedAt);
-    const typed = Object.fromEntries(["novo", "data", "observacao"].map((name) => [name, field(`[name=${name}]`).value]));
+    const typed = Object.fromEntries(["novo", "juntos", "data", "observacao"].map((name) => [name, field(`[name=${name}]`).value]));
     const values = Object.entries({ ...typed, tipo: input.dataset.kind ?? "", agora: String(chosenAt.get(same)) });
     return add({ name: newName(patient), file, values }, false);
   });
@@ -207,6 +207,8 @@ form.addEventListener("click", ({ target }) => {
 });
 form.addEventListener("submit", (event) => {
   event.preventDefault();
+  // Only this button saves a photograph that was taken before a separation.
+  if (!isSending) for (const photo of waiting) photo.values = [...new Map(photo.values).set("juntos", field("[name=juntos]").value)];
   send();
 });
 addEventListener("beforeunload", (event) => {

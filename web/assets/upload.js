@@ -10,7 +10,7 @@ const MEGABYTE = 1_000_000;
 const CUT_OFF = { what: "A conexão caiu durante o envio.", fix: "Não apague o arquivo. Confira o Wi-Fi e salve de novo." };
 const LOCKED = { what: "A página foi bloqueada ou não permite este envio.", fix: "Entre de novo e repita." };
 
-/** The page's answer: where to go next, or a problem. @typedef {{next?: string, what?: string, fix?: string, code?: number, help?: string}} Answer */
+/** The page's answer: where to go next, or a problem. @typedef {{next?: string, what?: string, fix?: string, code?: number, help?: string, separated?: boolean}} Answer */
 
 let isSending = false;
 /** @type {XMLHttpRequest | undefined} */
@@ -112,7 +112,9 @@ export function whileSending(form, work) {
 }
 
 /** @param {HTMLFormElement} form @param {Answer} answer @returns {void} */
-export function showProblem(form, { what = "", fix = "", code, help }) {
+export function showProblem(form, { what = "", fix = "", code, help, separated }) {
+  // The person now knows whose chart this is, so the next attempt saves.
+  if (separated) find(form, "[name=juntos]").setAttribute("value", "");
   const problem = find(form, "[role=alert]");
   find(problem, "strong").textContent = what;
   find(problem, "p").textContent = fix;

@@ -13,6 +13,7 @@ use super::patient_visits::{Visits, Wanted};
 use super::patients::{self, Found};
 use super::places::Places;
 use super::record::{self, Entry};
+use super::separation;
 use crate::call::Answer;
 use crate::fields::{Fields, id_text};
 use crate::problem::{ID_IN_USE, Problem};
@@ -43,6 +44,8 @@ struct Chart<'a> {
     /// The booking that *Salvar e concluir* closes.
     unfinished: Option<&'a str>,
     top: Top,
+    warns_of_merge: bool,
+    version: String,
     /// The id of the record that a denial would be.
     new_denial: String,
     held: Held,
@@ -91,7 +94,7 @@ async fn open(visit: &Visit) -> Answer {
     let places = Places::of(visit).await?;
     let id = &patient.stored.id;
     let (visits, cards) =
-        tokio::join!(Box::pin(Visits::of(visit, &places, id, VISITS)), Box::pin(Cards::of(visit, id)));
+        tokio::join!(Box::pin(Visits::of(visit, &places, id, VISITS)), Box::pin(Cards::of(visit, &patient)));
     let mut visits = visits?;
     let other_data = Box::pin(InChart::of(visit, &patient, &visits)).await?;
     let today = visits.take_today(visit).await;
@@ -104,7 +107,9 @@ async fn open(visit: &Visit) -> Answer {
         header: Header::new(visit, &patient, Tab::Chart).with_today(today.as_ref()),
         unfinished: today.as_ref().and_then(|today| today.unfinished.as_deref()),
         patient: &patient,
+        warns_of_merge: separation::has_warning(&chart.gaps),
         top: Top::of(visit, &chart, pinned, (&held, &other_data)),
+        version: visit.call.sight.chart_version(id),
         new_denial: id_text(&fields.nth_new_id(u8::MAX)?),
         held,
         other_data,
@@ -133,6 +138,8 @@ pub(super) async fn save(mut visit: Visit) -> Answer {
 }
 
 async fn write(visit: &Visit) -> Result<String, Problem> {
+    Box::pin(separation::check_form(visit)).await?;
+    Box::pin(separation::check_warning_seen(visit)).await?;
     let fields = &visit.call.fields;
     if fields.has("nega") {
         add_denial(visit).await?;

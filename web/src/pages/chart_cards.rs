@@ -27,6 +27,7 @@ const PURPOSES: [(Purpose, &str); 3] = [
 pub(super) struct Cards<'a> {
     visit: &'a Visit,
     patient: String,
+    duplicates: String,
     photographs: Option<Newest>,
     documents: Option<Newest>,
     consents: Option<Vec<v1::Consent>>,
@@ -39,19 +40,27 @@ struct Newest {
 }
 
 impl<'a> Cards<'a> {
-    pub(super) async fn of(visit: &'a Visit, patient: &Bytes) -> Self {
+    pub(super) async fn of(visit: &'a Visit, found: &super::patients::Found) -> Self {
+        let (patient, duplicates) = (&found.stored.id, found.duplicates());
         let consents = v1::ListConsentsRequest { read: Some(LOCAL), patient_id: patient.clone(), page: None };
         let (photographs, documents, consents) = tokio::join!(
             newest(visit, Of::ImagesOfPatientId(patient.clone())),
             newest(visit, Of::DocumentsOfPatientId(patient.clone())),
             visit.cluster.consents(consents).try_collect::<Vec<_>>(),
         );
-        Self { visit, patient: id_text(patient), photographs, documents, consents: consents.ok() }
+        Self { visit, patient: id_text(patient), duplicates, photographs, documents, consents: consents.ok() }
     }
 
     fn camera(&self) -> photos::Form<'_> {
         let (visit, has_consent) = (self.visit, self.consents.iter().flatten().any(consents::covers_images));
-        photos::Form { visit, fields: &visit.call.fields, patient: &self.patient, page: "/prontuario", has_consent }
+        photos::Form {
+            visit,
+            fields: &visit.call.fields,
+            patient: &self.patient,
+            duplicates: self.duplicates.clone(),
+            page: "/prontuario",
+            has_consent,
+        }
     }
 
     /// Whether the patient has revoked the consent to share between units, and has given no newer one.

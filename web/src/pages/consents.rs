@@ -57,6 +57,7 @@ struct Page<'a> {
     fields: &'a Fields,
     header: String,
     address: String,
+    duplicates: String,
     rows: Vec<Row>,
 }
 
@@ -235,6 +236,7 @@ async fn page(visit: &Visit) -> Answer {
         fields,
         header: Header::new(visit, &patient, Tab::Consents).render()?,
         address: format!("/termos?paciente={}", patient.id),
+        duplicates: patient.duplicates(),
         rows: consents.into_iter().map(|consent| Row::of(visit, consent, &documents)).collect(),
     };
     visit.page("Pacientes", &page)
@@ -268,6 +270,7 @@ pub(super) async fn add(Upload(mut visit, body): Upload) -> Answer {
 }
 
 async fn store(visit: &Visit, sent: &Files) -> Result<String, Problem> {
+    Box::pin(super::separation::check_form(visit)).await?;
     let fields = &visit.call.fields;
     let (consent, done) =
         if fields.has("id") { (fields.parsed("id")?, "documento") } else { (take(visit).await?, "termo") };

@@ -26,6 +26,7 @@ struct Page<'a> {
     /// Empty for the unit's documents.
     header: String,
     address: String,
+    duplicates: String,
     /// `None` while the form is shown.
     list: Option<List>,
 }
@@ -56,18 +57,18 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
 
 async fn page(visit: &Visit) -> Answer {
     let fields = &visit.call.fields;
-    let (title, header, address, of) = if fields.has("paciente") {
+    let (title, header, duplicates, address, of) = if fields.has("paciente") {
         let patient = patients::get(visit, fields.id("paciente")?).await?;
         let header = Header::new(visit, &patient, Tab::Documents).render()?;
         let address = format!("/documentos?paciente={}", patient.id);
-        ("Pacientes", header, address, Of::DocumentsOfPatientId(fields.id("paciente")?))
+        ("Pacientes", header, patient.duplicates(), address, Of::DocumentsOfPatientId(fields.id("paciente")?))
     } else {
         let address = format!("/documentos?unidade={}", visit.unit.slug);
-        ("Unidade", String::new(), address, Of::DocumentsOfUnitId(visit.unit.id.clone()))
+        ("Unidade", String::new(), String::new(), address, Of::DocumentsOfUnitId(visit.unit.id.clone()))
     };
     let shows_form = fields.has("adicionar") && may_add(visit);
     let list = if shows_form { None } else { Some(List::read(visit, of).await?) };
-    visit.page(title, &Page { visit, fields, header, address, list })
+    visit.page(title, &Page { visit, fields, header, address, duplicates, list })
 }
 
 pub(super) async fn add(Upload(mut visit, body): Upload) -> Answer {
@@ -86,6 +87,7 @@ pub(super) async fn add(Upload(mut visit, body): Upload) -> Answer {
 }
 
 async fn store(visit: &Visit, sent: &Files) -> Result<String, Problem> {
+    Box::pin(super::separation::check_form(visit)).await?;
     let (fields, papers) = (&visit.call.fields, sent.of("arquivo"));
     let patient_id: Option<Id> = fields.has("paciente").then(|| fields.parsed("paciente")).transpose()?;
     let (kind, _) =

@@ -5,15 +5,22 @@ use super::{history, patients, words};
 use crate::problem::Problem;
 use crate::receipts::{Receipt, Step, Undo};
 use crate::visit::Visit;
+use plantao_client::Id;
 use plantao_client::services::LOCAL;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::AppointmentState::{Arrived, Booked, Closed};
 
-/// Returns the address of the agenda. The form's note, if it has one, is saved by now, so no failure here may refuse it.
+const OTHER_PATIENT: &str = "Este agendamento é de outro paciente.";
+
+/// Returns the next address. The form's note, if it has one, is saved by now, so no failure here may refuse it.
 pub(super) async fn finish(visit: &Visit) -> Result<String, Problem> {
     let fields = &visit.call.fields;
     let receipt = match (close(visit).await, fields.has("texto")) {
         (Ok(receipt), true) => Receipt { detail: format!("{}. Evolução salva", receipt.detail), ..receipt },
+        // The agenda would name the booking's patient, who did not get the note.
+        (Err(problem), true) if problem.what == OTHER_PATIENT => {
+            return Ok(format!("/prontuario?paciente={}&salvo=1", fields.parsed::<Id>("paciente")?));
+        }
         (Err(problem), true) => Receipt {
             deed: "Evolução salva",
             booking: fields.id("concluir").unwrap_or_default(),
@@ -33,7 +40,7 @@ async fn close(visit: &Visit) -> Result<Receipt, Problem> {
     let booking = visit.cluster.get_appointment(request).await?.appointment.unwrap_or_default();
     // The booking may belong to a registration that was merged into this one.
     if booking.patient_id != patient && patients::get(visit, booking.patient_id.clone()).await?.stored.id != patient {
-        return Err(Problem::invalid("Este agendamento é de outro paciente."));
+        return Err(Problem::invalid(OTHER_PATIENT));
     }
     let slot = booking.slot.clone().unwrap_or_default();
     let steps: &[_] = match booking.state() {

@@ -43,6 +43,7 @@ mod protection;
 mod record;
 mod registration;
 mod routing;
+mod separation;
 mod sign_in;
 mod silent_units;
 mod status;

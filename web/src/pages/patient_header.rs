@@ -44,11 +44,6 @@ impl<'a> Header<'a> {
         Self { today, ..self }
     }
 
-    /// For `tab.js`, which may still hold a note or a photograph under one of these ids.
-    fn duplicates(&self) -> String {
-        Vec::from_iter(self.patient.stored.duplicate_ids.iter().map(|id| crate::fields::id_text(id))).join(" ")
-    }
-
     /// Address, caption, and whether it is the open one.
     fn tabs(&self) -> Vec<(String, &'static str, bool)> {
         let offered = TABS.iter().filter(|(.., roles)| self.visit.has_any_role(roles));

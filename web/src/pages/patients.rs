@@ -126,6 +126,11 @@ pub(super) fn href(fields: &Fields, id: &str) -> String {
 }
 
 impl Found {
+    /// The ids of the registrations that are merged into this one, for forms and for `tab.js`.
+    pub(super) fn duplicates(&self) -> String {
+        Vec::from_iter(self.stored.duplicate_ids.iter().map(|id| id_text(id))).join(" ")
+    }
+
     pub(super) const fn is_provisional(&self) -> bool {
         is_provisional(self.stored.version)
     }

@@ -46,6 +46,7 @@ pub(super) struct Form<'a> {
     pub(super) visit: &'a Visit,
     pub(super) fields: &'a Fields,
     pub(super) patient: &'a str,
+    pub(super) duplicates: String,
     /// The path of the page that has it.
     pub(super) page: &'static str,
     pub(super) has_consent: bool,
@@ -109,7 +110,8 @@ async fn page(visit: &Visit) -> Answer {
     // They only complete the headings, so the photographs open without them.
     let services = Box::pin(patient_visits::services_on(visit, &patient_id, &days)).await.unwrap_or_default();
     let has_consent = consents::for_images(visit, patient_id).await?.is_some();
-    let form = Form { visit, fields, patient: &patient.id, page: "/fotos", has_consent };
+    let form =
+        Form { visit, fields, patient: &patient.id, duplicates: patient.duplicates(), page: "/fotos", has_consent };
     visit.page("Pacientes", &Gallery { visit, fields, header, address, list, form, services })
 }
 
@@ -126,6 +128,7 @@ pub(super) async fn add(Upload(mut visit, body): Upload) -> Answer {
 }
 
 async fn store(visit: &Visit, sent: &Files) -> Result<String, Problem> {
+    Box::pin(super::separation::check_form(visit)).await?;
     let (fields, photos) = (&visit.call.fields, sent.of("arquivo"));
     let (patient_id, opened_ms): (Id, i64) = (fields.parsed("paciente")?, fields.parsed("agora")?);
     let typed_ms = fields.has("data").then(|| files::typed_date(visit)).transpose()?;

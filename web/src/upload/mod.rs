@@ -192,7 +192,11 @@ pub(crate) fn answer_script(visit: &Visit, done: Answer) -> Answer {
         Ok(redirect) => (StatusCode::OK, serde_json::json!({ "next": header(redirect.headers(), "location") })),
         Err(Problem { status, what, fix, code }) => {
             let help = code.and_then(crate::help::code_address);
-            (status, serde_json::json!({ "what": what, "fix": fix, "code": code, "help": help }))
+            let separated = status == StatusCode::PRECONDITION_FAILED;
+            (
+                status,
+                serde_json::json!({ "what": what, "fix": fix, "code": code, "help": help, "separated": separated }),
+            )
         }
     };
     Ok((status, [("content-type", "application/json")], told.to_string()).into_response())

@@ -118,6 +118,9 @@ async fn show(mut visit: Visit, series: Option<Series>) -> Answer {
 }
 
 pub(super) async fn save(mut visit: Visit) -> Answer {
+    if let Err(problem) = Box::pin(super::separation::check_form(&visit)).await {
+        return form(visit.with(problem)).await;
+    }
     // The buttons about free times only change the form, and so does a warning.
     if visit.call.fields.has("livre") || visit.call.fields.has("consultar") || silent_units::must_ask(&visit).await {
         return form(visit).await;

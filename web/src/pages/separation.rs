@@ -1,0 +1,60 @@
+//! Stops a form that was opened before two registrations were separated. Only the person knows whom it is about.
+//!
+//! A form lists in `juntos` the duplicates that its page included, and has `avisado` if the page warned of a wrong merge.
+//! The refused form comes back with current values, so the second attempt saves.
+
+use super::patients;
+use crate::problem::Problem;
+use crate::visit::Visit;
+use axum::http::StatusCode;
+use plantao_client::Id;
+use plantao_client::services::LOCAL;
+use plantao_proto::public::v1;
+
+/// Refuses a form whose page included a registration that is now another person's.
+pub(super) async fn check_form(visit: &Visit) -> Result<(), Problem> {
+    let fields = &visit.call.fields;
+    // A form of version 0.3.0 has no list, but its address may name the duplicate.
+    let listed = fields.find("juntos").or_else(|| fields.all("paciente").last()).unwrap_or_default();
+    let others = listed.split(' ').filter(|id| *id != fields.get("paciente"));
+    let others: Vec<Id> = others.filter_map(|id| id.parse().ok()).collect();
+    if others.is_empty() {
+        return Ok(());
+    }
+    visit.catch_up().await;
+    let main = patients::get(visit, fields.id("paciente")?).await?;
+    let is_apart = |id: &Id| id.to_wire() != main.stored.id && !main.stored.duplicate_ids.contains(&id.to_wire());
+    let Some(apart) = others.into_iter().find(is_apart) else { return Ok(()) };
+    let other = patients::get(visit, apart.to_wire()).await.map_or_else(|_| "outra pessoa".to_owned(), |it| it.name);
+    Err(question(&main.name, &other))
+}
+
+/// A new record ends the chart's warning of a wrong merge, so its page must have shown that warning.
+pub(super) async fn check_warning_seen(visit: &Visit) -> Result<(), Problem> {
+    let fields = &visit.call.fields;
+    let is_from_chart = fields.find("enviado").or_else(|| fields.find("juntos")).is_some();
+    if !is_from_chart || fields.has("avisado") {
+        return Ok(());
+    }
+    let (patient_id, page) = (fields.id("paciente")?, Some(v1::Page { size: 1, ..Default::default() }));
+    let request = v1::ListRecordsRequest { read: Some(LOCAL), patient_id, page, ..Default::default() };
+    // A chart that cannot be read may still take the note.
+    if visit.cluster.list_records(request).await.is_ok_and(|found| has_warning(&found.gaps)) {
+        return Err(question(&patients::get(visit, fields.id("paciente")?).await?.name, "outra pessoa"));
+    }
+    Ok(())
+}
+
+pub(super) fn has_warning(gaps: &[v1::Gap]) -> bool {
+    gaps.iter().any(|gap| gap.kind() == v1::GapKind::Separated)
+}
+
+/// `upload.js` recognizes it by its status.
+fn question(main: &str, other: &str) -> Problem {
+    let what = format!("Ainda não foi salvo: o cadastro de {main} foi separado do de {other}.");
+    let fix = format!(
+        "Esta página é só de {main}. Se é o paciente certo, salve de novo. \
+         Se não, copie o que digitou e abra o outro cadastro em Pacientes."
+    );
+    Problem::new(StatusCode::PRECONDITION_FAILED, &what, &fix)
+}
