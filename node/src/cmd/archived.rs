@@ -61,11 +61,16 @@ impl ArchiveArguments {
         })?;
         let (network, key) = (sources.cluster(), sources.newest().grant.network_key);
         erasures::add_files(sources.erasures_mut(), &self.erasures, network, &key)?;
-        if let Some(until_ms) = sources.rotated_until_ms().filter(|_| self.at.is_none()) {
+        let is_later = self.at.is_none_or(|at_ms| at_ms > sources.newest().until_ms);
+        if let Some(until_ms) = sources.rotated_until_ms().filter(|_| is_later) {
             let [from, until] = [sources.newest().until_ms, until_ms].map(|ms| format_rfc3339(ms).unwrap_or_default());
             let paper = sources.newest_paper();
             sources
                 .note_loss([format!("the changes from {from} to {until}, which need the newer recovery key: {paper}")]);
+            // The replay would only say that the archive lacks this time.
+            if self.at.is_some() {
+                sources.check_loss()?;
+            }
         }
         Ok(sources)
     }

@@ -235,6 +235,8 @@ impl Trial {
         let old = Some(self.stolen.len() as u64 + 1);
         assert_eq!(records(9, "recusado", "--from disco"), None);
         clinic.says(9, "plantaod verify --from disco --recovery-file papel.txt", "recovery key 2, made at");
+        let later = "plantaod extract --from disco --recovery-file papel.txt --out depois --at $(date -u +%FT%TZ)";
+        clinic.says(9, later, "recovery key 2, made at");
         assert_eq!(records(0, "com-perda", "--from disco --accept-loss"), old);
         assert_eq!(records(0, "de-antes", &format!("--from disco --at {}", self.stolen_at)), old);
     }
