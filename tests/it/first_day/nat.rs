@@ -235,6 +235,7 @@ fn a_new_unit_catches_up_after_a_restart_amid_the_entries_from_before_the_relay(
     inviting.answer(&joining.word_after("Código"));
     site.adopt("jardins", &mut joining);
     site.until("jardins", "cat plantaod.log", 0, "marked with the cluster's format level");
+    site.run("centro", "plantao member list | grep jardins | grep -v 'em dia'");
     site.stop("jardins", Signal::KILL);
     site.run("cofre", "tc qdisc delete dev wan root");
     site.start("jardins");

@@ -33,8 +33,6 @@ const ASK_EVERY: Duration = Duration::from_millis(300);
 const PROGRESS_EVERY: Duration = Duration::from_secs(5);
 /// After the confirmation, the machine may be silent this long.
 const SILENCE_MAX: Duration = Duration::from_secs(120);
-/// A node has caught up if it lacks no more entries than this.
-const LAG_MAX: u64 = 100;
 
 /// For a network of which no machine can be called.
 #[derive(Debug, Args)]
@@ -261,7 +259,7 @@ impl Inviting<'_> {
             let node = machines(&members).find(|node| node.node_id == id && answers(&members, node));
             let lag = node.and_then(|node| node.lag_entries);
             let is_busy = members.steps.iter().any(|step| step.node_id == id || step.state() == v1::StepState::Next);
-            if lag.is_some_and(|lag| lag <= LAG_MAX) && !is_busy {
+            if node.is_some_and(super::view::is_up_to_date) && !is_busy {
                 context::follow_members(&self.session.global).await;
                 return Ok((leader, members));
             }

@@ -16,6 +16,12 @@ const BEHIND_ENTRIES: u64 = 200;
 /// A node that the leader has not heard for longer counts as lost: as in `status`.
 const SILENT_MS: u64 = 5_000;
 
+/// A few entries can hold a whole import, so their age counts too.
+pub(super) fn is_up_to_date(node: &NodeStanding) -> bool {
+    let is_recent = node.lag_ms.is_some_and(|age| age <= SILENT_MS);
+    node.lag_entries.is_some_and(|lag| lag == 0 || (lag <= BEHIND_ENTRIES && is_recent))
+}
+
 /// How members are shown.
 pub(super) struct View<'a> {
     /// In which language.
@@ -350,7 +356,7 @@ impl Picture {
             _ if leads => (word(Word::StateActive), Tone::Good),
             _ if !knows => ("–".to_owned(), Tone::Plain),
             _ if node.last_contact_ms.is_none_or(|silent| silent > SILENT_MS) => (word(Word::StateSilent), Tone::Bad),
-            _ if node.lag_entries.is_none_or(|lag| lag > BEHIND_ENTRIES) => (word(Word::StateBehind), Tone::Warn),
+            _ if !is_up_to_date(node) => (word(Word::StateBehind), Tone::Warn),
             _ => (word(Word::StateUpToDate), Tone::Good),
         }
     }
