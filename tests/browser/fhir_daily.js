@@ -104,11 +104,13 @@ const forms = [
   async (one) => ({ status: parseInt((await app.expect(200, "POST", "", bundle("batch", [entry(one)]))).entry[0].response.status) }),
 ];
 const register = (name, more = "") => software(`patient register --unit centro --name '${name}' --birth-date 1980-02-29 ${more}`);
-const byStaff = async ({ name: [{ family }], identifier }) => {
+const byStaff = async (one) => {
+  const { name: [{ family }], identifier } = one;
   register(`Vera ${family}`);
   await app.put({ ...(await app.all(`Patient?name=Vera ${family}`))[0], identifier });
 };
-const byImport = ({ name: [{ family }], identifier: [{ value }] }) => {
+const byImport = (one) => {
+  const { name: [{ family }], identifier: [{ value }] } = one;
   writeFileSync("pacientes.csv", `codigo;nome;nascimento\n${value};Vera ${family};29/02/1980\n`);
   run(`${world.software} import pacientes.csv --unit centro --source antigo`);
 };
@@ -126,7 +128,7 @@ for (const [nth, first] of [...forms, byStaff, byImport].entries()) {
   // She really returns, and her twin has the same number.
   await (nth % 2 ? byStaff : forms[3])(vera);
   assert.equal((await forms[1](vera)).status, 200);
-  assert.equal((await forms[0](patient("Lia", "Cunha", numbered(`v${nth}`)))).status, 201);
+  assert.equal((await forms[0](patient("Lia", "Cunha", numbered(`v${nth}`)))).status, nth === 1 || nth === 2 ? 410 : 201, "only a condition makes a number personal");
 }
 // A CPF leaves a token only if a program has had the patient.
 for (const [name, value, status] of [["Olga", "52998224725", 410], ["Rute", "46258753906", 201]]) {

@@ -32,15 +32,14 @@ impl Requests {
     /// # Errors
     /// This person was erased, or the caller is no program.
     pub fn check_erasure_tokens(&self, actor: &Actor, content: &DemographicsContent) -> Result<(), Error> {
-        let refuse = |rejection| Err(Error::Rejected(rejection, self.consensus().progress().index));
         if program(self.view(), actor.id)?.is_none() {
-            return refuse(Rejection::Denied);
+            return Err(Error::Rejected(Rejection::Denied, self.consensus().progress().index));
         }
         for number in numbers(content) {
             for token in self.with_keys(|| tokens_of_number(self.keyring(), &number, content))? {
                 for patient in with_erasure_token(self.view(), token)? {
                     if is_erased_or_hidden(self.view(), patient)? {
-                        return refuse(Rejection::PatientErased);
+                        return Err(Error::Erased);
                     }
                 }
             }
