@@ -279,8 +279,8 @@ impl Monitor {
             (sight.outbox, sight.node_id) = (answer.outbox.clone(), answer.node_id);
             (sight.standing, sight.best, sight.data_ms) =
                 (standing, at, now_ms.saturating_sub_unsigned(answer.data_age_ms));
-            for unit in &answer.changed_unit_ids {
-                *sight.changes.entry(unit.to_vec()).or_default() += 1;
+            for changed in answer.changed_unit_ids.iter().map(|unit| &unit[..]).chain(answer.changed_charts.chunks(1)) {
+                *sight.changes.entry(changed.to_vec()).or_default() += 1;
             }
             is_new || has_new_outbox || !answer.changed_unit_ids.is_empty()
         });

@@ -40,8 +40,8 @@ impl rpc::public::ConditionService for ConditionServices {
             consensus.status().members.into_iter().filter(|one| one.member.keyed && one.id != self.node.node.0);
         let (after, index) = (request.get_ref().changes_after, consensus.progress().index);
         let follows = (1..index).contains(&after) && caller(&request)?.check_is_page().is_ok();
-        let changed =
-            follows.then(|| self.requests.changed_units(after, index)).transpose().map_err(refuse)?.unwrap_or_default();
+        let (changed, charts) =
+            follows.then(|| self.requests.changed_pages(after, index)).transpose().map_err(refuse)?.unwrap_or_default();
         let (passed_on, own_disk) = (self.pages.is_none(), consensus.disk_fault(self.node.node.0));
         let removed = !passed_on && self.todo.deadlines.locks.has_left();
         let mut outbox = super::outbox::condition(&self.requests).map_err(refuse)?;
@@ -67,6 +67,7 @@ impl rpc::public::ConditionService for ConditionServices {
                 .into_iter()
                 .map(|unit| unit.map(|id| id.as_bytes().to_vec()).unwrap_or_default().into())
                 .collect(),
+            changed_charts: charts.into_iter().collect(),
             data_age_ms: u64::try_from(self.requests.data_age_ms()).unwrap_or(0),
             node_id: self.node.node.0,
             node_name: self.node.name.clone(),

@@ -114,8 +114,9 @@ impl Requests {
         Ok(found)
     }
 
-    /// The units whose open pages are outdated by the entries after `after` up to `index`; `None` stands for all.
-    pub fn changed_units(&self, after: u64, index: u64) -> Result<BTreeSet<Option<UnitId>>, Error> {
+    /// The units and the charts whose open pages are outdated by the entries after `after` up to `index`. `None` stands for all
+    /// units. The last byte of a patient's id stands for a chart: it identifies nobody, and bounds what a web app counts.
+    pub fn changed_pages(&self, after: u64, index: u64) -> Result<(BTreeSet<Option<UnitId>>, BTreeSet<u8>), Error> {
         let entries =
             rows::audit(self.view(), AuditFrom::Index(after.saturating_add(1)), index.saturating_add(1), CHANGES_MAX)?;
         let changed = entries.iter().filter(|(_, entry)| entry.refusal == 0).filter_map(|(_, entry)| {
@@ -131,7 +132,19 @@ impl Requests {
                 _ => None,
             }
         });
-        Ok(changed.chain((entries.len() == CHANGES_MAX).then_some(None)).collect())
+        let is_cut_short = entries.len() == CHANGES_MAX;
+        let (units, mut charts) = (changed.chain(is_cut_short.then_some(None)).collect(), BTreeSet::new());
+        let writes = entries.iter().map(|(_, entry)| entry).filter(|it| it.refusal == 0 && it.action != Action::Read);
+        // After a separation, one registration no longer leads to the other.
+        if is_cut_short || writes.clone().any(|it| it.action == Action::Separate) {
+            return Ok((units, (0..=u8::MAX).collect()));
+        }
+        for patient in BTreeSet::from_iter(writes.filter(|it| it.module != Module::Agenda).filter_map(|it| it.patient))
+        {
+            charts
+                .extend(rows::same_person(self.view(), patient)?.iter().filter_map(|id| id.as_bytes().last().copied()));
+        }
+        Ok((units, charts))
     }
 }
 
