@@ -1,13 +1,13 @@
 //! The parts of a chart inside a booking's FHIR document. A caller without the right to the chart neither reads nor changes them.
 
 use crate::requests::people::or_erased;
+use crate::requests::programs::is_chart_member;
 use crate::requests::{Draft, Error, Requests};
 use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, Module};
 use plantao_domain::command::{Actor, Role};
 use plantao_domain::rows::{self, AppointmentRow};
 use plantao_domain::{AppointmentId, Rejection};
-use plantao_proto::fhir::BOOKING_CHART_MEMBERS;
 use serde_json::Value;
 use serde_json::value::RawValue;
 use std::collections::BTreeMap;
@@ -72,7 +72,7 @@ fn appointment(document: &[u8]) -> Option<Members<'_>> {
 
 /// The clinical members, and the others.
 fn split(document: &[u8]) -> (Members<'_>, Members<'_>) {
-    appointment(document).into_iter().flatten().partition(|(name, _)| BOOKING_CHART_MEMBERS.contains(&name.as_str()))
+    appointment(document).into_iter().flatten().partition(|(name, _)| is_chart_member(name))
 }
 
 /// `None` if `sent` would replace a hidden member, or is no `Appointment` and so could not keep one hidden.

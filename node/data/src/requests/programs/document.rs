@@ -75,6 +75,11 @@ pub(in crate::requests) fn identifier_values(document: &[u8]) -> impl Iterator<I
     identifiers(document).into_iter().map(|one| one.value).filter(|value| !value.is_empty()).take(IDENTIFIERS_MAX)
 }
 
+/// Whether this member of a booking holds or names a part of a chart.
+pub(in crate::requests) fn is_chart_member(name: &str) -> bool {
+    plantao_proto::fhir::BOOKING_CHART_MEMBERS.contains(&name)
+}
+
 pub(in crate::requests) fn replaced_files(document: &[u8]) -> Vec<[u8; 16]> {
     #[derive(Deserialize)]
     #[serde(rename_all = "camelCase")]
