@@ -145,6 +145,7 @@ await submit(stale, "Salvar", { texto: "Prontuário conferido" });
 await staleFile.setInputFiles("[name=arquivo]", { name: "laudo.pdf", mimeType: "application/pdf", buffer: Buffer.from("%PDF-1.4\n%%EOF") });
 await staleFile.click(".sheet button.primary");
 for (const tab of [stale, staleFile]) await sees(tab, "foi separado do de Bianca Davila");
+await sees(stale, "3000-4000] foi separado");
 await staleFile.click(".sheet button.primary");
 await staleFile.waitForURL(/feito=documento/);
 assert.equal(await stale.inputValue("[name=texto]"), "Prontuário conferido");

@@ -1,7 +1,7 @@
 //! Finds a wrong merge that may have left something in the other person's chart.
 //!
 //! ```text
-//! merge ──── staff change the one chart ──── separation ──── both charts warn ──── a professional writes again
+//! merge ──── the one chart changes ──── separation ──── both charts warn ──── a professional writes again
 //! ```
 //! The trail has all four, so no row is needed. A unit that is cut off still shows the one chart, and delivers its changes
 //! after the separation.
@@ -28,7 +28,7 @@ struct Separation {
     at: ClusterTime,
 }
 
-/// The start of a merge that was undone after staff had changed the joint chart. It counts until a professional, who has seen
+/// The start of a merge that was undone after somebody had changed the joint chart. It counts until a professional, who has seen
 /// the warning, adds a record to this chart. If the trail is too long to tell, the chart warns from its beginning on.
 ///
 /// # Errors
@@ -81,7 +81,7 @@ pub fn is_separated_since(view: &dyn View, patient: PatientId, since: ClusterTim
 }
 
 impl Separation {
-    /// If staff changed the chart of `patient` as a joint one: the time of the merge, and the place from which the trail tells it.
+    /// If somebody changed the chart of `patient` as a joint one: the time of the merge, and the place from which the trail tells it.
     fn mixed(
         &self,
         view: &dyn View,
@@ -90,7 +90,7 @@ impl Separation {
         let (mut start, mut last_change) = (self.at, None);
         let is_told = walk_back(view, patient, &mut |place, entry| {
             let is_unaware = place < self.place || entry.made_at.is_some_and(|made| is_soon_after(made, self.at));
-            last_change = last_change.or((is_unaware && is_staff_change(entry)).then_some(place));
+            last_change = last_change.or((is_unaware && is_chart_change(entry)).then_some(place));
             start = start.min(entry.at);
             place > self.place || (entry.action, entry.object) != (Action::Merge, Object::Patient(other))
         })?;
@@ -109,14 +109,13 @@ fn is_soon_after(later: ClusterTime, earlier: ClusterTime) -> bool {
     later.millis() - earlier.millis() <= UNHEARD_MS_MAX
 }
 
-/// A program names the registration that it means. Only the page takes both for one.
-fn is_staff_change(entry: &AuditEntry) -> bool {
-    let is_change = match entry.action {
+/// A program's change counts too, because a conditional create of the duplicate answers with the main registration.
+fn is_chart_change(entry: &AuditEntry) -> bool {
+    match entry.action {
         Action::Create | Action::Amend => entry.module == Module::Records,
         Action::Commit | Action::Withdraw => true,
         _ => false,
-    };
-    is_change && entry.actor.through.is_some()
+    }
 }
 
 /// A professional in a unit that was cut off may not have seen the warning.

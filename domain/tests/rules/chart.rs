@@ -108,6 +108,7 @@ fn both_charts_warn_after_a_wrong_merge_until_a_professional_has_seen_that() {
     assert_eq!(warns_after(&[separate()]), [false, false]);
     assert_eq!(warns_after(&[note(2, 7)]), [false, false]);
     assert_eq!(warns_after(&[note(2, 7), separate()]), [true, true]);
+    assert_eq!(warns_after(&[(None, add_record(2, 7, 1)), separate()]), [true, true], "a program wrote");
     assert_eq!(warns_after(&[(Some(doctor), withdraw(1, "denies it", false)), separate()]), [true, true]);
     assert_eq!(warns_after(&[note(2, 7), separate(), note(3, 7)]), [false, true]);
     assert_eq!(warns_after(&[note(2, 7), separate(), (None, merge(false))]), [false, false]);

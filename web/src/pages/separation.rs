@@ -7,8 +7,8 @@ use super::patients;
 use crate::problem::Problem;
 use crate::visit::Visit;
 use axum::http::StatusCode;
-use plantao_client::Id;
 use plantao_client::services::LOCAL;
+use plantao_client::{Id, readable};
 use plantao_proto::public::v1;
 
 /// Refuses a form whose page included a registration that is now another person's.
@@ -25,8 +25,8 @@ pub(super) async fn check_form(visit: &Visit) -> Result<(), Problem> {
     let main = patients::get(visit, fields.id("paciente")?).await?;
     let is_apart = |id: &Id| id.to_wire() != main.stored.id && !main.stored.duplicate_ids.contains(&id.to_wire());
     let Some(apart) = others.into_iter().find(is_apart) else { return Ok(()) };
-    let other = patients::get(visit, apart.to_wire()).await.map_or_else(|_| "outra pessoa".to_owned(), |it| it.name);
-    Err(question(&main.name, &other))
+    let other = patients::get(visit, apart.to_wire()).await.map_or_else(|_| "outra pessoa".to_owned(), |it| who(&it));
+    Err(question(&who(&main), &other))
 }
 
 /// A new record ends the chart's warning of a wrong merge, so its page must have shown that warning.
@@ -40,13 +40,21 @@ pub(super) async fn check_warning_seen(visit: &Visit) -> Result<(), Problem> {
     let request = v1::ListRecordsRequest { read: Some(LOCAL), patient_id, page, ..Default::default() };
     // A chart that cannot be read may still take the note.
     if visit.cluster.list_records(request).await.is_ok_and(|found| has_warning(&found.gaps)) {
-        return Err(question(&patients::get(visit, fields.id("paciente")?).await?.name, "outra pessoa"));
+        return Err(question(&who(&patients::get(visit, fields.id("paciente")?).await?), "outra pessoa"));
     }
     Ok(())
 }
 
 pub(super) fn has_warning(gaps: &[v1::Gap]) -> bool {
     gaps.iter().any(|gap| gap.kind() == v1::GapKind::Separated)
+}
+
+/// People who were merged by mistake often have the same name.
+fn who(patient: &patients::Found) -> String {
+    let v1::Demographics { birth_date, phones, .. } = &patient.who;
+    let born = (!birth_date.is_empty()).then(|| format!("nascimento {}", readable::day(birth_date)));
+    let facts = Vec::from_iter(born.into_iter().chain(phones.first().map(|number| readable::phone(number))));
+    if facts.is_empty() { patient.name.clone() } else { format!("{} [{}]", patient.name, facts.join(", ")) }
 }
 
 /// `upload.js` recognizes it by its status.
