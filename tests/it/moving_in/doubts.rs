@@ -122,9 +122,9 @@ pub(super) async fn a_corrected_answer_is_no_success_while_its_false_allergies_s
     for (meaning, name) in [("alergias", "Leocádia"), ("obito", "Asdrúbal")] {
         let options = ImportOptions { is_update: true, ..of_source(&format!("vivos-{meaning}")) };
         let folder =
-            Folder::with(&[("pacientes.csv", &format!("Código;Nome;Nascimento;Vivo\n1;{name} Tavora;05/02/1942;✓\n"))]);
-        let wrong = folder.import_corrected(&software, &options, &format!("colunas = {{ Vivo = '{meaning}' }}")).await;
-        let corrected = folder.import_corrected(&software, &options, "colunas = { Vivo = 'guardar' }").await;
+            Folder::with(&[("pacientes.csv", &format!("Código;Nome;Nascimento;Zq\n1;{name} Tavora;05/02/1942;✓\n"))]);
+        let wrong = folder.import_corrected(&software, &options, &format!("colunas = {{ Zq = '{meaning}' }}")).await;
+        let corrected = folder.import_corrected(&software, &options, "colunas = { Zq = 'guardar' }").await;
         assert_eq!(codes(&corrected), [9341]);
         for report in [corrected, wrong] {
             nightly::undo(&software, &report).await;

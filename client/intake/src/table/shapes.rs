@@ -104,9 +104,11 @@ impl Census {
         }
     }
 
-    /// As under "Ativo" or "Vivo".
-    pub(super) fn is_mostly_yes(&self) -> bool {
-        self.rows >= MOSTLY_ROWS_MIN && self.marks * 2 > self.rows && self.filled < self.rows
+    /// Whether yes means alive or active. A column with yes in every row may be that of a list of the dead, so its title decides.
+    pub(super) fn says_alive(&self, title_key: &str) -> bool {
+        let has = |words: &[&str]| title_key.split(' ').any(|word| words.contains(&word));
+        let is_titled = has(&["vivo", "viva", "ativo", "ativa"]) && !has(&["nao"]);
+        self.marks * 2 > self.rows && (is_titled || (self.rows >= MOSTLY_ROWS_MIN && self.filled < self.rows))
     }
 
     pub(super) fn has_only_days(&self) -> bool {

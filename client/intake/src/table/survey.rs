@@ -201,7 +201,8 @@ fn check_rows(table: &mut Table, rows: &mut dyn Rows, questions: &mut Questions)
     questions::add_shapes(questions, table, &columns);
     let ends_row =
         |it: &Heading| it.is_corrected && matches!(it.meaning(), Some(Meaning::Death | Meaning::Cancellation));
-    let reversed = table.headings.iter().zip(&columns).position(|(it, census)| ends_row(it) && census.is_mostly_yes());
+    let reversed =
+        table.headings.iter().zip(&columns).position(|(it, census)| ends_row(it) && census.says_alive(&it.key));
     let reversed = reversed.map(|at| (super::doubts::problem(Fault::MostlyEnded, at), table.header_line));
     questions.samples = columns.into_iter().map(|census| census.samples).collect();
     (table.numbering, table.open_line) = (numbering, open_line);

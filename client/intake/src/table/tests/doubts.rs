@@ -166,10 +166,13 @@ fn a_table_whose_name_or_values_contradict_its_kind_is_not_read() {
 
 #[test]
 fn an_answer_that_would_bury_most_patients_is_refused() {
-    let is_read = |usual: &str, rare: &str| {
+    let is_read = |title: &str, usual: &str, rare: &str| {
         let row = |nth| format!("Maria Silva;15/03/19{nth};{}\n", if nth == 80 { rare } else { usual });
-        let text = format!("Nome;Nascimento;Zq\n{}", String::from_iter((80..92).map(row)));
-        read_corrected("dados.csv", &text, &Corrections::parse("colunas = { Zq = 'obito' }").unwrap()).entries.is_ok()
+        let text = format!("Nome;Nascimento;{title}\n{}", String::from_iter((80..92).map(row)));
+        let corrections = Corrections::parse(&format!("colunas = {{ '{title}' = 'obito' }}")).unwrap();
+        read_corrected("dados.csv", &text, &corrections).entries.is_ok()
     };
-    assert_eq!([is_read("Sim", "Não"), is_read("Não", "Sim"), is_read("Sim", "Sim")], [false, true, true]);
+    assert_eq!([is_read("Zq", "Sim", "Não"), is_read("Zq", "Não", "Sim")], [false, true]);
+    let with_only_yes = ["Zq", "Não ativo", "Vivo?", "Cadastro ativo"].map(|title| is_read(title, "Sim", "Sim"));
+    assert_eq!(with_only_yes, [true, true, false, false]);
 }
