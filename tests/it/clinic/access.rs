@@ -349,7 +349,8 @@ pub(crate) async fn finance_reads_the_times_of_an_agenda_and_none_of_its_texts(w
 }
 
 pub(crate) async fn reception_neither_reads_nor_erases_the_diagnosis_in_a_booking(world: &World) {
-    const WHOLE: &str = r#"{"resourceType":"Appointment", "reasonCode":[{"text":"Sarcoma"}]}"#;
+    const WHOLE: &str =
+        r#"{"resourceType":"Appointment", "reasonCode":[{"text":"Sarcoma"}], "text":{"div":"Sarcoma"}}"#;
     let (software, desk) = (world.through("centro"), world.network.client("centro/reception/tabela", &["centro"]));
     let [foreign, own] = [0, 1].map(|nth| wire::BookRequest {
         document: WHOLE.into(),
@@ -376,7 +377,8 @@ pub(crate) async fn reception_neither_reads_nor_erases_the_diagnosis_in_a_bookin
     let commented = r#"{"comment":"cedo","resourceType":"Appointment"}"#;
     desk.amend_appointment(amend(commented)).await.unwrap();
     assert_eq!(text(desk.get_appointment(get(&foreign)).await.unwrap()), commented);
-    let both = r#"{"comment":"cedo","reasonCode":[{"text":"Sarcoma"}],"resourceType":"Appointment"}"#;
+    let both =
+        r#"{"comment":"cedo","reasonCode":[{"text":"Sarcoma"}],"resourceType":"Appointment","text":{"div":"Sarcoma"}}"#;
     assert_eq!(text(software.get_appointment(get(&foreign)).await.unwrap()), both);
 }
 

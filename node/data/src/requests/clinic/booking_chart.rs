@@ -14,6 +14,9 @@ use std::collections::BTreeMap;
 
 type Members<'a> = BTreeMap<String, &'a RawValue>;
 
+/// FHIR libraries generate this member from all the others.
+const NARRATIVE: &str = "text";
+
 impl Requests {
     /// As much of the current document as `actor` may read. The caller has checked the right to the booking and noted the read.
     pub(in crate::requests) fn document_for(
@@ -72,14 +75,18 @@ fn appointment(document: &[u8]) -> Option<Members<'_>> {
 
 /// The clinical members, and the others.
 fn split(document: &[u8]) -> (Members<'_>, Members<'_>) {
-    appointment(document).into_iter().flatten().partition(|(name, _)| is_chart_member(name))
+    let members = appointment(document).unwrap_or_default();
+    let has_chart = members.keys().any(|name| is_chart_member(name));
+    members.into_iter().partition(|(name, _)| is_chart_member(name) || (has_chart && name == NARRATIVE))
 }
 
 /// `None` if `sent` would replace a hidden member, or is no `Appointment` and so could not keep one hidden.
 fn merge<'a>(sent: &'a [u8], hidden: Members<'a>) -> Option<Vec<u8>> {
     let mut members = appointment(sent)?;
     for (name, stored) in hidden {
-        if members.insert(name, stored).is_some_and(|own| value(own) != value(stored)) {
+        if name == NARRATIVE {
+            members.entry(name).or_insert(stored);
+        } else if members.insert(name, stored).is_some_and(|own| value(own) != value(stored)) {
             return None;
         }
     }
