@@ -130,6 +130,12 @@ for (const [nth, first] of [...forms, byStaff, byImport].entries()) {
   assert.equal((await forms[1](vera)).status, 200);
   assert.equal((await forms[0](patient("Lia", "Cunha", numbered(`v${nth}`)))).status, nth === 1 || nth === 2 ? 410 : 201, "only a condition makes a number personal");
 }
+// A patient without an identifier is known by the id in the program's copy.
+register("Zilda Mota");
+const [zilda] = await app.all("Patient?name=Zilda Mota");
+await erased(zilda);
+for (const again of forms.slice(0, 3)) assert.equal((await again({ ...zilda, ...numbered("later") })).status, 410, `${again}`);
+assert.equal((await forms[0](zilda)).status, 410);
 // A CPF leaves a token only if a program has had the patient.
 for (const [name, value, status] of [["Olga", "52998224725", 410], ["Rute", "46258753906", 201]]) {
   const stored = { resourceType: "Patient", id: randomUUID() };

@@ -48,6 +48,7 @@ pub(super) async fn target(
             return Ok(found);
         }
         if let Some(id) = free_id(program, sent, &person, label(program, &identifier, who, holder)).await? {
+            refuse_copy_of_erased(program, sent).await?;
             return Ok(Target { id, stored: None });
         }
     }
@@ -57,9 +58,20 @@ pub(super) async fn target(
 /// Without a condition, an identifier may be a whole family's. So the id also follows from the person.
 pub(super) async fn unconditional(program: &Program, sent: &Sent) -> Result<Target, Issue> {
     let person = person_of(sent)?;
+    refuse_copy_of_erased(program, sent).await?;
     let Some(first) = identifiers(sent, &person).into_iter().next() else { return Target::fresh() };
     let id = free_id(program, sent, &person, label(program, &first, Some(&person), 0)).await?;
     id.map_or_else(Target::fresh, |id| Ok(Target { id, stored: None }))
+}
+
+/// A patient who had no identifier leaves no token, but a program's copy of them still has their id.
+async fn refuse_copy_of_erased(program: &Program, sent: &Sent) -> Result<(), Issue> {
+    let Some(id) = sent.former_id else { return Ok(()) };
+    match program.find("Patient", id).await {
+        Err(issue) if issue.status == 410 => Err(Issue::new(410, "the patient who had this id was erased", ERASED_FIX)),
+        Err(issue) if issue.status != 403 => Err(issue),
+        _ => Ok(()),
+    }
 }
 
 fn person_of(sent: &Sent) -> Result<v1::Demographics, Issue> {

@@ -17,6 +17,8 @@ pub(in crate::fhir) struct Sent {
     pub(super) kind: Type,
     /// Of a PUT.
     pub(super) id: Option<Id>,
+    /// The member `id`, which names no target in a POST.
+    pub(super) former_id: Option<Id>,
     /// Without the id and the server's part of `meta`.
     pub(super) members: Members,
     pub(super) condition: Option<v1::PatientSelection>,
@@ -35,9 +37,8 @@ impl Sent {
         condition: &Query,
     ) -> Result<Self, Issue> {
         let mut members = Members::parse(resource.json.as_bytes());
-        if resource.kind != kind.name
-            || id.is_some_and(|id| members.get("id").as_str().and_then(|own| own.parse().ok()) != Some(id))
-        {
+        let former_id = members.get("id").as_str().and_then(|own| own.parse().ok());
+        if resource.kind != kind.name || id.is_some_and(|id| former_id != Some(id)) {
             return Err(Issue::new(400, "the resource has another type or id than its address", "give both the same"));
         }
         let version_id = members.get("meta")["versionId"].as_str().map(str::to_owned);
@@ -65,7 +66,7 @@ impl Sent {
         condition.allow(&["identifier"])?;
         let condition = (!condition.is_empty()).then(|| condition.patients()).transpose()?;
         let if_match = (!if_match.is_empty()).then(|| if_match.trim_start_matches("W/").trim_matches('"').to_owned());
-        Ok(Self { kind, id, members, condition, term, if_match, version_id })
+        Ok(Self { kind, id, former_id, members, condition, term, if_match, version_id })
     }
 
     pub(super) const fn is_repeatable(&self) -> bool {
