@@ -1,6 +1,7 @@
 //! Imports: what their writes leave behind, and what their undo takes back.
 
 use crate::documents::network;
+use crate::erasure::done;
 use crate::world::*;
 use plantao_domain::agenda::{Block, BlockTime, PutAppointment, blocks};
 use plantao_domain::command::AppointmentState::{self, Arrived, Booked, Cancelled, Closed, NoShow};
@@ -93,16 +94,8 @@ fn merge(duplicate: u8, main: u8) -> Command {
 /// Imports 1 to 3 are announced.
 fn importing() -> World {
     let mut world = network();
-    all_done(&mut world, [1, 2, 3].map(|n| Command::NoteImport(note(n))));
+    done(&mut world, [1, 2, 3].map(|n| Command::NoteImport(note(n))));
     world
-}
-
-#[track_caller]
-fn all_done(world: &mut World, commands: impl IntoIterator<Item = Command>) {
-    for command in commands {
-        let outcome = world.send(command.clone());
-        assert!(matches!(outcome, Outcome::Confirmed { changed: true, .. }), "{command:?}: {outcome:?}");
-    }
 }
 
 /// What a node would send for a fate.
@@ -224,13 +217,13 @@ fn a_label_knows_whom_it_has_named_until_the_import_is_undone() {
     assert_eq!(world.send_as(signed_in(2, Role::Reception), noting_label(1, 1, 2)), rejected(Rejection::Denied));
     assert_eq!(world.send(noting_label(1, 1, 1)), rejected(Rejection::Invalid { field: Field::Patients }));
     assert_eq!(world.send(noting_label(1, 1, 9)), rejected(Rejection::Unknown { what: What::Patient }));
-    all_done(&mut world, [register_patient(8, 1, vec![]), merge(8, 3)]);
-    all_done(&mut world, [noting_label(1, 1, 2), noting_label(1, 3, 8), noting_label(1, 7, 2)]);
+    done(&mut world, [register_patient(8, 1, vec![]), merge(8, 3)]);
+    done(&mut world, [noting_label(1, 1, 2), noting_label(1, 3, 8), noting_label(1, 7, 2)]);
     assert_eq!([1, 3, 7].map(|label| is_shared(&world, label)), [true, false, false]);
     assert_eq!(world.send(noting_label(2, 1, 2)), confirmed(0, false));
-    all_done(&mut world, [Command::BeginUndo(BeginUndo(import(1)))]);
+    done(&mut world, [Command::BeginUndo(BeginUndo(import(1)))]);
     assert!(!is_shared(&world, 1));
-    all_done(&mut world, [noting_label(2, 1, 2)]);
+    done(&mut world, [noting_label(2, 1, 2)]);
     assert!(is_shared(&world, 1));
 }
 
@@ -239,7 +232,7 @@ fn a_label_that_led_to_an_erased_patient_stays_closed_after_a_restore_and_until_
     let mut world = crate::erasure::clinic();
     let mut restored = world.clone();
     let is_erased = |view: &dyn View| named(view, patient(7)).unwrap().is_erased;
-    all_done(&mut world, [Command::NoteImport(note(1)), register_patient(8, 1, vec![]), noting_label(1, 7, 8)]);
+    done(&mut world, [Command::NoteImport(note(1)), register_patient(8, 1, vec![]), noting_label(1, 7, 8)]);
     let release = Command::ReleasePatient(privacy::Release(patient(7)));
     assert_eq!(world.send_as(crate::erasure::officer(), release.clone()), rejected(Rejection::NotThisStep));
     crate::erasure::destroy(&mut world, &[8]);
@@ -254,7 +247,7 @@ fn an_import_takes_writes_of_its_author_from_its_announcement_until_its_undo() {
     let mut world = network();
     let write = |n| within(1, add_record(n, 1, 1));
     assert_eq!(world.send(write(1)), rejected(Rejection::ImportClosed));
-    all_done(&mut world, [Command::NoteImport(note(1))]);
+    done(&mut world, [Command::NoteImport(note(1))]);
     assert_eq!(world.send_as(signed_in(2, Role::Clinician), write(1)), rejected(Rejection::Denied));
     assert_eq!(
         world.send_as(who(Role::Manager, None), write(1)),
@@ -269,10 +262,10 @@ fn an_import_takes_writes_of_its_author_from_its_announcement_until_its_undo() {
 
     let before = world.objects();
     assert_eq!((world.send(write(1)), world.objects()), (confirmed(1, false), before));
-    all_done(&mut world, [within(1, amend_record(1, 1)), within(1, amend_patient(patient(1), 1, vec![tag(1)]))]);
+    done(&mut world, [within(1, amend_record(1, 1)), within(1, amend_patient(patient(1), 1, vec![tag(1)]))]);
     let row = rows::import(&world.rows, import(1)).unwrap().unwrap();
     assert_eq!((row.created, row.changed), (1, 1), "an object counts once");
-    all_done(&mut world, [Command::BeginUndo(BeginUndo(import(1)))]);
+    done(&mut world, [Command::BeginUndo(BeginUndo(import(1)))]);
     assert_eq!(world.send(write(2)), rejected(Rejection::ImportClosed));
 }
 
@@ -292,9 +285,9 @@ fn what_needs_an_import_is_refused_without_one_and_no_carrier_carries_another() 
 #[test]
 fn work_of_the_staff_stays_known_through_a_withdrawal_and_its_undo() {
     let (mut world, subject) = (importing(), Subject::Record(record(1)));
-    all_done(&mut world, [within(1, add_record(1, 1, 1))]);
+    done(&mut world, [within(1, add_record(1, 1, 1))]);
     assert!(!is_changed_by_staff(&world, subject));
-    all_done(&mut world, [amend_record(1, 1), within(2, withdraw_record(record(1), 2, false))]);
+    done(&mut world, [amend_record(1, 1), within(2, withdraw_record(record(1), 2, false))]);
     assert!(is_changed_by_staff(&world, subject));
     assert_eq!(undo(&mut world, 2), []);
     let now = standing(&world.rows, subject).unwrap();
@@ -305,8 +298,8 @@ fn work_of_the_staff_stays_known_through_a_withdrawal_and_its_undo() {
 #[test]
 fn an_undo_never_reaches_past_work_of_the_staff_that_lies_between_two_imports() {
     let mut world = importing();
-    all_done(&mut world, [add_record(1, 1, 1), amend_record(1, 1), within(1, withdraw_record(record(1), 2, false))]);
-    all_done(&mut world, [amend_record(1, 3), within(2, withdraw_record(record(1), 4, true))]);
+    done(&mut world, [add_record(1, 1, 1), amend_record(1, 1), within(1, withdraw_record(record(1), 2, false))]);
+    done(&mut world, [amend_record(1, 3), within(2, withdraw_record(record(1), 4, true))]);
     assert_eq!(undo(&mut world, 2), []);
     assert_eq!(undo(&mut world, 1), [(Subject::Record(record(1)), Left::Changed)]);
 }
@@ -314,10 +307,7 @@ fn an_undo_never_reaches_past_work_of_the_staff_that_lies_between_two_imports() 
 #[test]
 fn a_booking_is_put_in_any_state_and_needs_a_free_slot_only_to_hold_it() {
     let mut world = importing();
-    all_done(
-        &mut world,
-        [put(1, 0, 1, Closed), put(2, 0, 1, Cancelled), put(3, 0, 1, NoShow)].map(|put| within(1, put)),
-    );
+    done(&mut world, [put(1, 0, 1, Closed), put(2, 0, 1, Cancelled), put(3, 0, 1, NoShow)].map(|put| within(1, put)));
     let taken = Rejection::SlotTaken { resource: Resource::Practitioner(practitioner(1)), holder: appointment(1) };
     assert_eq!(world.send(within(1, put(2, 1, 1, Booked))), rejected(taken));
     assert_eq!(world.send(within(2, put(1, 0, 1, Closed))), confirmed(1, false));
@@ -355,7 +345,7 @@ fn an_undo_withdraws_a_new_patient_with_all_that_came_along_and_frees_the_cpf() 
     let booking = PutAppointment { patient: patient(9), ..putting(1, 0, at(1), Booked) };
     let new = [register_patient(9, 1, vec![tag(9)]), add_record(1, 9, 1), grant(9, 9, 1), open_upload(1, 1, 9)];
     let more = [Command::PutAppointment(booking), block(5, false), register_patient(8, 1, vec![]), merge(8, 9)];
-    all_done(&mut world, new.into_iter().chain(more).map(|command| within(1, command)));
+    done(&mut world, new.into_iter().chain(more).map(|command| within(1, command)));
     assert_eq!(undo(&mut world, 1), []);
 
     let view = &world.rows;
@@ -372,7 +362,7 @@ fn an_undo_withdraws_a_new_patient_with_all_that_came_along_and_frees_the_cpf() 
         assert_eq!(world.send(work), rejected(Rejection::PatientWithdrawn));
     }
     assert_eq!(world.send(within(2, add_record(1, 9, 1))), rejected(Rejection::Superseded));
-    all_done(&mut world, [register_patient(7, 1, vec![tag(9)])]);
+    done(&mut world, [register_patient(7, 1, vec![tag(9)])]);
     assert_eq!(undo(&mut world, 1), []);
 }
 
@@ -380,8 +370,8 @@ fn an_undo_withdraws_a_new_patient_with_all_that_came_along_and_frees_the_cpf() 
 fn what_a_later_import_or_the_staff_did_stays_until_that_is_undone() {
     let mut world = importing();
     let first = [register_patient(8, 1, vec![]), register_patient(9, 1, vec![]), add_record(1, 9, 1)];
-    all_done(&mut world, first.map(|command| within(1, command)));
-    all_done(&mut world, [within(2, amend_record(1, 1)), within(2, revoke(consent(1), 1)), add_record(2, 8, 1)]);
+    done(&mut world, first.map(|command| within(1, command)));
+    done(&mut world, [within(2, amend_record(1, 1)), within(2, revoke(consent(1), 1)), add_record(2, 8, 1)]);
     let [record, eight, nine] =
         [Subject::Record(record(1)), Subject::Patient(patient(8)), Subject::Patient(patient(9))];
     assert_eq!(undo(&mut world, 1), [record, nine, eight].map(|subject| (subject, Left::Changed)));
@@ -393,12 +383,12 @@ fn what_a_later_import_or_the_staff_did_stays_until_that_is_undone() {
 #[test]
 fn swapped_slots_and_a_cpf_go_back_unless_they_were_given_away() {
     let mut world = importing();
-    all_done(&mut world, [1, 2, 3].map(|n| book(n, n, at(n.into()), Overlap::Refuse)));
+    done(&mut world, [1, 2, 3].map(|n| book(n, n, at(n.into()), Overlap::Refuse)));
     let swap = [put(1, 1, 1, Cancelled), put(2, 1, 1, Booked), put(1, 2, 2, Booked), put(3, 1, 7, Booked)];
     let cpfs = [amend_patient(patient(1), 1, vec![tag(11)]), register_patient(9, 1, vec![tag(1)])];
-    all_done(&mut world, swap.into_iter().chain(cpfs).map(|command| within(1, command)));
-    all_done(&mut world, [within(1, amend_patient(patient(2), 1, vec![tag(12)]))]);
-    all_done(&mut world, [book(4, 4, at(3), Overlap::Refuse), register_patient(8, 1, vec![tag(2)])]);
+    done(&mut world, swap.into_iter().chain(cpfs).map(|command| within(1, command)));
+    done(&mut world, [within(1, amend_patient(patient(2), 1, vec![tag(12)]))]);
+    done(&mut world, [book(4, 4, at(3), Overlap::Refuse), register_patient(8, 1, vec![tag(2)])]);
     let taken = [Subject::Booking(appointment(3)), Subject::Patient(patient(2))];
     assert_eq!(undo(&mut world, 1), taken.map(|subject| (subject, Left::Taken)));
     assert_eq!([1, 2, 3].map(|n| slot_of(&world, n)), [1, 2, 7].map(|hour| (at(hour), Booked)));
@@ -410,9 +400,9 @@ fn swapped_slots_and_a_cpf_go_back_unless_they_were_given_away() {
 fn a_retraction_frees_an_id_and_its_undo_takes_it_again() {
     let mut world = importing();
     let subjects = [Subject::Record(record(1)), Subject::Block(appointment(90))];
-    all_done(&mut world, [within(1, add_record(1, 1, 1)), within(1, block(5, false))]);
+    done(&mut world, [within(1, add_record(1, 1, 1)), within(1, block(5, false))]);
     let retractions = [withdraw_record(record(1), 1, false), block(5, true)];
-    all_done(&mut world, retractions.clone().map(|command| command.for_import(import(2), Deed::Retract)));
+    done(&mut world, retractions.clone().map(|command| command.for_import(import(2), Deed::Retract)));
     for (subject, again) in subjects.into_iter().zip(retractions) {
         assert_ne!(current_subject(&world.rows, subject).unwrap(), subject);
         assert_eq!(world.send(again.for_import(import(2), Deed::Retract)), confirmed(2, false));
@@ -422,7 +412,7 @@ fn a_retraction_frees_an_id_and_its_undo_takes_it_again() {
         assert_eq!(current_subject(&world.rows, subject).unwrap(), subject);
         assert!(!is_changed_by_staff(&world, subject));
     }
-    all_done(&mut world, [block(6, false)]);
+    done(&mut world, [block(6, false)]);
     assert_eq!(undo(&mut world, 1), [(subjects[1], Left::Changed)]);
 }
 
