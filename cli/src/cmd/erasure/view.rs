@@ -47,8 +47,9 @@ fn interruption(erasure: &Erasure) -> Option<(&'static str, ErasureWord)> {
     })
 }
 
-fn place_kind(place: &ErasurePlace) -> (&'static str, Word) {
-    match place.kind() {
+/// The JSON value and the word for a kind of place.
+pub(crate) fn place_kind(kind: PlaceKind) -> (&'static str, Word) {
+    match kind {
         PlaceKind::Node => ("node", Word::Node),
         PlaceKind::Bucket => ("bucket", ErasureWord::Bucket.into()),
         PlaceKind::Disk | PlaceKind::Unspecified => ("disk", Word::Disk),
@@ -141,7 +142,7 @@ pub(super) fn report(reader: &Reader<'_>, signed: &GetErasureReportResponse, fil
     let row = |place: &ErasurePlace| {
         let (_, state, tone) = place_state(place);
         vec![
-            lang.word(place_kind(place).1).into(),
+            lang.word(place_kind(place.kind()).1).into(),
             label(place).into(),
             place_id(place).into(),
             yes_or_no(lang, place.in_use),
@@ -159,9 +160,9 @@ pub(super) fn report(reader: &Reader<'_>, signed: &GetErasureReportResponse, fil
     ];
     let place = |place: &ErasurePlace| {
         json!({
-            "kind": place_kind(place).0, "id": place_id(place), "name": place.name, "state": place_state(place).0,
-            "since": rfc3339_if_set(place.since_ms), "in_use": place.in_use, "chunks_left": place.chunks_left,
-            "label": label(place),
+            "kind": place_kind(place.kind()).0, "id": place_id(place), "name": place.name,
+            "state": place_state(place).0, "since": rfc3339_if_set(place.since_ms), "in_use": place.in_use,
+            "chunks_left": place.chunks_left, "label": label(place),
         })
     };
     let written =

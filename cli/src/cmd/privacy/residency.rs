@@ -1,6 +1,7 @@
 //! `plantao privacy residency`: the declared country of each node and copy, and the legal bases of foreign countries.
 
 use super::view::{Change, if_set, toned};
+use crate::cmd::erasure::view::place_kind;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::json::list_head;
@@ -13,7 +14,6 @@ use plantao_client::country::{Basis, Country};
 use plantao_proto::public::v1::declare_country_request::Place;
 use plantao_proto::public::v1::{GetResidencyResponse, PlaceKind, Residence};
 use plantao_text::desk::{self as say, DeskWord};
-use plantao_text::erasure::ErasureWord;
 use plantao_text::{Lang, Word};
 use serde_json::{Value, json};
 
@@ -104,14 +104,6 @@ fn find(what: Word, text: &str, places: &[Residence]) -> Result<Place, Failure> 
     }
 }
 
-fn kind(place: &Residence) -> (&'static str, Word) {
-    match place.kind() {
-        PlaceKind::Node => ("node", Word::Node),
-        PlaceKind::Bucket => ("bucket", ErasureWord::Bucket.into()),
-        PlaceKind::Disk | PlaceKind::Unspecified => ("disk", Word::Disk),
-    }
-}
-
 fn lacks_basis(place: &Residence) -> bool {
     place.basis.is_empty() && place.country.parse().is_ok_and(|country: Country| country.is_abroad())
 }
@@ -126,8 +118,9 @@ fn state(lang: Lang, place: &Residence) -> Cell {
 
 pub(super) fn value(place: &Residence) -> Value {
     json!({
-        "kind": kind(place).0, "id": id(place), "name": place.name, "country": if_set(place.country.as_str()),
-        "confirmed_at": rfc3339_if_set(place.confirmed_ms), "basis": if_set(place.basis.as_str()),
+        "kind": place_kind(place.kind()).0, "id": id(place), "name": place.name,
+        "country": if_set(place.country.as_str()), "confirmed_at": rfc3339_if_set(place.confirmed_ms),
+        "basis": if_set(place.basis.as_str()),
     })
 }
 
@@ -136,14 +129,17 @@ pub(super) fn summary(lang: Lang, place: &Residence) -> Vec<Cell> {
     let state = state(lang, place);
     let parts: Vec<&str> =
         [&place.country, &state.text, &place.basis].into_iter().filter_map(|part| if_set(part.as_str())).collect();
-    vec![lang.word(kind(place).1).into(), toned(format!("{}: {}", place.name, parts.join(", ")), state.tone)]
+    vec![
+        lang.word(place_kind(place.kind()).1).into(),
+        toned(format!("{}: {}", place.name, parts.join(", ")), state.tone),
+    ]
 }
 
 pub(super) fn report(lang: Lang, residency: &GetResidencyResponse) -> Report {
     let GetResidencyResponse { as_of, places, bases } = residency;
     let row = |place: &Residence| {
         let [name, country] = [&place.name, &place.country].map(Cell::from);
-        vec![lang.word(kind(place).1).into(), name, country, state(lang, place), id(place).into()]
+        vec![lang.word(place_kind(place.kind()).1).into(), name, country, state(lang, place), id(place).into()]
     };
     let advice = |place: &Residence| match place.confirmed_ms {
         _ if lacks_basis(place) => Some(say::place_lacks_basis(lang, &place.name, &place.country)),
