@@ -371,7 +371,9 @@ pub(crate) async fn reception_neither_reads_nor_erases_the_diagnosis_in_a_bookin
         seen_version: 1,
         amendment: Some(wire::amend_appointment_request::Amendment::Document(document.into())),
     };
-    for erasing in ["{}", r#"{"resourceType":"Appointment","reasonCode":[]}"#] {
+    for erasing in
+        ["{}", r#"{"resourceType":"Appointment","reasonCode":[]}"#, r#"{"resourceType":"Appointment","text":{}}"#]
+    {
         assert_eq!(desk.amend_appointment(amend(erasing)).await.unwrap_err().code(), Some(1001));
     }
     let commented = r#"{"comment":"cedo","resourceType":"Appointment"}"#;

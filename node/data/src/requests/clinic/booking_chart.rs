@@ -84,9 +84,7 @@ fn split(document: &[u8]) -> (Members<'_>, Members<'_>) {
 fn merge<'a>(sent: &'a [u8], hidden: Members<'a>) -> Option<Vec<u8>> {
     let mut members = appointment(sent)?;
     for (name, stored) in hidden {
-        if name == NARRATIVE {
-            members.entry(name).or_insert(stored);
-        } else if members.insert(name, stored).is_some_and(|own| value(own) != value(stored)) {
+        if members.insert(name, stored).is_some_and(|own| value(own) != value(stored)) {
             return None;
         }
     }
