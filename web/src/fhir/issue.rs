@@ -18,7 +18,7 @@ const STATUSES: [(u16, &[u32]); 9] = [
     (410, &[1212, 1240, 1241, 1310]),
     (412, &[1203]),
     (429, &[2103]),
-    (503, &[2101, 1101, 1103]),
+    (503, &[2101, 1101, 1103, 1605, 1608]),
     (504, &[2104]),
 ];
 const DENIED: u32 = 1001;
@@ -184,5 +184,31 @@ impl IntoResponse for Issue {
             response.headers_mut().insert(*name, HeaderValue::from_static(value));
         }
         response
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use plantao_client::error::Refusal;
+
+    #[test]
+    fn a_file_that_the_cluster_cannot_take_yet_is_not_called_wrong() {
+        let status = |code| {
+            let refusal = Refusal {
+                code,
+                message: String::new(),
+                help: String::new(),
+                held: None,
+                current_version: None,
+                existing_patient: None,
+                index: 1,
+                request_id: plantao_client::Id::from_bytes([1; 16]),
+                clock_ms: None,
+                is_provisional: false,
+            };
+            Issue::from(PutError::Call(Error::Refused(Box::new(refusal)))).status
+        };
+        assert_eq!([1605, 1608, 1302].map(status), [503, 503, 422]);
     }
 }
