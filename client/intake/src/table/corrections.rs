@@ -12,8 +12,9 @@
 
 mod printing;
 
+use crate::fault::Fault;
 use crate::item::Status;
-use crate::outline::{Meaning, Outline, TableKind};
+use crate::outline::{Meaning, Outline, TableKind, Verdict};
 use crate::values::{self, DateOrder, key};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -173,7 +174,10 @@ impl Corrections {
     #[must_use]
     pub fn for_later(&self, outlines: &[Outline]) -> Self {
         let mut sections = self.earlier.clone();
-        for (name, layout) in outlines.iter().filter_map(|outline| Some((&outline.name, outline.table.as_ref()?))) {
+        // A later export may be too small to show that this answer is reversed.
+        let is_reversed = |outline: &Outline| matches!(&outline.verdict, Verdict::Unread(problem, _) if problem.fault == Fault::MostlyEnded);
+        let outlines = outlines.iter().filter(|outline| !is_reversed(outline));
+        for (name, layout) in outlines.filter_map(|outline| Some((&outline.name, outline.table.as_ref()?))) {
             let mut section = self.of(name);
             let titles = layout.columns.iter().map(|column| key(&column.title)).enumerate();
             let titled = titles.filter_map(|(at, title)| Some((section.meaning(at, &title)?, title)));

@@ -16,6 +16,9 @@ const VALUE_BYTES_MAX: usize = 60;
 const CONSTANT_ROWS_MIN: u32 = 5;
 /// In a smaller table, most rows may be cancelled by chance.
 const MOSTLY_ROWS_MIN: u32 = 10;
+/// How the words of a title begin that say what its yes means.
+const ALIVE_STEMS: [&str; 8] = ["vivo", "viva", "ativo", "ativa", "alive", "isalive", "active", "isactive"];
+const ENDED_STEMS: [&str; 4] = ["obito", "falec", "mort", "cancel"];
 
 /// Values that may change what their rows mean.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -104,11 +107,14 @@ impl Census {
         }
     }
 
-    /// Whether yes means alive or active. A column with yes in every row may be that of a list of the dead, so its title decides.
+    /// Whether some yes means alive or active. A column with yes in every row may be that of a list of the dead, so only its title
+    /// can tell.
     pub(super) fn says_alive(&self, title_key: &str) -> bool {
-        let has = |words: &[&str]| title_key.split(' ').any(|word| words.contains(&word));
-        let is_titled = has(&["vivo", "viva", "ativo", "ativa"]) && !has(&["nao"]);
-        self.marks * 2 > self.rows && (is_titled || (self.rows >= MOSTLY_ROWS_MIN && self.filled < self.rows))
+        let has = |stems: &[&str]| title_key.split(' ').any(|word| stems.iter().any(|stem| word.starts_with(stem)));
+        let is_negated = title_key.split(' ').any(|word| word == "nao" || word == "sem");
+        let is_titled = if has(&ENDED_STEMS) { is_negated } else { has(&ALIVE_STEMS) && !is_negated };
+        let is_mostly_yes = self.rows >= MOSTLY_ROWS_MIN && self.marks * 2 > self.rows && self.filled < self.rows;
+        is_mostly_yes || (is_titled && self.marks > 0)
     }
 
     pub(super) fn has_only_days(&self) -> bool {

@@ -170,9 +170,22 @@ fn an_answer_that_would_bury_most_patients_is_refused() {
         let row = |nth| format!("Maria Silva;15/03/19{nth};{}\n", if nth == 80 { rare } else { usual });
         let text = format!("Nome;Nascimento;{title}\n{}", String::from_iter((80..92).map(row)));
         let corrections = Corrections::parse(&format!("colunas = {{ '{title}' = 'obito' }}")).unwrap();
-        read_corrected("dados.csv", &text, &corrections).entries.is_ok()
+        let Outcome { layout, entries } = read_corrected("dados.csv", &text, &corrections);
+        let (is_read, verdict) = (entries.is_ok(), entries.err().unwrap_or(Verdict::Read));
+        let (format, entries, table) = (crate::Format::Csv, Default::default(), layout.map(Box::new));
+        let outline = crate::Outline { name: "dados.csv".into(), format, verdict, entries, passed_over: 0, table };
+        assert_eq!(
+            corrections.for_later(&[outline]) != Corrections::default(),
+            is_read,
+            "a refused answer is forgotten"
+        );
+        is_read
     };
     assert_eq!([is_read("Zq", "Sim", "Não"), is_read("Zq", "Não", "Sim")], [false, true]);
-    let with_only_yes = ["Zq", "Não ativo", "Vivo?", "Cadastro ativo"].map(|title| is_read(title, "Sim", "Sim"));
-    assert_eq!(with_only_yes, [true, true, false, false]);
+    for title in ["Zq", "Não ativo", "Inativo", "Cancelamento ativo"] {
+        assert!(is_read(title, "Sim", "Sim"), "{title}");
+    }
+    for title in ["Vivo?", "Vivos", "Cadastro ativo", "isActive", "Não falecido"] {
+        assert_eq!([is_read(title, "Sim", "Sim"), is_read(title, "Não", "Sim")], [false; 2], "{title}");
+    }
 }
