@@ -335,6 +335,12 @@ static OF_NODES: &[(&str, &str, &str, &str)] = &[
     ),
     ("D21", "ok", "{0} % da memória livres", ""),
     ("D21", "low", "só {0} % da memória livres", "veja o que mais usa memória neste servidor"),
+    (
+        "D21",
+        "small",
+        "o nó só pode usar {0} MiB de memória, e o Linux pode encerrá-lo",
+        "dê pelo menos 512 MiB ao servidor, ao contêiner ou ao serviço",
+    ),
     ("D21", "unknown", "o sistema não informa a memória", ""),
     ("D22", "ok", "até {0} arquivos abertos", ""),
     ("D22", "few", "o nó só pode abrir {0} arquivos", "ponha LimitNOFILE=65536 na unidade do systemd"),

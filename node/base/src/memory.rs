@@ -9,6 +9,8 @@ use std::time::{Duration, Instant};
 
 /// What Linux leaves of a machine with 1 GB. From here on, caches and queues have their full sizes.
 const AMPLE_BYTES: u64 = 896 << 20;
+/// What Linux leaves of a machine with 512 MB, the least that is tested. Below it, no cache or queue shrinks further.
+const LIMIT_BYTES_MIN: u64 = AMPLE_BYTES / 2;
 /// More than an import adds before the other nodes learn of the shortage.
 const FREE_BYTES_MIN: u64 = 96 << 20;
 const LOOK_EVERY: Duration = Duration::from_millis(500);
@@ -26,7 +28,13 @@ pub fn scaled(full: u64) -> u64 {
     if is_inline() {
         return full;
     }
-    full * (*LIMIT_BYTES).clamp(AMPLE_BYTES / 2, AMPLE_BYTES) / AMPLE_BYTES
+    full * (*LIMIT_BYTES).clamp(LIMIT_BYTES_MIN, AMPLE_BYTES) / AMPLE_BYTES
+}
+
+/// The limit in MiB, if it is so low that Linux may kill the node. Never in a simulation.
+pub fn insufficient_limit_mebibytes() -> Option<u64> {
+    let limit_bytes = read(&read_proc).filter(|_| !is_inline())?.limit_bytes;
+    (limit_bytes < LIMIT_BYTES_MIN).then_some(limit_bytes >> 20)
 }
 
 /// `None` if the system hides it.

@@ -56,6 +56,9 @@ pub async fn run(arguments: &Run) -> anyhow::Result<()> {
     for doubt in &config.doubts {
         warn!(%doubt, "the configuration has a value that is refused to new nodes");
     }
+    if let Some(limit_mebibytes) = plantao_node_base::memory::insufficient_limit_mebibytes() {
+        warn!(limit_mebibytes, "Linux may kill this node for lack of memory; give it at least 512 MiB");
+    }
     let (data, images) = (config.node.data_dir.clone(), config.chunk_dir());
     let ended = tokio::select! {
         ended = Box::pin(node(config, &arguments.config)) => ended,

@@ -163,6 +163,8 @@ cases! {
     SNAPSHOT_LATE = "D20", "late", Attention, "{0} log entries since the last snapshot, although one is due every {1}", "check this node's log for why it makes no snapshot";
     MEMORY_OK = "D21", "ok", Ok, "{0} % of the memory is available", "";
     MEMORY_LOW = "D21", "low", Attention, "only {0} % of the memory is available", "check what else runs on this server";
+    MEMORY_SMALL = "D21", "small", Attention, "the node may use only {0} MiB of memory, so Linux may kill it",
+        "give the server, its container or its service at least 512 MiB";
     MEMORY_UNKNOWN = "D21", "unknown", Unknown, "the system does not report its available memory", "";
     FILES_OK = "D22", "ok", Ok, "up to {0} open files", "";
     FILES_FEW = "D22", "few", Attention, "only {0} open files are allowed", "set LimitNOFILE=65536 in the unit file";

@@ -383,6 +383,9 @@ fn snapshot(facts: &Facts) -> Finding {
 }
 
 fn memory(facts: &Facts) -> Finding {
+    if let Some(mebibytes) = facts.insufficient_memory_limit {
+        return found(&cases::MEMORY_SMALL, [mebibytes.to_string()]);
+    }
     match facts.memory_available {
         None => found(&cases::MEMORY_UNKNOWN, []),
         Some(percent) if percent < MEMORY_PERCENT_MIN => found(&cases::MEMORY_LOW, [percent.to_string()]),

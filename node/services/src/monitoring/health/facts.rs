@@ -176,6 +176,8 @@ pub(super) struct Facts {
     pub(super) snapshot_distance: u64,
     /// Percent of the memory that is available.
     pub(super) memory_available: Option<u64>,
+    /// In MiB; `None`: the limit is high enough.
+    pub(super) insufficient_memory_limit: Option<u64>,
     /// `None`: no limit.
     pub(super) files_max: Option<u64>,
     /// Swap devices that are neither encrypted nor compressed memory; `None`: the system does not say.

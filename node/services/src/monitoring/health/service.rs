@@ -190,6 +190,7 @@ impl HealthServices {
             purged_index: status.purged_index,
             snapshot_distance: snapshot_distance(setup.snapshot_entries, requests.state().count(), status.node),
             memory_available: plantao_node_base::memory::free_percent(),
+            insufficient_memory_limit: plantao_node_base::memory::insufficient_limit_mebibytes(),
             files_max: machine::files_max(),
             swap: machine::swap().map(|_| encryption::plain_swap()),
             dumps_possible: machine::dumps_possible(),
