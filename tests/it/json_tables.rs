@@ -53,6 +53,7 @@ fn words_of_sources() -> (String, BTreeSet<String>) {
             "cli/src/",
             "client/src/import/",
             "client/intake/src/outline.rs",
+            "client/words/src/meanings.rs",
             "client/src/bench/",
             "node/src/cmd/",
             "node/store/src/storage/recovery.rs",

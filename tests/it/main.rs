@@ -60,6 +60,7 @@ async fn a_healthy_network_keeps_its_promises() {
     access::every_role_has_the_rights_of_the_table_and_no_other(&world).await;
     access::finance_reads_the_times_of_an_agenda_and_none_of_its_texts(&world).await;
     access::reception_neither_reads_nor_erases_the_diagnosis_in_a_booking(&world).await;
+    access::reception_neither_reads_nor_erases_a_clinical_column(&world).await;
     access::a_certificate_for_another_port_or_network_or_time_gets_nowhere(&world).await;
     import::the_id_of_a_patient_does_not_tell_the_label(&world).await;
     import::an_import_gets_into_nobody_elses_chart_and_tells_what_differs(&world).await;

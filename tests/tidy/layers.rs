@@ -29,8 +29,9 @@ fn allowed_arrows() -> BTreeMap<&'static str, Vec<&'static str>> {
         ("text", vec![]),
         ("text/help", vec!["text"]),
         ("client/core", vec!["proto"]),
-        ("client/intake", vec![]),
-        ("client", vec!["client/core", "client/intake", "proto", "text"]),
+        ("client/words", vec![]),
+        ("client/intake", vec!["client/words"]),
+        ("client", vec!["client/core", "client/intake", "client/words", "proto", "text"]),
         ("node/local", vec!["client/core", "proto"]),
         ("node", [&NODE_LAYERS[..], &["node/local", "client", "domain", "proto", "text", "text/help"]].concat()),
         ("cli", vec!["client", "proto", "text", "text/help"]),
@@ -48,7 +49,10 @@ fn allowed_arrows() -> BTreeMap<&'static str, Vec<&'static str>> {
     for (at, layer) in NODE_LAYERS.into_iter().enumerate() {
         // Never `client`: an edit in the importer must not rebuild the node. `text` embeds pages of the manual.
         let text = (layer == "node/services").then_some("text");
-        allowed.insert(layer, [&NODE_LAYERS[..at], &["client/core", "domain", "proto"], text.as_slice()].concat());
+        allowed.insert(
+            layer,
+            [&NODE_LAYERS[..at], &["client/core", "client/words", "domain", "proto"], text.as_slice()].concat(),
+        );
     }
     allowed
 }
@@ -89,8 +93,15 @@ fn testing_one_crate_compiles_no_dependency_again() {
     assert!(workspace.len() > 100, "only {} crates", workspace.len());
     let mut found = Vec::new();
     // These have few dependencies, and should not wait for those of the others.
-    let apart =
-        ["plantao-client-intake", "plantao-domain", "plantao-manual", "plantao-proto", "plantao-text", "plantao-tidy"];
+    let apart = [
+        "plantao-client-intake",
+        "plantao-client-words",
+        "plantao-domain",
+        "plantao-manual",
+        "plantao-proto",
+        "plantao-text",
+        "plantao-tidy",
+    ];
     for name in members().keys().filter(|name| !apart.contains(&name.as_str())) {
         found.extend(compiled_for(&["--package", name]).difference(&workspace).map(|other| format!("{name}: {other}")));
     }

@@ -2,7 +2,8 @@
 
 use crate::fault::Problem;
 use crate::item::{Phase, Status};
-use serde::{Deserialize, Serialize};
+pub use plantao_client_words::{Meaning, TableKind};
+use serde::Serialize;
 
 /// One *part* of an export: a file, a member of an archive, or a sheet of a workbook.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -109,18 +110,6 @@ pub struct StatusWord {
     pub rows: u64,
 }
 
-/// What the rows of a table are.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-#[expect(missing_docs, reason = "the names say it")]
-pub enum TableKind {
-    Patients,
-    Practitioners,
-    Agenda,
-    Records,
-    Files,
-}
-
 /// A column of a table.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct Column {
@@ -128,57 +117,4 @@ pub struct Column {
     pub title: String,
     /// `None`: its values are only kept in each row's document.
     pub meaning: Option<Meaning>,
-}
-
-/// What a column holds. Several columns may be [`Self::Phone`] or [`Self::Text`].
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-#[expect(missing_docs, reason = "the names say it")]
-pub enum Meaning {
-    /// The row's own id. In a table of patients it is the patient's.
-    Id,
-    PatientId,
-    /// The patient's, except in a table of professionals.
-    Name,
-    SocialName,
-    Cpf,
-    BirthDate,
-    Sex,
-    Phone,
-    Email,
-    Address,
-    Insurance,
-    /// In a table of patients, it becomes a record that the chart shows first.
-    Allergies,
-    /// Whether the patient allows photographs. Only a table of patients can grant a consent.
-    ImageConsent,
-    Unit,
-    PractitionerId,
-    Practitioner,
-    Room,
-    Date,
-    Start,
-    End,
-    Duration,
-    Status,
-    Service,
-    /// Whether the row of an agenda is a block.
-    Block,
-    Title,
-    Text,
-    Remarks,
-    File,
-    FileKind,
-    FileName,
-    MediaType,
-    Bytes,
-    Sha256,
-    VisitId,
-    ConsentId,
-    /// A value in it says that the booking is cancelled.
-    Cancellation,
-    /// It is only kept, and a person has said that it is not clinical. So reception may read it.
-    Administrative,
-    /// The day of the patient's death, or a mark for it.
-    Death,
 }

@@ -5,7 +5,8 @@ use super::{Booking, Consent, Record, digits, reference, resource, time};
 use crate::import::intake::Item;
 use crate::import::intake::fhir::read_alone;
 use crate::import::is_cpf_system;
-use crate::{Id, images, readable};
+use crate::{Id, images};
+use plantao_client_words::columns;
 use plantao_proto::fhir::BOOKING_CHART_MEMBERS;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::selected::Content;
@@ -80,10 +81,7 @@ impl Members {
     pub fn hide_clinical(&mut self) {
         let of_chart = self.of_chart();
         self.0.retain(|name, _| !of_chart.contains(&name.as_str()));
-        let (hidden, shown): (Vec<_>, _) = self.extensions().into_iter().partition(|one| may_be_clinical(one));
-        if !hidden.is_empty() {
-            self.set_extensions(&shown);
-        }
+        columns::hide(&mut self.0);
     }
 
     /// Puts back what [`Self::hide_clinical`] removes from `stored`, so that an update does not delete it unseen.
@@ -91,28 +89,11 @@ impl Members {
         for (name, raw) in stored.of_chart().iter().filter_map(|name| stored.0.get_key_value(*name)) {
             self.0.entry(name.clone()).or_insert_with(|| raw.clone());
         }
-        let parsed = |one: &RawValue| serde_json::from_str::<Value>(one.get()).ok();
-        let mut own = self.extensions();
-        for (place, column) in stored.extensions().into_iter().enumerate().filter(|(_, one)| may_be_clinical(one)) {
-            if own.iter().all(|one| parsed(one) != parsed(&column)) {
-                own.insert(place.min(own.len()), column);
-            }
-        }
-        self.set_extensions(&own);
+        columns::keep_hidden(&mut self.0, &stored.0);
     }
 
     fn of_chart(&self) -> &'static [&'static str] {
         if self.get("resourceType") == "Appointment" { &BOOKING_CHART_MEMBERS } else { &[] }
-    }
-
-    fn extensions(&self) -> Vec<Box<RawValue>> {
-        self.raw("extension").and_then(|raw| serde_json::from_str(raw).ok()).unwrap_or_default()
-    }
-
-    fn set_extensions(&mut self, extensions: &[Box<RawValue>]) {
-        self.0.remove("extension");
-        let raw = to_raw_value(extensions).ok().filter(|_| !extensions.is_empty());
-        self.0.extend(raw.map(|raw| ("extension".to_owned(), raw)));
     }
 
     /// The members of `resource`, in the text of these where both say the same.
@@ -125,10 +106,6 @@ impl Members {
         }
         self
     }
-}
-
-fn may_be_clinical(extension: &RawValue) -> bool {
-    serde_json::from_str(extension.get()).is_ok_and(|extension| readable::may_be_clinical(&extension))
 }
 
 /// 0 for a block, which has none.

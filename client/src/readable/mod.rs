@@ -11,8 +11,8 @@ mod words;
 
 pub use allergies::AllergyAnswer;
 pub use gaps::gap_sentences;
-pub(crate) use patient::may_be_clinical;
-pub use patient::{column_key, contacts, death, is_plain_column, other_data};
+pub use patient::{column_key, contacts, death, other_data};
+pub use plantao_client_words::columns::is_plain_column;
 pub use record::{Fact, File, Summary, as_text};
 
 use jiff::Timestamp;

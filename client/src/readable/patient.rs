@@ -1,11 +1,9 @@
 //! What a patient's document says besides the fields of the registration: sex, address, contacts, and the columns that an import kept.
 
 use super::{Fact, joined, visible, words};
-use crate::import::intake::{is_administrative, values};
+use plantao_client_words::columns::column;
 use serde_json::Value;
 
-/// The extension in which an import keeps a column, with the parts `title` and `value`.
-const COLUMN_URL: &str = "urn:plantao:column";
 const TITLE_CHARS_MAX: usize = 79;
 /// As many as a node takes.
 const KEY_BYTES_MAX: usize = 200;
@@ -15,8 +13,7 @@ pub fn other_data(document: &[u8]) -> Vec<Fact> {
     let patient: Value = serde_json::from_slice(document).unwrap_or_default();
     let sex = patient["gender"].as_str().map(|code| ("Sexo", words::code("gender", code).unwrap_or(code).to_owned()));
     let addresses = all(&patient["address"]).filter(|one| one["use"] != "old").map(|one| ("Endereço", address(one)));
-    let columns = all(&patient["extension"]).filter(|one| one["url"] == COLUMN_URL);
-    let columns = columns.map(|column| (part(column, "title"), part(column, "value").to_owned()));
+    let columns = all(&patient["extension"]).filter_map(column).map(|(title, value)| (title, value.to_owned()));
     let facts = sex
         .into_iter()
         .chain(addresses)
@@ -38,16 +35,6 @@ pub fn death(who: &plantao_proto::public::v1::Demographics) -> Option<String> {
         crate::clinical::UNKNOWN_DAY => "Óbito registrado".to_owned(),
         day => format!("Óbito em {}", super::day(day)),
     })
-}
-
-/// Whether reception may read a column that nobody has judged. An allergy stays out of its sight, whichever column has it.
-pub fn is_plain_column(title: &str, value: &str) -> bool {
-    is_administrative(title) && !values::may_name_allergy(title, value)
-}
-
-/// Whether an extension is a kept column that reception may not read.
-pub(crate) fn may_be_clinical(extension: &Value) -> bool {
-    extension["url"] == COLUMN_URL && !is_plain_column(part(extension, "title"), part(extension, "value"))
 }
 
 /// How the network knows the title of a kept column. A report has only the beginning of a long one.
@@ -76,11 +63,6 @@ fn address(address: &Value) -> String {
     }
     let parts = all(&address["line"]).chain(["district", "city", "state", "postalCode"].map(|field| &address[field]));
     joined(parts.filter_map(Value::as_str).map(str::to_owned), ", ")
-}
-
-fn part<'a>(extension: &'a Value, name: &str) -> &'a str {
-    let found = all(&extension["extension"]).find(|part| part["url"] == name);
-    found.and_then(|part| part["valueString"].as_str()).unwrap_or_default()
 }
 
 fn all(list: &Value) -> impl Iterator<Item = &Value> {

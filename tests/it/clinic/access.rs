@@ -15,6 +15,7 @@ use plantao_proto::public::v1 as wire;
 use plantao_proto::public::v1::agenda_service_client::AgendaServiceClient;
 use plantao_tests::network::CLUSTER;
 use plantao_tests::transport::Probe;
+use serde_json::{Value, json};
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 use tonic::Code;
@@ -382,6 +383,71 @@ pub(crate) async fn reception_neither_reads_nor_erases_the_diagnosis_in_a_bookin
     let both =
         r#"{"comment":"cedo","reasonCode":[{"text":"Sarcoma"}],"resourceType":"Appointment","text":{"div":"Sarcoma"}}"#;
     assert_eq!(text(software.get_appointment(get(&foreign)).await.unwrap()), both);
+}
+
+pub(crate) async fn reception_neither_reads_nor_erases_a_clinical_column(world: &World) {
+    let column = |title: &str, value: &str| {
+        let parts = [("title", title), ("value", value)].map(|(url, text)| json!({ "url": url, "valueString": text }));
+        json!({ "url": "urn:plantao:column", "extension": parts })
+    };
+    let plain = column("Bairro", "Lapa");
+    let all = json!([column("CID", "C49"), plain, column("Convênio", "Unimed, alérgica a látex")]);
+    let document = |kind: &str, columns: &Value| json!({ "resourceType": kind, "extension": columns }).to_string();
+    let columns = |document: &[u8]| serde_json::from_slice::<Value>(document).unwrap()["extension"].clone();
+    let (software, desk) = (world.through("centro"), world.network.client("centro/reception/colunas", &["centro"]));
+
+    let who = |document: String| {
+        Some(wire::Demographics {
+            name: "Quitéria Colunas".to_owned(),
+            document: document.into(),
+            ..Default::default()
+        })
+    };
+    let (patient, unit_id) = (id(), world.centro.unit.to_wire());
+    let (patient_id, demographics) = (patient.to_wire(), who(document("Patient", &all)));
+    let register = wire::RegisterPatientRequest { header: None, patient_id: patient_id.clone(), unit_id, demographics };
+    software.register_patient(register).await.unwrap();
+    let of_patient = async |reader: &Cluster| {
+        let request = wire::GetPatientRequest { patient_id: patient_id.clone(), ..Default::default() };
+        columns(&reader.get_patient(request).await.unwrap().patient.unwrap().demographics.unwrap().document)
+    };
+    assert_eq!(of_patient(&desk).await, json!([plain]));
+    let by = Some(wire::find_patients_request::By::Name("Quitéria Colunas".to_owned()));
+    let found = desk.find_patients(wire::FindPatientsRequest { by, ..Default::default() }).await.unwrap().patients;
+    assert_eq!(columns(&found[0].demographics.as_ref().unwrap().document), json!([plain]));
+    let amend = |seen_version, document| wire::AmendPatientRequest {
+        header: None,
+        patient_id: patient_id.clone(),
+        seen_version,
+        demographics: who(document),
+    };
+    assert_eq!(desk.amend_patient(amend(1, "mine".to_owned())).await.unwrap_err().code(), Some(1001));
+    for (seen_version, sent) in (1..).zip([document("Patient", &json!([plain])), String::new()]) {
+        desk.amend_patient(amend(seen_version, sent)).await.unwrap();
+        assert_eq!(of_patient(&software).await, all);
+    }
+
+    let booked = booking(patient, world.centro.slot(0, NOON + 151 * DAY, 30));
+    software
+        .book(wire::BookRequest { document: document("Appointment", &all).into(), ..booked.clone() })
+        .await
+        .unwrap();
+    let appointment_id = booked.appointment_id;
+    let of_booking = async |reader: &Cluster| {
+        let request = wire::GetAppointmentRequest { read: None, appointment_id: appointment_id.clone(), content: true };
+        columns(&reader.get_appointment(request).await.unwrap().appointment.unwrap().document)
+    };
+    assert_eq!(of_booking(&desk).await, json!([plain]));
+    let amendment =
+        Some(wire::amend_appointment_request::Amendment::Document(document("Appointment", &json!([plain])).into()));
+    let amend = wire::AmendAppointmentRequest {
+        header: None,
+        appointment_id: appointment_id.clone(),
+        seen_version: 1,
+        amendment,
+    };
+    desk.amend_appointment(amend).await.unwrap();
+    assert_eq!(of_booking(&software).await, all);
 }
 
 fn leaf(authority: &Authority, uri: String, change: impl FnOnce(&mut UncheckedLeaf)) -> SignedLeaf {

@@ -16,6 +16,25 @@ use std::fs;
 const RECEPTION: &str = "jardins/reception/julia";
 const EMAIL: &str = "olivia@example.org";
 
+pub(super) async fn who_resolves_a_booking_does_not_read_its_diagnosis(world: &World) {
+    const WHOLE: &str = r#"{"resourceType":"Appointment", "reasonCode":[{"text":"Sarcoma"}]}"#;
+    let patient = new_patient(world).await;
+    cut(world).await;
+    let booked = wire::BookRequest { document: WHOLE.into(), ..booking(patient, slot(world, 13, 0)) };
+    provisional(inside(world, CLINICIAN).book(booked.clone()).await);
+    new_booking(world, world.patients[0], slot(world, 13, 0)).await;
+    reconnect(world).await;
+
+    let (reception, items) = (outside(world, RECEPTION), pending(world, RECEPTION).await);
+    let later = wire::ResolvePendingRequest { slot: Some(slot(world, 13, 1)), ..apply(&items[0]) };
+    reception.resolve_pending(later).await.unwrap();
+    let get = wire::GetAppointmentRequest { read: None, appointment_id: booked.appointment_id, content: true };
+    for (reader, text) in [(reception, r#"{"resourceType":"Appointment"}"#), (outside(world, CLINICIAN), WHOLE)] {
+        assert_eq!(reader.get_appointment(get.clone()).await.unwrap().appointment.unwrap().document, text);
+    }
+    assert_nothing_pending(world).await;
+}
+
 pub(super) async fn of_100_bookings_the_10_that_collide_wait_for_a_person(world: &World) {
     let (patient, rival, centro) = (new_patient(world).await, world.patients[0], world.through("centro"));
     cut(world).await;

@@ -6,10 +6,9 @@ use crate::fault::{Fault, Problem};
 use crate::item::{Attachment, Item, Location, Mention, Moment, Owner, Phase, Who};
 use bytes::Bytes;
 use jiff::Timestamp;
+use plantao_client_words::columns::URL as COLUMN_URL;
 use serde_json::{Value, json};
 
-/// The extension that holds a column which FHIR has no field for.
-const COLUMN_URL: &str = "urn:plantao:column";
 pub(super) const CPF_SYSTEM: &str = "https://saude.gov.br/fhir/sid/cpf";
 
 /// Values with the titles of their columns, sorted by title.

@@ -19,7 +19,6 @@ mod fields;
 mod files;
 mod header;
 mod kind;
-mod meanings;
 mod numbering;
 mod packed;
 mod people;
@@ -33,7 +32,6 @@ mod survey;
 #[cfg(test)]
 mod tests;
 mod times;
-mod titles;
 mod workbook;
 
 pub use cells::guard_cell;
@@ -42,9 +40,9 @@ pub use corrections::{Corrections, CorrectionsError, CorrectionsFault, MarkAnswe
 pub(crate) use delimited::csv;
 pub use fields::chart_alias;
 pub(crate) use numbering::share_numbering;
+pub use plantao_client_words::titles::{is_administrative, is_chart_number};
 pub(crate) use rows::Rows;
 pub(crate) use survey::{Survey, survey};
-pub use titles::{is_administrative, is_chart_number};
 pub(crate) use workbook::Workbook;
 
 use crate::Sink;
@@ -55,6 +53,7 @@ use corrections::Section;
 use fields::Fields;
 use header::Heading;
 use numbering::Numbering;
+use plantao_client_words::titles;
 use rows::{Origin, Row};
 use std::collections::HashMap;
 use std::io;

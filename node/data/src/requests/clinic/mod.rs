@@ -1,7 +1,6 @@
 //! Requests about the day of a clinic: agendas, charts, files, and the directory of units, professionals and rooms.
 
 pub(super) mod allergies;
-mod booking_chart;
 pub mod booking_service;
 pub(super) mod chart;
 pub mod computers;
@@ -10,6 +9,7 @@ pub(super) mod directory;
 pub mod files;
 pub mod former_names;
 pub(super) mod gaps;
+pub(super) mod hidden;
 mod identifiers;
 pub(super) mod images;
 pub(super) mod merges;

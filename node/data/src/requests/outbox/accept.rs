@@ -118,6 +118,7 @@ impl Requests {
             content.drop_empty();
         }
         let after = self.translate_version(forecast, object, &mut draft)?;
+        self.keep_hidden_members(&actor, None, &mut draft).await?;
         let mut request = envelope(self.node(), header, tag, actor, self.command(draft.clone()).await?);
         self.choose_role(&mut request)?;
         if let Some(written) = self.in_network_time(&mut request).await? {

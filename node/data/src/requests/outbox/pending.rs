@@ -2,6 +2,7 @@
 
 use super::booking::{Holder, Wanted};
 use super::entry::{Entry, Work};
+use crate::requests::clinic::hidden::hide_columns;
 use crate::requests::people::or_erased;
 use crate::requests::{DemographicsContent, Draft, Error, ImageContent, Requests};
 use plantao_domain::access::{Decision, decide};
@@ -151,6 +152,11 @@ impl Requests {
             }
         }
         content.wanted_patient = or_erased(self.wanted_patient(&content.steps))?;
+        let of_steps = content.steps.iter_mut().filter_map(|step| match &mut step.work {
+            Work::Request(draft) => draft.demographics_mut(),
+            Work::File(_) => None,
+        });
+        of_steps.chain(&mut content.wanted_patient).for_each(|who| hide_columns(reader, &mut who.document));
         if let Object::Appointment(id) = row.object {
             content.wanted = self.wanted(id, &content.steps)?;
             content.holder = content.wanted.as_ref().map(|wanted| self.holder_of(row, wanted)).transpose()?.flatten();

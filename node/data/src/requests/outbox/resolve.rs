@@ -4,6 +4,7 @@
 use super::entry::Entry;
 use super::shape::head;
 use super::{Offer, derived_id, derived_request};
+use crate::requests::clinic::hidden::has_hidden_parts;
 use crate::requests::pipeline::write::{Header, Written, envelope, tag};
 use crate::requests::{Caller, Draft, Error, Requests};
 use plantao_domain::access::{Decision, decide};
@@ -13,6 +14,7 @@ use plantao_domain::outcome::What;
 use plantao_domain::patients::Merge;
 use plantao_domain::provisional::{Resolve, Topic};
 use plantao_domain::rows::{self, PendingRow};
+use plantao_domain::upgrade::LEVEL_EVIDENCE;
 use plantao_domain::{Actor, Command, ConsentId, Outcome, RecordId, Rejection};
 
 /// What a person has decided.
@@ -105,7 +107,12 @@ impl Requests {
                 let unknown = || refused(Rejection::Unknown { what: What::Appointment });
                 let mut wanted = self.wanted(id, steps)?.ok_or_else(unknown)?;
                 wanted.rebook(resolution.slot, resolution.encaixe_reason, self.consensus().time());
-                Ok(wanted.drafts(item.id, rows::appointment(self.view(), id)?.as_ref()))
+                let mut drafts = wanted.drafts(item.id, rows::appointment(self.view(), id)?.as_ref());
+                let is_author = item.author.id == decider.id && is_created(steps);
+                if !is_author && self.level()? >= LEVEL_EVIDENCE {
+                    disown_document(&mut drafts);
+                }
+                Ok(drafts)
             }
             (Topic::SameCpf, Object::Patient(duplicate)) => {
                 let merge = |main| Draft::Plain(Command::MergePatients(Merge { duplicate, main, undo: false }));
@@ -121,8 +128,7 @@ impl Requests {
                 Ok(Vec::new())
             }
             _ => {
-                let is_created = steps.first().and_then(Entry::draft).is_some_and(Draft::is_creation);
-                let is_taken = is_created && item.code == Rejection::Exists { what: What::Record }.code();
+                let is_taken = is_created(steps) && item.code == Rejection::Exists { what: What::Record }.code();
                 let names = self.author_names(steps.iter().map(|step| step.actor.id))?;
                 let other = |id| (id != decider.id).then(|| names.get(&id).map_or("outra pessoa", String::as_str));
                 let drafts = steps.iter().filter_map(|step| Some(naming(step.draft()?.clone(), other(step.actor.id))));
@@ -132,6 +138,19 @@ impl Requests {
                 Ok(drafts)
             }
         }
+    }
+}
+
+fn is_created(steps: &[Entry]) -> bool {
+    steps.first().and_then(Entry::draft).is_some_and(Draft::is_creation)
+}
+
+/// Whoever books reads the whole document until it is replaced. The person who decides has not written it, so it is replaced by itself.
+fn disown_document(drafts: &mut Vec<Draft>) {
+    if let Some(Draft::Book { id, document, .. }) = drafts.first()
+        && has_hidden_parts(document)
+    {
+        drafts.insert(1, Draft::BookingDocument { id: *id, seen_version: 1, document: document.clone() });
     }
 }
 

@@ -73,6 +73,7 @@ impl Requests {
             Draft::Service { id, service, .. } => {
                 booking(*id, &|row| self.service_of(*id, row, row.service.as_ref()).is_ok_and(|now| now == *service))
             }
+            Draft::BookingDocument { id, seen_version, .. } => booking(*id, &|row| row.version > *seen_version),
             Draft::Plain(Command::AmendAppointment(amend)) => {
                 booking(amend.appointment, &|row| amend.amendment == Amendment::Confirmed(row.confirmed_at.is_some()))
             }
@@ -111,7 +112,6 @@ impl Requests {
             | Draft::AmendPerson(..)
             | Draft::Rename(..)
             | Draft::BreakGlass(..)
-            | Draft::BookingDocument { .. }
             | Draft::Hold(..)
             | Draft::Block(..) => Ok(false),
         };

@@ -170,7 +170,7 @@ impl Requests {
     async fn seal_part(&self, actor: &Actor, draft: BatchDraft, caller: &Caller) -> Result<Command, Error> {
         match draft {
             BatchDraft::Write(mut draft) => {
-                self.keep_hidden_members(actor, &mut draft).await?;
+                self.keep_hidden_members(actor, caller.import, &mut draft).await?;
                 Ok(self.command(draft).await?.within(caller.import))
             }
             BatchDraft::Import(draft) => Box::pin(self.seal_for_import(caller.import, draft)).await,

@@ -257,6 +257,11 @@ pub enum Draft {
 }
 
 impl Draft {
+    /// Of a registration or its correction.
+    pub(in crate::requests) fn demographics_mut(&mut self) -> Option<&mut DemographicsContent> {
+        if let Self::Patient { content, .. } | Self::AmendPatient { content, .. } = self { Some(content) } else { None }
+    }
+
     /// The description of the command that sealing makes of it. Debug builds compare the two at each write.
     #[deny(clippy::wildcard_enum_match_arm)]
     pub(crate) fn description(&self) -> Description {

@@ -245,7 +245,12 @@ impl Requests {
         self.check_not_erased(id)?;
         let version = shown(What::Patient, version, row.version)?;
         self.note(actor, Object::Patient(id), Some(id), Some(version)).await?;
-        if version == row.version { self.open_with_duplicates(id, &row) } else { self.open_patient(id, &row, version) }
+        let open = if version == row.version {
+            self.open_with_duplicates(id, &row)
+        } else {
+            self.open_patient(id, &row, version)
+        };
+        Ok(open?.shown_to(actor))
     }
 
     /// The current version of a registration, with what its duplicates add.

@@ -103,7 +103,7 @@ impl Requests {
 
     pub(in crate::requests) async fn send(&self, offer: Offer, import: Option<ImportId>) -> Result<Written, Error> {
         let Offer { header, tag, actor, mut draft } = offer;
-        self.keep_hidden_members(&actor, &mut draft).await?;
+        self.keep_hidden_members(&actor, import, &mut draft).await?;
         let with_new_key = matches!(draft, Draft::Patient { .. } | Draft::Unit { .. }).then(|| Box::new(draft.clone()));
         let command = self.command(draft).await?;
         if let Command::MergePatients(merge) = &command {

@@ -161,7 +161,7 @@ impl Requests {
             Object::Patient(id) => {
                 let row = rows::patient(view, id)?.ok_or(Error::Erased)?;
                 let at = rows::patient_version(view, id, row.version)?.ok_or(Error::Erased)?.at;
-                (Type::Patient, row.version, at, Content::Patient(self.open_with_duplicates(id, &row)?))
+                (Type::Patient, row.version, at, Content::Patient(self.open_with_duplicates(id, &row)?.shown_to(actor)))
             }
             Object::Appointment(id) => {
                 let row = rows::appointment(view, id)?.ok_or(Error::Erased)?;

@@ -101,7 +101,7 @@ impl Requests {
             let is_wanted = !is_erased_or_hidden(view, main)? && patients.iter().all(|one| one.id != main);
             if let Some(row) = rows::patient(view, main)?.filter(|_| is_wanted) {
                 self.note(actor, Object::Patient(main), Some(main), Some(row.version)).await?;
-                patients.extend(or_erased(self.open_with_duplicates(main, &row).map(Some))?);
+                patients.extend(or_erased(self.open_with_duplicates(main, &row).map(|one| Some(one.shown_to(actor))))?);
             }
         }
         patients.sort_by_cached_key(|one| fold(one.combined.as_ref().unwrap_or(&one.content).called()));

@@ -1,8 +1,73 @@
-//! The names of meanings and kinds, and which meanings each kind of table has.
+//! The kinds of tables, the meanings of their columns, and the names of both.
 
-use crate::outline::{Meaning, TableKind};
-use crate::values::key;
+use crate::spelling::key;
 use Meaning::*;
+use serde::{Deserialize, Serialize};
+
+/// What the rows of a table are.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[expect(missing_docs, reason = "the names say it")]
+pub enum TableKind {
+    Patients,
+    Practitioners,
+    Agenda,
+    Records,
+    Files,
+}
+
+/// What a column holds. Several columns may be [`Self::Phone`] or [`Self::Text`].
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[expect(missing_docs, reason = "the names say it")]
+pub enum Meaning {
+    /// The row's own id. In a table of patients it is the patient's.
+    Id,
+    PatientId,
+    /// The patient's, except in a table of professionals.
+    Name,
+    SocialName,
+    Cpf,
+    BirthDate,
+    Sex,
+    Phone,
+    Email,
+    Address,
+    Insurance,
+    /// In a table of patients, it becomes a record that the chart shows first.
+    Allergies,
+    /// Whether the patient allows photographs. Only a table of patients can grant a consent.
+    ImageConsent,
+    Unit,
+    PractitionerId,
+    Practitioner,
+    Room,
+    Date,
+    Start,
+    End,
+    Duration,
+    Status,
+    Service,
+    /// Whether the row of an agenda is a block.
+    Block,
+    Title,
+    Text,
+    Remarks,
+    File,
+    FileKind,
+    FileName,
+    MediaType,
+    Bytes,
+    Sha256,
+    VisitId,
+    ConsentId,
+    /// A value in it says that the booking is cancelled.
+    Cancellation,
+    /// It is only kept, and a person has said that it is not clinical. So reception may read it.
+    Administrative,
+    /// The day of the patient's death, or a mark for it.
+    Death,
+}
 
 /// In English and in Portuguese, in the order of the enum.
 const NAMES: [(Meaning, &str, &str); 38] = [
@@ -63,12 +128,13 @@ impl Meaning {
         NAMES[self as usize].1
     }
 
-    pub(super) const fn portuguese_name(self) -> &'static str {
+    /// Its Portuguese name.
+    pub const fn portuguese_name(self) -> &'static str {
         NAMES[self as usize].2
     }
 
     /// By its name in either language.
-    pub(super) fn named(name: &str) -> Option<Self> {
+    pub fn named(name: &str) -> Option<Self> {
         let name = key(name).replace(' ', "_");
         Self::ALL.into_iter().find(|meaning| meaning.name() == name || meaning.portuguese_name() == name)
     }
@@ -98,7 +164,7 @@ impl Meaning {
     }
 
     /// Whether several columns of a table can have it.
-    pub(super) const fn is_repeatable(self) -> bool {
+    pub const fn is_repeatable(self) -> bool {
         matches!(
             self,
             Phone | Email | Allergies | ImageConsent | Title | Text | Remarks | Cancellation | Administrative
@@ -106,12 +172,12 @@ impl Meaning {
     }
 
     /// Whether a row says something else if the wrong one of two such columns is read.
-    pub(super) const fn has_rivals(self) -> bool {
+    pub const fn has_rivals(self) -> bool {
         matches!(self, PatientId | Name | Cpf | BirthDate | Practitioner | Date | Start | End | Status)
     }
 
     /// Whether its values may be dates.
-    pub(super) const fn is_dated(self) -> bool {
+    pub const fn is_dated(self) -> bool {
         matches!(self, BirthDate | Date | Start | End | Death)
     }
 }
@@ -125,7 +191,8 @@ impl TableKind {
         ["patients", "practitioners", "agenda", "records", "files"][self as usize]
     }
 
-    pub(super) const fn portuguese_name(self) -> &'static str {
+    /// Its Portuguese name.
+    pub const fn portuguese_name(self) -> &'static str {
         ["pacientes", "profissionais", "agenda", "prontuarios", "arquivos"][self as usize]
     }
 }

@@ -1,6 +1,6 @@
 //! Whether a text names an allergy, or denies one.
 
-use super::key;
+use crate::spelling::{key, key_or_symbol};
 
 /// A text with one of these words, and no others than [`DENIAL_FILLERS`], names no allergy.
 const DENIALS: &str = "nao n nega negado negativo nenhuma nenhum sem nada ndn nda nunca desconhece desconheco no none nkda nka \
@@ -27,7 +27,7 @@ fn is_among(words: &str, word: &str) -> bool {
 
 /// "Nega alergias" and "não perguntado" name no allergy. "Nega, exceto dipirona" and "tem, não sabe a quê" do.
 pub fn denies_allergy(text: &str) -> bool {
-    let (repeats_question, text) = (text.contains(['?', ':']), super::key_or_symbol(text));
+    let (repeats_question, text) = (text.contains(['?', ':']), key_or_symbol(text));
     let text = match text.split_once(' ') {
         Some((who, said)) if is_among(INFORMANTS, who) && said.split(' ').next() == Some("nega") => said,
         _ => text.as_str(),
@@ -44,7 +44,7 @@ pub fn denies_allergy(text: &str) -> bool {
 }
 
 /// Whether a sentence of a free text speaks of an allergy, and does not deny it.
-pub(crate) fn mentions_allergy(text: &str) -> bool {
+pub fn mentions_allergy(text: &str) -> bool {
     // Most cells have none of these pairs, and need no closer look.
     let is_pair = |pair: &[u8]| [b"rg", b"af", b"ax", b"pl"].iter().any(|known| pair.eq_ignore_ascii_case(*known));
     let may = text.as_bytes().windows(2).any(is_pair);
@@ -54,18 +54,19 @@ pub(crate) fn mentions_allergy(text: &str) -> bool {
     may && text.split(['.', ';', '\n']).any(|sentence| mentions(sentence) && !denies_allergy(sentence))
 }
 
-pub(crate) fn is_allergy_title(title: &str) -> bool {
+/// Whether a title speaks of allergies or reactions.
+pub fn is_allergy_title(title: &str) -> bool {
     let title = key(title);
     IN_TITLES.iter().any(|part| title.contains(part)) || is_reaction_title(&title)
 }
 
 /// Whether the key of a title speaks of adverse drug reactions, which charts abbreviate as RAM.
-pub(crate) fn is_reaction_title(title: &str) -> bool {
+pub fn is_reaction_title(title: &str) -> bool {
     is_among(title, "ram") || title.contains("reacoes advers")
 }
 
 /// "RAM: dipirona" in a free text. Alone, the word may be a name or a telephone extension.
-pub(crate) fn mentions_reaction(text: &str) -> bool {
+pub fn mentions_reaction(text: &str) -> bool {
     text.match_indices("RAM:").any(|(at, _)| {
         let (before, rest) = text.split_at(at);
         !before.ends_with(char::is_alphabetic) && !denies_allergy(rest.split(['.', ';', '\n']).next().unwrap_or(rest))

@@ -1,7 +1,7 @@
 //! What the title of a column means. The words are in `titles.txt`.
 
-use crate::outline::{Meaning, TableKind};
-use crate::values::key;
+use crate::spelling::key;
+use crate::{Meaning, TableKind};
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
@@ -9,7 +9,8 @@ use std::sync::LazyLock;
 const TITLE_BYTES_MAX: usize = 120;
 /// Words that do not change what a title means: articles, and hints on how to fill the column in.
 const NOISE: &str = "de do da dos o a e s of the em dd mm aa aaaa yyyy hh min minutos com ddd obrigatorio opcional";
-pub(super) const PATIENT_WORDS: [&str; 4] = ["paciente", "patient", "cliente", "client"];
+/// What a title calls a patient.
+pub const PATIENT_WORDS: [&str; 4] = ["paciente", "patient", "cliente", "client"];
 
 /// Parts of a registration that have no meaning of their own.
 const ADMINISTRATIVE: &str = "numero, complemento, bairro, cidade, municipio, estado, uf, cep, pais, rg, cns, ddd, carteirinha, \
@@ -20,16 +21,18 @@ const PERSON_RANK: usize = 10_000;
 
 /// What a title says about its column.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct Sense {
-    pub(super) meaning: Meaning,
-    pub(super) detail: Detail,
+#[expect(missing_docs, reason = "the names say it")]
+pub struct Sense {
+    pub meaning: Meaning,
+    pub detail: Detail,
     /// Of several columns with one meaning, the lowest comes first.
-    pub(super) rank: usize,
+    pub rank: usize,
 }
 
 /// What tells columns of one meaning apart.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Detail {
+#[expect(missing_docs, reason = "the names say it")]
+pub enum Detail {
     Plain,
     /// The title is too general to show the kind of the table.
     Weak,
@@ -120,7 +123,7 @@ fn spellings(title: &str) -> [String; 2] {
 }
 
 /// "DataNascimento" as "Data Nascimento".
-pub(super) fn without_camel_case(title: &str) -> String {
+pub fn without_camel_case(title: &str) -> String {
     let mut spaced = String::new();
     for c in title.chars() {
         if c.is_uppercase() && spaced.ends_with(char::is_lowercase) {
@@ -162,13 +165,13 @@ fn find(title: &str, is_wanted: &dyn Fn(&str) -> bool) -> Option<Sense> {
 }
 
 /// What the title means in a table of this kind.
-pub(super) fn sense(title: &str, kind: TableKind) -> Option<Sense> {
+pub fn sense(title: &str, kind: TableKind) -> Option<Sense> {
     let found = find(title, &|section| section == "person" || section.split(' ').any(|name| name == kind.name()));
     found.filter(|sense| Meaning::of(kind).contains(&sense.meaning))
 }
 
 /// What the title means in an address book, if it means nothing in other tables of patients.
-pub(super) fn sense_in_contacts(title: &str) -> Option<Sense> {
+pub fn sense_in_contacts(title: &str) -> Option<Sense> {
     find(title, &|section| section == "contacts")
 }
 
@@ -189,18 +192,18 @@ pub fn is_chart_number(title: &str) -> bool {
 }
 
 /// Whether the title means something in any kind of table.
-pub(super) fn is_known(title: &str) -> bool {
+pub fn is_known(title: &str) -> bool {
     find(title, &|_| true).is_some()
 }
 
 /// Whether the title says that its column is about a patient.
-pub(super) fn names_patient(title: &str) -> bool {
+pub fn names_patient(title: &str) -> bool {
     let words = key(title);
     PATIENT_WORDS.iter().any(|word| words.contains(word))
 }
 
 /// The title as documents show it, whatever its letter case was.
-pub(super) fn label(title: &str) -> String {
+pub fn label(title: &str) -> String {
     const ACRONYMS: [&str; 10] = ["cpf", "rg", "cep", "uf", "cns", "cid", "crm", "cro", "sus", "ddd"];
     let mut words: Vec<String> = title.split_whitespace().map(str::to_lowercase).collect();
     for word in words.iter_mut().filter(|word| ACRONYMS.contains(&word.as_str())) {

@@ -1,0 +1,70 @@
+//! The columns that an import keeps in a FHIR document, as extensions. Nobody knows what an unknown one holds, so reception neither
+//! reads nor deletes it.
+
+use crate::allergies::may_name_allergy;
+use crate::titles::is_administrative;
+use serde_json::Value;
+use serde_json::value::{RawValue, to_raw_value};
+use std::collections::BTreeMap;
+
+/// The extension that holds a column which FHIR has no field for, with the parts `title` and `value`.
+pub const URL: &str = "urn:plantao:column";
+
+/// The members of a resource, each in its own text.
+pub type Members = BTreeMap<String, Box<RawValue>>;
+
+/// The title and the value, if the extension is a column.
+pub fn column(extension: &Value) -> Option<(&str, &str)> {
+    let part = |name| {
+        let found = extension["extension"].as_array().into_iter().flatten().find(|part| part["url"] == name);
+        found.and_then(|part| part["valueString"].as_str()).unwrap_or_default()
+    };
+    (extension["url"] == URL).then(|| (part("title"), part("value")))
+}
+
+/// Whether reception may read a column that nobody has judged. An allergy stays out of its sight, whichever column has it.
+pub fn is_plain_column(title: &str, value: &str) -> bool {
+    is_administrative(title) && !may_name_allergy(title, value)
+}
+
+/// Removes the columns that reception may not read, and says whether there was one.
+pub fn hide(resource: &mut Members) -> bool {
+    let (hidden, shown): (Vec<_>, _) = extensions(resource).into_iter().partition(|one| may_be_clinical(one));
+    if !hidden.is_empty() {
+        set_extensions(resource, &shown);
+    }
+    !hidden.is_empty()
+}
+
+/// Puts back what [`hide`] removes from `stored`, and says whether `resource` lacked any of it.
+pub fn keep_hidden(resource: &mut Members, stored: &Members) -> bool {
+    let mut own = extensions(resource);
+    let sent: Vec<Value> = own.iter().map(|one| parsed(one)).collect();
+    for (place, column) in extensions(stored).into_iter().enumerate() {
+        if may_be_clinical(&column) && !sent.contains(&parsed(&column)) {
+            own.insert(place.min(own.len()), column);
+        }
+    }
+    if own.len() > sent.len() {
+        set_extensions(resource, &own);
+    }
+    own.len() > sent.len()
+}
+
+fn parsed(extension: &RawValue) -> Value {
+    serde_json::from_str(extension.get()).unwrap_or_default()
+}
+
+fn may_be_clinical(extension: &RawValue) -> bool {
+    column(&parsed(extension)).is_some_and(|(title, value)| !is_plain_column(title, value))
+}
+
+fn extensions(resource: &Members) -> Vec<Box<RawValue>> {
+    resource.get("extension").and_then(|raw| serde_json::from_str(raw.get()).ok()).unwrap_or_default()
+}
+
+fn set_extensions(resource: &mut Members, extensions: &[Box<RawValue>]) {
+    resource.remove("extension");
+    let raw = to_raw_value(extensions).ok().filter(|_| !extensions.is_empty());
+    resource.extend(raw.map(|raw| ("extension".to_owned(), raw)));
+}

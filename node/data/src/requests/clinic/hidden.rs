@@ -1,0 +1,182 @@
+//! The parts of a chart inside the FHIR document of a booking or a registration. A caller without the right to them neither reads
+//! nor changes them.
+
+use crate::requests::people::or_erased;
+use crate::requests::programs::is_chart_member;
+use crate::requests::{Draft, Error, OpenPatient, Requests};
+use plantao_client_words::columns::{self, Members};
+use plantao_domain::access::{Decision, decide};
+use plantao_domain::audit::{Action, Module};
+use plantao_domain::command::{Actor, Role};
+use plantao_domain::rows::{self, AppointmentRow};
+use plantao_domain::{AppointmentId, ImportId, PatientId, Rejection};
+use serde_json::Value;
+use serde_json::value::RawValue;
+
+/// FHIR libraries generate this member from all the others.
+const NARRATIVE: &str = "text";
+
+impl Requests {
+    /// As much of the current document as `actor` may read. The caller has checked the right to the booking and noted the read.
+    pub(in crate::requests) fn document_for(
+        &self,
+        actor: &Actor,
+        id: AppointmentId,
+        row: &AppointmentRow,
+    ) -> Result<Vec<u8>, Error> {
+        let mut document = self.document_of(id, row)?;
+        if is_own(actor, row) {
+            return Ok(document);
+        }
+        let (clinical, others) = split(&document);
+        if !clinical.is_empty() && !self.reads_chart(actor, row)? {
+            document = bytes(&others);
+        }
+        hide_columns(actor, &mut document);
+        Ok(document)
+    }
+
+    /// Adds to a new document what its sender was not shown of the stored one. Other drafts stay as they are, and so does an
+    /// import's registration, which has all columns of its row.
+    pub(in crate::requests) async fn keep_hidden_members(
+        &self,
+        actor: &Actor,
+        import: Option<ImportId>,
+        draft: &mut Draft,
+    ) -> Result<(), Error> {
+        if let Draft::BookingDocument { id, seen_version, document } = draft {
+            self.keep_in_booking(actor, *id, *seen_version, document).await?;
+        } else if let Draft::AmendPatient { id, seen_version, content, .. } = draft
+            && lacks_columns(actor)
+            && import.is_none()
+        {
+            self.keep_in_registration(*id, *seen_version, &mut content.document).await?;
+        }
+        Ok(())
+    }
+
+    async fn keep_in_booking(
+        &self,
+        actor: &Actor,
+        id: AppointmentId,
+        seen_version: u32,
+        document: &mut Vec<u8>,
+    ) -> Result<(), Error> {
+        if rows::appointment(self.view(), id)?.is_none_or(|row| row.version < seen_version) {
+            self.catch_up().await?;
+        }
+        // The log answers a request that is stale or repeated.
+        let row = rows::appointment(self.view(), id)?.filter(|row| row.version <= seen_version);
+        let Some(row) = row.filter(|row| !is_own(actor, row)) else { return Ok(()) };
+        let stored = or_erased(self.document_of(id, &row))?;
+        let (hidden, _) = split(&stored);
+        if !hidden.is_empty() && !self.reads_chart(actor, &row)? {
+            *document = merge(document, hidden).ok_or_else(|| self.would_lose_hidden())?;
+        }
+        if lacks_columns(actor) { self.keep_columns(document, &stored) } else { Ok(()) }
+    }
+
+    async fn keep_in_registration(&self, id: PatientId, version: u32, document: &mut Vec<u8>) -> Result<(), Error> {
+        let seen = self.seen_row(version, |view, version| rows::patient_version(view, id, version)).await?;
+        let Some(seen) = seen else { return Ok(()) };
+        self.keep_columns(document, &or_erased(self.open_demographics(id, version, &seen.content))?.document)
+    }
+
+    /// An empty document leaves the stored one as it is, if that has a hidden column.
+    fn keep_columns(&self, document: &mut Vec<u8>, stored: &[u8]) -> Result<(), Error> {
+        let (mut sent, kept) = (members(document), members(stored));
+        if !columns::keep_hidden(&mut sent, &kept) {
+            return Ok(());
+        }
+        *document = match () {
+            () if document.is_empty() => stored.to_vec(),
+            () if resource_type(&sent) == resource_type(&kept) => bytes(&sent),
+            () => return Err(self.would_lose_hidden()),
+        };
+        Ok(())
+    }
+
+    fn would_lose_hidden(&self) -> Error {
+        Error::Rejected(Rejection::Denied, self.consensus().progress().index)
+    }
+
+    fn reads_chart(&self, actor: &Actor, row: &AppointmentRow) -> Result<bool, Error> {
+        if actor.through.is_some() && actor.role == Role::Clinician {
+            return self.treats(actor, row.patient);
+        }
+        Ok(decide(actor, Module::Records, Action::Read, Some(row.slot.unit)) == Decision::Allowed)
+    }
+}
+
+impl OpenPatient {
+    /// As much as `actor` may read.
+    pub(in crate::requests) fn shown_to(mut self, actor: &Actor) -> Self {
+        hide_columns(actor, &mut self.content.document);
+        self
+    }
+}
+
+/// Removes the imported columns that `actor` may not read. A document without one keeps its bytes.
+pub(in crate::requests) fn hide_columns(actor: &Actor, document: &mut Vec<u8>) {
+    if lacks_columns(actor) {
+        let mut resource = members(document);
+        if columns::hide(&mut resource) {
+            *document = bytes(&resource);
+        }
+    }
+}
+
+/// Whether a booking's document has anything that is hidden from some callers.
+pub(in crate::requests) fn has_hidden_parts(document: &[u8]) -> bool {
+    !split(document).0.is_empty() || columns::hide(&mut members(document))
+}
+
+/// For people and tokens the web app filters the columns, because a professional may have opened one to the desk.
+fn lacks_columns(actor: &Actor) -> bool {
+    actor.role == Role::Reception && actor.through.is_none()
+}
+
+/// A program of any role gets back the bytes that it has booked with.
+fn is_own(actor: &Actor, row: &AppointmentRow) -> bool {
+    row.booked_by == actor.id && row.document.is_none()
+}
+
+/// Anything but a JSON object has none.
+fn members(document: &[u8]) -> Members {
+    serde_json::from_slice(document).unwrap_or_default()
+}
+
+fn bytes(resource: &Members) -> Vec<u8> {
+    serde_json::to_vec(resource).expect("names and JSON texts make an object")
+}
+
+fn value(raw: &RawValue) -> Option<Value> {
+    serde_json::from_str(raw.get()).ok()
+}
+
+fn resource_type(resource: &Members) -> Option<Value> {
+    value(resource.get("resourceType")?)
+}
+
+fn appointment(document: &[u8]) -> Option<Members> {
+    Some(members(document)).filter(|resource| resource_type(resource).is_some_and(|name| name == "Appointment"))
+}
+
+/// The clinical members of a booking, and the others.
+fn split(document: &[u8]) -> (Members, Members) {
+    let members = appointment(document).unwrap_or_default();
+    let has_chart = members.keys().any(|name| is_chart_member(name));
+    members.into_iter().partition(|(name, _)| is_chart_member(name) || (has_chart && name == NARRATIVE))
+}
+
+/// `None` if `sent` would replace a hidden member, or is no `Appointment` and so could not keep one hidden.
+fn merge(sent: &[u8], hidden: Members) -> Option<Vec<u8>> {
+    let mut members = appointment(sent)?;
+    for (name, stored) in hidden {
+        let kept = value(&stored);
+        if members.insert(name, stored).is_some_and(|own| value(&own) != kept) {
+            return None;
+        }
+    }
+    Some(bytes(&members))
+}
