@@ -572,7 +572,7 @@ static OF_TOOL: &[OwnCase] = &[
     own(
         "D36",
         "few",
-        ("votantes: {0}. Se um parar, nada é gravado", "only {0} voters: the loss of one stops all writes"),
+        ("votantes: {0}. Se um parar, nada é gravado", "voters: {0}. The loss of one stops all writes"),
         ("tenha três ou cinco votantes, em locais diferentes", "have three or five voters, at different sites"),
     ),
     own(

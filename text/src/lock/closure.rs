@@ -72,12 +72,12 @@ crate::sentences::sentences! {
         "Digite o código de desbloqueio da unidade na página dela. Sem o código, um gestor libera o desbloqueio \
          automático na página Proteção de outra unidade, ou a TI com plantao lock allow.",
         "Type the unit's unlock code in its web app. Without the code, a manager allows automatic unlocking on \
-         another unit's page Proteção, or an operator with plantao lock allow.";
+         Proteção in another unit's web app, or an operator with plantao lock allow.";
     unblock() =
         "Se foi engano, um gestor libera o desbloqueio automático na página Proteção de outra unidade, ou a TI com \
          plantao lock allow.",
-        "If that was a mistake, a manager allows automatic unlocking on another unit's page Proteção, or an operator \
-         with plantao lock allow.";
+        "If that was a mistake, a manager allows automatic unlocking on Proteção in another unit's web app, or an \
+         operator with plantao lock allow.";
     call() = "Avise a TI.", "Tell the operator.";
     replace() =
         "A TI precisa substituir este nó, com plantao member replace. Os dados confirmados estão nas outras unidades.",
