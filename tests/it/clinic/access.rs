@@ -446,8 +446,27 @@ pub(crate) async fn reception_neither_reads_nor_erases_a_clinical_column(world: 
         seen_version: 1,
         amendment,
     };
-    desk.amend_appointment(amend).await.unwrap();
+    let before = desk.amend_appointment(amend.clone()).await.unwrap();
     assert_eq!(of_booking(&software).await, all);
+
+    let at_ms = software.get_patient(wire::GetPatientRequest { patient_id: patient_id.clone(), ..Default::default() });
+    let at_ms = at_ms.await.unwrap().as_of.unwrap().time_ms;
+    tokio::time::sleep(Duration::from_millis(20)).await;
+    let newer = json!([column("CID", "C50")]);
+    let amendment = Some(wire::amend_appointment_request::Amendment::Document(document("Appointment", &newer).into()));
+    software
+        .amend_appointment(wire::AmendAppointmentRequest { seen_version: before.version, amendment, ..amend })
+        .await
+        .unwrap();
+    let demographics = who(document("Patient", &newer));
+    let corrected =
+        wire::AmendPatientRequest { header: None, patient_id: patient_id.clone(), seen_version: 3, demographics };
+    software.amend_patient(corrected).await.unwrap();
+    let scope = Some(wire::RestoreScope { patient_id, ..Default::default() });
+    for (restorer, items) in [(&desk, 0), (&software, 2)] {
+        let plan = restorer.plan_restore(wire::PlanRestoreRequest { scope: scope.clone(), at_ms }).await.unwrap();
+        assert_eq!(plan.items.len(), items, "{plan:?}");
+    }
 }
 
 fn leaf(authority: &Authority, uri: String, change: impl FnOnce(&mut UncheckedLeaf)) -> SignedLeaf {

@@ -6,7 +6,7 @@ use crate::requests::programs::is_chart_member;
 use crate::requests::{Draft, Error, OpenPatient, Requests};
 use plantao_client_words::columns::{self, Members};
 use plantao_domain::access::{Decision, decide};
-use plantao_domain::audit::{Action, Module};
+use plantao_domain::audit::{Action, Module, Object};
 use plantao_domain::command::{Actor, Role};
 use plantao_domain::rows::{self, AppointmentRow};
 use plantao_domain::{AppointmentId, ImportId, PatientId, Rejection};
@@ -94,6 +94,39 @@ impl Requests {
             () => return Err(self.would_lose_hidden()),
         };
         Ok(())
+    }
+
+    /// Whether reception would remove or change a part of the chart by taking an object from version `seen` back to `to`.
+    pub(in crate::requests) fn reverts_hidden(
+        &self,
+        actor: &Actor,
+        object: Object,
+        (seen, to): (u32, u32),
+    ) -> Result<bool, Error> {
+        if actor.role != Role::Reception {
+            return Ok(false);
+        }
+        let [now, then] = [seen, to].map(|version| or_erased(self.document_at(object, version)));
+        let (now, mut then) = (now?, members(&then?));
+        let loses_member =
+            split(&now).0.iter().any(|(name, raw)| then.get(name).and_then(|it| value(it)) != value(raw));
+        Ok(loses_member || columns::keep_hidden(&mut then, &members(&now)))
+    }
+
+    /// Empty for an object that hides nothing, and for a version that was not kept.
+    fn document_at(&self, object: Object, version: u32) -> Result<Vec<u8>, Error> {
+        let view = self.view();
+        if let Object::Patient(id) = object
+            && let Some(kept) = rows::patient_version(view, id, version)?
+        {
+            return Ok(self.open_demographics(id, version, &kept.content)?.document);
+        }
+        if let Object::Appointment(id) = object
+            && let Some((row, kept)) = rows::appointment(view, id)?.zip(rows::appointment_version(view, id, version)?)
+        {
+            return self.document_of(id, &AppointmentRow { document: kept.document, ..row });
+        }
+        Ok(Vec::new())
     }
 
     fn would_lose_hidden(&self) -> Error {

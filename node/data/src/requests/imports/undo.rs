@@ -8,6 +8,7 @@
 use super::{Kind, Rights};
 use crate::deadline;
 use crate::requests::{Draft, Error, REQUEST_TIME_MAX, Requests};
+use plantao_domain::audit::Object;
 use plantao_domain::images::Shelf;
 use plantao_domain::imports::{BeginUndo, Deed, Fate, HeldVerdict, Left, SettleHeld, Subject, Undo, WithdrawPatient};
 use plantao_domain::outcome::What;
@@ -79,8 +80,8 @@ impl Requests {
         }
         let row = rows::import(self.view(), import)?.filter(|row| row.is_seen_by(actor));
         let row = row.ok_or(Error::NotFound(What::Import))?;
-        let undoer =
-            Undoer { requests: self.without_forecast(), actor: *actor, rights, import, begun_at: row.begun_at };
+        let (requests, is_author) = (self.without_forecast(), row.author.id == actor.id);
+        let undoer = Undoer { requests, actor: *actor, is_author, rights, import, begun_at: row.begun_at };
         if mode == UndoMode::Apply
             && row.undone_at.is_none()
             && let Some(Some(rejection)) = undoer.propose(vec![Command::BeginUndo(BeginUndo(import))]).await?.pop()
@@ -95,6 +96,8 @@ impl Requests {
 struct Undoer {
     requests: Requests,
     actor: Actor,
+    /// The actor has made the import.
+    is_author: bool,
     rights: Rights,
     import: ImportId,
     begun_at: ClusterTime,
@@ -164,7 +167,18 @@ impl Undoer {
         }
         let may = |module, action, unit| self.rights.has(module, action, unit);
         let undo = Undo { view: self.requests.view(), import: self.import, may: &may };
-        items.into_iter().map(|item| Ok((item.clone(), undo.fate(&item)?))).collect()
+        items.into_iter().map(|item| Ok((item.clone(), self.permitted(undo.fate(&item)?)?))).collect()
+    }
+
+    /// Reception takes back the clinical columns of its own import, which it has seen, and of no other.
+    fn permitted(&self, fate: Fate) -> Result<Fate, Error> {
+        let is_denied = match fate {
+            Fate::RestorePatient { id, seen, to } if !self.is_author => {
+                self.requests.reverts_hidden(&self.actor, Object::Patient(id), (seen, to))?
+            }
+            _ => false,
+        };
+        Ok(if is_denied { Fate::Leave(Left::Denied) } else { fate })
     }
 
     async fn apply(&self, planned: &[(ImportItem, Fate)]) -> Result<Vec<Steps>, Error> {

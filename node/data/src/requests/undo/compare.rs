@@ -52,10 +52,19 @@ impl Requests {
                 item.step = Step::Leave(Obstacle::NotKept);
             }
             let may = |unit: &UnitId| decide(actor, module, right(module), Some(*unit)) == Decision::Allowed;
-            if units.iter().all(may) {
-                plan.items.push(item);
-            } else if item.step != Step::Leave(Obstacle::MadeSince) {
+            let mut deny = |module| {
                 plan.denied.entry(module).or_insert_with(|| Denied { count: 0, roles: roles(module) }).count += 1;
+            };
+            if !units.iter().all(may) {
+                if item.step != Step::Leave(Obstacle::MadeSince) {
+                    deny(module);
+                }
+            } else if let Some(to) = item.to.filter(|_| item.step == Step::Return)
+                && self.reverts_hidden(actor, object, (item.seen, to))?
+            {
+                deny(Module::Records);
+            } else {
+                plan.items.push(item);
             }
         }
         plan.items.sort_by_key(Item::order);
