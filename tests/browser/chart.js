@@ -136,7 +136,7 @@ await sees(manager, "São duas pessoas?");
 await submit(manager, "Separar os cadastros");
 assert(!(await find(manager, "97777-0001").isVisible()));
 
-// What was written meanwhile may be in the wrong chart. Each chart says so until a professional writes in it again.
+// What was written meanwhile may be in the wrong chart. Each chart says so until a professional has checked it and writes in it.
 const MIXED = /juntado por engano ao de outra pessoa/;
 await julia.book(twin, here, "10:30");
 // A form from before the separation asks first, also one of version 0.3.0.
@@ -150,6 +150,7 @@ await staleFile.click(".sheet button.primary");
 await staleFile.waitForURL(/feito=documento/);
 assert.equal(await stale.inputValue("[name=texto]"), "Prontuário conferido");
 for (const id of [bianca, twin]) assert.match(await read(eduardo, `/prontuario?paciente=${id}`), MIXED);
+await stale.check("[name=avisado]");
 await submit(stale, "Salvar");
 for (const tab of [stale, staleFile]) await tab.close();
 assert.doesNotMatch(await read(eduardo, chart), MIXED);

@@ -13,17 +13,20 @@ pub(crate) fn as_reported(visit: &Visit, gaps: &[Gap]) -> Vec<String> {
 
 /// With what the unit's browsers know of their own work. Empty only if nothing is known to be in doubt.
 pub(crate) fn for_staff(visit: &Visit, gaps: &[Gap]) -> Vec<String> {
-    let Some(heard) = visit.call.through().map(|through| through.last_heard) else {
+    let Some(through) = visit.call.through() else {
         let own = gaps.iter().find(|gap| gap.kind() == GapKind::CutOff).and_then(|_| work_elsewhere(visit));
         return own.map(|(_, sentence)| sentence).into_iter().chain(as_reported(visit, gaps)).collect();
     };
+    let heard = through.last_heard;
     let (own, others): (Vec<_>, Vec<_>) =
         gaps.iter().cloned().partition(|gap| gap.kind() == GapKind::SilentUnit && visit.is_home(&gap.unit_id));
     let unwitnessed = own.iter().find(|gap| !heard.stopped_empty(gap.since_ms)).map(|gap| {
         let since = visit.zone.recent_moment(gap.since_ms);
         format!("Se alguém trabalhou sem internet nesta unidade depois de {since}, isso ainda não aparece aqui.")
     });
-    heard.warning().or(unwitnessed).into_iter().chain(as_reported(visit, &others)).collect()
+    // The node calls a unit silent only after a while.
+    let doubt = unwitnessed.or_else(|| through.doubt().map(str::to_owned));
+    heard.warning().or(doubt).into_iter().chain(as_reported(visit, &others)).collect()
 }
 
 /// The work that this unit saved through the door while its computer was away.

@@ -1,6 +1,7 @@
 //! Stops a form that was opened before two registrations were separated. Only the person knows whom it is about.
 //!
-//! A form lists in `juntos` the duplicates that its page included, and has `avisado` if the page warned of a wrong merge.
+//! A form lists in `juntos` the duplicates that its page included, and has `avisado` if the person has checked the chart after a
+//! wrong merge.
 //! The refused form comes back with current values, so the second attempt saves.
 
 use super::patients;
@@ -29,7 +30,7 @@ pub(super) async fn check_form(visit: &Visit) -> Result<(), Problem> {
     Err(question(&who(&main), &other))
 }
 
-/// A new record ends the chart's warning of a wrong merge, so its page must have shown that warning.
+/// A new record ends the chart's warning of a wrong merge, so its author must say that they have checked the chart.
 pub(super) async fn check_warning_seen(visit: &Visit) -> Result<(), Problem> {
     let fields = &visit.call.fields;
     let is_from_chart = fields.find("enviado").or_else(|| fields.find("juntos")).is_some();
@@ -40,7 +41,10 @@ pub(super) async fn check_warning_seen(visit: &Visit) -> Result<(), Problem> {
     let request = v1::ListRecordsRequest { read: Some(LOCAL), patient_id, page, ..Default::default() };
     // A chart that cannot be read may still take the note.
     if visit.cluster.list_records(request).await.is_ok_and(|found| has_warning(&found.gaps)) {
-        return Err(question(&who(&patients::get(visit, fields.id("paciente")?).await?), "outra pessoa"));
+        let main = who(&patients::get(visit, fields.id("paciente")?).await?);
+        let what = format!("Ainda não foi salvo: o cadastro de {main} foi separado do de outra pessoa.");
+        let fix = "Confira se o paciente é este e se as alergias e os registros são dele. Depois marque “Conferi” e salve de novo.";
+        return Err(Problem::new(StatusCode::PRECONDITION_FAILED, &what, fix));
     }
     Ok(())
 }

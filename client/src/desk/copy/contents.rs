@@ -133,9 +133,11 @@ impl Contents {
             readable::moment(ms, &self.directory.home_zone)
         });
         self.summary.gaps = gaps.len() as u64;
+        let may_be_mixed = self.gaps.iter().any(|gap| gap.kind() == v1::GapKind::Separated);
         archive.add(
             "index.html",
-            [pages::index(&self.about, (&self.summary, &gaps), &allergies, sections.each_ref()).as_bytes()],
+            [pages::index(&self.about, (&self.summary, &gaps), (&allergies, may_be_mixed), sections.each_ref())
+                .as_bytes()],
         )?;
         for (list, resource) in self.directory.resources() {
             self.lists.add(list, resource, archive)?;

@@ -82,13 +82,20 @@ impl Place<'_> {
 pub(super) fn index(
     about: &str,
     (summary, gaps): (&Summary, &[String]),
-    allergies: &str,
+    (allergies, may_be_mixed): (&str, bool),
     sections: [&Section; 6],
 ) -> Html {
     let Summary { registrations, bookings, records, consents, images, documents, accesses, .. } = *summary;
     let counts = [registrations, bookings, records, consents, images + documents, accesses];
     let mut html = Html::page("Cópia dos seus dados", about);
-    html.markup("<main>").element("p", allergies);
+    html.markup("<main>");
+    if may_be_mixed {
+        html.markup(
+            "<p><b>Atenção: esta cópia pode ter dados de outra pessoa, inclusive alergias. Antes da entrega, um profissional \
+             deve conferir o prontuário, e a clínica deve fazer uma nova cópia.</b></p>\n",
+        );
+    }
+    html.element("p", allergies);
     if !gaps.is_empty() {
         html.markup(
             "<p><b>Esta cópia pode estar incompleta. Veja “O que não está aqui”, no fim desta página.</b></p>\n",

@@ -22,6 +22,7 @@ pub(super) struct Rebooking {
     pub(super) fields: [(&'static str, String); 3],
     /// Each with its start in milliseconds and its caption.
     pub(super) times: Vec<(i64, String)>,
+    pub(super) offers_time: bool,
     pub(super) offers_encaixe: bool,
 }
 
@@ -40,6 +41,8 @@ pub(super) async fn card(case: &Case<'_>) -> Result<Card, Problem> {
         holder.and_then(|it| it.resource.as_ref()).is_some_and(|it| it.kind() == ResourceKind::Patient);
     // Another time or an encaixe would give a patient who has this booking a second one.
     let is_taken = holder.is_some() && !is_booked_twice;
+    // Another time would turn a visit that has taken place into one that is still to come.
+    let is_over = wanted.state() == v1::AppointmentState::Closed;
     let mut sides = vec![own_side(case, &wanted, &names)];
     sides.extend(holder.map(|holder| holder_side(case, holder)));
     sides.extend(content.current.as_ref().map(|current| current_side(case, current, &names)));
@@ -82,6 +85,8 @@ pub(super) async fn card(case: &Case<'_>) -> Result<Card, Problem> {
             format!("{first_name} não tem telefone no cadastro. Avise de outro jeito e ofereça outro horário:");
     } else if wanted.state() == Booked {
         card.advice = format!("Ligue para {first_name} e ofereça outro horário:");
+    } else if is_over {
+        card.advice = format!("O atendimento de {first_name} já aconteceu. Um encaixe o registra neste horário.");
     } else {
         card.advice =
             format!("{first_name} já veio à unidade. Um encaixe mantém o atendimento neste horário. Ou ofereça outro:");
@@ -96,8 +101,14 @@ pub(super) async fn card(case: &Case<'_>) -> Result<Card, Problem> {
             ("sala", id_text(&slot.room_id)),
             ("minutos", minutes(&slot).to_string()),
         ];
-        let times = if is_taken { suggested_times(visit, &slot, &around(content)).await? } else { Vec::new() };
-        card.rebooking = Some(Rebooking { fields, times, offers_encaixe: is_taken && visit.can_squeeze_in() });
+        let times =
+            if is_taken && !is_over { suggested_times(visit, &slot, &around(content)).await? } else { Vec::new() };
+        card.rebooking = Some(Rebooking {
+            fields,
+            times,
+            offers_time: !is_over,
+            offers_encaixe: is_taken && visit.can_squeeze_in(),
+        });
     }
     Ok(card)
 }

@@ -91,7 +91,7 @@ impl Card {
     /// The form that `ver` names, if this card leads to it.
     pub(super) fn form(&self, name: &str) -> Option<&'static str> {
         let offered = [
-            (OTHER_TIME, self.rebooking.is_some()),
+            (OTHER_TIME, self.rebooking.as_ref().is_some_and(|rebooking| rebooking.offers_time)),
             (ENCAIXE, self.rebooking.as_ref().is_some_and(|rebooking| rebooking.offers_encaixe)),
             (DISCARD, self.discard.is_some()),
         ];
