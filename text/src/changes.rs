@@ -36,6 +36,11 @@ crate::sentences::sentences! {
         "O nó e o sistema web passaram de {old} para {new}. Veja o que falta em: plantao todo",
         "The node and its web app have moved from {old} to {new}. See what remains: plantao todo";
     not_moved(new) = "Este servidor já usa {new}. Nada mudou.", "This server uses {new} already. Nothing has changed.";
+    other_peer_address(peer, file) =
+        "Os outros nós chamam este servidor em {peer}. Se esse não é o endereço público dele, corrija peer_address em {file} \
+         e reinicie o nó.",
+        "The other nodes call this server at {peer}. Unless that is its public address, correct peer_address in {file} and \
+         restart the node.";
     restart_by_hand() =
         "Reinicie o nó e o sistema web, que aqui não rodam sob o systemd.",
         "Restart the node and the web app, which do not run under systemd here.";

@@ -11,6 +11,19 @@ crate::sentences::sentences! {
     probable_duplicate(name, new, known) =
         "Atenção: talvez seja a mesma pessoa que {name}. Se for: plantao patient merge {new} --into {known}",
         "Warning: probably a duplicate of {name}. If so: plantao patient merge {new} --into {known}";
+    zone_of_new_unit(unit) =
+        "A unidade usa o horário de São Paulo. Se o dela é outro, rode antes de agendar ou importar: plantao unit zone {unit} FUSO",
+        "The unit uses the time of São Paulo. If it has another, run this before you book or import: plantao unit zone {unit} ZONE";
+    zone_assumed(units) =
+        "Atenção: os horários foram lidos como de São Paulo, porque falta o fuso de: {units}. Informe-o com plantao unit zone. \
+         Se ele é outro, desfaça antes o que já foi importado, com plantao import undo.",
+        "Warning: times were read as those of São Paulo, because these units have no time zone: {units}. Set it with plantao \
+         unit zone. If it is another, first take back what is already imported, with plantao import undo.";
+    zone_changed(former) =
+        "Atenção: o que já foi agendado no fuso {former} aparece agora em outra hora. Remarque esses agendamentos. Os \
+         importados, desfaça com plantao import undo antes de importar de novo, ou eles podem entrar em dobro.",
+        "Warning: whatever was booked in the zone {former} now shows at another hour. Move those bookings. Take imported \
+         ones back with plantao import undo before you import again, or they may go in twice.";
     merged_into(main) = "Este cadastro foi unificado com {main}.", "This registration was merged into {main}.";
     merge(duplicate, main) = "{duplicate} e {main} são a mesma pessoa? [s/N]", "Are {duplicate} and {main} the same person? [y/N]";
     booked_twice(start, id, version) =

@@ -53,6 +53,8 @@ pub(super) struct Directory {
     pub(super) practitioners: BTreeMap<Id, Listed>,
     pub(super) rooms: BTreeMap<Id, Listed>,
     pub(super) zones: HashMap<Id, Zone>,
+    /// That of a unit without one.
+    pub(super) usual_zone: Zone,
     /// Units by their short names, and by their ids in the source.
     pub(super) unit_labels: BTreeMap<String, Id>,
     /// Organizations that the patients of the files belong to.

@@ -90,10 +90,16 @@ impl Run<'_> {
 
     /// A time on the clocks of a unit.
     pub(super) fn instant(&mut self, unit: Id, moment: Moment) -> i64 {
-        match &self.network.options.zone {
-            Some(zone) => zone.instant(moment),
-            None => self.directory.zones.entry(unit).or_default().instant(moment),
+        if let Some(zone) = self.network.options.zone.as_ref().or_else(|| self.directory.zones.get(&unit)) {
+            return zone.instant(moment);
         }
+        let assumed = &mut self.ledger.report.units_without_zone;
+        if let (Moment::Local(_), Some(listed)) = (moment, self.directory.units.get(&unit))
+            && !assumed.contains(&listed.label)
+        {
+            assumed.insert(listed.label.clone());
+        }
+        self.directory.usual_zone.instant(moment)
     }
 
     /// The unit of a booking: that of its room, its own, the chosen one, or its professional's. `None`: only its patient can tell.

@@ -4,6 +4,7 @@ use crate::error::Error;
 use crate::id::Id;
 use plantao_client_intake::{Fault, Format, Layout, Phase, Place};
 use serde::Serialize;
+use std::collections::BTreeSet;
 
 /// Most entries of each list in a report; all are counted.
 pub const ISSUES_MAX: usize = 1_000;
@@ -296,6 +297,9 @@ pub struct ImportReport {
     /// The first [`ISSUES_MAX`] different reasons of the new blocks. A calendar's title that names nobody is one.
     #[serde(skip)]
     pub block_reasons: Vec<String>,
+    /// The units that have no time zone, so that their times without an offset were read as those of São Paulo.
+    #[serde(skip)]
+    pub units_without_zone: BTreeSet<String>,
     /// Of the refused records, those that the network keeps until a clinician approves them, unless the chart has them.
     pub awaiting_clinician: u64,
     /// Only of a dry run; the first [`ISSUES_MAX`].

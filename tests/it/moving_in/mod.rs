@@ -48,6 +48,7 @@ async fn a_clinic_moves_in() {
     doubts::the_clinical_part_of_a_managers_import_waits_for_a_clinician(&world).await;
     doubts::a_nightly_import_distrusts_its_export(&world).await;
     rights::other_units_and_roles_neither_import_nor_undo(&world).await;
+    rights::reception_does_not_take_back_the_diagnosis_of_anothers_import(&world).await;
     pressure::two_imports_at_once_store_everything_once(&world).await;
     pressure::a_folder_that_changes_stops_its_import(&world).await;
     pressure::a_million_rows_need_at_most_300_mib(&world).await;

@@ -17,7 +17,9 @@ pub(super) async fn other_units_and_roles_neither_import_nor_undo(world: &World)
         ("p.csv", "Código;Nome;Nascimento;Alergias\n1;Zuleica Wanderley;01/02/1949;látex\n"),
         ("a.csv", "Código;Data;Hora;Código do paciente;Profissional\n1;06/09/2077;09:00;1;Dr. Direito\n"),
     ]);
-    let import = folder.import(&software, &update).await.id.unwrap();
+    let report = folder.import(&software, &update).await;
+    assert_eq!(Vec::from_iter(report.units_without_zone), ["centro"]);
+    let import = report.id.unwrap();
     let (zuleica, _) = patient(&software, "Zuleica Wanderley").await;
     let seen = async || {
         (patient(&software, "Zuleica").await, chart(&software, zuleica).await, bookings(&software, zuleica).await)
@@ -32,4 +34,18 @@ pub(super) async fn other_units_and_roles_neither_import_nor_undo(world: &World)
         assert!(undo_import(&stranger, import, UndoMode::Apply, &|_| {}).await.is_err(), "{who}");
         assert_eq!(seen().await, before, "{who}");
     }
+}
+
+pub(super) async fn reception_does_not_take_back_the_diagnosis_of_anothers_import(world: &World) {
+    let (software, update) = (world.through("centro"), ImportOptions { is_update: true, ..of_source("cid") });
+    let folder = Folder::with(&[("p.csv", "Código;Nome;Nascimento;CID\n1;Ondina Valverde;01/02/1949;M10\n")]);
+    folder.import(&software, &update).await;
+    folder.replace("p.csv", "M10", "C50");
+    let import = folder.import(&software, &update).await.id.unwrap();
+    let imported = patient(&software, "Ondina Valverde").await;
+    let desk = world.network.client("centro/reception/totem", &["centro"]);
+    undo_import(&desk, import, UndoMode::Apply, &|_| {}).await.unwrap();
+    assert_eq!(patient(&software, "Ondina Valverde").await, imported);
+    undo_import(&software, import, UndoMode::Apply, &|_| {}).await.unwrap();
+    assert_ne!(patient(&software, "Ondina Valverde").await, imported);
 }

@@ -5,11 +5,12 @@ use crate::failure::Failure;
 use crate::ids;
 use crate::options::Write;
 use crate::session::{Change, Session};
+use crate::when::{self, ZONE_DEFAULT, Zone};
 use clap::Args;
 use plantao_client::id::LabelKind;
 use plantao_client::identity::{Slug, WHOLE_NETWORK};
 use plantao_proto::public::v1;
-use plantao_text::Word;
+use plantao_text::{Word, remarks};
 
 #[derive(Debug, Args)]
 pub(crate) struct UnitArgs {
@@ -50,11 +51,17 @@ pub(crate) struct ZoneArgs {
 }
 
 pub(super) async fn zone(args: ZoneArgs, session: &Session) -> Result<Exit, Failure> {
-    let (name, cluster) = (crate::when::Zone::named(&args.name)?.name().to_owned(), session.cluster()?);
+    let (new, cluster) = (Zone::named(&args.name)?, session.cluster()?);
     let (unit, header) = (ids::unit(&cluster, &args.unit).await?, session.header(&args.write)?);
-    let zone = Some(v1::UnitZone { unit_id: unit.to_wire(), name });
+    let former = Zone::named(ZONE_DEFAULT)?.with_units(&cluster.zones().await?).of_unit(&unit.to_wire());
+    let zone = Some(v1::UnitZone { unit_id: unit.to_wire(), name: new.name().to_owned() });
     let written = cluster.set_unit_zone(&header, v1::SetUnitZoneRequest { header: None, zone }).await;
-    session.written(Change { action: "unit.zone", object: unit }, &header, written)
+    let exit = session.written(Change { action: "unit.zone", object: unit }, &header, written)?;
+    let (lang, now_ms) = (session.out.lang, when::now_ms());
+    if former.minute(now_ms, lang) != new.minute(now_ms, lang) {
+        session.advise(&remarks::zone_changed(lang, former.name()));
+    }
+    Ok(exit)
 }
 
 pub(super) async fn unit(args: UnitArgs, session: &Session) -> Result<Exit, Failure> {
@@ -65,7 +72,12 @@ pub(super) async fn unit(args: UnitArgs, session: &Session) -> Result<Exit, Fail
     let shown = format!("{} ({})", args.name, args.slug);
     let unit = Some(v1::Unit { id: id.to_wire(), slug: args.slug.to_string(), name: args.name, ..Default::default() });
     let written = session.cluster()?.register_unit(&header, v1::RegisterUnitRequest { header: None, unit }).await;
-    session.added((Word::Unit, &shown), Change { action: "unit.add", object: id }, &header, written)
+    let is_new = written.as_ref().is_ok_and(|done| done.changed);
+    let exit = session.added((Word::Unit, &shown), Change { action: "unit.add", object: id }, &header, written)?;
+    if is_new {
+        session.advise(&remarks::zone_of_new_unit(session.out.lang, &args.slug));
+    }
+    Ok(exit)
 }
 
 pub(super) async fn practitioner(args: InUnitArgs, session: &Session) -> Result<Exit, Failure> {

@@ -30,6 +30,7 @@ use crate::session::Session;
 use args::{FileArgs, ImportCommand};
 use plantao_client::import::{ImportReport, Importer, Zone};
 use plantao_text::import::say;
+use plantao_text::remarks;
 use progress::Meter;
 use proofs::Proofs;
 use std::sync::Arc;
@@ -90,6 +91,10 @@ async fn import(args: &FileArgs, session: &Session) -> Result<Exit, Failure> {
 
         story::files(&report, lang).iter().for_each(|line| session.advise(line));
         session.out.report(&view::report(lang, &report, &proofs))?;
+        if report.appointments.new > 0 && !report.units_without_zone.is_empty() {
+            let units = Vec::from_iter(report.units_without_zone.iter().map(String::as_str)).join(", ");
+            session.advise(&remarks::zone_assumed(lang, units));
+        }
         let lines = match &written {
             Some(Ok(lines)) => lines.clone(),
             None if !report.refused_rows.is_empty() => vec![say::how_to_get_refused(lang)],

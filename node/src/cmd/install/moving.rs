@@ -51,6 +51,9 @@ pub(in crate::cmd) fn move_to(Move { address: new, config }: &Move, console: Con
         console.say(say::restart_by_hand(console.lang));
     }
     console.say(if old == *new { say::not_moved(console.lang, new) } else { say::moved(console.lang, old, new) });
+    if first(&peer).is_some_and(|peer| peer != old && peer != *new) {
+        console.say(say::other_peer_address(console.lang, &peer, config.config.display()));
+    }
     Ok(())
 }
 
