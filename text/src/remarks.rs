@@ -20,9 +20,9 @@ crate::sentences::sentences! {
         "Warning: times were read as those of São Paulo, because these units have no time zone: {units}. Set it with plantao \
          unit zone. If it is another, first take back what is already imported, with plantao import undo.";
     zone_changed(former) =
-        "Atenção: o que já foi agendado no fuso {former} aparece agora em outra hora. Remarque esses agendamentos. Os \
+        "Se a unidade já tem agendamentos feitos no fuso {former}, eles aparecem agora em outra hora: remarque-os. Os \
          importados, desfaça com plantao import undo antes de importar de novo, ou eles podem entrar em dobro.",
-        "Warning: whatever was booked in the zone {former} now shows at another hour. Move those bookings. Take imported \
+        "If the unit already has bookings from the zone {former}, they now show at another hour: move them. Take imported \
          ones back with plantao import undo before you import again, or they may go in twice.";
     merged_into(main) = "Este cadastro foi unificado com {main}.", "This registration was merged into {main}.";
     merge(duplicate, main) = "{duplicate} e {main} são a mesma pessoa? [s/N]", "Are {duplicate} and {main} the same person? [y/N]";
