@@ -6,6 +6,7 @@ use super::{
     reconnect, record, registration, slot,
 };
 use crate::support::world::{World, booking, code, id};
+use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Error, Id};
 use plantao_node::local_network::checks::overlaps;
 use plantao_proto::public::v1::{self as wire, AppointmentState, PendingAction, PendingTopic, ResultState};
@@ -32,6 +33,27 @@ pub(super) async fn who_resolves_a_booking_does_not_read_its_diagnosis(world: &W
     for (reader, text) in [(reception, r#"{"resourceType":"Appointment"}"#), (outside(world, CLINICIAN), WHOLE)] {
         assert_eq!(reader.get_appointment(get.clone()).await.unwrap().appointment.unwrap().document, text);
     }
+    assert_nothing_pending(world).await;
+}
+
+/// A professional's own check-in would not open the chart to them.
+pub(super) async fn a_check_in_stays_receptions_when_the_professional_resolves_the_visit(world: &World) {
+    let patient = new_patient(world).await;
+    cut(world).await;
+    let (booked, reception) = (booking(patient, slot(world, 14, 0)), inside(world, RECEPTION));
+    let version = provisional(reception.book(booked.clone()).await).version;
+    provisional(reception.change_appointment_state(changing(&booked, version, AppointmentState::Arrived)).await);
+    new_booking(world, world.patients[0], slot(world, 14, 0)).await;
+    reconnect(world).await;
+
+    let (clinician, items) = (outside(world, CLINICIAN), pending(world, RECEPTION).await);
+    let encaixe = wire::ResolvePendingRequest { encaixe_reason: "já está na sala".to_owned(), ..apply(&items[0]) };
+    clinician.resolve_pending(encaixe).await.unwrap();
+    let list = wire::ListAppointmentVersionsRequest { read: Some(LINEARIZABLE), appointment_id: booked.appointment_id };
+    let versions = clinician.list_appointment_versions(list).await.unwrap().versions;
+    let author = |state| &versions.iter().find(|version| version.state() == state).unwrap().author;
+    assert!(author(AppointmentState::Booked).contains("helena"), "{versions:?}");
+    assert!(author(AppointmentState::Arrived).contains("julia"), "{versions:?}");
     assert_nothing_pending(world).await;
 }
 

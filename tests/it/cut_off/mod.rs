@@ -43,6 +43,7 @@ async fn conflicts_go_to_people() {
     let mut world = World::start(&[SOON]).await;
     conflicts::of_100_bookings_the_10_that_collide_wait_for_a_person(&world).await;
     conflicts::who_resolves_a_booking_does_not_read_its_diagnosis(&world).await;
+    conflicts::a_check_in_stays_receptions_when_the_professional_resolves_the_visit(&world).await;
     conflicts::a_move_elsewhere_outlasts_a_move_and_a_cancellation_in_the_unit(&world).await;
     conflicts::notes_survive_a_patient_who_was_registered_on_both_sides(&world).await;
     conflicts::an_item_shows_what_applying_it_gives(&world).await;

@@ -9,6 +9,7 @@ use crate::requests::pipeline::write::{Header, Written, envelope, tag};
 use crate::requests::{Caller, Draft, Error, Requests};
 use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, Module, Object};
+use plantao_domain::command::AppointmentState::Arrived;
 use plantao_domain::command::Slot;
 use plantao_domain::outcome::What;
 use plantao_domain::patients::Merge;
@@ -80,12 +81,25 @@ impl Requests {
             if let Some((_, object)) = draft.shape() {
                 draft.set_seen_version(head(self.view(), object)?.map_or(0, |(version, _)| version));
             }
+            let actor = self.checked_in_by(item, &steps, &draft)?.unwrap_or(actor);
             let request_id = derived_request("step", &[header.request_id.as_bytes(), &number.to_be_bytes()]);
             let tag = self.with_keys(|| tag(self.keyring(), &actor, "ResolvePending", request_id.as_bytes()))?;
             let written = self.send(Offer { header: Header { request_id, ..header }, tag, actor, draft }, None).await?;
             self.applied(written).await?.confirmed()?;
         }
         Ok(())
+    }
+
+    /// A check-in stays that of the person who saw the patient arrive, unless they may not make it. As the professional's own, it
+    /// would not open the chart to them.
+    fn checked_in_by(&self, item: &PendingRow, steps: &[Entry], draft: &Draft) -> Result<Option<Actor>, Error> {
+        let Draft::State { id, state: Arrived, .. } = draft else { return Ok(None) };
+        let unit = rows::appointment(self.view(), *id)?.map(|row| row.slot.unit);
+        let step = steps.iter().rfind(|step| matches!(step.draft(), Some(Draft::State { state: Arrived, .. })));
+        Ok(step.map(|step| step.actor).filter(|author| {
+            item.code != Rejection::Denied.code()
+                && decide(author, Module::Agenda, Action::ChangeState, unit) == Decision::Allowed
+        }))
     }
 
     fn drafts_of(
