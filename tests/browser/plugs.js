@@ -81,4 +81,7 @@ await Promise.all([press(photos, "Salvar fotos"), press(room, "Salvar")]);
 await Promise.all([shows(room, "Dados salvos"), shows(photos, "Foto guardada em dois locais")]);
 within("both saved in Firefox", Date.now() - began, 15_000);
 assert.equal((await room.$$("article ::-p-text(Escrita no Firefox)")).length, 1);
+// A bookmark carries no pass, and still finds the open desk.
+await room.goto(`${origin("centro")}/agenda?dia=${DAY}`).catch(() => {});
+await shows(room, `${PLUGS + 1} agendamentos`);
 await firefox.close();

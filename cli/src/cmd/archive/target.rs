@@ -60,7 +60,7 @@ pub(super) fn check_mounted(target: &ArchiveCopy, known: &[ArchiveCopy]) -> Resu
     let why = if known.iter().any(|copy| is_missing(copy, target, known)) {
         format!("{} held a backup disk, and no disk is mounted there", target.place)
     } else if is_meant_for_a_disk(target, known, &configured_mount_points()) {
-        format!("{} is a mount point, and no disk is mounted there", target.place)
+        format!("{} is a place for a backup disk, and no disk is mounted there", target.place)
     } else {
         return Ok(());
     };
