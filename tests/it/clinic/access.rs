@@ -411,7 +411,11 @@ pub(crate) async fn reception_neither_reads_nor_erases_a_clinical_column(world: 
         let request = wire::GetPatientRequest { patient_id: patient_id.clone(), ..Default::default() };
         columns(&reader.get_patient(request).await.unwrap().patient.unwrap().demographics.unwrap().document)
     };
-    assert_eq!(of_patient(&desk).await, json!([plain]));
+    let [manager, officer] =
+        ["manager", "dpo"].map(|role| world.network.client(&format!("rede/{role}/colunas"), &["centro"]));
+    for reader in [&desk, &manager, &officer] {
+        assert_eq!(of_patient(reader).await, json!([plain]));
+    }
     let by = Some(wire::find_patients_request::By::Name("Quitéria Colunas".to_owned()));
     let found = desk.find_patients(wire::FindPatientsRequest { by, ..Default::default() }).await.unwrap().patients;
     assert_eq!(columns(&found[0].demographics.as_ref().unwrap().document), json!([plain]));
@@ -422,8 +426,10 @@ pub(crate) async fn reception_neither_reads_nor_erases_a_clinical_column(world: 
         demographics: who(document),
     };
     assert_eq!(desk.amend_patient(amend(1, "mine".to_owned())).await.unwrap_err().code(), Some(1001));
-    for (seen_version, sent) in (1..).zip([document("Patient", &json!([plain])), String::new()]) {
-        desk.amend_patient(amend(seen_version, sent)).await.unwrap();
+    for (seen_version, (sender, sent)) in
+        (1..).zip([(&manager, document("Patient", &json!([plain]))), (&desk, String::new())])
+    {
+        sender.amend_patient(amend(seen_version, sent)).await.unwrap();
         assert_eq!(of_patient(&software).await, all);
     }
 
@@ -437,7 +443,9 @@ pub(crate) async fn reception_neither_reads_nor_erases_a_clinical_column(world: 
         let request = wire::GetAppointmentRequest { read: None, appointment_id: appointment_id.clone(), content: true };
         columns(&reader.get_appointment(request).await.unwrap().appointment.unwrap().document)
     };
-    assert_eq!(of_booking(&desk).await, json!([plain]));
+    for reader in [&desk, &manager] {
+        assert_eq!(of_booking(reader).await, json!([plain]));
+    }
     let amendment =
         Some(wire::amend_appointment_request::Amendment::Document(document("Appointment", &json!([plain])).into()));
     let amend = wire::AmendAppointmentRequest {

@@ -5,7 +5,7 @@ use crate::requests::people::or_erased;
 use crate::requests::programs::is_chart_member;
 use crate::requests::{Draft, Error, OpenPatient, Requests};
 use plantao_client_words::columns::{self, Members};
-use plantao_domain::access::{Decision, decide};
+use plantao_domain::access::{Decision, Scope, decide, scope};
 use plantao_domain::audit::{Action, Module, Object};
 use plantao_domain::command::{Actor, Role};
 use plantao_domain::rows::{self, AppointmentRow};
@@ -96,7 +96,8 @@ impl Requests {
         Ok(())
     }
 
-    /// Whether reception would remove or change a part of the chart by taking an object from version `seen` back to `to`.
+    /// Whether reception would remove or change a part of the chart by taking an object from version `seen` back to `to`. A manager
+    /// may, because somebody must be able to take back all that a faulty program wrote.
     pub(in crate::requests) fn reverts_hidden(
         &self,
         actor: &Actor,
@@ -114,7 +115,7 @@ impl Requests {
     }
 
     /// Empty for an object that hides nothing, and for a version that was not kept.
-    fn document_at(&self, object: Object, version: u32) -> Result<Vec<u8>, Error> {
+    pub(in crate::requests) fn document_at(&self, object: Object, version: u32) -> Result<Vec<u8>, Error> {
         let view = self.view();
         if let Object::Patient(id) = object
             && let Some(kept) = rows::patient_version(view, id, version)?
@@ -166,7 +167,7 @@ pub(in crate::requests) fn has_hidden_parts(document: &[u8]) -> bool {
 
 /// For people and tokens the web app filters the columns, because a professional may have opened one to the desk.
 fn lacks_columns(actor: &Actor) -> bool {
-    actor.role == Role::Reception && actor.through.is_none()
+    actor.through.is_none() && scope(actor.role, Module::Records, Action::Read) == Scope::Nowhere
 }
 
 /// A program of any role gets back the bytes that it has booked with.
