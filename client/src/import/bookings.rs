@@ -15,9 +15,11 @@ use super::titles::Searched;
 use crate::id::{Id, LabelKind, id_for_label};
 use bytes::Bytes;
 use futures_util::FutureExt;
+use plantao_client_words::columns::booking_details;
 use plantao_proto::imports::ENCAIXE_REASON;
 use plantao_proto::public::v1::batch_write::Write;
 use plantao_proto::public::v1::{self, AppointmentState};
+use sha2::{Digest, Sha256};
 use std::collections::{HashMap, HashSet};
 
 /// Bookings that wait for the end of the phase. With more, they are decided earlier.
@@ -245,7 +247,10 @@ impl Run<'_> {
             chart,
             record_kind: String::new(),
             content: short(&[&booking.document]),
-            query: query(unit, wanted),
+            query: v1::ItemQuery {
+                sha256: Sha256::digest(booking_details(&booking.document)).to_vec().into(),
+                ..query(unit, wanted)
+            },
             item: booking.document.clone(),
         })
     }
@@ -270,7 +275,7 @@ impl Run<'_> {
         for one in wanted {
             if one.finding.exists {
                 let is_moved = one.finding.slot != Some(one.slot());
-                let fields = vec![if is_moved { "start" } else { "status" }];
+                let fields = if is_moved { vec!["start"] } else { vec!["status", "other data"] };
                 let settled = match one.finding.is_same {
                     true => Some(Ok(Change::Unchanged)),
                     false => self.network.check_update(&one.finding, fields).err().map(Err),
@@ -336,6 +341,7 @@ pub(super) async fn put(
         booking,
         encaixe_reason,
         document,
+        replaces_document: finding.exists && network.can.knows_privacy,
     };
     let change = network.gather_new(Write::PutAppointment(request)).await?;
     Ok(if finding.exists && change == Change::New { Change::Updated } else { change })

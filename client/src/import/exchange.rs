@@ -14,7 +14,7 @@ impl Run<'_> {
     pub(super) async fn exchange(&mut self, circles: Vec<Wanted>) -> Vec<Wanted> {
         let mut left = Vec::new();
         for group in groups(circles) {
-            let writes = writes_of(&group);
+            let writes = writes_of(&group, self.network.can.knows_privacy);
             if writes.len() <= BATCH_WRITES_MAX && self.write_whole(writes).await.unwrap_or(false) {
                 group.iter().for_each(|_| self.ledger.count_change(Kind::Booking, Change::Updated));
             } else {
@@ -54,20 +54,28 @@ fn groups(circles: Vec<Wanted>) -> Vec<Vec<Wanted>> {
 }
 
 /// First the cancellations of those that are in the way, then all as the source has them.
-fn writes_of(group: &[Wanted]) -> Vec<v1::BatchWrite> {
+fn writes_of(group: &[Wanted], replaces_document: bool) -> Vec<v1::BatchWrite> {
     let in_the_way: HashSet<&Bytes> =
         group.iter().flat_map(|one| &one.finding.holders).map(|holder| &holder.id).collect();
-    let put = |one: &Wanted, seen_version, booking| {
-        let appointment_id = one.finding.id.clone();
-        let request =
-            v1::PutAppointmentRequest { appointment_id, seen_version, booking: Some(booking), ..Default::default() };
+    let put = |one: &Wanted, seen_version, booking, document| {
+        let (appointment_id, booking) = (one.finding.id.clone(), Some(booking));
+        let request = v1::PutAppointmentRequest {
+            appointment_id,
+            seen_version,
+            booking,
+            document,
+            replaces_document,
+            ..Default::default()
+        };
         v1::BatchWrite { write: Some(Write::PutAppointment(request)) }
     };
     let parked = group.iter().filter(|one| in_the_way.contains(&one.finding.id));
-    let parking =
-        parked.map(|one| put(one, one.finding.version, bookings::cancelled(&one.finding, one.booking().service)));
-    let moving = group
-        .iter()
-        .map(|one| put(one, one.finding.version + u32::from(in_the_way.contains(&one.finding.id)), one.booking()));
+    let parking = parked.map(|one| {
+        put(one, one.finding.version, bookings::cancelled(&one.finding, one.booking().service), Bytes::new())
+    });
+    let moving = group.iter().map(|one| {
+        let seen_version = one.finding.version + u32::from(in_the_way.contains(&one.finding.id));
+        put(one, seen_version, one.booking(), one.item.clone())
+    });
     parking.chain(moving).collect()
 }

@@ -3,12 +3,18 @@
 
 use crate::allergies::may_name_allergy;
 use crate::titles::is_administrative;
-use serde_json::Value;
 use serde_json::value::{RawValue, to_raw_value};
+use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 /// The extension that holds a column which FHIR has no field for, with the parts `title` and `value`.
 pub const URL: &str = "urn:plantao:column";
+
+/// The columns in which the importer repeats the time and the confirmation of a booking.
+const REPEATED: [&str; 3] = ["Início", "Fim", "Confirmado"];
+/// The members in which a source says more about a booking than its slot, its state and its service.
+const DETAILS: [&str; 7] =
+    ["basedOn", "comment", "contained", "patientInstruction", "reasonCode", "reasonReference", "supportingInformation"];
 
 /// The members of a resource, each in its own text.
 pub type Members = BTreeMap<String, Box<RawValue>>;
@@ -49,6 +55,18 @@ pub fn keep_hidden(resource: &mut Members, stored: &Members) -> bool {
         set_extensions(resource, &own);
     }
     own.len() > sent.len()
+}
+
+/// What the document of a booking adds to its slot, state and service, as a text that is equal for equal details. The order of
+/// the columns does not count.
+pub fn booking_details(document: &[u8]) -> String {
+    let resource: Value = serde_json::from_slice(document).unwrap_or_default();
+    let all = resource["extension"].as_array().into_iter().flatten().filter_map(column);
+    let mut columns: Vec<_> = all.filter(|(title, _)| !REPEATED.contains(title)).collect();
+    columns.sort_unstable();
+    let mut details = json!([columns, DETAILS.map(|name| &resource[name])]);
+    details.sort_all_objects();
+    details.to_string()
 }
 
 fn parsed(extension: &RawValue) -> Value {

@@ -1,5 +1,5 @@
-//! Makes a booking as the source of an import has it: slot, state, confirmation and service in one version. The life cycle
-//! does not bind it, because the source went through the steps.
+//! Makes a booking as the source of an import has it: slot, state, confirmation, service and document in one version. The life
+//! cycle does not bind it, because the source went through the steps.
 
 use super::amend::SERVICE_BYTES_MAX;
 use super::rows::{self, AppointmentRow, Correction, Occupancy};
@@ -8,7 +8,7 @@ use super::vacancy::{check_places, check_vacancy};
 use crate::bounds::{contents, hold, ids};
 use crate::id::{AppointmentId, PatientId};
 use crate::identifiers::{self, Tokens};
-use crate::level::LEVEL_HISTORIES;
+use crate::level::{LEVEL_EVIDENCE, LEVEL_HISTORIES};
 use crate::outcome::{Field, Rejection, What};
 use crate::patients;
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -47,9 +47,12 @@ pub struct PutAppointment {
     /// The document of a new booking.
     #[n(8)]
     pub content: Sealed,
-    /// Of the identifiers in that document.
+    /// Of the identifiers in `content` or `document`.
     #[n(9)]
     pub tokens: Tokens,
+    /// Sealed for the new version; `None` keeps the document that the booking has.
+    #[n(10)]
+    pub document: Option<Sealed>,
 }
 
 /// Whether a booking comes to hold a slot that it does not hold yet. Only then must the slot be free.
@@ -75,12 +78,13 @@ impl Rule for PutAppointment {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES.max(identifiers::level(&self.tokens))
+        let own = if self.document.is_some() { LEVEL_EVIDENCE } else { LEVEL_HISTORIES };
+        own.max(identifiers::level(&self.tokens))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
         ids(&[self.appointment.is_nil()])?;
-        contents(&[&self.content])?;
+        contents(&Vec::from_iter([&self.content].into_iter().chain(&self.document)))?;
         hold(self.service.as_ref().is_none_or(|text| text.0.len() <= SERVICE_BYTES_MAX), Field::Content)?;
         slot::check(&self.slot, &self.overlap)
     }
@@ -124,13 +128,15 @@ impl PutAppointment {
     /// Sealed texts never compare, so a repeated creation is the same whatever its service is.
     fn changes_nothing(&self, before: &AppointmentRow, after: &AppointmentRow) -> bool {
         let shape = |row: &AppointmentRow| (row.patient, row.slot, row.state, row.confirmed_at, row.encaixe.is_some());
-        let keeps_service = self.seen_version == 0 || (self.seen_version == before.version && self.service.is_none());
-        keeps_service && shape(before) == shape(after)
+        let has_no_text = self.service.is_none() && self.document.is_none();
+        let keeps_texts = self.seen_version == 0 || (self.seen_version == before.version && has_no_text);
+        keeps_texts && shape(before) == shape(after)
     }
 
     fn row(&self, case: &Case<'_>, before: Option<&AppointmentRow>) -> AppointmentRow {
         let version = before.map_or(0, |row| row.version).saturating_add(1);
-        let service = self.service.clone().map(|text| Correction { version, text });
+        let [service, document] =
+            [&self.service, &self.document].map(|text| text.clone().map(|text| Correction { version, text }));
         let promised_at = before.filter(|row| row.slot.interval.start == self.slot.interval.start);
         AppointmentRow {
             patient: self.patient,
@@ -143,7 +149,7 @@ impl PutAppointment {
             changed_at: case.at,
             changed_by: case.actor.id,
             content: before.map_or(&self.content, |row| &row.content).clone(),
-            document: before.and_then(|row| row.document.clone()),
+            document: document.or_else(|| before.and_then(|row| row.document.clone())),
             state_reason: before.filter(|row| row.state == self.state).and_then(|row| row.state_reason.clone()),
             service: service.or_else(|| before.and_then(|row| row.service.clone())),
             confirmed_at: self.is_confirmed.then(|| promised_at.and_then(|row| row.confirmed_at).unwrap_or(case.at)),

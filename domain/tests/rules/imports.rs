@@ -47,6 +47,7 @@ fn putting(n: u8, seen_version: u32, slot: Slot, state: AppointmentState) -> Put
         overlap: Overlap::Refuse,
         content: sealed("document"),
         tokens: None,
+        document: None,
     }
 }
 

@@ -112,6 +112,39 @@ pub(super) async fn an_update_follows_the_source_and_spares_the_staffs_work(worl
     assert_eq!(tallies(&folder.import(&software, &update).await)[2..], tallies(&report)[2..]);
 }
 
+pub(super) async fn an_update_brings_the_further_columns_of_a_booking(world: &World) {
+    let (software, plain) = (world.through("centro"), of_source("convenios"));
+    let update = ImportOptions { is_update: true, ..plain.clone() };
+    let agenda = "Código;Data;Hora;Código do paciente;Profissional;Convênio;Equipamento\n\
+                  a;07/06/2077;09:00;1;Dr. Colunas;Unimed;Laser\n";
+    let patients = "Código;Nome;Data de Nascimento\n1;Zoraide Lisboa;15/03/1985\n";
+    let folder = Folder::with(&[("pacientes.csv", patients), ("agenda.csv", agenda)]);
+    assert!(folder.import(&software, &plain).await.is_clean());
+    let appointment_id = bookings(&software, patient(&software, "Zoraide").await.0).await[0].id.clone();
+    let get = v1::GetAppointmentRequest { read: None, appointment_id, content: true };
+    let stored = async || {
+        let document = software.get_appointment(get.clone()).await.unwrap().appointment.unwrap().document;
+        ["Unimed", "Amil", "Laser", "Bisturi", "10:00"].map(|text| String::from_utf8_lossy(&document).contains(text))
+    };
+
+    folder.replace("agenda.csv", "Unimed;Laser", "Amil;Bisturi");
+    assert_eq!(codes(&folder.import(&software, &plain).await), [9074]);
+    let report = folder.import(&software, &update).await;
+    assert_eq!((report.appointments.updated, stored().await), (1, [false, true, false, true, false]));
+    assert!(folder.import(&software, &update).await.nothing_changed());
+
+    let desk = world.network.client("centro/reception/convenios", &["centro"]);
+    undo(&desk, &report).await;
+    assert_eq!(stored().await, [false, true, false, true, false], "reception reverts no hidden column");
+    undo(&software, &report).await;
+    assert_eq!(stored().await, [true, false, true, false, false]);
+
+    folder.replace("agenda.csv", "09:00", "10:00");
+    let manager = world.network.client("rede/manager/convenios", &["centro"]);
+    assert_eq!(folder.import(&manager, &update).await.appointments.updated, 1);
+    assert_eq!(stored().await, [false, true, false, true, true]);
+}
+
 pub(super) async fn a_withdrawn_consent_is_revoked_and_no_undo_brings_it_back(world: &World) {
     let (software, plain) = (world.through("centro"), of_source("termos"));
     let update = ImportOptions { is_update: true, ..plain.clone() };

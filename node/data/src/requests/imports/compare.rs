@@ -4,8 +4,9 @@ use super::write::Booking;
 use super::{Kind, Rights};
 use crate::requests::people::or_erased;
 use crate::requests::{Error, Requests};
+use plantao_client_words::columns::booking_details;
 use plantao_domain::agenda::{self, Slot, takes_slot};
-use plantao_domain::audit::{Action, Module};
+use plantao_domain::audit::{Action, Module, Object};
 use plantao_domain::imports::{Detail, Named, Standing, Subject, block_standing, current_subject, named, standing};
 use plantao_domain::outcome::{Resource, What};
 use plantao_domain::rows::{self, AppointmentRow, Occupancy};
@@ -168,7 +169,7 @@ impl Comparer {
             finding.is_of_source = self.is_of_source(&now)?;
         }
         let digest = if let Wanted::Booking(booking) = &query.wanted { &booking.digest()[..] } else { &query.sha256 };
-        let was_brought = self.requests.was_brought(subject, &now, digest)?;
+        let mut was_brought = self.requests.was_brought(subject, &now, digest)?;
         if let Some(origin) = now.mark.origin.as_ref().filter(|origin| origin.is_withdrawn && now.version == 0) {
             (finding.exists, finding.is_withdrawn, finding.is_changed_by_staff) = (true, true, true);
             (finding.is_same, finding.unit) = (was_brought || origin.brought.is_empty(), unit);
@@ -187,7 +188,12 @@ impl Comparer {
                 // Patients belong to all units.
                 return Ok(finding);
             }
-            (Subject::Booking(id), Wanted::Booking(booking)) => self.booking(id, &now, booking, &mut finding)?,
+            (Subject::Booking(id), Wanted::Booking(booking)) => {
+                self.booking(id, &now, booking, &mut finding)?;
+                if finding.exists && !in_either_version(&now, |version| self.has_details(id, version, query))? {
+                    (finding.is_same, was_brought) = (false, false);
+                }
+            }
             (Subject::Record(item), Wanted::Record { patient, nameless }) => {
                 match nameless {
                     _ if now.version != 0 => self.record(item, &now, query, &mut finding)?,
@@ -371,6 +377,14 @@ impl Comparer {
         let Some(kept) = rows::appointment_version(self.view(), id, version)? else { return Ok(false) };
         Ok((kept.slot, kept.state, kept.confirmed_at.is_some()) == (wanted.slot, wanted.state, wanted.is_confirmed)
             && self.requests.service_of(id, row, kept.service.as_ref())? == wanted.service)
+    }
+
+    /// True if the caller does not ask, and while the network could not store other details.
+    fn has_details(&self, id: AppointmentId, version: u32, query: &Query) -> Result<bool, Error> {
+        if query.sha256.is_empty() || self.requests.level()? < LEVEL_EVIDENCE {
+            return Ok(true);
+        }
+        Ok(has_digest(booking_details(&self.requests.document_at(Object::Appointment(id), version)?).as_bytes(), query))
     }
 
     fn add_holders(

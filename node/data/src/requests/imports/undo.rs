@@ -172,10 +172,14 @@ impl Undoer {
 
     /// Reception takes back the clinical columns of its own import, which it has seen, and of no other.
     fn permitted(&self, fate: Fate) -> Result<Fate, Error> {
-        let is_denied = match fate {
-            Fate::RestorePatient { id, seen, to } if !self.is_author => {
-                self.requests.reverts_hidden(&self.actor, Object::Patient(id), (seen, to))?
-            }
+        let reverts = |object, seen, to| self.requests.reverts_hidden(&self.actor, object, (seen, to));
+        let is_denied = match &fate {
+            _ if self.is_author => false,
+            Fate::RestorePatient { id, seen, to } => reverts(Object::Patient(*id), *seen, *to)?,
+            Fate::ReturnBookings { items, .. } => items.iter().try_fold(false, |found, one| match one.to {
+                Earlier::Version(to) if !found => reverts(Object::Appointment(one.appointment), one.seen_version, to),
+                _ => Ok(found),
+            })?,
             _ => false,
         };
         Ok(if is_denied { Fate::Leave(Left::Denied) } else { fate })

@@ -29,6 +29,7 @@ pub enum ImportDraft {
         seen_version: u32,
         booking: Booking,
         encaixe_reason: Option<String>,
+        /// Empty if a stored booking keeps its document.
         document: Vec<u8>,
     },
     RetractRecord {
@@ -91,7 +92,9 @@ impl Requests {
                 let is_new = seen_version == 0;
                 let kept = if is_new { Some(named_in(&document)) } else { self.seen_service(id, seen_version).await? };
                 let is_other = kept.is_none_or(|kept| kept != service);
-                let has_document = is_new && !document.is_empty();
+                let is_first = is_new && !document.is_empty();
+                let is_later = !is_new && !document.is_empty() && !self.has_document(id, &document)?;
+                let next = binding(seen_version.saturating_add(1));
                 Ok(Command::PutAppointment(PutAppointment {
                     appointment: id,
                     seen_version,
@@ -99,10 +102,11 @@ impl Requests {
                     slot,
                     state,
                     is_confirmed,
-                    service: is_other.then(|| self.seal_text(&key, binding(seen_version.saturating_add(1)), &service)),
+                    service: is_other.then(|| self.seal_text(&key, next, &service)),
                     overlap: self.overlap(slot.unit, id, encaixe_reason).await?,
-                    tokens: if has_document { self.tokens_of(&document)? } else { None },
-                    content: if has_document { self.seal(&key, binding(1), &document) } else { Sealed::default() },
+                    tokens: if is_first || is_later { self.tokens_of(&document)? } else { None },
+                    content: if is_first { self.seal(&key, binding(1), &document) } else { Sealed::default() },
+                    document: is_later.then(|| self.seal(&key, next, &document)),
                 }))
             }
             ImportDraft::RetractRecord { id, seen_version, reason } => {
@@ -122,6 +126,10 @@ impl Requests {
                 Ok(Command::BlockTime(BlockTime { remove: true, ..written.await? }))
             }
         }
+    }
+
+    fn has_document(&self, id: AppointmentId, document: &[u8]) -> Result<bool, Error> {
+        rows::appointment(self.view(), id)?.map_or(Ok(false), |row| Ok(self.document_of(id, &row)? == document))
     }
 
     /// `None` if there is no such version; the rule then says why.

@@ -73,12 +73,13 @@ fn booking(booking: Option<&v1::Booking>) -> Checked<Booking> {
 }
 
 pub(in crate::api) fn put_draft(request: &v1::PutAppointmentRequest) -> Checked<ImportDraft> {
+    let document = document("document", &request.document, 0, APPOINTMENT_DOCUMENT_BYTES_MAX)?;
     Ok(ImportDraft::Put {
         id: convert::appointment_id("appointment_id", &request.appointment_id)?,
         seen_version: request.seen_version,
         booking: booking(request.booking.as_ref())?,
         encaixe_reason: convert::encaixe_reason(&request.encaixe_reason)?,
-        document: document("document", &request.document, 0, APPOINTMENT_DOCUMENT_BYTES_MAX)?,
+        document: if request.seen_version == 0 || request.replaces_document { document } else { Vec::new() },
     })
 }
 
