@@ -2,7 +2,7 @@
 
 use super::Clinic;
 use crate::clinic::undo::amend;
-use crate::support::world::{PEOPLE, PROGRAM, id};
+use crate::support::world::{DAY, NOON, PEOPLE, PROGRAM, booking, id};
 use plantao_client::id::{LabelKind, id_for_label};
 use plantao_client::import::{Decision, ImportOptions, ImportReport, Importer, UndoMode, undo_import};
 use plantao_client::{Cluster, Id};
@@ -131,8 +131,14 @@ async fn a_network_recognises_its_own_extract_and_takes_only_what_it_lacks() {
             .await
             .unwrap();
     }
+    let (encaixe, slot) = (Id::from_bytes([1; 16]), clinic.world.centro.slot(0, NOON + 400 * DAY, 30));
+    software.book(booking(clinic.world.patients[1], slot.clone())).await.unwrap();
+    let squeezed = v1::BookRequest { encaixe_reason: "dor".into(), ..booking(only_named, slot) };
+    let clinician = clinic.world.network.client("centro/clinician/helena", &["centro"]);
+    clinician.book(v1::BookRequest { appointment_id: encaixe.to_wire(), ..squeezed }).await.unwrap();
     clinic.output(0, "plantao backup attach disco --folder");
     clinic.output(0, "plantaod extract --from disco --recovery-file papel.txt --out saida");
+    clinic.says(0, "tail -n 1 saida/appointments.ndjson", &encaixe.to_string());
     amend(&software, clinic.record).await;
     let added = |report: &ImportReport| (report.changes(), report.issues.len());
 

@@ -137,7 +137,11 @@ impl<'a> Walk<'a> {
         self.sources()?;
         self.found.counts.patients = self.each(prefix::PATIENT, Self::patient)?;
         self.found.without_label += self.unlisted_labels()?;
-        self.found.counts.bookings = self.each(prefix::APPOINTMENT, Self::booking)?;
+        // An import makes the later of two overlapping bookings the encaixe.
+        for is_encaixe in [false, true] {
+            let is_due = |row: &AppointmentRow| row.encaixe.is_some() == is_encaixe;
+            self.found.counts.bookings += self.each_that(prefix::APPOINTMENT, is_due, Self::booking)?;
+        }
         self.found.counts.consents = self.each(prefix::CONSENT, Self::consent)?;
         self.found.counts.records = self.each(prefix::RECORD, Self::record)?;
         self.found.counts.images = self.each(prefix::IMAGE, Self::file)? - self.found.incomplete_images.len() as u64;
@@ -155,10 +159,20 @@ impl<'a> Walk<'a> {
         kind: u8,
         write: fn(&mut Self, [u8; 16], &T) -> Result<()>,
     ) -> Result<u64> {
+        self.each_that(kind, |_| true, write)
+    }
+
+    fn each_that<T: OfPatient + for<'b> Decode<'b, ()>>(
+        &mut self,
+        kind: u8,
+        is_due: impl Fn(&T) -> bool,
+        write: fn(&mut Self, [u8; 16], &T) -> Result<()>,
+    ) -> Result<u64> {
         let (mut count, progress) = (0, Progress::new());
         for item in scan(self.plain.view(), kind) {
             let (id, row): (_, T) = item?;
             let written = match row.patient(id) {
+                _ if !is_due(&row) => continue,
                 Some(patient) if imports::is_erased_or_hidden(self.plain.view(), patient)? => Err(Error::Erased.into()),
                 Some(patient) if rows::is_withdrawn(self.plain.view(), patient)? => continue,
                 _ => write(self, id, &row),
