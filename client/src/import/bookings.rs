@@ -6,7 +6,7 @@ use super::blocks::Block;
 use super::charts::Need;
 use super::identify::{Candidate, Identified};
 use super::intake::{self, Doubt, Fault, Item, Phase, Place, Status};
-use super::labels::short;
+use super::labels::{sha256, short};
 use super::ledger::{Change, Kind, Outcome, Trouble};
 use super::network::{Network, concurrently, id_from};
 use super::overlaps::Occupancy;
@@ -19,7 +19,6 @@ use plantao_client_words::columns::booking_details;
 use plantao_proto::imports::ENCAIXE_REASON;
 use plantao_proto::public::v1::batch_write::Write;
 use plantao_proto::public::v1::{self, AppointmentState};
-use sha2::{Digest, Sha256};
 use std::collections::{HashMap, HashSet};
 
 /// Bookings that wait for the end of the phase. With more, they are decided earlier.
@@ -239,6 +238,7 @@ impl Run<'_> {
             service: booking.service.clone(),
         };
         self.coverage.add(unit, practitioner);
+        let details = self.network.can.knows_privacy.then(|| sha256(booking_details(&booking.document).as_bytes()));
         Ok(Candidate {
             place,
             kind: Kind::Booking,
@@ -247,10 +247,7 @@ impl Run<'_> {
             chart,
             record_kind: String::new(),
             content: short(&[&booking.document]),
-            query: v1::ItemQuery {
-                sha256: Sha256::digest(booking_details(&booking.document)).to_vec().into(),
-                ..query(unit, wanted)
-            },
+            query: v1::ItemQuery { details_sha256: details.unwrap_or_default(), ..query(unit, wanted) },
             item: booking.document.clone(),
         })
     }
@@ -275,7 +272,7 @@ impl Run<'_> {
         for one in wanted {
             if one.finding.exists {
                 let is_moved = one.finding.slot != Some(one.slot());
-                let fields = if is_moved { vec!["start"] } else { vec!["status", "other data"] };
+                let fields = vec![if is_moved { "start" } else { "status or other data" }];
                 let settled = match one.finding.is_same {
                     true => Some(Ok(Change::Unchanged)),
                     false => self.network.check_update(&one.finding, fields).err().map(Err),

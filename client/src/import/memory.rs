@@ -3,6 +3,7 @@
 //! | tonight, a table | the import |
 //! |---|---|
 //! | is older than it was | with an update, does not begin |
+//! | has lost a column that an update would remove | with an update, does not begin |
 //! | has lost the line end of its last row | holds that row, unless the network has it |
 //! | is much older than the rest, or missing | for a regular source, reports that it has stopped |
 //! | is an agenda, and has lost all its rows | with an update, reports that too |
@@ -11,7 +12,7 @@
 
 use super::intake::values::name_pattern;
 use super::intake::{Corrections, Export, Fault, Format, Meaning, Outline, Phase, Place, TableKind, Verdict};
-use super::labels::derived;
+use super::labels::{derived, short};
 use super::network::Network;
 use super::run::{Halt, Run};
 use super::{ImportOptions, Issue, MissingBookings};
@@ -48,7 +49,7 @@ struct Notes {
     lasting_columns: BTreeSet<String>,
 }
 
-#[derive(Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 struct Table {
     modified_ms: i64,
@@ -61,6 +62,9 @@ struct Table {
     is_taken: bool,
     /// Whether a question about it waits in `todo`. `None` if only version 0.3.0 has read it.
     has_deferred: Option<bool>,
+    /// The digests of the titles whose values an update replaces as a whole.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    further_columns: BTreeSet<u32>,
 }
 
 #[derive(Default)]
@@ -121,6 +125,20 @@ fn pattern(outline: &Outline) -> String {
     name_pattern(outline.name.rsplit('/').next().unwrap_or_default())
 }
 
+/// The digests of a table's titles, each with whether only the document of a patient or a booking holds its values.
+fn titles<'a>(export: &'a Export, name: &'a str) -> impl Iterator<Item = (u32, bool)> + 'a {
+    use Meaning::{Address, Administrative, Insurance, Remarks, Sex};
+    let tables = export.outlines().iter().filter(move |it| pattern(it) == name).filter_map(|it| it.table.as_ref());
+    tables.filter(|table| matches!(table.kind, Some(TableKind::Patients | TableKind::Agenda))).flat_map(|table| {
+        table.columns.iter().map(|column| {
+            let title = column_key(&column.title);
+            let is_further =
+                matches!(column.meaning, None | Some(Address | Administrative | Insurance | Remarks | Sex));
+            (u32::from_be_bytes(short(&[title.as_bytes()])), is_further && !title.is_empty())
+        })
+    })
+}
+
 fn open_line(outline: &Outline) -> Option<u32> {
     outline.table.as_ref()?.open_line
 }
@@ -150,11 +168,20 @@ impl Run<'_> {
         if let Some((_, (part, _))) =
             tonight.iter().find(is_older).filter(|_| options.is_update && !options.trusts_export)
         {
-            return Err(Halt::Older(*part));
+            return Err(Halt::Distrusted(*part, Fault::OlderExport));
         }
         for (name, (part, outline)) in &tonight {
             let modified_ms = export.modified_ms(*part).min(now_ms);
             let table = known.entry(name.clone()).or_insert(Table { modified_ms, ..Table::default() });
+            let titles = Vec::from_iter(titles(export, name));
+            let is_there = |known: &u32| titles.iter().any(|(title, _)| title == known);
+            if options.is_update && options.trusts_export {
+                table.further_columns.retain(is_there);
+            } else if options.is_update && !table.further_columns.iter().all(is_there) {
+                return Err(Halt::Distrusted(*part, Fault::LostColumn));
+            }
+            let further = titles.iter().filter_map(|(title, is_further)| is_further.then_some(*title));
+            table.further_columns.extend(further.take(TITLES_MAX.saturating_sub(table.further_columns.len())));
             if modified_ms > table.modified_ms + OLDER_BY_MS_MIN {
                 (table.is_renewed, table.has_ended) = (true, false);
             }

@@ -48,8 +48,8 @@ pub(super) enum Halt {
     Lost(Lost),
     /// A file cannot be read as it was at the beginning.
     Interrupted(Interrupted),
-    /// This part is older than the source's last export. Nothing was written.
-    Older(u32),
+    /// This part would undo what the source brought before. Nothing was written.
+    Distrusted(u32, Fault),
 }
 
 impl From<Error> for Halt {
@@ -214,7 +214,7 @@ impl<'a> Run<'a> {
             Halt::Call(error) => self.ledger.stop(error.to_string(), error.code()),
             Halt::Lost((why, code)) => self.ledger.stop(why, code),
             Halt::Interrupted(Interrupted { part, fault }) => self.stop_at(part, fault),
-            Halt::Older(part) => self.stop_at(part, Fault::OlderExport),
+            Halt::Distrusted(part, fault) => self.stop_at(part, fault),
         }
         Ok(())
     }

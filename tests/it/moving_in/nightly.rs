@@ -143,6 +143,29 @@ pub(super) async fn an_update_brings_the_further_columns_of_a_booking(world: &Wo
     let manager = world.network.client("rede/manager/convenios", &["centro"]);
     assert_eq!(folder.import(&manager, &update).await.appointments.updated, 1);
     assert_eq!(stored().await, [false, true, false, true, true]);
+
+    let appointment_id = get.appointment_id.clone();
+    let seen_version = software.get_appointment(get.clone()).await.unwrap().appointment.unwrap().version;
+    let amendment = Some(v1::amend_appointment_request::Amendment::Confirmed(true));
+    software
+        .amend_appointment(v1::AmendAppointmentRequest { header: None, appointment_id, seen_version, amendment })
+        .await
+        .unwrap();
+    folder.replace("agenda.csv", "Amil", "Unimed");
+    assert_eq!(codes(&folder.import(&software, &update).await), [9264], "an update would undo the confirmation");
+    folder.replace("agenda.csv", "Equipamento", "Equipamento;Status");
+    folder.replace("agenda.csv", "Bisturi", "Bisturi;Confirmado");
+    assert_eq!(folder.import(&software, &update).await.appointments.updated, 1);
+    assert_eq!(stored().await, [true, false, false, true, true]);
+
+    folder.replace("agenda.csv", "Convênio;", "");
+    folder.replace("agenda.csv", "Unimed;", "");
+    let stopped = folder.run(&software, &update).await;
+    assert_eq!((stopped.changes(), stopped.stopped_code), (0, Some(9342)), "{stopped:#?}");
+    let answered = ImportOptions { trusts_export: true, ..update.clone() };
+    assert_eq!(folder.import(&software, &answered).await.appointments.updated, 1);
+    assert_eq!(stored().await, [false, false, false, true, true]);
+    assert!(folder.import(&software, &update).await.is_clean());
 }
 
 pub(super) async fn a_withdrawn_consent_is_revoked_and_no_undo_brings_it_back(world: &World) {

@@ -26,7 +26,7 @@ pub struct Query {
     pub id: [u8; 16],
     /// Where it would be written; `None` is the caller's own unit.
     pub unit: Option<UnitId>,
-    /// Of its document or its bytes; may be empty.
+    /// Of its document, its bytes, or the details of a booking; may be empty.
     pub sha256: Vec<u8>,
     pub wanted: Wanted,
 }
@@ -190,9 +190,8 @@ impl Comparer {
             }
             (Subject::Booking(id), Wanted::Booking(booking)) => {
                 self.booking(id, &now, booking, &mut finding)?;
-                if finding.exists && !in_either_version(&now, |version| self.has_details(id, version, query))? {
-                    (finding.is_same, was_brought) = (false, false);
-                }
+                finding.is_same |= std::mem::take(&mut was_brought);
+                self.details(id, &now, (booking, query), &mut finding)?;
             }
             (Subject::Record(item), Wanted::Record { patient, nameless }) => {
                 match nameless {
@@ -379,12 +378,27 @@ impl Comparer {
             && self.requests.service_of(id, row, kept.service.as_ref())? == wanted.service)
     }
 
-    /// True if the caller does not ask, and while the network could not store other details.
-    fn has_details(&self, id: AppointmentId, version: u32, query: &Query) -> Result<bool, Error> {
-        if query.sha256.is_empty() || self.requests.level()? < LEVEL_EVIDENCE {
-            return Ok(true);
+    /// Of a booking that is otherwise the same. Its details may follow the source if that undoes nothing of the staff's. If it would,
+    /// nobody can settle the difference by hand, so that counts only until the booking is over.
+    fn details(
+        &self,
+        id: AppointmentId,
+        now: &Standing,
+        (wanted, query): (&Booking, &Query),
+        finding: &mut Finding,
+    ) -> Result<(), Error> {
+        if !finding.is_same || query.sha256.is_empty() || self.requests.level()? < LEVEL_EVIDENCE {
+            return Ok(());
         }
-        Ok(has_digest(booking_details(&self.requests.document_at(Object::Appointment(id), version)?).as_bytes(), query))
+        let Some(row) = rows::appointment(self.view(), id)? else { return Ok(()) };
+        let document = |version| or_erased(self.requests.document_at(Object::Appointment(id), version));
+        if in_either_version(now, |version| Ok(has_digest(booking_details(&document(version)?).as_bytes(), query)))? {
+            return Ok(());
+        }
+        finding.is_changed_by_staff &= !self.is_booked_so(id, &row, now.version, wanted)?
+            || document(now.version)? != document(now.imported_version())?;
+        finding.is_same = finding.is_changed_by_staff && row.slot.interval.end <= self.requests.consensus().time();
+        Ok(())
     }
 
     fn add_holders(

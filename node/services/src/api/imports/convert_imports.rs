@@ -128,13 +128,14 @@ fn query(item: &v1::ItemQuery) -> Checked<Query> {
         v1::ItemKind::Objection => Wanted::Objection,
         v1::ItemKind::Unspecified => return invalid("items.kind", "is not a kind that this version knows"),
     };
-    if !matches!(item.sha256.len(), 0 | 32) {
+    let sha256 = if matches!(wanted, Wanted::Booking(_)) { &item.details_sha256 } else { &item.sha256 };
+    if !matches!(sha256.len(), 0 | 32) {
         return invalid("items.sha256", "must be 32 bytes");
     }
     Ok(Query {
         id: bytes16("items.id", &item.id)?,
         unit: optional(&item.unit_id, |id| convert::unit_id("items.unit_id", id))?,
-        sha256: item.sha256.to_vec(),
+        sha256: sha256.to_vec(),
         wanted,
     })
 }
