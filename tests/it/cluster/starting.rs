@@ -1,6 +1,7 @@
 //! A node with many rows takes seconds to verify them after a start. Meanwhile it votes, passes requests of programs on to another
 //! node, and applies nothing. Here the rows are few, and the engine under them reads them only when it is told to.
 
+use super::machine::lead_to;
 use crate::support::world::{DAY, MINUTE, NOON, SOFTWARE, World, appointments, booking, id};
 use plantao_domain::view::Order;
 use plantao_domain::{PatientId, rows};
@@ -321,6 +322,8 @@ pub(crate) async fn a_node_that_starts_without_a_link_has_all_that_it_had(world:
 
 /// Nobody can lead or answer before the first is verified, and then that one does.
 pub(crate) async fn when_all_start_at_once_the_first_that_is_verified_leads(world: &mut World) {
+    // Nobody votes for a node whose log is shorter, and the leader's is the longest.
+    lead_to(&world.network, "jardins").await;
     world.network.kill_all().await;
     let (slow_centro, centro) = start(world, "centro");
     let (slow_jardins, jardins) = start(world, "jardins");
