@@ -131,7 +131,7 @@ async fn a_network_recognises_its_own_extract_and_takes_only_what_it_lacks() {
             .await
             .unwrap();
     }
-    let (encaixe, slot) = (Id::from_bytes([1; 16]), clinic.world.centro.slot(0, NOON + 400 * DAY, 30));
+    let (encaixe, slot) = (Id::from_bytes([1; 16]), clinic.world.centro.slot(0, NOON + 410 * DAY, 30));
     software.book(booking(clinic.world.patients[1], slot.clone())).await.unwrap();
     let squeezed = v1::BookRequest { encaixe_reason: "dor".into(), ..booking(only_named, slot) };
     let clinician = clinic.world.network.client("centro/clinician/helena", &["centro"]);
