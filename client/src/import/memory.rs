@@ -12,7 +12,8 @@
 
 use super::intake::values::name_pattern;
 use super::intake::{Corrections, Export, Fault, Format, Meaning, Outline, Phase, Place, TableKind, Verdict};
-use super::labels::{derived, short};
+use super::labels::derived;
+use super::layouts::Layouts;
 use super::network::Network;
 use super::run::{Halt, Run};
 use super::{ImportOptions, Issue, MissingBookings};
@@ -47,9 +48,11 @@ struct Notes {
     /// A digest of table and title for each column that has gone in as allergies or deaths. No update takes those back.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     lasting_columns: BTreeSet<String>,
+    #[serde(skip_serializing_if = "Layouts::is_empty")]
+    layouts: Layouts,
 }
 
-#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 struct Table {
     modified_ms: i64,
@@ -62,9 +65,6 @@ struct Table {
     is_taken: bool,
     /// Whether a question about it waits in `todo`. `None` if only version 0.3.0 has read it.
     has_deferred: Option<bool>,
-    /// The digests of the titles whose values an update replaces as a whole.
-    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
-    further_columns: BTreeSet<u32>,
 }
 
 #[derive(Default)]
@@ -121,22 +121,8 @@ fn tables_of(export: &Export) -> BTreeMap<String, (u32, &Outline)> {
     tables
 }
 
-fn pattern(outline: &Outline) -> String {
+pub(super) fn pattern(outline: &Outline) -> String {
     name_pattern(outline.name.rsplit('/').next().unwrap_or_default())
-}
-
-/// The digests of a table's titles, each with whether only the document of a patient or a booking holds its values.
-fn titles<'a>(export: &'a Export, name: &'a str) -> impl Iterator<Item = (u32, bool)> + 'a {
-    use Meaning::{Address, Administrative, Insurance, Remarks, Sex};
-    let tables = export.outlines().iter().filter(move |it| pattern(it) == name).filter_map(|it| it.table.as_ref());
-    tables.filter(|table| matches!(table.kind, Some(TableKind::Patients | TableKind::Agenda))).flat_map(|table| {
-        table.columns.iter().map(|column| {
-            let title = column_key(&column.title);
-            let is_further =
-                matches!(column.meaning, None | Some(Address | Administrative | Insurance | Remarks | Sex));
-            (u32::from_be_bytes(short(&[title.as_bytes()])), is_further && !title.is_empty())
-        })
-    })
 }
 
 fn open_line(outline: &Outline) -> Option<u32> {
@@ -168,20 +154,13 @@ impl Run<'_> {
         if let Some((_, (part, _))) =
             tonight.iter().find(is_older).filter(|_| options.is_update && !options.trusts_export)
         {
-            return Err(Halt::Distrusted(*part, Fault::OlderExport));
+            return Err(Halt::Older(*part));
         }
+        let of_rows = (0..).zip(export.outlines()).filter(|(_, outline)| tonight.contains_key(&pattern(outline)));
+        self.memory.notes.layouts.follow(of_rows, options)?;
         for (name, (part, outline)) in &tonight {
             let modified_ms = export.modified_ms(*part).min(now_ms);
             let table = known.entry(name.clone()).or_insert(Table { modified_ms, ..Table::default() });
-            let titles = Vec::from_iter(titles(export, name));
-            let is_there = |known: &u32| titles.iter().any(|(title, _)| title == known);
-            if options.is_update && options.trusts_export {
-                table.further_columns.retain(is_there);
-            } else if options.is_update && !table.further_columns.iter().all(is_there) {
-                return Err(Halt::Distrusted(*part, Fault::LostColumn));
-            }
-            let further = titles.iter().filter_map(|(title, is_further)| is_further.then_some(*title));
-            table.further_columns.extend(further.take(TITLES_MAX.saturating_sub(table.further_columns.len())));
             if modified_ms > table.modified_ms + OLDER_BY_MS_MIN {
                 (table.is_renewed, table.has_ended) = (true, false);
             }

@@ -33,6 +33,7 @@ mod identify;
 mod identity;
 mod inactive;
 mod labels;
+mod layouts;
 mod ledger;
 mod memory;
 mod merges;

@@ -144,6 +144,20 @@ pub(super) async fn an_update_brings_the_further_columns_of_a_booking(world: &Wo
     assert_eq!(folder.import(&manager, &update).await.appointments.updated, 1);
     assert_eq!(stored().await, [false, true, false, true, true]);
 
+    let poorer =
+        "Código;Data;Hora;Código do paciente;Profissional;Equipamento\na;07/06/2077;10:00;1;Dr. Colunas;Bisturi\n";
+    let renamed = Folder::with(&[("pacientes.csv", patients), ("agendamentos (1).csv", poorer)]);
+    folder.write("agenda.csv", poorer);
+    for export in [&folder, &renamed] {
+        let stopped = export.run(&software, &update).await;
+        assert_eq!((stopped.changes(), stopped.stopped_code), (0, Some(9342)), "{stopped:#?}");
+        assert_eq!(stopped.issues[0].column.as_deref(), Some("Convênio"));
+    }
+    let answered = ImportOptions { trusts_export: true, ..update.clone() };
+    assert_eq!(folder.import(&software, &answered).await.appointments.updated, 1);
+    assert_eq!(stored().await, [false, false, false, true, true]);
+    assert!(folder.import(&software, &update).await.is_clean());
+
     let appointment_id = get.appointment_id.clone();
     let seen_version = software.get_appointment(get.clone()).await.unwrap().appointment.unwrap().version;
     let amendment = Some(v1::amend_appointment_request::Amendment::Confirmed(true));
@@ -151,21 +165,11 @@ pub(super) async fn an_update_brings_the_further_columns_of_a_booking(world: &Wo
         .amend_appointment(v1::AmendAppointmentRequest { header: None, appointment_id, seen_version, amendment })
         .await
         .unwrap();
-    folder.replace("agenda.csv", "Amil", "Unimed");
-    assert_eq!(codes(&folder.import(&software, &update).await), [9264], "an update would undo the confirmation");
     folder.replace("agenda.csv", "Equipamento", "Equipamento;Status");
-    folder.replace("agenda.csv", "Bisturi", "Bisturi;Confirmado");
-    assert_eq!(folder.import(&software, &update).await.appointments.updated, 1);
-    assert_eq!(stored().await, [true, false, false, true, true]);
-
-    folder.replace("agenda.csv", "Convênio;", "");
-    folder.replace("agenda.csv", "Unimed;", "");
-    let stopped = folder.run(&software, &update).await;
-    assert_eq!((stopped.changes(), stopped.stopped_code), (0, Some(9342)), "{stopped:#?}");
-    let answered = ImportOptions { trusts_export: true, ..update.clone() };
-    assert_eq!(folder.import(&software, &answered).await.appointments.updated, 1);
-    assert_eq!(stored().await, [false, false, false, true, true]);
-    assert!(folder.import(&software, &update).await.is_clean());
+    folder.replace("agenda.csv", "Bisturi", "Laser;Confirmado");
+    assert_eq!(codes(&folder.import(&software, &update).await), [9264], "the confirmation must stay the staff's");
+    folder.write("agenda.csv", poorer);
+    assert_eq!(folder.run(&software, &update).await.issues[0].column.as_deref(), Some("Status"));
 }
 
 pub(super) async fn a_withdrawn_consent_is_revoked_and_no_undo_brings_it_back(world: &World) {

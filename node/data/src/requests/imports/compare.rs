@@ -190,8 +190,9 @@ impl Comparer {
             }
             (Subject::Booking(id), Wanted::Booking(booking)) => {
                 self.booking(id, &now, booking, &mut finding)?;
-                finding.is_same |= std::mem::take(&mut was_brought);
-                self.details(id, &now, (booking, query), &mut finding)?;
+                if (finding.is_same || was_brought) && self.has_other_details(id, &now, query)? {
+                    (finding.is_same, was_brought) = (false, false);
+                }
             }
             (Subject::Record(item), Wanted::Record { patient, nameless }) => {
                 match nameless {
@@ -378,27 +379,18 @@ impl Comparer {
             && self.requests.service_of(id, row, kept.service.as_ref())? == wanted.service)
     }
 
-    /// Of a booking that is otherwise the same. Its details may follow the source if that undoes nothing of the staff's. If it would,
-    /// nobody can settle the difference by hand, so that counts only until the booking is over.
-    fn details(
-        &self,
-        id: AppointmentId,
-        now: &Standing,
-        (wanted, query): (&Booking, &Query),
-        finding: &mut Finding,
-    ) -> Result<(), Error> {
-        if !finding.is_same || query.sha256.is_empty() || self.requests.level()? < LEVEL_EVIDENCE {
-            return Ok(());
+    /// Whether the source has changed the details of a booking. If staff have changed the booking, no update applies them and nobody
+    /// can by hand, so that counts only until the booking is over.
+    fn has_other_details(&self, id: AppointmentId, now: &Standing, query: &Query) -> Result<bool, Error> {
+        if query.sha256.is_empty() || self.requests.level()? < LEVEL_EVIDENCE {
+            return Ok(false);
         }
-        let Some(row) = rows::appointment(self.view(), id)? else { return Ok(()) };
-        let document = |version| or_erased(self.requests.document_at(Object::Appointment(id), version));
-        if in_either_version(now, |version| Ok(has_digest(booking_details(&document(version)?).as_bytes(), query)))? {
-            return Ok(());
+        let Some(row) = rows::appointment(self.view(), id)? else { return Ok(false) };
+        if now.is_changed_by_staff() && row.slot.interval.end <= self.requests.consensus().time() {
+            return Ok(false);
         }
-        finding.is_changed_by_staff &= !self.is_booked_so(id, &row, now.version, wanted)?
-            || document(now.version)? != document(now.imported_version())?;
-        finding.is_same = finding.is_changed_by_staff && row.slot.interval.end <= self.requests.consensus().time();
-        Ok(())
+        let document = |version| self.requests.document_at(Object::Appointment(id), version);
+        Ok(!in_either_version(now, |version| Ok(has_digest(booking_details(&document(version)?).as_bytes(), query)))?)
     }
 
     fn add_holders(
