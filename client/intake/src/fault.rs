@@ -198,7 +198,7 @@ pub enum Fault {
     MarksUnread,
     #[error("the file is older than one already imported from this source, so nothing was imported")]
     OlderExport,
-    #[error("this table lacks a column that it had before, and an update would remove its values, so nothing was imported")]
+    #[error("the table lacks a column whose stored value an update would remove, so the row was not applied")]
     LostColumn,
     #[error("this future booking was imported from the source before, but is missing from this export")]
     Vanished,
@@ -360,7 +360,7 @@ impl Fault {
             Self::FormerMeaning => (9341, "run `plantao import undo` for each import from the newest back to that one, and import again; if staff have corrected the charts, add --trust-export"),
             Self::MarksUnread => (9327, "save it as XLSX, or put notes = \"ignore\" and struck = \"import\" into the --columns file"),
             Self::OlderExport => (9328, "export again; if the older state is the right one, repeat with --trust-export"),
-            Self::LostColumn => (9342, "export with the former columns; if the column is gone or renamed for good, repeat once with --trust-export"),
+            Self::LostColumn => (9342, "export with the former columns, or repeat once with --trust-export, which removes those values; without a status, every visit becomes booked again"),
             Self::Vanished => (9329, "cancel all such bookings with --missing cancel, or leave them with --missing keep"),
             Self::TableStopped => (9330, "repair the export; if the table has ended for good, repeat once with --trust-export"),
             Self::SecondNote => (9331, "let a clinician decide in the chart, and export the number of each note"),

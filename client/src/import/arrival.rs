@@ -15,9 +15,10 @@
 
 use super::identity::{self, Agreement, Persona};
 use super::intake::values::key;
-use super::intake::{Fault, Place};
+use super::intake::{Export, Fault, Place};
 use super::labels::{derived, is_uuid, sha256};
 use super::ledger::{Change, Outcome, Trouble};
+use super::lost_columns::check_patient;
 use super::network::{CODE_EXISTS, Network, check_whole, id_from};
 use super::own::Line;
 use super::{Decision, HeldPatient};
@@ -25,6 +26,7 @@ use crate::error::Error;
 use crate::id::Id;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::batch_write::Write;
+use std::sync::Arc;
 
 /// The numbers of "the network's format level is too low" and of an older node's "this field is not known".
 const CODES_TOO_OLD: [u32; 2] = [1731, 1402];
@@ -66,6 +68,8 @@ pub(super) struct Arrival {
     pub(super) who: v1::Demographics,
     pub(super) is_cpf_set_aside: bool,
     pub(super) ending: Ending,
+    /// If the patient is a row of its own there.
+    pub(super) export: Option<Arc<Export>>,
     pub(super) number: Number,
     /// A patient whom the export lacks, and who may be this one before a correction.
     pub(super) lookalike: Option<Box<v1::Patient>>,
@@ -89,6 +93,7 @@ impl Arrival {
             who,
             is_cpf_set_aside: false,
             ending: Ending::Whole,
+            export: None,
             number: Number::Plain,
             lookalike: None,
             chart: None,
@@ -344,6 +349,9 @@ impl Arrival {
             return Ok(Change::Unchanged);
         }
         network.check_update(finding, fields)?;
+        if let Some(export) = &self.export {
+            check_patient(network, export, self.place, &self.who.document, stored_document)?;
+        }
         if let Some(theirs) = stored.demographics.as_ref().filter(|_| self.ending != Ending::Whole) {
             check_whole(&self.who.document, &theirs.document)?;
         }

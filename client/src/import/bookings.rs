@@ -93,7 +93,8 @@ impl Run<'_> {
         while let Some(items) = self.next(&mut batches).await? {
             let mut candidates = self.booking_candidates(&mut agenda, items).await?;
             let findings = self.findings(&mut candidates).await?;
-            let mut wanted = self.identify(candidates, findings).await?;
+            let wanted = self.identify(candidates, findings).await?;
+            let mut wanted = Box::pin(self.without_lost_columns(wanted)).await;
             for one in &mut wanted {
                 if let Err(trouble) = self.cancel_displaced(&mut agenda, one).await {
                     self.ledger.remark(one.place, trouble);

@@ -31,6 +31,8 @@ pub(super) enum Trouble {
     About(Fault, String),
     /// The network has other content in these fields, which stays.
     Different(Vec<&'static str>),
+    /// An update would remove the values of the columns with these titles.
+    LostColumns(String),
     /// The network has a patient who may or may not be this one. `agrees`: something speaks for it.
     Unproven {
         agrees: bool,
@@ -347,6 +349,9 @@ impl<'a> Ledger<'a> {
             Trouble::Problem(problem) => self.issue_of(place, problem),
             Trouble::Unsure(unsure) => self.issue_of(place, unsure.fault.into()),
             Trouble::About(fault, other) => Issue { other: Some(other), ..Issue::of_fault(file, line, fault) },
+            Trouble::LostColumns(titles) => {
+                Issue { column: Some(titles), ..Issue::of_fault(file, line, Fault::LostColumn) }
+            }
             Trouble::Call(error) => Issue::of_call(file, line, &error),
             Trouble::Put(error) => {
                 let issue = Issue::new(file, line, IssueKind::Failed, error.to_string(), error.help());

@@ -3,7 +3,6 @@
 //! | tonight, a table | the import |
 //! |---|---|
 //! | is older than it was | with an update, does not begin |
-//! | has lost a column that an update would remove | with an update, does not begin |
 //! | has lost the line end of its last row | holds that row, unless the network has it |
 //! | is much older than the rest, or missing | for a regular source, reports that it has stopped |
 //! | is an agenda, and has lost all its rows | with an update, reports that too |
@@ -13,7 +12,6 @@
 use super::intake::values::name_pattern;
 use super::intake::{Corrections, Export, Fault, Format, Meaning, Outline, Phase, Place, TableKind, Verdict};
 use super::labels::derived;
-use super::layouts::Layouts;
 use super::network::Network;
 use super::run::{Halt, Run};
 use super::{ImportOptions, Issue, MissingBookings};
@@ -48,8 +46,6 @@ struct Notes {
     /// A digest of table and title for each column that has gone in as allergies or deaths. No update takes those back.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     lasting_columns: BTreeSet<String>,
-    #[serde(skip_serializing_if = "Layouts::is_empty")]
-    layouts: Layouts,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
@@ -121,7 +117,7 @@ fn tables_of(export: &Export) -> BTreeMap<String, (u32, &Outline)> {
     tables
 }
 
-pub(super) fn pattern(outline: &Outline) -> String {
+fn pattern(outline: &Outline) -> String {
     name_pattern(outline.name.rsplit('/').next().unwrap_or_default())
 }
 
@@ -156,8 +152,6 @@ impl Run<'_> {
         {
             return Err(Halt::Older(*part));
         }
-        let of_rows = (0..).zip(export.outlines()).filter(|(_, outline)| tonight.contains_key(&pattern(outline)));
-        self.memory.notes.layouts.follow(of_rows, options)?;
         for (name, (part, outline)) in &tonight {
             let modified_ms = export.modified_ms(*part).min(now_ms);
             let table = known.entry(name.clone()).or_insert(Table { modified_ms, ..Table::default() });

@@ -125,6 +125,7 @@ impl Run<'_> {
         let who = v1::Demographics { name, cpf, phones, email, birth_date, document, social_name, death: None };
         let mut arrival = Arrival::new(place, self.labels.named(&label), unit, who);
         (arrival.label, arrival.key, arrival.decision, arrival.has_id) = (label, key, decision, !id.is_empty());
+        arrival.export = Some(self.export.clone());
         arrival.ending = match self.ledger.is_open_line(place) {
             _ if self.memory.may_be_cut(place) => Ending::Lost,
             true => Ending::Open,

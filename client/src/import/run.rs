@@ -50,8 +50,6 @@ pub(super) enum Halt {
     Interrupted(Interrupted),
     /// This part is older than the source's last export. Nothing was written.
     Older(u32),
-    /// This part lacks the column with this title. Nothing was written.
-    LostColumn(u32, String),
 }
 
 impl From<Error> for Halt {
@@ -217,11 +215,6 @@ impl<'a> Run<'a> {
             Halt::Lost((why, code)) => self.ledger.stop(why, code),
             Halt::Interrupted(Interrupted { part, fault }) => self.stop_at(part, fault),
             Halt::Older(part) => self.stop_at(part, Fault::OlderExport),
-            Halt::LostColumn(part, title) => {
-                let (fault, file) = (Fault::LostColumn, &self.export.outlines()[part as usize].name);
-                self.ledger.report.issue(Issue { column: Some(title), ..Issue::of_fault(file, 0, fault) });
-                self.ledger.stop(fault.to_string(), Some(fault.number()));
-            }
         }
         Ok(())
     }

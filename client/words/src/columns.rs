@@ -57,12 +57,17 @@ pub fn keep_hidden(resource: &mut Members, stored: &Members) -> bool {
     own.len() > sent.len()
 }
 
+/// The titles and values that only this resource holds.
+pub fn further_columns(resource: &Value) -> impl Iterator<Item = (&str, &str)> {
+    let all = resource["extension"].as_array().into_iter().flatten().filter_map(column);
+    all.filter(|(title, _)| !REPEATED.contains(title))
+}
+
 /// What the document of a booking adds to its slot, state and service, as a text that is equal for equal details. The order of
 /// the columns does not count.
 pub fn booking_details(document: &[u8]) -> String {
     let resource: Value = serde_json::from_slice(document).unwrap_or_default();
-    let all = resource["extension"].as_array().into_iter().flatten().filter_map(column);
-    let mut columns: Vec<_> = all.filter(|(title, _)| !REPEATED.contains(title)).collect();
+    let mut columns = Vec::from_iter(further_columns(&resource));
     columns.sort_unstable();
     let mut details = json!([columns, DETAILS.map(|name| &resource[name])]);
     details.sort_all_objects();

@@ -149,9 +149,9 @@ pub(super) async fn an_update_brings_the_further_columns_of_a_booking(world: &Wo
     let renamed = Folder::with(&[("pacientes.csv", patients), ("agendamentos (1).csv", poorer)]);
     folder.write("agenda.csv", poorer);
     for export in [&folder, &renamed] {
-        let stopped = export.run(&software, &update).await;
-        assert_eq!((stopped.changes(), stopped.stopped_code), (0, Some(9342)), "{stopped:#?}");
-        assert_eq!(stopped.issues[0].column.as_deref(), Some("Convênio"));
+        let held = export.run(&software, &update).await;
+        assert_eq!((held.changes(), codes(&held)), (0, vec![9342]), "{held:#?}");
+        assert_eq!(held.issues[0].column.as_deref(), Some("Convênio"));
     }
     let answered = ImportOptions { trusts_export: true, ..update.clone() };
     assert_eq!(folder.import(&software, &answered).await.appointments.updated, 1);
@@ -168,8 +168,19 @@ pub(super) async fn an_update_brings_the_further_columns_of_a_booking(world: &Wo
     folder.replace("agenda.csv", "Equipamento", "Equipamento;Status");
     folder.replace("agenda.csv", "Bisturi", "Laser;Confirmado");
     assert_eq!(codes(&folder.import(&software, &update).await), [9264], "the confirmation must stay the staff's");
-    folder.write("agenda.csv", poorer);
-    assert_eq!(folder.run(&software, &update).await.issues[0].column.as_deref(), Some("Status"));
+
+    let rich = "Código;Data;Hora;Código do paciente;Profissional;Status;Serviço\nb;07/06/2024;09:00;2;Dr. Colunas;Atendido;Laser\n";
+    let folder = Folder::with(&[
+        ("pacientes.csv", "Código;Nome;Nascimento;CID\n2;Zuleide Prata;02/02/1970;C49\n"),
+        ("agenda.csv", rich),
+    ]);
+    let options = ImportOptions { is_update: true, ..of_source("colunas") };
+    assert!(folder.import(&software, &options).await.is_clean());
+    folder.write("pacientes.csv", "Código;Nome;Nascimento\n2;Zuleide Prata;02/02/1970\n");
+    folder.write("agenda.csv", "Código;Data;Hora;Código do paciente;Profissional\nb;07/06/2024;09:00;2;Dr. Colunas\n");
+    let report = folder.import(&software, &options).await;
+    let lost = Vec::from_iter(report.issues.iter().filter_map(|issue| issue.column.as_deref()));
+    assert_eq!((report.changes(), lost), (0, vec!["CID", "Situação, Serviço"]), "{report:#?}");
 }
 
 pub(super) async fn a_withdrawn_consent_is_revoked_and_no_undo_brings_it_back(world: &World) {

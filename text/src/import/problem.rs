@@ -66,7 +66,10 @@ const PAGE_REMEDIES: &[(u32, &str)] = &[
     (9336, "desfaça essa importação aqui também, na página Importar, antes de retirar qualquer coisa à mão"),
     (9338, "escolha o que há nessa coluna; se as linhas já entraram, marque também “Aplicar correções”"),
     (9339, "escolha o que há nas linhas dessa tabela"),
-    (9342, "exporte com as colunas de antes; se a coluna acabou ou mudou de nome, marque “Conferi este arquivo”"),
+    (
+        9342,
+        "exporte com as colunas de antes; marcar “Conferi este arquivo” apaga esses valores, e sem a situação tudo volta a agendado",
+    ),
 ];
 
 /// Code, Portuguese and English, for refusals of the network whose own remedy is meant for another command.

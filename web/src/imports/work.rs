@@ -33,16 +33,9 @@ impl Work {
         on_advance(self.first_step(), Advance::Reading);
         let export = Arc::new(open(file, &self.choices, remembered(&self.cluster, &self.choices).await?)?);
         let preview = self.import(&export, self.first_step(), self.choices.dry_run(), on_advance).await?;
-        let distrusted = [
-            (Fault::OlderExport, "Este arquivo é mais antigo do que o último desta origem, e desfaria correções."),
-            (
-                Fault::LostColumn,
-                "Falta neste arquivo uma coluna que esta origem já trouxe, e os valores dela sumiriam.",
-            ),
-        ];
-        if let Some((_, what)) = distrusted.into_iter().find(|(fault, _)| preview.stopped_code == Some(fault.number()))
-        {
-            let fix = "Nada foi importado. Exporte de novo ou, se este é o certo, marque “Conferi este arquivo”.";
+        if preview.stopped_code == Some(Fault::OlderExport.number()) {
+            let what = "Este arquivo é mais antigo do que o último desta origem, e desfaria correções.";
+            let fix = "Nada foi importado. Exporte de novo ou, se o antigo é o certo, marque “Conferi este arquivo”.";
             return Err(Problem { code: preview.stopped_code, ..Problem::new(StatusCode::OK, what, fix) });
         }
         if preview.stopped.is_some() {

@@ -1,0 +1,98 @@
+//! An update replaces the status, the service and the further columns of an item. So it holds back a row whose table lacks a column
+//! for which the stored item has a value: somebody has probably exported with another layout.
+
+use super::ITEMS_AT_ONCE;
+use super::bookings::Wanted;
+use super::intake::{Column, Export, Meaning, Place};
+use super::ledger::{Kind, Trouble};
+use super::network::{Network, concurrently};
+use super::run::Run;
+use crate::readable::column_key;
+use futures_util::FutureExt;
+use plantao_client_words::columns::further_columns;
+use plantao_client_words::titles::label;
+use plantao_proto::public::v1::{self, AppointmentState};
+use serde_json::Value;
+
+/// The columns of a row's table, if an update must not lose any.
+fn guarded<'a>(network: &Network, export: &'a Export, place: Place) -> Option<&'a [Column]> {
+    let table = export.outlines().get(place.part as usize)?.table.as_ref()?;
+    (network.options.is_update && !network.options.trusts_export).then_some(&table.columns)
+}
+
+/// The titles that the stored document has, and neither the table nor the new document.
+fn lost_titles(columns: &[Column], documents: [&[u8]; 2]) -> Vec<String> {
+    let [ours, stored] = documents.map(|document| serde_json::from_slice::<Value>(document).unwrap_or_default());
+    let present = columns.iter().map(|it| label(&it.title)).chain(further_columns(&ours).map(|it| it.0.to_owned()));
+    let present = Vec::from_iter(present.map(|title| column_key(&title)));
+    further_columns(&stored).map(|it| it.0.to_owned()).filter(|title| !present.contains(&column_key(title))).collect()
+}
+
+fn refuse(titles: &[String]) -> Result<(), Trouble> {
+    if titles.is_empty() { Ok(()) } else { Err(Trouble::LostColumns(titles.join(", "))) }
+}
+
+pub(super) fn check_patient(
+    network: &Network,
+    export: &Export,
+    place: Place,
+    ours: &[u8],
+    stored: &[u8],
+) -> Result<(), Trouble> {
+    guarded(network, export, place).map_or(Ok(()), |columns| refuse(&lost_titles(columns, [ours, stored])))
+}
+
+async fn check_booking(network: &Network, columns: &[Column], one: &Wanted) -> Result<(), Trouble> {
+    let request =
+        v1::GetAppointmentRequest { read: Some(network.read), appointment_id: one.finding.id.clone(), content: true };
+    let stored = network.ask(network.cluster.get_appointment(request)).await?.appointment.unwrap_or_default();
+    let lacks = |meaning| !columns.iter().any(|it| [Some(meaning), Some(Meaning::Title)].contains(&it.meaning));
+    let ours = one.booking();
+    let has_status = match stored.state() {
+        AppointmentState::Booked => stored.confirmed,
+        // The import itself cancels a booking that has vanished, and then leaves its document as it is.
+        AppointmentState::Cancelled => {
+            lacks(Meaning::Cancellation)
+                && serde_json::from_slice::<Value>(&stored.document).is_ok_and(|it| it["status"] == "cancelled")
+        }
+        _ => true,
+    };
+    let mut titles = Vec::new();
+    if has_status && lacks(Meaning::Status) && ours.state() == AppointmentState::Booked {
+        titles.push("Situação".to_owned());
+    }
+    if !stored.service.is_empty() && lacks(Meaning::Service) && ours.service.is_empty() {
+        titles.push("Serviço".to_owned());
+    }
+    // An earlier network keeps the document that it has.
+    if network.can.knows_privacy {
+        titles.extend(lost_titles(columns, [&one.item, &stored.document]));
+    }
+    refuse(&titles)
+}
+
+impl Run<'_> {
+    /// Counts the bookings that would lose a value, and gives the others.
+    pub(super) async fn without_lost_columns(&mut self, wanted: Vec<Wanted>) -> Vec<Wanted> {
+        let (network, export) = (self.network, &*self.export);
+        let check = |one: Wanted| {
+            async move {
+                let is_updated = one.finding.version != 0 && !one.finding.is_same && !one.finding.is_changed_by_staff;
+                let checked = match guarded(network, export, one.place).filter(|_| is_updated) {
+                    Some(columns) => check_booking(network, columns, &one).await,
+                    None => Ok(()),
+                };
+                (one, checked)
+            }
+            .boxed()
+        };
+        let mut whole = Vec::new();
+        for (one, checked) in concurrently(wanted.into_iter().map(check).collect(), ITEMS_AT_ONCE).await {
+            match checked {
+                Ok(()) => whole.push(one),
+                Err(trouble) => self.ledger.count(Kind::Booking, one.place, Err(trouble)),
+            }
+        }
+        whole
+    }
+}
