@@ -345,7 +345,13 @@ impl Arrival {
         // A column that a person has explained is no longer only kept. That must not look like a change in the source.
         let is_explained = !network.options.is_update && keeps_less(&self.who.document, stored_document);
         let is_own = || Line::of(&self.who.document, &stored.id).is_some_and(|line| line.shows_patient(&stored));
-        if fields.is_empty() || is_explained || is_own() {
+        // A node that hides a column writes the rest in another order.
+        let parsed = |document| serde_json::from_slice::<serde_json::Value>(document).ok();
+        let is_as_shown = || {
+            fields == ["other data"]
+                && parsed(&self.who.document).is_some_and(|ours| Some(ours) == parsed(stored_document))
+        };
+        if fields.is_empty() || is_explained || is_own() || is_as_shown() {
             return Ok(Change::Unchanged);
         }
         network.check_update(finding, fields)?;

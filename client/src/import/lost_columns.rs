@@ -1,8 +1,9 @@
-//! An update replaces the status, the service and the further columns of an item. So it holds back a row whose table lacks a column
+//! An update replaces the slot, status, service and further columns of an item. So it holds back a row whose table lacks a column
 //! for which the stored item has a value: somebody has probably exported with another layout.
 
 use super::ITEMS_AT_ONCE;
 use super::bookings::Wanted;
+use super::intake::values::BOOKING_LENGTH;
 use super::intake::{Column, Export, Meaning, Place};
 use super::ledger::{Kind, Trouble};
 use super::network::{Network, concurrently};
@@ -22,10 +23,14 @@ fn guarded<'a>(network: &Network, export: &'a Export, place: Place) -> Option<&'
 
 /// The titles that the stored document has, and neither the table nor the new document.
 fn lost_titles(columns: &[Column], documents: [&[u8]; 2]) -> Vec<String> {
-    let [ours, stored] = documents.map(|document| serde_json::from_slice::<Value>(document).unwrap_or_default());
+    let [ours, stored] = documents.map(parsed);
     let present = columns.iter().map(|it| label(&it.title)).chain(further_columns(&ours).map(|it| it.0.to_owned()));
     let present = Vec::from_iter(present.map(|title| column_key(&title)));
     further_columns(&stored).map(|it| it.0.to_owned()).filter(|title| !present.contains(&column_key(title))).collect()
+}
+
+fn parsed(document: &[u8]) -> Value {
+    serde_json::from_slice(document).unwrap_or_default()
 }
 
 fn refuse(titles: &[String]) -> Result<(), Trouble> {
@@ -52,18 +57,25 @@ async fn check_booking(network: &Network, columns: &[Column], one: &Wanted) -> R
         AppointmentState::Booked => stored.confirmed,
         // The import itself cancels a booking that has vanished, and then leaves its document as it is.
         AppointmentState::Cancelled => {
-            lacks(Meaning::Cancellation)
-                && serde_json::from_slice::<Value>(&stored.document).is_ok_and(|it| it["status"] == "cancelled")
+            lacks(Meaning::Cancellation) && parsed(&stored.document)["status"] == "cancelled"
         }
         _ => true,
     };
-    let mut titles = Vec::new();
-    if has_status && lacks(Meaning::Status) && ours.state() == AppointmentState::Booked {
-        titles.push("Situação".to_owned());
-    }
-    if !stored.service.is_empty() && lacks(Meaning::Service) && ours.service.is_empty() {
-        titles.push("Serviço".to_owned());
-    }
+    let (was, slot) = (stored.slot.clone().unwrap_or_default(), one.slot());
+    // The document lists the professional, the room and the unit only if the row names them.
+    let participants = |document: &[u8]| parsed(document)["participant"].as_array().map_or(0, Vec::len);
+    let names_fewer = participants(&one.item) < participants(&stored.document);
+    let length = |slot: &v1::Slot| i128::from(slot.end_ms - slot.start_ms);
+    let is_reset = length(&slot) != length(&was) && length(&slot) == BOOKING_LENGTH.as_millis();
+    let changes = [
+        (Meaning::Status, "Situação", has_status && ours.state() == AppointmentState::Booked),
+        (Meaning::Service, "Serviço", !stored.service.is_empty() && ours.service.is_empty()),
+        (Meaning::Unit, "Unidade", names_fewer && slot.unit_id != was.unit_id),
+        (Meaning::Room, "Sala", names_fewer && slot.unit_id == was.unit_id && slot.room_id != was.room_id),
+        (Meaning::Duration, "Duração", is_reset && lacks(Meaning::End)),
+    ];
+    let lost = changes.into_iter().filter(|(meaning, _, is_changed)| *is_changed && lacks(*meaning));
+    let mut titles = Vec::from_iter(lost.map(|(_, title, _)| title.to_owned()));
     // An earlier network keeps the document that it has.
     if network.can.knows_privacy {
         titles.extend(lost_titles(columns, [&one.item, &stored.document]));

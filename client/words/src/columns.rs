@@ -2,6 +2,7 @@
 //! reads nor deletes it.
 
 use crate::allergies::may_name_allergy;
+use crate::spelling::key;
 use crate::titles::is_administrative;
 use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Value, json};
@@ -44,10 +45,21 @@ pub fn hide(resource: &mut Members) -> bool {
 
 /// Puts back what [`hide`] removes from `stored`, and says whether `resource` lacked any of it.
 pub fn keep_hidden(resource: &mut Members, stored: &Members) -> bool {
+    keep_unless(resource, stored, |sent, stored| sent == stored)
+}
+
+/// As [`keep_hidden`], for the row of an import, which may correct the value of a hidden column.
+pub fn keep_hidden_titles(resource: &mut Members, stored: &Members) -> bool {
+    let title = |extension: &Value| column(extension).map(|(title, _)| key(title));
+    keep_unless(resource, stored, |sent, stored| title(sent) == title(stored))
+}
+
+fn keep_unless(resource: &mut Members, stored: &Members, replaces: impl Fn(&Value, &Value) -> bool) -> bool {
     let mut own = extensions(resource);
     let sent: Vec<Value> = own.iter().map(|one| parsed(one)).collect();
     for (place, column) in extensions(stored).into_iter().enumerate() {
-        if may_be_clinical(&column) && !sent.contains(&parsed(&column)) {
+        let kept = parsed(&column);
+        if may_be_clinical(&column) && !sent.iter().any(|sent| replaces(sent, &kept)) {
             own.insert(place.min(own.len()), column);
         }
     }

@@ -169,7 +169,7 @@ pub(super) async fn an_update_brings_the_further_columns_of_a_booking(world: &Wo
     folder.replace("agenda.csv", "Bisturi", "Laser;Confirmado");
     assert_eq!(codes(&folder.import(&software, &update).await), [9264], "the confirmation must stay the staff's");
 
-    let rich = "Código;Data;Hora;Código do paciente;Profissional;Status;Serviço\nb;07/06/2024;09:00;2;Dr. Colunas;Atendido;Laser\n";
+    let rich = "Código;Data;Hora;Código do paciente;Profissional;Status;Serviço;Sala;Duração;CID\nb;07/06/2024;09:00;2;Dr. Colunas;Atendido;Laser;Sala Roxa;90;C49\n";
     let folder = Folder::with(&[
         ("pacientes.csv", "Código;Nome;Nascimento;CID\n2;Zuleide Prata;02/02/1970;C49\n"),
         ("agenda.csv", rich),
@@ -180,7 +180,18 @@ pub(super) async fn an_update_brings_the_further_columns_of_a_booking(world: &Wo
     folder.write("agenda.csv", "Código;Data;Hora;Código do paciente;Profissional\nb;07/06/2024;09:00;2;Dr. Colunas\n");
     let report = folder.import(&software, &options).await;
     let lost = Vec::from_iter(report.issues.iter().filter_map(|issue| issue.column.as_deref()));
-    assert_eq!((report.changes(), lost), (0, vec!["CID", "Situação, Serviço"]), "{report:#?}");
+    assert_eq!((report.changes(), lost), (0, vec!["CID", "Situação, Serviço, Sala, Duração, CID"]), "{report:#?}");
+
+    folder.write("pacientes.csv", "Código;Nome;Nascimento;Celular\n2;Zuleide Prata;02/02/1970;11 98888-0707\n");
+    folder.write("agenda.csv", rich.replace(";CID", "").replace(";C49", "").replace("09:00", "11:00"));
+    assert_eq!(folder.import(&desk, &options).await.changes(), 2);
+    assert!(folder.import(&desk, &options).await.nothing_changed());
+    let (zuleide, who) = patient(&software, "Zuleide").await;
+    let get =
+        v1::GetAppointmentRequest { appointment_id: bookings(&software, zuleide).await[0].id.clone(), ..get.clone() };
+    for document in [who.document, software.get_appointment(get).await.unwrap().appointment.unwrap().document] {
+        assert!(String::from_utf8_lossy(&document).contains("C49"), "reception deletes no clinical column");
+    }
 }
 
 pub(super) async fn a_withdrawn_consent_is_revoked_and_no_undo_brings_it_back(world: &World) {

@@ -30,7 +30,7 @@ pub const SERVICE_CHARS_MAX: usize = 80;
 /// The longest id of a source.
 pub(crate) const ID_BYTES_MAX: usize = 64;
 /// How long a booking lasts if its source does not say.
-pub(crate) const BOOKING_LENGTH: SignedDuration = SignedDuration::from_mins(30);
+pub const BOOKING_LENGTH: SignedDuration = SignedDuration::from_mins(30);
 
 /// The text itself if it can be an id, else its hash.
 pub(crate) fn short_id(text: &str) -> String {

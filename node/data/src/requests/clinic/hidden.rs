@@ -36,8 +36,7 @@ impl Requests {
         Ok(document)
     }
 
-    /// Adds to a new document what its sender was not shown of the stored one. Other drafts stay as they are, and so does an
-    /// import's registration, which has all columns of its row.
+    /// Adds to a new document what its sender was not shown of the stored one. Other drafts stay as they are.
     pub(in crate::requests) async fn keep_hidden_members(
         &self,
         actor: &Actor,
@@ -48,9 +47,30 @@ impl Requests {
             self.keep_in_booking(actor, *id, *seen_version, document).await?;
         } else if let Draft::AmendPatient { id, seen_version, content, .. } = draft
             && lacks_columns(actor)
-            && import.is_none()
         {
-            self.keep_in_registration(*id, *seen_version, &mut content.document).await?;
+            match import {
+                Some(_) => self.keep_in_row(actor, (Object::Patient(*id), *seen_version), &mut content.document)?,
+                None => self.keep_in_registration(*id, *seen_version, &mut content.document).await?,
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds to the row of an import the hidden columns that it has no value for. The importer cannot see that they are missing.
+    pub(in crate::requests) fn keep_in_row(
+        &self,
+        actor: &Actor,
+        (object, seen): (Object, u32),
+        document: &mut Vec<u8>,
+    ) -> Result<(), Error> {
+        if !lacks_columns(actor) || seen == 0 {
+            return Ok(());
+        }
+        let mut sent = members(document);
+        if !sent.is_empty()
+            && columns::keep_hidden_titles(&mut sent, &members(&or_erased(self.document_at(object, seen))?))
+        {
+            *document = bytes(&sent);
         }
         Ok(())
     }

@@ -2,6 +2,7 @@
 
 use super::write::Booking;
 use super::{Kind, Rights};
+use crate::requests::clinic::hidden::hide_columns;
 use crate::requests::people::or_erased;
 use crate::requests::{Error, Requests};
 use plantao_client_words::columns::booking_details;
@@ -117,7 +118,7 @@ impl Requests {
             return Err(Error::Sealed);
         }
         let rights = self.rights_of(actor)?;
-        let comparer = Comparer { requests: self.without_forecast(), rights: rights.clone(), source };
+        let comparer = Comparer { requests: self.without_forecast(), actor: *actor, rights: rights.clone(), source };
         let findings =
             work::blocking(move || queries.iter().map(|query| comparer.find(query)).collect::<Result<_, _>>());
         Ok(Comparison {
@@ -133,6 +134,7 @@ impl Requests {
 
 struct Comparer {
     requests: Requests,
+    actor: Actor,
     rights: Rights,
     source: String,
 }
@@ -389,8 +391,14 @@ impl Comparer {
         if now.is_changed_by_staff() && row.slot.interval.end <= self.requests.consensus().time() {
             return Ok(false);
         }
-        let document = |version| self.requests.document_at(Object::Appointment(id), version);
-        Ok(!in_either_version(now, |version| Ok(has_digest(booking_details(&document(version)?).as_bytes(), query)))?)
+        let is_same = |version| {
+            let whole = self.requests.document_at(Object::Appointment(id), version)?;
+            // The caller's update would keep the columns that it cannot see.
+            let mut shown = whole.clone();
+            hide_columns(&self.actor, &mut shown);
+            Ok([whole, shown].iter().any(|document| has_digest(booking_details(document).as_bytes(), query)))
+        };
+        Ok(!in_either_version(now, is_same)?)
     }
 
     fn add_holders(

@@ -4,10 +4,13 @@ use crate::requests::pipeline::seal::of_patient;
 use crate::requests::service::named_in;
 use crate::requests::{Caller, Draft, Error, Header, Requests, Written};
 use plantao_domain::agenda::{BlockTime, PutAppointment};
+use plantao_domain::audit::Object;
 use plantao_domain::command::{AppointmentState, KeyOwner, Sealed, Slot};
 use plantao_domain::imports::{Deed, Detail, Subject};
 use plantao_domain::outcome::What;
-use plantao_domain::{AppointmentId, Command, ConsentId, ImportId, Outcome, PatientId, RecordId, Rejection, rows};
+use plantao_domain::{
+    Actor, AppointmentId, Command, ConsentId, ImportId, Outcome, PatientId, RecordId, Rejection, rows,
+};
 use plantao_node_store::crypto::Kind;
 
 /// What a source says about a booking, besides its document.
@@ -58,7 +61,8 @@ impl Requests {
         canonical: &[u8],
         draft: ImportDraft,
     ) -> Result<Written, Error> {
-        match Box::pin(self.seal_for_import(caller.import, draft)).await {
+        let actor = self.caller(caller).await?;
+        match Box::pin(self.seal_for_import(&actor, caller.import, draft)).await {
             Ok(command) => self.write(caller, header, method, canonical, Draft::Plain(command)).await,
             Err(Error::Rejected(rejection, index)) => Ok(Written::new(Outcome::Rejected(rejection), index)),
             Err(error) => Err(error),
@@ -67,12 +71,16 @@ impl Requests {
 
     pub(in crate::requests) async fn seal_for_import(
         &self,
+        actor: &Actor,
         import: Option<ImportId>,
-        draft: ImportDraft,
+        mut draft: ImportDraft,
     ) -> Result<Command, Error> {
         let Some(import) = import else {
             return Err(Error::Invalid { field: "plantao-import", why: "is missing: only an import may do this" });
         };
+        if let ImportDraft::Put { id, seen_version, document, .. } = &mut draft {
+            self.keep_in_row(actor, (Object::Appointment(*id), *seen_version), document)?;
+        }
         let deed = if matches!(draft, ImportDraft::Put { .. }) { Deed::Write } else { Deed::Retract };
         match self.import_command(draft).await {
             Err(Error::Erased) => Err(Error::Rejected(Rejection::PatientErased, self.consensus().progress().index)),

@@ -173,7 +173,7 @@ impl Requests {
                 self.keep_hidden_members(actor, caller.import, &mut draft).await?;
                 Ok(self.command(draft).await?.within(caller.import))
             }
-            BatchDraft::Import(draft) => Box::pin(self.seal_for_import(caller.import, draft)).await,
+            BatchDraft::Import(draft) => Box::pin(self.seal_for_import(actor, caller.import, draft)).await,
         }
     }
 
