@@ -273,7 +273,7 @@ impl Run<'_> {
         for one in wanted {
             if one.finding.exists {
                 let is_moved = one.finding.slot != Some(one.slot());
-                let fields = vec![if is_moved { "start" } else { "status or other data" }];
+                let fields = vec![if is_moved { "start" } else { "status" }];
                 let settled = match one.finding.is_same {
                     true => Some(Ok(Change::Unchanged)),
                     false => self.network.check_update(&one.finding, fields).err().map(Err),
