@@ -8,7 +8,10 @@
 
 use super::rows::{AuditPlace, audit_of_patient, latest_audit_of_patient};
 use crate::id::PatientId;
+use crate::imports::Subject;
+use crate::imports::rows::import_mark;
 use crate::patients::rows::{same_person, same_person_key};
+use crate::records::rows::record;
 use crate::terms::Role;
 use crate::time::ClusterTime;
 use crate::trail::{Action, AuditEntry, Module, Object};
@@ -20,6 +23,8 @@ const ENTRIES_READ_MAX: usize = 1_000;
 const PAGE_ENTRIES: usize = 50;
 /// By default, a unit takes provisional work for 72 hours.
 const UNHEARD_MS_MAX: i64 = 72 * 3_600_000;
+/// From the time that the web app gives a new note until the cluster stores it, with a failover and a slow clock.
+const SAVING_MS_MAX: i64 = 60_000;
 
 /// The end of a merge of `pair`.
 struct Separation {
@@ -46,7 +51,7 @@ pub fn mixed_since(view: &dyn View, patient: PatientId) -> Result<Option<Cluster
             {
                 separations.push(Separation { pair: [id, other], place, at: entry.at });
             }
-            review = review.or(is_review(entry).then_some((place, entry.at)));
+            review = review.or_else(|| is_review(view, entry).then_some((place, entry.at)));
             review.is_none_or(|(_, reviewed_at)| is_soon_after(reviewed_at, entry.at))
         })?;
         // A registration that has the row and stands alone was separated at some time.
@@ -118,10 +123,15 @@ fn is_chart_change(entry: &AuditEntry) -> bool {
     }
 }
 
-/// A professional in a unit that was cut off may not have seen the warning.
-fn is_review(entry: &AuditEntry) -> bool {
-    let is_new_record = (entry.module, entry.action) == (Module::Records, Action::Create);
-    is_new_record && entry.actor.role == Role::Clinician && entry.actor.through.is_some() && entry.made_at.is_none()
+/// Only the chart of the web app asks for the check. Another program, an import or a unit that was cut off does not, nor does the
+/// approval of a held or pending record, which has an earlier date. A row that cannot be read keeps the warning too.
+fn is_review(view: &dyn View, entry: &AuditEntry) -> bool {
+    let (Action::Create, Object::Record(id)) = (entry.action, entry.object) else { return false };
+    entry.actor.role == Role::Clinician
+        && entry.actor.through.is_some_and(|through| !through.is_asserted)
+        && entry.made_at.is_none()
+        && matches!(import_mark(view, Subject::Record(id)), Ok(None))
+        && matches!(record(view, id), Ok(Some(row)) if row.authored_at.millis() >= entry.at.millis() - SAVING_MS_MAX)
 }
 
 /// Shows `goes_on` what was done about a patient, the newest first, until it answers no. False if the bound came first.

@@ -112,6 +112,9 @@ fn both_charts_warn_after_a_wrong_merge_until_a_professional_has_seen_that() {
     assert_eq!(warns_after(&[(Some(doctor), withdraw(1, "denies it", false)), separate()]), [true, true]);
     assert_eq!(warns_after(&[note(2, 7), separate(), note(3, 7)]), [false, true]);
     assert_eq!(warns_after(&[note(2, 7), separate(), (None, merge(false))]), [false, false]);
+    let named = Actor { through: Some(command::Through { program: person(0), is_asserted: true }), ..doctor };
+    let elsewhere = (Some(named), add_record(3, 7, 1));
+    assert_eq!(warns_after(&[note(2, 7), separate(), elsewhere]), [true, true], "another program asks for no check");
     assert_eq!(warns_after(&[separate(), note(2, 7)]), [false, false]);
     assert_eq!(warns_after(&[separate(), note(2, 8), offline(3, 7)]), [true, true], "a cut-off unit saw one chart");
     assert_eq!(warns_after(&[note(2, 7), separate(), offline(3, 7)]), [true, true], "and did not see the warning");
@@ -134,6 +137,8 @@ fn a_long_trail_does_not_end_the_warning_of_a_wrong_merge() {
     }
     let warns = |world: &World| [7, 8].map(|n| audit::mixed_since(&world.rows, patient(n)).unwrap().is_some());
     assert_eq!(warns(&world), [true, true]);
+    assert_eq!(code(world.send_as(doctor, add_record(0, 7, 1))), 0);
+    assert_eq!(warns(&world), [true, true], "a record of an earlier time may only have been approved");
     world.send_as(doctor, add_record(3, 7, 1));
     assert_eq!(warns(&world), [false, true]);
 }
