@@ -213,6 +213,10 @@ crate::sentences::sentences! {
          entrega: plantao privacy copy deliver {number}",
         "The file holds health data and is not encrypted. Give it only to the patient, and then delete it. The data \
          protection officer records the delivery: plantao privacy copy deliver {number}";
+    copy_has_warnings() =
+        "Atenção: esta cópia pode estar incompleta ou ter dados de outra pessoa. Antes de entregá-la, leia os avisos em index.html.",
+        "Warning: this copy may be incomplete, or hold another person's data. Read the warnings in index.html before you hand \
+         it over.";
     ask_cancel_copy(number) =
         "Cancelar o pedido {number}? O profissional não poderá mais exportar a cópia. [s/N]",
         "Cancel request {number}? The clinician will not be able to export the copy. [y/N]";

@@ -119,6 +119,9 @@ async fn export(number: u32, to: &Path, cluster: &ClusterCalls, session: &Sessio
         ExportError::Write(source) => unwritten(to)(source),
         error @ ExportError::File { .. } => Failure::Work { why: chain(&error) },
     })?;
+    if summary.gaps > 0 {
+        session.advise(&say::copy_has_warnings(lang));
+    }
     session.list(&self::exported(lang, number, &file.keep()?, &summary))
 }
 
