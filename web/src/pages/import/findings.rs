@@ -82,7 +82,14 @@ impl<'a> Findings<'a> {
         let present = all.into_iter().filter(|(_, count)| *count > 0);
         let erased: Vec<&str> = self.report.erased_places.iter().take(PLACES_MAX).map(String::as_str).collect();
         let places = (!erased.is_empty()).then(|| format!("Os primeiros: {}.", erased.join(", ")));
-        present.map(|(label, count)| format!("{label}: {}.", words::number(count))).chain(places).collect()
+        let units = Vec::from_iter(self.report.units_without_zone.iter().map(String::as_str)).join(", ");
+        let zone = (self.report.appointments.new > 0 && !units.is_empty()).then(|| {
+            format!(
+                "Atenção: os horários valem como de São Paulo, porque falta o fuso de: {units}. Se ele é outro, o gestor deve \
+                 informá-lo no cadastro da unidade antes da importação."
+            )
+        });
+        present.map(|(label, count)| format!("{label}: {}.", words::number(count))).chain(places).chain(zone).collect()
     }
 
     /// The items that this person may not import.
