@@ -36,6 +36,8 @@ pub(super) struct Agenda {
     pub(super) occupancy: Occupancy,
     pub(super) waiting: Vec<Wanted>,
     pub(super) blocks: Vec<Block>,
+    /// The parts whose table has lost its column of ids.
+    pub(super) without_ids: HashSet<u32>,
     /// The allergies that events mention, and their digests.
     possible: Vec<Doubted>,
     mentioned: HashSet<[u8; 12]>,
@@ -94,7 +96,7 @@ impl Run<'_> {
             let mut candidates = self.booking_candidates(&mut agenda, items).await?;
             let findings = self.findings(&mut candidates).await?;
             let wanted = self.identify(candidates, findings).await?;
-            let mut wanted = Box::pin(self.without_lost_columns(wanted)).await;
+            let mut wanted = Box::pin(self.without_lost_columns(&mut agenda, wanted)).await;
             for one in &mut wanted {
                 if let Err(trouble) = self.cancel_displaced(&mut agenda, one).await {
                     self.ledger.remark(one.place, trouble);
@@ -343,6 +345,18 @@ pub(super) async fn put(
     };
     let change = network.gather_new(Write::PutAppointment(request)).await?;
     Ok(if finding.exists && change == Change::New { Change::Updated } else { change })
+}
+
+/// A booking of the network, with its service and its document.
+pub(super) async fn stored(network: &Network, id: &Bytes) -> Result<v1::Appointment, Trouble> {
+    let request = v1::GetAppointmentRequest { read: Some(network.read), appointment_id: id.clone(), content: true };
+    Ok(network.ask(network.cluster.get_appointment(request)).await?.appointment.unwrap_or_default())
+}
+
+/// Cancels a booking, which keeps its service and its document.
+pub(super) async fn cancel(network: &Network, finding: &v1::ItemFinding) -> Outcome {
+    let booking = cancelled(finding, stored(network, &finding.id).await?.service);
+    put(network, finding, Some(booking), Bytes::new(), Overlap::Refuse).await
 }
 
 /// A booking of the network, cancelled where it is.

@@ -2,12 +2,13 @@
 //! for which the stored item has a value: somebody has probably exported with another layout.
 
 use super::ITEMS_AT_ONCE;
-use super::bookings::Wanted;
+use super::bookings::{self, Agenda, Wanted};
 use super::intake::values::BOOKING_LENGTH;
 use super::intake::{Column, Export, Meaning, Place};
 use super::ledger::{Kind, Trouble};
 use super::network::{Network, concurrently};
 use super::run::Run;
+use crate::id::Id;
 use crate::readable::column_key;
 use futures_util::FutureExt;
 use plantao_client_words::columns::further_columns;
@@ -48,9 +49,7 @@ pub(super) fn check_patient(
 }
 
 async fn check_booking(network: &Network, columns: &[Column], one: &Wanted) -> Result<(), Trouble> {
-    let request =
-        v1::GetAppointmentRequest { read: Some(network.read), appointment_id: one.finding.id.clone(), content: true };
-    let stored = network.ask(network.cluster.get_appointment(request)).await?.appointment.unwrap_or_default();
+    let stored = bookings::stored(network, &one.finding.id).await?;
     let lacks = |meaning| !columns.iter().any(|it| [Some(meaning), Some(Meaning::Title)].contains(&it.meaning));
     let ours = one.booking();
     let has_status = match stored.state() {
@@ -84,8 +83,41 @@ async fn check_booking(network: &Network, columns: &[Column], one: &Wanted) -> R
 }
 
 impl Run<'_> {
+    /// Whether a row of a table without ids repeats a booking that the source has brought under an id.
+    async fn has_lost_id(&self, one: &Wanted) -> bool {
+        let columns = guarded(self.network, &self.export, one.place);
+        if one.finding.exists || columns.is_none_or(|all| all.iter().any(|it| it.meaning == Some(Meaning::Id))) {
+            return false;
+        }
+        let visit = |slot: v1::Slot| (slot.practitioner_id, slot.start_ms);
+        for holder in &one.finding.holders {
+            if holder.is_of_source
+                && holder.resource() == v1::ResourceKind::Patient
+                && Id::from_wire(&holder.id).is_ok_and(|id| !self.claims.has(id))
+                && let Ok(stored) = bookings::stored(self.network, &holder.id).await
+                && stored.slot.map(visit) == Some(visit(one.slot()))
+            {
+                return true;
+            }
+        }
+        false
+    }
+
     /// Counts the bookings that would lose a value, and gives the others.
-    pub(super) async fn without_lost_columns(&mut self, wanted: Vec<Wanted>) -> Vec<Wanted> {
+    pub(super) async fn without_lost_columns(&mut self, agenda: &mut Agenda, wanted: Vec<Wanted>) -> Vec<Wanted> {
+        for one in &wanted {
+            if !agenda.without_ids.contains(&one.place.part) && self.has_lost_id(one).await {
+                agenda.without_ids.insert(one.place.part);
+                self.coverage.has_holes = true;
+            }
+        }
+        // Any other new row of such a table may be a moved or a cancelled booking.
+        let (copies, wanted): (Vec<_>, Vec<_>) =
+            wanted.into_iter().partition(|one| !one.finding.exists && agenda.without_ids.contains(&one.place.part));
+        for one in copies {
+            self.coverage.add_held(None, one.slot().start_ms);
+            self.ledger.count(Kind::Booking, one.place, Err(Trouble::LostColumns("Código".to_owned())));
+        }
         let (network, export) = (self.network, &*self.export);
         let check = |one: Wanted| {
             async move {

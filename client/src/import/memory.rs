@@ -11,9 +11,10 @@
 
 use super::intake::values::name_pattern;
 use super::intake::{Corrections, Export, Fault, Format, Meaning, Outline, Phase, Place, TableKind, Verdict};
-use super::labels::derived;
+use super::labels::{derived, short};
 use super::network::Network;
 use super::run::{Halt, Run};
+use super::shortfalls::{Scope, Shortfall, Shortfalls};
 use super::{ImportOptions, Issue, MissingBookings};
 use crate::connect::Cluster;
 use crate::error::Error;
@@ -33,6 +34,8 @@ const TABLES_MAX: usize = 100;
 const OLDER_BY_MS_MIN: i64 = 60 * 60 * 1_000;
 /// As many as the network takes.
 const TITLES_MAX: usize = 200;
+/// The interval of a source that names none.
+const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
 
 /// What the network keeps as the notes of a source.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -46,6 +49,8 @@ struct Notes {
     /// A digest of table and title for each column that has gone in as allergies or deaths. No update takes those back.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     lasting_columns: BTreeSet<String>,
+    #[serde(skip_serializing_if = "Shortfalls::is_empty")]
+    shortfalls: Shortfalls,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
@@ -70,6 +75,7 @@ pub(super) struct Memory {
     /// Last rows that have lost their line end.
     cut: HashSet<Place>,
     stopped_tables: u32,
+    every_ms: Option<i64>,
 }
 
 impl Memory {
@@ -137,6 +143,7 @@ impl Run<'_> {
         if name.is_empty() || self.export.has_refused_rows() {
             return Ok(());
         }
+        self.memory.every_ms = interval_ms(network).await?;
         let (export, known) = (&*self.export, &mut self.memory.notes.tables);
         let (tonight, now_ms) = (tables_of(export), unix_ms(SystemTime::now()));
         for (part, outline) in (0..).zip(export.outlines()).filter(|_| !options.trusts_export) {
@@ -175,7 +182,7 @@ impl Run<'_> {
                 self.ledger.report.issue(Issue::of_fault(&outline.name, 0, Fault::TableStopped));
             }
         }
-        let Some(every_ms) = interval_ms(network).await? else { return Ok(()) };
+        let Some(every_ms) = self.memory.every_ms else { return Ok(()) };
         let stale_before_ms = export.exported_ms().min(now_ms) - every_ms - every_ms / 2;
         for (name, table) in
             known.iter_mut().filter(|(_, table)| table.modified_ms < stale_before_ms && !table.has_ended)
@@ -222,8 +229,46 @@ impl Run<'_> {
         }
     }
 
+    /// The source's tables that this import has read, its default unit, and the units of its agenda.
+    fn scope(&self) -> Scope {
+        let patterns = self.export.outlines().iter().map(pattern);
+        let mut tables = Vec::from_iter(patterns.filter(|it| self.memory.notes.tables.contains_key(it)));
+        // A command without tables, such as one for photographs, has a scope of its own.
+        tables.resize(tables.len().max(1), String::new());
+        let units = self.coverage.units.iter().map(|unit| &unit.as_bytes()[..]);
+        let names = tables.iter().chain(&self.network.options.unit).map(String::as_bytes);
+        units.chain(names).map(|name| u32::from_le_bytes(short(&[name]))).collect()
+    }
+
+    /// Notes what this import has left out. Gives the shortfall of the whole source, unless the import has no bearing on it.
+    fn note_shortfall(&mut self) -> Option<v1::Shortfall> {
+        let (options, report) = (&self.network.options, &self.ledger.report);
+        let is_update = options.is_update && !self.network.is_own_extract;
+        if options.source.is_none() || !(is_update || options.every.is_some()) {
+            return None;
+        }
+        let scope = self.scope();
+        let (memory, now_ms) = (&mut self.memory, unix_ms(SystemTime::now()));
+        let is_retired = options.every.is_some_and(|every| every.is_zero());
+        // `import --every 0` without files ends the warning, and leaves the notes as they are.
+        let was_ended = memory.stored.shortfall.unwrap_or_default() == v1::Shortfall::default();
+        if is_retired || was_ended || (options.trusts_export && memory.every_ms.is_none()) {
+            memory.notes.shortfalls = Shortfalls::default();
+        }
+        let stopped_tables = memory.stopped_tables;
+        let problems = report.issue_count.saturating_sub(report.awaiting_clinician + u64::from(stopped_tables));
+        let expires_ms = now_ms.saturating_add(memory.every_ms.unwrap_or(DAY_MS).saturating_mul(3) / 2);
+        if !is_retired {
+            // An import that has stopped has left the rest out.
+            let problems = problems.max(report.stopped.is_some().into());
+            memory.notes.shortfalls.insert(Shortfall { scope, problems, stopped_tables, expires_ms }, now_ms);
+        }
+        Some(memory.notes.shortfalls.total())
+    }
+
     /// Writes what the next import must know, and what status and e-mail are to say about this one.
     pub(super) async fn remember_source(&mut self) -> Result<(), Error> {
+        let shortfall = self.note_shortfall();
         let (network, options, memory) = (self.network, &self.network.options, &mut self.memory);
         if !network.can.holds_items || options.is_dry_run || network.lost().is_some() {
             return Ok(());
@@ -240,14 +285,6 @@ impl Run<'_> {
             ..Default::default()
         };
         if options.source.is_some() {
-            let report = &self.ledger.report;
-            let problems =
-                report.issue_count.saturating_sub(report.awaiting_clinician + u64::from(memory.stopped_tables));
-            let shortfall = match options.every {
-                Some(every) if every.is_zero() => Some(v1::Shortfall::default()),
-                None if !options.is_update || network.is_own_extract => None,
-                _ => Some(v1::Shortfall { problems, stopped_tables: memory.stopped_tables }),
-            };
             request.shortfall = shortfall.filter(|it| *it != memory.stored.shortfall.unwrap_or_default());
             let notes = &mut memory.notes;
             // A source may come in several commands, so each table keeps its own state.
@@ -276,10 +313,16 @@ impl Run<'_> {
                 notes.tables.remove(&oldest.unwrap_or_default());
             }
         }
+        if self.ledger.report.stopped.is_some() {
+            // The next import must not compare its export with one that has not gone in.
+            let first = Notes { has_asked_by_values: memory.notes.has_asked_by_values, ..Notes::default() };
+            let before = serde_json::from_slice(&memory.stored.notes).unwrap_or(first);
+            memory.notes = Notes { shortfalls: std::mem::take(&mut memory.notes.shortfalls), ..before };
+        }
         let bytes = serde_json::to_vec(&memory.notes).unwrap_or_default();
         let is_news =
             bytes != memory.stored.notes && !(memory.stored.notes.is_empty() && memory.notes == Notes::default());
-        if is_news && self.ledger.report.stopped.is_none() && bytes.len() <= DOCUMENT_BYTES_MAX {
+        if is_news && bytes.len() <= DOCUMENT_BYTES_MAX {
             request.notes = bytes.into();
         }
         if request.notes.is_empty()

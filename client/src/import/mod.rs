@@ -53,6 +53,7 @@ mod removed;
 mod report;
 mod roster;
 mod run;
+mod shortfalls;
 mod stored;
 mod strangers;
 mod titles;

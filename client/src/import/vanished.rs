@@ -2,7 +2,7 @@
 //! cancelling it, but an export may also be partial. So they are listed, and cancelled only if the caller says so.
 
 use super::MissingBookings;
-use super::bookings::{self, Agenda, Overlap};
+use super::bookings::{self, Agenda};
 use super::intake::{Fault, Phase, Place, TableKind, Verdict};
 use super::ledger::{Kind, Trouble};
 use super::network::{id_from, shown};
@@ -19,7 +19,7 @@ use std::time::SystemTime;
 /// Which part of the agenda an export covers.
 #[derive(Default)]
 pub(super) struct Coverage {
-    units: BTreeSet<Id>,
+    pub(super) units: BTreeSet<Id>,
     /// A source may export each professional's calendar by itself.
     practitioners: HashSet<Bytes>,
     /// The ids and the starts of rows that are there, and stayed out.
@@ -46,8 +46,8 @@ impl Coverage {
 impl Run<'_> {
     pub(super) async fn settle_vanished(&mut self, agenda: &mut Agenda) -> Result<(), Halt> {
         let Some(place) = self.place_of_whole_agenda() else { return Ok(()) };
-        let (network, mut coverage) = (self.network, std::mem::take(&mut self.coverage));
-        coverage.has_holes |= self.memory.has_cut_rows();
+        let (network, coverage) = (self.network, &self.coverage);
+        let has_holes = coverage.has_holes || self.memory.has_cut_rows();
         for unit in &coverage.units {
             let (of, from_ms) = (Some(Of::UnitId(unit.to_wire())), unix_ms(SystemTime::now()));
             let request =
@@ -75,13 +75,13 @@ impl Run<'_> {
                 v1::ItemQuery { id: booking.id, ..bookings::query(*unit, cancelled) }
             };
             let queries: Vec<v1::ItemQuery> = absent.into_iter().map(cancelling).collect();
-            for (query, finding) in queries.iter().zip(network.compare(queries.clone()).await?) {
+            for finding in network.compare(queries).await? {
                 if !finding.is_of_source || finding.is_changed_by_staff || self.claims.has(id_from(&finding.id)?) {
                     continue;
                 }
-                if network.options.missing == MissingBookings::Cancel && !coverage.has_holes {
+                if network.options.missing == MissingBookings::Cancel && !has_holes {
                     agenda.occupancy.vacate(&finding.id);
-                    match bookings::put(network, &finding, query.booking.clone(), Bytes::new(), Overlap::Refuse).await {
+                    match bookings::cancel(network, &finding).await {
                         Ok(change) => self.ledger.count_change(Kind::Booking, change),
                         Err(trouble) => self.ledger.remark(place, trouble),
                     }

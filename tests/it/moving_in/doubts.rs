@@ -320,6 +320,12 @@ pub(super) async fn a_nightly_import_distrusts_its_export(world: &World) {
     folder.age("evolucoes.csv", 30);
     let older = folder.run(&software, &nightly).await;
     assert_eq!((older.changes(), older.stopped_code), (0, Some(9328)), "{older:#?}");
+    let second_command = Folder::with(&[("pacientes.csv", patients)]);
+    second_command.age("pacientes.csv", 3);
+    assert!(second_command.import(&software, &nightly).await.is_clean());
+    let source = v1::GetSourceRequest { name: "desconfiada".to_owned(), ..Default::default() };
+    let shortfall = software.get_source(source).await.unwrap().shortfall.unwrap_or_default();
+    assert_eq!(shortfall.problems, 1, "a command that has not read the notes says nothing about them");
 
     folder.write("agenda.csv", agenda);
     folder.write("evolucoes.csv", format!("{notes}s;1;21/02/2024;Varfarina 2"));

@@ -28,6 +28,7 @@ async fn a_clinic_moves_in() {
     first_day::times_are_those_of_the_units_clock(&world).await;
     first_day::old_photographs_go_in_unless_the_patient_ever_objected(&world).await;
     nightly::an_update_brings_the_further_columns_of_a_booking(&world).await;
+    nightly::an_agenda_that_has_lost_its_ids_replaces_no_booking(&world).await;
     nightly::an_update_follows_the_source_and_spares_the_staffs_work(&world).await;
     nightly::a_withdrawn_consent_is_revoked_and_no_undo_brings_it_back(&world).await;
     nightly::the_wrong_file_is_undone_and_the_right_one_starts_afresh(&world).await;

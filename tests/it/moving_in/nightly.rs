@@ -194,6 +194,32 @@ pub(super) async fn an_update_brings_the_further_columns_of_a_booking(world: &Wo
     }
 }
 
+pub(super) async fn an_agenda_that_has_lost_its_ids_replaces_no_booking(world: &World) {
+    let software = world.through("centro");
+    let options = ImportOptions { is_update: true, missing: MissingBookings::Cancel, ..of_source("sem-codigo") };
+    let first = "Código;Data;Hora;Código do paciente;Profissional;Serviço;Status\n\
+                 a;14/06/2077;09:00;1;Dr. Numerado;Peeling;Cancelado\n";
+    let folder = Folder::with(&[
+        ("pacientes.csv", "Código;Nome;Nascimento\n1;Xênia Quaresma;04/04/1974\n"),
+        ("agenda.csv", &format!("{first}b;15/06/2077;09:00;1;Dr. Numerado;Laser;Confirmado\n")),
+    ]);
+    assert!(folder.import(&software, &options).await.is_clean());
+    let appointment_id = bookings(&software, patient(&software, "Xênia").await.0).await.pop().unwrap().id;
+
+    folder.write(
+        "agenda.csv",
+        "Data;Hora;Código do paciente;Profissional\n14/06/2077;09:00;1;Dr. Numerado\n15/06/2077;09:00;1;Dr. Numerado\n",
+    );
+    let held = folder.import(&software, &options).await;
+    assert_eq!((held.changes(), codes(&held)), (0, vec![9342, 9342]), "{held:#?}");
+
+    folder.write("agenda.csv", first);
+    assert!(folder.import(&software, &options).await.is_clean());
+    let get = v1::GetAppointmentRequest { read: None, appointment_id, content: true };
+    let vanished = software.get_appointment(get).await.unwrap().appointment.unwrap();
+    assert_eq!((vanished.state(), vanished.service.as_str()), (Cancelled, "Laser"));
+}
+
 pub(super) async fn a_withdrawn_consent_is_revoked_and_no_undo_brings_it_back(world: &World) {
     let (software, plain) = (world.through("centro"), of_source("termos"));
     let update = ImportOptions { is_update: true, ..plain.clone() };
