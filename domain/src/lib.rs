@@ -10,8 +10,8 @@
 //!
 //! A folder is an area, with its commands, rights, limits and rows. Files belong to all areas. Imports go down only:
 //! ```text
-//! apply, access, codec, rows      what joins the areas
-//! command                         the list of commands: number, fields, area
+//! apply, access, codec, rows, separation   what joins the areas
+//! command                                  the list of commands: number, fields, area
 //! oversight, computers, privacy, rotation, purge, waits, clock_ahead, door,
 //! imports, provisional, people, retirement, notices, certificates, lock, todo,
 //! erasures, archive, images, audit, upgrade, lead, agenda, records, consents, patients, directory, members, keys
@@ -62,6 +62,7 @@ pub mod rotation;
 mod row;
 pub mod rows;
 mod rule;
+pub mod separation;
 mod terms;
 pub mod time;
 pub mod time_of_day;

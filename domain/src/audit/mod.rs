@@ -12,7 +12,6 @@ mod opened;
 mod rights;
 pub(crate) mod rows;
 mod run;
-mod separation;
 
 pub(crate) use chain::Trail;
 pub(crate) use commands::NoteReads;
@@ -23,4 +22,3 @@ pub use chain::{ChainFault, entry_digest, verify_chain};
 pub use commands::{READS_MAX, ReadNote};
 pub use opened::{OPENED_MS_MAX, agendas_showing};
 pub use run::AuditRun;
-pub use separation::{is_separated_since, mixed_since};

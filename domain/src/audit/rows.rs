@@ -241,7 +241,7 @@ pub fn audit_of_patient(
 }
 
 /// As [`audit_of_patient`], but the newest first, and before `before`.
-pub(super) fn latest_audit_of_patient(
+pub(crate) fn latest_audit_of_patient(
     view: &dyn View,
     patient: PatientId,
     before: Option<AuditPlace>,

@@ -14,7 +14,7 @@ released! {
         LEVEL_OF_DRILLS Measure NoteCopy PLACE_BYTES_MAX ReportCopy Scenario Verdict begin_image_wait give_up
         prepare_restore reason_of_restore restored_at without_image_wait without_mail;
     plantao_domain::audit: Action AuditEntry AuditRun ChainFault Module OPENED_MS_MAX Object READS_MAX ReadNote
-        agendas_showing entry_digest mixed_since verify_chain;
+        agendas_showing entry_digest verify_chain;
     plantao_domain::bounds: CONTENT_BYTES_MAX MEMBERS_MAX NO_TOKEN REASON_BYTES_MAX;
     plantao_domain::certificates: Admit BATCH_MAX Certificate CertificateRow LEASE_DAYS LEVEL Lease LeaseClock NoteUse
         Revoke Validity;
@@ -137,6 +137,7 @@ released! {
         SENSITIVE_CHANGE SERVED_UNIT STANDING STORE STORE_INCARNATION TIME_OF_DAY TODO_REMARK TOMBSTONE TRAIL_HEAD
         TRANSFER_BASIS UNEXPOSED_EPOCH UNIT UNIT_SLUG UNIT_ZONE UPLOAD UPLOAD_BY_PATIENT UPLOAD_CLOSED UPLOAD_LEASE
         WAIT_CLOCK;
+    plantao_domain::separation: mixed_since;
     plantao_domain::time: ClusterTime Interval;
     plantao_domain::time_of_day: TimeOfDayRow time_of_day;
     plantao_domain::todo: Decision Remark SettleTodo done_at remark remarks;

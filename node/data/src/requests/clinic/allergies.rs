@@ -8,9 +8,10 @@ use crate::requests::privacy::patient_copy::all_pages;
 use crate::requests::programs::ALLERGY;
 use crate::requests::{Error, Gap, OpenRecord, Requests};
 use plantao_client_core::clinical::Allergy;
-use plantao_domain::audit::{Object, is_separated_since};
+use plantao_domain::audit::Object;
 use plantao_domain::imports::Subject;
 use plantao_domain::rows::{self, PAGE_ROWS_MAX};
+use plantao_domain::separation::is_separated_since;
 use plantao_domain::view::Order::Ascending;
 use plantao_domain::{Actor, ClusterTime, PatientId, RecordId, Role};
 

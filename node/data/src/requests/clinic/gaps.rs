@@ -2,8 +2,8 @@
 
 use crate::requests::outbox::Undecided;
 use crate::requests::{Error, Requests};
-use plantao_domain::audit::mixed_since;
 use plantao_domain::rows::{self, HeldKey, HeldReason, HeldRow};
+use plantao_domain::separation::mixed_since;
 use plantao_domain::{ClusterTime, NodeId, PatientId, UnitId};
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -6,7 +6,7 @@
 //! The trail has all four, so no row is needed. A unit that is cut off still shows the one chart, and delivers its changes
 //! after the separation.
 
-use super::rows::{AuditPlace, audit_of_patient, latest_audit_of_patient};
+use crate::audit::rows::{AuditPlace, audit_of_patient, latest_audit_of_patient};
 use crate::id::PatientId;
 use crate::imports::Subject;
 use crate::imports::rows::import_mark;
