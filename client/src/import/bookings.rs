@@ -36,7 +36,7 @@ pub(super) struct Agenda {
     pub(super) occupancy: Occupancy,
     pub(super) waiting: Vec<Wanted>,
     pub(super) blocks: Vec<Block>,
-    /// The parts whose table has lost its column of ids.
+    /// The parts whose table has lost its ids.
     pub(super) without_ids: HashSet<u32>,
     /// The allergies that events mention, and their digests.
     possible: Vec<Doubted>,
@@ -258,8 +258,8 @@ impl Run<'_> {
     /// The source gave a booking to another patient. A booking keeps its patient, so the old one is cancelled.
     async fn cancel_displaced(&self, agenda: &mut Agenda, one: &mut Wanted) -> Result<(), Trouble> {
         let Some(old) = one.displaced.take() else { return Ok(()) };
-        let cancelled =
-            v1::ItemQuery { id: old.id.clone(), ..query(id_from(&old.unit_id)?, cancelled(&old, String::new())) };
+        let booking = cancelled(&old, stored(self.network, &old.id).await?.service);
+        let cancelled = v1::ItemQuery { id: old.id.clone(), ..query(id_from(&old.unit_id)?, booking) };
         let finding = self.network.compare_one(cancelled.clone()).await?;
         if !finding.is_same {
             agenda.occupancy.vacate(&finding.id);

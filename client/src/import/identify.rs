@@ -36,6 +36,7 @@ pub(super) struct Identified<T> {
     pub(super) place: Place,
     pub(super) query: v1::ItemQuery,
     pub(super) finding: v1::ItemFinding,
+    pub(super) has_own_id: bool,
     /// The booking of another patient that this source had under the same id, in the same slot. An update cancels it.
     pub(super) displaced: Option<v1::ItemFinding>,
     pub(super) item: T,
@@ -223,7 +224,8 @@ impl Run<'_> {
         if one.has_own_id && one.kind != Kind::Record {
             self.claims.note_move(one.id, one.chart.patient, id);
         }
-        Ok(Some(Identified { place: one.place, query: one.query, finding, displaced, item: one.item }))
+        let Candidate { place, query, has_own_id, item, .. } = one;
+        Ok(Some(Identified { place, query, finding, has_own_id, displaced, item }))
     }
 
     fn refuse<T>(&mut self, one: &Candidate<T>, trouble: Trouble) {

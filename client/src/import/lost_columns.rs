@@ -82,11 +82,15 @@ async fn check_booking(network: &Network, columns: &[Column], one: &Wanted) -> R
     refuse(&titles)
 }
 
+/// The column of ids may be missing, or only empty.
+fn looks_new(one: &Wanted) -> bool {
+    !one.has_own_id && !one.finding.exists
+}
+
 impl Run<'_> {
-    /// Whether a row of a table without ids repeats a booking that the source has brought under an id.
+    /// Whether a row without an id repeats a booking that the source has brought under an id.
     async fn has_lost_id(&self, one: &Wanted) -> bool {
-        let columns = guarded(self.network, &self.export, one.place);
-        if one.finding.exists || columns.is_none_or(|all| all.iter().any(|it| it.meaning == Some(Meaning::Id))) {
+        if !looks_new(one) || guarded(self.network, &self.export, one.place).is_none() {
             return false;
         }
         let visit = |slot: v1::Slot| (slot.practitioner_id, slot.start_ms);
@@ -113,7 +117,7 @@ impl Run<'_> {
         }
         // Any other new row of such a table may be a moved or a cancelled booking.
         let (copies, wanted): (Vec<_>, Vec<_>) =
-            wanted.into_iter().partition(|one| !one.finding.exists && agenda.without_ids.contains(&one.place.part));
+            wanted.into_iter().partition(|one| looks_new(one) && agenda.without_ids.contains(&one.place.part));
         for one in copies {
             self.coverage.add_held(None, one.slot().start_ms);
             self.ledger.count(Kind::Booking, one.place, Err(Trouble::LostColumns("Código".to_owned())));

@@ -252,7 +252,7 @@ impl Run<'_> {
         let is_retired = options.every.is_some_and(|every| every.is_zero());
         // `import --every 0` without files ends the warning, and leaves the notes as they are.
         let was_ended = memory.stored.shortfall.unwrap_or_default() == v1::Shortfall::default();
-        if is_retired || was_ended || (options.trusts_export && memory.every_ms.is_none()) {
+        if is_retired || was_ended {
             memory.notes.shortfalls = Shortfalls::default();
         }
         let stopped_tables = memory.stopped_tables;

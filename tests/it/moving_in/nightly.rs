@@ -199,19 +199,25 @@ pub(super) async fn an_agenda_that_has_lost_its_ids_replaces_no_booking(world: &
     let options = ImportOptions { is_update: true, missing: MissingBookings::Cancel, ..of_source("sem-codigo") };
     let first = "Código;Data;Hora;Código do paciente;Profissional;Serviço;Status\n\
                  a;14/06/2077;09:00;1;Dr. Numerado;Peeling;Cancelado\n";
+    let patients = "Código;Nome;Nascimento\n1;Xênia Quaresma;04/04/1974\n";
     let folder = Folder::with(&[
-        ("pacientes.csv", "Código;Nome;Nascimento\n1;Xênia Quaresma;04/04/1974\n"),
+        ("pacientes.csv", patients),
         ("agenda.csv", &format!("{first}b;15/06/2077;09:00;1;Dr. Numerado;Laser;Confirmado\n")),
     ]);
     assert!(folder.import(&software, &options).await.is_clean());
     let appointment_id = bookings(&software, patient(&software, "Xênia").await.0).await.pop().unwrap().id;
 
-    folder.write(
-        "agenda.csv",
-        "Data;Hora;Código do paciente;Profissional\n14/06/2077;09:00;1;Dr. Numerado\n15/06/2077;09:00;1;Dr. Numerado\n",
-    );
-    let held = folder.import(&software, &options).await;
-    assert_eq!((held.changes(), codes(&held)), (0, vec![9342, 9342]), "{held:#?}");
+    for (title, id) in [("", ""), ("Código;", ";")] {
+        let rows = [14, 15].map(|day| format!("{id}{day}/06/2077;09:00;1;Dr. Numerado\n")).concat();
+        folder.write("agenda.csv", format!("{title}Data;Hora;Código do paciente;Profissional\n{rows}"));
+        let held = folder.import(&software, &options).await;
+        assert_eq!((held.changes(), codes(&held)), (0, vec![9342, 9342]), "{held:#?}");
+    }
+    let other_table = Folder::with(&[("pacientes.csv", patients)]);
+    assert!(other_table.import(&software, &ImportOptions { trusts_export: true, ..options.clone() }).await.is_clean());
+    let source = v1::GetSourceRequest { name: "sem-codigo".to_owned(), ..Default::default() };
+    let shortfall = software.get_source(source).await.unwrap().shortfall.unwrap_or_default();
+    assert_eq!(shortfall.problems, 2, "trust in one table says nothing about another");
 
     folder.write("agenda.csv", first);
     assert!(folder.import(&software, &options).await.is_clean());
