@@ -199,13 +199,13 @@ pub(super) async fn an_agenda_that_has_lost_its_ids_replaces_no_booking(world: &
     let options = ImportOptions { is_update: true, missing: MissingBookings::Cancel, ..of_source("sem-codigo") };
     let first = "Código;Data;Hora;Código do paciente;Profissional;Serviço;Status\n\
                  a;14/06/2077;09:00;1;Dr. Numerado;Peeling;Cancelado\n";
-    let patients = "Código;Nome;Nascimento\n1;Xênia Quaresma;04/04/1974\n";
+    let patients = "Código;Nome;Nascimento\n1;Zenaide Bulhões;04/04/1974\n";
     let folder = Folder::with(&[
         ("pacientes.csv", patients),
         ("agenda.csv", &format!("{first}b;15/06/2077;09:00;1;Dr. Numerado;Laser;Confirmado\n")),
     ]);
     assert!(folder.import(&software, &options).await.is_clean());
-    let appointment_id = bookings(&software, patient(&software, "Xênia").await.0).await.pop().unwrap().id;
+    let appointment_id = bookings(&software, patient(&software, "Zenaide").await.0).await.pop().unwrap().id;
 
     for (title, id) in [("", ""), ("Código;", ";")] {
         let rows = [14, 15].map(|day| format!("{id}{day}/06/2077;09:00;1;Dr. Numerado\n")).concat();
