@@ -152,14 +152,19 @@ async fn cofre_alone_refuses(world: &mut World, old: &Path) {
     all_there(world, "jardins", &written).await;
 }
 
-/// As a snapshot of a virtual machine is taken: its starts then count on by right, and only what it lacks shows what it is.
-pub(crate) async fn a_copy_that_was_taken_while_the_node_ran_is_noticed_too(world: &mut World) {
-    // A snapshot shows one moment. A copy file by file would get a log that is behind its own watermark.
+/// A snapshot shows one moment. A copy file by file would get a log that is behind its own watermark.
+fn snapshot_of_running_jardins(world: &World, label: &str) -> PathBuf {
     let pid = world.network.node("jardins").pid().unwrap().to_string();
     let signal = |name: &str| assert!(Command::new("kill").arg(name).arg(&pid).status().unwrap().success());
     signal("-STOP");
-    let old = photograph(world, "jardins", "running");
+    let old = photograph(world, "jardins", label);
     signal("-CONT");
+    old
+}
+
+/// As a snapshot of a virtual machine is taken: its starts then count on by right, and only what it lacks shows what it is.
+pub(crate) async fn a_copy_that_was_taken_while_the_node_ran_is_noticed_too(world: &mut World) {
+    let old = snapshot_of_running_jardins(world, "running");
     records(world, "centro", 5).await;
     world.network.digests_agree().await;
     world.network.stop("cofre").await;
@@ -184,11 +189,10 @@ pub(crate) async fn a_node_with_what_the_others_lost_runs_on_and_says_so(world: 
     let (old, lost) = loop {
         attempt += 1;
         crate::cluster::machine::lead_to(&world.network, "centro").await;
-        world.network.stop("jardins").await;
-        let old = photograph(world, "jardins", &format!("forgotten-{attempt}"));
         world.network.stop("cofre").await;
         let term = world.network.status("centro").await.unwrap().term;
-        world.network.run_node("jardins").await;
+        // A restart would leave centro alone for longer than it keeps the lead.
+        let old = snapshot_of_running_jardins(world, &format!("forgotten-{attempt}"));
         let lost = records(world, "centro", 20).await;
         if world.network.status("centro").await.unwrap().term == term {
             break (old, lost);
