@@ -202,6 +202,8 @@ pub enum Fault {
     LostColumn,
     #[error("this future booking was imported from the source before, but is missing from this export")]
     Vanished,
+    #[error("another unit has a booking with this id and patient, which stays, so this row counts as a second booking")]
+    InOtherUnit,
     #[error("this table is no longer being exported, although other files of the source are new")]
     TableStopped,
     #[error("the chart has another note of this source at the same time, so this one may correct it")]
@@ -361,6 +363,7 @@ impl Fault {
             Self::MarksUnread => (9327, "save it as XLSX, or put notes = \"ignore\" and struck = \"import\" into the --columns file"),
             Self::OlderExport => (9328, "export again; if the older state is the right one, repeat with --trust-export"),
             Self::LostColumn => (9342, "export with the former columns, or repeat once with --trust-export, which removes those values; without a status, every visit becomes booked again"),
+            Self::InOtherUnit => (9343, "nothing, if each unit numbers its own bookings; if the booking was transferred, cancel the one in the other unit"),
             Self::Vanished => (9329, "cancel all such bookings with --missing cancel, or leave them with --missing keep"),
             Self::TableStopped => (9330, "repair the export; if the table has ended for good, repeat once with --trust-export"),
             Self::SecondNote => (9331, "let a clinician decide in the chart, and export the number of each note"),

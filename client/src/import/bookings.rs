@@ -23,6 +23,8 @@ use std::collections::{HashMap, HashSet};
 
 /// Bookings that wait for the end of the phase. With more, they are decided earlier.
 const WAITING_MAX: usize = 20_000;
+/// A longer id, such as a UUID or that of a calendar's event, is no number that two units both count up to.
+const NUMBER_BYTES_MAX: usize = 16;
 /// The longest booking that a node takes.
 pub(super) const LENGTH_MS_MAX: i64 = 24 * 60 * 60 * 1000;
 
@@ -38,6 +40,8 @@ pub(super) struct Agenda {
     pub(super) blocks: Vec<Block>,
     /// The parts whose table has lost its ids.
     pub(super) without_ids: HashSet<u32>,
+    /// For each column that the source's memory watches, whether every row that went on had it.
+    pub(super) columns: HashMap<u32, bool>,
     /// The allergies that events mention, and their digests.
     possible: Vec<Doubted>,
     mentioned: HashSet<[u8; 12]>,
@@ -108,6 +112,7 @@ impl Run<'_> {
                 Box::pin(self.settle_overlaps(&mut agenda)).await?;
             }
         }
+        self.memory.note_columns(std::mem::take(&mut agenda.columns));
         Box::pin(self.settle_vanished(&mut agenda)).await?;
         Box::pin(self.settle_overlaps(&mut agenda)).await?;
         Box::pin(self.blocks(agenda.blocks)).await
@@ -247,6 +252,9 @@ impl Run<'_> {
             kind: Kind::Booking,
             id,
             has_own_id: !booking.id.is_empty(),
+            may_count_by_unit: (1..=NUMBER_BYTES_MAX).contains(&booking.id.len())
+                && booking.unit.is_none()
+                && self.directory.chosen == Some(unit),
             chart,
             record_kind: String::new(),
             content: short(&[&booking.document]),
@@ -258,7 +266,7 @@ impl Run<'_> {
     /// The source gave a booking to another patient. A booking keeps its patient, so the old one is cancelled.
     async fn cancel_displaced(&self, agenda: &mut Agenda, one: &mut Wanted) -> Result<(), Trouble> {
         let Some(old) = one.displaced.take() else { return Ok(()) };
-        let booking = cancelled(&old, stored(self.network, &old.id).await?.service);
+        let booking = cancellation(self.network, &old).await?;
         let cancelled = v1::ItemQuery { id: old.id.clone(), ..query(id_from(&old.unit_id)?, booking) };
         let finding = self.network.compare_one(cancelled.clone()).await?;
         if !finding.is_same {
@@ -353,10 +361,14 @@ pub(super) async fn stored(network: &Network, id: &Bytes) -> Result<v1::Appointm
     Ok(network.ask(network.cluster.get_appointment(request)).await?.appointment.unwrap_or_default())
 }
 
-/// Cancels a booking, which keeps its service and its document.
+/// A cancelled booking keeps its service.
+async fn cancellation(network: &Network, finding: &v1::ItemFinding) -> Result<v1::Booking, Trouble> {
+    Ok(cancelled(finding, stored(network, &finding.id).await?.service))
+}
+
+/// Cancels a booking, which keeps its document.
 pub(super) async fn cancel(network: &Network, finding: &v1::ItemFinding) -> Outcome {
-    let booking = cancelled(finding, stored(network, &finding.id).await?.service);
-    put(network, finding, Some(booking), Bytes::new(), Overlap::Refuse).await
+    put(network, finding, Some(cancellation(network, finding).await?), Bytes::new(), Overlap::Refuse).await
 }
 
 /// A booking of the network, cancelled where it is.

@@ -1,12 +1,13 @@
 //! Gives each record, consent and booking of a batch its id, and asks the network what it has under that id.
 //!
 //! FHIR counts ids within each kind, and two programs or tables may both have a record 1. An item whose id is another item's
-//! gets a second id that also derives from its own kind and patient, so both go in.
+//! gets a second id that also derives from its own kind and patient, so both go in. Units may each count their bookings from 1, so
+//! a booking of the same patient in another unit may get an id that derives from its unit.
 
 use super::intake::{Fault, Phase, Place};
 use super::labels::short;
 use super::ledger::{Change, Kind, Outcome, Trouble};
-use super::network::id_from;
+use super::network::{id_from, shown};
 use super::roster::Chart;
 use super::run::{Halt, Run};
 use crate::id::{Id, LabelKind, id_for_label};
@@ -21,6 +22,8 @@ pub(super) struct Candidate<T> {
     /// The id that its source gives it, or that derives from it.
     pub(super) id: Id,
     pub(super) has_own_id: bool,
+    /// A booking with a short id, in an export that only `--unit` gives its unit.
+    pub(super) may_count_by_unit: bool,
     pub(super) chart: Chart,
     /// Of a record; otherwise empty.
     pub(super) record_kind: String,
@@ -57,6 +60,8 @@ pub(super) struct Claims {
     claimed: HashMap<Id, Claim>,
     /// Where an item of a patient went whose id is not the one of its source.
     moved: HashMap<(Id, Id), Id>,
+    /// The source has used the id of one of these bookings for another patient in another unit.
+    counts_by_unit: bool,
 }
 
 impl Claims {
@@ -107,6 +112,13 @@ impl Claims {
 }
 
 impl<T> Candidate<T> {
+    /// Whether the source has brought this stored booking for another unit and another time.
+    fn is_away_from(&self, stored: &v1::ItemFinding) -> bool {
+        let slots = self.query.booking.as_ref().and_then(|booking| booking.slot.as_ref()).zip(stored.slot.as_ref());
+        let is_away = slots.is_some_and(|(ours, its)| ours.unit_id != its.unit_id && ours.start_ms != its.start_ms);
+        is_away && stored.is_of_source && !stored.is_same
+    }
+
     fn claim(&self) -> Claim {
         let owner = short(&[&[self.kind as u8], self.record_kind.as_bytes(), self.chart.patient.as_bytes()]);
         Claim { place: self.place, owner, content: self.content }
@@ -142,6 +154,9 @@ impl Run<'_> {
         let mut seconds = Vec::new();
         for (one, first) in candidates.iter().zip(&findings) {
             seconds.push((first.exists && !first.is_same).then(|| one.second_query()));
+            let charts = [one.chart.patient, self.decisions.first_registration(one.chart.patient)];
+            self.claims.counts_by_unit |=
+                one.is_away_from(first) && !charts.map(Id::to_wire).contains(&first.patient_id);
         }
         let mut of_seconds = network.compare(seconds.iter().flatten().cloned().collect()).await?.into_iter();
         let mut identified = Vec::new();
@@ -160,6 +175,7 @@ impl Run<'_> {
                 if let Some(booking) = one.query.booking.as_mut().filter(|_| is_in_first_chart) {
                     booking.patient_id = first.patient_id.clone();
                 }
+                let first = self.in_own_unit(&mut one, first).await?;
                 identified.extend(self.settle(one, first, None)?);
                 continue;
             }
@@ -183,9 +199,34 @@ impl Run<'_> {
                     self.list_stored(one.place, Phase::Appointments, ids, Fault::OtherPatient.number());
                 }
             }
+            let second = self.in_own_unit(&mut one, second).await?;
             identified.extend(self.settle(one, second, is_displaced.then_some(first))?);
         }
         Ok(identified)
+    }
+
+    /// Keeps a booking apart from the patient's booking with that id in another unit, unless the export shows a transfer. If it was
+    /// one all the same, the other unit's export lacks the old booking.
+    async fn in_own_unit<T>(
+        &mut self,
+        one: &mut Candidate<T>,
+        stored: v1::ItemFinding,
+    ) -> Result<v1::ItemFinding, Halt> {
+        if !one.is_away_from(&stored) {
+            return Ok(stored);
+        }
+        let label = format!("{} in {}", one.id, id_from(&one.query.unit_id)?);
+        let query = v1::ItemQuery { id: id_for_label(LabelKind::Appointment, &label).to_wire(), ..one.query.clone() };
+        let own = self.network.compare(vec![query.clone()]).await?.swap_remove(0);
+        // Staff may have moved the stored booking away from this unit.
+        let is_another = self.claims.counts_by_unit || (one.may_count_by_unit && !stored.is_changed_by_staff);
+        if is_another && !own.exists {
+            self.ledger.remark(one.place, Trouble::About(Fault::InOtherUnit, shown(&stored.id)));
+        } else if !own.exists || own.patient_id != stored.patient_id {
+            return Ok(stored);
+        }
+        one.query = query;
+        Ok(own)
     }
 
     fn settle<T>(

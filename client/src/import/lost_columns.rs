@@ -1,11 +1,14 @@
 //! An update replaces the slot, status, service and further columns of an item. So it holds back a row whose table lacks a column
-//! for which the stored item has a value: somebody has probably exported with another layout.
+//! for which the stored item has a value: somebody has probably exported with another layout. Without its ids, status or unit, an
+//! agenda's new rows would be wrong too, and no stored item shows that. So the source's memory says which of these it had.
 
 use super::ITEMS_AT_ONCE;
 use super::bookings::{self, Agenda, Wanted};
 use super::intake::values::BOOKING_LENGTH;
 use super::intake::{Column, Export, Meaning, Place};
+use super::labels::short;
 use super::ledger::{Kind, Trouble};
+use super::memory::undated_name;
 use super::network::{Network, concurrently};
 use super::run::Run;
 use crate::id::Id;
@@ -15,6 +18,9 @@ use plantao_client_words::columns::further_columns;
 use plantao_client_words::titles::label;
 use plantao_proto::public::v1::{self, AppointmentState};
 use serde_json::Value;
+use std::collections::HashSet;
+
+const ID: &str = "Código";
 
 /// The columns of a row's table, if an update must not lose any.
 fn guarded<'a>(network: &Network, export: &'a Export, place: Place) -> Option<&'a [Column]> {
@@ -88,6 +94,25 @@ fn looks_new(one: &Wanted) -> bool {
 }
 
 impl Run<'_> {
+    /// The columns that the memory of a named source watches for this row: the title, the digest, and whether the row has it.
+    fn watched(&self, one: &Wanted) -> Option<[(&'static str, u32, bool); 3]> {
+        let outline = self.export.outlines().get(one.place.part as usize)?;
+        let table = outline.table.as_ref().filter(|_| self.network.options.source.is_some())?;
+        let has = |meaning| table.columns.iter().any(|it| it.meaning == Some(meaning));
+        let name = undated_name(outline);
+        let digest = |title: &str| u32::from_le_bytes(short(&[name.as_bytes(), &one.query.unit_id, title.as_bytes()]));
+        let has_status = has(Meaning::Status) || has(Meaning::Cancellation);
+        let columns = [(ID, one.has_own_id), ("Situação", has_status), ("Unidade", has(Meaning::Unit))];
+        Some(columns.map(|(title, is_there)| (title, digest(title), is_there)))
+    }
+
+    /// The titles of the watched columns that the table had for this row's unit, and that the row lacks.
+    fn forgotten(&self, one: &Wanted) -> impl Iterator<Item = &'static str> {
+        let watched = guarded(self.network, &self.export, one.place).and_then(|_| self.watched(one));
+        let is_lost = |(_, digest, is_there): &(&str, u32, bool)| !is_there && self.memory.had_column(*digest);
+        watched.into_iter().flatten().filter(is_lost).map(|(title, ..)| title)
+    }
+
     /// Whether a row without an id repeats a booking that the source has brought under an id.
     async fn has_lost_id(&self, one: &Wanted) -> bool {
         if !looks_new(one) || guarded(self.network, &self.export, one.place).is_none() {
@@ -109,8 +134,10 @@ impl Run<'_> {
 
     /// Counts the bookings that would lose a value, and gives the others.
     pub(super) async fn without_lost_columns(&mut self, agenda: &mut Agenda, wanted: Vec<Wanted>) -> Vec<Wanted> {
+        let with_ids: HashSet<u32> = wanted.iter().filter(|one| one.has_own_id).map(|one| one.place.part).collect();
         for one in &wanted {
-            if !agenda.without_ids.contains(&one.place.part) && self.has_lost_id(one).await {
+            let had_ids = || !with_ids.contains(&one.place.part) && self.forgotten(one).any(|title| title == ID);
+            if !agenda.without_ids.contains(&one.place.part) && (had_ids() || self.has_lost_id(one).await) {
                 agenda.without_ids.insert(one.place.part);
                 self.coverage.has_holes = true;
             }
@@ -120,7 +147,7 @@ impl Run<'_> {
             wanted.into_iter().partition(|one| looks_new(one) && agenda.without_ids.contains(&one.place.part));
         for one in copies {
             self.coverage.add_held(None, one.slot().start_ms);
-            self.ledger.count(Kind::Booking, one.place, Err(Trouble::LostColumns("Código".to_owned())));
+            self.ledger.count(Kind::Booking, one.place, Err(Trouble::LostColumns(ID.to_owned())));
         }
         let (network, export) = (self.network, &*self.export);
         let check = |one: Wanted| {
@@ -136,10 +163,16 @@ impl Run<'_> {
         };
         let mut whole = Vec::new();
         for (one, checked) in concurrently(wanted.into_iter().map(check).collect(), ITEMS_AT_ONCE).await {
-            match checked {
-                Ok(()) => whole.push(one),
-                Err(trouble) => self.ledger.count(Kind::Booking, one.place, Err(trouble)),
+            let forgotten = Vec::from_iter(self.forgotten(&one).filter(|title| *title != ID).map(str::to_owned));
+            if let Err(trouble) = checked.and_then(|()| refuse(&forgotten)) {
+                self.ledger.count(Kind::Booking, one.place, Err(trouble));
+                continue;
             }
+            let watched = self.watched(&one).filter(|_| !agenda.without_ids.contains(&one.place.part));
+            for (_, digest, is_there) in watched.into_iter().flatten() {
+                *agenda.columns.entry(digest).or_insert(true) &= is_there;
+            }
+            whole.push(one);
         }
         whole
     }

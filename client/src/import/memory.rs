@@ -25,7 +25,7 @@ use plantao_proto::imports::OPEN_QUESTIONS;
 use plantao_proto::limits::DOCUMENT_BYTES_MAX;
 use plantao_proto::public::v1;
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::time::SystemTime;
 
 /// An export with a file for each resource has more. The first ones are enough to tell its age.
@@ -34,6 +34,8 @@ const TABLES_MAX: usize = 100;
 const OLDER_BY_MS_MIN: i64 = 60 * 60 * 1_000;
 /// As many as the network takes.
 const TITLES_MAX: usize = 200;
+/// Three columns of two tables, for each unit of the largest cluster.
+const AGENDA_COLUMNS_MAX: usize = 300;
 /// The interval of a source that names none.
 const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
 
@@ -49,6 +51,9 @@ struct Notes {
     /// A digest of table and title for each column that has gone in as allergies or deaths. No update takes those back.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     lasting_columns: BTreeSet<String>,
+    /// A digest of table, unit and meaning for each column without which an agenda still looks whole, such as its ids.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    agenda_columns: BTreeSet<u32>,
     #[serde(skip_serializing_if = "Shortfalls::is_empty")]
     shortfalls: Shortfalls,
 }
@@ -87,6 +92,17 @@ impl Memory {
     pub(super) fn has_cut_rows(&self) -> bool {
         !self.cut.is_empty()
     }
+
+    pub(super) fn had_column(&self, digest: u32) -> bool {
+        self.notes.agenda_columns.contains(&digest)
+    }
+
+    pub(super) fn note_columns(&mut self, tonight: HashMap<u32, bool>) {
+        let known = &mut self.notes.agenda_columns;
+        known.retain(|digest| tonight.get(digest) != Some(&false));
+        let present = tonight.into_iter().filter_map(|(digest, is_there)| is_there.then_some(digest));
+        known.extend(BTreeSet::from_iter(present).into_iter().take(AGENDA_COLUMNS_MAX.saturating_sub(known.len())));
+    }
 }
 
 /// Empty if the source has no name, the network is too old, or the caller may not import patients.
@@ -123,8 +139,39 @@ fn tables_of(export: &Export) -> BTreeMap<String, (u32, &Outline)> {
     tables
 }
 
+fn file_name(outline: &Outline) -> &str {
+    outline.name.rsplit('/').next().unwrap_or_default()
+}
+
 fn pattern(outline: &Outline) -> String {
-    name_pattern(outline.name.rsplit('/').next().unwrap_or_default())
+    name_pattern(file_name(outline))
+}
+
+/// Unlike its pattern, this tells `agenda1.csv` from `agenda2.csv`.
+pub(super) fn undated_name(outline: &Outline) -> String {
+    pattern(outline) + &own_numbers(file_name(outline)).join(" ")
+}
+
+/// The numbers in a name, such as those of a unit or a year, without the date and the time of the export.
+fn own_numbers(name: &str) -> Vec<&str> {
+    let numbers = Vec::from_iter(name.split(|c: char| !c.is_ascii_digit()).filter(|number| !number.is_empty()));
+    let digits = Vec::from_iter(numbers.iter().map(|number| number.len()));
+    let (mut own, mut at, mut has_date) = (Vec::new(), 0, false);
+    while at < numbers.len() {
+        let of_stamp = match digits[at..] {
+            // A unit's number before a date.
+            [2, 2, 2, 4, ..] => 0,
+            [6 | 8.., ..] => 1,
+            [4, 2, 2, ..] | [2, 2, 2 | 4, ..] => 3,
+            [4, ..] if has_date => 1,
+            [2, 2, ..] if has_date => 2,
+            _ => 0,
+        };
+        own.extend((of_stamp == 0).then_some(numbers[at]));
+        has_date |= of_stamp > 0;
+        at += of_stamp.max(1);
+    }
+    own
 }
 
 fn open_line(outline: &Outline) -> Option<u32> {
@@ -231,8 +278,8 @@ impl Run<'_> {
 
     /// The source's tables that this import has read, its default unit, and the units of its agenda.
     fn scope(&self) -> Scope {
-        let patterns = self.export.outlines().iter().map(pattern);
-        let mut tables = Vec::from_iter(patterns.filter(|it| self.memory.notes.tables.contains_key(it)));
+        let known = self.export.outlines().iter().filter(|it| self.memory.notes.tables.contains_key(&pattern(it)));
+        let mut tables = Vec::from_iter(known.map(undated_name));
         // A command without tables, such as one for photographs, has a scope of its own.
         tables.resize(tables.len().max(1), String::new());
         let units = self.coverage.units.iter().map(|unit| &unit.as_bytes()[..]);
@@ -356,4 +403,25 @@ async fn interval_ms(network: &Network) -> Result<Option<i64>, Error> {
         }
     };
     Ok(every_ms.filter(|every_ms| *every_ms > 0))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::own_numbers;
+
+    #[test]
+    fn a_name_keeps_its_numbers_without_the_time_of_the_export() {
+        for (name, own) in [
+            ("agenda2.csv", "2"),
+            ("evolucoes_2025.csv", "2025"),
+            ("agenda_2077485.csv", "2077485"),
+            ("agenda_20270104_0330.csv", ""),
+            ("agenda 04-01-27 03h30.csv", ""),
+            ("unidade01_2027-01-04T03.30.59.csv", "01"),
+            ("unidade02_04-01-2027.csv", "02"),
+            ("1799031600_agenda_03.csv", "03"),
+        ] {
+            assert_eq!(own_numbers(name).concat(), own, "{name}");
+        }
+    }
 }

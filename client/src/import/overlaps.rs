@@ -53,6 +53,10 @@ impl Occupancy {
         self.vacated.insert(id.clone());
     }
 
+    pub(super) fn has_vacated(&self, id: &Bytes) -> bool {
+        self.vacated.contains(id)
+    }
+
     pub(super) fn take(&mut self, one: &Wanted) {
         let (booking, slot) = (one.booking(), one.slot());
         if one.needs_slot() {

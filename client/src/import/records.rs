@@ -284,7 +284,18 @@ impl Run<'_> {
             _ => return None,
         };
         let (digest, item) = (short(&[&query.sha256]), Entry { chart, doubt, content });
-        Some(Candidate { place, kind, id, has_own_id, chart, record_kind, content: digest, query, item })
+        Some(Candidate {
+            place,
+            kind,
+            id,
+            has_own_id,
+            may_count_by_unit: false,
+            chart,
+            record_kind,
+            content: digest,
+            query,
+            item,
+        })
     }
 }
 

@@ -99,6 +99,7 @@ impl IssueKind {
             | Fault::OtherRecord
             | Fault::SecondNote
             | Fault::Vanished
+            | Fault::InOtherUnit
             | Fault::WithdrawnElsewhere
             | Fault::ErasedElsewhere
             | Fault::UndoneElsewhere

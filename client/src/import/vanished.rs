@@ -35,11 +35,10 @@ impl Coverage {
         self.practitioners.insert(practitioner.to_wire());
     }
 
+    /// The start counts also for a row with an id, because its booking has another id if that one was taken.
     pub(super) fn add_held(&mut self, id: Option<Id>, start_ms: i64) {
-        match id {
-            Some(id) => self.held_ids.insert(id),
-            None => self.held_starts.insert(start_ms),
-        };
+        self.held_ids.extend(id);
+        self.held_starts.insert(start_ms);
     }
 }
 
@@ -56,6 +55,8 @@ impl Run<'_> {
                 let (Ok(id), Some(slot)) = (Id::from_wire(&booking.id), &booking.slot) else { return false };
                 booking.state() == v1::AppointmentState::Booked
                     && slot.start_ms > from_ms
+                    // A dry run still finds the bookings that it would have cancelled.
+                    && !agenda.occupancy.has_vacated(&booking.id)
                     && coverage.practitioners.contains(&slot.practitioner_id)
                     && !(self.claims.has(id)
                         || coverage.held_ids.contains(&id)

@@ -4,6 +4,7 @@
 //! `.ci/run moving-in` sets `PLANTAO_FULL_SIZE`, which adds a million rows, and makes the random sources and clinics 1,000.
 
 mod charts;
+mod commands;
 mod doubts;
 mod erased;
 mod first_day;
@@ -36,6 +37,10 @@ async fn a_clinic_moves_in() {
     nightly::next_years_table_takes_no_record_out_of_a_chart(&world).await;
     nightly::each_program_keeps_its_professional_1(&world).await;
     nightly::an_export_that_broke_off_shortens_nothing(&world).await;
+    commands::units_that_count_from_1_keep_their_bookings(&world).await;
+    commands::a_transfer_moves_a_booking_or_reports_the_old_one(&world).await;
+    commands::an_agenda_needs_the_columns_that_it_had(&world).await;
+    commands::a_table_with_another_number_ends_no_warning(&world).await;
     charts::a_held_patient_is_decided_once_and_for_all(&world).await;
     charts::no_pair_of_sources_puts_a_record_into_another_persons_chart(&world).await;
     doubts::a_possible_allergy_warns_in_its_chart_until_the_source_is_explained(&world).await;

@@ -219,11 +219,20 @@ pub(super) async fn an_agenda_that_has_lost_its_ids_replaces_no_booking(world: &
     let shortfall = software.get_source(source).await.unwrap().shortfall.unwrap_or_default();
     assert_eq!(shortfall.problems, 2, "trust in one table says nothing about another");
 
-    folder.write("agenda.csv", first);
+    let stored = async |appointment_id| {
+        let get = v1::GetAppointmentRequest { read: None, appointment_id, content: true };
+        let booking = software.get_appointment(get).await.unwrap().appointment.unwrap();
+        (booking.state(), booking.service)
+    };
+    folder.write("agenda.csv", format!("{first}c;16/06/2077;09:00;1;Dr. Numerado;Botox;Agendado\n"));
     assert!(folder.import(&software, &options).await.is_clean());
-    let get = v1::GetAppointmentRequest { read: None, appointment_id, content: true };
-    let vanished = software.get_appointment(get).await.unwrap().appointment.unwrap();
-    assert_eq!((vanished.state(), vanished.service.as_str()), (Cancelled, "Laser"));
+    assert_eq!(stored(appointment_id).await, (Cancelled, "Laser".to_owned()), "it has vanished");
+
+    let appointment_id = bookings(&software, patient(&software, "Zenaide").await.0).await.pop().unwrap().id;
+    folder.write("pacientes.csv", format!("{patients}2;Zacarias Tupinambá;05/05/1975\n"));
+    folder.replace("agenda.csv", "1;Dr. Numerado;Botox", "2;Dr. Numerado;Luz");
+    assert!(folder.import(&software, &options).await.is_clean());
+    assert_eq!(stored(appointment_id).await, (Cancelled, "Botox".to_owned()), "another patient has it");
 }
 
 pub(super) async fn a_withdrawn_consent_is_revoked_and_no_undo_brings_it_back(world: &World) {

@@ -1,0 +1,107 @@
+//! A source that comes in several commands, such as one for each unit, and an export whose layout changes.
+
+use super::*;
+use plantao_client::import::MissingBookings;
+use v1::AppointmentState::Booked;
+
+const TITLES: &str = "Código;Data;Hora;Código do paciente;Profissional";
+
+fn nightly(source: &str, unit: &str) -> ImportOptions {
+    let unit = Some(unit.to_owned());
+    ImportOptions { is_update: true, missing: MissingBookings::Cancel, unit, ..of_source(source) }
+}
+
+fn export(names: &[&str], agenda: &str) -> Folder {
+    let rows = (1..).zip(names).map(|(id, name)| format!("{id};{name};0{id}/03/1971\n")).collect::<String>();
+    Folder::with(&[("pacientes.csv", &format!("Código;Nome;Nascimento\n{rows}")), ("agenda.csv", agenda)])
+}
+
+/// The days of September 2077 on which the patient is booked.
+async fn days(cluster: &Cluster, name: &str) -> Vec<i64> {
+    let all = bookings(cluster, patient(cluster, name).await.0).await;
+    let live = all.iter().filter(|one| one.state() == Booked);
+    live.map(|one| (start(one) - at("2077-09-01T00:00:00-03:00")) / DAY + 1).collect()
+}
+
+pub(super) async fn units_that_count_from_1_keep_their_bookings(world: &World) {
+    let software = world.network.client("rede/integration/contagem", &["centro"]);
+    let names = ["Anacleto Wanderley", "Belarmina Quaresma"];
+    let [centro, jardins] = ["centro", "jardins"].map(|unit| nightly("contagem", unit));
+    let first = export(&names, &format!("{TITLES}\n1;01/09/2077;09:00;1;Dr. Um\n2;02/09/2077;09:00;1;Dr. Um\n"));
+    let second = export(&names, &format!("{TITLES}\n1;03/09/2077;09:00;1;Dr. Dois\n9;09/09/2077;09:00;2;Dr. Dois\n"));
+    assert!(first.import(&software, &centro).await.is_clean());
+    assert_eq!(codes(&second.import(&software, &jardins).await), [9343]);
+    assert!(first.import(&software, &centro).await.nothing_changed());
+    assert!(second.import(&software, &jardins).await.nothing_changed());
+    second.replace("agenda.csv", "03/09", "04/09");
+    assert_eq!(second.import(&software, &jardins).await.appointments.updated, 1);
+    assert_eq!(days(&software, "Anacleto").await, [1, 2, 4]);
+    second.replace("agenda.csv", "04/09/2077;09:00;1", "04/09/2077;09:00;77");
+    assert_eq!(second.import(&software, &jardins).await.changes(), 0, "a held row has not vanished");
+
+    // With a column of units, only the number of another patient shows that they count by themselves.
+    let names = ["Cremilda Yanomami", "Deodato Urtiga"];
+    let options = nightly("contagem-2", "centro");
+    let of = |unit: &str, day: u8, patient: u8| {
+        let rows =
+            format!("1;1{day}/09/2077;09:00;1;Dr. {unit};{unit}\n2;2{day}/09/2077;09:00;{patient};Dr. {unit};{unit}\n");
+        export(&names, &format!("{TITLES};Unidade\n{rows}"))
+    };
+    assert!(of("centro", 1, 1).import(&software, &options).await.is_clean());
+    assert_eq!(codes(&of("jardins", 2, 2).import(&software, &options).await), [9343]);
+    assert!(of("centro", 1, 1).import(&software, &options).await.nothing_changed());
+    let held = of("jardins", 2, 77).import(&software, &options).await;
+    assert_eq!(held.changes(), 0, "{held:#?}");
+    assert_eq!([days(&software, "Cremilda").await, days(&software, "Deodato").await], [vec![11, 12, 21], vec![22]]);
+}
+
+pub(super) async fn a_transfer_moves_a_booking_or_reports_the_old_one(world: &World) {
+    let software = world.network.client("rede/integration/mudanca", &["centro"]);
+    let options = nightly("mudanca", "centro");
+    let folder = export(&["Ermelinda Vilhena"], &format!("{TITLES};Unidade\n1;05/09/2077;09:00;1;Dr. Três;centro\n"));
+    assert!(folder.import(&software, &options).await.is_clean());
+    folder.replace("agenda.csv", "05/09/2077;09:00;1;Dr. Três;centro", "06/09/2077;09:00;1;Dr. Dois;jardins");
+    assert!(folder.import(&software, &options).await.is_clean());
+    assert_eq!(days(&software, "Ermelinda").await, [6]);
+
+    let [centro, jardins] = ["centro", "jardins"].map(|unit| nightly("mudanca-2", unit));
+    let of = |rows: &str| export(&["Florisvaldo Itaparica"], &format!("{TITLES}\n{rows}"));
+    let (moving, staying) = ("1;07/09/2077;09:00;1;Dr. Três\n", "2;08/09/2077;09:00;1;Dr. Três\n");
+    assert!(of(&format!("{moving}{staying}")).import(&software, &centro).await.is_clean());
+    assert_eq!(codes(&of("1;10/09/2077;09:00;1;Dr. Dois\n").import(&software, &jardins).await), [9343]);
+    assert!(of(staying).import(&software, &centro).await.is_clean());
+    assert_eq!(days(&software, "Florisvaldo").await, [8, 10]);
+}
+
+pub(super) async fn an_agenda_needs_the_columns_that_it_had(world: &World) {
+    let (software, options) = (world.through("centro"), nightly("leiaute", "centro"));
+    let titles = format!("{TITLES};Status;Unidade");
+    let folder =
+        export(&["Godofredo Sucupira"], &format!("{titles}\n1;13/09/2077;09:00;1;Dr. Quatro;Agendado;centro\n"));
+    assert!(folder.import(&software, &options).await.is_clean());
+    for (title, value, lost) in
+        [("Código;", "2;", "Código"), (";Status", ";Agendado", "Situação"), (";Unidade", ";centro", "Unidade")]
+    {
+        let row = "2;14/09/2077;09:00;1;Dr. Quatro;Agendado;centro".replacen(value, "", 1);
+        folder.write("agenda.csv", format!("{}\n{row}\n", titles.replacen(title, "", 1)));
+        let held = folder.import(&software, &ImportOptions { missing: MissingBookings::Keep, ..options.clone() }).await;
+        assert_eq!((held.changes(), codes(&held)), (0, vec![9342]), "{held:#?}");
+        assert_eq!(held.issues[0].column.as_deref(), Some(lost));
+    }
+    assert!(folder.import(&software, &ImportOptions { trusts_export: true, ..options.clone() }).await.is_clean());
+    assert!(folder.import(&software, &options).await.is_clean());
+    assert_eq!(days(&software, "Godofredo").await, [14]);
+}
+
+pub(super) async fn a_table_with_another_number_ends_no_warning(world: &World) {
+    let (software, options) = (world.through("centro"), nightly("algarismos", "centro"));
+    let left_out = async |name: &str, rows: &str| {
+        Folder::with(&[(name, &format!("Código;Nome;Nascimento\n{rows}"))]).import(&software, &options).await;
+        let source = v1::GetSourceRequest { name: "algarismos".to_owned(), ..Default::default() };
+        software.get_source(source).await.unwrap().shortfall.unwrap_or_default().problems
+    };
+    let (first, second) = ("1;Hildebrando Jequitibá;01/01/1931\n", "2;Iolanda Kubitschek;02/02/1932\n");
+    assert_eq!(left_out("pacientes1_2027-01-04.csv", &format!("{first}3;;03/03/1933\n")).await, 1);
+    assert_eq!(left_out("pacientes2_2027-01-04.csv", second).await, 1);
+    assert_eq!(left_out("pacientes1_2027-01-05.csv", first).await, 0);
+}
