@@ -337,6 +337,8 @@ pub struct Booking {
     pub end: Moment,
     /// What became of it.
     pub status: Status,
+    /// Its row has no cell with a status, or an empty one.
+    pub lacks_status: bool,
     /// The service, or the reason of a block: one line of at most 80 characters.
     pub service: String,
     /// A FHIR `Appointment`.

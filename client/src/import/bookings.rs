@@ -40,14 +40,23 @@ pub(super) struct Agenda {
     pub(super) blocks: Vec<Block>,
     /// The parts whose table has lost its ids.
     pub(super) without_ids: HashSet<u32>,
-    /// For each column that the source's memory watches, whether every row that went on had it.
-    pub(super) columns: HashMap<u32, bool>,
+    /// Of each row of the present batch.
+    pub(super) blanks: HashMap<Place, Blanks>,
+    /// For the source's memory: whether every row that went on had the trait.
+    pub(super) traits: HashMap<u32, bool>,
     /// The allergies that events mention, and their digests.
     possible: Vec<Doubted>,
     mentioned: HashSet<[u8; 12]>,
     searched: Searched,
     /// How many rows without an id had the same patient, professional and start: one may be cancelled, and the next booked.
     alike: HashMap<[u8; 12], u16>,
+}
+
+/// What a row does not state.
+#[derive(Clone, Copy)]
+pub(super) struct Blanks {
+    pub(super) status: bool,
+    pub(super) unit: bool,
 }
 
 impl Agenda {
@@ -102,6 +111,7 @@ impl Run<'_> {
             let wanted = self.identify(candidates, findings).await?;
             let mut wanted = Box::pin(self.without_lost_columns(&mut agenda, wanted)).await;
             for one in &mut wanted {
+                agenda.traits.extend(self.command_trait(one.place, &one.query.unit_id).map(|it| (it, true)));
                 if let Err(trouble) = self.cancel_displaced(&mut agenda, one).await {
                     self.ledger.remark(one.place, trouble);
                 }
@@ -112,7 +122,7 @@ impl Run<'_> {
                 Box::pin(self.settle_overlaps(&mut agenda)).await?;
             }
         }
-        self.memory.note_columns(std::mem::take(&mut agenda.columns));
+        self.memory.note_traits(std::mem::take(&mut agenda.traits));
         Box::pin(self.settle_vanished(&mut agenda)).await?;
         Box::pin(self.settle_overlaps(&mut agenda)).await?;
         Box::pin(self.blocks(agenda.blocks)).await
@@ -130,6 +140,8 @@ impl Run<'_> {
         let bookings: Vec<(Place, intake::Booking)> = bookings.collect();
         self.learn_labels(bookings.iter().filter_map(|(_, booking)| booking.patient.as_ref()).collect()).await?;
         let (mut candidates, mut released) = (Vec::new(), Vec::new());
+        let blanks = |it: &intake::Booking| Blanks { status: it.lacks_status, unit: it.unit.is_none() };
+        agenda.blanks = bookings.iter().map(|(place, booking)| (*place, blanks(booking))).collect();
         for (place, mut booking) in bookings {
             let drafted = match Box::pin(self.read_title(&mut agenda.searched, place, &mut booking)).await {
                 Err(trouble) => Err(trouble),
@@ -252,9 +264,7 @@ impl Run<'_> {
             kind: Kind::Booking,
             id,
             has_own_id: !booking.id.is_empty(),
-            may_count_by_unit: (1..=NUMBER_BYTES_MAX).contains(&booking.id.len())
-                && booking.unit.is_none()
-                && self.directory.chosen == Some(unit),
+            has_number: (1..=NUMBER_BYTES_MAX).contains(&booking.id.len()),
             chart,
             record_kind: String::new(),
             content: short(&[&booking.document]),

@@ -22,8 +22,8 @@ pub(super) struct Candidate<T> {
     /// The id that its source gives it, or that derives from it.
     pub(super) id: Id,
     pub(super) has_own_id: bool,
-    /// A booking with a short id, in an export that only `--unit` gives its unit.
-    pub(super) may_count_by_unit: bool,
+    /// Of a booking: its id is short enough for another unit to count up to it.
+    pub(super) has_number: bool,
     pub(super) chart: Chart,
     /// Of a record; otherwise empty.
     pub(super) record_kind: String,
@@ -112,11 +112,10 @@ impl Claims {
 }
 
 impl<T> Candidate<T> {
-    /// Whether the source has brought this stored booking for another unit and another time.
+    /// Whether the source has brought this stored booking for another unit.
     fn is_away_from(&self, stored: &v1::ItemFinding) -> bool {
-        let slots = self.query.booking.as_ref().and_then(|booking| booking.slot.as_ref()).zip(stored.slot.as_ref());
-        let is_away = slots.is_some_and(|(ours, its)| ours.unit_id != its.unit_id && ours.start_ms != its.start_ms);
-        is_away && stored.is_of_source && !stored.is_same
+        let is_away = stored.slot.as_ref().is_some_and(|slot| slot.unit_id != self.query.unit_id);
+        self.has_number && is_away && stored.is_of_source && !stored.is_same
     }
 
     fn claim(&self) -> Claim {
@@ -194,7 +193,8 @@ impl Run<'_> {
                 && !(is_claimed || first.is_changed_by_staff);
             if is_other_patient && !(is_other_kind || is_claimed || is_displaced || second.exists) {
                 self.ledger.set_aside(one.place, Fault::IdTaken);
-                if network.options.is_dry_run && first.slot.is_some() && network.is_named_source(first.is_of_source) {
+                let is_of_unit = first.slot.is_some() && !one.is_away_from(&first);
+                if network.options.is_dry_run && is_of_unit && network.is_named_source(first.is_of_source) {
                     let ids = [id_from(&first.id)?, id_from(&first.patient_id)?];
                     self.list_stored(one.place, Phase::Appointments, ids, Fault::OtherPatient.number());
                 }
@@ -218,15 +218,24 @@ impl Run<'_> {
         let label = format!("{} in {}", one.id, id_from(&one.query.unit_id)?);
         let query = v1::ItemQuery { id: id_for_label(LabelKind::Appointment, &label).to_wire(), ..one.query.clone() };
         let own = self.network.compare(vec![query.clone()]).await?.swap_remove(0);
-        // Staff may have moved the stored booking away from this unit.
-        let is_another = self.claims.counts_by_unit || (one.may_count_by_unit && !stored.is_changed_by_staff);
-        if is_another && !own.exists {
+        if !own.exists && !self.is_transfer(one, &stored)? {
             self.ledger.remark(one.place, Trouble::About(Fault::InOtherUnit, shown(&stored.id)));
         } else if !own.exists || own.patient_id != stored.patient_id {
             return Ok(stored);
         }
         one.query = query;
         Ok(own)
+    }
+
+    fn is_transfer<T>(&self, one: &Candidate<T>, stored: &v1::ItemFinding) -> Result<bool, Halt> {
+        let (ours, was) = (one.query.booking.clone().unwrap_or_default(), stored.slot.clone().unwrap_or_default());
+        // Nobody is in two units at once.
+        let is_same_visit = ours.state() != v1::AppointmentState::Cancelled
+            && ours.slot.is_some_and(|slot| slot.start_ms == was.start_ms);
+        let speaks_for_both = self.coverage.units.contains(&id_from(&was.unit_id)?)
+            || self.command_trait(one.place, &was.unit_id).is_some_and(|it| self.memory.had_trait(it));
+        // Staff may have moved the stored booking away from this unit.
+        Ok(!self.claims.counts_by_unit && (is_same_visit || speaks_for_both || stored.is_changed_by_staff))
     }
 
     fn settle<T>(

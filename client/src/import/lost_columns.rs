@@ -6,9 +6,7 @@ use super::ITEMS_AT_ONCE;
 use super::bookings::{self, Agenda, Wanted};
 use super::intake::values::BOOKING_LENGTH;
 use super::intake::{Column, Export, Meaning, Place};
-use super::labels::short;
 use super::ledger::{Kind, Trouble};
-use super::memory::undated_name;
 use super::network::{Network, concurrently};
 use super::run::Run;
 use crate::id::Id;
@@ -18,7 +16,6 @@ use plantao_client_words::columns::further_columns;
 use plantao_client_words::titles::label;
 use plantao_proto::public::v1::{self, AppointmentState};
 use serde_json::Value;
-use std::collections::HashSet;
 
 const ID: &str = "Código";
 
@@ -94,23 +91,20 @@ fn looks_new(one: &Wanted) -> bool {
 }
 
 impl Run<'_> {
-    /// The columns that the memory of a named source watches for this row: the title, the digest, and whether the row has it.
-    fn watched(&self, one: &Wanted) -> Option<[(&'static str, u32, bool); 3]> {
-        let outline = self.export.outlines().get(one.place.part as usize)?;
-        let table = outline.table.as_ref().filter(|_| self.network.options.source.is_some())?;
-        let has = |meaning| table.columns.iter().any(|it| it.meaning == Some(meaning));
-        let name = undated_name(outline);
-        let digest = |title: &str| u32::from_le_bytes(short(&[name.as_bytes(), &one.query.unit_id, title.as_bytes()]));
-        let has_status = has(Meaning::Status) || has(Meaning::Cancellation);
-        let columns = [(ID, one.has_own_id), ("Situação", has_status), ("Unidade", has(Meaning::Unit))];
-        Some(columns.map(|(title, is_there)| (title, digest(title), is_there)))
+    /// The columns that the source's memory watches: the title, the trait, and whether this row has a value.
+    fn watched(&self, agenda: &Agenda, one: &Wanted) -> Option<[(&'static str, u32, bool); 3]> {
+        let table = self.export.outlines().get(one.place.part as usize)?.table.as_ref()?;
+        let blanks = agenda.blanks.get(&one.place)?;
+        let has_status = !blanks.status || table.columns.iter().any(|it| it.meaning == Some(Meaning::Cancellation));
+        let watch = |title, is_there| Some((title, self.agenda_trait(one.place, &one.query.unit_id, title)?, is_there));
+        Some([watch(ID, one.has_own_id)?, watch("Situação", has_status)?, watch("Unidade", !blanks.unit)?])
     }
 
-    /// The titles of the watched columns that the table had for this row's unit, and that the row lacks.
-    fn forgotten(&self, one: &Wanted) -> impl Iterator<Item = &'static str> {
-        let watched = guarded(self.network, &self.export, one.place).and_then(|_| self.watched(one));
-        let is_lost = |(_, digest, is_there): &(&str, u32, bool)| !is_there && self.memory.had_column(*digest);
-        watched.into_iter().flatten().filter(is_lost).map(|(title, ..)| title)
+    /// The titles of the watched columns in which this row lacks a value, although all rows of its unit had one.
+    fn forgotten(&self, agenda: &Agenda, one: &Wanted) -> Vec<String> {
+        let watched = guarded(self.network, &self.export, one.place).and_then(|_| self.watched(agenda, one));
+        let lost = watched.into_iter().flatten().filter(|(_, it, is_there)| !is_there && self.memory.had_trait(*it));
+        lost.map(|(title, ..)| title.to_owned()).collect()
     }
 
     /// Whether a row without an id repeats a booking that the source has brought under an id.
@@ -134,10 +128,8 @@ impl Run<'_> {
 
     /// Counts the bookings that would lose a value, and gives the others.
     pub(super) async fn without_lost_columns(&mut self, agenda: &mut Agenda, wanted: Vec<Wanted>) -> Vec<Wanted> {
-        let with_ids: HashSet<u32> = wanted.iter().filter(|one| one.has_own_id).map(|one| one.place.part).collect();
         for one in &wanted {
-            let had_ids = || !with_ids.contains(&one.place.part) && self.forgotten(one).any(|title| title == ID);
-            if !agenda.without_ids.contains(&one.place.part) && (had_ids() || self.has_lost_id(one).await) {
+            if !agenda.without_ids.contains(&one.place.part) && self.has_lost_id(one).await {
                 agenda.without_ids.insert(one.place.part);
                 self.coverage.has_holes = true;
             }
@@ -163,14 +155,16 @@ impl Run<'_> {
         };
         let mut whole = Vec::new();
         for (one, checked) in concurrently(wanted.into_iter().map(check).collect(), ITEMS_AT_ONCE).await {
-            let forgotten = Vec::from_iter(self.forgotten(&one).filter(|title| *title != ID).map(str::to_owned));
+            let forgotten = self.forgotten(agenda, &one);
+            // Such a row does not lead to its booking for certain.
+            self.coverage.has_holes |= !forgotten.is_empty();
             if let Err(trouble) = checked.and_then(|()| refuse(&forgotten)) {
                 self.ledger.count(Kind::Booking, one.place, Err(trouble));
                 continue;
             }
-            let watched = self.watched(&one).filter(|_| !agenda.without_ids.contains(&one.place.part));
-            for (_, digest, is_there) in watched.into_iter().flatten() {
-                *agenda.columns.entry(digest).or_insert(true) &= is_there;
+            let watched = self.watched(agenda, &one).filter(|_| !agenda.without_ids.contains(&one.place.part));
+            for (_, it, is_there) in watched.into_iter().flatten() {
+                *agenda.traits.entry(it).or_insert(true) &= is_there;
             }
             whole.push(one);
         }

@@ -34,8 +34,8 @@ const TABLES_MAX: usize = 100;
 const OLDER_BY_MS_MIN: i64 = 60 * 60 * 1_000;
 /// As many as the network takes.
 const TITLES_MAX: usize = 200;
-/// Three columns of two tables, for each unit of the largest cluster.
-const AGENDA_COLUMNS_MAX: usize = 300;
+/// Four traits of two tables, for each unit of the largest cluster.
+const AGENDA_TRAITS_MAX: usize = 400;
 /// The interval of a source that names none.
 const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
 
@@ -51,9 +51,9 @@ struct Notes {
     /// A digest of table and title for each column that has gone in as allergies or deaths. No update takes those back.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     lasting_columns: BTreeSet<String>,
-    /// A digest of table, unit and meaning for each column without which an agenda still looks whole, such as its ids.
+    /// What all rows of an agenda had for a unit: each column without which it still looks whole, and the `--unit` of its command.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
-    agenda_columns: BTreeSet<u32>,
+    agenda_traits: BTreeSet<u32>,
     #[serde(skip_serializing_if = "Shortfalls::is_empty")]
     shortfalls: Shortfalls,
 }
@@ -93,15 +93,15 @@ impl Memory {
         !self.cut.is_empty()
     }
 
-    pub(super) fn had_column(&self, digest: u32) -> bool {
-        self.notes.agenda_columns.contains(&digest)
+    pub(super) fn had_trait(&self, digest: u32) -> bool {
+        self.notes.agenda_traits.contains(&digest)
     }
 
-    pub(super) fn note_columns(&mut self, tonight: HashMap<u32, bool>) {
-        let known = &mut self.notes.agenda_columns;
+    pub(super) fn note_traits(&mut self, tonight: HashMap<u32, bool>) {
+        let known = &mut self.notes.agenda_traits;
         known.retain(|digest| tonight.get(digest) != Some(&false));
         let present = tonight.into_iter().filter_map(|(digest, is_there)| is_there.then_some(digest));
-        known.extend(BTreeSet::from_iter(present).into_iter().take(AGENDA_COLUMNS_MAX.saturating_sub(known.len())));
+        known.extend(BTreeSet::from_iter(present).into_iter().take(AGENDA_TRAITS_MAX.saturating_sub(known.len())));
     }
 }
 
@@ -148,7 +148,7 @@ fn pattern(outline: &Outline) -> String {
 }
 
 /// Unlike its pattern, this tells `agenda1.csv` from `agenda2.csv`.
-pub(super) fn undated_name(outline: &Outline) -> String {
+fn undated_name(outline: &Outline) -> String {
     pattern(outline) + &own_numbers(file_name(outline)).join(" ")
 }
 
@@ -274,6 +274,17 @@ impl Run<'_> {
             }
             lasting.extend(tonight.into_iter().take(TITLES_MAX.saturating_sub(lasting.len())));
         }
+    }
+
+    /// A digest of a row's table, a unit, and something that may be true of them. Sources without a name are not one source.
+    pub(super) fn agenda_trait(&self, place: Place, unit: &[u8], name: &str) -> Option<u32> {
+        let outline = self.network.options.source.as_ref().and(self.export.outlines().get(place.part as usize))?;
+        Some(u32::from_le_bytes(short(&[undated_name(outline).as_bytes(), unit, name.as_bytes()])))
+    }
+
+    /// That this command brings bookings of the unit.
+    pub(super) fn command_trait(&self, place: Place, unit: &[u8]) -> Option<u32> {
+        self.agenda_trait(place, unit, &format!("--unit {}", self.network.options.unit.as_deref().unwrap_or_default()))
     }
 
     /// The source's tables that this import has read, its default unit, and the units of its agenda.

@@ -289,7 +289,7 @@ impl Run<'_> {
             kind,
             id,
             has_own_id,
-            may_count_by_unit: false,
+            has_number: false,
             chart,
             record_kind,
             content: digest,

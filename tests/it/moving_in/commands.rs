@@ -39,7 +39,15 @@ pub(super) async fn units_that_count_from_1_keep_their_bookings(world: &World) {
     second.replace("agenda.csv", "04/09/2077;09:00;1", "04/09/2077;09:00;77");
     assert_eq!(second.import(&software, &jardins).await.changes(), 0, "a held row has not vanished");
 
-    // With a column of units, only the number of another patient shows that they count by themselves.
+    // The patient cancels in one unit, and the other one happens to give the same number for that time.
+    let [centro, jardins] = ["centro", "jardins"].map(|unit| nightly("contagem-3", unit));
+    let of = |rest: &str| export(&["Leocádia Marajoara"], &format!("{TITLES};Status;Unidade\n1;27/09/2077;{rest}\n"));
+    assert!(of("09:00;1;Dr. Um;Agendado;centro").import(&software, &centro).await.is_clean());
+    assert!(of("08:00;1;Dr. Dois;Agendado;jardins").import(&software, &jardins).await.is_clean(), "the time of Manaus");
+    assert_eq!(codes(&of("09:00;1;Dr. Um;Cancelado;centro").import(&software, &centro).await), [9343]);
+    assert_eq!(days(&software, "Leocádia").await, [27]);
+
+    // With one command for both, only the number of another patient shows that they count by themselves.
     let names = ["Cremilda Yanomami", "Deodato Urtiga"];
     let options = nightly("contagem-2", "centro");
     let of = |unit: &str, day: u8, patient: u8| {
@@ -79,14 +87,16 @@ pub(super) async fn an_agenda_needs_the_columns_that_it_had(world: &World) {
     let folder =
         export(&["Godofredo Sucupira"], &format!("{titles}\n1;13/09/2077;09:00;1;Dr. Quatro;Agendado;centro\n"));
     assert!(folder.import(&software, &options).await.is_clean());
+    let row = "2;14/09/2077;09:00;1;Dr. Quatro;Agendado;centro";
     for (title, value, lost) in
         [("Código;", "2;", "Código"), (";Status", ";Agendado", "Situação"), (";Unidade", ";centro", "Unidade")]
     {
-        let row = "2;14/09/2077;09:00;1;Dr. Quatro;Agendado;centro".replacen(value, "", 1);
-        folder.write("agenda.csv", format!("{}\n{row}\n", titles.replacen(title, "", 1)));
-        let held = folder.import(&software, &ImportOptions { missing: MissingBookings::Keep, ..options.clone() }).await;
-        assert_eq!((held.changes(), codes(&held)), (0, vec![9342]), "{held:#?}");
-        assert_eq!(held.issues[0].column.as_deref(), Some(lost));
+        for (titles, blank) in [(titles.clone(), ";"), (titles.replacen(title, "", 1), "")] {
+            folder.write("agenda.csv", format!("{titles}\n{}\n", row.replacen(value, blank, 1)));
+            let held = folder.import(&software, &options).await;
+            assert_eq!((held.changes(), codes(&held)), (0, vec![9329, 9342]), "{held:#?}");
+            assert_eq!(held.issues[0].column.as_deref(), Some(lost));
+        }
     }
     assert!(folder.import(&software, &ImportOptions { trusts_export: true, ..options.clone() }).await.is_clean());
     assert!(folder.import(&software, &options).await.is_clean());

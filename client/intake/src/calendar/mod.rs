@@ -248,6 +248,7 @@ impl Draft {
             start: after(from).ok_or(Fault::BadTime { field: "start" })?,
             end: after(to).ok_or(Fault::BadTime { field: "end" })?,
             status: self.status,
+            lacks_status: false,
             service: self.subject.service.clone(),
             document: self.document.clone(),
             released_id: String::new(),

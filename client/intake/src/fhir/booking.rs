@@ -48,6 +48,7 @@ pub(super) fn booking(
         start,
         end,
         status,
+        lacks_status: false,
         released_id: String::new(),
         title: None,
         service: service(fields),

@@ -28,6 +28,7 @@ pub(super) fn read(fields: &mut Fields) -> Result<(), Problem> {
     let event = take_event(fields);
     let mut who = fields.take_who()?.or_else(|| event.as_ref()?.patient.clone());
     let status = fields.take(Meaning::Status);
+    let lacks_status = status.is_none();
     let status_words = status.as_ref().map(|field| values::key_or_symbol(&field.text)).unwrap_or_default();
     // A row with an id, a CPF or a birth date is about a person, whatever their name.
     let bare_name = who.as_ref().filter(|who| who.id.is_empty() && who.cpf.is_empty() && who.birth_date.is_empty());
@@ -82,6 +83,7 @@ pub(super) fn read(fields: &mut Fields) -> Result<(), Problem> {
         start,
         end,
         status,
+        lacks_status,
         service,
         document: Default::default(),
     };
