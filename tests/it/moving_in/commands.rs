@@ -41,11 +41,11 @@ pub(super) async fn units_that_count_from_1_keep_their_bookings(world: &World) {
 
     // The patient cancels in one unit, and the other one happens to give the same number for that time.
     let [centro, jardins] = ["centro", "jardins"].map(|unit| nightly("contagem-3", unit));
-    let of = |rest: &str| export(&["Leocádia Marajoara"], &format!("{TITLES};Status;Unidade\n1;27/09/2077;{rest}\n"));
+    let of = |rest: &str| export(&["Lucrécia Marajoara"], &format!("{TITLES};Status;Unidade\n1;27/09/2077;{rest}\n"));
     assert!(of("09:00;1;Dr. Um;Agendado;centro").import(&software, &centro).await.is_clean());
     assert!(of("08:00;1;Dr. Dois;Agendado;jardins").import(&software, &jardins).await.is_clean(), "the time of Manaus");
     assert_eq!(codes(&of("09:00;1;Dr. Um;Cancelado;centro").import(&software, &centro).await), [9343]);
-    assert_eq!(days(&software, "Leocádia").await, [27]);
+    assert_eq!(days(&software, "Lucrécia").await, [27]);
 
     // With one command for both, only the number of another patient shows that they count by themselves.
     let names = ["Cremilda Yanomami", "Deodato Urtiga"];
