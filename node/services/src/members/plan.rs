@@ -171,6 +171,7 @@ pub(super) fn has_quorum(status: &Status, voters: &BTreeSet<u64>) -> bool {
 /// What a leader with this status has to do.
 pub(super) fn plan(wanted: &DesiredMembership, status: &Status, stand_in: SilentVoterPolicy) -> Plan {
     let mut plan = Plan::default();
+    leader_without_vote(wanted, status, &mut plan);
     for (id, want) in wanted {
         if want.standing != Standing::Removed && status.member(*id).is_none() {
             let step = Step::Add { node: *id, member: want.member.clone() };
@@ -179,7 +180,7 @@ pub(super) fn plan(wanted: &DesiredMembership, status: &Status, stand_in: Silent
     }
     succession(wanted, status, &mut plan);
     votes(wanted, status, &mut plan);
-    for member in status.members.iter().filter(|member| !member.voter) {
+    for member in status.members.iter().filter(|member| !member.voter && member.id != status.node) {
         if wanted.get(&member.id).is_some_and(|want| want.standing == Standing::Removed) {
             plan.add(member.id, Standing::Removed, Wait::Next, Some(Step::Remove { node: member.id }));
         }
@@ -194,6 +195,21 @@ pub(super) fn plan(wanted: &DesiredMembership, status: &Status, stand_in: Silent
         plan.next = None;
     }
     plan
+}
+
+/// A node can be elected while the loss of its vote is not committed yet. Raft then lets it lead for ever.
+fn leader_without_vote(wanted: &DesiredMembership, status: &Status, plan: &mut Plan) {
+    let Some(want) = wanted.get(&status.node).filter(|want| want.standing != Standing::Voter) else { return };
+    if status.member(status.node).is_some_and(|member| !member.voter) {
+        let voters = status.members.iter().filter(|member| member.voter).map(|member| member.id);
+        let (wait, step) = hand_over(status, voters);
+        plan.add(status.node, want.standing, wait, step);
+    }
+}
+
+fn hand_over(status: &Status, voters: impl Iterator<Item = u64>) -> (Wait, Option<Step>) {
+    let to = BTreeSet::from_iter(voters.filter(|id| ready(status, *id) == Wait::Next));
+    if to.is_empty() { (Wait::NoSuccessor, None) } else { (Wait::Next, Some(Step::HandOver { to })) }
 }
 
 /// Nodes that joined in the place of others.
@@ -227,14 +243,7 @@ fn votes(wanted: &DesiredMembership, status: &Status, plan: &mut Plan) {
         (None, None) => (Wait::Later, None),
         _ if !has_quorum(status, &after) => (Wait::Unsafe, None),
         (None, Some(_)) if after.len() < decided => (Wait::Later, None),
-        (_, Some(goes)) if goes == status.node => {
-            let to: BTreeSet<u64> = after
-                .iter()
-                .copied()
-                .filter(|id| *id != goes && voters.contains(id) && ready(status, *id) == Wait::Next)
-                .collect();
-            if to.is_empty() { (Wait::NoSuccessor, None) } else { (Wait::Next, Some(Step::HandOver { to })) }
-        }
+        (_, Some(goes)) if goes == status.node => hand_over(status, after.intersection(&voters).copied()),
         (Some(comes), Some(goes)) => (Wait::Next, Some(Step::Swap { comes, goes })),
         (Some(node), None) => (Wait::Next, Some(Step::Promote { node })),
         (None, Some(node)) => (Wait::Next, Some(Step::Demote { node })),

@@ -106,6 +106,12 @@ fn a_leader_that_is_to_go_hands_over_to_one_that_stays() {
     let mut behind = FIVE;
     (behind[1].3, behind[2].3) = (5_000, 5_000);
     assert_eq!(step(&[R, V, V], &behind[..3]), (None, vec![(1, Wait::NoSuccessor)]));
+    // It was elected while its vote was being taken.
+    let without_vote = [(1, false, 0, 0), (2, true, 0, 0), (3, true, 9, 0), (4, true, 0, 0)];
+    for standing in [L, R] {
+        assert_eq!(step(&[standing, V, V, V], &without_vote), (hand_over(&[2, 4]), vec![(1, Wait::Next)]));
+    }
+    assert_eq!(step(&[V, V, V, V], &without_vote).0, Some(Step::Promote { node: 1 }));
     // Others go first.
     assert_eq!(step(&[R, R, V, V, V], &FIVE).0, Some(Step::Swap { comes: 4, goes: 2 }));
 }

@@ -52,6 +52,29 @@ async fn a_vote_is_taken_given_and_handed_on_and_the_node_stays() {
     cluster.stop_all().await;
 }
 
+/// An election in the middle of a change can make such a leader, and openraft lets it stay.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_leader_without_a_vote_can_hand_over() {
+    let cluster = Cluster::start(&MIXED).await;
+    cluster.lead_without_elections(1).await;
+    let consensus = cluster.nodes[&1].consensus.clone();
+    eventually("a membership that stands", || !consensus.status().changing).await;
+    consensus.0.raft.change_membership(ChangeMembers::RemoveVoters(BTreeSet::from([1])), true).await.unwrap();
+    cluster.write(1, 1).await;
+    assert_eq!((voters(&consensus), consensus.leads()), (vec![2, 3], true));
+    let end = deadline();
+    while consensus.leads() {
+        assert!(Instant::now() < end, "not within the deadline: {:?}", consensus.status());
+        // A voter is a candidate only while its last answer is fresh.
+        let _ = consensus.hand_over_to(&BTreeSet::from([2, 3]), end).await;
+        sleep(Duration::from_millis(10)).await;
+    }
+    cluster.nodes.values().for_each(|node| node.consensus.set_elections(true));
+    cluster.write(2, 2).await;
+    assert_ne!(cluster.leader().await, 1);
+    cluster.stop_all().await;
+}
+
 const GOES: u64 = 4;
 
 /// Whether a joint membership is committed, and nobody has proposed its second entry.
