@@ -165,6 +165,10 @@ async fn false_spare(clinic: &mut Clinic, faults: &[Fault]) -> anyhow::Result<Op
         if !within(PATIENCE, async || clinic.status().await.is_ok_and(|status| status.spares() > 0)).await {
             return Ok(Some("a node that was stopped has started again, and does not become a spare".to_owned()));
         }
+        // A node with a slow disk then lacks the last entries. It cannot lead, so the election needs its vote.
+        for _ in 0..3 {
+            clinic.books_confirmed(UNITS[0]).await;
+        }
         clinic.power_off(stopped).await?;
         let mut idle = None;
         for unit in UNITS.into_iter().filter(|unit| *unit != stopped) {

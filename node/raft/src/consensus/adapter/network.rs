@@ -198,7 +198,7 @@ impl Peer {
             && self.network.pace.round_trips.to(self.target) >= LONG_ROUND_TRIP
     }
 
-    /// The time limit of a heartbeat, a vote or a transfer.
+    /// The time limit of a heartbeat, a pre-vote or a transfer.
     fn time_for(&self, option: &RPCOption) -> Duration {
         option.soft_ttl() + self.network.pace.round_trips.to(self.target) * 2
     }
@@ -362,7 +362,8 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         let message = convert::wire_vote_request(&request, self.header());
         let mut client = self.client(Lane::Heartbeat)?;
         let asked = self.before_asking(&request.vote);
-        let mut response = answer(self.time_for(&option), client.vote(message)).await?;
+        // All the time that openraft allows, because the voter syncs its log and its watermark before it answers.
+        let mut response = answer(option.hard_ttl(), client.vote(message)).await?;
         self.admit(&asked, response.standing.take()).await?;
         convert::voted(response).map_err(|error| malformed(&error))
     }
