@@ -42,7 +42,6 @@ async fn a_clinic_moves_in() {
     commands::an_agenda_needs_the_columns_that_it_had(&world).await;
     commands::a_table_with_another_number_ends_no_warning(&world).await;
     charts::a_held_patient_is_decided_once_and_for_all(&world).await;
-    charts::no_pair_of_sources_puts_a_record_into_another_persons_chart(&world).await;
     doubts::a_possible_allergy_warns_in_its_chart_until_the_source_is_explained(&world).await;
     doubts::a_table_of_allergies_asks_once_until_a_column_has_them(&world).await;
     doubts::a_source_of_the_last_release_keeps_its_exit_code_and_its_questions_wait(&world).await;
@@ -59,6 +58,8 @@ async fn a_clinic_moves_in() {
     pressure::two_imports_at_once_store_everything_once(&world).await;
     pressure::a_folder_that_changes_stops_its_import(&world).await;
     pressure::a_million_rows_need_at_most_300_mib(&world).await;
+    // At full size, its sources take all the room that the cluster has for them.
+    charts::no_pair_of_sources_puts_a_record_into_another_persons_chart(&world).await;
     world.network.digests_agree().await;
 }
 
