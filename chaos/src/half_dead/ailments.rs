@@ -15,6 +15,8 @@ pub(super) enum Ailment {
     HangingDisk,
     /// A sync takes 300 ms.
     SlowDisk,
+    /// A sync takes 500 ms, which is too long for a vote.
+    CrawlingDisk,
     /// Another program has left 4 MiB.
     FullDisk,
     /// The first of two name servers is dead for all machines, and this one restarts.
@@ -39,7 +41,7 @@ pub(super) enum Ailment {
 
 impl Ailment {
     pub(super) const fn is_of_disk(self) -> bool {
-        matches!(self, Self::HangingDisk | Self::SlowDisk | Self::FullDisk)
+        matches!(self, Self::HangingDisk | Self::SlowDisk | Self::CrawlingDisk | Self::FullDisk)
     }
 
     pub(super) const fn is_of_names(self) -> bool {
@@ -63,7 +65,7 @@ impl Ailment {
         match self {
             Self::LongLines => 0..1,
             Self::NewAddress => 0..2,
-            Self::DamagedSnapshot => 1..NODES.len(),
+            Self::CrawlingDisk | Self::DamagedSnapshot => 1..NODES.len(),
             _ => 0..NODES.len(),
         }
     }
@@ -78,6 +80,12 @@ pub(super) struct Fault {
 }
 
 impl Fault {
+    /// Whether this fault, among `all`, makes its machine's vote come too late.
+    pub(super) fn delays_vote(self, all: &[Self]) -> bool {
+        let has_long_lines = all.iter().any(|other| other.ailment == Ailment::LongLines);
+        self.ailment == Ailment::CrawlingDisk || (self.ailment == Ailment::SlowDisk && has_long_lines)
+    }
+
     /// Whether one of the two would undo the other.
     fn excludes(self, other: Self) -> bool {
         self == other

@@ -45,12 +45,13 @@ pub(super) async fn false_claims(clinic: &Clinic, faults: &[Fault]) -> anyhow::R
     for unit in UNITS {
         // Such a node passes its callers on, and itself stores nothing and hears no page.
         let is_bypassed = faults.iter().any(|fault| fault.at == unit && fault.ailment.stops_storing());
+        let is_late = faults.iter().any(|fault| fault.at == unit && fault.delays_vote(faults));
         for (claim, fresh) in [("saves", FRESH), ("reached", PATIENCE)] {
             let began = Instant::now();
             loop {
                 let waited = began.elapsed();
                 let works = if claim == "saves" {
-                    !is_bypassed && clinic.books_confirmed(unit).await
+                    !is_bypassed && !is_late && clinic.books_confirmed(unit).await
                 } else {
                     clinic.headline(unit).await.is_some()
                 };

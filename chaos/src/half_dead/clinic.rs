@@ -156,6 +156,7 @@ impl Clinic {
         match ailment {
             Ailment::HangingDisk => drop(self.site.order(at, "stall 3600000 all")?),
             Ailment::SlowDisk => drop(self.site.order(at, "sync-ms 300 300")?),
+            Ailment::CrawlingDisk => drop(self.site.order(at, "sync-ms 500 500")?),
             Ailment::FullDisk => drop(self.site.order(at, "room 4194304")?),
             Ailment::DeadNameServer => set_name_servers(&self.site, &[false, true])?,
             Ailment::NoNameServer => set_name_servers(&self.site, &[false])?,

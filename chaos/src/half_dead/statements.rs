@@ -74,7 +74,9 @@ pub(super) async fn judge(clinic: &mut Clinic, faults: &[Fault]) -> anyhow::Resu
     broken.extend(false_pages(clinic, faults).await);
     broken.extend(claims::false_claims(clinic, faults).await?);
     if waits.contains(&None)
-        || faults.iter().any(|fault| fault.ailment.stops_storing() || fault.ailment == Ailment::NewAddress)
+        || faults.iter().any(|fault| {
+            fault.ailment.stops_storing() || fault.delays_vote(faults) || fault.ailment == Ailment::NewAddress
+        })
     {
         broken.extend(unnamed_causes(faults, &status));
         if !within(PATIENCE, async || clinic.servers.mails() != mails).await {

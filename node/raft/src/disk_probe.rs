@@ -6,7 +6,7 @@ use std::fs::File;
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::{FileExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio::time::sleep;
 
 /// Each probe writes one block, which makes 170 MB a day.
@@ -21,7 +21,7 @@ pub async fn probe_disk(file: PathBuf, consensus: Consensus) {
             let (write, file) = (timer.begin(), file.clone());
             let written = blocking(move || probe(&file)).await;
             drop(write);
-            timer.set_refuses(matches!(written, Ok(Err(_))));
+            timer.note_probe(&written.unwrap_or(Ok(Duration::ZERO)));
             sleep(PROBE_EVERY).await;
         }
     };
@@ -42,11 +42,12 @@ pub async fn probe_disk(file: PathBuf, consensus: Consensus) {
     tokio::join!(probing, logging);
 }
 
-fn probe(path: &Path) -> io::Result<()> {
+fn probe(path: &Path) -> io::Result<Duration> {
+    let began = Instant::now();
     match File::options().create(true).truncate(false).write(true).mode(0o600).open(path) {
-        Ok(file) => file.write_all_at(&[0], 0).and_then(|()| file.sync_data()),
+        Ok(file) => file.write_all_at(&[0], 0).and_then(|()| file.sync_data()).map(|()| began.elapsed()),
         Err(error) if matches!(error.kind(), ErrorKind::ReadOnlyFilesystem | ErrorKind::StorageFull) => Err(error),
         // A process without free descriptors, for example, says nothing about the disk.
-        Err(_) => Ok(()),
+        Err(_) => Ok(Duration::ZERO),
     }
 }

@@ -68,6 +68,11 @@ table! {
     BAD_DISK() = Alarm,
         "o disco está cheio ou não grava\nveja o espaço e os erros do disco: plantao doctor",
         "the server's disk is full or rejects writes\nlook at the disk's space and errors: plantao doctor";
+    SLOW_DISK() = Alarm,
+        "o disco grava devagar demais para a eleição de um novo líder\n\
+         descubra o que ocupa o disco, ou troque-o; a velocidade está em: plantao doctor",
+        "its disk saves too slowly for the election of a new leader\n\
+         find out what keeps the disk busy, or replace it; its speed is in: plantao doctor";
     REFUSES_IMAGES() = Alarm,
         "não consegue guardar imagens\nconfira o espaço, o disco e as permissões da pasta chunks; o motivo está em: plantao logs",
         "cannot store images\ncheck the space, the disk and the permissions of its folder chunks; the cause is in: plantao logs";

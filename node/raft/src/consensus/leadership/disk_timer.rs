@@ -1,6 +1,7 @@
-//! Times the writes to this node's disk, to notice one that hangs while the process lives on.
+//! Times the writes to this node's disk, to notice one that hangs or crawls while the process lives on.
 
 use std::collections::BTreeMap;
+use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -10,6 +11,8 @@ use tokio::time::Instant;
 const HANGS_AFTER: Duration = Duration::from_secs(5);
 /// A disk that stutters must not count as sound between two stalls.
 const SOUND_AFTER: Duration = Duration::from_secs(5);
+/// An election is repeated until it succeeds, so a disk is slow only if all of its last probes were.
+const PROBES: usize = 4;
 
 #[derive(Default, Debug)]
 struct State {
@@ -18,6 +21,8 @@ struct State {
     under_way: BTreeMap<u64, Instant>,
     hung_at: Option<Instant>,
     refuses: bool,
+    /// How long each of the last probes took, the oldest first.
+    probes: [Duration; PROBES],
 }
 
 /// Cheap to clone.
@@ -40,9 +45,16 @@ impl DiskTimer {
         TimedWrite { timer: self.clone(), number }
     }
 
-    /// Whether the last probe of the disk ended with an error.
-    pub fn set_refuses(&self, refuses: bool) {
-        self.state().refuses = refuses;
+    /// A probe of the disk has taken this long, or has ended with an error.
+    pub fn note_probe(&self, took: &io::Result<Duration>) {
+        let mut state = self.state();
+        state.refuses = took.is_err();
+        state.probes.rotate_left(1);
+        state.probes[PROBES - 1] = took.as_ref().copied().unwrap_or_default();
+    }
+
+    pub(super) fn fastest_probe(&self) -> Duration {
+        self.state().probes.into_iter().min().unwrap_or_default()
     }
 
     pub(super) fn refuses(&self) -> bool {

@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! its disk is full, hangs or refuses   it counts as no spare, does not lead, and passes its callers on
+//! its disk is too slow for a vote      it counts as no spare
 //! it applies entries late              it is not handed the lead, and imports wait for it
 //! its memory is nearly used up         imports slow down
 //! the leader cannot get a write done   every node treats that like a lost majority
@@ -16,6 +17,7 @@ use tokio::time::Instant;
 
 use super::disk_space::DiskSpace;
 use super::disk_timer::DiskTimer;
+use crate::consensus::adapter::profile::Timers;
 use crate::consensus::handle::Consensus;
 use crate::consensus::status::{MemberStatus, Status};
 
@@ -27,6 +29,8 @@ const LATE_AFTER: Duration = Duration::from_millis(2_500);
 const PROGRESS_WITHIN: Duration = Duration::from_secs(60);
 /// For this long, the lead does not return by itself to a node that gave it up.
 const SHUNNED_FOR: Duration = Duration::from_secs(300);
+/// A disk that syncs faster is not to blame, however long the line is.
+const SOUND_SYNC_MAX: Duration = Duration::from_millis(50);
 
 /// Why a node cannot store entries.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -137,6 +141,11 @@ impl Fitness {
     }
 }
 
+/// openraft waits for a vote as long as the shortest election timeout. A vote needs a round trip, two syncs and a margin.
+fn sync_max(timers: Timers, round_trip: Duration) -> Duration {
+    ((timers.election_min() * 7 / 8).saturating_sub(round_trip) / 2).max(SOUND_SYNC_MAX)
+}
+
 impl Consensus {
     /// Times the writes to this node's disk.
     pub fn disk_timer(&self) -> &DiskTimer {
@@ -155,6 +164,14 @@ impl Consensus {
         } else {
             self.disk_timer().refuses().then_some(DiskFault::Refuses)
         }
+    }
+
+    /// Whether this node is a voter whose disk would make its vote too late for another voter.
+    pub fn votes_late(&self, status: &Status) -> bool {
+        let others = status.members.iter().filter(|member| member.voter && member.id != status.node);
+        let round_trip = others.map(|member| self.round_trips().to(member.id)).max();
+        status.member(status.node).is_some_and(|own| own.voter)
+            && round_trip.is_some_and(|trip| self.disk_timer().fastest_probe() > sync_max(self.timers(), trip))
     }
 
     /// What a peer had applied when it last answered, and when that was.
@@ -240,6 +257,19 @@ mod tests {
             report.insert(next).holds_up_imports()
         };
         (0..seconds).map(look).collect()
+    }
+
+    #[test]
+    fn a_disk_is_too_slow_for_a_vote_only_after_several_slow_probes_and_sooner_on_a_long_line() {
+        let (timer, ms) = (DiskTimer::default(), Duration::from_millis);
+        let is_late = |trip| timer.fastest_probe() > sync_max(Timers::Wan, ms(trip));
+        let after = |took| {
+            timer.note_probe(&Ok(ms(took)));
+            is_late(0)
+        };
+        assert_eq!([400, 400, 400, 400, 300].map(after), [false, false, false, true, false]);
+        assert!(is_late(200));
+        assert_eq!((after(40), is_late(800)), (false, false));
     }
 
     #[test]

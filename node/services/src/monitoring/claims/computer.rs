@@ -35,7 +35,7 @@ pub(super) struct Network {
 impl Computer {
     /// Whether it may count towards a spare.
     pub(super) fn stores(&self) -> bool {
-        self.is_older || (self.has(Sign::Stores) && self.unsteady.is_none())
+        self.is_older || (self.has(Sign::Stores) && !self.has(Sign::VotesLate) && self.unsteady.is_none())
     }
 
     pub(super) fn saves(&self, network: &Network) -> State {
@@ -54,6 +54,7 @@ impl Computer {
             (!is_current, causes::NOT_CURRENT),
             (self.is_unit && !signs.has(Sign::HasRootKey), causes::NO_KEY),
             (signs.has(Sign::RefusesImages), causes::REFUSES_IMAGES),
+            (signs.has(Sign::VotesLate), causes::SLOW_DISK),
         ];
         let fault = faults.into_iter().find(|(is_there, _)| *is_there).map(|(_, cause)| cause.with([]));
         fault.or_else(|| self.unsteady.clone()).map_or(State::from_evidence(Claim::Saves, signs.age), Fails)
