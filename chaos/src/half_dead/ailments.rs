@@ -80,12 +80,6 @@ pub(super) struct Fault {
 }
 
 impl Fault {
-    /// Whether this fault, among `all`, makes its machine's vote come too late.
-    pub(super) fn delays_vote(self, all: &[Self]) -> bool {
-        let has_long_lines = all.iter().any(|other| other.ailment == Ailment::LongLines);
-        self.ailment == Ailment::CrawlingDisk || (self.ailment == Ailment::SlowDisk && has_long_lines)
-    }
-
     /// Whether one of the two would undo the other.
     fn excludes(self, other: Self) -> bool {
         self == other

@@ -45,7 +45,7 @@ pub(super) async fn false_claims(clinic: &Clinic, faults: &[Fault]) -> anyhow::R
     for unit in UNITS {
         // Such a node passes its callers on, and itself stores nothing and hears no page.
         let is_bypassed = faults.iter().any(|fault| fault.at == unit && fault.ailment.stops_storing());
-        let is_late = faults.iter().any(|fault| fault.at == unit && fault.delays_vote(faults));
+        let is_late = faults.contains(&Fault { ailment: Ailment::CrawlingDisk, at: unit });
         for (claim, fresh) in [("saves", FRESH), ("reached", PATIENCE)] {
             let began = Instant::now();
             loop {

@@ -75,7 +75,7 @@ pub(super) async fn judge(clinic: &mut Clinic, faults: &[Fault]) -> anyhow::Resu
     broken.extend(claims::false_claims(clinic, faults).await?);
     if waits.contains(&None)
         || faults.iter().any(|fault| {
-            fault.ailment.stops_storing() || fault.delays_vote(faults) || fault.ailment == Ailment::NewAddress
+            fault.ailment.stops_storing() || matches!(fault.ailment, Ailment::CrawlingDisk | Ailment::NewAddress)
         })
     {
         broken.extend(unnamed_causes(faults, &status));

@@ -198,9 +198,9 @@ impl Peer {
             && self.network.pace.round_trips.to(self.target) >= LONG_ROUND_TRIP
     }
 
-    /// The time limit of a heartbeat, a pre-vote or a transfer.
-    fn time_for(&self, option: &RPCOption) -> Duration {
-        option.soft_ttl() + self.network.pace.round_trips.to(self.target) * 2
+    /// The time limit of a call that may take `ttl` on a short line.
+    fn time_for(&self, ttl: Duration) -> Duration {
+        ttl + self.network.pace.round_trips.to(self.target) * 2
     }
 
     fn header(&self) -> wire::PeerHeader {
@@ -289,7 +289,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         option: RPCOption,
     ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
         let deadline = match self.lane {
-            Lane::Heartbeat => self.time_for(&option),
+            Lane::Heartbeat => self.time_for(option.soft_ttl()),
             _ => ENTRIES_DEADLINE,
         };
         self.network.recognition.takes_part().map_err(|suspended| unreachable(&suspended))?;
@@ -362,8 +362,8 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         let message = convert::wire_vote_request(&request, self.header());
         let mut client = self.client(Lane::Heartbeat)?;
         let asked = self.before_asking(&request.vote);
-        // All the time that openraft allows, because the voter syncs its log and its watermark before it answers.
-        let mut response = answer(option.hard_ttl(), client.vote(message)).await?;
+        // A whole election timeout, because the voter syncs its log and its watermark before it answers.
+        let mut response = answer(self.time_for(option.hard_ttl()), client.vote(message)).await?;
         self.admit(&asked, response.standing.take()).await?;
         convert::voted(response).map_err(|error| malformed(&error))
     }
@@ -377,7 +377,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         let message = convert::wire_vote_request(&request, self.header());
         let mut client = self.client(Lane::Heartbeat)?;
         let asked = self.before_asking(&request.vote);
-        let mut response = answer(self.time_for(&option), client.pre_vote(message)).await?;
+        let mut response = answer(self.time_for(option.soft_ttl()), client.pre_vote(message)).await?;
         self.admit(&asked, response.standing.take()).await?;
         convert::voted(response).map_err(|error| malformed(&error))
     }
@@ -389,7 +389,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
     ) -> Result<TransferLeaderResponse<TypeConfig>, RPCError<TypeConfig>> {
         let message = convert::wire_transfer(&request, self.header());
         let mut client = self.client(Lane::Heartbeat)?;
-        let response = answer(self.time_for(&option), client.transfer_leader(message)).await?;
+        let response = answer(self.time_for(option.soft_ttl()), client.transfer_leader(message)).await?;
         convert::transferred(response).map_err(|error| malformed(&error))
     }
 

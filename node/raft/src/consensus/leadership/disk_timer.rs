@@ -85,6 +85,16 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_disk_is_slow_only_while_all_of_its_last_probes_were() {
+        let timer = DiskTimer::default();
+        let after = |ms| {
+            timer.note_probe(&Ok(Duration::from_millis(ms)));
+            timer.fastest_probe().as_millis()
+        };
+        assert_eq!([500, 400, 600, 500, 3].map(after), [0, 0, 0, 400, 3]);
+    }
+
+    #[test]
     fn a_slow_write_is_no_hang_and_a_hang_outlasts_its_write() {
         let timer = DiskTimer::default();
         let (write, began) = (timer.begin(), Instant::now());

@@ -17,7 +17,6 @@ use tokio::time::Instant;
 
 use super::disk_space::DiskSpace;
 use super::disk_timer::DiskTimer;
-use crate::consensus::adapter::profile::Timers;
 use crate::consensus::handle::Consensus;
 use crate::consensus::status::{MemberStatus, Status};
 
@@ -29,8 +28,6 @@ const LATE_AFTER: Duration = Duration::from_millis(2_500);
 const PROGRESS_WITHIN: Duration = Duration::from_secs(60);
 /// For this long, the lead does not return by itself to a node that gave it up.
 const SHUNNED_FOR: Duration = Duration::from_secs(300);
-/// A disk that syncs faster is not to blame, however long the line is.
-const SOUND_SYNC_MAX: Duration = Duration::from_millis(50);
 
 /// Why a node cannot store entries.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -141,11 +138,6 @@ impl Fitness {
     }
 }
 
-/// openraft waits for a vote as long as the shortest election timeout. A vote needs a round trip, two syncs and a margin.
-fn sync_max(timers: Timers, round_trip: Duration) -> Duration {
-    ((timers.election_min() * 7 / 8).saturating_sub(round_trip) / 2).max(SOUND_SYNC_MAX)
-}
-
 impl Consensus {
     /// Times the writes to this node's disk.
     pub fn disk_timer(&self) -> &DiskTimer {
@@ -166,12 +158,13 @@ impl Consensus {
         }
     }
 
-    /// Whether this node is a voter whose disk would make its vote too late for another voter.
+    /// Whether others need this node's vote, and its disk would make that too late. A vote costs two syncs, and a candidate
+    /// waits for the shortest election timeout, of which an eighth is kept as a margin.
     pub fn votes_late(&self, status: &Status) -> bool {
-        let others = status.members.iter().filter(|member| member.voter && member.id != status.node);
-        let round_trip = others.map(|member| self.round_trips().to(member.id)).max();
-        status.member(status.node).is_some_and(|own| own.voter)
-            && round_trip.is_some_and(|trip| self.disk_timer().fastest_probe() > sync_max(self.timers(), trip))
+        let voters = || status.members.iter().filter(|member| member.voter);
+        self.disk_timer().fastest_probe() * 2 > self.timers().election_min() * 7 / 8
+            && voters().any(|voter| voter.id == status.node)
+            && voters().count() > 1
     }
 
     /// What a peer had applied when it last answered, and when that was.
@@ -257,19 +250,6 @@ mod tests {
             report.insert(next).holds_up_imports()
         };
         (0..seconds).map(look).collect()
-    }
-
-    #[test]
-    fn a_disk_is_too_slow_for_a_vote_only_after_several_slow_probes_and_sooner_on_a_long_line() {
-        let (timer, ms) = (DiskTimer::default(), Duration::from_millis);
-        let is_late = |trip| timer.fastest_probe() > sync_max(Timers::Wan, ms(trip));
-        let after = |took| {
-            timer.note_probe(&Ok(ms(took)));
-            is_late(0)
-        };
-        assert_eq!([400, 400, 400, 400, 300].map(after), [false, false, false, true, false]);
-        assert!(is_late(200));
-        assert_eq!((after(40), is_late(800)), (false, false));
     }
 
     #[test]
