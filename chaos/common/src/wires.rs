@@ -193,7 +193,13 @@ impl Wires {
 
 impl Drop for Wires {
     fn drop(&mut self) {
-        // A pair of veth goes with either end. What cannot be removed here has nobody else to be told to.
+        // The kernel removes a namespace's links only later, when the next network may already want their names.
+        if self.is_laid {
+            for link in [&self.hub, &self.management] {
+                let _ = ip(&["link", "delete", link]);
+            }
+        }
+        // What cannot be removed here has nobody else to be told to.
         for namespace in &self.namespaces {
             let _ = ip(&["netns", "delete", namespace]);
         }
