@@ -137,7 +137,7 @@ static OF_NODES: &[(&str, &str, &str, &str)] = &[
     (
         "D06",
         "slow",
-        "uma gravação segura leva {0} ms: cada agendamento espera por ela",
+        "uma gravação segura leva {0} ms: os agendamentos podem ter de esperar por ela",
         "veja o que mais usa o disco; o ideal é um SSD com proteção contra queda de energia",
     ),
     ("D06", "failed", "o disco não consegue gravar com segurança: {0}", "procure erros de disco: journalctl -k"),
@@ -558,8 +558,8 @@ static OF_TOOL: &[OwnCase] = &[
         "D36",
         "silent",
         (
-            "nem todos os {0} votantes respondem: o cluster suporta a perda de mais {1}",
-            "not all {0} voters answer: {1} more may be lost",
+            "nem todos os {0} votantes estão em ordem: o cluster suporta a perda de mais {1}",
+            "not all {0} voters are healthy: {1} more may be lost",
         ),
         ("veja quais: plantao status", "see which: plantao status"),
     ),

@@ -296,7 +296,9 @@ impl Status {
     pub(crate) fn spare(&self) -> Option<usize> {
         self.topology().spare()?;
         // Without a leader nobody stores anything, and the number says what an election would leave.
-        let is_unproved = |node: &&Node| node.member.lacks_evidence && self.leader.is_some();
+        let is_unproved = |node: &&Node| {
+            (node.member.lacks_evidence && self.leader.is_some()) || self.votes_late(node.member.node_id)
+        };
         let unproved = self.nodes.iter().filter(is_unproved).map(|node| node.member.node_id);
         let spare = self.topology().with_unfit(unproved).spare().unwrap_or(0);
         if self.writes_stop() {

@@ -1,6 +1,6 @@
 //! Writes and syncs a small file for as long as the node runs, so that an idle node also notices a disk that hangs or refuses.
 
-use crate::consensus::{Consensus, DiskFault};
+use crate::consensus::{Consensus, DiskFault, FREQUENT};
 use plantao_node_base::work::blocking;
 use std::fs::File;
 use std::io::{self, ErrorKind};
@@ -17,12 +17,15 @@ const LOOK_EVERY: Duration = Duration::from_millis(500);
 pub async fn probe_disk(file: PathBuf, consensus: Consensus) {
     let probing = async {
         let timer = consensus.disk_timer();
-        loop {
+        for count in 1_usize.. {
             let (write, file) = (timer.begin(), file.clone());
             let written = blocking(move || probe(&file)).await;
             drop(write);
             timer.note_probe(&written.unwrap_or(Ok(Duration::ZERO)));
-            sleep(PROBE_EVERY).await;
+            // The first few follow each other at once, so that one slow sync at the start raises no alarm.
+            if count >= FREQUENT {
+                sleep(PROBE_EVERY).await;
+            }
         }
     };
     let logging = async {

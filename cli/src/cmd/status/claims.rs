@@ -58,6 +58,10 @@ impl Status {
         self.claims.iter().map(json).collect()
     }
 
+    pub(super) fn votes_late(&self, node_id: u64) -> bool {
+        self.claims.iter().any(|claim| claim.node_id == node_id && claim.cause == causes::SLOW_DISK.name)
+    }
+
     pub(crate) fn alarms(&self) -> impl Iterator<Item = &Claim> {
         self.claims.iter().filter(|claim| claim.weight() == Weight::Alarm)
     }

@@ -319,3 +319,17 @@ fn a_voter_without_evidence_is_no_spare_although_no_warning_says_why() {
         ]
     );
 }
+
+#[test]
+fn without_a_leader_only_a_slow_disk_takes_the_spare_away() {
+    let spare = |cause: &str| {
+        let claim = Claim { kind: "saves".into(), node_id: 3, state: 2, cause: cause.into(), ..Default::default() };
+        let answer = |id| {
+            let mut own = GetStatusResponse { leader_id: 0, ..own(id, NodeRole::Candidate, 918_204) };
+            own.members.iter_mut().for_each(|member| member.lacks_evidence = true);
+            Ok(GetStatusResponse { claims: vec![claim.clone()], ..own })
+        };
+        Status::merge(&asked(Vec::from([1, 2, 3].map(answer)))).unwrap().spare()
+    };
+    assert_eq!([spare("NO_MAJORITY"), spare("SLOW_DISK")], [Some(1), Some(0)]);
+}

@@ -41,6 +41,7 @@ pub use identity::recognition::{Begun, Recognition};
 pub use identity::removed::is_removed;
 pub use identity::suspension::Suspension;
 pub use leadership::disk_space::{DiskSpace, DiskSpaceTable};
+pub(crate) use leadership::disk_timer::FREQUENT;
 pub use leadership::disk_timer::{DiskTimer, TimedWrite};
 pub use leadership::fitness::DiskFault;
 pub use leadership::leader_tasks::{ClockWarning, HandoverDriver, HandoverPlan, LeaderTasks};

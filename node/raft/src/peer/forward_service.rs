@@ -118,6 +118,7 @@ impl PeerForwardService {
             gave_up_lead: consensus.gave_up_lead(),
             round_trip_ms: consensus.round_trips().longest_own_ms(),
             only_relays: false,
+            votes_late: consensus.votes_late(consensus.node()),
             low_on_memory: plantao_node_base::memory::is_short(),
             steps: Vec::new(),
         })

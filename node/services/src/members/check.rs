@@ -95,6 +95,7 @@ pub(super) fn forecast(
     changes: &[MemberChange],
     version: u32,
     allow_fewer_voters: bool,
+    is_unfit: impl Fn(u64) -> bool,
 ) -> Result<Forecast, Refusal> {
     if !status.leads() {
         return Err(Error::Unavailable { why: "this node does not lead" }.into());
@@ -118,6 +119,7 @@ pub(super) fn forecast(
     if goes && !left.iter().any(stays) {
         return Err(Refusal::NoSuccessor { node: status.node });
     }
-    let may_lose = answering.saturating_sub(left.len() / 2 + 1);
+    let fit = left.iter().filter(|id| answers(status, **id) && !is_unfit(**id)).count();
+    let may_lose = fit.saturating_sub(left.len() / 2 + 1);
     Ok(Forecast { version: layout.version, voters: left.len(), answering, may_lose })
 }

@@ -85,7 +85,9 @@ impl Members {
         allow_fewer_voters: bool,
     ) -> Result<Forecast, Refusal> {
         let (status, plan) = self.plan()?;
-        forecast(&**self.requests.state(), &status, &plan, changes, version, allow_fewer_voters)
+        let consensus = self.requests.consensus();
+        let is_unfit = |node| consensus.stores_nothing(node) || consensus.votes_late(node);
+        forecast(&**self.requests.state(), &status, &plan, changes, version, allow_fewer_voters, is_unfit)
     }
 
     /// For how long the log has had entries that a node with this last index lacks; `None`: longer than is remembered, or

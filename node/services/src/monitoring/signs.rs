@@ -41,8 +41,6 @@ pub(crate) enum Sign {
     MailFails = 1 << 16,
     RefusesImages = 1 << 28,
     LogDeleted = 1 << 29,
-    /// Its disk is too slow for an election.
-    VotesLate = 1 << 30,
 }
 
 #[derive(Clone, Copy, Default, Debug)]

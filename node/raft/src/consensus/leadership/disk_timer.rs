@@ -1,6 +1,6 @@
 //! Times the writes to this node's disk, to notice one that hangs or crawls while the process lives on.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -11,8 +11,9 @@ use tokio::time::Instant;
 const HANGS_AFTER: Duration = Duration::from_secs(5);
 /// A disk that stutters must not count as sound between two stalls.
 const SOUND_AFTER: Duration = Duration::from_secs(5);
-/// An election is repeated until it succeeds, so a disk is slow only if all of its last probes were.
-const PROBES: usize = 4;
+const PROBES: usize = 12;
+/// An election is repeated, so a rare slow sync does no harm. This many among the last probes do, because it needs several in a row.
+pub(crate) const FREQUENT: usize = 4;
 
 #[derive(Default, Debug)]
 struct State {
@@ -21,8 +22,8 @@ struct State {
     under_way: BTreeMap<u64, Instant>,
     hung_at: Option<Instant>,
     refuses: bool,
-    /// How long each of the last probes took, the oldest first.
-    probes: [Duration; PROBES],
+    /// How long each of the last probes took, the newest first.
+    probes: VecDeque<Duration>,
 }
 
 /// Cheap to clone.
@@ -49,12 +50,15 @@ impl DiskTimer {
     pub fn note_probe(&self, took: &io::Result<Duration>) {
         let mut state = self.state();
         state.refuses = took.is_err();
-        state.probes.rotate_left(1);
-        state.probes[PROBES - 1] = took.as_ref().copied().unwrap_or_default();
+        state.probes.push_front(took.as_ref().copied().unwrap_or_default());
+        state.probes.truncate(PROBES);
     }
 
-    pub(super) fn fastest_probe(&self) -> Duration {
-        self.state().probes.into_iter().min().unwrap_or_default()
+    /// The time that a third of the last probes took at least, or all of the first few.
+    pub(super) fn frequent_sync(&self) -> Duration {
+        let mut probes = Vec::from(self.state().probes.clone());
+        probes.sort_unstable();
+        probes.get(probes.len().saturating_sub(FREQUENT)).copied().unwrap_or_default()
     }
 
     pub(super) fn refuses(&self) -> bool {
@@ -85,13 +89,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_disk_is_slow_only_while_all_of_its_last_probes_were() {
+    fn an_uneven_disk_is_slow_until_fewer_than_a_third_of_its_last_probes_were() {
         let timer = DiskTimer::default();
         let after = |ms| {
             timer.note_probe(&Ok(Duration::from_millis(ms)));
-            timer.fastest_probe().as_millis()
+            timer.frequent_sync().as_millis()
         };
-        assert_eq!([500, 400, 600, 500, 3].map(after), [0, 0, 0, 400, 3]);
+        assert_eq!([900, 0, 700, 0, 800, 0, 600].map(after), [900, 0, 0, 0, 0, 0, 600]);
+        assert_eq!([3; 6].map(after), [600, 600, 600, 600, 600, 3]);
     }
 
     #[test]

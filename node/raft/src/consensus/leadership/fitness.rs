@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! its disk is full, hangs or refuses   it counts as no spare, does not lead, and passes its callers on
-//! its disk is too slow for a vote      it counts as no spare
+//! its disk is too slow for a vote      it counts as no spare, and the lead does not return to it
 //! it applies entries late              it is not handed the lead, and imports wait for it
 //! its memory is nearly used up         imports slow down
 //! the leader cannot get a write done   every node treats that like a lost majority
@@ -74,6 +74,7 @@ impl DiskFault {
 pub(in crate::consensus) struct Report {
     at: Instant,
     disk: Option<DiskFault>,
+    votes_late: bool,
     writes_stall: bool,
     gave_up_lead: bool,
     only_relays: bool,
@@ -90,6 +91,7 @@ impl Report {
         Self {
             at: now,
             disk: DiskFault::of_wire(hello.disk_fault()),
+            votes_late: hello.votes_late,
             writes_stall: hello.writes_stall,
             gave_up_lead: hello.gave_up_lead,
             only_relays: hello.only_relays,
@@ -158,13 +160,13 @@ impl Consensus {
         }
     }
 
-    /// Whether others need this node's vote, and its disk would make that too late. A vote costs two syncs, and a candidate
-    /// waits for the shortest election timeout, of which an eighth is kept as a margin.
-    pub fn votes_late(&self, status: &Status) -> bool {
-        let voters = || status.members.iter().filter(|member| member.voter);
-        self.disk_timer().fastest_probe() * 2 > self.timers().election_min() * 7 / 8
-            && voters().any(|voter| voter.id == status.node)
-            && voters().count() > 1
+    /// Whether the disk of `node` would make its vote too late. A vote costs two syncs, and a candidate waits for the shortest
+    /// election timeout, of which an eighth is kept as a margin.
+    pub fn votes_late(&self, node: u64) -> bool {
+        if node != self.node() {
+            return self.0.fitness.of_peer(node).is_some_and(|report| report.votes_late);
+        }
+        self.disk_timer().frequent_sync() * 2 > self.timers().election_min() * 7 / 8
     }
 
     /// What a peer had applied when it last answered, and when that was.
@@ -221,7 +223,7 @@ impl Consensus {
         self.0
             .fitness
             .of_peer(peer)
-            .is_some_and(|report| report.disk.is_some() || report.is_late() || report.gave_up_lead)
+            .is_some_and(|report| report.disk.is_some() || report.votes_late || report.is_late() || report.gave_up_lead)
     }
 
     /// Whether this node gave the lead up lately because it could not get a write done.

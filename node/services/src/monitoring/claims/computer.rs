@@ -16,6 +16,8 @@ pub(super) struct Computer {
     pub(super) is_older: bool,
     pub(super) is_verifying: bool,
     pub(super) has_bad_disk: bool,
+    /// Another voter may need its vote, and its disk is too slow for that.
+    pub(super) votes_late: bool,
     /// It has not worked for long since the last of several outages.
     pub(super) unsteady: Option<Case<Cause>>,
 }
@@ -35,7 +37,7 @@ pub(super) struct Network {
 impl Computer {
     /// Whether it may count towards a spare.
     pub(super) fn stores(&self) -> bool {
-        self.is_older || (self.has(Sign::Stores) && !self.has(Sign::VotesLate) && self.unsteady.is_none())
+        self.is_older || (self.has(Sign::Stores) && !self.votes_late && self.unsteady.is_none())
     }
 
     pub(super) fn saves(&self, network: &Network) -> State {
@@ -50,11 +52,11 @@ impl Computer {
             (self.has_bad_disk, causes::BAD_DISK),
             (signs.has(Sign::LogDeleted), causes::LOG_DELETED),
             (network.has_full_disks, causes::DISKS_FULL),
+            (self.votes_late, causes::SLOW_DISK),
             (!is_current && !network.has_majority, causes::NO_MAJORITY),
             (!is_current, causes::NOT_CURRENT),
             (self.is_unit && !signs.has(Sign::HasRootKey), causes::NO_KEY),
             (signs.has(Sign::RefusesImages), causes::REFUSES_IMAGES),
-            (signs.has(Sign::VotesLate), causes::SLOW_DISK),
         ];
         let fault = faults.into_iter().find(|(is_there, _)| *is_there).map(|(_, cause)| cause.with([]));
         fault.or_else(|| self.unsteady.clone()).map_or(State::from_evidence(Claim::Saves, signs.age), Fails)

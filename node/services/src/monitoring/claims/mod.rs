@@ -135,6 +135,12 @@ impl Claims {
             .is_some_and(|signs| signs.has(Sign::MailRetried) || signs.has(Sign::MailFails))
     }
 
+    /// Whether a majority has just confirmed a read of this node.
+    pub(crate) fn is_confirmed(&self, node: u64) -> bool {
+        Signs::heard(self.consensus(), &self.consensus().status(), node, SILENCE_MAX)
+            .is_some_and(|signs| signs.has(Sign::Confirmed))
+    }
+
     /// The first node that could empty the outbox.
     pub(crate) fn first_sender(&self, status: &Status) -> Option<u64> {
         let can_send = |signs: Signs| signs.has(Sign::MailAccepted) && signs.has(Sign::Confirmed);
@@ -156,6 +162,7 @@ impl Claims {
         let recent = Recent::read(self.0.requests.view(), consensus.time(), self.0.after)?;
         let silent =
             BTreeSet::from_iter(links.iter().filter(|link| links::is_silence(consensus, link)).map(|link| link.to));
+        let has_elections = status.members.iter().filter(|member| member.voter).count() > 1;
         let of = |member: &MemberStatus| {
             let signs =
                 Signs::heard(consensus, status, member.id, SILENCE_MAX).filter(|_| !silent.contains(&member.id));
@@ -164,6 +171,7 @@ impl Claims {
                 is_older: !all_attest && signs.is_some_and(|signs| !signs.has(Sign::Attests)),
                 is_verifying: consensus.verified_percent(member.id).is_some(),
                 has_bad_disk: consensus.disk_fault(member.id).is_some(),
+                votes_late: has_elections && member.voter && consensus.votes_late(member.id),
                 unsteady: recent.against(member.id),
                 signs,
             }

@@ -61,16 +61,15 @@ impl Claims {
         }
     }
 
-    fn storing(&self, progress: &mut Progress, folders: &Folders) -> [(Sign, bool); 7] {
+    fn storing(&self, progress: &mut Progress, folders: &Folders) -> [(Sign, bool); 6] {
         let is_log_deleted = folders.is_log_deleted.load(Ordering::Relaxed);
-        let (consensus, status) = (self.consensus(), self.consensus().status());
+        let (consensus, leader) = (self.consensus(), self.consensus().status().leader);
         if self.0.outages.condition().is_confirmed {
             progress.confirmed_at = Some(Instant::now());
         }
         let reached = progress.goal.take_if(|(index, _)| consensus.progress().index >= *index).map(|(_, at)| at);
         progress.current_at = progress.current_at.max(reached).max(progress.confirmed_at);
-        progress.goal =
-            progress.goal.or_else(|| consensus.applied_by(status.leader.filter(|_| !consensus.writes_stall())?));
+        progress.goal = progress.goal.or_else(|| consensus.applied_by(leader.filter(|_| !consensus.writes_stall())?));
         let is_fresh = |at: Option<Instant>| {
             at.is_some_and(|at| at.elapsed() <= CURRENT_FOR + consensus.round_trips().longest() * 2)
         };
@@ -81,7 +80,6 @@ impl Claims {
                 is_fresh(progress.current_at) && !is_log_deleted && consensus.disk_fault(consensus.node()).is_none(),
             ),
             (Sign::LogDeleted, is_log_deleted),
-            (Sign::VotesLate, consensus.votes_late(&status)),
             (Sign::RefusesImages, folders.are_chunks_closed.load(Ordering::Relaxed) || self.0.chunks.has_refused()),
             (Sign::Confirmed, is_fresh(progress.confirmed_at)),
             (Sign::HasRootKey, !self.0.requests.keyring().is_sealed()),

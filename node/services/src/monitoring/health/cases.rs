@@ -88,7 +88,7 @@ cases! {
         "move node.data_dir to a disk of this server";
     DISK_UNKNOWN = "D05", "unknown", Unknown, "the data disk cannot be examined: {0}", "check the mount and its permissions";
     SYNC_OK = "D06", "ok", Ok, "a synced write takes {0} ms", "";
-    SYNC_SLOW = "D06", "slow", Attention, "a synced write takes {0} ms: every booking waits for it",
+    SYNC_SLOW = "D06", "slow", Attention, "a synced write takes {0} ms: bookings may have to wait for it",
         "check the disk's load and health; the Raft log needs an SSD with power-loss protection";
     SYNC_FAILED = "D06", "failed", Bad, "a synced write fails: {0}", "look for disk errors: journalctl -k";
     CERTIFICATE_OK = "D07", "ok", Ok, "the certificate is valid for {0} more days", "";

@@ -86,6 +86,8 @@ impl Notices {
     pub(super) fn deadlines_of(&self, topic: &str, since: ClusterTime) -> Result<String, Error> {
         let (deadlines, is_unit) = (&self.todo.deadlines, |node| rows::home_unit(self.requests.view(), node));
         let all = match (topic.split('-').next(), super::nodes_of(topic).next().map(NodeId)) {
+            // A node that the cluster confirms has another fault, and does not work provisionally.
+            (Some("silent"), Some(node)) if self.claims.is_confirmed(node.0) => return Ok(String::new()),
             (Some("silent"), Some(node)) => deadlines.of_silent(PtBr, node, since)?,
             (Some("alone"), Some(node)) if is_unit(node)?.is_none() => deadlines.of_all_silent(PtBr)?,
             // It may not take provisional work yet.
