@@ -113,7 +113,8 @@ async fn longest_wait(clinic: &Clinic, unit: usize, struck: Instant) -> Option<D
 
 /// A pair of faults has no time limit, but must leave the units working if it leaves a majority of sound disks.
 fn late_units(faults: &[Fault], waits: [Option<Duration>; 2]) -> Vec<String> {
-    let has_majority = faults.iter().filter(|fault| fault.ailment.stops_storing()).count() <= NODES.len() / 2;
+    let is_unsound = |fault: &&Fault| fault.ailment.stops_storing() || fault.ailment == Ailment::CrawlingDisk;
+    let has_majority = faults.iter().filter(is_unsound).count() <= NODES.len() / 2;
     let limit = |unit| match faults {
         [fault] if !(fault.ailment.restarts() && fault.at == unit) => CONFIRMED_MAX,
         _ => RESTARTED_MAX,
