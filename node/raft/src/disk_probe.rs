@@ -21,7 +21,8 @@ pub async fn probe_disk(file: PathBuf, consensus: Consensus) {
             let (write, file) = (timer.begin(), file.clone());
             let written = blocking(move || probe(&file)).await;
             drop(write);
-            timer.note_probe(&written.unwrap_or(Ok(Duration::ZERO)));
+            timer.set_refuses(matches!(written, Ok(Err(_))));
+            timer.note_probe(written.ok().and_then(Result::ok).unwrap_or_default());
             // The first few follow each other at once, so that one slow sync at the start raises no alarm.
             if count >= FREQUENT {
                 sleep(PROBE_EVERY).await;

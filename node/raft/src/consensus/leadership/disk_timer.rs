@@ -1,7 +1,6 @@
 //! Times the writes to this node's disk, to notice one that hangs or crawls while the process lives on.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -46,11 +45,14 @@ impl DiskTimer {
         TimedWrite { timer: self.clone(), number }
     }
 
-    /// A probe of the disk has taken this long, or has ended with an error.
-    pub fn note_probe(&self, took: &io::Result<Duration>) {
+    /// Whether the last probe of the disk ended with an error.
+    pub fn set_refuses(&self, refuses: bool) {
+        self.state().refuses = refuses;
+    }
+
+    pub(crate) fn note_probe(&self, took: Duration) {
         let mut state = self.state();
-        state.refuses = took.is_err();
-        state.probes.push_front(took.as_ref().copied().unwrap_or_default());
+        state.probes.push_front(took);
         state.probes.truncate(PROBES);
     }
 
@@ -92,7 +94,7 @@ mod tests {
     fn an_uneven_disk_is_slow_until_fewer_than_a_third_of_its_last_probes_were() {
         let timer = DiskTimer::default();
         let after = |ms| {
-            timer.note_probe(&Ok(Duration::from_millis(ms)));
+            timer.note_probe(Duration::from_millis(ms));
             timer.frequent_sync().as_millis()
         };
         assert_eq!([900, 0, 700, 0, 800, 0, 600].map(after), [900, 0, 0, 0, 0, 0, 600]);
