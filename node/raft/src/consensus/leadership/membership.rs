@@ -230,7 +230,7 @@ impl Consensus {
         able.sort_by_key(|member| {
             let drained = wishes.drained.contains(&member.id);
             let preferred = wishes.preferred == Some(member.id);
-            let has_bad_disk = self.disk_fault(member.id).is_some();
+            let has_bad_disk = self.disk_fault(member.id).is_some() || self.votes_late(member.id);
             (has_bad_disk, drained, !preferred, !member.member.keyed, std::cmp::Reverse(member.matched), member.id)
         });
         able.into_iter().map(|member| member.id).collect::<Vec<_>>().into_iter()

@@ -7,6 +7,7 @@ use crate::consensus::types::Member;
 use openraft::ChangeMembers;
 use openraft::async_runtime::WatchReceiver;
 use plantao_node_store::storage::state::EngineKind;
+use plantao_proto::peer::v1::HelloResponse;
 use std::collections::BTreeSet;
 use std::future::{Future, poll_fn};
 use std::task::Poll;
@@ -15,6 +16,21 @@ use tokio::time::{Instant, sleep};
 
 fn voters(consensus: &Consensus) -> Vec<u64> {
     consensus.status().members.iter().filter(|member| member.voter).map(|member| member.id).collect()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_voter_with_a_slow_disk_is_the_last_choice_for_a_handover() {
+    let cluster = Cluster::start(&MIXED).await;
+    let [leader, keyed, offsite] = [1, 2, 3];
+    cluster.lead_without_elections(leader).await;
+    let consensus = &cluster.nodes[&leader].consensus;
+    for (votes_late, order) in [(false, [keyed, offsite]), (true, [offsite, keyed])] {
+        eventually("the order of the candidates", || {
+            consensus.note_fitness(keyed, &HelloResponse { votes_late, ..Default::default() });
+            consensus.candidates(&consensus.status()).eq(order)
+        })
+        .await;
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
