@@ -33,7 +33,7 @@ pub enum Error {
         voters: usize,
     },
     /// It stood, and was not elected in time.
-    #[error("node {node} was not elected: another voter has more of the log")]
+    #[error("node {node} was not elected: another voter has more of the log, or the votes came too late")]
     NotElected { node: u64 },
     /// An operator meant another node than the one that was asked.
     #[error("this is node {node}, not node {wanted}")]
