@@ -12,7 +12,7 @@ from collections import defaultdict
 from pathlib import Path
 from typing import Any
 
-PROGRAMS = "-p plantao-node -p plantao-cli -p plantao-web --features s3"
+PROGRAMS = "-p plantao-node -p plantao-cli -p plantao-web"
 NOTICE = re.compile(r"(un)?licen[cs]e|copying|copyright|notice", re.IGNORECASE)
 # The licence of jpeg-encoder asks for the sentence about JPEG.
 INTRODUCTION = """Third-party software in Plantão

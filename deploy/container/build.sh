@@ -29,7 +29,7 @@ if [ -z "${PLANTAO_BIN:-}" ]; then
         : "${CC_aarch64_unknown_linux_musl:?a C compiler for musl on arm64}"
         export CARGO_TARGET_AARCH64_UNKNOWN_LINUX_MUSL_LINKER="${CC_aarch64_unknown_linux_musl}"
     fi
-    cargo build --profile dist --locked -p plantao-node -p plantao-cli -p plantao-web --features s3 --target "$target"
+    cargo build --profile dist --locked -p plantao-node -p plantao-cli -p plantao-web --target "$target"
     PLANTAO_BIN=${CARGO_TARGET_DIR:-target}/$target/dist
 fi
 

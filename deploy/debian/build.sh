@@ -19,9 +19,9 @@ case ${1:-} in
 esac
 if [ -z "${PLANTAO_BUILT:-}" ]; then
     # Pages and completions come from the programs themselves, so they are built for this machine in any case.
-    cargo build --profile dist --locked -p plantao-node -p plantao-cli -p plantao-web --features s3
+    cargo build --profile dist --locked -p plantao-node -p plantao-cli -p plantao-web
     if [ -n "$triple" ]; then
-        cargo build --profile dist --locked -p plantao-node -p plantao-cli -p plantao-web --features s3 --target "$triple"
+        cargo build --profile dist --locked -p plantao-node -p plantao-cli -p plantao-web --target "$triple"
     fi
 fi
 manual=target/manual

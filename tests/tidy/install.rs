@@ -1,14 +1,14 @@
-//! What the released way to install from Git needs of the manifests. No gate runs it, because it compiles the shared crates
+//! What the documented way to install from Git needs of the manifests. No gate runs it, because it compiles the shared crates
 //! three times:
 //!
 //! ```text
-//! cargo install --locked --git URL --features plantao-client/s3 plantao-node plantao-cli plantao-web
+//! cargo install --locked --git URL plantao-node plantao-cli plantao-web
 //! ```
 
 use plantao_tidy::{root, texts};
 
 #[test]
-fn the_released_cargo_install_finds_its_packages_programs_and_feature() {
+fn cargo_install_finds_its_packages_and_programs() {
     let manifests = texts().into_iter().filter(|(path, _)| path.ends_with("Cargo.toml"));
     let manifests: Vec<toml::Table> = manifests.map(|(_, text)| text.parse().unwrap()).collect();
     // Cargo searches the whole repository, also outside the workspace.
@@ -21,14 +21,11 @@ fn the_released_cargo_install_finds_its_packages_programs_and_feature() {
         found[0]
     };
     assert!(root().join("Cargo.lock").is_file());
-    assert!(package("plantao-client")["features"].get("s3").is_some());
     for (name, program) in [("plantao-node", "plantaod"), ("plantao-cli", "plantao"), ("plantao-web", "plantao-web")] {
         let manifest = package(name);
         let programs = manifest["bin"].as_array().unwrap();
         let is_installed =
             |bin: &toml::Value| bin["name"].as_str() == Some(program) && bin.get("required-features").is_none();
         assert!(programs.iter().any(is_installed), "{name} does not install {program}");
-        // Cargo accepts `plantao-client/s3` only for a package that depends on that crate itself.
-        assert!(manifest["dependencies"].get("plantao-client").is_some(), "{name} does not depend on plantao-client");
     }
 }

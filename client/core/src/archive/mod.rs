@@ -11,7 +11,6 @@
 //! ```
 //! A place is a node's data directory, a removable disk or a bucket. No file ever changes (docs/decisions/backups.md).
 
-#[cfg(feature = "s3")]
 mod bucket;
 mod bucket_warning;
 mod catalog;
@@ -144,8 +143,6 @@ pub enum Unfit {
     Unplugged,
     #[error("the disk has FAT32, whose folders are full after about nine working days; format it as exFAT or ext4")]
     Fat,
-    #[error("this program was built without the feature s3")]
-    NoS3,
     #[error("AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY are not set")]
     NoCredentials,
     #[error("the bucket needs object lock with a default retention of 30 days or more")]

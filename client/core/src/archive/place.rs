@@ -1,6 +1,5 @@
 //! Where files of an archive lie: a directory or a bucket. Paths are relative, with `/` between their parts.
 
-#[cfg(feature = "s3")]
 use super::bucket::Bucket;
 use super::disk::Disk;
 use super::sums::{Digest, sha256};
@@ -80,10 +79,7 @@ impl Place {
     pub fn open(name: &str) -> Result<Self, Error> {
         match name.strip_prefix(BUCKET_SCHEME) {
             None => Self::directory(Path::new(name), Readers::Everybody),
-            #[cfg(feature = "s3")]
             Some(location) => Ok(Self { name: name.to_owned(), backend: Arc::new(Bucket::open(location)?) }),
-            #[cfg(not(feature = "s3"))]
-            Some(_) => Err(Error::Unfit { place: name.to_owned(), why: super::Unfit::NoS3 }),
         }
     }
 
