@@ -47,7 +47,6 @@ bugs! {
     CommitSavedTooFar "commit-saved-too-far" "node/raft/src/consensus/adapter/log_store.rs" "the whole log is noted as committed"
     CommitOnArrival "commit-on-arrival" "node/raft/src/consensus/adapter/inbound.rs" "a follower takes what arrives for committed"
     VoteForShorterLog "vote-for-shorter-log" "node/raft/src/consensus/adapter/inbound.rs" "a vote is given without a look at the candidate's log"
-    LeaderRestored "leader-restored" "node/raft/src/consensus/adapter/profile.rs" "a leader that was restarted leads on, as openraft does by default"
     ReadOnOwnWord "read-on-own-word" "node/raft/src/consensus/read_index.rs" "a leader gives a read index without asking a majority"
     LostIsNotDone "lost-is-not-done" "node/raft/src/consensus/forward.rs" "a proposal whose answer was lost is told as not done"
     RetryUnderNewId "retry-under-new-id" "node/raft/src/consensus/forward.rs" "a proposal that may have been taken is sent again as another request"

@@ -72,7 +72,6 @@ impl Trap {
             Bug::CommitSavedTooFar => ("saved commit", Weather::CALM, 1),
             Bug::CommitOnArrival => ("leader completeness", Weather::STORM, 2),
             Bug::VoteForShorterLog => ("leader completeness", Weather::STORM, 1),
-            Bug::LeaderRestored => ("log matching", Weather::STORM, 1),
             Bug::ReadOnOwnWord => ("linearizable", Weather::CUTS, 1),
             Bug::LostIsNotDone => ("honest", Weather::STORM, 1),
             Bug::RetryUnderNewId => ("acknowledged", Weather::STORM, 1),

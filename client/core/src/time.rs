@@ -84,14 +84,14 @@ pub fn parse_in_zone(text: &str, zone: &TimeZone) -> Option<i64> {
         return Some(at.as_millisecond());
     }
     if let Some(day) = ["%Y-%m-%d", "%d/%m/%Y"].iter().find_map(|format| Date::strptime(format, text).ok()) {
-        return in_range(day.to_zoned(zone.clone()).ok()?.timestamp().as_millisecond()).ok();
+        return in_range(day.to_zoned_datetime(zone.clone()).ok()?.timestamp().as_millisecond()).ok();
     }
     let formats = ["%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M", "%d/%m/%Y %H:%M"].into_iter();
     let mut formats = formats.flat_map(|format| [format.to_owned(), format!("{format}:%S")]);
     let civil = formats.find_map(|format| jiff::civil::DateTime::strptime(format, text).ok())?;
     // An hour that a change of clocks skips or repeats is no instant: the caller has to give an offset.
     // `22/12/26` would be in the year 26.
-    in_range(zone.to_ambiguous_zoned(civil).unambiguous().ok()?.timestamp().as_millisecond()).ok()
+    in_range(zone.to_ambiguous_zoned_datetime(civil).unambiguous().ok()?.timestamp().as_millisecond()).ok()
 }
 
 /// Reads a FHIR `date`, `dateTime` or `instant`: also `2016`, `2016-06` and `2016-06-01`, which mean their first
@@ -111,7 +111,7 @@ pub fn parse_fhir(text: &str) -> Result<i64, ParseTimeError> {
         return Err(ParseTimeError::Format);
     }
     let date: Date = date.parse().map_err(|_| ParseTimeError::Format)?;
-    let zoned = date.to_zoned(TimeZone::UTC).map_err(|_| ParseTimeError::OutOfRange)?;
+    let zoned = date.to_zoned_datetime(TimeZone::UTC).map_err(|_| ParseTimeError::OutOfRange)?;
     in_range(zoned.timestamp().as_millisecond())
 }
 

@@ -142,9 +142,6 @@ pub(super) async fn open(place: Place, engine: EngineKind, rows: Rows) -> anyhow
 const CUT_OFF: &str = "opening the storage was interrupted";
 const UNUSABLE: &str = "the state cannot be opened or rebuilt";
 
-/// Leaders of the first released program read rows up to level 2. They would hand the lead to a node that cannot take it yet.
-const LEVEL_MIN: u32 = 3;
-
 /// Whether Raft can begin on this without a row being read: nothing has to be moved, installed or made for it, and there is somebody
 /// else to lead and to answer.
 fn has_all(found: &Unverified, log: &Log, snapshots: &Snapshots) -> bool {
@@ -156,7 +153,6 @@ fn has_all(found: &Unverified, log: &Log, snapshots: &Snapshots) -> bool {
         .is_ok_and(|known| known.is_some_and(|known| known.members.len() > 1));
     !found.is_elsewhere()
         && has_others
-        && found.level().is_ok_and(|level| level >= LEVEL_MIN)
         && log.last.is_some_and(|last| last.index >= applied)
         && purged <= snapshot
         && snapshot <= Some(applied)

@@ -124,10 +124,6 @@ impl Method for Proposals {
     ) -> Result<Response<Streaming<wire::ProposeManyResponse>>, Status> {
         self.0.proposals(requests).await
     }
-
-    async fn once(mut self, request: wire::ProposeManyRequest) -> Result<Response<wire::ProposeManyResponse>, Status> {
-        self.0.propose_many(request).await
-    }
 }
 
 /// Read questions.
@@ -144,10 +140,6 @@ impl Method for ReadIndexes {
         requests: ReceiverStream<wire::ReadIndexRequest>,
     ) -> Result<Response<Streaming<wire::ReadIndexResponse>>, Status> {
         self.0.read_indexes(requests).await
-    }
-
-    async fn once(mut self, request: wire::ReadIndexRequest) -> Result<Response<wire::ReadIndexResponse>, Status> {
-        self.0.read_index(request).await
     }
 }
 

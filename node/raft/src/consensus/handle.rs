@@ -101,7 +101,7 @@ pub enum StartError {
     Thread(#[source] std::io::Error),
     /// Log, vote or state cannot be read, or do not fit together.
     #[error("the replicated log cannot be started")]
-    Raft(#[source] Box<Fatal<TypeConfig>>),
+    Raft(#[source] Box<dyn std::error::Error + Send + Sync>),
     /// The cluster exists already.
     #[error("this node belongs to a cluster already")]
     NotEmpty,
@@ -200,7 +200,7 @@ impl Consensus {
         let config = profile::config(&parts.cluster_name, parts.timers, parts.preference, parts.snapshot_entries);
         let raft = Raft::new(parts.node, config, parts.network, parts.log, machine)
             .await
-            .map_err(|fatal| StartError::Raft(Box::new(fatal)))?;
+            .map_err(|error| StartError::Raft(Box::new(error)))?;
         parts.recognition.follow(&raft);
         parts.pace.follow(&raft, parts.timers);
         let consensus = Self(Arc::new(Inner {
@@ -247,7 +247,7 @@ impl Consensus {
             Err(RaftError::APIError(InitializeError::NotAllowed(_) | InitializeError::NotInMembers(_))) => {
                 Err(StartError::NotEmpty)
             }
-            Err(RaftError::Fatal(fatal)) => Err(StartError::Raft(Box::new(fatal))),
+            Err(error) => Err(StartError::Raft(Box::new(error))),
         }
     }
 

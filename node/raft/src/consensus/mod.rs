@@ -59,25 +59,5 @@ pub use settings::RaftSettings;
 pub use status::{MemberStatus, Role, Status};
 pub use time::cluster_time::Ahead;
 
-/// The released name of [`proposal_batch`].
-#[doc(hidden)]
-pub use self::proposal_batch as convoy;
-
-/// The released name of [`PeerAddresses`].
-#[doc(hidden)]
-pub use links::link_probe::PeerAddresses as Whereabouts;
-
-/// The released name of [`HandoverPlan`].
-#[doc(hidden)]
-pub use leadership::leader_tasks::HandoverPlan as Orders;
-
-/// The released name of [`HandoverDriver`].
-#[doc(hidden)]
-pub use leadership::leader_tasks::HandoverDriver as Steering;
-
-/// The released name of [`LeaderPreference`].
-#[doc(hidden)]
-pub use leadership::membership::LeaderPreference as Wishes;
-
 #[cfg(test)]
 mod tests;

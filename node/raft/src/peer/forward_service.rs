@@ -150,14 +150,6 @@ impl ForwardService for PeerForwardService {
         }
     }
 
-    async fn propose_many(
-        &self,
-        request: Request<wire::ProposeManyRequest>,
-    ) -> Result<Response<wire::ProposeManyResponse>, Status> {
-        let caller = Caller::of(&request)?;
-        self.answer_proposals(caller, request.into_inner()).await.map(Response::new)
-    }
-
     type ProposalsStream = Answers<wire::ProposeManyResponse>;
 
     async fn proposals(

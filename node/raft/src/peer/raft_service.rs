@@ -93,11 +93,6 @@ async fn blocking<T: Send + 'static>(
 }
 
 impl RaftService for PeerRaftService {
-    async fn append(&self, request: Request<wire::AppendRequest>) -> Result<Response<wire::AppendResponse>, Status> {
-        let caller = Caller::of(&request)?;
-        self.answer(caller, request.into_inner()).await.map(Response::new)
-    }
-
     type AppendsStream = Answers<wire::AppendResponse>;
 
     async fn appends(

@@ -181,19 +181,12 @@ impl ForwardService for Greeter {
         }))
     }
 
-    /// Callers then ask one by one.
+    /// Callers ask a relay in single calls. A node of 0.4.0 does so only after this very status.
     async fn hellos(&self, _: Request<Streaming<wire::HelloRequest>>) -> Result<Response<Self::HellosStream>, Status> {
         Err(Status::unimplemented("this server only forwards traffic"))
     }
 
     async fn propose(&self, _: Request<wire::ProposeRequest>) -> Result<Response<wire::ProposeResponse>, Status> {
-        only_relays()
-    }
-
-    async fn propose_many(
-        &self,
-        _: Request<wire::ProposeManyRequest>,
-    ) -> Result<Response<wire::ProposeManyResponse>, Status> {
         only_relays()
     }
 

@@ -5,8 +5,7 @@
 //! ```text
 //! new node: listens on listen.peer ─► CallBack(peer_address, word) ─► member: connects there, reads ─► the same word?
 //! ```
-//! The request needs a token or an invitation, because the member connects to any address that the request names. Older
-//! members do not implement the call, and the node then joins without the check.
+//! The request needs a token or an invitation, because the member connects to any address that the request names.
 
 use plantao_client_core::transport::{ChannelOptions, ClientTls, Network, Target, channel};
 use plantao_node_base::config::address;
@@ -19,7 +18,6 @@ use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpStream, lookup_host};
 use tokio::time::timeout;
-use tonic::Code;
 
 /// For the member's call: a port that a firewall swallows says nothing at all.
 const CALL_TIME_MAX: Duration = Duration::from_secs(4);
@@ -85,7 +83,6 @@ pub async fn ask(
             CallBackResponse { unknown_name: true, reason, .. } => Found::NoName { why: reason },
             CallBackResponse { reason, .. } => Found::NotUs { why: reason },
         },
-        Ok(Err(status)) if status.code() == Code::Unimplemented => unknown("it runs an older version".to_owned()),
         Ok(Err(status)) => unknown(status.message().to_owned()),
         Err(_) => unknown(format!("no answer from {peer} within {ASK_TIME_MAX:?}")),
     }

@@ -28,7 +28,7 @@ const PEER_KEY: &str = "plantao-peer-bin";
 const CALLER_KEY: &str = "plantao-caller-bin";
 /// What is passed on.
 const SERVICES: &str = "/plantao.public.v1.";
-/// Asked to learn whether a node can take requests. Nodes of earlier versions do not know it on their peer plane.
+/// Asked to learn whether a node can take requests.
 pub(super) const HEALTH: &str = "/grpc.health.v1.Health/";
 /// All certificates that a caller showed, in bytes: they have to fit among the headers of a request.
 const CHAIN_BYTES_MAX: usize = 8 << 10;

@@ -6,7 +6,7 @@ use std::io;
 use std::time::Duration;
 
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderError, TransferLeaderRequest,
+    AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderError, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use plantao_domain::ClusterId;
@@ -197,31 +197,33 @@ pub(in crate::consensus) fn append(
     })
 }
 
+/// A follower takes a request whole or not at all, so the answer names no entry.
 pub(in crate::consensus) fn wire_appended(
-    response: AppendEntriesResponse<TypeConfig>,
+    result: &AppendResult<TypeConfig>,
     (now_ms, network_ms): (i64, i64),
 ) -> wire::AppendResponse {
-    use wire::append_response::{Partial, Result, Success};
-    let result = match response {
-        AppendEntriesResponse::Success => Result::Success(Success {}),
-        AppendEntriesResponse::PartialSuccess(matched) => {
-            Result::Partial(Partial { matched: matched.as_ref().map(wire_log_id) })
-        }
-        AppendEntriesResponse::Conflict => Result::Conflict(true),
-        AppendEntriesResponse::HigherVote(vote) => Result::HigherVote(wire_vote(&vote)),
+    use wire::append_response::{Result, Success};
+    let result = match result {
+        Ok(_) => Result::Success(Success {}),
+        Err(AppendError::Conflict { .. }) => Result::Conflict(true),
+        Err(AppendError::HigherVote(vote)) => Result::HigherVote(wire_vote(vote)),
     };
     wire::AppendResponse { result: Some(result), now_ms, network_ms, reads_steps: true, ..Default::default() }
 }
 
+/// Reads the answer to a request that carried the entries after `previous` up to `last`.
 pub(in crate::consensus) fn appended(
     response: wire::AppendResponse,
-) -> Result<AppendEntriesResponse<TypeConfig>, ConvertError> {
+    previous: Option<LogId>,
+    last: Option<LogId>,
+) -> Result<AppendResult<TypeConfig>, ConvertError> {
     use wire::append_response::Result;
     Ok(match response.result.ok_or(ConvertError::Missing { field: "result" })? {
-        Result::Success(_) => AppendEntriesResponse::Success,
-        Result::Partial(partial) => AppendEntriesResponse::PartialSuccess(partial.matched.map(log_id)),
-        Result::Conflict(_) => AppendEntriesResponse::Conflict,
-        Result::HigherVote(higher) => AppendEntriesResponse::HigherVote(vote(Some(higher), "higher_vote")?),
+        Result::Success(_) => Ok(last),
+        Result::Conflict(_) => {
+            Err(AppendError::Conflict { log_id: previous.ok_or(ConvertError::Missing { field: "previous" })?, hint: None })
+        }
+        Result::HigherVote(higher) => Err(AppendError::HigherVote(vote(Some(higher), "higher_vote")?)),
     })
 }
 
@@ -233,14 +235,20 @@ pub(in crate::consensus) fn wire_vote_request(
         header: Some(header),
         vote: Some(wire_vote(&request.vote)),
         last: request.last_log_id.as_ref().map(wire_log_id),
-        leadership_transfer: request.leadership_transfer,
+        leadership_transfer: request.leadership_transfer_from.is_some(),
     }
 }
 
-pub(in crate::consensus) fn vote_request(request: wire::VoteRequest) -> Result<VoteRequest<TypeConfig>, ConvertError> {
-    let mut converted = VoteRequest::new(vote(request.vote, "vote")?, request.last.map(log_id));
-    converted.leadership_transfer = request.leadership_transfer;
-    Ok(converted)
+/// `leader` is the node that this one follows. A handover opens the term after its leader's, so a late one from an earlier term
+/// names a vote that this node no longer has, and the present leader keeps its lease.
+pub(in crate::consensus) fn vote_request(
+    request: wire::VoteRequest,
+    leader: u64,
+) -> Result<VoteRequest<TypeConfig>, ConvertError> {
+    let vote = vote(request.vote, "vote")?;
+    let handed_over_in = vote.leader_id.term.checked_sub(1).filter(|_| request.leadership_transfer);
+    let leadership_transfer_from = handed_over_in.map(|term| Vote::new_committed(term, leader));
+    Ok(VoteRequest { vote, last_log_id: request.last.map(log_id), leadership_transfer_from })
 }
 
 pub(in crate::consensus) fn wire_voted(response: &VoteResponse<TypeConfig>) -> wire::VoteResponse {
@@ -502,7 +510,7 @@ pub fn reencode(bytes: &[u8]) -> [Option<Vec<u8>>; 2] {
     let voted = || {
         let request = wire::VoteRequest::decode(bytes).ok()?;
         let header = request.header.clone();
-        Some(wire_vote_request(&vote_request(request).ok()?, header.unwrap_or_default()).encode_to_vec())
+        Some(wire_vote_request(&vote_request(request, 1).ok()?, header.unwrap_or_default()).encode_to_vec())
     };
     [appended(), voted()]
 }
@@ -551,18 +559,15 @@ mod tests {
         assert_eq!(format!("{:?}", back.entries), format!("{:?}", request.entries));
         assert_eq!(back.entries[1].payload, request.entries[1].payload);
 
-        for response in [
-            AppendEntriesResponse::Success,
-            AppendEntriesResponse::Conflict,
-            AppendEntriesResponse::PartialSuccess(None),
-            AppendEntriesResponse::PartialSuccess(Some(id(1, 2, 3))),
-            AppendEntriesResponse::HigherVote(Vote::new(9, 3)),
-        ] {
-            assert_eq!(appended(wire_appended(response.clone(), (0, 0))).unwrap(), response);
+        let (previous, last) = (id(1, 2, 3), Some(id(1, 2, 5)));
+        let conflict = AppendError::Conflict { log_id: previous, hint: None };
+        for result in [Ok(last), Err(conflict), Err(AppendError::HigherVote(Vote::new(9, 3)))] {
+            assert_eq!(appended(wire_appended(&result, (0, 0)), Some(previous), last).unwrap(), result);
         }
-        let mut request = VoteRequest::new(Vote::new(9, 3), Some(id(1, 2, 3)));
-        request.leadership_transfer = true;
-        assert_eq!(vote_request(wire_vote_request(&request, us().header(2))).unwrap(), request);
+        for leadership_transfer_from in [None, Some(Vote::new_committed(8, 2))] {
+            let request = VoteRequest { vote: Vote::new(9, 3), last_log_id: last, leadership_transfer_from };
+            assert_eq!(vote_request(wire_vote_request(&request, us().header(2)), 2).unwrap(), request);
+        }
         // A refusal must stay one: an unanswered field may never read as a grant.
         for granted in [true, false] {
             let response = VoteResponse::new(Vote::new(9, 3), None, granted);

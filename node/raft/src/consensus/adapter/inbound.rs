@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use openraft::async_runtime::WatchReceiver;
 use openraft::errors::{Infallible, RaftError};
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
+use openraft::raft::{AppendEntriesRequest, AppendError};
 use plantao_proto::peer::v1 as wire;
 
 use super::convert::{self, ConvertError};
@@ -85,6 +85,10 @@ fn caller_progress(header: Option<&wire::PeerHeader>) -> Option<wire::Standing> 
 }
 
 impl Consensus {
+    fn voted_for(&self) -> u64 {
+        self.0.raft.metrics().borrow_watched().vote.leader_id.node_id
+    }
+
     async fn admit(&self, from: u64, standing: Option<wire::Standing>) -> Result<(), InboundError> {
         let recognition = &self.0.recognition;
         recognition.admit_call(from, standing).map_err(|objection| InboundError::Objected { from, objection })?;
@@ -170,16 +174,16 @@ impl Consensus {
             return Err(InboundError::DiskFull);
         }
         let response = stopped(self.0.raft.append_entries(request).await)?;
-        if let (AppendEntriesResponse::Success, Some(committed)) = (&response, withheld) {
+        if let (Ok(_), Some(committed)) = (&response, withheld) {
             self.0.recognition.note_committed(entry_id(&committed));
         }
-        if !matches!(response, AppendEntriesResponse::HigherVote(_)) {
+        if !matches!(response, Err(AppendError::HigherVote(_))) {
             self.note_leader();
             steady.follow(heard, told_ms);
             vouched.inspect(|committed| self.0.assurance.note_heartbeat(*committed));
         }
         let times = (self.0.clocks.now_ms(), steady.to_wire(tokio::time::Instant::now()));
-        let answer = convert::wire_appended(response, times);
+        let answer = convert::wire_appended(&response, times);
         Ok(wire::AppendResponse { standing: self.0.recognition.standing(), ..answer })
     }
 
@@ -189,7 +193,7 @@ impl Consensus {
     /// See [`InboundError`].
     pub async fn on_vote(&self, from: u64, request: wire::VoteRequest) -> Result<wire::VoteResponse, InboundError> {
         let standing = caller_progress(request.header.as_ref());
-        let mut request = convert::vote_request(request)?;
+        let mut request = convert::vote_request(request, self.voted_for())?;
         if planted(Bug::VoteForShorterLog) {
             request.last_log_id = Some(LogId { leader_id: request.vote.leader_id, index: u64::MAX });
         }
@@ -205,7 +209,7 @@ impl Consensus {
     /// See [`InboundError`].
     pub async fn on_pre_vote(&self, from: u64, request: wire::VoteRequest) -> Result<wire::VoteResponse, InboundError> {
         let standing = caller_progress(request.header.as_ref());
-        let mut request = convert::vote_request(request)?;
+        let mut request = convert::vote_request(request, self.voted_for())?;
         if planted(Bug::VoteForShorterLog) {
             request.last_log_id = Some(LogId { leader_id: request.vote.leader_id, index: u64::MAX });
         }

@@ -9,6 +9,5 @@ pub mod network;
 pub mod offline;
 pub mod pace;
 pub mod profile;
-mod runtime;
 pub mod state_machine;
 pub mod types;

@@ -7,7 +7,7 @@
 //! Snapshot    parts of a snapshot           60 s without progress
 //! ```
 //! On a long line, the calls of the heartbeat lane get two round trips more.
-//! openraft would give entries the timeout of a heartbeat, and a slow link would then resend the same entries for ever.
+//! openraft ends no call by itself. It suggests a heartbeat's time for entries too, in which a slow link would never deliver them.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -21,7 +21,7 @@ use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError
 use openraft::network::v2::RaftNetworkV2;
 use openraft::network::{RPCOption, RaftNetworkFactory, stream_append_sequential};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult, TransferLeaderRequest,
+    AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use plantao_client_core::transport::MESSAGE_BYTES_MAX;
@@ -133,15 +133,14 @@ fn client(channel: Channel) -> RaftClient {
 impl Method for RaftClient {
     type Request = wire::AppendRequest;
     type Answer = wire::AppendResponse;
-    /// Both directions, and whether the peer understands abridged requests.
-    type Memory = (Memory<wire::AppendRequest>, Memory<wire::AppendResponse>, bool);
+    type Memory = (Memory<wire::AppendRequest>, Memory<wire::AppendResponse>);
 
-    fn abridge((sent, _, reads_steps): &mut Self::Memory, request: Self::Request) -> Self::Request {
-        sent.abridge(request, *reads_steps)
+    fn abridge((sent, _): &mut Self::Memory, request: Self::Request) -> Self::Request {
+        sent.abridge(request, true)
     }
 
-    fn restore((_, received, reads_steps): &mut Self::Memory, answer: Self::Answer) -> Result<Self::Answer, Status> {
-        received.restore(answer).inspect(|answer| *reads_steps = answer.reads_steps)
+    fn restore((_, received): &mut Self::Memory, answer: Self::Answer) -> Result<Self::Answer, Status> {
+        received.restore(answer)
     }
 
     async fn in_turn(
@@ -149,10 +148,6 @@ impl Method for RaftClient {
         requests: ReceiverStream<wire::AppendRequest>,
     ) -> Result<Response<Streaming<wire::AppendResponse>>, Status> {
         self.appends(requests).await
-    }
-
-    async fn once(mut self, request: wire::AppendRequest) -> Result<Response<wire::AppendResponse>, Status> {
-        self.append(request).await
     }
 }
 
@@ -228,21 +223,16 @@ impl Peer {
         &self,
         asked: &RequestBaseline,
         vote: &Vote,
-        previous: Option<&LogId>,
-        sent: Option<&LogId>,
-        answer: &AppendEntriesResponse<TypeConfig>,
+        answer: &AppendResult<TypeConfig>,
     ) -> Result<(), RPCError<TypeConfig>> {
         let (recognition, vote) = (&self.network.recognition, ballot(vote));
-        let matched = match answer {
-            AppendEntriesResponse::Success => sent.or(previous),
-            AppendEntriesResponse::PartialSuccess(matched) => matched.as_ref(),
-            AppendEntriesResponse::Conflict => {
-                let denied = recognition.check_denial(asked, vote, previous.map(entry_id));
-                return denied.map_err(|reverted| unreachable(&reverted));
+        match answer {
+            Ok(matched) => recognition.note_acknowledged(self.target, vote, matched.as_ref().map(entry_id)),
+            Err(AppendError::Conflict { log_id, .. }) => {
+                recognition.check_denial(asked, vote, Some(entry_id(log_id))).map_err(|reverted| unreachable(&reverted))?;
             }
-            AppendEntriesResponse::HigherVote(_) => None,
-        };
-        recognition.note_acknowledged(self.target, vote, matched.map(entry_id));
+            Err(AppendError::HigherVote(_)) => {}
+        }
         Ok(())
     }
 
@@ -287,7 +277,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         &mut self,
         request: AppendEntriesRequest<TypeConfig>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
+    ) -> Result<AppendResult<TypeConfig>, RPCError<TypeConfig>> {
         let deadline = match self.lane {
             Lane::Heartbeat => self.time_for(option.soft_ttl()),
             _ => ENTRIES_DEADLINE,
@@ -322,16 +312,11 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         }
         self.admit(&asked, response.standing.take()).await?;
         steady.recall(tokio::time::Instant::now(), response.network_ms);
-        let answered = convert::appended(response).map_err(|error| malformed(&error))?;
-        let sent = request.entries.get(..count).and_then(|sent| sent.last()).map(|last| &last.log_id);
-        self.check_answer(&asked, &request.vote, request.prev_log_id.as_ref(), sent, &answered)?;
+        let last = request.entries[..count].last().map(|last| last.log_id).or(request.prev_log_id);
+        let answered = convert::appended(response, request.prev_log_id, last).map_err(|error| malformed(&error))?;
+        self.check_answer(&asked, &request.vote, &answered)?;
         self.answered_at = (self.lane == Lane::Heartbeat).then(Instant::now);
-        Ok(match (answered, request.entries.get(..count)) {
-            (AppendEntriesResponse::Success, Some([.., last])) if count < request.entries.len() => {
-                AppendEntriesResponse::PartialSuccess(Some(last.log_id))
-            }
-            (answered, _) => answered,
-        })
+        Ok(answered)
     }
 
     fn stream_append<'s, S>(
@@ -340,7 +325,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         option: RPCOption,
     ) -> BoxFuture<
         's,
-        Result<BoxStream<'s, Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>>, RPCError<TypeConfig>>,
+        Result<BoxStream<'s, Result<AppendResult<TypeConfig>, RPCError<TypeConfig>>>, RPCError<TypeConfig>>,
     >
     where
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,

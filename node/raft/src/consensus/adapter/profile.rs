@@ -2,13 +2,12 @@
 //! openraft `Config`.
 //!
 //! Operators cannot tune these settings: only the timers and the leader preference vary. A test pins every value,
-//! because two of openraft's defaults lose acknowledged writes or stall a healthy majority.
+//! because some of openraft's defaults disturb or stall a healthy majority.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::{Config, SnapshotPolicy};
-use plantao_domain::planted::{Bug, planted};
 
 /// The heartbeat interval and the election timeouts.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, serde::Serialize, serde::Deserialize)]
@@ -22,7 +21,7 @@ pub enum Timers {
 }
 
 impl Timers {
-    /// What a leader sends heartbeats after; also openraft's limit for one heartbeat call.
+    /// The time between two heartbeats of a leader.
     pub const fn heartbeat(self) -> Duration {
         match self {
             Self::Wan => Duration::from_millis(250),
@@ -106,13 +105,10 @@ fn unchecked(cluster_name: &str, timers: Timers, preference: Preference, snapsho
             Preference::LastResort => min.midpoint(max),
         },
         election_timeout_max: max,
-        // Every tick a heartbeat: suppressed ones would also suppress the exchange of clocks.
+        // A suppressed heartbeat would also suppress the exchange of clocks.
         heartbeat_min_interval: Some(0),
         install_snapshot_timeout: millis(SNAPSHOT_TIMEOUT),
         max_payload_entries: PAYLOAD_ENTRIES,
-        max_append_entries: Some(4096),
-        // Only for a call that waits until a new learner has caught up, which nothing here makes.
-        replication_lag_threshold: snapshot_entries.saturating_mul(2 * SNAPSHOT_DISTANCE_MAX),
         // [`super::checkpoints::snapshots`] asks for them: when one is due depends on the rows.
         snapshot_policy: SnapshotPolicy::Never,
         // So that a node which was away briefly needs no snapshot.
@@ -121,16 +117,12 @@ fn unchecked(cluster_name: &str, timers: Timers, preference: Preference, snapsho
         purge_batch_size: 1024,
         // In-flight proposals are bounded before openraft sees them; the rest are reads and messages of peers.
         api_channel_size: Some(8192),
-        api_batch_linger_ms: 0,
-        enable_tick: true,
-        enable_heartbeat: true,
-        enable_elect: true,
         enable_pre_vote: Some(true),
         // The least that validate() takes. Without it, an old leader's heartbeats keep a connected majority from electing.
         quorum_loss_probe_interval: Some(2 * max),
         allow_log_reversion: Some(false),
-        // The default (on) loses acknowledged writes with a log that flushes asynchronously.
-        enable_leader_restore: Some(planted(Bug::LeaderRestored)),
+        // By default a restarted leader campaigns at once: without a pre-vote, during a pause, and before its rows are verified.
+        enable_leader_restore: Some(false),
         ..Config::default()
     }
 }
@@ -158,12 +150,13 @@ mod tests {
                 assert_eq!(config.enable_leader_restore, Some(false));
                 assert_eq!(config.allow_log_reversion, Some(false));
                 assert_eq!(config.max_payload_entries, 300);
-                assert_eq!(config.max_append_entries, Some(4096));
                 assert_eq!(config.install_snapshot_timeout, 30 * 60 * 1000);
                 assert_eq!(config.snapshot_policy, SnapshotPolicy::Never, "asked for by distance");
                 assert_eq!(config.max_in_snapshot_log_to_keep, 5_000);
-                assert_eq!(config.replication_lag_threshold, 200_000);
-                assert_eq!(config.api_batch_linger_ms, 0);
+                assert_eq!(config.api_batch_linger_ms.unwrap_or(0), 0);
+                assert_eq!(config.enable_local_lease_read, None, "a read asks a majority, and trusts no clock");
+                assert_eq!(config.enable_relaxed_read, None, "it needs the same setting on every node");
+                assert_eq!(config.enable_unbounded_state_machine_buffer, None, "every queue has a bound");
                 assert_eq!(config.broadcast_submitted_on_append, None, "streaming waits for its simulation");
                 assert!(config.enable_tick && config.enable_heartbeat && config.enable_elect);
             }

@@ -268,7 +268,7 @@ impl Worker {
                     if let Some(level) = level
                         && matches!(done.outcome, Outcome::Confirmed { changed: true, .. })
                     {
-                        // Before the rows: an older program must not find them without the mark.
+                        // The mark comes before the rows: it keeps out a program that cannot read them.
                         self.levels.reach(level).map_err(unread)?;
                     }
                     bytes += done
@@ -306,7 +306,7 @@ impl Worker {
     }
 
     fn install(&self, snapshot: &Arc<VerifiedSnapshot>) -> Result<(), ApplyError> {
-        // Before file and rows: an older program must not find them without the mark, whenever this is cut off.
+        // The mark comes before the file and the rows: after a crash it keeps out a program that cannot read them.
         let index = snapshot.meta().applied.map_or(0, |entry| entry.index);
         self.levels.reach(level_of(snapshot)?).map_err(|source| ApplyError::Level { index, source })?;
         if self.snapshots.current().is_none_or(|current| current.id() != snapshot.id()) {

@@ -5,8 +5,6 @@ use std::fmt;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-pub use super::runtime::Runtime;
-
 openraft::declare_raft_types!(
     /// The types of our Raft group.
     pub TypeConfig:
@@ -14,7 +12,6 @@ openraft::declare_raft_types!(
         R = Applied,
         NodeId = u64,
         Node = Member,
-        AsyncRuntime = Runtime,
 );
 
 /// The largest [`Proposal::payload`], in bytes. The proposer checks it before openraft sees the proposal.

@@ -164,19 +164,6 @@ pub async fn take_leave(consensus: &Consensus, us: Affiliation, channels: &PeerC
     recognition.save_peers().await;
 }
 
-/// The released form of [`Announcement::start`], which takes every member for a voter.
-#[doc(hidden)]
-pub async fn ask(
-    members: &[(u64, String)],
-    us: Affiliation,
-    newest_level: u32,
-    recognition: &Recognition,
-    channels: &PeerChannels,
-) -> Option<u32> {
-    let voters = members.iter().map(|(id, _)| *id).collect();
-    Announcement { members, us, newest_level, recognition, channels }.start(&voters).await
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -214,7 +201,7 @@ mod tests {
         for standing in [suspended, None] {
             assert!(awaited(&[&[(3, HelloResponse { standing, ..writes(3).1 })]]).is_empty(), "it is no witness");
         }
-        // A released program has no field for it, and learns nothing from a caller that takes no part.
+        // A member learns nothing from a caller that takes no part.
         let mut round = Round::default();
         round.note(3, true, &answer(3, &[]));
         assert_eq!(round.awaited(&BTreeSet::from([3]), &mut BTreeSet::new()), [3]);

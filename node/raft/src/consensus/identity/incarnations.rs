@@ -15,9 +15,6 @@ use tokio::sync::watch;
 use tonic::Status;
 use tonic::metadata::MetadataValue;
 
-#[doc(hidden)]
-pub use super::announcement::ask;
-
 /// Metadata of a refusal: the incarnation of the node that refuses.
 const KEY: &str = "plantao-incarnation";
 

@@ -1,7 +1,7 @@
 //! Compares how well the voters reach the members, so that the lead goes to one that reaches all and stays there.
 //!
 //! Only the leader sends entries, so a member that it does not reach stops working. A relay usually bridges a cut link, but
-//! a released node relays nothing, and two slow lines in a row may be too slow for heartbeats.
+//! two slow lines in a row may be too slow for heartbeats.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -54,10 +54,6 @@ pub struct HandoverPlan {
     pub hands_off: bool,
 }
 
-/// The released name of [`HandoverPlan`].
-#[doc(hidden)]
-pub use self::HandoverPlan as Orders;
-
 /// Supplies the leader's [`HandoverPlan`] and carries out its handovers.
 pub trait HandoverDriver: Send + 'static {
     /// What is to be done now; asked at each look of a leader.
@@ -74,10 +70,6 @@ pub trait HandoverDriver: Send + 'static {
         deadline: Instant,
     ) -> impl Future<Output = Result<(), TransferError>> + Send;
 }
-
-/// The released name of [`HandoverDriver`].
-#[doc(hidden)]
-pub use self::HandoverDriver as Steering;
 
 /// The driver for a leader without operators: it plans nothing and writes nothing before a transfer.
 impl HandoverDriver for Consensus {
@@ -130,7 +122,6 @@ fn successor(
         return roomy().next().map(|to| (to, LeadCause::HandedOver));
     }
     if let Some(to) = roomy().find(|id| links.better.contains(id)) {
-        // Released nodes know no cause of its own for this.
         return Some((to, LeadCause::HandedOver));
     }
     let free = || roomy().filter(|id| !links.worse.contains(id));

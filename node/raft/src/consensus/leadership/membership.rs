@@ -30,10 +30,6 @@ pub struct LeaderPreference {
     pub drained: BTreeSet<u64>,
 }
 
-/// The released name of [`LeaderPreference`].
-#[doc(hidden)]
-pub use self::LeaderPreference as Wishes;
-
 /// Why leadership stays where it is.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TransferError {

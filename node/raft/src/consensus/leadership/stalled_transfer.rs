@@ -1,7 +1,7 @@
 //! Makes sure that a stalled leadership transfer still ends with a leader, even while automatic elections are paused.
 //!
-//! In this version of openraft, a leader that has begun a transfer accepts no writes and sends no heartbeats, even if
-//! the target never answers. So the leader watches its transfer:
+//! A leader that has begun a transfer accepts no writes and sends no heartbeats. openraft ends a stalled transfer only by
+//! winning an election, which a stopping node does not start and a cut-off one cannot win. So the leader watches its transfer:
 //!
 //! ```text
 //! transfer ─► another node leads in time: done
@@ -69,14 +69,14 @@ fn is_open(vote: &Vote, open_in: u64) -> bool {
     !vote.committed || vote.leader_id.term <= open_in
 }
 
-/// The vote of a leader that gives way to `to`: one above its own, and nobody's lead yet.
-fn vote_for(to: u64, term: u64) -> VoteRequest<TypeConfig> {
+/// The vote of the leader `from` that gives way to `to`: one above its own, and nobody's lead yet.
+fn vote_for(to: u64, from: u64, term: u64) -> VoteRequest<TypeConfig> {
     let leader_id = LeaderId { term: term + 1, node_id: to };
     VoteRequest {
         vote: Vote { leader_id, committed: false },
         // It is not asked for what it has: nobody is elected by this vote alone.
         last_log_id: Some(LogId { leader_id, index: u64::MAX }),
-        leadership_transfer: true,
+        leadership_transfer_from: Some(Vote::new_committed(term, from)),
     }
 }
 
@@ -186,7 +186,7 @@ impl Consensus {
         }
         tracing::warn!(node = to, term, "the node did not take over in time: an election follows");
         // The vote that the other node would have had. It may still use it.
-        if self.0.raft.vote(vote_for(to, term)).await.is_ok() {
+        if self.0.raft.vote(vote_for(to, self.node(), term)).await.is_ok() {
             let _ = self.stand().await;
         }
     }
@@ -210,7 +210,7 @@ mod tests {
 
     #[test]
     fn a_leader_that_gives_way_votes_for_the_node_that_it_named() {
-        let given = vote_for(3, 7);
+        let given = vote_for(3, 2, 7);
         assert!(given.vote > vote(7, u64::MAX, true) && given.vote < vote(8, 3, true), "{given}");
         assert_eq!(given.vote, vote(8, 3, false));
     }

@@ -208,7 +208,7 @@ impl Succession {
         }
     }
 
-    /// The other voters that have lost the leader. A voter that is silent, or too old to know the question, is not among them.
+    /// The other voters that have lost the leader. A silent voter is not among them.
     async fn ask(&self, vote: &Vote, voters: &BTreeSet<u64>) -> Vec<Candidate> {
         let (us, deadline) = (self.0.us, Instant::now() + ASK_TIMEOUT);
         let mut calls = JoinSet::new();

@@ -47,14 +47,14 @@ pub(crate) struct Memory<M> {
 }
 
 impl<M: Repeating> Memory<M> {
-    /// What to send for `message`. It stays whole unless the receiver `reads_steps`.
-    pub(crate) fn abridge(&mut self, message: M, reads_steps: bool) -> M {
+    /// What to send for `message`. It stays whole unless `may_abridge`.
+    pub(crate) fn abridge(&mut self, message: M, may_abridge: bool) -> M {
         if message.is_unique() {
             return message;
         }
         let mut rest = message.clone();
         let (clocks, links) = (rest.swap_clocks([0; 2]), rest.swap_links(Vec::new()));
-        if !reads_steps || self.last.as_ref() != Some(&rest) {
+        if !may_abridge || self.last.as_ref() != Some(&rest) {
             self.remember(Some(rest), clocks, &links);
             return message;
         }
@@ -219,7 +219,7 @@ mod tests {
     #[test]
     fn a_hello_without_news_takes_a_few_bytes() {
         let (mut memory, reports) = (Memory::default(), [(1, 0), (2, 0), (3, 0)]);
-        let mut bytes = |second, reads_steps| memory.abridge(hello(second, 1, &reports), reads_steps).encoded_len();
+        let mut bytes = |second, may_abridge| memory.abridge(hello(second, 1, &reports), may_abridge).encoded_len();
         assert!(bytes(100, true) > 150 && bytes(101, true) <= 18 && bytes(102, false) > 150);
     }
 
@@ -231,9 +231,9 @@ mod tests {
             messages in vec_of((0_u64..8, prop::collection::btree_map(1_u64..5, 0_u64..2, 0..5), 0..9), 1..40),
         ) {
             let (mut sender, mut receiver) = (Memory::default(), Memory::default());
-            for (second, (leader, reports, reads_steps)) in (10..).zip(messages) {
+            for (second, (leader, reports, may_abridge)) in (10..).zip(messages) {
                 let sent = hello(second, leader / 7, &Vec::from_iter(reports));
-                let mut received = receiver.restore(sender.abridge(sent.clone(), reads_steps > 0)).unwrap();
+                let mut received = receiver.restore(sender.abridge(sent.clone(), may_abridge > 0)).unwrap();
                 received.links.sort_by_key(|report| report.node_id);
                 prop_assert_eq!(received, sent);
             }

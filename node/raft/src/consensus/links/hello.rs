@@ -2,6 +2,7 @@
 //! monitoring, version checks, incarnation checks and `recognition` all send it, and each uses its own part of the
 //! response.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use plantao_proto::peer::v1::forward_service_client::ForwardServiceClient;
@@ -38,8 +39,7 @@ impl HelloPayload {
 }
 
 /// Hello over a call that stays open.
-#[derive(Clone)]
-pub(in crate::consensus) struct Hellos(ForwardServiceClient<Channel>);
+struct Hellos(ForwardServiceClient<Channel>);
 
 impl Method for Hellos {
     type Request = HelloRequest;
@@ -59,10 +59,6 @@ impl Method for Hellos {
         requests: ReceiverStream<HelloRequest>,
     ) -> Result<Response<Streaming<HelloResponse>>, Status> {
         self.0.hellos(requests).await
-    }
-
-    async fn once(mut self, request: HelloRequest) -> Result<Response<HelloResponse>, Status> {
-        self.0.hello(request).await
     }
 }
 
@@ -89,9 +85,17 @@ pub(in crate::consensus) async fn ask(
     channels: &PeerChannels,
     deadline: Instant,
 ) -> Option<Result<HelloResponse, Status>> {
-    let hellos = Hellos(ForwardServiceClient::new(channels.channel(id, address, Lane::Forward).ok()?));
-    let answer = timeout_at(deadline, hellos.once(question(id, us, newest_level, told, channels))).await.ok()?;
+    let mut client = ForwardServiceClient::new(channels.channel(id, address, Lane::Forward).ok()?);
+    let answer = timeout_at(deadline, client.hello(question(id, us, newest_level, told, channels))).await.ok()?;
     Some(answer.map(Response::into_inner))
+}
+
+/// The open call to one peer.
+#[derive(Default)]
+struct Greetings {
+    calls: OpenCalls<Hellos>,
+    /// The node itself gave the last answer. A temporary relay, which may answer in its place, takes single calls only.
+    is_node: AtomicBool,
 }
 
 /// As [`ask`], for a node that is asked every second.
@@ -103,9 +107,15 @@ pub(in crate::consensus) async fn ask_again(
     channels: &PeerChannels,
     deadline: Instant,
 ) -> Option<Result<HelloResponse, Status>> {
-    let (channel, calls) = channels.channel_keeping::<OpenCalls<Hellos>>(id, address, Lane::Forward).ok()?;
-    let question = question(id, us, newest_level, told, channels);
-    timeout_at(deadline, calls.ask(Hellos(ForwardServiceClient::new(channel)), question)).await.ok()
+    let (channel, kept) = channels.channel_keeping::<Greetings>(id, address, Lane::Forward).ok()?;
+    let answer = if kept.is_node.swap(false, Ordering::Relaxed) {
+        let question = question(id, us, newest_level, told, channels);
+        timeout_at(deadline, kept.calls.ask(Hellos(ForwardServiceClient::new(channel)), question)).await.ok()?
+    } else {
+        ask((id, address), us, newest_level, told, channels, deadline).await?
+    };
+    kept.is_node.store(answer.as_ref().is_ok_and(|answer| !answer.only_relays), Ordering::Relaxed);
+    Some(answer)
 }
 
 /// Asks these nodes at the same time, ourselves left out, and returns what those answered that did so in time.

@@ -31,7 +31,6 @@ pub struct Program {
 }
 
 impl Program {
-    /// Programs of before there were levels say 1, which is what they read.
     fn of(answer: HelloResponse) -> Self {
         let HelloResponse { mut version, format_min, format_max, applied_index, standing, .. } = answer;
         let mut end = version.len().min(VERSION_BYTES_MAX);

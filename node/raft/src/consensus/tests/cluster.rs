@@ -12,7 +12,8 @@ use plantao_client_core::pki::Terms;
 use plantao_client_core::pki::{Authority, Request as Wanted};
 use plantao_client_core::transport::{CredentialsPaths, TlsVersions};
 use plantao_domain::cluster::NodeDescription;
-use plantao_domain::command::{Command, Tag, WrappedKey};
+use plantao_domain::command::{Command, Tag};
+use plantao_domain::rows::WrappedKey;
 use plantao_domain::{
     Actor, ActorId, ClusterId, ClusterTime, Envelope, KeyId, NodeId, Outcome, RequestId, Role, Sealed, UnitId, codec,
 };

@@ -106,7 +106,7 @@ impl SteadyClock {
         mark.map_or(0, |mark| mark.ms.saturating_add(mark.age_ms(now)))
     }
 
-    /// The leader told `ms`; 0 from an older program.
+    /// Takes the leader's steady time. `ms` is 0 until the leader has one.
     pub(in crate::consensus) fn follow(&self, now: Instant, ms: i64) {
         if ms != 0 {
             self.set(now, ms);
