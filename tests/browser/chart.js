@@ -80,7 +80,7 @@ await eduardo.post("/registro", { id: note.novo, versao: 1, acao: "retirar", por
 assert(!(await hasLatex()) && /Retirado .* por Eduardo Rocha: paciente errado/.test(await read(eduardo, chart)));
 assert.deepEqual(software(`record list --patient ${bianca} --withdrawn`).records.map((one) => one.id), [note.novo]);
 assert(!run(`${world.software} record list --patient ${bianca} -o jsonl | cut -c1-120`).includes(note.novo));
-run(`${world.software} restore apply --record ${note.novo} --at ${before} --reason engano --yes`);
+run(`${world.software} undo apply --record ${note.novo} --at ${before} --reason engano --yes`);
 await until(hasLatex);
 await eduardo.post("/registro", { id: note.novo, versao: 3, texto: note.texto, situacao: "encerrado", motivo: "teste negativo" });
 assert.doesNotMatch(await read(eduardo, chart), /Alergia: Látex/);
@@ -139,8 +139,8 @@ assert(!(await find(manager, "97777-0001").isVisible()));
 // What was written meanwhile may be in the wrong chart. Each chart says so until a professional has checked it and writes in it.
 const MIXED = /juntado por engano ao de outra pessoa/;
 await julia.book(twin, here, "10:30");
-// A form from before the separation asks first, also one of version 0.3.0.
-await eduardo.post(chart, { novo: randomUUID(), enviado: "", texto: "Sem ver o aviso" }, 412);
+// A form from before the separation asks first.
+await eduardo.post(chart, { novo: randomUUID(), juntos: "", texto: "Sem ver o aviso" }, 412);
 await submit(stale, "Salvar", { texto: "Prontuário conferido" });
 await staleFile.setInputFiles("[name=arquivo]", { name: "laudo.pdf", mimeType: "application/pdf", buffer: Buffer.from("%PDF-1.4\n%%EOF") });
 await staleFile.click(".sheet button.primary");

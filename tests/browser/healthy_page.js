@@ -3,9 +3,8 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { browser, choosePhotos, click, find, portrait, sees, submit } from "./chromium.js";
-import { Client, DAY, managersLink, run, seats, until } from "./clinic.js";
-import { ready } from "./computer.js";
+import { browser, choosePhotos, click, portrait, sees, submit } from "./chromium.js";
+import { Client, DAY, managersLink, seats, until } from "./clinic.js";
 import { HOME, enter, go, step } from "./locked.js";
 
 const CANNOT_SWITCH = "não continua por outra unidade";
@@ -38,9 +37,8 @@ async function works(page) {
   assert.equal(await page.locator("article", { hasText: note }).count(), 1);
 }
 /** A browser of the same person that has a worker. */
-async function equipped(prepare = async (_context) => {}) {
+async function equipped() {
   const context = await browser.newContext({ storageState: { cookies, origins: [] } });
-  await prepare(context);
   const page = await context.newPage();
   page.on("pageerror", assert.ifError);
   await page.goto(HOME + chart);
@@ -146,26 +144,4 @@ await page.route(/\/agenda\?/, async (route) => {
 });
 await Promise.all([page.waitForURL(/\/agenda/), click(page, "Agenda")]);
 await page.context().close();
-
-/** A browser whose worker of 0.3.0 takes its own error for silence. */
-async function stuck() {
-  const body = source("../released/fe19ac3a/door.js").replace('door: ""', 'door: "https://acesso.clinica.example"');
-  const tab = await equipped((context) => context.route("**/door.js", (route) => route.fulfill({ contentType: "text/javascript", body })));
-  await tab.goto("about:blank");
-  await tab.context().serviceWorkers()[0].evaluate("delete AbortSignal.any");
-  await tab.context().unrouteAll();
-  return tab;
-}
-for (const isClosed of [false, true]) {
-  step(`the worker of 0.3.0 gives way while the door is ${isClosed ? "closed" : "open"}`);
-  page = await stuck();
-  if (isClosed) run("plantao gateway close --yes");
-  await page.goto(HOME + chart);
-  await sees(page, "LIGUE PARA A TI");
-  await find(page, "Ana Prado").waitFor({ timeout: 90_000 });
-  await works(page);
-  if (isClosed) assert(!(await isRegistered(page)));
-  else await ready(page);
-  await page.context().close();
-}
 await browser.close();

@@ -27,8 +27,7 @@ function draw() {
   const states = Object.values(raised);
   const holds = (/** @type {HTMLElement} */ { dataset }) => (dataset.when ?? "").split(" ").some((state) => states.includes(state));
   const fresh = ofPulse.filter(({ dataset }) => !(raised.computer || raised.lock) || dataset.when === "always");
-  // A page of version 0.3.0, which may be the stand-in, ranks nothing.
-  const rank = (/** @type {HTMLElement} */ { dataset }) => Number(dataset.rank ?? Infinity);
+  const rank = (/** @type {HTMLElement} */ { dataset }) => Number(dataset.rank);
   const notices = [...all(document, "#dormant .note").filter(holds), ...fresh, ...ofContent].sort((a, b) => rank(a) - rank(b)).map(copy);
   const [first, ...rest] = notices;
   const actions = all(document, "#dormant > :is(a, button)").filter((action) => holds(action) && (typed() || !action.matches("[data-copy]")));

@@ -12,7 +12,7 @@
 /** @typedef {"local" | "door"} Route */
 /** What the unit's own page says of itself. @typedef {"works" | "usable" | "rehearsal" | "down" | "silent"} Desk */
 /**
- * @typedef {object} Stored A worker of version 0.3.0 has left only the first three.
+ * @typedef {object} Stored
  * @property {string} secret
  * @property {Route} route
  * @property {string} waiting How many changes the unit's computer held alone when it last said so.

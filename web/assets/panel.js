@@ -45,11 +45,10 @@ function show(page, address) {
 /** @param {string} address @param {URLSearchParams | undefined} body @param {AbortSignal} signal @returns {Promise<void>} */
 async function load(address, body, signal) {
   const answer = await fetch(address, { method: body ? "POST" : "GET", body, headers: { "plantao-redirect": "1" }, signal });
-  // With the worker of 0.3.0 at the door, the browser has followed the redirect already.
   const named = answer.headers.get("plantao-location");
-  const { pathname, href } = new URL(named ?? (answer.redirected ? answer.url : address), location.href);
+  const { pathname, href } = new URL(named ?? address, location.href);
   if (pathname === "/" || answer.headers.has("plantao-locked")) return showProblem(UNSENT);
-  if (pathname !== "/entrar" && (named || answer.redirected || !body)) endDrafts();
+  if (pathname !== "/entrar" && (named || !body)) endDrafts();
   if (!PAGES.includes(pathname)) return go(href);
   if (named) return load(href, undefined, signal);
   show(new DOMParser().parseFromString(await answer.text(), "text/html"), href);

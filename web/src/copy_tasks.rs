@@ -40,7 +40,7 @@ pub(crate) async fn count(visit: &Visit) -> Option<usize> {
     if let Some(count) = visit.call.app.copy_requests.get(visit) {
         return count;
     }
-    // An older or a slow node counts as one without requests, so that it is not asked again for each page.
+    // A slow node counts as one without requests, so that it is not asked again for each page.
     let read = tokio::time::timeout(PATIENCE, Box::pin(own(visit))).await;
     count_among(visit, &read.ok().and_then(Result::ok).unwrap_or_default())
 }

@@ -11,7 +11,7 @@ use std::time::Duration;
 /// The count is not worth a slow page.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// The computers of all of this person's units, by name. A node without `ComputerService` has none.
+/// The computers of all of this person's units, by name.
 pub(crate) async fn computers(visit: &Visit) -> Result<Vec<v1::Computer>, Error> {
     let clusters = if visit.person.unit_ids.is_empty() {
         vec![visit.in_whole_network()?]
@@ -21,11 +21,8 @@ pub(crate) async fn computers(visit: &Visit) -> Result<Vec<v1::Computer>, Error>
     // An operator sees every computer from each unit.
     let mut by_name = BTreeMap::new();
     for cluster in clusters {
-        match cluster.list_computers(v1::ListComputersRequest { read: Some(LOCAL) }).await {
-            Ok(list) => by_name.extend(list.computers.into_iter().map(|one| (one.name.clone(), one))),
-            Err(error) if error.is_unknown_method() => break,
-            Err(error) => return Err(error),
-        }
+        let list = cluster.list_computers(v1::ListComputersRequest { read: Some(LOCAL) }).await?;
+        by_name.extend(list.computers.into_iter().map(|one| (one.name.clone(), one)));
     }
     Ok(by_name.into_values().collect())
 }

@@ -40,7 +40,7 @@ pub(crate) async fn count(visit: &Visit) -> usize {
     if let Some(count) = visit.call.app.held_records.get(visit) {
         return count;
     }
-    // An older or a slow node counts as one without any, so that it is not asked again for each page.
+    // A slow node counts as one without any, so that it is not asked again for each page.
     let read = tokio::time::timeout(PATIENCE, Box::pin(first(visit, true, COUNTED_PAGES))).await;
     visit.call.app.held_records.keep(visit, read.ok().and_then(Result::ok).map_or(0, |(items, _)| items.len()))
 }

@@ -50,8 +50,6 @@ pub(crate) struct Monitor {
     outdone: Option<Instant>,
     /// Tells the own node that this page runs.
     address: String,
-    /// Older nodes refuse a request with the address, so the page sends it only to a node that offered to watch.
-    is_watched: bool,
     fault: Option<Fault>,
     time: SavedTime,
 }
@@ -97,16 +95,11 @@ impl Monitor {
             heard: Instant::now(),
             outdone: None,
             address: options.origin("").trim_start_matches("https://").to_owned(),
-            is_watched: false,
             fault: None,
             time,
         };
         monitor.publish_remembered();
         monitor.look().await;
-        if monitor.is_watched {
-            // An invitation that follows the installation at once needs this page's address.
-            monitor.look().await;
-        }
         Ok((monitor, receiver))
     }
 
@@ -138,7 +131,7 @@ impl Monitor {
         }
     }
 
-    /// Takes new roots and a new certificate from the unit's node. A node that is silent or older has none.
+    /// Takes new roots and a new certificate from the unit's node. A silent node has none.
     async fn follow_root(&self, follower: &mut RootFollower) -> anyhow::Result<()> {
         let current = self.tls.credentials();
         let Ok(answer) = self.node(0)?.follow_root(follower.request(&current)?).await else { return Ok(()) };
@@ -156,7 +149,6 @@ impl Monitor {
 
     async fn look(&mut self) {
         let own = self.ask(0).await;
-        self.is_watched = own.as_ref().is_ok_and(|own| own.watches_pages);
         self.log_fault(own.as_ref().err()).await;
         let mut answers = vec![own.ok()];
         let disk = answers[0].as_ref().map(GetConditionResponse::backup_disk).unwrap_or_default();
@@ -246,7 +238,7 @@ impl Monitor {
     }
 
     async fn ask(&self, at: usize) -> anyhow::Result<GetConditionResponse> {
-        let page_address = if at == 0 && self.is_watched { self.address.clone() } else { String::new() };
+        let page_address = if at == 0 { self.address.clone() } else { String::new() };
         Ok(self.node(at)?.get_condition(GetConditionRequest { changes_after: self.index, page_address }).await?)
     }
 

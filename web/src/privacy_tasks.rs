@@ -23,8 +23,7 @@ pub(crate) struct OpenMatters {
     pub(crate) privacy: v1::GetPrivacyResponse,
     /// Those that are neither carried out nor cancelled, the newest first.
     pub(crate) erasures: Vec<v1::Erasure>,
-    /// `None` from an older node.
-    pub(crate) desk: Option<v1::GetDeskResponse>,
+    pub(crate) desk: v1::GetDeskResponse,
 }
 
 #[derive(Default)]
@@ -38,16 +37,13 @@ impl OpenMatters {
         let mut erasures =
             visit.cluster.list_erasures(v1::ListErasuresRequest { read: Some(LOCAL), page }).await?.erasures;
         erasures.retain(is_open);
-        let desk = match visit.cluster.get_desk(v1::GetDeskRequest { read: Some(LOCAL) }).await {
-            Err(error) if error.is_unknown_method() => None,
-            answer => Some(answer?),
-        };
+        let desk = visit.cluster.get_desk(v1::GetDeskRequest { read: Some(LOCAL) }).await?;
         Ok(visit.call.app.privacy.keep(Self { privacy, erasures, desk }))
     }
 
     /// The most urgent first.
     pub(crate) fn duties(&self) -> &[v1::Duty] {
-        self.desk.as_ref().map_or(&[], |desk| &desk.duties)
+        &self.desk.duties
     }
 
     pub(crate) fn rotation(&self) -> Option<&v1::Rotation> {
@@ -100,7 +96,7 @@ pub(crate) async fn count(visit: &Visit) -> usize {
         Some(open) => open,
         None => match tokio::time::timeout(PATIENCE, Box::pin(OpenMatters::read(visit))).await {
             Ok(Ok(open)) => open,
-            // An older or a slow node is not asked again for each page.
+            // A slow node is not asked again for each page.
             _ => cache.keep(OpenMatters::default()),
         },
     };

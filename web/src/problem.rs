@@ -14,7 +14,6 @@ const DENIED: u32 = 1001;
 /// Of a read and of a write.
 const ERASED: [u32; 2] = [1212, 1241];
 const NEEDS_NETWORK: u32 = 2110;
-const LEVEL_TOO_LOW: u32 = 1731;
 const OUTBOX_FULL: u32 = 2111;
 const CUT_OFF_TOO_LONG: u32 = 2112;
 
@@ -70,14 +69,6 @@ impl Problem {
         )
     }
 
-    pub(crate) fn needs_upgrade() -> Self {
-        Self::new(
-            StatusCode::SERVICE_UNAVAILABLE,
-            "Isto só funciona depois que os computadores da rede forem atualizados.",
-            "Nada foi alterado. Peça à TI que conclua a atualização.",
-        )
-    }
-
     pub(crate) fn unavailable() -> Self {
         Self::new(
             StatusCode::SERVICE_UNAVAILABLE,
@@ -100,7 +91,6 @@ impl From<Error> for Problem {
                 "Os dados deste paciente foram eliminados, ou estão ocultos até uma decisão.",
                 "Nada foi alterado. Se a pessoa voltou à clínica, ou se você tem dúvida, fale com o encarregado de dados.",
             ),
-            _ if error.code() == Some(LEVEL_TOO_LOW) => Self::needs_upgrade(),
             _ if error.code() == Some(NEEDS_NETWORK) => Self::needs_network(),
             _ if error.code() == Some(OUTBOX_FULL) => Self::new(
                 StatusCode::SERVICE_UNAVAILABLE,

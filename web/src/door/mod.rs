@@ -148,7 +148,7 @@ async fn report(app: &App, door: &watch::Sender<Option<OpenDoor>>, port: &watch:
             visitor_port: if service == Service::Works { (*port.borrow()).into() } else { 0 },
             revision,
         };
-        // A node that is silent, older or on another computer leaves all as it was. The monitor reports a silent one.
+        // A node that is silent or on another computer leaves all as it was. The monitor reports a silent one.
         if let Ok(answer) = own_node(&sight, REPORT_EVERY).report_page(request).await {
             let mut known = app.door.known();
             known.time = Some((answer.now_ms, Instant::now()));

@@ -58,9 +58,7 @@ impl Work {
 impl LastHeard {
     pub(super) fn of(asked: &HeaderMap) -> Self {
         let (waiting, now_ms) = (number_in(asked, WAITING).unwrap_or(0), when::now_ms());
-        // A worker of version 0.3.0 sends only the count. Without its time, that can raise a doubt, and never end one.
-        let undated_ms = if waiting > 0 { now_ms } else { 0 };
-        let at_ms = number_in(asked, "plantao-heard-ago").map_or(undated_ms, |ms| now_ms.saturating_sub_unsigned(ms));
+        let at_ms = number_in(asked, "plantao-heard-ago").map_or(0, |ms| now_ms.saturating_sub_unsigned(ms));
         Self { at_ms, waiting, saw_stop: number_in(asked, "plantao-saw-stop") == Some(1) }
     }
 

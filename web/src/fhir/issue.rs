@@ -87,7 +87,7 @@ impl Issue {
             401 => "login",
             403 => "forbidden",
             404 => "not-found",
-            405 | 406 | 415 | 501 => "not-supported",
+            405 | 406 | 415 => "not-supported",
             408 | 504 => "timeout",
             409 | 412 | 428 => "conflict",
             410 => "deleted",
@@ -120,9 +120,6 @@ impl From<Malformed> for Issue {
 impl From<Error> for Issue {
     fn from(error: Error) -> Self {
         let (usual, what) = match &error {
-            _ if error.is_unknown_method() => {
-                return Self::new(501, "a node is too old for FHIR", "ask the clinic to upgrade");
-            }
             Error::Unknown { .. } => return unknown_outcome(),
             Error::Invalid(answer) if answer.message.contains("too large") => {
                 return Self::new(

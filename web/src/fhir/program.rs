@@ -15,7 +15,6 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 /// The most that a node gives.
 pub(super) const PAGE_MAX: u32 = 500;
-const LEVEL_WHOLE_RESOURCES: u32 = 7;
 
 pub(super) struct Program {
     /// Its calls carry the token.
@@ -29,22 +28,20 @@ pub(super) struct Program {
 pub(super) struct Surroundings {
     pub(super) program_id: Bytes,
     grant: v1::ProgramGrant,
-    format_level: u32,
     pub(super) zones: Vec<v1::UnitZone>,
     units_of_rooms: Mutex<HashMap<Bytes, Bytes>>,
 }
 
 impl Surroundings {
     pub(super) async fn ask(cluster: &Cluster) -> Result<Self, Issue> {
-        let v1::GetGrantResponse { program_id, grant, format_level } =
-            cluster.get_grant(v1::GetGrantRequest {}).await?;
+        let v1::GetGrantResponse { program_id, grant, .. } = cluster.get_grant(v1::GetGrantRequest {}).await?;
         let listed = cluster.list_units(v1::ListUnitsRequest { read: Some(LOCAL), page: largest_page() }).await?;
         let zone_of = |unit: v1::Unit| {
             let set = listed.zones.iter().find(|zone| zone.unit_id == unit.id);
             v1::UnitZone { name: set.map_or(ZONE_DEFAULT, |zone| &zone.name).to_owned(), unit_id: unit.id }
         };
         let zones = listed.units.into_iter().map(zone_of).collect();
-        Ok(Self { program_id, grant: grant.unwrap_or_default(), format_level, zones, units_of_rooms: Mutex::default() })
+        Ok(Self { program_id, grant: grant.unwrap_or_default(), zones, units_of_rooms: Mutex::default() })
     }
 }
 
@@ -64,16 +61,6 @@ impl Program {
     /// `None` for a program of the whole network.
     pub(super) fn unit(&self) -> Option<Bytes> {
         Some(self.surroundings.grant.unit_id.clone()).filter(|unit| !unit.is_empty())
-    }
-
-    /// Before that, a node of version 0.3.0 may get the call, and would ignore the fields that it does not know.
-    pub(super) fn is_upgraded(&self) -> bool {
-        self.surroundings.format_level >= LEVEL_WHOLE_RESOURCES
-    }
-
-    pub(super) fn require_upgrade(&self, status: u16, what: &str) -> Result<(), Issue> {
-        let fix = "ask the clinic to run `plantao upgrade finalize`";
-        if self.is_upgraded() { Ok(()) } else { Err(Issue::new(status, format!("{what} needs format level 7"), fix)) }
     }
 
     pub(super) fn reads_charts(&self) -> bool {

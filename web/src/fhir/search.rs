@@ -19,8 +19,6 @@ use serde_json::json;
 
 /// Clients take an empty page for the end, so the page skips so many of them.
 const EMPTY_PAGES_MAX: usize = 100;
-const LEVEL_7_PARAMETERS: [&str; 7] =
-    ["_sort", "given", "family", "identifier", "status", "clinical-status", "location.organization"];
 
 /// One page of an answer.
 #[derive(Default)]
@@ -36,11 +34,6 @@ pub(super) struct Found {
 pub(super) async fn of_type(program: &Program, kind: Type, query: &Query) -> Result<Reply, Issue> {
     let sort = kind.filters().contains(&"patient").then_some("_sort");
     query.allow_with_paging(&Vec::from_iter(kind.filters().into_iter().chain(sort)))?;
-    let is_older =
-        |name| matches!((kind.family, name), (Family::Patient, "identifier") | (Family::Appointment, "status"));
-    for name in LEVEL_7_PARAMETERS.into_iter().filter(|name| query.get(name).is_some() && !is_older(*name)) {
-        program.require_upgrade(400, name)?;
-    }
     let found = match kind.family {
         Family::Directory(label) => directory::search(program, kind.name, label, query).await?,
         _ if query.get("_id").is_some() => by_id(program, kind.name, query).await?,
@@ -92,7 +85,7 @@ fn bookings(program: &Program, query: &Query) -> Result<Selection, Issue> {
         start_by_unit: Vec::new(),
     };
     let unit = Some(asked.unit_id.clone()).filter(|id| !id.is_empty()).or(program.unit());
-    let units = program.surroundings.zones.iter().map(|zone| &zone.unit_id).filter(|_| program.is_upgraded());
+    let units = program.surroundings.zones.iter().map(|zone| &zone.unit_id);
     for id in units.filter(|id| unit.as_ref().is_none_or(|only| only == *id)) {
         let range = query.range("date", &program.zone(id))?;
         asked.start_by_unit.extend(range.is_some().then(|| v1::UnitTimeRange { unit_id: id.clone(), range }));
@@ -106,7 +99,6 @@ fn bookings(program: &Program, query: &Query) -> Result<Selection, Issue> {
         && asked.identifiers.is_empty()
         && asked.start_by_unit.is_empty()
     {
-        program.require_upgrade(400, "a search without patient, practitioner or location")?;
         let fix = "add date, identifier, patient, practitioner or location, and choose a unit from /Organization";
         return Err(Issue::new(400, "this search names no agenda", fix));
     }

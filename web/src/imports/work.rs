@@ -124,7 +124,6 @@ impl From<ImportError> for Problem {
     fn from(error: ImportError) -> Self {
         let refused = |what, fix| Self::new(StatusCode::UNPROCESSABLE_ENTITY, what, fix);
         match error {
-            ImportError::OldNetwork => Self::needs_upgrade(),
             ImportError::NoRightToEncaixe => {
                 refused("Seu perfil não permite encaixes.", "Desmarque essa opção e confira de novo.")
             }

@@ -64,7 +64,7 @@ struct Closed<'a> {
 }
 
 pub(super) async fn show(mut visit: Visit) -> Answer {
-    // The address that photographs had in earlier versions.
+    // A second address of the photographs, which `expected.pages` of the released sets promises.
     if visit.call.fields.get("ver") == "imagens" {
         return super::photos::show(visit).await;
     }

@@ -90,7 +90,7 @@ impl Top {
                 AllergyAnswer::of(chart.denial.as_ref(), &visit.zone)
             };
             let is_fresh = chart.denial.as_ref().is_some_and(|it| !it.imported && !it.over_a_year_old);
-            top.offers_denial = chart.takes_denial && !may_have && !is_fresh && visit.is_clinician();
+            top.offers_denial = !may_have && !is_fresh && visit.is_clinician();
             top.denial_id = chart.denial.as_ref().map(|it| id_text(&it.record_id)).unwrap_or_default();
             top.answer = Some(answer);
         } else {
@@ -177,14 +177,11 @@ pub(super) fn is_routine(entry: &Entry, fact: &Fact) -> bool {
     is_named && matches!((&*fact.label, &*fact.value), ("Tipo", "alergia") | ("Categoria" | "Início" | "Registro", _))
 }
 
-/// A node of version 0.3.0 names only those with the same CPF.
 fn duplicates(chart: &v1::OpenChartResponse) -> Vec<Duplicate> {
-    let same_cpf = &chart.same_cpf_patient_ids;
-    let alike = chart.duplicates.iter().map(|one| &one.patient_id).filter(|id| !same_cpf.contains(id));
-    let all = same_cpf.iter().chain(alike).map(|id| Duplicate {
-        id: id_text(id),
-        has_same_cpf: same_cpf.contains(id),
-        has_allergy: chart.duplicates.iter().find(|one| one.patient_id == *id).and_then(|one| one.has_allergy),
-    });
-    all.collect()
+    let duplicate = |one: &v1::ProbableDuplicate| Duplicate {
+        id: id_text(&one.patient_id),
+        has_same_cpf: chart.same_cpf_patient_ids.contains(&one.patient_id),
+        has_allergy: one.has_allergy,
+    };
+    chart.duplicates.iter().map(duplicate).collect()
 }

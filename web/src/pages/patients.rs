@@ -73,7 +73,7 @@ pub(super) async fn search(mut visit: Visit) -> Answer {
 async fn suggest(visit: &Visit) -> Answer {
     let fields = &visit.call.fields;
     let list = match find(visit, By::Typing(fields.get("busca").into())).await {
-        // Half a date is no mistake yet. A node of an earlier version refuses this kind of search in the same way.
+        // Half a date is no mistake yet.
         Err(Error::Invalid(_)) => "<p>Continue digitando, ou tecle Enter para buscar.</p>".to_owned(),
         matches => Answers { fields, matches: matches? }.render()?,
     };

@@ -93,7 +93,7 @@ async fn everybody(visit: &Visit) -> Result<Vec<v1::Person>, Error> {
     Ok(visit.cluster.list_people(v1::ListPeopleRequest { read: Some(LOCAL) }).await?.people)
 }
 
-/// The page is also of use without them, and a node of an earlier version knows none.
+/// The page is also of use without them.
 async fn exposed(visit: &Visit) -> Vec<Bytes> {
     let privacy = visit.cluster.get_privacy(v1::GetPrivacyRequest { read: Some(LOCAL) }).await;
     privacy.unwrap_or_default().keys.unwrap_or_default().exposed_person_ids

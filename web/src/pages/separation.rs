@@ -15,9 +15,7 @@ use plantao_proto::public::v1;
 /// Refuses a form whose page included a registration that is now another person's.
 pub(super) async fn check_form(visit: &Visit) -> Result<(), Problem> {
     let fields = &visit.call.fields;
-    // A form of version 0.3.0 has no list, but its address may name the duplicate.
-    let listed = fields.find("juntos").or_else(|| fields.all("paciente").last()).unwrap_or_default();
-    let others = listed.split(' ').filter(|id| *id != fields.get("paciente"));
+    let others = fields.get("juntos").split(' ').filter(|id| *id != fields.get("paciente"));
     let others: Vec<Id> = others.filter_map(|id| id.parse().ok()).collect();
     if others.is_empty() {
         return Ok(());
@@ -33,7 +31,7 @@ pub(super) async fn check_form(visit: &Visit) -> Result<(), Problem> {
 /// A new record ends the chart's warning of a wrong merge, so its author must say that they have checked the chart.
 pub(super) async fn check_warning_seen(visit: &Visit) -> Result<(), Problem> {
     let fields = &visit.call.fields;
-    let is_from_chart = fields.find("enviado").or_else(|| fields.find("juntos")).is_some();
+    let is_from_chart = fields.find("juntos").is_some();
     if !is_from_chart || fields.has("avisado") {
         return Ok(());
     }

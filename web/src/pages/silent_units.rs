@@ -20,7 +20,7 @@ impl Warning {
         if !visit.works_fully() {
             return None;
         }
-        // An older node does not know the question. No failure of it may stand in the way of a booking.
+        // No failure of this question may stand in the way of a booking.
         let silent = visit.cluster.find_silent_units(v1::FindSilentUnitsRequest { slot: Some(slot) }).await.ok()?;
         let line = |unit: &v1::SilentUnit| match unit.since_ms {
             0 => format!("{} está sem contato.", unit.name),

@@ -108,10 +108,7 @@ impl Repository {
 
     async fn report_complete(&self, snapshot: Vec<u8>) -> Result<(), Refusal> {
         let request = v1::ReportCompleteBackupRequest { access: Some(self.access.clone()), snapshot: snapshot.into() };
-        match self.node.report_complete_backup(request).await {
-            // A node of an earlier version counts every snapshot.
-            Err(error) if !error.is_unknown_method() => Err(error.into()),
-            _ => Ok(()),
-        }
+        self.node.report_complete_backup(request).await?;
+        Ok(())
     }
 }

@@ -7,7 +7,7 @@ use tokio::time::sleep;
 
 /// The node may have been replaced or restored meanwhile. It writes only what has changed.
 const REPEAT_EVERY: Duration = Duration::from_secs(15);
-/// While the node is down, older, or below format level 5.
+/// The pause after an offer that failed.
 const RETRY_EVERY: Duration = Duration::from_secs(3);
 
 /// For as long as the page runs.

@@ -13,8 +13,6 @@ use plantao_proto::public::v1::amend_appointment_request::Amendment;
 use plantao_proto::public::v1::batch_write::Write;
 use plantao_proto::public::v1::selected::Content;
 
-/// Version 0.3.0 ignored a change of these, so a network that is not yet upgraded must not refuse one.
-const ONCE_IGNORED: [&str; 5] = ["meta", "participant", "cancelationReason", "serviceType", "description"];
 const REASON_CHARS_MAX: usize = 500;
 
 /// A booking, as the writes so far leave it.
@@ -82,7 +80,7 @@ pub(super) async fn change(planning: &Planning<'_>, said: Booking) -> Result<Cha
     }
     steps.enter(state, sent.get("cancelationReason")["text"].as_str().unwrap_or(REASON));
     if let Some(before) = planning.current {
-        steps.keep_other_members(planning, &served::members("Appointment", before))?;
+        steps.keep_other_members(planning, &served::members("Appointment", before));
     }
     Ok(Change { writes: steps.writes, after: Content::Appointment(steps.booking) })
 }
@@ -147,7 +145,7 @@ impl Steps {
     }
 
     /// Replaces the document, unless the booking already reads as it was sent.
-    fn keep_other_members(&mut self, planning: &Planning<'_>, before: &Members) -> Result<(), Issue> {
+    fn keep_other_members(&mut self, planning: &Planning<'_>, before: &Members) {
         let mut sent = Members::parse(&planning.document);
         // A description that only repeats the former service must not contradict the new one.
         if sent.get("description").as_str().is_some_and(|text| before.get("serviceType")[0]["text"] == text)
@@ -159,13 +157,9 @@ impl Steps {
         let [kept, wanted] = [self.booking.document.clone(), document.clone()].map(|document| {
             served::members("Appointment", &Content::Appointment(v1::Appointment { document, ..self.booking.clone() }))
         });
-        let counts = |name: &&str| planning.program.is_upgraded() || !ONCE_IGNORED.contains(name);
-        let changed = kept.names().chain(wanted.names()).filter(counts).find(|name| kept.get(name) != wanted.get(name));
-        if let Some(name) = changed {
-            planning.program.require_upgrade(422, &format!("a change of {name}"))?;
+        if kept.names().chain(wanted.names()).any(|name| kept.get(name) != wanted.get(name)) {
             self.amend(Amendment::Document(document));
         }
-        Ok(())
     }
 
     fn enter(&mut self, state: AppointmentState, reason: &str) {

@@ -1,5 +1,5 @@
 //! The conditional create of a patient: it finds the one who has an identifier, or derives the id that racing requests share.
-//! A derived id also recognises an erased patient for whom the nodes have no erasure tokens, as below format level 7.
+//! A derived id also recognises an erased patient without erasure tokens, such as one who was erased before format level 7.
 
 use super::{NOT_ONE_PERSON, Sent, Target, patient, sent};
 use crate::fhir::issue::{ERASED_FIX, Issue};
@@ -21,18 +21,7 @@ use serde_json::{Value, json};
 /// How many patients may have had one identifier, one after another.
 const HOLDERS_MAX: u32 = 8;
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Form {
-    Alone,
-    Transaction,
-}
-
-pub(super) async fn target(
-    program: &Program,
-    sent: &Sent,
-    asked: &v1::PatientSelection,
-    form: Form,
-) -> Result<Target, Issue> {
+pub(super) async fn target(program: &Program, sent: &Sent, asked: &v1::PatientSelection) -> Result<Target, Issue> {
     let person = person_of(sent)?;
     let identifier = own_identifier(sent, &person, asked).ok_or_else(|| {
         Issue::new(
@@ -41,13 +30,11 @@ pub(super) async fn target(
             "add it, so that a repetition finds the patient",
         )
     })?;
-    // A node of version 0.3.0 writes a transaction's records also after a lost race, so they must not share an id with another person.
-    let who = (form == Form::Transaction && !program.is_upgraded()).then_some(&person);
     for holder in 0..HOLDERS_MAX {
         if let Some(found) = search(program, &person, asked).await? {
             return Ok(found);
         }
-        if let Some(id) = free_id(program, sent, &person, label(program, &identifier, who, holder)).await? {
+        if let Some(id) = free_id(program, sent, &person, label(program, &identifier, None, holder)).await? {
             refuse_copy_of_erased(program, sent).await?;
             return Ok(Target { id, stored: None });
         }
@@ -96,12 +83,10 @@ fn label(program: &Program, identifier: &Value, person: Option<&v1::Demographics
 
 /// The id of `own`, unless a patient has it. Refuses a person who was erased, under whatever id.
 async fn free_id(program: &Program, sent: &Sent, person: &v1::Demographics, own: String) -> Result<Option<Id>, Issue> {
-    if program.is_upgraded() {
-        let document =
-            json!({ "resourceType": "Patient", "identifier": sent.members.get("identifier") }).to_string().into();
-        let by = Some(v1::find_patients_request::By::Erased(v1::Demographics { document, ..person.clone() }));
-        program.cluster.find_patients(v1::FindPatientsRequest { read: Some(LINEARIZABLE), by }).await?;
-    }
+    let document =
+        json!({ "resourceType": "Patient", "identifier": sent.members.get("identifier") }).to_string().into();
+    let by = Some(v1::find_patients_request::By::Erased(v1::Demographics { document, ..person.clone() }));
+    program.cluster.find_patients(v1::FindPatientsRequest { read: Some(LINEARIZABLE), by }).await?;
     let all = identifiers(sent, person);
     // Any other number may have been a relative's.
     let personal =

@@ -5,7 +5,7 @@ use crate::fhir::issue::Issue;
 use crate::when;
 use plantao_client::Id;
 use plantao_client::clinical::file_named_by;
-use plantao_client::import::intake::{Answer, Consent, Fault, Purpose};
+use plantao_client::import::intake::{Answer, Consent, Fault};
 use plantao_client::import::wire_purpose;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::batch_write::Write;
@@ -33,10 +33,6 @@ pub(super) async fn change(planning: &Planning<'_>, said: Consent) -> Result<Cha
         }
         (Answer::Doubtful(fault), _) => return Err(sent::refusal(422, fault)),
     }
-    let purposes = said.named_purposes();
-    if purposes == [Purpose::Privacy] {
-        planning.program.require_upgrade(422, "a consent that names no purpose but privacy")?;
-    }
     if planning.current.is_none() {
         check_source(planning, patient).await?;
     }
@@ -53,7 +49,7 @@ pub(super) async fn change(planning: &Planning<'_>, said: Consent) -> Result<Cha
         consent_id: planning.id.to_wire(),
         patient_id: patient.to_wire(),
         unit_id,
-        purposes: purposes.into_iter().map(|purpose| wire_purpose(purpose).into()).collect(),
+        purposes: said.named_purposes().into_iter().map(|purpose| wire_purpose(purpose).into()).collect(),
         valid_from_ms,
         valid_until_ms,
         document: planning.document.clone(),

@@ -1,7 +1,6 @@
 //! A `DocumentReference` as a document or a photograph, or as the withdrawal of one. Its bytes stay in memory until two sites
 //! have them.
 
-use super::condition::Form;
 use super::{REASON, Sent, Target, check_same_patient, patient_id, record, sent};
 use crate::fhir::issue::Issue;
 use crate::fhir::program::Program;
@@ -34,7 +33,7 @@ pub(super) async fn write(program: &Program, mut sent: Sent) -> Result<Reply, Is
     let data = content.pointer_mut("/0/attachment").and_then(take_data);
     sent.members.set("content", &Value::Null);
     let Item::Record(said) = sent::item(sent.members.json().as_bytes())? else { return Err(Issue::not_found()) };
-    let (patient, target) = (patient_id(&said.patient)?, Target::of(program, &sent, Form::Alone).await?);
+    let (patient, target) = (patient_id(&said.patient)?, Target::of(program, &sent).await?);
     sent.check_version(target.current())?;
     let is_withdrawn = said.is_entered_in_error || sent.members.get("docStatus") == "entered-in-error";
     if let Some(current) = target.current().filter(|_| is_withdrawn) {
@@ -65,10 +64,8 @@ pub(super) async fn write(program: &Program, mut sent: Sent) -> Result<Reply, Is
     let date = said.authored.or_else(|| Some(span_of(attachment["creation"].as_str()?)?.0));
     file.taken_ms = date.map_or_else(when::now_ms, |date| program.own_zone().instant(date));
     (file.id, file.patient_id) = (target.id.to_wire(), patient.to_wire());
-    if program.is_upgraded() {
-        check_replaced(program, &sent.members, patient).await?;
-        file.document = sent.document(target.id).into();
-    }
+    check_replaced(program, &sent.members, patient).await?;
+    file.document = sent.document(target.id).into();
     if file.document.len() > DOCUMENT_BYTES_MAX {
         return Err(Issue::new(413, "without its file, the resource is larger than 48 KiB", "shorten its narrative"));
     }
@@ -97,12 +94,12 @@ fn check_repetition(
     let [kept, wanted] = [current, &resent].map(|one| served::members(sent.kind.name, one));
     let reads_so = kept.names().chain(wanted.names()).all(|name| kept.get(name) == wanted.get(name));
     let is_same = match file {
-        // Version 0.3.0 has kept no more than this.
+        // A file has no stored resource if it came without FHIR, or before format level 7.
         Some((file, _)) if stored.document.is_empty() => {
             (&file.sha256, &file.kind, &file.name, &file.remarks)
                 == (&stored.sha256, &stored.kind, &stored.name, &stored.remarks)
                 && said.authored.is_none_or(|date| program.own_zone().instant(date) == stored.taken_ms)
-                && !(program.is_upgraded() && sent.members.raw("relatesTo").is_some())
+                && sent.members.raw("relatesTo").is_none()
         }
         file => reads_so && file.is_none_or(|(file, _)| file.sha256 == stored.sha256),
     };

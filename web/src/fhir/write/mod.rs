@@ -73,7 +73,7 @@ pub(super) async fn one(program: &Program, sent: Sent) -> Result<Reply, Issue> {
 }
 
 async fn attempt(program: &Program, sent: &Sent) -> Result<Reply, Issue> {
-    let target = Target::of(program, sent, condition::Form::Alone).await?;
+    let target = Target::of(program, sent).await?;
     let Change { writes, after } = target.change(program, sent, sent.document(target.id), &[]).await?;
     if let (Some(term), Content::Consent(consent @ v1::Consent { revoked: false, .. })) = (&sent.term, &after) {
         Box::pin(term.store(program, consent)).await?;
@@ -104,10 +104,10 @@ async fn commit(program: &Program, writes: Vec<Write>) -> Result<Vec<Written>, (
 }
 
 impl Target {
-    async fn of(program: &Program, sent: &Sent, form: condition::Form) -> Result<Self, Issue> {
+    async fn of(program: &Program, sent: &Sent) -> Result<Self, Issue> {
         match (sent.id, &sent.condition) {
             (Some(id), _) => Ok(Self { id, stored: program.find(sent.kind.name, id).await? }),
-            (None, Some(asked)) => Box::pin(condition::target(program, sent, asked, form)).await,
+            (None, Some(asked)) => Box::pin(condition::target(program, sent, asked)).await,
             (None, None) if sent.kind.family == Family::Patient => {
                 Box::pin(condition::unconditional(program, sent)).await
             }

@@ -21,9 +21,6 @@ pub(super) async fn change(planning: &Planning<'_>, said: Record) -> Result<Chan
     let is_kept =
         matches!(read_alone(&stored.document), Ok((Item::Record(first), _)) if first.authored == said.authored);
     let authored_ms = said.authored.map(|date| zone.instant(date)).filter(|ms| !is_kept && *ms != head.authored_ms);
-    if authored_ms.is_some() {
-        planning.program.require_upgrade(422, "another date")?;
-    }
     let amend = v1::AmendRecordRequest {
         header: None,
         record_id: head.id,

@@ -1,6 +1,5 @@
 //! Several resources as one all-or-nothing batch of writes.
 
-use super::condition::Form;
 use super::{Change, DEPENDS, EXISTS, Sent, Target, commit};
 use crate::fhir::issue::Issue;
 use crate::fhir::metadata::Family;
@@ -60,7 +59,7 @@ async fn targets(program: &Program, entries: &[Entry]) -> Result<Vec<Target>, Is
             return Err(Issue::new(422, "a transaction takes no files", "send each DocumentReference by itself")
                 .in_entry(index));
         }
-        let mut target = Target::of(program, sent, Form::Transaction).await.map_err(|issue| issue.in_entry(index))?;
+        let mut target = Target::of(program, sent).await.map_err(|issue| issue.in_entry(index))?;
         if sent.id.is_none() && sent.condition.is_none() && targets.iter().any(|earlier| earlier.id == target.id) {
             target = Target::fresh()?;
         }

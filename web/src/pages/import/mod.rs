@@ -46,7 +46,7 @@ struct Page<'a> {
 pub(super) async fn show(visit: Visit) -> Answer {
     check_role(&visit)?;
     let token = HEXLOWER.decode(visit.call.fields.get("antes").as_bytes()).map_err(|_| Problem::not_found())?;
-    let (imports, obstacle) = match check_ready(&visit).await {
+    let (imports, obstacle) = match visit.check_network() {
         Ok(()) => (list(&visit, LISTED, token.into()).await?, None),
         Err(obstacle) => (v1::ListImportsResponse::default(), Some(obstacle)),
     };
@@ -65,7 +65,7 @@ pub(super) async fn receive(Upload(mut visit, unread): Upload) -> Answer {
 
 async fn start(visit: &mut Visit, unread: Unread) -> Result<String, Problem> {
     check_role(visit)?;
-    check_ready(visit).await?;
+    visit.check_network()?;
     // The rest of the form is a few hundred bytes.
     if upload::announced_bytes(visit).is_some_and(|bytes| bytes > FILE_BYTES_MAX + (64 << 10)) {
         return Err(too_large());
@@ -85,17 +85,6 @@ async fn start(visit: &mut Visit, unread: Unread) -> Result<String, Problem> {
 
 fn check_role(visit: &Visit) -> Result<(), Problem> {
     if visit.offers("/importar") { Ok(()) } else { Err(Problem::denied()) }
-}
-
-/// An import is never provisional, and the page makes none that could not be undone.
-async fn check_ready(visit: &Visit) -> Result<(), Problem> {
-    visit.check_network()?;
-    let request = v1::CompareItemsRequest { read: Some(LOCAL), ..Default::default() };
-    match visit.importing_in(&visit.unit)?.compare_items(request).await {
-        Ok(answer) if answer.keeps_imports => Ok(()),
-        Err(error) if !error.is_unknown_method() => Err(error.into()),
-        _ => Err(Problem::needs_upgrade()),
-    }
 }
 
 async fn list(visit: &Visit, size: u32, token: Bytes) -> Result<v1::ListImportsResponse, Problem> {

@@ -35,10 +35,7 @@ impl Tasks {
         if !visit.is_clinician() {
             return Ok(Self::default());
         }
-        let (records, has_more) = match import_tasks::first(visit, true, COUNTED_PAGES).await {
-            Err(error) if error.is_unknown_method() => return Ok(Self::default()),
-            listed => listed?,
-        };
+        let (records, has_more) = import_tasks::first(visit, true, COUNTED_PAGES).await?;
         visit.call.app.held_records.keep(visit, records.len());
         let (mut tasks, mut asked) = (Self { has_more, ..Self::default() }, BTreeSet::new());
         for item in records {

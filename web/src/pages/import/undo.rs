@@ -1,6 +1,6 @@
 //! *Desfazer uma importação*: what the undo would do, and afterwards what it left.
 
-use super::{TITLE, check_ready, check_role, list, words};
+use super::{TITLE, check_role, list, words};
 use crate::call::Answer;
 use crate::fields::id_text;
 use crate::pages::patient_list::PatientList;
@@ -42,7 +42,7 @@ struct Line {
 
 pub(crate) async fn show(visit: Visit) -> Answer {
     check_role(&visit)?;
-    check_ready(&visit).await?;
+    visit.check_network()?;
     let id: Id = visit.call.fields.parsed("id")?;
     let import = find(&visit, id).await?;
     let counts = undo_import(&visit.importing_in(&visit.unit)?, id, UndoMode::Count, &|_| {}).await?;

@@ -129,7 +129,7 @@ pub(super) async fn resolve(mut visit: Visit) -> Answer {
     }
 }
 
-/// One audited read. A node of an earlier version has no items.
+/// One audited read.
 async fn read(visit: &Visit, pending_id: Bytes, token: Bytes) -> Result<v1::ListPendingResponse, Problem> {
     if !visit.has_any_role(&[Reception, Clinician, Manager, Dpo, Operator]) {
         return Err(Problem::denied());
@@ -138,9 +138,7 @@ async fn read(visit: &Visit, pending_id: Bytes, token: Bytes) -> Result<v1::List
     let page = Some(v1::Page { size: 0, token });
     let request = v1::ListPendingRequest { read: Some(LOCAL), unit_id, pending_id, content: true, page };
     match visit.cluster.list_pending(request).await {
-        Err(error) if error.is_unknown_method() || matches!(error, plantao_client::Error::NotFound(_)) => {
-            Ok(v1::ListPendingResponse::default())
-        }
+        Err(plantao_client::Error::NotFound(_)) => Ok(v1::ListPendingResponse::default()),
         other => Ok(other?),
     }
 }

@@ -91,7 +91,7 @@ async fn load(visit: &mut Visit, unread: Unread) -> Result<v1::LoadErasureListRe
     let list: Bytes = reading.await.ok().and_then(Result::ok).ok_or_else(Problem::unavailable)?;
     let loaded =
         visit.cluster.load_erasure_list(v1::LoadErasureListRequest { list }).await.map_err(|error| match error {
-            Error::Invalid(_) if !error.is_unknown_method() => not_a_list(),
+            Error::Invalid(_) => not_a_list(),
             // The node loads a long list in several steps.
             Error::Unavailable(_) => {
                 Problem { fix: "Parte da lista pode ter sido aplicada. Envie-a de novo.".to_owned(), ..error.into() }

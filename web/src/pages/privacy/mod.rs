@@ -237,7 +237,6 @@ fn refusal(what: &str, fix: &str) -> Problem {
 pub(super) fn problem(error: Error) -> Problem {
     let code = error.code();
     let (what, fix) = match code {
-        _ if error.is_unknown_method() => return Problem::needs_upgrade(),
         Some(NOT_THIS_STEP) => ("Isto já foi feito, ou a situação mudou.", "Confira abaixo como está agora."),
         Some(INCOMPLETE_FILE) => (
             "O incidente ainda está incompleto, ou já foi encerrado.",

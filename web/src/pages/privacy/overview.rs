@@ -74,7 +74,7 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
         others,
         later: of(|one| one.number == 0 && !one.due),
         late_for_others: open.duties().iter().filter(is_late).count(),
-        lacks_mail: open.desk.as_ref().is_some_and(|desk| !desk.sends_mail),
+        lacks_mail: !open.desk.sends_mail,
         chart_years: open.privacy.chart_years,
     };
     page(&visit, HOME, &overview)

@@ -83,7 +83,7 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
     let staff = Staff::read(&visit).await?;
     let holds = answer.holds.iter().map(|hold| holds::line(&visit, &staff, hold)).collect();
     let reason = if visit.call.problem.is_some() { visit.call.fields.get("razao") } else { "" };
-    // An older node knows no copies, and the rest of this page still works.
+    // The rest of this page is also of use without the clinicians.
     let clinicians = if is_officer { copies::clinicians(&visit).await.ok() } else { None };
     let (id, fields) = (id_text(&main), &visit.call.fields);
     page(&visit, PATH, &Term { visit: &visit, id, name, about, term, holds, reason, is_officer, fields, clinicians })

@@ -63,11 +63,6 @@ impl Report<'_> {
     }
 }
 
-/// A node of an earlier version sends no label.
-fn name(place: &v1::ErasurePlace) -> &str {
-    if place.label.is_empty() { &place.name } else { &place.label }
-}
-
 fn kind(place: &v1::ErasurePlace) -> &'static str {
     match (place.kind(), place.in_use) {
         (PlaceKind::Node, true) => "computador da rede",

@@ -21,7 +21,7 @@ pub(super) struct Section<'a> {
 }
 
 impl<'a> Section<'a> {
-    /// `None` from a node that knows no door.
+    /// `None` if the node does not answer.
     pub(super) async fn of(visit: &'a Visit) -> Option<Self> {
         let v1::ListBrowsersResponse { units, mut browsers, devices } =
             visit.cluster.list_browsers(v1::ListBrowsersRequest {}).await.ok()?;

@@ -96,7 +96,6 @@ impl Protection<'_> {
         ];
         let amber = panels
             .into_iter()
-            .filter(|_| !self.rows.is_empty())
             .chain(
                 copies::rows(&self.visit.zone, report)
                     .into_iter()
@@ -119,12 +118,11 @@ impl Protection<'_> {
         self.report.claims.iter().find(|claim| claim.kind == Claim::Spare.name()).and_then(Shown::of)
     }
 
-    /// A node of an earlier version sends nothing to draw, so all of its lines are shown.
     fn checks(&self) -> Vec<&v1::ProtectionLine> {
         self.report
             .lines
             .iter()
-            .filter(|line| self.report.places.is_empty() || CHECKS.contains(&line.topic.as_str()))
+            .filter(|line| CHECKS.contains(&line.topic.as_str()))
             .filter(|line| !(self.report.stopped && line.topic == STOPPAGES))
             .collect()
     }
