@@ -64,11 +64,6 @@ pub fn export(sources: &Files) -> io::Result<Files> {
             None => site.insert(path.clone(), bytes.clone()),
         };
     }
-    for (old, new) in moved_pages() {
-        let target = "../".repeat(old.matches('/').count()) + &new.replace(".md", ".html");
-        let body = format!("<meta http-equiv=\"refresh\" content=\"0; url={target}\"><a href=\"{target}\">{new}</a>");
-        site.insert(old.replace(".md", ".html"), document(&language_of(new), new, &body).into());
-    }
     // The renderer escapes the other characters.
     let embed = |path: &str| {
         Some(format!("data:image/svg+xml,{}", text(sources, path).ok()?.replace('%', "%25").replace('#', "%23")))
@@ -81,11 +76,6 @@ pub fn export(sources: &Files) -> io::Result<Files> {
         );
     }
     Ok(site)
-}
-
-/// Each former path of a page, with its present one. Printed runbooks and bookmarks have the former.
-fn moved_pages() -> impl Iterator<Item = (&'static str, &'static str)> {
-    include_str!("../../deploy/debian/moved-pages.txt").lines().filter_map(|line| line.split_once(' '))
 }
 
 fn page(sources: &Files, path: &str) -> io::Result<Vec<u8>> {

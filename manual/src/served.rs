@@ -1,7 +1,7 @@
 //! The manual for a server, which adds its own frame. Each request renders its page, and the first search builds the index.
 
 use crate::search::{Hit, Index};
-use crate::{CODES_SOURCE, ENGLISH, Files, PORTUGUESE, language_of, linked_body, moved_pages, printable, render, text};
+use crate::{CODES_SOURCE, ENGLISH, Files, PORTUGUESE, language_of, linked_body, printable, render, text};
 use std::sync::OnceLock;
 
 /// The page that explains each error code, under an anchor such as `plt-2001`.
@@ -61,7 +61,6 @@ impl Manual {
         }
         let path: String =
             if path.is_empty() { PORTUGUESE.contents.into() } else { format!("{}.md", path.strip_suffix(".html")?) };
-        let path = moved_pages().find(|(old, _)| *old == path).map_or(path, |(_, new)| new.to_owned());
         let markdown = text(&self.sources, &path).ok()?;
         Some(Page {
             language: language_of(&path).tag,

@@ -42,7 +42,4 @@ fn every_link_picture_and_anchor_exists_and_the_printable_files_stand_alone() {
         let html = String::from_utf8_lossy(&site[printable]);
         assert!(html.contains("plantaod restore") && html.contains("<img src=\"data:image/svg+xml,%3C"), "{printable}");
     }
-    assert!(
-        String::from_utf8_lossy(&site["operacao/porta.html"]).contains("url=../operacao/acesso-de-contingencia.html")
-    );
 }

@@ -107,14 +107,6 @@ fn every_page_and_picture_is_embedded_and_no_other_path_opens() {
 }
 
 #[test]
-fn every_former_address_opens_and_hides_no_page() {
-    for (old, _) in include_str!("../../deploy/debian/moved-pages.txt").lines().filter_map(|line| line.split_once(' '))
-    {
-        assert!(exists(old.trim_end_matches(".md")) && FILES.iter().all(|(name, _)| *name != old), "{old}");
-    }
-}
-
-#[test]
 fn former_terms_find_the_present_pages() {
     for (query, page) in [
         ("perdi a senha de papel", "operacao/chave-perdida"),

@@ -308,12 +308,7 @@ fn paths_that_the_documents_name_exist() {
     let (mut found, mut count) = (Vec::new(), 0);
     for (path, text) in texts().into_iter().filter(|(path, _)| path.ends_with(".md")) {
         let page = outside_fences(&text);
-        let mut named = paths_in(&page);
-        // `plantao explain` prints these pages on installed computers, where a moved page keeps its path as a link.
-        if path.starts_with("docs/operations/alertas/") {
-            let moved = std::fs::read_to_string(root().join("deploy/debian/moved-pages.txt")).unwrap();
-            named.retain(|named| !moved.lines().any(|line| line.split(' ').next() == named.strip_prefix("docs/")));
-        }
+        let named = paths_in(&page);
         count += named.len();
         found.extend(named.iter().filter(|named| !root().join(named).exists()).map(|named| format!("{path}: {named}")));
     }
