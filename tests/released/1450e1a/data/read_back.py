@@ -103,6 +103,14 @@ def check(question, endpoint):
     got, path = ask(question, endpoint), f"{endpoint} {question['ask']}:"
     if "exit_code" in got and "exit_code" not in question["answer"]:
         return [f"{path} exit code {got['exit_code']}, {got['error']}"]
+    if question["ask"] == "upgrade status":
+        # A later version may raise the level by itself.
+        got["level"] = min(got["level"], question["answer"]["level"])
+    if question["ask"].startswith("privacy alert list"):
+        # At a higher level, an alert also counts the events that came after it was raised.
+        counts = {alert["number"]: alert["count"] for alert in question["answer"]["alerts"]}
+        for alert in got["alerts"]:
+            alert["count"] = min(alert["count"], counts.get(alert["number"], 0))
     return list(differences(path, question["answer"], got, question.get("grows")))
 
 

@@ -230,8 +230,8 @@ press eduardo /prontuario/coluna "paciente=$lucia" "cadastro=$lucia" 'titulo=Con
 
 echo 'another computer'
 offers() { browse renata "$PAGE$1" && grep -q 'value="confirmar"' body; }
-hand_over() {                            # arguments of `protect`
-    as legado protect "$@" -o json | json 'json.dumps({key: it[key] for key in ("repository", "password")})' >"$HERE/restic.json" &
+hand_over() {                            # arguments of `computer`
+    as legado computer "$@" -o json | json 'json.dumps({key: it[key] for key in ("repository", "password")})' >"$HERE/restic.json" &
     eventually offers /protecao
     press renata /protecao acao=confirmar ciente=1 computador=servidor "pedido=$(hidden pedido)"
     wait $!
@@ -246,7 +246,7 @@ restic init
 restic backup --host servidor /media/exames
 
 echo 'three disks; one then stays in a drawer, and one is stolen'
-attach() { eventually plantao compliance 321; sleep 5; operate archive attach "/media/$1" "${@:2}"; }
+attach() { eventually plantao compliance 321; sleep 5; operate backup attach "/media/$1" "${@:2}"; }
 declare -A NAME=([disco]=Azul [gaveta]=Verde [furtado]=Preto)
 for disk in disco gaveta furtado; do
     truncate -s 512M $disk.img

@@ -105,6 +105,9 @@ def check(question, endpoint):
     got, path = ask(question, endpoint), f"{endpoint} {question['ask']}:"
     if "exit_code" in got and "exit_code" not in question["answer"]:
         return [f"{path} exit code {got['exit_code']}, {got['error']}"]
+    if question["ask"] == "upgrade status":
+        # A later version may raise the level by itself.
+        got["level"] = min(got["level"], question["answer"]["level"])
     return list(differences(path, question["answer"], got, question.get("grows")))
 
 
