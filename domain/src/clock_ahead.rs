@@ -1,6 +1,6 @@
 //! The command that keeps [the time of day](crate::time_of_day) while network time stands still.
 
-use crate::level::LEVEL_TIME_OF_DAY;
+use crate::level::LEVEL_6;
 use crate::outcome::Rejection;
 use crate::row::put;
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -31,7 +31,7 @@ impl Rule for NoteTimeOfDay {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_TIME_OF_DAY
+        LEVEL_6
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

@@ -11,8 +11,12 @@ mod envelope;
 mod imported;
 mod provisional;
 
+use crate::agenda::{Overlap, Returned, Slot};
+use crate::audit::ReadNote;
+use crate::consents::rows::Purpose;
 use crate::id::*;
 use crate::images::{ChunkEntry, ChunkEpoch, ManifestPart, NewImage, Receipt, Reinstate, Withdraw};
+use crate::keys::rows::WrappedKey;
 use crate::lead::{LeadCause, LeadChange, Leadership};
 use crate::members::cluster::NodeDescription;
 use crate::members::layout::MemberChange;
@@ -29,10 +33,6 @@ use minicbor::{Decode, Encode};
 pub use self::batch::{Batch, Grouping, Part};
 pub use self::description::Description;
 pub use self::envelope::Envelope;
-pub use crate::agenda::{Earlier, GivenBooking, Overlap, Returned, Slot};
-pub use crate::audit::ReadNote;
-pub use crate::consents::rows::Purpose;
-pub use crate::keys::rows::{KeyOwner, WrappedKey};
 pub use crate::terms::{Actor, AppointmentState, Role, Sealed, Tag, Through};
 
 /// Everything that changes the replicated state.
@@ -62,8 +62,7 @@ pub enum Command {
         /// The node that runs `init`; it gets id 1.
         #[n(6)]
         first_node: NodeDescription,
-        /// The format level that the network begins at, from 3 on; `None` is the first
-        /// ([`level_of_new_network`](crate::upgrade::level_of_new_network)).
+        /// The format level that the network begins at, from 3 on; `None` is the first.
         #[n(7)]
         level: Option<u32>,
     },

@@ -9,7 +9,7 @@
 
 use crate::bounds::hold;
 use crate::id::PatientId;
-use crate::level::{LEVEL_EVIDENCE, LEVEL_FIRST};
+use crate::level::{LEVEL_7, LEVEL_FIRST};
 use crate::outcome::{Field, Rejection};
 use crate::row::{Edit, KeyRange, PAGE_ROWS_MAX, key, last_id, mark, prefix};
 use crate::terms::Tag;
@@ -22,7 +22,7 @@ const TOKENS_MAX: usize = 32;
 pub type Tokens = Option<Vec<Tag>>;
 
 pub(crate) const fn level(tokens: &Tokens) -> u32 {
-    if tokens.is_some() { LEVEL_EVIDENCE } else { LEVEL_FIRST }
+    if tokens.is_some() { LEVEL_7 } else { LEVEL_FIRST }
 }
 
 pub(crate) fn add(

@@ -40,7 +40,7 @@ pub enum Outcome {
         #[n(2)]
         node: Option<NodeId>,
     },
-    /// No rule answers this. Released programs read it, so its number stays taken.
+    /// No rule answers this. It is part of the stored format, so its number stays taken.
     #[n(1)]
     ConfirmedWithConflict {
         /// What is held.

@@ -6,7 +6,7 @@
 //! ```
 
 use crate::id::NodeId;
-use crate::level::LEVEL_HISTORIES;
+use crate::level::LEVEL_5;
 use crate::outcome::Rejection;
 use crate::row::{Edit, key, prefix, read};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -84,7 +84,7 @@ impl Rule for NotePurged {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

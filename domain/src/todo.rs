@@ -5,7 +5,7 @@
 //! ```
 
 use crate::bounds::{hold, operators_reason};
-use crate::level::LEVEL_UPKEEP;
+use crate::level::LEVEL_6;
 use crate::outcome::{Field, Rejection};
 use crate::row::{Edit, KeyRange, all, key, prefix, read};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -91,7 +91,7 @@ impl Rule for SettleTodo {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_UPKEEP
+        LEVEL_6
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

@@ -5,7 +5,7 @@ use super::rows::{self, AppointmentRow, Correction};
 use crate::bounds::{contents, hold};
 use crate::id::AppointmentId;
 use crate::identifiers::{self, Tokens};
-use crate::level::{LEVEL_EVIDENCE, LEVEL_HISTORIES};
+use crate::level::{LEVEL_5, LEVEL_7};
 use crate::outcome::{Field, Rejection};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::terms::{AppointmentState, Sealed};
@@ -55,7 +55,7 @@ impl Rule for AmendAppointment {
     }
 
     fn level(&self) -> u32 {
-        if matches!(self.amendment, Amendment::Document(..)) { LEVEL_EVIDENCE } else { LEVEL_HISTORIES }
+        if matches!(self.amendment, Amendment::Document(..)) { LEVEL_7 } else { LEVEL_5 }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

@@ -5,7 +5,7 @@ use super::vacancy::first_overlap;
 use crate::bounds::hold;
 use crate::directory;
 use crate::id::{AppointmentId, RoomId, UnitId};
-use crate::level::{LEVEL_HISTORIES, LEVEL_PEOPLE};
+use crate::level::{LEVEL_4, LEVEL_5};
 use crate::outcome::{Field, Rejection, Resource};
 use crate::row::{key, prefix, read};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -107,7 +107,7 @@ impl Rule for BlockTime {
     }
 
     fn level(&self) -> u32 {
-        if self.keep_bookings.is_some() { LEVEL_HISTORIES } else { LEVEL_PEOPLE }
+        if self.keep_bookings.is_some() { LEVEL_5 } else { LEVEL_4 }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

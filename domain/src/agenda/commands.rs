@@ -6,7 +6,7 @@ use super::vacancy::{check_places, check_vacancy};
 use crate::bounds::{contents, ids};
 use crate::id::{AppointmentId, PatientId};
 use crate::identifiers::{self, Tokens};
-use crate::level::{LEVEL_EVIDENCE, LEVEL_PEOPLE, level};
+use crate::level::{LEVEL_4, LEVEL_7, level};
 use crate::outcome::{Rejection, What};
 use crate::patients;
 use crate::planted::{Bug, planted};
@@ -156,8 +156,8 @@ impl Rule for ChangeAppointmentState<'_> {
             return Ok(Done::unchanged(before.version));
         }
         let takes_slot_again = match (before.state, state) {
-            (AppointmentState::NoShow, AppointmentState::Booked) => level(case.view)? >= LEVEL_PEOPLE,
-            (AppointmentState::Cancelled, AppointmentState::Booked) if level(case.view)? >= LEVEL_EVIDENCE => {
+            (AppointmentState::NoShow, AppointmentState::Booked) => level(case.view)? >= LEVEL_4,
+            (AppointmentState::Cancelled, AppointmentState::Booked) if level(case.view)? >= LEVEL_7 => {
                 patients::check_active(case.view, before.patient)?;
                 true
             }

@@ -8,7 +8,7 @@ use super::vacancy::{check_places, check_vacancy};
 use crate::bounds::{contents, hold, ids};
 use crate::id::{AppointmentId, PatientId};
 use crate::identifiers::{self, Tokens};
-use crate::level::{LEVEL_EVIDENCE, LEVEL_HISTORIES};
+use crate::level::{LEVEL_5, LEVEL_7};
 use crate::outcome::{Field, Rejection, What};
 use crate::patients;
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -78,7 +78,7 @@ impl Rule for PutAppointment {
     }
 
     fn level(&self) -> u32 {
-        let own = if self.document.is_some() { LEVEL_EVIDENCE } else { LEVEL_HISTORIES };
+        let own = if self.document.is_some() { LEVEL_7 } else { LEVEL_5 };
         own.max(identifiers::level(&self.tokens))
     }
 

@@ -7,12 +7,13 @@
 
 use super::commands::seen;
 use super::rights::scope;
-use super::rows::{self, AppointmentRow, AppointmentVersionRow, LEVEL_OF_VERSIONS, Occupancy, RestoreRow};
+use super::rows::{self, AppointmentRow, AppointmentVersionRow, Occupancy, RestoreRow};
 use super::slot::{self, Overlap, Slot};
 use super::vacancy::{check_places, holders};
 use crate::bounds::{contents, hold, ids, times};
 use crate::directory;
 use crate::id::{AppointmentId, RestoreId, UnitId};
+use crate::level::LEVEL_3;
 use crate::outcome::{Field, Rejection, What};
 use crate::patients;
 use crate::row::put;
@@ -98,7 +99,7 @@ impl Rule for ReturnAppointments<'_> {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_OF_VERSIONS
+        LEVEL_3
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

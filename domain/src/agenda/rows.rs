@@ -25,8 +25,7 @@ use std::collections::BTreeSet;
 
 pub(super) use versions::keep;
 pub use versions::{
-    AppointmentVersionRow, LEVEL_OF_VERSIONS, RestoreRow, appointment_version, appointment_version_key, restore,
-    restore_key,
+    AppointmentVersionRow, RestoreRow, appointment_version, appointment_version_key, restore, restore_key,
 };
 
 /// Rows of one step of a search: more than a day of a busy professional.
@@ -96,9 +95,6 @@ pub struct Correction {
     #[n(1)]
     pub text: Sealed,
 }
-
-/// The name of [`Correction`] in released versions.
-pub type Service = Correction;
 
 /// Whether a booking holds its slot.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]

@@ -4,7 +4,7 @@
 use super::blocks::{BLOCKS_MAX, Block, blocks, room_blocks_key};
 use crate::directory::{self, rows::rooms};
 use crate::id::{RoomId, UnitId};
-use crate::level::{LEVEL_HISTORIES, level};
+use crate::level::{LEVEL_5, level};
 use crate::outcome::{Rejection, Resource};
 use crate::row::{PAGE_ROWS_MAX, put, read};
 use crate::rule::{Case, Right, Rule, Ruling};
@@ -25,7 +25,7 @@ impl Rule for OpenRoom<'_> {
 
     fn decide(&self, case: &Case<'_>) -> Ruling {
         let mut done = self.0.decide(case)?;
-        if done.changed && level(case.view)? >= LEVEL_HISTORIES {
+        if done.changed && level(case.view)? >= LEVEL_5 {
             join_unit_blocks(case, *self.0.unit, *self.0.room, &mut done.changes)?;
         }
         Ok(done)

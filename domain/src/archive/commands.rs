@@ -3,7 +3,7 @@
 use super::rows::{self, COPIES_MAX, CopyContent, CopyRow, DrillResult, DrillRow, Scenario};
 use crate::bounds::{hold, ids, times};
 use crate::id::CopyId;
-use crate::level::{LEVEL_HISTORIES, level};
+use crate::level::{LEVEL_3, LEVEL_5, level};
 use crate::members::layout::is_removed;
 use crate::outcome::{Field, Rejection};
 use crate::row::{delete, put};
@@ -12,8 +12,6 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// The format level of these commands. Nodes archive at every level.
-pub const LEVEL_OF_DRILLS: u32 = 3;
 /// Longest name of a directory or bucket.
 pub const PLACE_BYTES_MAX: usize = 1024;
 /// Longest finding of a drill: a few sentences.
@@ -37,7 +35,7 @@ impl Rule for NoteCopy {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_OF_DRILLS
+        LEVEL_3
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -53,7 +51,7 @@ impl Rule for NoteCopy {
             (None, None) => return Ok(Done::unchanged(0)),
             (None, Some(row)) => {
                 delete(&mut changes, key);
-                if level(case.view)? >= LEVEL_HISTORIES {
+                if level(case.view)? >= LEVEL_5 {
                     put(&mut changes, rows::forgotten_copy_key(self.copy), row);
                 }
             }
@@ -88,7 +86,7 @@ impl Rule for BeginDrill {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_OF_DRILLS
+        LEVEL_3
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -127,7 +125,7 @@ impl Rule for EndDrill {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_OF_DRILLS
+        LEVEL_3
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

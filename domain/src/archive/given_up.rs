@@ -5,7 +5,7 @@
 use super::rows::given_up_key;
 use crate::bounds::hold;
 use crate::id::ChunkId;
-use crate::level::{LEVEL_RESTORES, level};
+use crate::level::{LEVEL_6, level};
 use crate::outcome::{Field, Rejection};
 use crate::row::mark;
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -22,7 +22,7 @@ pub const GIVEN_UP_MAX: usize = 256;
 /// The rows cannot be read.
 pub fn give_up(view: &dyn View, chunks: &[ChunkId]) -> Result<Changes, ViewFault> {
     let mut changes = Changes::new();
-    if level(view)? >= LEVEL_RESTORES {
+    if level(view)? >= LEVEL_6 {
         chunks.iter().for_each(|chunk| mark(&mut changes, given_up_key(*chunk)));
     }
     Ok(changes)
@@ -38,7 +38,7 @@ impl Rule for GiveUpChunks {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_RESTORES
+        LEVEL_6
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

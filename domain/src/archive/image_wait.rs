@@ -2,7 +2,7 @@
 //! has brought them, a chunk that no node has is not lost.
 
 use super::rows::{awaits_images, image_wait_key};
-use crate::level::{LEVEL_HISTORIES, level};
+use crate::level::{LEVEL_5, level};
 use crate::outcome::Rejection;
 use crate::row::mark;
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -16,7 +16,7 @@ use minicbor::{Decode, Encode};
 /// The rows cannot be read.
 pub fn begin_image_wait(view: &dyn View) -> Result<Changes, ViewFault> {
     let mut changes = Changes::new();
-    if level(view)? >= LEVEL_HISTORIES {
+    if level(view)? >= LEVEL_5 {
         mark(&mut changes, image_wait_key());
     }
     Ok(changes)
@@ -38,7 +38,7 @@ impl Rule for EndImageWait {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

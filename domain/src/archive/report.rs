@@ -4,7 +4,7 @@ use super::commands::{check_content, check_path};
 use super::rows::{self, COPIES_MAX, CopyContent, CopyMedium, CopyRow};
 use crate::bounds::{hold, ids};
 use crate::id::CopyId;
-use crate::level::{LEVEL_HISTORIES, LEVEL_RESTORES};
+use crate::level::{LEVEL_5, LEVEL_6};
 use crate::members::rows::cluster;
 use crate::outcome::{Field, Rejection};
 use crate::row::put;
@@ -56,8 +56,8 @@ impl Rule for ReportCopy {
 
     fn level(&self) -> u32 {
         match &self.event {
-            CopyEvent::Attached(_, medium) if medium.name.is_some() || medium.paper.is_some() => LEVEL_RESTORES,
-            _ => LEVEL_HISTORIES,
+            CopyEvent::Attached(_, medium) if medium.name.is_some() || medium.paper.is_some() => LEVEL_6,
+            _ => LEVEL_5,
         }
     }
 
@@ -89,7 +89,7 @@ impl Rule for ReportCopy {
                 let has_stayed =
                     (connection != 0 && connection == medium.connection) || (self.is_unattended && is_here);
                 let stayed = before.filter(|_| has_stayed);
-                // A released tool sends no name.
+                // A report may carry no name.
                 let name = medium.name.clone().or(before.and_then(CopyRow::name).map(str::to_owned));
                 CopyRow {
                     medium: Some(CopyMedium { name, ..medium.clone() }),

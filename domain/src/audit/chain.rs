@@ -2,7 +2,7 @@
 
 use super::rows::{self, AuditPlace, TrailHead};
 use super::run::{HashedRun, RUN_ENTRIES_MAX};
-use crate::level::{LEVEL_SMALL_ROWS, level};
+use crate::level::{LEVEL_6, level};
 use crate::planted::{Bug, planted};
 use crate::row::{mark, put};
 use crate::trail::AuditEntry;
@@ -104,7 +104,7 @@ impl Trail {
 
     /// Writes the entries and the head, and gives the entries. `view` has the rows before this log entry.
     pub(crate) fn finish(self, view: &dyn View, changes: &mut Changes) -> Result<Vec<AuditEntry>, ViewFault> {
-        let is_shared = self.entries.len() > 1 && level(view)? >= LEVEL_SMALL_ROWS;
+        let is_shared = self.entries.len() > 1 && level(view)? >= LEVEL_6;
         let run_length = if is_shared { usize::from(RUN_ENTRIES_MAX) } else { 1 };
         let runs = self.entries.chunks(run_length).zip(self.digests.chunks(run_length));
         for (ordinal, (entries, digests)) in (0..=u16::MAX).step_by(run_length).zip(runs) {

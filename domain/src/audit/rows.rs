@@ -12,7 +12,7 @@ use super::run::{AuditRun, RUN_ENTRIES_MAX};
 use crate::id::{JournalId, NodeId, PatientId, RequestId, UnitId};
 use crate::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix, prefix_of, read};
 use crate::time::ClusterTime;
-use crate::trail::{AuditEntry, Module};
+use crate::trail::AuditEntry;
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 
@@ -253,46 +253,6 @@ pub(crate) fn latest_audit_of_patient(
     }
     let found = view.range(&range.from, &range.to, Order::Descending, limit.min(PAGE_ROWS_MAX))?;
     found.iter().map(|(mark, _)| marked_entry(view, mark)).collect()
-}
-
-/// Which entries a scan keeps; `None` keeps all.
-#[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
-pub struct AuditFilter {
-    /// Of this area.
-    pub module: Option<Module>,
-    /// In this unit.
-    pub unit: Option<UnitId>,
-}
-
-impl AuditFilter {
-    /// Whether an entry is kept.
-    pub fn keeps(&self, entry: &AuditEntry) -> bool {
-        self.module.is_none_or(|module| module == entry.module) && self.unit.is_none_or(|unit| entry.unit == Some(unit))
-    }
-}
-
-/// What one scan of the trail found.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct AuditScan {
-    /// Entries that the filter keeps.
-    pub entries: Vec<(AuditPlace, AuditEntry)>,
-    /// Where to go on; `None` at the end.
-    pub next: Option<AuditFrom>,
-}
-
-/// Scans at most `rows_max` entries (and [`PAGE_ROWS_MAX`]) of log indexes below `index_end` and keeps some of them.
-pub fn audit_scan(
-    view: &dyn View,
-    from: AuditFrom,
-    index_end: u64,
-    filter: AuditFilter,
-    rows_max: usize,
-) -> Result<AuditScan, ViewFault> {
-    let rows_max = rows_max.min(PAGE_ROWS_MAX);
-    let mut entries = audit(view, from, index_end, rows_max)?;
-    let next = entries.last().filter(|_| entries.len() == rows_max).map(|(place, _)| AuditFrom::After(*place));
-    entries.retain(|(_, entry)| filter.keeps(entry));
-    Ok(AuditScan { entries, next })
 }
 
 /// Key of a journal's last sequence.

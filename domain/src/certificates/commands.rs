@@ -2,6 +2,7 @@
 
 use super::rows::{self, CERTIFICATES_MAX, Certificate, CertificateRow, Lease, LeaseClock, Validity};
 use crate::bounds::{hold, times};
+use crate::level::{LEVEL_4, LEVEL_7, level};
 use crate::outcome::{Field, Rejection};
 use crate::row::{delete, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -9,8 +10,6 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// The format level of these commands.
-pub const LEVEL: u32 = crate::level::LEVEL_PEOPLE;
 /// Certificates in one command.
 pub const BATCH_MAX: usize = 100;
 /// RFC 5280 allows 20 bytes.
@@ -27,7 +26,7 @@ impl Rule for Admit {
     }
 
     fn level(&self) -> u32 {
-        LEVEL
+        LEVEL_4
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -40,7 +39,7 @@ impl Rule for Admit {
             Some(row) if row.has_ended(&table.before) => return Err(Rejection::CertificateEnded.into()),
             Some(row) => row,
             None => CertificateRow {
-                admitted_by: (crate::level::level(case.view)? >= crate::level::LEVEL_EVIDENCE).then_some(case.actor.id),
+                admitted_by: (level(case.view)? >= LEVEL_7).then_some(case.actor.id),
                 ..table.new_row(&self.0)?.ok_or(Rejection::TooManyCertificates)?
             },
         };
@@ -59,7 +58,7 @@ impl Rule for Revoke {
     }
 
     fn level(&self) -> u32 {
-        LEVEL
+        LEVEL_4
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -89,7 +88,7 @@ impl Rule for NoteUse {
     }
 
     fn level(&self) -> u32 {
-        LEVEL
+        LEVEL_4
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

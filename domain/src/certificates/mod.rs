@@ -13,5 +13,5 @@
 mod commands;
 pub(crate) mod rows;
 
-pub use commands::{Admit, BATCH_MAX, LEVEL, NoteUse, Revoke};
+pub use commands::{Admit, BATCH_MAX, NoteUse, Revoke};
 pub use rows::{Certificate, CertificateRow, LEASE_DAYS, Lease, LeaseClock, Validity};

@@ -3,7 +3,7 @@
 use super::{Command, Envelope};
 use crate::bounds::hold;
 use crate::id::RequestId;
-use crate::level::LEVEL_HISTORIES;
+use crate::level::LEVEL_5;
 use crate::outcome::{Field, Rejection};
 use crate::rule::{Case, Right, Rule, Ruling};
 use crate::terms::{Actor, Role, Tag};
@@ -117,7 +117,7 @@ impl Rule for Batch {
     }
 
     fn level(&self) -> u32 {
-        self.commands().map(Rule::level).fold(LEVEL_HISTORIES, u32::max)
+        self.commands().map(Rule::level).fold(LEVEL_5, u32::max)
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

@@ -5,7 +5,7 @@ use super::rows::{self, Account, ComputerRow};
 use crate::bounds::{contents, hold, ids, is_name};
 use crate::directory;
 use crate::id::{ComputerId, UnitId};
-use crate::level::LEVEL_HISTORIES;
+use crate::level::LEVEL_5;
 use crate::members::rows::cluster;
 use crate::notices::{Sensitive, announce_in};
 use crate::outcome::{Field, Rejection, What};
@@ -109,7 +109,7 @@ impl Rule for Add {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

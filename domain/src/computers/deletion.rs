@@ -10,7 +10,7 @@ use super::snapshots::last_complete;
 use crate::archive;
 use crate::bounds::hold;
 use crate::images::{self, RESTORABLE_MS};
-use crate::level::{LEVEL_EVIDENCE, LEVEL_RESTORES, level};
+use crate::level::{LEVEL_6, LEVEL_7, level};
 use crate::notices::{Sensitive, announce_in};
 use crate::outcome::{Field, Rejection, What};
 use crate::row::{Edit, prefix};
@@ -47,7 +47,7 @@ impl Rule for AllowPruning {
     fn decide(&self, case: &Case<'_>) -> Ruling {
         let mut row = in_use(case.view, &self.computer)?;
         let until = ClusterTime::saturating_from_millis(case.at.millis().saturating_add(self.for_ms.into()));
-        if self.for_ms > 0 && !row.may_prune(case.at) && level(case.view)? >= LEVEL_EVIDENCE {
+        if self.for_ms > 0 && !row.may_prune(case.at) && level(case.view)? >= LEVEL_7 {
             if may_lack_data(case.view, &row)? {
                 row.damage.get_or_insert(Damage::default());
             }
@@ -55,7 +55,7 @@ impl Rule for AllowPruning {
         }
         row.pruning_until = (self.for_ms > 0).then_some(until);
         let mut edit = Edit::new(case.view);
-        if self.for_ms > 0 && level(case.view)? >= LEVEL_RESTORES {
+        if self.for_ms > 0 && level(case.view)? >= LEVEL_6 {
             // Whatever restic deletes from now on, those packs stay missing.
             if row.missing_packs() > 0 {
                 row.damage.get_or_insert(Damage { files: row.missing_packs(), replace_below: None });
@@ -113,7 +113,7 @@ impl Rule for DeleteFile {
             drop_file(&mut edit, &mut computer, self.file)?;
             return Ok(done(kind, edit));
         }
-        if level(case.view)? >= LEVEL_RESTORES {
+        if level(case.view)? >= LEVEL_6 {
             if kind == FileKind::Snapshot
                 && last_complete(case.view, &computer, 0..u64::MAX)?.is_some_and(|last| last.number == row.number)
             {
@@ -134,7 +134,7 @@ impl Rule for DeleteFile {
 
 /// `restic forget --prune` would go on after the refusal, and delete the data of the snapshot that it could not delete.
 fn refuse_and_undo(case: &Case<'_>, mut computer: ComputerRow) -> Ruling {
-    if level(case.view)? < LEVEL_EVIDENCE {
+    if level(case.view)? < LEVEL_7 {
         return Err(Rejection::AppendOnly.into());
     }
     let mut edit = Edit::new(case.view);
@@ -328,7 +328,7 @@ impl Rule for ExpireFiles {
         }
         let at = ageing(case.view, case.at)?;
         let files = expired(case.view, &computer, at, EXPIRED_MAX)?;
-        if !files.is_empty() && level(case.view)? >= LEVEL_EVIDENCE && may_lack_data(case.view, &computer)? {
+        if !files.is_empty() && level(case.view)? >= LEVEL_7 && may_lack_data(case.view, &computer)? {
             computer.damage.get_or_insert(Damage::default());
         }
         for file in &files {

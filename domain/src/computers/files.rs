@@ -6,7 +6,7 @@ use super::rights::upon;
 use super::rows::{self, Arrival, ComputerRow, Content, FileKind, FileName, FileRow, Flaw};
 use crate::bounds::{contents, hold};
 use crate::images::{self, BackupUpload};
-use crate::level::{LEVEL_HISTORIES, LEVEL_RESTORES};
+use crate::level::{LEVEL_5, LEVEL_6};
 use crate::outcome::{Field, Rejection};
 use crate::row::{Edit, PAGE_ROWS_MAX};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -108,7 +108,7 @@ impl Rule for StoreFile {
     }
 
     fn level(&self) -> u32 {
-        if self.flaw.is_some() { LEVEL_RESTORES } else { LEVEL_HISTORIES }
+        if self.flaw.is_some() { LEVEL_6 } else { LEVEL_5 }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

@@ -4,7 +4,7 @@
 use super::accounts::{check_account, save};
 use super::rights::{in_use, upon, upon_computer};
 use super::rows::{self, ComputerRow, Handover};
-use crate::level::LEVEL_HISTORIES;
+use crate::level::LEVEL_5;
 use crate::notices::{Sensitive, announce_in};
 use crate::outcome::Rejection;
 use crate::people;
@@ -67,7 +67,7 @@ impl Rule for DecideHandover {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

@@ -50,7 +50,7 @@ macro_rules! upon_computer {
         }
 
         fn level(&self) -> u32 {
-            crate::level::LEVEL_HISTORIES
+            crate::level::LEVEL_5
         }
     };
 }

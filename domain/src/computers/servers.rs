@@ -2,7 +2,7 @@
 
 use super::rows::{self, ServerRow};
 use crate::bounds::hold;
-use crate::level::LEVEL_HISTORIES;
+use crate::level::LEVEL_5;
 use crate::outcome::{Field, Rejection};
 use crate::row::Edit;
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -23,7 +23,7 @@ impl Rule for NoteServer {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     /// Both values end up in scripts that run as root, so neither may hold a quote or another sign of a shell.

@@ -4,12 +4,12 @@
 //! | who made the snapshot | it is complete |
 //! |---|---|
 //! | a script that reports | once the script has reported its id |
-//! | a released script, or restic alone | unless a failure is reported for its run |
+//! | a script that reports only failures, or restic alone | unless a failure is reported for its run |
 
 use super::accounts::{save, sender};
 use super::rights::upon;
 use super::rows::{self, ComputerRow, FileKind, FileName, FileRow, Flaw};
-use crate::level::{LEVEL_HISTORIES, LEVEL_RESTORES, reached_at};
+use crate::level::{LEVEL_5, LEVEL_6, reached_at};
 use crate::outcome::{Field, Rejection};
 use crate::row::{Edit, PAGE_ROWS_MAX};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -19,7 +19,7 @@ use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
 use std::ops::Range;
 
-/// Below [`LEVEL_RESTORES`] a failure names no snapshot. A script reports it this soon after a snapshot of the same run.
+/// Below [`LEVEL_6`] a failure names no snapshot. A script reports it this soon after a snapshot of the same run.
 const SAME_RUN_MS: i64 = 60_000;
 /// The newest snapshot is usually complete.
 const READ_AT_ONCE: usize = 4;
@@ -43,7 +43,7 @@ impl Snapshot {
             (0..SAME_RUN_MS).contains(&failed_at.millis().saturating_sub(row.stored_at.millis()))
         };
         let has_failed = computer.failed_at.is_some_and(is_soon_after)
-            && reached_at(view, LEVEL_RESTORES)?.is_none_or(|since| row.stored_at < since)
+            && reached_at(view, LEVEL_6)?.is_none_or(|since| row.stored_at < since)
             && rows::in_use(view, (computer.id, FileKind::Snapshot), row.number + 1..u64::MAX, 1)?.is_empty();
         Ok(Self { id, number: row.number, stored_at: row.stored_at, is_complete: row.flaw.is_none() && !has_failed })
     }
@@ -107,7 +107,7 @@ impl Rule for ReportComplete {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_RESTORES
+        LEVEL_6
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -143,7 +143,7 @@ impl Rule for ReportFailure {
     }
 
     fn level(&self) -> u32 {
-        if self.snapshot.is_some() { LEVEL_RESTORES } else { LEVEL_HISTORIES }
+        if self.snapshot.is_some() { LEVEL_6 } else { LEVEL_5 }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

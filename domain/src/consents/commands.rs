@@ -3,7 +3,7 @@
 use super::rows::{self, ConsentRow, ConsentVersionRow, Purpose};
 use crate::bounds::{contents, hold, ids, times};
 use crate::id::{ConsentId, PatientId, UnitId};
-use crate::level::{LEVEL_DOUBTS, LEVEL_EVIDENCE, LEVEL_FIRST, level};
+use crate::level::{LEVEL_6, LEVEL_7, LEVEL_FIRST, level};
 use crate::outcome::{Field, Rejection, What};
 use crate::row::{mark, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -57,9 +57,9 @@ impl Rule for GrantConsent<'_> {
 
     fn level(&self) -> u32 {
         if self.purposes.contains(&Purpose::Privacy) {
-            LEVEL_EVIDENCE
+            LEVEL_7
         } else if self.purposes.contains(&Purpose::Publication) {
-            LEVEL_DOUBTS
+            LEVEL_6
         } else {
             LEVEL_FIRST
         }
@@ -118,7 +118,7 @@ impl Rule for RevokeConsent<'_> {
         Ok(Right {
             unit: row.as_ref().map(|row| row.unit),
             patient: row.map(|row| row.patient),
-            is_for_any_unit: level(view)? >= LEVEL_DOUBTS,
+            is_for_any_unit: level(view)? >= LEVEL_6,
             ..Right::new(Module::Consents, Action::Revoke, Object::Consent(*self.consent))
         })
     }

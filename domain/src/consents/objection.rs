@@ -2,7 +2,7 @@
 
 use super::rows::{self, ObjectionRow};
 use crate::id::{PatientId, UnitId};
-use crate::level::LEVEL_HISTORIES;
+use crate::level::LEVEL_5;
 use crate::outcome::{Rejection, What};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::trail::{Action, Module, Object};
@@ -31,7 +31,7 @@ impl Rule for NoteObjection {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

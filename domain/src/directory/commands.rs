@@ -5,7 +5,7 @@ use crate::bounds::{contents, hold, ids, is_name};
 use crate::id::{PractitionerId, RoomId, UnitId};
 use crate::keys;
 use crate::keys::rows::{KeyOwner, WrappedKey};
-use crate::level::LEVEL_PEOPLE;
+use crate::level::LEVEL_4;
 use crate::outcome::{Field, Rejection, What};
 use crate::row::{mark, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -136,7 +136,7 @@ impl Rule for SetUnitZone {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_PEOPLE
+        LEVEL_4
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

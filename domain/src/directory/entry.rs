@@ -3,7 +3,7 @@
 use super::rows::{self, PractitionerRow, RoomRow, UnitRow};
 use crate::bounds::contents;
 use crate::id::{PractitionerId, RoomId, UnitId};
-use crate::level::LEVEL_HISTORIES;
+use crate::level::LEVEL_5;
 use crate::outcome::{Rejection, What};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::terms::Sealed;
@@ -114,7 +114,7 @@ impl Rule for Rename {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

@@ -4,7 +4,7 @@ use super::rows::{self, BROWSERS_MAX, Browser, BrowserStanding, Door, VISITS_MAX
 use crate::bounds::{contents, hold, reason};
 use crate::digest;
 use crate::id::{ActorId, NodeId};
-use crate::level::{LEVEL_DOOR, LEVEL_EVIDENCE};
+use crate::level::{LEVEL_6, LEVEL_7};
 use crate::lock::rows::order_of;
 use crate::notices::{Sensitive, announce};
 use crate::outcome::{Field, Rejection};
@@ -27,7 +27,7 @@ impl Rule for Door {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_DOOR
+        LEVEL_6
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -66,7 +66,7 @@ pub struct RenewDoor {
     /// The secrets with the new certificate.
     #[n(2)]
     pub secrets: Sealed,
-    /// That of the account in these secrets, if an interrupted `door open` has left another.
+    /// That of the account in these secrets, if an interrupted `gateway open` has left another.
     #[n(3)]
     pub thumbprint: Option<String>,
 }
@@ -77,7 +77,7 @@ impl Rule for RenewDoor {
     }
 
     fn level(&self) -> u32 {
-        if self.thumbprint.is_some() { LEVEL_EVIDENCE } else { LEVEL_DOOR }
+        if self.thumbprint.is_some() { LEVEL_7 } else { LEVEL_6 }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -114,7 +114,7 @@ impl Rule for NoteBrowser {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_DOOR
+        LEVEL_6
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -167,7 +167,7 @@ impl Rule for NoteDoorUse {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_DOOR
+        LEVEL_6
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -213,7 +213,7 @@ impl Rule for JudgeBrowsers {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_DOOR
+        LEVEL_6
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

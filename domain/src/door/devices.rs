@@ -7,7 +7,7 @@ use super::commands::{check_is_manager, crowded_out, of_a_node};
 use super::rows::{self, BROWSERS_MAX, BrowserStanding, DAY_MS};
 use crate::bounds::reason;
 use crate::id::{ActorId, NodeId};
-use crate::level::LEVEL_EVIDENCE;
+use crate::level::LEVEL_7;
 use crate::outcome::Rejection;
 use crate::row::{KeyRange, all, delete, key, prefix, put, read};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -123,7 +123,7 @@ impl Rule for NoteDevice {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_EVIDENCE
+        LEVEL_7
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -162,7 +162,7 @@ impl Rule for NotePageMark {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_EVIDENCE
+        LEVEL_7
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -196,7 +196,7 @@ impl Rule for ExcuseDevice {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_EVIDENCE
+        LEVEL_7
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

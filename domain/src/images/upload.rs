@@ -12,7 +12,7 @@ use super::shelf::Shelf;
 use crate::bounds::{contents, hold, ids, is_kind, times};
 use crate::id::*;
 use crate::identifiers::{self, Tokens};
-use crate::level::{LEVEL_EVIDENCE, LEVEL_FIRST, LEVEL_HISTORIES};
+use crate::level::{LEVEL_5, LEVEL_7, LEVEL_FIRST};
 use crate::outcome::{Field, Rejection, What};
 use crate::planted::{Bug, planted};
 use crate::row::{delete, mark, put};
@@ -121,10 +121,10 @@ impl Rule for OpenUpload<'_> {
 
     fn level(&self) -> u32 {
         match self.image.media_type {
-            _ if self.image.tokens.is_some() || self.image.content.0.len() > IMAGE_CONTENT_BYTES_MAX => LEVEL_EVIDENCE,
-            _ if self.image.lacks_consent() => LEVEL_HISTORIES,
+            _ if self.image.tokens.is_some() || self.image.content.0.len() > IMAGE_CONTENT_BYTES_MAX => LEVEL_7,
+            _ if self.image.lacks_consent() => LEVEL_5,
             MediaType::Jpeg | MediaType::Png | MediaType::Dicom | MediaType::Webp | MediaType::Heic => LEVEL_FIRST,
-            MediaType::Document | MediaType::Tiff | MediaType::Bmp | MediaType::Backup => LEVEL_HISTORIES,
+            MediaType::Document | MediaType::Tiff | MediaType::Bmp | MediaType::Backup => LEVEL_5,
         }
     }
 

@@ -6,7 +6,7 @@ use super::rows::{self, ImageRow, Withdrawal};
 use super::shelf::Shelf;
 use super::upload::check_patient;
 use crate::id::ImageId;
-use crate::level::LEVEL_HISTORIES;
+use crate::level::LEVEL_5;
 use crate::outcome::{Rejection, What};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::terms::{Role, Sealed};
@@ -43,7 +43,7 @@ impl Rule for Withdraw {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -84,7 +84,7 @@ impl Rule for Reinstate {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

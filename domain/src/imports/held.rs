@@ -13,7 +13,7 @@
 use super::rows;
 use crate::bounds::{hold, ids};
 use crate::id::{ImportId, PatientId, RecordId, UnitId};
-use crate::level::LEVEL_DOUBTS;
+use crate::level::LEVEL_6;
 use crate::outcome::{Field, Rejection, What};
 use crate::patients;
 use crate::records::{self, AddRecord};
@@ -130,7 +130,7 @@ impl Rule for HoldItem {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_DOUBTS
+        LEVEL_6
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -199,7 +199,7 @@ impl Rule for SettleHeld {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_DOUBTS
+        LEVEL_6
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

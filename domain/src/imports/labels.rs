@@ -6,7 +6,7 @@
 use super::rows::{self, HeldKey, HeldReason, Subject};
 use crate::bounds::{hold, ids};
 use crate::id::{ImportId, PatientId, RecordId};
-use crate::level::LEVEL_HISTORIES;
+use crate::level::LEVEL_5;
 use crate::outcome::{Field, Rejection};
 use crate::row::{Edit, KeyRange, decode, each, key, last_id, prefix, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -39,7 +39,7 @@ impl Rule for NoteLabel {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

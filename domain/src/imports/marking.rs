@@ -7,7 +7,7 @@ use crate::agenda::{self, BlockTime};
 use crate::bounds::hold;
 use crate::consents;
 use crate::id::ImportId;
-use crate::level::LEVEL_HISTORIES;
+use crate::level::LEVEL_5;
 use crate::outcome::{Field, Rejection, What};
 use crate::row::{delete, mark, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
@@ -54,7 +54,7 @@ impl Rule for Imported<'_> {
     // For the same reason as in `provisional::Deliver`.
     #[inline(never)]
     fn level(&self) -> u32 {
-        self.rule.level().max(LEVEL_HISTORIES)
+        self.rule.level().max(LEVEL_5)
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

@@ -8,7 +8,7 @@ use super::note::is_source_name;
 use super::sources::SOURCES_MAX;
 use crate::bounds::{contents, hold};
 use crate::id::UnitId;
-use crate::level::LEVEL_DOUBTS;
+use crate::level::LEVEL_6;
 use crate::outcome::{Field, Rejection};
 use crate::row::{KeyRange, decode, key, prefix, put, read};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -84,7 +84,7 @@ impl Rule for NoteSource {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_DOUBTS
+        LEVEL_6
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

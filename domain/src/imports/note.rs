@@ -6,7 +6,7 @@ use super::rows::{self, ImportRow};
 use super::sources;
 use crate::bounds::{hold, ids, times};
 use crate::id::ImportId;
-use crate::level::LEVEL_HISTORIES;
+use crate::level::LEVEL_5;
 use crate::outcome::{Field, Rejection, What};
 use crate::row::{mark, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -57,7 +57,7 @@ impl Rule for NoteImport {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -118,7 +118,7 @@ impl Rule for BeginUndo {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

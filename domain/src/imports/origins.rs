@@ -10,7 +10,7 @@ use super::rows::{self, ImportMark, ImportRow, Origin, Subject};
 use super::standing::standing;
 use crate::bounds::{hold, ids};
 use crate::id::{ImportId, PatientId};
-use crate::level::LEVEL_RESTORES;
+use crate::level::LEVEL_6;
 use crate::outcome::{Field, Rejection};
 use crate::patients;
 use crate::row::{Edit, KeyRange, each, last_id, prefix};
@@ -50,7 +50,7 @@ impl Rule for NoteOrigin {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_RESTORES
+        LEVEL_6
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -107,7 +107,7 @@ impl Rule for NoteErasedLabel {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_RESTORES
+        LEVEL_6
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

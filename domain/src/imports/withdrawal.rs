@@ -7,7 +7,7 @@ use crate::bounds::hold;
 use crate::consents::rows as consents;
 use crate::id::PatientId;
 use crate::images::rows::{self as images, ImageCursor};
-use crate::level::LEVEL_HISTORIES;
+use crate::level::LEVEL_5;
 use crate::outcome::{Field, Rejection};
 use crate::patients;
 use crate::records::rows::{self as records, RecordCursor};
@@ -32,7 +32,7 @@ impl Rule for WithdrawPatient {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

@@ -12,7 +12,6 @@ pub(crate) mod rows;
 
 pub(crate) use commands::{BeginHandover, SetLead};
 
-pub use crate::bounds::REASON_BYTES_MAX;
 pub use commands::{DRAINED_MAX, HISTORY_MAX, LeadChange, PAUSE_MS_MAX, SCHEDULE_MS_MAX};
 pub use rows::{
     HandoverRow, LeadCause, LeadKind, LeadPolicy, Leadership, LeadershipRow, Pause, SCHEDULE_WINDOW_MS, Schedule,

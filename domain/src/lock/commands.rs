@@ -3,7 +3,7 @@
 use super::rows::{self, Lock, LockRow, Order};
 use crate::bounds::hold;
 use crate::id::NodeId;
-use crate::level::LEVEL_LOCK;
+use crate::level::LEVEL_6;
 use crate::outcome::{Field, Rejection};
 use crate::row::delete;
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -26,7 +26,7 @@ impl Rule for NoteLock {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_LOCK
+        LEVEL_6
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -72,7 +72,7 @@ impl Rule for OrderLock {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_LOCK
+        LEVEL_6
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

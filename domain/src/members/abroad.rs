@@ -4,7 +4,7 @@
 //! af country[2]      the legal basis, in clear
 //! ```
 
-use crate::level::{LEVEL_HISTORIES, level};
+use crate::level::{LEVEL_5, level};
 use crate::outcome::Rejection;
 use crate::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix, read};
 use crate::rule::Stop;
@@ -36,7 +36,7 @@ pub(crate) fn is_country(text: &str) -> bool {
 
 /// Below level 5 nobody can record a basis, so every country passes.
 pub(crate) fn check_basis(view: &dyn View, country: &str) -> Result<(), Stop> {
-    if country == HOME_COUNTRY || level(view)? < LEVEL_HISTORIES || basis(view, country)?.is_some() {
+    if country == HOME_COUNTRY || level(view)? < LEVEL_5 || basis(view, country)?.is_some() {
         return Ok(());
     }
     Err(Rejection::NoBasis.into())

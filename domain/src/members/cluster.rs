@@ -8,7 +8,7 @@ use super::rows::{self, Replacement, Standing, StandingRow};
 use crate::bounds::{contents, hold, ids, is_name, times};
 use crate::id::{ClusterId, NodeId};
 use crate::keys::rows::{KeyOwner, WrappedKey, data_key_key, epoch_key_key, recovery_slot_key};
-use crate::level::{self, LEVEL_FIRST, LEVEL_TO_BEGIN, LevelRow};
+use crate::level::{self, LEVEL_3, LEVEL_FIRST, LevelRow};
 use crate::outcome::{Field, Rejection, What};
 use crate::row::{delete, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -43,7 +43,7 @@ impl Rule for CreateCluster<'_> {
     }
 
     fn level(&self) -> u32 {
-        self.level.map_or(LEVEL_FIRST, |level| level.max(LEVEL_TO_BEGIN))
+        self.level.map_or(LEVEL_FIRST, |level| level.max(LEVEL_3))
     }
 
     /// There is no network yet whose level could allow it.
@@ -52,7 +52,7 @@ impl Rule for CreateCluster<'_> {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        hold(self.level.is_none_or(|level| level >= LEVEL_TO_BEGIN), Field::Node)?;
+        hold(self.level.is_none_or(|level| level >= LEVEL_3), Field::Node)?;
         ids(&[self.cluster_id.is_nil(), self.search_key.key_id.is_nil(), self.tag_key.key_id.is_nil()])?;
         hold(is_name(self.name), Field::Slug)?;
         contents(&[self.recovery_slot, self.epoch_key, &self.search_key.frame, &self.tag_key.frame])?;

@@ -14,7 +14,7 @@ use super::rows::{self, JoinTokenRow, NODES_MAX};
 use super::stores::retire;
 use crate::bounds::{hold, operators_reason, times};
 use crate::id::NodeId;
-use crate::level::{LEVEL_EVIDENCE, level};
+use crate::level::{LEVEL_7, level};
 use crate::notices::{Sensitive, announce};
 use crate::outcome::{Field, Rejection, What};
 use crate::row::{delete, put};
@@ -27,7 +27,6 @@ use std::collections::BTreeMap;
 
 pub use super::rows::{LayoutRow, MemberChange, Replacement, Standing, StandingRow};
 pub use super::standings::{Preview, Standings, VOTERS_SAFE_MIN, after, is_removed, preview, standings, units, voters};
-pub use crate::bounds::REASON_BYTES_MAX;
 
 /// Changes in one command, and changes that may be staged.
 pub const CHANGES_MAX: usize = 50;
@@ -195,7 +194,7 @@ impl Rule for SucceedMember<'_> {
         let decided = [MemberChange { node: new, to: takes }, MemberChange { node: old, to: of_old }];
         let reason = rows::standing(case.view, new)?.map(|row| row.reason).unwrap_or_default();
         let mut changed = Changes::new();
-        if *self.keep_old && is == Standing::Voter && level(case.view)? >= LEVEL_EVIDENCE {
+        if *self.keep_old && is == Standing::Voter && level(case.view)? >= LEVEL_7 {
             announce(case, &mut changed, Sensitive::VoteMoved)?;
         }
         for change in decided {

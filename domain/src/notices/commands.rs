@@ -5,7 +5,7 @@ use super::rows::{self, Mail, Notice, Outage};
 use super::{Incident, Sensitive, announce};
 use crate::bounds::{hold, reason, times};
 use crate::id::NodeId;
-use crate::level::{LEVEL_EVIDENCE, LEVEL_HISTORIES, LEVEL_PEOPLE};
+use crate::level::{LEVEL_4, LEVEL_5, LEVEL_7};
 use crate::outcome::{Field, Rejection};
 use crate::row::{delete, prefix, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -24,7 +24,7 @@ impl Rule for Outage {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_PEOPLE
+        LEVEL_4
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -50,7 +50,7 @@ impl Rule for Mail {
     }
 
     fn level(&self) -> u32 {
-        if self.monitor.is_some() { LEVEL_EVIDENCE } else { LEVEL_PEOPLE }
+        if self.monitor.is_some() { LEVEL_7 } else { LEVEL_4 }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -97,8 +97,8 @@ impl Rule for QueueNotice {
 
     fn level(&self) -> u32 {
         match &self.notice {
-            None | Some(Notice { served: None, change: None, former_mail: None, .. }) => LEVEL_PEOPLE,
-            Some(_) => LEVEL_HISTORIES,
+            None | Some(Notice { served: None, change: None, former_mail: None, .. }) => LEVEL_4,
+            Some(_) => LEVEL_5,
         }
     }
 
@@ -139,7 +139,7 @@ impl Rule for NoteSent {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_PEOPLE
+        LEVEL_4
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -161,7 +161,7 @@ impl Rule for NoteServed {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

@@ -6,7 +6,7 @@
 
 use super::outbox::enqueue;
 use super::rows::{self, Notice};
-use crate::level::{LEVEL_HISTORIES, level};
+use crate::level::{LEVEL_5, level};
 use crate::row::{Edit, delete, put};
 use crate::rule::Case;
 use crate::terms::Role;
@@ -133,7 +133,7 @@ pub(crate) fn announce_in(case: &Case<'_>, rows: &mut Edit<'_>, kind: Sensitive)
 
 /// Records the change, and queues its e-mail for the recipients that the rows have before this entry.
 pub(crate) fn announce(case: &Case<'_>, changes: &mut Changes, kind: Sensitive) -> Result<(), ViewFault> {
-    if level(case.view)? < LEVEL_HISTORIES {
+    if level(case.view)? < LEVEL_5 {
         return Ok(());
     }
     let number = rows::sensitive_changes(case.view, 1)?.first().map_or(1, |last| last.number.saturating_add(1));

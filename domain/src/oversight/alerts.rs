@@ -4,7 +4,7 @@
 use super::matter::{Matter, Signed, check_id, known, matter_key, matters, right_on, saved};
 use crate::bounds::{contents, hold};
 use crate::id::{ActorId, MatterId};
-use crate::level::{LEVEL_DECLARATIONS, LEVEL_HISTORIES, level};
+use crate::level::{LEVEL_5, LEVEL_6, level};
 use crate::notices::{self, Notice};
 use crate::outcome::{Field, Rejection};
 use crate::people::check_another_reviewer;
@@ -89,7 +89,7 @@ pub fn is_raised(view: &dyn View, found: &Use) -> Result<bool, ViewFault> {
 
 /// The alert that covers this use, if it has a lower count.
 pub fn outgrown(view: &dyn View, found: &Use) -> Result<Option<AlertRow>, ViewFault> {
-    if level(view)? < LEVEL_DECLARATIONS {
+    if level(view)? < LEVEL_6 {
         return Ok(None);
     }
     let covers = |row: &AlertRow| {
@@ -208,7 +208,7 @@ impl Rule for NoteUse {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -263,7 +263,7 @@ impl Rule for ReviewAlert {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

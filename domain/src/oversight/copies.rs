@@ -4,7 +4,7 @@ use super::matter::{Matter, Signed, check_id, known, matter, next_number, right_
 use crate::bounds::times;
 use crate::id::{ActorId, MatterId, PatientId};
 use crate::imports::is_erased_or_hidden;
-use crate::level::LEVEL_HISTORIES;
+use crate::level::LEVEL_5;
 use crate::outcome::{Rejection, What};
 use crate::patients::rows::patient;
 use crate::people::rows::person;
@@ -89,7 +89,7 @@ impl Rule for OpenCopy {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -125,7 +125,7 @@ impl Rule for NoteExported {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -155,7 +155,7 @@ impl Rule for EndCopy {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

@@ -6,7 +6,7 @@ use super::matter::{Matter, Signed, check_id, known, next_number, right_on, save
 use super::settings::{Settings, settings};
 use crate::bounds::{hold, times};
 use crate::id::MatterId;
-use crate::level::{LEVEL_DECLARATIONS, LEVEL_HISTORIES, level};
+use crate::level::{LEVEL_5, LEVEL_6, level};
 use crate::outcome::{Field, Rejection};
 use crate::row::{KeyRange, all, key, prefix, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -220,7 +220,7 @@ impl IncidentRow {
                     if !before.covers(scope) || affected.patients > counted.patients {
                         self.reopen_notices();
                     }
-                } else if level >= LEVEL_DECLARATIONS && affected.patients > 0 {
+                } else if level >= LEVEL_6 && affected.patients > 0 {
                     // Notices from before the first scope did not know these patients.
                     self.reopen_notices();
                 }
@@ -287,7 +287,7 @@ impl Rule for OpenIncident {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -352,10 +352,8 @@ impl Rule for AddEntry {
 
     fn level(&self) -> u32 {
         match self.step {
-            Step::Note(Phase::Assessment) | Step::Decide(Decision::DeclarationSent) | Step::Decided(..) => {
-                LEVEL_DECLARATIONS
-            }
-            _ => LEVEL_HISTORIES,
+            Step::Note(Phase::Assessment) | Step::Decide(Decision::DeclarationSent) | Step::Decided(..) => LEVEL_6,
+            _ => LEVEL_5,
         }
     }
 

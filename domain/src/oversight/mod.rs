@@ -39,5 +39,4 @@ pub use residency::{DeclareCountry, Residence, SetBasis, residence};
 pub use reviews::{Grantee, ReviewRow, SignReview, grantees, reviewed};
 pub use settings::{Holiday, SetSettings, SetStatement, Settings, settings, statement};
 
-pub use crate::level::LEVEL_DECLARATIONS;
 pub use crate::members::abroad::{HOME_COUNTRY, bases, basis};

@@ -4,7 +4,7 @@ use super::matter::Signed;
 use crate::archive::rows::archive_copies;
 use crate::bounds::{hold, reason};
 use crate::erasures::Holder;
-use crate::level::LEVEL_HISTORIES;
+use crate::level::LEVEL_5;
 use crate::members::abroad::{HOME_COUNTRY, basis_key, check_basis, is_country};
 use crate::members::rows::node;
 use crate::outcome::{Field, Rejection, What};
@@ -48,7 +48,7 @@ impl Rule for DeclareCountry {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -85,7 +85,7 @@ impl Rule for SetBasis {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

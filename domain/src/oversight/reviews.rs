@@ -5,7 +5,7 @@ use crate::archive::restored_at;
 use crate::bounds::contents;
 use crate::certificates::rows::{Lease, Validity, certificates, lease_clock};
 use crate::id::{ActorId, MatterId};
-use crate::level::{LEVEL_DECLARATIONS, LEVEL_HISTORIES, level};
+use crate::level::{LEVEL_5, LEVEL_6, level};
 use crate::outcome::Rejection;
 use crate::people::Duties;
 use crate::people::programs::{self, Grant};
@@ -100,7 +100,7 @@ pub fn grantees(view: &dyn View, now: ClusterTime) -> Result<Vec<(Grantee, bool)
         let known = programs.entry(row.certificate.identity).or_default();
         *known = (known.0 || works, known.1.max(used_day));
     }
-    let is_detailed = level(view)? >= LEVEL_DECLARATIONS;
+    let is_detailed = level(view)? >= LEVEL_6;
     let restored_at = restored_at(view)?.filter(|_| is_detailed);
     let people = people(view)?.into_iter().map(|row| {
         let person = Grantee::Person {
@@ -146,7 +146,7 @@ impl Rule for SignReview {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

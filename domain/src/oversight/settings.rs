@@ -1,7 +1,7 @@
 //! What the officer sets: the limits of alerts, the calendar of deadlines, and the statement of the inventory.
 
 use crate::bounds::{contents, hold};
-use crate::level::LEVEL_HISTORIES;
+use crate::level::LEVEL_5;
 use crate::outcome::{Field, Rejection};
 use crate::row::{key, prefix, read};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -93,7 +93,7 @@ impl Rule for SetSettings {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -124,7 +124,7 @@ impl Rule for SetStatement {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

@@ -3,7 +3,7 @@
 use super::commands::check_active;
 use crate::bounds::hold;
 use crate::id::PatientId;
-use crate::level::LEVEL_EVIDENCE;
+use crate::level::LEVEL_7;
 use crate::outcome::{Field, Rejection};
 use crate::row::{key, prefix, put, read};
 use crate::rule::{About, Case, Done, Right, Rule, Ruling};
@@ -33,7 +33,7 @@ impl Rule for TellApart {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_EVIDENCE
+        LEVEL_7
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

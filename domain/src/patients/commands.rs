@@ -6,7 +6,7 @@ use crate::directory;
 use crate::id::{PatientId, UnitId};
 use crate::keys;
 use crate::keys::rows::{KeyOwner, WrappedKey};
-use crate::level::{LEVEL_FIRST, LEVEL_HISTORIES, LEVEL_PEOPLE, level};
+use crate::level::{LEVEL_4, LEVEL_5, LEVEL_FIRST, level};
 use crate::outcome::{Field, Rejection, What};
 use crate::row::{delete, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
@@ -77,7 +77,7 @@ pub(crate) struct AmendPatient<'a> {
 impl Rule for AmendPatient<'_> {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         let unit = rows::patient(view, *self.patient)?.map(|row| row.unit);
-        Ok(Right { unit, is_for_any_unit: level(view)? >= LEVEL_PEOPLE, ..right(Action::Amend, *self.patient) })
+        Ok(Right { unit, is_for_any_unit: level(view)? >= LEVEL_4, ..right(Action::Amend, *self.patient) })
     }
 
     fn level(&self) -> u32 {
@@ -149,7 +149,7 @@ fn version(case: &Case<'_>, tokens: &[Tag], content: &Sealed) -> PatientVersionR
 fn check_unique(view: &dyn View, patient: PatientId, tokens: &[Tag]) -> Result<(), Stop> {
     let Some(token) = tokens.first().filter(|token| **token != NO_TOKEN) else { return Ok(()) };
     // From level 5 on, a person's CPF may stand in each of their merged registrations.
-    let own = if level(view)? >= LEVEL_HISTORIES { rows::same_person(view, patient)? } else { vec![patient] };
+    let own = if level(view)? >= LEVEL_5 { rows::same_person(view, patient)? } else { vec![patient] };
     let mut after = None;
     loop {
         let found = rows::patients_by_token(view, token, after, SCAN_ROWS)?;

@@ -4,7 +4,7 @@ use super::commands::check_active;
 use super::rows;
 use crate::bounds::{NO_TOKEN, hold};
 use crate::id::PatientId;
-use crate::level::LEVEL_PEOPLE;
+use crate::level::LEVEL_4;
 use crate::outcome::{Field, Rejection};
 use crate::row::put;
 use crate::rule::{About, Case, Done, Right, Rule, Ruling, Stop};
@@ -42,7 +42,7 @@ impl Rule for Merge {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_PEOPLE
+        LEVEL_4
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

@@ -11,7 +11,7 @@ use super::rows::{self, Access, PersonRow};
 use crate::bounds::contents;
 use crate::directory;
 use crate::id::{ActorId, PractitionerId};
-use crate::level::LEVEL_HISTORIES;
+use crate::level::LEVEL_5;
 use crate::notices::{Sensitive, announce};
 use crate::outcome::{Rejection, What};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -56,7 +56,7 @@ impl Rule for Amend {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -114,7 +114,7 @@ impl Rule for Settle {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -155,7 +155,7 @@ fn take_effect(case: &Case<'_>, mut row: PersonRow, Proposal { duties, by, invit
         if !row.access.has_authenticator() {
             row.access = Access {
                 invitation: Some(ticket(invitation, case.at)),
-                invited_by: (crate::level::level(case.view)? >= crate::level::LEVEL_EVIDENCE).then_some(by.id),
+                invited_by: (crate::level::level(case.view)? >= crate::level::LEVEL_7).then_some(by.id),
                 ..Access::default()
             };
         }

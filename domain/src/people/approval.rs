@@ -3,7 +3,7 @@
 
 use super::rows::{self, PersonRow};
 use crate::id::ActorId;
-use crate::level::{LEVEL_APPROVALS, level};
+use crate::level::{LEVEL_6, level};
 use crate::outcome::Rejection;
 use crate::rule::{Case, Stop};
 use crate::terms::{Actor, Role};
@@ -55,8 +55,7 @@ pub(crate) fn is_entitled(view: &dyn View, id: ActorId, roles: &[Role]) -> Resul
 
 /// Refuses the second step if the first person is no longer entitled. A step by a certificate has no person to check.
 pub(crate) fn check_first_person(view: &dyn View, first: &Actor) -> Result<(), Stop> {
-    let has_lapsed =
-        is_signed_in(first) && level(view)? >= LEVEL_APPROVALS && !is_entitled(view, first.id, &[first.role])?;
+    let has_lapsed = is_signed_in(first) && level(view)? >= LEVEL_6 && !is_entitled(view, first.id, &[first.role])?;
     if has_lapsed { Err(Rejection::FirstPersonLeft.into()) } else { Ok(()) }
 }
 

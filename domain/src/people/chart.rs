@@ -8,7 +8,7 @@ use crate::agenda::rows::{self as agenda, AgendaOf, AgendaShow};
 use crate::agenda::{Slot, check_in};
 use crate::bounds::contents;
 use crate::id::{ActorId, AppointmentId, PatientId, UnitId};
-use crate::level::{LEVEL_HISTORIES, LEVEL_PEOPLE, level};
+use crate::level::{LEVEL_4, LEVEL_5, level};
 use crate::outcome::{Field, Rejection, What};
 use crate::patients::rows as patients;
 use crate::records::rows as records;
@@ -64,7 +64,7 @@ fn has_booking(view: &dyn View, reader: &Actor, patient: PatientId, window: Inte
         if row.booked_by != reader.id && chosen_by_others(view, reader, *id, row.version)?.is_some_and(is_near) {
             return Ok(true);
         }
-        if level(view)? >= LEVEL_HISTORIES
+        if level(view)? >= LEVEL_5
             && check_in(view, *id, row)?.is_some_and(|arrival| arrival.by != reader.id && is_near(arrival.slot))
         {
             return Ok(true);
@@ -123,7 +123,7 @@ impl Rule for BreakGlass {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_PEOPLE
+        LEVEL_4
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -157,7 +157,7 @@ impl Rule for ReviewEmergency {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_PEOPLE
+        LEVEL_4
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -168,7 +168,7 @@ impl Rule for ReviewEmergency {
         let key = rows::emergency_key(self.0, self.1);
         let row: EmergencyRow = read(case.view, &key)?.ok_or(Rejection::Invalid { field: Field::Id })?;
         check_oversees(case, row.actor.unit.as_slice())?;
-        if level(case.view)? >= LEVEL_HISTORIES {
+        if level(case.view)? >= LEVEL_5 {
             check_another_reviewer(case, row.actor.id, |other| includes(&other.units, row.actor.unit.as_slice()))?;
         }
         Ok(Done::row(key, &EmergencyRow { reviewed_by: row.reviewed_by.or(Some(case.actor.id)), ..row }))

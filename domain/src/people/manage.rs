@@ -7,7 +7,7 @@ use super::rows::{self, Access, PEOPLE_MAX, PersonRow, Ticket, later};
 use crate::bounds::{contents, hold};
 use crate::directory;
 use crate::id::{ActorId, UnitId};
-use crate::level::{LEVEL_HISTORIES, LEVEL_PEOPLE, level};
+use crate::level::{LEVEL_4, LEVEL_5, level};
 use crate::notices::{Sensitive, announce};
 use crate::outcome::{Field, Rejection, What};
 use crate::row::put;
@@ -50,7 +50,7 @@ impl Rule for Invite {
     }
 
     fn level(&self) -> u32 {
-        if self.other_roles.is_some() { LEVEL_HISTORIES } else { LEVEL_PEOPLE }
+        if self.other_roles.is_some() { LEVEL_5 } else { LEVEL_4 }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -122,7 +122,7 @@ impl Rule for Manage {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_PEOPLE
+        LEVEL_4
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -185,7 +185,7 @@ impl Rule for NoteName {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_PEOPLE
+        LEVEL_4
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -242,7 +242,7 @@ pub(super) fn current(view: &dyn View, id: ActorId) -> Result<PersonRow, Stop> {
 }
 
 fn may_return(view: &dyn View, row: &PersonRow) -> Result<bool, ViewFault> {
-    Ok(row.ended_at.is_some() && level(view)? >= LEVEL_HISTORIES)
+    Ok(row.ended_at.is_some() && level(view)? >= LEVEL_5)
 }
 
 pub(super) fn ticket(invitation: Tag, now: ClusterTime) -> Ticket {
@@ -257,7 +257,7 @@ fn invited(case: &Case<'_>, row: PersonRow, digest: Tag) -> Result<PersonRow, Vi
         awaits_second_to: (!is_enough).then_some(case.actor),
         access: Access {
             invitation,
-            invited_by: (level(case.view)? >= crate::level::LEVEL_EVIDENCE).then_some(case.actor.id),
+            invited_by: (level(case.view)? >= crate::level::LEVEL_7).then_some(case.actor.id),
             ..Access::default()
         },
         ..row

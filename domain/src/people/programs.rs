@@ -12,7 +12,7 @@ use super::manage::{check_oversees, check_units};
 use super::rows::{asserted_name_key, later};
 use crate::bounds::{contents, hold};
 use crate::id::{ActorId, UnitId};
-use crate::level::{LEVEL_EVIDENCE, LEVEL_PROGRAMS};
+use crate::level::{LEVEL_6, LEVEL_7};
 use crate::members::abroad::{check_basis, is_country};
 use crate::notices::{Sensitive, announce};
 use crate::outcome::{Field, Rejection, What};
@@ -232,7 +232,7 @@ impl Rule for ManageProgram {
     }
 
     fn level(&self) -> u32 {
-        if self.1.grant().is_some_and(|grant| grant.all_allergies.is_some()) { LEVEL_EVIDENCE } else { LEVEL_PROGRAMS }
+        if self.1.grant().is_some_and(|grant| grant.all_allergies.is_some()) { LEVEL_7 } else { LEVEL_6 }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -341,7 +341,7 @@ impl Rule for IssueToken {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_PROGRAMS
+        LEVEL_6
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

@@ -5,7 +5,7 @@ use super::rows::{self, Access, PersonRow, Ticket, later};
 use crate::bounds::{contents, hold};
 use crate::digest;
 use crate::id::ActorId;
-use crate::level::{LEVEL_DECLARATIONS, LEVEL_EVIDENCE, LEVEL_HISTORIES, LEVEL_PEOPLE, level};
+use crate::level::{LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_7, level};
 use crate::notices::{Sensitive, announce};
 use crate::outcome::{Field, Rejection};
 use crate::row::{put, read};
@@ -114,9 +114,9 @@ impl Rule for Authenticate {
 
     fn level(&self) -> u32 {
         match self.1 {
-            Step::Extend { .. } => LEVEL_EVIDENCE,
-            Step::ChangePassword { .. } => LEVEL_HISTORIES,
-            _ => LEVEL_PEOPLE,
+            Step::Extend { .. } => LEVEL_7,
+            Step::ChangePassword { .. } => LEVEL_5,
+            _ => LEVEL_4,
         }
     }
 
@@ -142,7 +142,7 @@ impl Rule for Authenticate {
         // A session that began while its unit was cut off lasts no longer for being delivered late.
         let at = time_of_day(case.view, case.made_at.unwrap_or(case.at))?;
         let row = rows::person(case.view, self.0)?;
-        let is_noted = matches!(self.1, Step::SignIn { .. }) && level(case.view)? >= LEVEL_DECLARATIONS;
+        let is_noted = matches!(self.1, Step::SignIn { .. }) && level(case.view)? >= LEVEL_6;
         let signed_in_at = row.as_ref().and_then(|row| row.signed_in_at).max(is_noted.then_some(at));
         if case.made_at.is_some() && matches!(self.1, Step::SignIn { .. }) {
             let row = row.and_then(|row| Some(PersonRow { access: self.1.delivered(&row, at)?, signed_in_at, ..row }));

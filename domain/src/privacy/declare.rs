@@ -2,7 +2,7 @@
 
 use super::rows::{self, Holder};
 use crate::archive::rows::{archive_copies, forgotten_copies};
-use crate::level::{LEVEL_HISTORIES, LEVEL_RESTORES};
+use crate::level::{LEVEL_5, LEVEL_6};
 use crate::members::layout::is_removed;
 use crate::outcome::{Rejection, What};
 use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
@@ -20,7 +20,7 @@ impl Rule for DeclareDestroyed {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -46,7 +46,7 @@ impl Rule for DeclareStolen {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_RESTORES
+        LEVEL_6
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

@@ -5,7 +5,7 @@ use super::rows::{self, Basis, Chosen, ErasureRow, Interruption, Stage};
 use super::sweep::{destroy_key, sweep};
 use super::wait::undrained_units;
 use crate::id::PatientId;
-use crate::level::LEVEL_HISTORIES;
+use crate::level::LEVEL_5;
 use crate::notices::Sensitive;
 use crate::outcome::Rejection;
 use crate::planted::{Bug, planted};
@@ -31,7 +31,7 @@ impl Rule for Erase {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -97,7 +97,7 @@ impl Rule for Sweep {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -136,7 +136,7 @@ impl Rule for Release {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

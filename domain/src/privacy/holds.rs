@@ -3,7 +3,7 @@
 use super::rows::{self, HoldRow};
 use crate::bounds::contents;
 use crate::id::PatientId;
-use crate::level::{LEVEL_APPROVALS, LEVEL_HISTORIES, level};
+use crate::level::{LEVEL_5, LEVEL_6, level};
 use crate::outcome::{Rejection, What};
 use crate::patients::rows::patient;
 use crate::people::{self, Party, SUPERVISORS};
@@ -24,7 +24,7 @@ impl Rule for SetHold {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -50,7 +50,7 @@ impl Rule for LiftHold {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -69,13 +69,13 @@ impl Rule for LiftHold {
 }
 
 /// The person whose agreement to lift this hold counts now. The row may name one who has lost the role, or who left
-/// before the network reached [`LEVEL_APPROVALS`].
+/// before the network reached [`LEVEL_6`].
 ///
 /// # Errors
 /// The rows cannot be read.
 pub fn first_lifter(view: &dyn View, hold: &HoldRow) -> Result<Option<Actor>, ViewFault> {
     let Some(first) = hold.lifted_by else { return Ok(None) };
-    Ok((level(view)? < LEVEL_APPROVALS || people::is_entitled(view, first.id, SUPERVISORS)?).then_some(first))
+    Ok((level(view)? < LEVEL_6 || people::is_entitled(view, first.id, SUPERVISORS)?).then_some(first))
 }
 
 /// Removes the agreements of a person whose access ends or begins anew, so that they do not count again when the person
@@ -86,7 +86,7 @@ pub(crate) fn forget_agreements(case: &Case<'_>, right: &Right, done: &mut Done)
     else {
         return Ok(());
     };
-    if level(case.view)? < LEVEL_APPROVALS {
+    if level(case.view)? < LEVEL_6 {
         return Ok(());
     }
     each(case.view, KeyRange::with_start(vec![prefix::HOLD.byte()]), &mut |key, value| {

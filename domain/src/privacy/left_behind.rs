@@ -7,7 +7,7 @@ use crate::archive::rows::{
     CopyContent, CopyKind, CopyMedium, CopyRow, archive_copies, archive_copy_key, forgotten_copy_key,
 };
 use crate::id::{CopyId, NodeId};
-use crate::level::{self, LEVEL_HISTORIES};
+use crate::level::{self, LEVEL_5};
 use crate::members::rows::{self as members, NodeRow};
 use crate::purge;
 use crate::row::Edit;
@@ -20,7 +20,7 @@ use crate::view::{Changes, View, ViewFault};
 /// The rows cannot be read.
 pub fn replace_computer(view: &dyn View, node: NodeId, at: ClusterTime) -> Result<Changes, ViewFault> {
     let mut edit = Edit::new(view);
-    if level::level(view)? >= LEVEL_HISTORIES
+    if level::level(view)? >= LEVEL_5
         && let Some(row) = members::node(view, node)?
     {
         match rows::destroyed_at(view, Holder::Node(node))? {
@@ -44,7 +44,7 @@ pub fn note_source(view: &dyn View, copy: CopyId, mut place: String, at: Cluster
     let mut edit = Edit::new(view);
     let is_known =
         archive_copies(view)?.iter().any(|(id, _)| *id == copy) || view.get(&forgotten_copy_key(copy))?.is_some();
-    if level::level(view)? >= LEVEL_HISTORIES && !is_known {
+    if level::level(view)? >= LEVEL_5 && !is_known {
         place.retain(|sign| !sign.is_control());
         let content = CopyContent { place, period: Interval { start: at, end: at }, bytes: 0, missing_chunks: 0 };
         edit.put(forgotten_copy_key(copy), &CopyRow::new(content, at));
@@ -83,7 +83,7 @@ pub fn note_last_update(view: &dyn View, copy: CopyId, at: ClusterTime) -> Resul
 
 /// Records the computers and the copies that came after the restored time.
 pub(super) fn note_later(edit: &mut Edit<'_>, newest: &dyn View, at: ClusterTime) -> Result<(), ViewFault> {
-    if level::level(edit)? < LEVEL_HISTORIES {
+    if level::level(edit)? < LEVEL_5 {
         return Ok(());
     }
     for (node, row) in members::every_node(newest)? {

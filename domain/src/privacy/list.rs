@@ -9,7 +9,7 @@ use crate::audit::rows::audit_of_patient;
 use crate::bounds::{hold, times};
 use crate::id::{KeyId, PatientId};
 use crate::keys::rows::{KeyOwner, PATIENT_KEYS, WrappedKey, data_key};
-use crate::level::LEVEL_HISTORIES;
+use crate::level::LEVEL_5;
 use crate::members::rows::cluster;
 use crate::notices::{Sensitive, announce_in};
 use crate::outcome::{Field, Rejection};
@@ -127,7 +127,7 @@ impl Rule for LoadList {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -192,7 +192,7 @@ impl Rule for SignList {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

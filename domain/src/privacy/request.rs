@@ -4,7 +4,7 @@ use super::retention::retention;
 use super::rows::{self, Basis, Chosen, ErasureRow, Interruption, Stage};
 use crate::bounds::hold;
 use crate::id::PatientId;
-use crate::level::LEVEL_HISTORIES;
+use crate::level::LEVEL_5;
 use crate::notices::{Sensitive, announce_in};
 use crate::outcome::{Field, Rejection, What};
 use crate::people::Party;
@@ -43,7 +43,7 @@ impl Rule for Request {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -77,7 +77,7 @@ impl Rule for Confirm {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -115,7 +115,7 @@ impl Rule for Cancel {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

@@ -9,7 +9,7 @@ use super::tokens::carry_tokens;
 use crate::id::{KeyId, PatientId};
 use crate::imports::{self, Subject};
 use crate::keys::rows::{KeyOwner, data_key_key};
-use crate::level::{self, LEVEL_HISTORIES};
+use crate::level::{self, LEVEL_5};
 use crate::patients::rows as patients;
 use crate::purge;
 use crate::row::{Edit, KeyRange, PAGE_ROWS_MAX, decode, each, key, last_id, prefix};
@@ -24,7 +24,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub fn erase_listed(view: &dyn View, list: &BTreeMap<KeyId, ClusterTime>) -> Result<(Changes, u64), ViewFault> {
     let (mut edit, mut erased) = (Edit::new(view), 0);
     for line in holders(view, list)? {
-        level::raise_restored(&mut edit, LEVEL_HISTORIES, line.at)?;
+        level::raise_restored(&mut edit, LEVEL_5, line.at)?;
         list_key(&mut edit, line.key, line.at)?;
         let Some(patient) = line.patient else { continue };
         erased += u64::from(!patients::is_erased(view, patient)?);
@@ -46,7 +46,7 @@ pub fn hide(
 ) -> Result<(Changes, u64), ViewFault> {
     let (mut edit, hidden) = (Edit::new(view), visible(view, &holders(view, list)?)?);
     for patients in hidden.chunks(super::PATIENTS_MAX) {
-        level::raise_restored(&mut edit, LEVEL_HISTORIES, at)?;
+        level::raise_restored(&mut edit, LEVEL_5, at)?;
         ErasureRow::new(&edit, Basis::Doubted, patients.to_vec(), at)?.save(&mut edit)?;
     }
     Ok((edit.into_changes(), hidden.len() as u64))
@@ -77,8 +77,8 @@ pub fn carry_over(restored: &dyn View, newest: &dyn View, at: ClusterTime) -> Re
     let mut edit = Edit::new(restored);
     let is_used = newest.get(&rows::privacy_head_key())?.is_some() || !rows::holds(newest, None, 1)?.is_empty();
     if is_used {
-        level::raise_restored(&mut edit, LEVEL_HISTORIES, at)?;
-    } else if level::level(restored)? < LEVEL_HISTORIES {
+        level::raise_restored(&mut edit, LEVEL_5, at)?;
+    } else if level::level(restored)? < LEVEL_5 {
         return Ok(Changes::new());
     }
     note_later(&mut edit, newest, at)?;

@@ -5,7 +5,7 @@ use crate::agenda::rows::{self as agenda, AgendaCursor, AgendaOf, AgendaShow, Oc
 use crate::bounds::hold;
 use crate::id::{AppointmentId, PatientId};
 use crate::images::rows::{self as images, ImageCursor, ImageRow};
-use crate::level::LEVEL_HISTORIES;
+use crate::level::LEVEL_5;
 use crate::outcome::{Field, Rejection};
 use crate::patients::rows as patients;
 use crate::records::rows::{self as records, RecordCursor};
@@ -176,7 +176,7 @@ impl Rule for SetRetention {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

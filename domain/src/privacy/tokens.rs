@@ -7,7 +7,7 @@
 
 use crate::bounds::hold;
 use crate::id::PatientId;
-use crate::level::{self, LEVEL_EVIDENCE};
+use crate::level::{self, LEVEL_7};
 use crate::outcome::{Field, Rejection};
 use crate::patients;
 use crate::row::{Edit, KeyRange, PAGE_ROWS_MAX, each, key, last_id, mark, prefix};
@@ -36,9 +36,15 @@ impl NoteErasureTokens {
     /// Two for each of sixteen identifiers, under four spellings of the name.
     pub const TOKENS_MAX: usize = 128;
 
-    /// The rows that it writes.
-    #[must_use]
-    pub fn rows(&self) -> Changes {
+    /// The rows that it adds to restored ones. Rows below format level 7 stay as they are.
+    ///
+    /// # Errors
+    /// The rows cannot be read.
+    pub fn restored_rows(&self, restored: &dyn View) -> Result<Changes, ViewFault> {
+        Ok(if level::level(restored)? < LEVEL_7 { Changes::new() } else { self.rows() })
+    }
+
+    fn rows(&self) -> Changes {
         let mut changes = Changes::new();
         for Tag(token) in &self.tokens {
             mark(&mut changes, key(prefix::ERASURE_TOKEN, &[token, self.patient.as_bytes()]));
@@ -53,7 +59,7 @@ impl Rule for NoteErasureTokens {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_EVIDENCE
+        LEVEL_7
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -84,7 +90,7 @@ pub(super) fn carry_tokens(edit: &mut Edit<'_>, newest: &dyn View, at: ClusterTi
         Ok(())
     })?;
     if !changes.is_empty() {
-        level::raise_restored(edit, LEVEL_EVIDENCE, at)?;
+        level::raise_restored(edit, LEVEL_7, at)?;
         edit.write(changes);
     }
     Ok(())

@@ -3,7 +3,7 @@
 use super::rows::{self, Drained, Stage};
 use crate::bounds::hold;
 use crate::id::NodeId;
-use crate::level::LEVEL_HISTORIES;
+use crate::level::LEVEL_5;
 use crate::members::layout;
 use crate::notices::{Sensitive, announce_in};
 use crate::outcome::{Field, Rejection};
@@ -35,7 +35,7 @@ impl Rule for CountMinutes {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -85,7 +85,7 @@ impl Rule for NoteDrained {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

@@ -3,7 +3,7 @@
 use super::rows::{self, Fate, PendingRow, ResultRow, Topic};
 use crate::bounds::{NO_TOKEN, hold, ids};
 use crate::id::{PatientId, RequestId, UnitId};
-use crate::level::LEVEL_HISTORIES;
+use crate::level::LEVEL_5;
 use crate::outcome::{Field, Rejection};
 use crate::patients::{RegisterPatient, TOKENS_MAX};
 use crate::row::put;
@@ -98,7 +98,7 @@ impl Rule for Deliver<'_> {
     // Inlined, this makes `Command::level` call itself, and Rust 1.95 then drops a `max` in release builds (docs/gates.md).
     #[inline(never)]
     fn level(&self) -> u32 {
-        self.rule.level().max(LEVEL_HISTORIES)
+        self.rule.level().max(LEVEL_5)
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

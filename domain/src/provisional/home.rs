@@ -3,7 +3,7 @@
 use super::rows;
 use crate::directory;
 use crate::id::UnitId;
-use crate::level::LEVEL_HISTORIES;
+use crate::level::LEVEL_5;
 use crate::outcome::{Rejection, What};
 use crate::row::{delete, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -21,7 +21,7 @@ impl Rule for ServeUnit {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

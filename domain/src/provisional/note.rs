@@ -5,7 +5,7 @@ use super::rows::{self, Fate, PendingRow, StepRow, Topic};
 use crate::bounds::contents;
 use crate::id::{PatientId, RequestId};
 use crate::keys::rows::KeyOwner;
-use crate::level::LEVEL_HISTORIES;
+use crate::level::LEVEL_5;
 use crate::outcome::Rejection;
 use crate::row::put;
 use crate::rule::{About, Case, Done, Right, Rule, Ruling};
@@ -85,7 +85,7 @@ impl Rule for NoteDelivery {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

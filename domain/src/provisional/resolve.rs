@@ -2,7 +2,7 @@
 
 use super::rows::{self, Fate, ResultRow};
 use crate::id::RequestId;
-use crate::level::LEVEL_HISTORIES;
+use crate::level::LEVEL_5;
 use crate::outcome::Rejection;
 use crate::row::{delete, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -36,7 +36,7 @@ impl Rule for Resolve {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

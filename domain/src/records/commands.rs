@@ -3,7 +3,7 @@
 use super::rows::{self, RecordRow, RecordVersionRow};
 use crate::bounds::{contents, hold, ids, is_kind, times};
 use crate::id::{PatientId, RecordId, UnitId};
-use crate::level::{LEVEL_EVIDENCE, LEVEL_FIRST, LEVEL_HISTORIES};
+use crate::level::{LEVEL_5, LEVEL_7, LEVEL_FIRST};
 use crate::outcome::{Field, Rejection, What};
 use crate::planted::{Bug, planted};
 use crate::row::{delete, mark, put};
@@ -92,7 +92,7 @@ impl Rule for AmendRecord<'_> {
     }
 
     fn level(&self) -> u32 {
-        if self.authored_at.is_some() { LEVEL_EVIDENCE } else { LEVEL_FIRST }
+        if self.authored_at.is_some() { LEVEL_7 } else { LEVEL_FIRST }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -177,7 +177,7 @@ impl Rule for Withdraw {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES.max(self.amendment().level())
+        LEVEL_5.max(self.amendment().level())
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

@@ -7,7 +7,7 @@ use crate::agenda::join_unit_blocks;
 use crate::agenda::rows::{self as agenda, AgendaOf, AgendaShow};
 use crate::directory::{Entry, EntryId};
 use crate::id::AppointmentId;
-use crate::level::LEVEL_HISTORIES;
+use crate::level::LEVEL_5;
 use crate::outcome::Rejection;
 use crate::row::PAGE_ROWS_MAX;
 use crate::rule::{Case, Done, Right, Rule, Ruling};
@@ -34,7 +34,7 @@ impl Rule for Retire {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

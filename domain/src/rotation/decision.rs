@@ -3,7 +3,7 @@
 use super::rows::{self, Cause, RotationRow, Stage};
 use crate::bounds::{MEMBERS_MAX, contents, hold, ids};
 use crate::id::{KeyId, NodeId};
-use crate::level::{LEVEL_HISTORIES, LEVEL_UPKEEP};
+use crate::level::{LEVEL_5, LEVEL_6};
 use crate::members::layout;
 use crate::members::rows::{cluster, join_token_key, join_tokens};
 use crate::notices::{Sensitive, announce_in};
@@ -45,7 +45,7 @@ impl Rule for Propose {
     }
 
     fn level(&self) -> u32 {
-        if self.cause == Cause::NotExposed { LEVEL_UPKEEP } else { LEVEL_HISTORIES }
+        if self.cause == Cause::NotExposed { LEVEL_6 } else { LEVEL_5 }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -100,7 +100,7 @@ impl Rule for NotePaper {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -127,7 +127,7 @@ impl Rule for Confirm {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -165,7 +165,7 @@ impl Rule for Cancel {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -191,7 +191,7 @@ impl Rule for NoteRoot {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

@@ -2,7 +2,7 @@
 
 use super::rows::{self, RotationRow, Stage};
 use crate::keys::rows::{self as keys, KeyOwner};
-use crate::level::{LEVEL_HISTORIES, raise_restored};
+use crate::level::{LEVEL_5, raise_restored};
 use crate::members::rows::{ClusterRow, cluster, cluster_key};
 use crate::row::Edit;
 use crate::time::ClusterTime;
@@ -20,7 +20,7 @@ pub fn restore(view: &dyn View, epoch: u32, at: ClusterTime) -> Result<Changes, 
     if network.epoch != epoch {
         edit.put(cluster_key(), &ClusterRow { epoch, ..network });
         edit.delete(rows::rotation_key());
-        raise_restored(&mut edit, LEVEL_HISTORIES, at)?;
+        raise_restored(&mut edit, LEVEL_5, at)?;
     }
     if let Some(row) = rows::rotation(&edit)?.filter(|row| row.stage == Stage::Proposed) {
         edit.put(rows::rotation_key(), &RotationRow { stage: Stage::Cancelled(at), ..row });

@@ -5,7 +5,7 @@ use super::rows::{self, Cause, RotationRow, Stage};
 use crate::bounds::{contents, hold};
 use crate::id::KeyId;
 use crate::keys::rows::{self as keys, KeyOwner, NetworkKeys, WrappedKey};
-use crate::level::{LEVEL_HISTORIES, LEVEL_RESTORES, level};
+use crate::level::{LEVEL_5, LEVEL_6, level};
 use crate::members::rows::{ClusterRow, cluster, cluster_key};
 use crate::notices::{Sensitive, announce_in};
 use crate::outcome::{Field, Rejection};
@@ -51,7 +51,7 @@ impl Rule for Switch {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -85,7 +85,7 @@ impl Rule for Switch {
         edit.put(keys::network_keys_key(epoch), &self.network_keys);
         edit.put(keys::rewrap_cursor_key(), &ByteVec::from(Vec::new()));
         edit.put(rows::paper_checked_key(), &case.at);
-        if level(case.view)? >= LEVEL_RESTORES {
+        if level(case.view)? >= LEVEL_6 {
             edit.put(rows::paper_made_key(epoch), &row.proposed_at);
         }
         edit.put(rows::rotation_key(), &RotationRow { stage: Stage::Switched { at: case.at, purge: None }, ..row });
@@ -112,7 +112,7 @@ impl Rule for Rewrap {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_HISTORIES
+        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

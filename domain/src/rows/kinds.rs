@@ -1,8 +1,9 @@
 //! The table of `row/table.rs` as values, for code that treats all kinds of rows alike.
 
 use crate::cbor::{DecodeError, decode_row, encode_row};
-use crate::command::{Sealed, WrappedKey};
+use crate::command::Sealed;
 use crate::id::{ImportId, KeyId, NodeId, PatientId, UnitId, UploadId};
+use crate::keys::rows::WrappedKey;
 use crate::level::{LEVEL_FIRST, LEVEL_NEWEST};
 use crate::members::{cluster, layout};
 use crate::row::with_table;

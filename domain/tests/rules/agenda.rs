@@ -1,7 +1,8 @@
 //! The overlap rule and the life cycle against a quadratic list of bookings.
 
 use crate::world::*;
-use plantao_domain::command::{AppointmentState as State, Overlap, Slot};
+use plantao_domain::agenda::{Overlap, Slot};
+use plantao_domain::command::AppointmentState as State;
 use plantao_domain::outcome::{Resource, What};
 use plantao_domain::rows::{self, AgendaCursor, AgendaOf, AgendaShow};
 use plantao_domain::*;

@@ -1,9 +1,8 @@
 //! What the agenda can do from format level 5 on: corrections, blocks over bookings, and check-ins that open a chart.
 
 use crate::world::*;
-use plantao_domain::agenda::{AmendAppointment, Amendment, Block, BlockTime};
+use plantao_domain::agenda::{AmendAppointment, Amendment, Block, BlockTime, Earlier, Overlap, Returned};
 use plantao_domain::command::AppointmentState::{Arrived, Cancelled, Closed};
-use plantao_domain::command::{Earlier, Overlap, Returned};
 use plantao_domain::outcome::Resource;
 use plantao_domain::people::may_open_chart;
 use plantao_domain::*;

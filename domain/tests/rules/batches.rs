@@ -2,9 +2,10 @@
 
 use crate::bytes::{print_rows, printed};
 use crate::world::*;
+use plantao_domain::agenda::Overlap;
 use plantao_domain::archive::{EndImageWait, begin_image_wait};
 use plantao_domain::audit::verify_chain;
-use plantao_domain::command::{Batch, Grouping, Overlap, Part};
+use plantao_domain::command::{Batch, Grouping, Part};
 use plantao_domain::outcome::{Field, What};
 use plantao_domain::rows::{self, AuditFrom, prefix};
 use plantao_domain::*;

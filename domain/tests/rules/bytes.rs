@@ -3,6 +3,8 @@
 
 use crate::lead::{lead_samples, two_nodes};
 use crate::world::*;
+use plantao_domain::agenda::Overlap;
+use plantao_domain::audit::ReadNote;
 use plantao_domain::codec::*;
 use plantao_domain::command::AppointmentState;
 use plantao_domain::images::ChunkEpoch;
@@ -114,10 +116,10 @@ fn envelopes_and_outcomes_are_read_back_whole_or_refused() {
 #[test]
 fn a_note_of_a_read_is_read_back_with_and_without_a_version() {
     let old = note(7);
-    let new = command::ReadNote { version: Some(2), ..note(7) };
+    let new = ReadNote { version: Some(2), ..note(7) };
     assert_eq!(encode_row(&old).len() + 1, encode_row(&new).len(), "absent, not null");
     for note in [old, new] {
-        assert_total(&encode_row(&note), &note, decode_row::<command::ReadNote>);
+        assert_total(&encode_row(&note), &note, decode_row::<ReadNote>);
     }
 }
 
@@ -193,8 +195,7 @@ fn damaged_rows_are_faults() {
     // The next entry deletes old answers.
     world.index += 32 - world.index % 32 - 1;
     let good = world.rows.rows().clone();
-    let fresh =
-        [register_patient(77, 1, vec![tag(5)]), book(99, 1, slot(2, 1, 3, hours(3, 4)), command::Overlap::Refuse)];
+    let fresh = [register_patient(77, 1, vec![tag(5)]), book(99, 1, slot(2, 1, 3, hours(3, 4)), Overlap::Refuse)];
     let commands: Vec<_> = samples().into_iter().chain(fresh).collect();
     let mut faults = std::collections::BTreeSet::new();
     for (key, value) in &good {

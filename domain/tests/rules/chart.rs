@@ -1,6 +1,7 @@
 //! Charts from format level 5 on: withdrawn records, one CPF in merged registrations, and the warning after a wrong merge.
 
 use crate::world::*;
+use plantao_domain::audit::ReadNote;
 use plantao_domain::bounds::NO_TOKEN;
 use plantao_domain::*;
 
@@ -132,7 +133,7 @@ fn a_long_trail_does_not_end_the_warning_of_a_wrong_merge() {
     world.send_as(doctor, add_record(2, 7, 1));
     world.send(merge(true));
     for sequence in 1..=1_100 {
-        let reads = vec![command::ReadNote { patient: Some(patient(7)), ..note(sequence) }];
+        let reads = vec![ReadNote { patient: Some(patient(7)), ..note(sequence) }];
         assert_eq!(code(world.send(Command::NoteReads { node: NodeId(1), journal: journal(1), reads })), 0);
     }
     let warns = |world: &World| [7, 8].map(|n| separation::mixed_since(&world.rows, patient(n)).unwrap().is_some());

@@ -2,9 +2,8 @@
 
 use crate::world::*;
 use plantao_domain::bounds::NO_TOKEN;
-use plantao_domain::command::{KeyOwner, Purpose};
 use plantao_domain::outcome::What;
-use plantao_domain::rows::{self, RecordCursor};
+use plantao_domain::rows::{self, KeyOwner, Purpose, RecordCursor};
 use plantao_domain::view::Order;
 use plantao_domain::*;
 use proptest::prelude::*;

@@ -1,9 +1,9 @@
 //! Creating a cluster, joining it, handing the root key over once; the directory.
 
 use crate::world::*;
-use plantao_domain::command::KeyOwner;
 use plantao_domain::outcome::{Field, What};
 use plantao_domain::rows;
+use plantao_domain::rows::KeyOwner;
 use plantao_domain::*;
 
 fn token(n: u8, hour: i64, keyed: bool, voter: bool) -> Command {

@@ -1,8 +1,9 @@
 //! What reception can do from format level 4 on, and not below it.
 
 use crate::world::*;
+use plantao_domain::agenda::Overlap;
 use plantao_domain::bounds::NO_TOKEN;
-use plantao_domain::command::{AppointmentState::*, Overlap};
+use plantao_domain::command::AppointmentState::*;
 use plantao_domain::*;
 
 fn merge(duplicate: u8, main: u8, undo: bool) -> Command {

@@ -6,13 +6,15 @@ mod rows_left;
 
 use crate::bytes::{check_row, print_rows, printed};
 use crate::world::*;
+use plantao_domain::agenda::Overlap;
 use plantao_domain::archive::{CopyContent, NoteCopy};
-use plantao_domain::command::{AppointmentState, KeyOwner, Overlap, Through};
+use plantao_domain::command::{AppointmentState, Through};
 use plantao_domain::layout::{MemberChange, Standing};
 use plantao_domain::outcome::{Field, What};
 use plantao_domain::people::{Amend, Change, Column, Duties, Invite, Manage, Settle};
 use plantao_domain::privacy::*;
 use plantao_domain::provisional::{Held, NoteDelivery, Origin, Topic, Verdict};
+use plantao_domain::rows::KeyOwner;
 use plantao_domain::waits::{DAY_MINUTES, STEP_MINUTES};
 use plantao_domain::*;
 

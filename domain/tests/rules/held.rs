@@ -3,11 +3,10 @@
 use crate::erasure::{clinic_at, destroy, done, sweep};
 use crate::imports::{import, note};
 use crate::world::*;
-use plantao_domain::command::Purpose;
 use plantao_domain::imports::{BeginUndo, HeldVerdict, HoldItem, NoteSource, SettleHeld};
 use plantao_domain::outcome::{Field, What};
 use plantao_domain::rows::{
-    HeldKey, HeldReason, HeldRecord, HeldRow, HeldShelf, OPEN_TITLES_MAX, Shortfall, SourceNotes,
+    HeldKey, HeldReason, HeldRecord, HeldRow, HeldShelf, OPEN_TITLES_MAX, Purpose, Shortfall, SourceNotes,
 };
 use plantao_domain::*;
 

@@ -5,7 +5,7 @@ use plantao_domain::audit::{Action, Module, Object};
 use plantao_domain::images::{
     ChunkEpoch, Copies, Holders, ImageStatus, LEASE_MS_MAX, UPLOAD_MS_MAX, gc_epoch, may_unlink, read_block,
 };
-use plantao_domain::rows::{self, Amount, ExpectedChunks, ImageCursor, PartOf, PlacedChunks, UploadState};
+use plantao_domain::rows::{self, Amount, ExpectedChunks, ImageCursor, PartOf, PlacedChunks, Purpose, UploadState};
 use plantao_domain::view::Order;
 use plantao_domain::*;
 
@@ -397,7 +397,7 @@ fn a_revoked_consent_blocks_reading_until_there_is_another() {
     assert_eq!((block(&world, 9), block(&world, 11)), (None, Some(Rejection::Revoked)));
     let mut other = grant(8, 1, 2);
     if let Command::GrantConsent { purposes, .. } = &mut other {
-        *purposes = vec![command::Purpose::Treatment];
+        *purposes = vec![Purpose::Treatment];
     }
     done(&mut world, other);
     assert_eq!(block(&world, 11), Some(Rejection::Revoked), "another purpose");

@@ -3,9 +3,8 @@
 use crate::documents::network;
 use crate::erasure::done;
 use crate::world::*;
-use plantao_domain::agenda::{Block, BlockTime, PutAppointment, blocks};
+use plantao_domain::agenda::{Block, BlockTime, Overlap, PutAppointment, Slot, blocks};
 use plantao_domain::command::AppointmentState::{self, Arrived, Booked, Cancelled, Closed, NoShow};
-use plantao_domain::command::{Overlap, Slot};
 use plantao_domain::consents::NoteObjection;
 use plantao_domain::imports::{
     BeginUndo, Deed, Fate, Left, NoteImport, NoteLabel, Subject, Undo, WithdrawPatient, current_subject, named,

@@ -2,9 +2,9 @@
 
 use crate::world::*;
 use plantao_domain::audit::{Action, Object};
+use plantao_domain::bounds::REASON_BYTES_MAX;
 use plantao_domain::lead::{
-    HISTORY_MAX, LeadCause, LeadChange, LeadKind, Leadership, PAUSE_MS_MAX, REASON_BYTES_MAX, SCHEDULE_MS_MAX,
-    SCHEDULE_WINDOW_MS,
+    HISTORY_MAX, LeadCause, LeadChange, LeadKind, Leadership, PAUSE_MS_MAX, SCHEDULE_MS_MAX, SCHEDULE_WINDOW_MS,
 };
 use plantao_domain::outcome::{Field, What};
 use plantao_domain::rows;

@@ -2,10 +2,10 @@
 
 use crate::documents::network;
 use crate::world::*;
-use plantao_domain::command::Purpose;
 use plantao_domain::consents::NoteObjection;
 use plantao_domain::images::{MediaType, gc_epoch, read_block};
 use plantao_domain::imports::{BeginUndo, Deed, NoteImport};
+use plantao_domain::rows::Purpose;
 use plantao_domain::*;
 
 const IMPORT: ImportId = ImportId::from_bytes([1; 16]);

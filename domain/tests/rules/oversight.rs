@@ -2,8 +2,8 @@
 
 use crate::erasure::{clinic, clinic_at, done, manager, officer};
 use crate::world::*;
+use plantao_domain::agenda::Overlap;
 use plantao_domain::audit::{Object, ReadNote};
-use plantao_domain::command::Overlap;
 use plantao_domain::oversight::*;
 use plantao_domain::privacy::Holder;
 use plantao_domain::{

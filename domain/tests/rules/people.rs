@@ -1,7 +1,8 @@
 //! Who gets access, who signs in, and who opens a chart.
 
 use crate::world::*;
-use plantao_domain::command::{AppointmentState, Overlap, Tag, Through};
+use plantao_domain::agenda::Overlap;
+use plantao_domain::command::{AppointmentState, Tag, Through};
 use plantao_domain::outcome::Resource;
 use plantao_domain::people::*;
 use plantao_domain::*;

@@ -1,11 +1,12 @@
 //! What a unit did while it was cut off: each request takes effect once, or waits for the right person.
 
 use crate::world::*;
+use plantao_domain::agenda::Overlap;
 use plantao_domain::audit::Object;
-use plantao_domain::command::{AppointmentState, KeyOwner, Overlap, Tag};
+use plantao_domain::command::{AppointmentState, Tag};
 use plantao_domain::people::{Authenticate, BreakGlass, Change, Factor, Invite, Manage, Step};
 use plantao_domain::provisional::{Held, NoteDelivery, Origin, Resolve, STEPS_MAX, ServeUnit, Topic, Verdict};
-use plantao_domain::rows::Fate;
+use plantao_domain::rows::{Fate, KeyOwner};
 use plantao_domain::*;
 
 pub(crate) const REFUSALS: [Rejection; 3] = [Rejection::NeedsApproval, Rejection::Delivered, Rejection::PendingChanged];

@@ -1,10 +1,12 @@
 //! Every refusal can be reached, and changes nothing but the trail.
 
 use crate::world::*;
+use plantao_domain::agenda::Overlap;
 use plantao_domain::bounds::CONTENT_BYTES_MAX;
-use plantao_domain::command::{AppointmentState, Overlap, Tag};
+use plantao_domain::command::{AppointmentState, Tag};
 use plantao_domain::images::{ChunkEpoch, ManifestPart, Receipt};
 use plantao_domain::outcome::{Field, Resource, What};
+use plantao_domain::rows::Purpose;
 use plantao_domain::*;
 use std::collections::BTreeSet;
 
@@ -75,7 +77,7 @@ fn every_refusal_is_reached_and_changes_no_object() {
     if let Command::AddRecord { authored_at, .. } = &mut late_record {
         *authored_at = beyond();
     }
-    let with_consent = |change: &dyn Fn(&mut Vec<command::Purpose>, &mut Option<ClusterTime>)| {
+    let with_consent = |change: &dyn Fn(&mut Vec<Purpose>, &mut Option<ClusterTime>)| {
         let mut command = grant(7, 1, 1);
         if let Command::GrantConsent { purposes, valid_until, .. } = &mut command {
             change(purposes, valid_until);

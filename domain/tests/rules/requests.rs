@@ -1,7 +1,7 @@
 //! A request is answered once, however often and in whatever order its copies arrive.
 
 use crate::world::*;
-use plantao_domain::command::Overlap;
+use plantao_domain::agenda::Overlap;
 use plantao_domain::rows;
 use plantao_domain::*;
 use proptest::prelude::*;

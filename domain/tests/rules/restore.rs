@@ -2,10 +2,11 @@
 
 use crate::bytes::{print_rows, printed};
 use crate::world::*;
-use plantao_domain::command::{AppointmentState as State, Earlier, GivenBooking, Overlap, Returned, Slot};
+use plantao_domain::agenda::{Earlier, GivenBooking, Overlap, Returned, Slot};
+use plantao_domain::command::AppointmentState as State;
 use plantao_domain::outcome::{Field, Resource, What};
 use plantao_domain::rows::{AgendaOf, AppointmentVersionRow, LengthClass, Occupancy, prefix};
-use plantao_domain::upgrade::{self, Capability, LEVEL_NEWEST, level_of_new_network};
+use plantao_domain::upgrade::{self, Capability, LEVEL_NEWEST};
 use plantao_domain::*;
 use proptest::prelude::*;
 use std::collections::{BTreeMap, BTreeSet};
@@ -415,7 +416,6 @@ fn a_restore_is_one_caller_s_and_its_list_is_bounded() {
 
 #[test]
 fn a_new_network_begins_at_the_newest_level_that_its_first_program_writes() {
-    assert_eq!([1, 2, 3].map(level_of_new_network), [None, None, Some(3)]);
     let world = World::with_versions();
     assert_eq!(upgrade::level(&world.rows).unwrap(), 3);
     assert_eq!(upgrade::level(&World::new().rows).unwrap(), 1);

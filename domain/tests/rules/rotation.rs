@@ -2,10 +2,11 @@
 
 use crate::erasure::{clinic, count, destroy, done, manager, officer, send_via};
 use crate::world::*;
-use plantao_domain::command::{KeyOwner, Tag, WrappedKey};
+use plantao_domain::command::Tag;
 use plantao_domain::outcome::Field;
 use plantao_domain::people::{Authenticate, Factor, Step};
 use plantao_domain::rotation::*;
+use plantao_domain::rows::{KeyOwner, WrappedKey};
 use plantao_domain::waits::{DAY_MINUTES, STEP_MINUTES};
 use plantao_domain::*;
 use proptest::prelude::*;

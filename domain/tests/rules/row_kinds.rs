@@ -4,8 +4,8 @@
 use crate::bytes::is_value_of;
 use crate::erasure::{clinic, done};
 use crate::world::*;
+use plantao_domain::agenda::Overlap;
 use plantao_domain::audit::{Object, ReadNote};
-use plantao_domain::command::Overlap;
 use plantao_domain::imports::{BeginUndo, Deed, NoteImport};
 use plantao_domain::rows::{ROW_KINDS, RowKind, prefix};
 use plantao_domain::*;

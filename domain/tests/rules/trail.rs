@@ -1,9 +1,9 @@
 //! The audit trail: complete, chained, found by index, sequence, patient and unit.
 
 use crate::world::*;
-use plantao_domain::audit::{Action, ChainFault, Module, verify_chain};
-use plantao_domain::command::Overlap;
-use plantao_domain::rows::{self, AuditFilter, AuditFrom};
+use plantao_domain::agenda::Overlap;
+use plantao_domain::audit::{Action, ChainFault, Module, ReadNote, verify_chain};
+use plantao_domain::rows::{self, AuditFrom};
 use plantao_domain::*;
 use proptest::prelude::*;
 
@@ -48,14 +48,6 @@ proptest! {
             let expected = entries.iter().filter(|entry| entry.patient == Some(patient(n)));
             prop_assert!(found.iter().map(|(_, entry)| entry).eq(expected));
         }
-        let filter = AuditFilter { module: Some(Module::Agenda), unit: Some(unit(1)) };
-        let (mut found, mut from) = (Vec::new(), Some(AuditFrom::Index(0)));
-        while let Some(start) = from {
-            let scan = rows::audit_scan(&world.rows, start, u64::MAX, filter, 5).unwrap();
-            found.extend(scan.entries.into_iter().map(|(_, entry)| entry));
-            from = scan.next;
-        }
-        prop_assert!(found.iter().eq(entries.iter().filter(|entry| filter.keeps(entry))));
     }
 }
 
@@ -64,7 +56,7 @@ fn entries_that_share_rows_read_like_those_that_do_not() {
     let read = |level, rows_expected| {
         let mut world = World::begun_at(level);
         let (first, before) = (world.index + 1, rows::trail_head(&world.rows).unwrap().sequence);
-        let read = |n: u64| command::ReadNote {
+        let read = |n: u64| ReadNote {
             patient: (!n.is_multiple_of(3)).then(|| patient(n as u8 % 3)),
             allowed: !n.is_multiple_of(5),
             ..note(n)
@@ -97,7 +89,7 @@ fn entries_that_share_rows_read_like_those_that_do_not() {
         assert!(of_patient.iter().eq(placed.iter().filter(|(_, entry)| entry.patient == Some(patient(2)))));
         Vec::from_iter(placed.into_iter().map(|(place, _)| place))
     };
-    assert_eq!(read(upgrade::LEVEL_SMALL_ROWS, 5), read(upgrade::LEVEL_SMALL_ROWS - 1, 103));
+    assert_eq!(read(upgrade::LEVEL_6, 5), read(upgrade::LEVEL_6 - 1, 103));
 }
 
 #[test]
@@ -172,9 +164,9 @@ fn reads_are_kept_once_in_order_and_without_gaps() {
 fn a_read_names_the_version_that_was_shown() {
     let mut world = World::new();
     let reads = vec![
-        command::ReadNote { version: Some(3), ..note(1) },
-        command::ReadNote { allowed: false, ..note(2) },
-        command::ReadNote { version: Some(u32::MAX), ..note(3) },
+        ReadNote { version: Some(3), ..note(1) },
+        ReadNote { allowed: false, ..note(2) },
+        ReadNote { version: Some(u32::MAX), ..note(3) },
     ];
     let envelope = world.envelope(Command::NoteReads { node: NodeId(1), journal: journal(1), reads });
     let entries = world.apply(&envelope).audit;

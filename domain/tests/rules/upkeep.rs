@@ -1,8 +1,8 @@
 //! Renaming and retiring entries of the directory, and changing people.
 
 use crate::world::*;
-use plantao_domain::agenda::{Block, BlockTime};
-use plantao_domain::command::{AppointmentState, Overlap, Tag};
+use plantao_domain::agenda::{Block, BlockTime, Overlap};
+use plantao_domain::command::{AppointmentState, Tag};
 use plantao_domain::directory::{EntryId, Rename};
 use plantao_domain::notices::Sensitive;
 use plantao_domain::outcome::{Resource, What};

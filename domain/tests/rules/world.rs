@@ -1,13 +1,15 @@
 //! A small clinic network to try rules on: two units (1, 2), three professionals, three rooms (1 and 2 in unit 1, 3 in
 //! unit 2), four patients.
 
-use plantao_domain::audit::Object;
+use plantao_domain::agenda::{Overlap, Slot};
+use plantao_domain::audit::{Object, ReadNote};
 use plantao_domain::cluster::NodeDescription;
-use plantao_domain::command::{AppointmentState, Overlap, Purpose, ReadNote, Slot, Tag, WrappedKey};
+use plantao_domain::command::{AppointmentState, Tag};
 use plantao_domain::images::{
     CHUNK_BYTES, ChunkEntry, ChunkEpoch, FRAME_BYTES, ManifestPart, MediaType, NewImage, PART_OF_THUMBNAIL, Receipt,
     part_digest,
 };
+use plantao_domain::rows::{Purpose, WrappedKey};
 use plantao_domain::*;
 
 pub(crate) const HOUR: i64 = 3_600_000;

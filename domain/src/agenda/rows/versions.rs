@@ -1,4 +1,4 @@
-//! Versions of bookings, and the restores that brought some of them back. They are written from [`LEVEL_OF_VERSIONS`] on:
+//! Versions of bookings, and the restores that brought some of them back. They are written from format level 3 on:
 //! below it old and new programs write the same rows.
 //!
 //! ```text
@@ -17,9 +17,6 @@ use crate::terms::{AppointmentState, Sealed};
 use crate::time::ClusterTime;
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
-
-/// The format level from which on each change of a booking adds a version.
-pub const LEVEL_OF_VERSIONS: u32 = 3;
 
 /// One version of a booking; never written again.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
@@ -43,7 +40,7 @@ pub struct AppointmentVersionRow {
     #[n(5)]
     pub reason: Option<Sealed>,
     /// The version that wrote `reason`: its frame is bound to that version. 0 if there is no reason, or if it was written
-    /// below [`LEVEL_OF_VERSIONS`] and may be of any version up to this one.
+    /// below format level 3 and may be of any version up to this one.
     #[n(6)]
     pub reason_version: u32,
     /// The restore that wrote this version.
@@ -115,7 +112,7 @@ pub fn appointment_version_key(id: AppointmentId, version: u32) -> Vec<u8> {
     key(prefix::APPOINTMENT_VERSION, &[id.as_bytes(), &version.to_be_bytes()])
 }
 
-/// One version of a booking, from 1. `None` for one that was replaced below [`LEVEL_OF_VERSIONS`]; the current version is
+/// One version of a booking, from 1. `None` for one that was replaced below format level 3; the current version is
 /// always there.
 pub fn appointment_version(
     view: &dyn View,
@@ -148,7 +145,7 @@ pub(super) fn add(
     after: &AppointmentRow,
 ) -> Result<(), ViewFault> {
     let view = case.view;
-    if level::level(view)? < LEVEL_OF_VERSIONS {
+    if level::level(view)? < level::LEVEL_3 {
         return Ok(());
     }
     let before = before.map(|before| keep(view, changes, id, before)).transpose()?;

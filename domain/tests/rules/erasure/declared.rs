@@ -5,7 +5,7 @@ use super::*;
 use crate::row_kinds::sample_worlds;
 use minicbor::data::Type;
 use plantao_domain::images::ChunkEpoch;
-use plantao_domain::rows::{OnErasure, ROW_KINDS, RowKind, prefix};
+use plantao_domain::rows::{OnErasure, ROW_KINDS, RowKind, WrappedKey, prefix};
 use std::collections::BTreeMap;
 
 /// What the erasures did to the rows of one kind.
@@ -55,8 +55,7 @@ fn an_erasure_does_to_each_kind_of_row_what_it_declares() {
 fn observe_erasure(mut world: World, observed: &mut BTreeMap<String, Observed>) {
     let patients: Vec<PatientId> = ids(&world, prefix::PATIENT).map(PatientId::from_bytes).collect();
     let keys = patients.iter().map(|id| (*id, rows::data_key(&world.rows, KeyOwner::Patient(*id)).unwrap().unwrap()));
-    let line =
-        |(id, key): (_, command::WrappedKey)| Listed { key: key.key_id, at: time(world.now + 1), patient: Some(id) };
+    let line = |(id, key): (_, WrappedKey)| Listed { key: key.key_id, at: time(world.now + 1), patient: Some(id) };
     let lines: Vec<Listed> = keys.filter(|(_, key)| !key.is_erased()).map(line).collect();
     if lines.is_empty() {
         return;
