@@ -2,18 +2,19 @@
 //! is refused gives `None`. The fuzz targets hold these to what the formats promise (docs/decisions/development.md); no
 //! other code calls them, and nothing here decides anything.
 
-use crate::chunks::{checks, layout};
-use crate::consensus;
-use crate::crypto::JournalSeal;
-use crate::storage::state::{EntryId, meta};
-use crate::storage::{
+use plantao_domain::audit::ReadNote;
+use plantao_domain::view::Row;
+use plantao_node_raft::consensus;
+use plantao_node_services::api;
+use plantao_node_store::chunks::{checks, layout};
+use plantao_node_store::crypto::JournalSeal;
+use plantao_node_store::journal;
+use plantao_node_store::storage::state::{EntryId, meta};
+use plantao_node_store::storage::{
     self, checkpoint, double, identity as identities, recovery, snapshot, wal, watermark as watermarks,
 };
-use crate::{api, journal};
-use plantao_domain::command::ReadNote;
-use plantao_domain::view::Row;
 
-pub use crate::storage::snapshot::SnapshotId;
+pub use plantao_node_store::storage::snapshot::SnapshotId;
 
 /// The file `identity`.
 pub fn identity(bytes: &[u8]) -> Option<Vec<u8>> {

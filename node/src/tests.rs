@@ -1,18 +1,18 @@
 //! A whole node in this process, whose background tasks fail.
 
-use crate::app::{App, Platform};
 use crate::cmd::init::begin;
-use crate::config::{self, Config, Sources};
-use crate::entropy::random;
-use crate::requests::propose_as_node;
-use crate::storage::fs::DataDir;
-use crate::tasks::{PanicSwitch, Policy, Task, TaskReport};
 use plantao_client::identity::{Identity, Slug};
 use plantao_client::pki::Terms;
 use plantao_client::pki::{Authority, Request};
 use plantao_domain::command::Tag;
 use plantao_domain::upgrade::LEVEL_NEWEST;
 use plantao_domain::{ClusterTime, Command, NodeId, Outcome};
+use plantao_node_app::app::{App, Platform};
+use plantao_node_app::config::{self, Config, Sources};
+use plantao_node_base::entropy::random;
+use plantao_node_data::requests::propose_as_node;
+use plantao_node_services::tasks::{PanicSwitch, Policy, Task, TaskReport};
+use plantao_node_store::storage::fs::DataDir;
 use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
@@ -33,7 +33,7 @@ fn config(directory: &Path) -> Config {
     let request = Request { identity: Identity::Node { cluster, id: 1 }, names: Vec::new(), terms: Terms::default() };
     authority.issue(&request, directory, &"node".parse().unwrap(), now).unwrap();
     for key in ["storage.key", "root.key"] {
-        write_private(&directory.join(key), &random::<32>(&crate::entropy::SystemEntropy));
+        write_private(&directory.join(key), &random::<32>(&plantao_node_base::entropy::SystemEntropy));
     }
     let at = |file: &str| directory.join(file).display().to_string();
     let text = format!(

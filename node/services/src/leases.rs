@@ -6,7 +6,7 @@
 
 use plantao_client_core::identity::{Identity, Kind};
 use plantao_client_core::transport::Leaf;
-use plantao_domain::certificates::{BATCH_MAX, Certificate, LEVEL, Lease, LeaseClock, NoteUse, Validity};
+use plantao_domain::certificates::{BATCH_MAX, Certificate, Lease, LeaseClock, NoteUse, Validity};
 use plantao_domain::{ClusterTime, Command, rows};
 use plantao_node_data::requests::{Error, Requests, propose_as_node};
 use plantao_node_raft::transport::{Admissions, TlsReloader};
@@ -88,7 +88,7 @@ impl Leases {
         let is_new = |leaf: &Leaf| !reported.serials.contains(&leaf.serial);
         let used = own.filter(|leaf| is_new(leaf)).into_iter().chain(self.admissions.used(is_new));
         let used: Vec<Certificate> = used.take(BATCH_MAX).map(|leaf| of_leaf(&leaf)).collect();
-        if used.is_empty() || self.requests.level()? < LEVEL {
+        if used.is_empty() {
             return Ok(());
         }
         let mut due = Vec::new();

@@ -57,10 +57,6 @@ pub struct VoterProgress {
     pub applied: Option<u64>,
 }
 
-/// The released name of [`VoterProgress`].
-#[doc(hidden)]
-pub use self::VoterProgress as Voice;
-
 /// What a recovery would keep. Everything later may be lost.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Outlook {

@@ -15,7 +15,7 @@ use tokio::time::sleep;
 
 const SAVE_EVERY: Duration = Duration::from_secs(1);
 
-/// The time that an earlier run saved. Released versions saved only the network's time.
+/// The time that an earlier run saved. A directory without that file may still hold the last confirmed cluster time.
 pub fn saved(data: &DataDir) -> Option<SystemTime> {
     let saved_ms = read_number(&data.time_floor()).or_else(|| read_number(&data.confirmed()))?;
     Some(system_time(ClusterTime::saturating_from_millis(saved_ms)))

@@ -4,7 +4,6 @@ use plantao_client_core::identity::Identity;
 use plantao_domain::Command;
 use plantao_domain::clock_ahead::NoteTimeOfDay;
 use plantao_domain::time_of_day::time_of_day;
-use plantao_domain::upgrade::LEVEL_TIME_OF_DAY;
 use plantao_node_data::requests::{Error, Requests, propose_as_node};
 use std::time::Duration;
 use tracing::debug;
@@ -30,7 +29,7 @@ async fn note_if_due(requests: &Requests, identity: &Identity) -> Result<(), Err
     let Some(note) = consensus.agreed_time().map(NoteTimeOfDay) else { return Ok(()) };
     let noted = time_of_day(view, consensus.progress().time)?;
     let is_due = noted.millis().abs_diff(note.0.millis()) >= STEP_MS;
-    if is_due && requests.level()? >= LEVEL_TIME_OF_DAY && note.is_plausible(view)? {
+    if is_due && note.is_plausible(view)? {
         propose_as_node(requests, identity, Command::NoteTimeOfDay(note)).await?;
     }
     Ok(())

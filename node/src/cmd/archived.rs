@@ -3,11 +3,11 @@
 
 use super::console::Console;
 use super::{erasures, histories};
-use crate::archive::{Loss, Secret, Sources};
-use crate::clock::{Clock as _, SystemClock};
-use crate::crypto::{Keyring, RecoveryPhrase, RootKey};
-use crate::entropy::SystemEntropy;
 use plantao_client::time::{ZONE_DEFAULT, format_rfc3339, parse_in_zone};
+use plantao_node_base::clock::{Clock as _, SystemClock};
+use plantao_node_base::entropy::SystemEntropy;
+use plantao_node_data::archive::{Loss, Secret, Sources};
+use plantao_node_store::crypto::{Keyring, RecoveryPhrase, RootKey};
 use std::cell::Cell;
 use std::io::IsTerminal as _;
 use std::path::PathBuf;

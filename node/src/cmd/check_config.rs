@@ -1,7 +1,7 @@
 //! `plantaod check-config`: every fault at once, or the reference.
 
 use super::{ConfigArguments, exit};
-use crate::config::address;
+use plantao_node_app::config::address;
 use std::io::{self, Write};
 use std::net::{SocketAddr, ToSocketAddrs};
 use std::process::ExitCode;
@@ -53,7 +53,7 @@ pub fn run(arguments: &CheckConfig) -> ExitCode {
 
 /// A reader such as `head` may close the pipe early, which is no failure.
 fn write_reference(out: &mut impl Write) -> io::Result<()> {
-    match write!(out, "{}", crate::config::reference()) {
+    match write!(out, "{}", plantao_node_app::config::reference()) {
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
         result => result,
     }

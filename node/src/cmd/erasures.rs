@@ -1,12 +1,12 @@
 //! The erasure lists of `restore` and `extract`: reading `--erasures`, and saying what the lists did and how far they reach.
 
 use super::console::Translated;
-use crate::archive::Erasures;
-use crate::storage::fs::read_bounded;
 use anyhow::Context;
 use plantao_client::archive::{ErasureList, PublicKey};
 use plantao_client::time::format_rfc3339;
 use plantao_domain::ClusterId;
+use plantao_node_data::archive::Erasures;
+use plantao_node_store::storage::fs::read_bounded;
 use std::io::Write;
 use std::path::PathBuf;
 

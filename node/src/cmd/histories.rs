@@ -1,9 +1,9 @@
 //! Shows the histories of an archive to the person who restores it, and asks when there are several.
 
 use super::console::Console;
-use crate::archive::{ReadError, Sources};
 use plantao_client::archive::History;
 use plantao_client::time::format_rfc3339;
+use plantao_node_data::archive::{ReadError, Sources};
 use plantao_text::Lang;
 use plantao_text::histories::{HistorySay, Summary};
 use std::io::{IsTerminal as _, Write as _};

@@ -4,20 +4,20 @@ use super::log_copies::Entries;
 use super::ownership::KeepOwner;
 use super::replay_check::ReplayArguments;
 use super::{ConfigArguments, exit};
-use crate::app::{log_identity, owner, storage_key};
 use crate::cmd::console::{Console, Translated};
-use crate::crypto::{JournalSeal, StorageSeal};
-use crate::entropy::SystemEntropy;
-use crate::journal::{Journal, Options as JournalOptions};
-use crate::storage::fs::DataDir;
-use crate::storage::identity::NodeIdentity;
-use crate::storage::rebuild::{self, Options as StateOptions, Start};
-use crate::storage::snapshot::Snapshots;
-use crate::storage::wal::{Survey, Wal, WalOptions};
-use crate::storage::watermark::Watermark;
 use anyhow::Context;
 use plantao_client::archive::{self, Place, Recheck};
 use plantao_domain::{JournalId, rows};
+use plantao_node_app::app::{log_identity, owner, storage_key};
+use plantao_node_base::entropy::SystemEntropy;
+use plantao_node_store::crypto::{JournalSeal, StorageSeal};
+use plantao_node_store::journal::{Journal, Options as JournalOptions};
+use plantao_node_store::storage::fs::DataDir;
+use plantao_node_store::storage::identity::NodeIdentity;
+use plantao_node_store::storage::rebuild::{self, Options as StateOptions, Start};
+use plantao_node_store::storage::snapshot::Snapshots;
+use plantao_node_store::storage::wal::{Survey, Wal, WalOptions};
+use plantao_node_store::storage::watermark::Watermark;
 use serde::{Deserialize, Serialize};
 use std::io::Write;
 use std::process::ExitCode;
@@ -107,7 +107,7 @@ fn examine(config: &ConfigArguments) -> anyhow::Result<Report> {
     let wal = Wal::open(&data, log_identity(&identity), seal.clone(), WalOptions::default())
         .map(|wal| {
             let state = wal.state();
-            let index = |id: Option<crate::storage::wal::EntryId>| id.map_or(0, |id| id.index);
+            let index = |id: Option<plantao_node_store::storage::wal::EntryId>| id.map_or(0, |id| id.index);
             let found = format!("entries {} to {}", index(state.purged) + 1, index(state.last));
             (index(state.last), found)
         })
@@ -169,7 +169,7 @@ fn examine(config: &ConfigArguments) -> anyhow::Result<Report> {
     let journal = Journal::open(JournalOptions {
         directory: data.journal(),
         bytes_max: config.limits.journal_bytes_max,
-        fresh_id: JournalId::from_bytes(crate::entropy::random(&SystemEntropy)),
+        fresh_id: JournalId::from_bytes(plantao_node_base::entropy::random(&SystemEntropy)),
         seal: Box::new(move |id| JournalSeal::new(journal_seal, id)),
     });
     let journal = journal.context("the read audit journal cannot be trusted").and_then(|journal| {

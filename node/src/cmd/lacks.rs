@@ -4,12 +4,12 @@
 use super::archived::Progress;
 use super::console::{Console, Translated};
 use super::{histories, repositories};
-use crate::archive::{Replayed, Sources, chunks_of_image};
-use crate::storage::scan::scan;
 use anyhow::Result;
 use plantao_client::archive::chunk_path;
 use plantao_domain::rows::{self, ImageRow, prefix};
 use plantao_domain::{ChunkId, ImageId, View};
+use plantao_node_data::archive::{Replayed, Sources, chunks_of_image};
+use plantao_node_store::storage::scan::scan;
 use serde_json::{Value, json};
 use std::io::Write as _;
 

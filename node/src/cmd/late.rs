@@ -9,11 +9,11 @@
 //! What does not come by itself is an error at once: a port that another program has, a file that others can read. Nothing is
 //! open meanwhile, so `plantaod probe` says that no node runs.
 
-use crate::config::Config;
-use crate::crypto::SlotSource;
-use crate::storage::fs::DataDir;
-use crate::storage::identity::NodeIdentity;
 use plantao_client::lock::KeyFolder;
+use plantao_node_app::config::Config;
+use plantao_node_store::crypto::SlotSource;
+use plantao_node_store::storage::fs::DataDir;
+use plantao_node_store::storage::identity::NodeIdentity;
 use std::collections::BTreeSet;
 use std::fmt;
 use std::io::{self, Write};
@@ -118,7 +118,7 @@ pub(super) async fn wait(config: &Config) -> bool {
 #[allow(clippy::unwrap_used, reason = "tests")]
 mod tests {
     use super::*;
-    use crate::config::Sources;
+    use plantao_node_app::config::Sources;
     use std::collections::BTreeMap;
     use std::time::Instant;
 
@@ -135,7 +135,7 @@ mod tests {
     async fn a_start_waits_for_a_key_whose_medium_is_mounted_late_and_goes_on_by_itself() {
         let directory = tempfile::tempdir().unwrap();
         let at = |name: &str| directory.path().join(name);
-        let reference = crate::config::reference();
+        let reference = plantao_node_app::config::reference();
         let text: Vec<&str> = reference.lines().filter(|line| !line.starts_with('#')).collect();
         let text = text.join("\n").replace("/media/chave", at("chave").to_str().unwrap());
         let text = text.replace("/etc/plantao", directory.path().to_str().unwrap());
@@ -146,7 +146,7 @@ mod tests {
             std::fs::write(at(file), "x").unwrap();
         }
         let sources = Sources { file: &at("plantaod.toml"), environment: &BTreeMap::new(), flags: &[] };
-        let config = crate::config::load(&sources).unwrap();
+        let config = plantao_node_app::config::load(&sources).unwrap();
         assert!(!wait(&config).await, "a directory that was never made is no reason to wait");
         std::fs::create_dir(at("data")).unwrap();
         std::fs::write(at("data/identity"), "x").unwrap();

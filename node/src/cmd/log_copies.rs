@@ -3,8 +3,8 @@
 
 use super::exit;
 use super::inspect::{Output, Report};
-use crate::storage::wal::Survey;
 use anyhow::Context;
+use plantao_node_store::storage::wal::Survey;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
@@ -136,8 +136,8 @@ fn read(paths: &[PathBuf]) -> anyhow::Result<Vec<(u64, String, Entries)>> {
     let mut network = None;
     for path in paths {
         let shown = path.display();
-        let bytes =
-            crate::storage::fs::read_bounded(path, REPORT_BYTES_MAX).with_context(|| format!("cannot read {shown}"))?;
+        let bytes = plantao_node_store::storage::fs::read_bounded(path, REPORT_BYTES_MAX)
+            .with_context(|| format!("cannot read {shown}"))?;
         let report: Report = serde_json::from_slice(&bytes)
             .with_context(|| format!("{shown} is not a report: make it with `plantaod verify -o json`"))?;
         let of = (report.cluster_id, report.incarnation);

@@ -3,11 +3,11 @@
 #![allow(clippy::unwrap_used, clippy::print_stdout)]
 
 use super::*;
-use crate::storage::fs::DataDir;
-use crate::storage::wal::testing::{TagSeal, identity};
-use crate::storage::wal::{Ballot, EntryId, LogEntry, OpenWalError, Wal, WalOptions};
-use crate::storage::watermark::{LogIdentity, Watermark};
 use plantao_domain::NodeId;
+use plantao_node_store::storage::fs::DataDir;
+use plantao_node_store::storage::wal::testing::{TagSeal, identity};
+use plantao_node_store::storage::wal::{Ballot, EntryId, LogEntry, OpenWalError, Wal, WalOptions};
+use plantao_node_store::storage::watermark::{LogIdentity, Watermark};
 use std::fs;
 use std::sync::Arc;
 

@@ -36,7 +36,7 @@ pub mod unseal;
 
 pub use program::main;
 
-use crate::config::{self, Config, Sources};
+use plantao_node_app::config::{self, Config, Sources};
 use std::path::PathBuf;
 
 /// Which configuration.

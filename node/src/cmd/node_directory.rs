@@ -1,23 +1,23 @@
 //! The newest rows of a node's directory. It may be a copy whose files are of different moments: such a log must never vote
 //! again, but what it says was committed is true.
 
-use crate::app::{owner, storage_key};
 use crate::cmd::ownership::KeepOwner;
-use crate::config::Config;
-use crate::consensus::log_store::proposal_of;
-use crate::crypto::StorageSeal;
-use crate::entropy::SystemEntropy;
-use crate::storage::fs::DataDir;
-use crate::storage::identity::NodeIdentity;
-use crate::storage::lock::DirectoryLock;
-use crate::storage::rebuild;
-use crate::storage::snapshot::Snapshots;
-use crate::storage::state::StateStore;
-use crate::storage::wal::Salvage;
-use crate::storage::watermark::Watermark;
 use anyhow::Context;
 use plantao_domain::{ClusterId, LogId, Overlay, apply, codec};
+use plantao_node_app::app::{owner, storage_key};
+use plantao_node_app::config::Config;
+use plantao_node_base::entropy::SystemEntropy;
+use plantao_node_raft::consensus::log_store::proposal_of;
+use plantao_node_store::crypto::StorageSeal;
 use plantao_node_store::outbox::Name;
+use plantao_node_store::storage::fs::DataDir;
+use plantao_node_store::storage::identity::NodeIdentity;
+use plantao_node_store::storage::lock::DirectoryLock;
+use plantao_node_store::storage::rebuild;
+use plantao_node_store::storage::snapshot::Snapshots;
+use plantao_node_store::storage::state::StateStore;
+use plantao_node_store::storage::wal::Salvage;
+use plantao_node_store::storage::watermark::Watermark;
 use std::sync::Arc;
 
 pub(super) struct NodeDirectory {

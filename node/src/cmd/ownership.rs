@@ -8,9 +8,9 @@
 //! ```
 //! Who a node belongs to is the owner of its `identity`. A container whose root made the files itself goes on as it is.
 
-use crate::config::{Config, LoadError};
-use crate::crypto::SlotSource;
-use crate::storage::fs::DataDir;
+use plantao_node_app::config::{Config, LoadError};
+use plantao_node_store::crypto::SlotSource;
+use plantao_node_store::storage::fs::DataDir;
 use rustix::fs::{Access, AtFlags, CWD, accessat};
 use rustix::process::geteuid;
 use std::fs::{self, Metadata};
@@ -111,7 +111,7 @@ fn users() -> String {
 }
 
 /// A path as a shell takes it.
-fn quoted(path: &Path) -> String {
+pub(super) fn quoted(path: &Path) -> String {
     let text = path.display().to_string();
     let plain = |byte: u8| byte.is_ascii_alphanumeric() || b"/._-+:@%".contains(&byte);
     if text.bytes().all(plain) { text } else { format!("'{}'", text.replace('\'', r"'\''")) }
@@ -119,7 +119,8 @@ fn quoted(path: &Path) -> String {
 
 /// Whose file a new one in this directory would be: in a container or on a network disk, root may be somebody else.
 fn writes_as(directory: &Path) -> io::Result<u32> {
-    let path = directory.join(format!("owner.{}{}", std::process::id(), crate::storage::fs::TEMPORARY_SUFFIX));
+    let path =
+        directory.join(format!("owner.{}{}", std::process::id(), plantao_node_store::storage::fs::TEMPORARY_SUFFIX));
     let made = fs::OpenOptions::new().write(true).create_new(true).open(&path)?;
     let owner = made.metadata().map(|metadata| metadata.uid());
     fs::remove_file(&path)?;

@@ -2,8 +2,8 @@
 //! reads the node's metrics, because the other listeners speak to certificates only, and a supervisor has none.
 
 use super::ConfigArguments;
-use crate::telemetry::metrics::RAFT_LEADER_KNOWN;
 use anyhow::{Context, bail, ensure};
+use plantao_node_data::metrics::RAFT_LEADER_KNOWN;
 use std::io::{Read, Write};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpStream};
 use std::time::{Duration, Instant};

@@ -2,15 +2,14 @@
 
 use super::archived::Progress;
 use super::lacks::{Take, Walked};
-use crate::archive::{Sources, chunks_of_upload};
-use crate::requests::Plaintext;
 use anyhow::{Result, ensure};
 use data_encoding::HEXLOWER;
 use plantao_client::archive::sha256;
-use plantao_domain::command::KeyOwner;
 use plantao_domain::computers::{ComputerRow, Content, FileKind, FileName, FileRow, copied_below, rows};
-use plantao_domain::rows::PAGE_ROWS_MAX;
+use plantao_domain::rows::{KeyOwner, PAGE_ROWS_MAX};
 use plantao_domain::{ChunkId, View};
+use plantao_node_data::archive::{Sources, chunks_of_upload};
+use plantao_node_data::requests::Plaintext;
 
 /// Offers `take` each chunk of all computers' files, also of those that restic has deleted and an operator can restore.
 /// A missing one is a loss, unless its file had not reached two sites.

@@ -1,8 +1,8 @@
 //! Decides whether a running node follows an order to restart. A node that does not come back costs a journey.
 
 use super::ConfigArguments;
-use crate::config::Config;
 use plantao_client::process::program;
+use plantao_node_app::config::Config;
 use plantao_node_services::processes::RestartOrder;
 use std::net::{SocketAddr, TcpListener};
 use tokio::sync::mpsc;

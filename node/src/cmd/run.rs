@@ -1,14 +1,14 @@
 //! `plantaod run`: a node, until a signal or a fault.
 
 use super::{ConfigArguments, late, ownership, quorum, restart};
-use crate::app::{App, Platform, check_start};
-use crate::config::Config;
-use crate::health::disk_fault;
-use crate::survivor::Order;
-use crate::telemetry;
 use anyhow::Context;
 use plantao_client::lock::{KeyFolder, Request};
 use plantao_client::process::{program, recent_log};
+use plantao_node_app::app::{App, Platform, check_start};
+use plantao_node_app::config::Config;
+use plantao_node_services::monitoring::health::disk_fault;
+use plantao_node_services::survivor::Order;
+use plantao_node_services::telemetry;
 use std::io::Write;
 use std::time::Duration;
 use tokio::signal::unix::{SignalKind, signal};
@@ -34,8 +34,9 @@ pub struct Run {
 /// # Errors
 /// The node does not start, or stops by itself.
 pub async fn run(arguments: &Run) -> anyhow::Result<()> {
-    crate::crypto::process::close_to_others().context("core dumps cannot be turned off")?;
-    crate::local_network::open_to_owner().context("the demo's relays cannot be allowed to see this node's sockets")?;
+    plantao_node_store::crypto::process::close_to_others().context("core dumps cannot be turned off")?;
+    plantao_node_local::local_network::open_to_owner()
+        .context("the demo's relays cannot be allowed to see this node's sockets")?;
     let file = arguments.config.config.clone();
     let config = arguments.config.load().map_err(|error| ownership::explain(error, &file))?;
     ownership::check(&config, &file)?;
@@ -63,7 +64,7 @@ pub async fn run(arguments: &Run) -> anyhow::Result<()> {
     let ended = tokio::select! {
         ended = Box::pin(node(config, &arguments.config)) => ended,
         // Nobody is left to wait for an orderly stop, and a node survives any sudden end.
-        () = crate::local_network::owner_ended() => std::process::exit(1),
+        () = plantao_node_local::local_network::owner_ended() => std::process::exit(1),
     };
     if ended.is_err() {
         for directory in [&data, &images] {
@@ -123,7 +124,7 @@ async fn node(config: Config, arguments: &ConfigArguments) -> anyhow::Result<()>
         }
         farewell = removal => {
             warn!(what_now = "keep or erase its disk", "this node was removed from its cluster, and stops");
-            let is_marked = crate::storage::fs::write_durably(&directory.join(REMOVED), &[]).is_ok();
+            let is_marked = plantao_node_store::storage::fs::write_durably(&directory.join(REMOVED), &[]).is_ok();
             farewell.close(async { tokio::time::timeout(STOP_TIME_MAX, app.stop()).await.is_ok() && is_marked }).await;
             return Ok(());
         }

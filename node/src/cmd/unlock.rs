@@ -7,19 +7,19 @@
 
 use super::ConfigArguments;
 use super::key_box::{Contents, KeyBox, OpenBox, Opener, Stage, check_active_swap};
-use crate::config::Config;
-use crate::entropy::{SystemEntropy, random};
-use crate::lock::{Asker, BoxState};
-use crate::storage::fs::DataDir;
-use crate::storage::identity::NodeIdentity;
-use crate::storage::lock::DirectoryLock;
-use crate::work::may_block;
 use anyhow::{Context as _, ensure};
 use futures_util::{StreamExt as _, stream};
 use plantao_client::identity::Kind;
 use plantao_client::lock::{MESSAGE_BYTES_MAX, Request};
 use plantao_client::transport::{Leaf, TimeFloor};
+use plantao_node_app::config::Config;
+use plantao_node_base::entropy::{SystemEntropy, random};
+use plantao_node_base::work::may_block;
+use plantao_node_services::lock::{Asker, BoxState};
 use plantao_node_services::{names, time_floor};
+use plantao_node_store::storage::fs::DataDir;
+use plantao_node_store::storage::identity::NodeIdentity;
+use plantao_node_store::storage::lock::DirectoryLock;
 use plantao_text::Lang;
 use plantao_text::lock::Closure;
 use serde_json::{Value, json};
@@ -56,14 +56,14 @@ struct Service {
 
 /// Runs until the lock is turned off.
 pub(super) async fn run(arguments: &Unlock) -> anyhow::Result<()> {
-    crate::crypto::process::close_to_others().context("core dumps cannot be turned off")?;
+    plantao_node_store::crypto::process::close_to_others().context("core dumps cannot be turned off")?;
     let key_box = KeyBox::find(&arguments.config.config)?.context(NOT_LOCKED)?;
     key_box.prepare_memory()?;
     if arguments.mount {
         return Ok(());
     }
     let config = arguments.config.load()?;
-    crate::telemetry::start_logs(&config.log.level, config.log.format)?;
+    plantao_node_services::telemetry::start_logs(&config.log.level, config.log.format)?;
     let _only = DirectoryLock::acquire(&key_box.folder.0.join("service"))
         .ok()
         .context("this service runs already; to type the unlock code, run plantaod lock card")?;

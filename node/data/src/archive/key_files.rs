@@ -10,8 +10,7 @@ use super::content::RowsFile;
 use super::erasures::Erasures;
 use super::error::ReadError;
 use crate::requests::privacy::tokens::missing_erasure_tokens;
-use plantao_domain::command::{KeyOwner, WrappedKey};
-use plantao_domain::rows::{self, prefix};
+use plantao_domain::rows::{self, KeyOwner, WrappedKey, prefix};
 use plantao_domain::{Changes, ClusterId, ClusterTime, KeyId, MemView, Overlay, View, ViewFault, codec, rotation};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_store::crypto::{Keyring, RootKey};
@@ -93,7 +92,7 @@ impl ArchivedKeys {
         }
         rows.write(rotation::restore(&rows, epoch, at)?);
         let keyring = unsealed(cluster, root);
-        crate::requests::keys::install(&keyring, &rows)?;
+        crate::requests::pipeline::keys::install(&keyring, &rows)?;
         if keyring.is_sealed() {
             return Err(ReadError::NoKeys(self.unreadable.clone()));
         }
@@ -114,7 +113,7 @@ impl ArchivedKeys {
                 && let Ok(key) = keyring.data_key(owner, whole)
                 && let Some(tokens) = missing_erasure_tokens(&keyring, view, patient, &key)?
             {
-                rows.write(tokens.rows());
+                rows.write(tokens.restored_rows(view)?);
             }
             let key = match whole.filter(|_| !is_listed) {
                 Some(key) => key.clone(),

@@ -26,7 +26,7 @@ pub fn tag_of_restore(known: u64, random: [u8; 8]) -> Tag {
     reason_of_restore(std::array::from_fn(|at| bytes[at]))
 }
 
-/// The inverse of [`tag_of_restore`]. Older programs gave every restore one tag.
+/// The inverse of [`tag_of_restore`]. Some stored restores share one fixed tag, which holds no index.
 fn known_index(tag: Tag) -> Option<u64> {
     let known = u64::from_be_bytes(std::array::from_fn(|at| tag.0[16 + at]));
     let is_ours = tag == tag_of_restore(known, std::array::from_fn(|at| tag.0[24 + at]));

@@ -32,7 +32,3 @@ pub use replay::{Replayed, replay, scratch_state};
 pub use sender::{ArchiveSender, chunks_of_image, chunks_of_upload};
 pub use settings::ArchiveSettings;
 pub use sources::{Loss, Secret, Sources};
-
-/// The released name of [`ArchiveSender`].
-#[doc(hidden)]
-pub use sender::ArchiveSender as Giver;

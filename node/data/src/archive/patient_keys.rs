@@ -7,7 +7,7 @@
 //! No rule opens a frame, so replay works with stand-ins. The digest is the row's share of the state's content digest, so a
 //! replay can check its rows against the node's even if a key is gone.
 
-use plantao_domain::command::{KeyOwner, WrappedKey};
+use plantao_domain::rows::{KeyOwner, WrappedKey};
 use plantao_domain::view::Row;
 use plantao_domain::{Command, Sealed, codec, rows};
 use plantao_node_store::storage::state::digest;

@@ -116,8 +116,9 @@ mod tests {
     use super::*;
     use crate::images::keeping::testing::{Rows, at, incarnation, patient, upload};
     use plantao_domain::cluster::NodeDescription;
-    use plantao_domain::command::{Actor, Purpose, Sealed, Tag, WrappedKey};
+    use plantao_domain::command::{Actor, Sealed, Tag};
     use plantao_domain::images::{MediaType, NewImage};
+    use plantao_domain::rows::{Purpose, WrappedKey};
     use plantao_domain::{
         ActorId, ClusterId, Command, ConsentId, Envelope, KeyId, LogId, RequestId, Role, UnitId, apply,
     };

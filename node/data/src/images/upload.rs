@@ -255,9 +255,7 @@ impl Images {
         content: &ImageContent,
     ) -> Result<Command, Error> {
         let key = self.requests().key_of_owner(image.owner()).await?;
-        let keeps_document = self.requests().level()? >= plantao_domain::upgrade::LEVEL_EVIDENCE;
-        let content = ImageContent { document: content.document.clone().filter(|_| keeps_document), ..content.clone() };
-        image.content = self.requests().seal_image(&key, image.owner(), image.image, &content);
+        image.content = self.requests().seal_image(&key, image.owner(), image.image, content);
         image.tokens = self.requests().tokens_of(content.document())?;
         let placement = self.choose_nodes(image.image)?;
         Ok(Command::OpenUpload { upload, image, placement, lease_ms: LEASE_MS })

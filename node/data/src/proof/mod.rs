@@ -27,11 +27,3 @@ pub use evidence::{EvidencePeers, OwnEvidence, StateEvidence};
 pub use prover::{Facts, Options, Progress, ProveError, Prover, Step};
 pub use report::{Answer, Finding, FindingKind, HolderReport, ObjectsReport, Report};
 pub use safety::{Place, Safety, Verdict};
-
-/// The released name of [`CopySource`].
-#[doc(hidden)]
-pub use copy_source::CopySource as Witness;
-
-/// The released name of [`ClusterCopySource`].
-#[doc(hidden)]
-pub use copy_source::ClusterCopySource as Witnesses;

@@ -8,20 +8,15 @@
 //! ```
 //! Content is opened only here. No service writes a row, and none reads sealed bytes.
 
-mod clinic;
+pub mod clinic;
 pub mod imports;
 pub mod outbox;
 pub mod people;
-mod pipeline;
+pub(crate) mod pipeline;
 pub mod privacy;
 pub mod programs;
 mod search;
 pub mod undo;
-
-pub use clinic::{booking_service as service, computers, days, files, former_names, unit_changes};
-pub use people::{caller, sessions};
-pub(crate) use pipeline::keys;
-pub use privacy::{accesses, oversight, patient_copy};
 
 pub use clinic::allergies::{Denial, Duplicate};
 pub use clinic::chart::{Chart, ChartRecord};
@@ -93,7 +88,7 @@ struct Inner {
     permits: Semaphore,
     index: search::Index,
     earlier: pipeline::clock_ahead::DecidedRequestsCache,
-    sessions: sessions::Local,
+    sessions: people::sessions::Local,
 }
 
 impl Requests {
@@ -103,7 +98,7 @@ impl Requests {
             parts,
             permits,
             index: search::Index::default(),
-            sessions: sessions::Local::default(),
+            sessions: people::sessions::Local::default(),
             earlier: pipeline::clock_ahead::DecidedRequestsCache::default(),
         };
         Self(Arc::new(inner), None)

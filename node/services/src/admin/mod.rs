@@ -18,7 +18,6 @@ mod proof;
 mod quorum;
 mod upgrade;
 
-pub use crate::about::About;
 pub use archive::ArchiveServices;
 pub use certificates::CertificateServices;
 pub use cluster::AdminServices;

@@ -1,8 +1,9 @@
 //! The admin service for quorum recovery. `survivor` decides whether this node may continue alone.
 
-use crate::api::convert::{error_status, status as status_of};
+use crate::api::convert::status as status_of;
 use crate::survivor::{Outlook, Refusal, Survivors, VoterProgress, Wanted};
 use plantao_node_data::requests::Requests;
+use plantao_node_raft::refusal::error_status;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
 use plantao_proto::rpc;

@@ -2,7 +2,7 @@
 
 use super::{PublicServices, convert, refuse};
 use plantao_node_data::requests::TrailFilter;
-use plantao_node_data::requests::accesses::{PAGE_MAX, Question};
+use plantao_node_data::requests::privacy::accesses::{PAGE_MAX, Question};
 use plantao_proto::public::v1;
 use plantao_proto::rpc;
 use tonic::{Request, Response, Status};

@@ -34,7 +34,7 @@ use plantao_node_data::requests::{
     Consistency, DemographicsContent, DirectoryContent, Draft, Error, Header, OpenPatient, OpenRecord, Reading,
     Requests, Written,
 };
-pub use plantao_node_raft::refusal::error_status;
+use plantao_node_raft::refusal::error_status;
 use plantao_proto::public::v1;
 use tonic::{Code, Status};
 

@@ -4,10 +4,10 @@ use super::convert::Checked;
 use crate::monitoring::backups::Backup;
 use crate::monitoring::links;
 use crate::monitoring::outages::{Condition, earlier};
-use crate::monitoring::todo::{Answer, Heard, OwnersReport, Todo, for_owner};
+use crate::monitoring::todo::{Heard, OwnersReport, Todo, for_owner};
 use plantao_domain::archive::{CopyKind, restored_at};
 use plantao_domain::notices::{Outage, stoppages};
-use plantao_domain::upgrade::{LEVEL_PEOPLE, reached_at};
+use plantao_domain::upgrade::{LEVEL_4, reached_at};
 use plantao_domain::{ClusterTime, NodeId, rows};
 use plantao_node_data::proof;
 use plantao_node_raft::consensus::Link;
@@ -15,7 +15,6 @@ use plantao_proto::admin::v1::{TodoItem, Urgency};
 use plantao_proto::public::v1::protection_place::{self as place, State};
 use plantao_proto::public::v1::{self, ProtectionUrgency};
 use plantao_text::claims::{Claim, causes};
-use plantao_text::warnings::{NO_LEADER, SEALED};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -80,14 +79,11 @@ fn places(todo: &Todo, report: &OwnersReport, known: &[Link], now: ClusterTime) 
     let outages = rows::outages(view, todo.protection.recent().start)?;
     let switched_off = stoppages(&Vec::from_iter(outages.iter().copied().filter(|one| one.was_stopped)));
     let units_off = Vec::from_iter(switched_off.iter().map(|one| one.during));
-    let measured_since = reached_at(view, LEVEL_PEOPLE)?.unwrap_or(now).max(restored_at(view)?.unwrap_or_default());
+    let measured_since = reached_at(view, LEVEL_4)?.unwrap_or(now).max(restored_at(view)?.unwrap_or_default());
     let place = |heard: &Heard| {
         let (node, leads) = (NodeId(heard.node), leader == Some(heard.node));
         let saves = report.claims.iter().find(|one| (one.kind.as_str(), one.node_id) == (Claim::Saves.name(), node.0));
-        let state = saves.map_or_else(
-            || state_of_older(heard, condition, consensus.stores_nothing(node.0)),
-            |saves| state(saves, condition),
-        );
+        let state = saves.map_or(State::Unspecified, |saves| state(saves, condition));
         let silence = known.iter().find(|link| (link.from, link.to, link.reachable) == (status.node, node.0, false));
         let is_seen_whole = |link: &&Link| link.lasting + NOTICED_AT_START < todo.findings.started.elapsed();
         let since = match state {
@@ -135,17 +131,6 @@ fn state(saves: &v1::Claim, own: Condition) -> State {
         _ if saves.cause == causes::SILENT.name => State::Silent,
         _ if [causes::NO_MAJORITY.name, causes::PROVISIONAL.name].contains(&saves.cause.as_str()) => State::CutOff,
         v1::claim::State::Fails => State::Unfit,
-    }
-}
-
-/// A node of version 0.3.0 sends no evidence.
-fn state_of_older(heard: &Heard, own: Condition, stores_nothing: bool) -> State {
-    match heard.answer {
-        Answer::Silent if own.is_confirmed => State::Silent,
-        Answer::Silent | Answer::Awaited | Answer::Missing => State::Unspecified,
-        Answer::Given(_) if stores_nothing || heard.warns(&SEALED) => State::Unfit,
-        Answer::Given(_) if !own.is_confirmed || heard.warns(&NO_LEADER) => State::CutOff,
-        Answer::Given(_) => State::Works,
     }
 }
 

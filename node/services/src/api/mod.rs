@@ -37,7 +37,7 @@ pub use oversight::OversightServices;
 pub use repositories::RepositoryServices;
 
 use plantao_node_data::requests::Caller;
-use plantao_node_data::requests::caller::Named;
+use plantao_node_data::requests::people::caller::Named;
 use plantao_node_data::requests::{Asked, Error, Requests};
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::public::v1;

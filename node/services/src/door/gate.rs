@@ -160,10 +160,8 @@ async fn carry(
     let node = found.ok_or(io::ErrorKind::NotConnected)?;
     let copying = async {
         let mut unit = timeout(WAIT_MAX, door.0.parts.tunnels.reach(node, to)).await?.map_err(io::Error::other)?;
-        let consensus = door.requests().consensus();
-        if to == TunnelPort::Page
-            && door.offers_of(&consensus.status(), node).is_some_and(|signs| signs.has(Sign::Attests))
-        {
+        if to == TunnelPort::Page {
+            let consensus = door.requests().consensus();
             unit.write_all(&Origin::of(source, &consensus.reachability().sources()).bytes()).await?;
         }
         unit.write_u8(TLS_HANDSHAKE).await?;

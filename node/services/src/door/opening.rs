@@ -13,8 +13,7 @@ use super::{Door, caa};
 use crate::monitoring::signs::Sign;
 use plantao_client_core::transport::{DoorKey, Network, certificate_at};
 use plantao_domain::door::{Door as Row, Ports};
-use plantao_domain::upgrade::LEVEL_DOOR;
-use plantao_domain::{Actor, Command, Rejection, Sealed};
+use plantao_domain::{Actor, Command, Sealed};
 use plantao_node_base::entropy::{SystemEntropy, random};
 use plantao_node_data::requests::Error;
 use plantao_node_data::requests::people::door::{AcmeAccount, DoorSecrets};
@@ -137,10 +136,6 @@ impl Door {
     async fn prepare(&self, wish: &Wish) -> Result<Draft, Obstacle> {
         let requests = self.requests();
         requests.up_to_date().await?;
-        let level = requests.level()?;
-        if level < LEVEL_DOOR {
-            return Err(Error::Rejected(Rejection::LevelTooLow { needs: LEVEL_DOOR, level }, 0).into());
-        }
         if !self.hears_gate(&requests.consensus().status()) {
             return Err(Obstacle::NoGate);
         }

@@ -40,7 +40,8 @@ impl Origin {
         [MARK, count].into_iter().chain(nodes).collect()
     }
 
-    /// Also gives the visitor's first byte. An off-site node of version 0.3.0 begins with that.
+    /// Also gives the visitor's first byte. An off-site node of version 0.4.0 begins with that byte when it has no
+    /// fresh report from the stand-in.
     pub(super) async fn read(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<(Self, u8)> {
         let (mut origin, first) = (Self::default(), stream.read_u8().await?);
         if first != MARK {

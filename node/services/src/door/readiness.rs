@@ -8,7 +8,6 @@ use crate::monitoring::signs::Sign;
 use crate::monitoring::warnings::Raised;
 use plantao_domain::door::BrowserStanding;
 use plantao_domain::door::devices::{Device, devices};
-use plantao_domain::upgrade::LEVEL_EVIDENCE;
 use plantao_node_data::requests::Error;
 use plantao_node_raft::consensus::Status;
 use plantao_text::warnings as table;
@@ -72,11 +71,7 @@ impl Door {
         let (consensus, open) = (self.requests().consensus(), self.open());
         let (status, browsers) = (consensus.status(), self.browsers()?);
         let (view, now, mark) = (self.requests().view(), self.requests().time_of_day()?, self.mark());
-        let has_devices = self.requests().level()? >= LEVEL_EVIDENCE;
-        let stores = |node: &u64| {
-            self.offers_of(&status, *node)
-                .is_some_and(|signs| signs.has(Sign::Stores) || !(has_devices || signs.has(Sign::Attests)))
-        };
+        let stores = |node: &u64| self.offers_of(&status, *node).is_some_and(|signs| signs.has(Sign::Stores));
         let unfit = status.members.iter().map(|one| one.id).filter(|node| !stores(node));
         let topology = open
             .as_ref()
@@ -93,8 +88,10 @@ impl Door {
         let units = Vec::from_iter(status.members.iter().filter(|one| one.member.keyed));
         let of = |node: u64, name: &str| {
             let offers = |offer| self.offers_of(&status, node).is_some_and(|offers| offers.has(offer));
-            let known =
-                || browsers.iter().filter(|(one, standing)| one.node.0 == node && *standing == BrowserStanding::Good);
+            let browsers = browsers
+                .iter()
+                .filter(|(one, standing)| one.node.0 == node && *standing == BrowserStanding::Good)
+                .count();
             // A replacement has the name and the staff of the lost computer.
             let namesakes =
                 Vec::from_iter(every_node.iter().filter(|(_, row)| row.description.name == name).map(|(id, _)| *id));
@@ -102,12 +99,8 @@ impl Door {
             let devices = Vec::from_iter(own().filter(|(device, _)| device.is_in_use(now)).cloned());
             let needed = || devices.iter().filter(|(device, _)| !device.is_excused);
             // A unit that opens once a week has no browser in regular use.
-            let newest = || match has_devices {
-                true => own().filter(|(_, is_ready)| *is_ready).map(|(device, _)| device.used_at).max(),
-                false => known().map(|(browser, _)| browser.signed_in_at).max(),
-            };
-            let (proved_at, browsers) =
-                (needed().map(|(device, _)| device.used_at).min().or_else(newest), known().count());
+            let newest = || own().filter(|(_, is_ready)| *is_ready).map(|(device, _)| device.used_at).max();
+            let proved_at = needed().map(|(device, _)| device.used_at).min().or_else(newest);
             let needs = [
                 // Programs need an open door to answer, also with one unit.
                 (Lack::Gate, open.is_none() || has_gate),

@@ -14,19 +14,3 @@ pub use handover::{Handover, HandoverOutcome, hand_over};
 pub use history::{ForcedElection, note_tenures};
 pub use policy::change_policy;
 pub use policy_driver::LeadPolicyDriver;
-
-/// The released name of [`ElectionOutcome`].
-#[doc(hidden)]
-pub use election::ElectionOutcome as Stood;
-
-/// The released name of [`HandoverOutcome`].
-#[doc(hidden)]
-pub use handover::HandoverOutcome as Handed;
-
-/// The released name of [`ForcedElection`].
-#[doc(hidden)]
-pub use history::ForcedElection as Forced;
-
-/// The released name of [`LeadPolicyDriver`].
-#[doc(hidden)]
-pub use policy_driver::LeadPolicyDriver as Steward;

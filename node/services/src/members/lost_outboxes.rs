@@ -10,7 +10,7 @@ use crate::monitoring::links;
 use crate::monitoring::outages::earlier;
 use plantao_client_core::identity::Identity;
 use plantao_domain::rows::{self, Standing};
-use plantao_domain::upgrade::{LEVEL_HISTORIES, reached_at};
+use plantao_domain::upgrade::{LEVEL_5, reached_at};
 use plantao_domain::{ClusterTime, Interval, NodeId, View};
 use plantao_node_data::requests::outbox::PROVISIONAL_SPAN_MAX;
 use plantao_node_data::requests::{Error, Requests};
@@ -63,7 +63,7 @@ impl LostOutboxes {
         let requests = self.requests.clone();
         let Some(leader) = requests.consensus().status().leader else { return Ok(()) };
         let view = &**requests.state();
-        let Some(since) = reached_at(view, LEVEL_HISTORIES)? else { return Ok(()) };
+        let Some(since) = reached_at(view, LEVEL_5)? else { return Ok(()) };
         if requests.keyring().is_sealed() {
             return Ok(());
         }

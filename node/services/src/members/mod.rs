@@ -17,7 +17,6 @@ mod settings;
 
 pub use check::{Forecast, Refusal};
 pub use plan::{Pending, Plan, Step, Wait};
-pub use plantao_node_raft::consensus::is_removed;
 pub use reconcile::Members;
 pub use settings::MemberSettings;
 

@@ -34,7 +34,7 @@ impl Backup {
         Ok(rows::archive_copies(view)?.into_iter().map(copy).collect())
     }
 
-    /// Below format level 5 a row has no kind, and the tool marks a folder by ending its place with `/.`.
+    /// A row that was written below format level 5 has no kind. Its place ends with `/.` if it is a folder.
     pub(crate) fn kind(&self) -> Option<CopyKind> {
         match (&self.row.medium, &self.row.content.place) {
             (Some(medium), _) => Some(medium.kind),

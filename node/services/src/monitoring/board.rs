@@ -1,5 +1,4 @@
-//! Small facts that one node posts for all others. Each is the title of an incident that has ended, which format level 4
-//! already stores, and which no earlier version looks at.
+//! Small facts that one node posts for all others. Each is the title of an incident that has ended.
 
 use plantao_client_core::identity::Identity;
 use plantao_domain::notices::{Incident, QueueNotice};
@@ -44,9 +43,7 @@ impl Fact {
     pub(crate) async fn post(self, title: String, requests: &Requests, own: &Identity) -> Result<(), Error> {
         let (topic, now) = (self.topic(), requests.consensus().time());
         let seen = rows::incident(requests.view(), &topic)?;
-        if seen.as_ref().map_or("", |seen| &seen.title) == title
-            || requests.level()? < plantao_domain::upgrade::LEVEL_PEOPLE
-        {
+        if seen.as_ref().map_or("", |seen| &seen.title) == title {
             return Ok(());
         }
         let incident = Incident { topic, title, since: now, ended: Some(now), is_relapse: false };

@@ -57,7 +57,7 @@ pub(crate) fn wire(link: &Link, now_ms: i64) -> admin::Link {
     admin::Link {
         from_node_id: link.from,
         to_node_id: link.to,
-        // Released tools and scripts know that a cut link is never reachable.
+        // The admin API promises that a cut link is never reachable.
         reachable: link.reachable && !link.cut,
         since_ms: now_ms.saturating_sub(lasting_ms),
         cut: link.cut,

@@ -7,7 +7,6 @@
 
 use plantao_client_core::identity::Identity;
 use plantao_domain::notices::Outage;
-use plantao_domain::upgrade::LEVEL_PEOPLE;
 use plantao_domain::{ClusterTime, Command, Interval};
 use plantao_node_base::work::{TaskHandle, blocking};
 use plantao_node_data::requests::{Requests, propose_as_node};
@@ -82,9 +81,7 @@ impl Outages {
         let (measured, mut unreported) = mpsc::channel(UNREPORTED_MAX);
         let report = async {
             while let Some(outage) = unreported.recv().await {
-                while self.requests.level().is_ok_and(|level| level >= LEVEL_PEOPLE)
-                    && propose_as_node(&self.requests, &self.identity, Command::NoteOutage(outage)).await.is_err()
-                {
+                while propose_as_node(&self.requests, &self.identity, Command::NoteOutage(outage)).await.is_err() {
                     sleep(TRY_EVERY).await;
                 }
             }

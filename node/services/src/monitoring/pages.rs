@@ -27,7 +27,7 @@ const TICK: Duration = Duration::from_secs(1);
 const CALLS_WITHIN: Duration = Duration::from_secs(2);
 /// After this silence, its last report shows nothing.
 const LATE_AFTER: Duration = Duration::from_secs(5);
-/// A page that calls for this long without a report of its address is of version 0.3.0.
+/// If a page calls for this long without a report of its address, the address counts as unchecked.
 const REPORTS_WITHIN: Duration = Duration::from_secs(10);
 /// Its own page, and those of units that have no node.
 const PAGES_MAX: usize = 64;

@@ -22,7 +22,7 @@ pub(crate) enum Sign {
     Programs = 1 << 3,
     /// Its last visit of the door found the right certificate.
     SawDoor = 1 << 4,
-    /// It knows the following bits. A node of version 0.3.0 does not.
+    /// The node has examined itself since its start, so a following bit that is clear is a finding too.
     Attests = 1 << 5,
     /// It has applied what the leader had seconds ago, and its disk takes writes.
     Stores = 1 << 6,

@@ -5,7 +5,7 @@ use super::places::places;
 use jiff::ToSpan as _;
 use jiff::civil::Date;
 use plantao_domain::oversight::{self, CopyRow, Decision, IncidentRow, Matter, ReviewRow, Settings, matters};
-use plantao_domain::upgrade::{LEVEL_HISTORIES, reached_at};
+use plantao_domain::upgrade::{LEVEL_5, LEVEL_6, reached_at};
 use plantao_domain::{ClusterTime, View, ViewFault, rows};
 use plantao_node_store::chunks::zone::Zone;
 
@@ -55,11 +55,7 @@ pub(crate) struct Deadlines<'a> {
 
 impl<'a> Deadlines<'a> {
     pub(crate) fn new(view: &dyn View, zone: &'a Zone) -> Result<Self, ViewFault> {
-        Ok(Self {
-            zone,
-            settings: oversight::settings(view)?,
-            declares_since: reached_at(view, oversight::LEVEL_DECLARATIONS)?,
-        })
+        Ok(Self { zone, settings: oversight::settings(view)?, declares_since: reached_at(view, LEVEL_6)? })
     }
 
     pub(crate) fn day(&self, time: ClusterTime) -> Date {
@@ -92,7 +88,7 @@ impl<'a> Deadlines<'a> {
 
 /// The most urgent first.
 pub(crate) fn duties(view: &dyn View, zone: &Zone, now: ClusterTime) -> Result<Vec<Duty>, ViewFault> {
-    let Some(since) = reached_at(view, LEVEL_HISTORIES)? else { return Ok(Vec::new()) };
+    let Some(since) = reached_at(view, LEVEL_5)? else { return Ok(Vec::new()) };
     let (deadlines, mut found) = (Deadlines::new(view, zone)?, Vec::new());
     let duty = |kind, number, day: Option<Date>| {
         let deadline = day.map(|day| (day, (day - deadlines.day(now)).get_days()));

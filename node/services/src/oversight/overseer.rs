@@ -11,7 +11,7 @@ use plantao_domain::door;
 use plantao_domain::notices::{Incident, Notice, QueueNotice};
 use plantao_domain::oversight::{self, Alert, AlertKind, NoteUse, Peak, Use};
 use plantao_domain::rows::{self, PAGE_ROWS_MAX};
-use plantao_domain::upgrade::{LEVEL_HISTORIES, reached_at};
+use plantao_domain::upgrade::{LEVEL_5, reached_at};
 use plantao_domain::{ClusterTime, Command, MatterId, digest};
 use plantao_node_base::work::blocking;
 use plantao_node_data::requests::{Error, Requests, propose_as_node};
@@ -79,7 +79,7 @@ impl Overseer {
     }
 
     async fn look(&self, reading: Option<Reading>) -> Result<Option<Reading>, Error> {
-        if !self.requests.consensus().leads() || self.requests.level()? < LEVEL_HISTORIES {
+        if !self.requests.consensus().leads() {
             return Ok(None);
         }
         let (head, noted) =
@@ -116,7 +116,7 @@ impl Overseer {
     fn read(&self, mut reading: Reading) -> Result<(Reading, Vec<Use>), Error> {
         let (view, now) = (self.requests.view(), self.requests.consensus().time());
         let limits = Limits { view, settings: oversight::settings(view)?, zone: &self.zone, now };
-        let (since, mut first) = (reached_at(view, LEVEL_HISTORIES)?.unwrap_or_default(), None);
+        let (since, mut first) = (reached_at(view, LEVEL_5)?.unwrap_or_default(), None);
         let mut page = rows::audit_from_sequence(view, reading.next, PAGE_ROWS_MAX)?;
         for _ in 0..PAGES_MAX {
             for (_, entry) in &page {

@@ -5,7 +5,7 @@ use super::zone_of;
 use jiff::civil::Date;
 use plantao_domain::rows::{self, PAGE_ROWS_MAX};
 use plantao_domain::{ClusterTime, Interval};
-use plantao_node_data::requests::oversight::Counted;
+use plantao_node_data::requests::privacy::oversight::Counted;
 use plantao_node_data::requests::{Error, Requests};
 use plantao_node_store::chunks::zone::Zone;
 use std::collections::BTreeMap;
@@ -30,7 +30,7 @@ pub(crate) fn of_year(requests: &Requests, own: &Zone, year: i16) -> Result<BTre
     }
     // Wide enough for every zone.
     let edge = |year, month, day| {
-        let midnight = Date::new(year, month, day).and_then(|day| day.to_zoned(jiff::tz::TimeZone::UTC));
+        let midnight = Date::new(year, month, day).and_then(|day| day.to_zoned_datetime(jiff::tz::TimeZone::UTC));
         ClusterTime::saturating_from_millis(midnight.map_or(0, |time| time.timestamp().as_millisecond()))
     };
     let mut cells = BTreeMap::<Cell, (u32, u32)>::new();

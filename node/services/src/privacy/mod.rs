@@ -16,7 +16,7 @@ pub use purger::Purger;
 pub use settings::PrivacySettings;
 pub use steward::Steward;
 
-use plantao_domain::upgrade::{LEVEL_HISTORIES, reached_at};
+use plantao_domain::upgrade::{LEVEL_5, reached_at};
 use plantao_domain::{ActorId, ClusterTime, NodeId, Role, View, ViewFault, rotation, rows};
 use plantao_node_base::config::address::is_loopback;
 use plantao_node_data::requests::Requests;
@@ -25,7 +25,7 @@ use plantao_node_data::requests::Requests;
 /// back from. A network that never had an officer has erased nobody.
 pub(crate) fn is_list_unchecked(view: &dyn View) -> Result<bool, ViewFault> {
     let (Some(cluster), Some(since), head) =
-        (rows::cluster(view)?, reached_at(view, LEVEL_HISTORIES)?, rows::privacy_head(view)?)
+        (rows::cluster(view)?, reached_at(view, LEVEL_5)?, rows::privacy_head(view)?)
     else {
         return Ok(false);
     };

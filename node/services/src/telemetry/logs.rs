@@ -15,8 +15,8 @@ const QUIET: &str = "openraft=warn,openraft::core=error,openraft::replication=er
     openraft::engine::handler::replication_handler=error,openraft::raft::api::management=off,\
     h2=warn,hyper=warn,sled=warn,fjall=warn,lsm_tree=warn,raft_log=warn,chunked_wal=warn";
 
-/// Crates that re-export the modules of others, and the endings of those others' names.
-const FACADES: [(&str, &[&str]); 2] =
+/// Prefixes that stand for several crates in a filter, and the endings of those crates' names.
+const CRATE_GROUPS: [(&str, &[&str]); 2] =
     [("plantao_node", &["base", "store", "raft", "data", "services", "app", "local"]), ("plantao_client", &["core"])];
 
 /// Why there are no logs.
@@ -62,7 +62,7 @@ impl std::io::Write for RecentLog {
     }
 }
 
-/// A log line names the crate that holds its module, as `plantao_node_raft::consensus`. Operators write the public path,
+/// A log line names the crate that holds its module, as `plantao_node_raft::consensus`. Operators may leave the layer out,
 /// `plantao_node::consensus=debug`, so each such directive is repeated for every crate that may hold the module. A bare
 /// `plantao_node` needs nothing, because a filter matches by prefix.
 fn for_all_crates(filter: &str) -> String {
@@ -70,7 +70,7 @@ fn for_all_crates(filter: &str) -> String {
     for directive in filter.split(',') {
         directives.push(directive.to_owned());
         let Some((name, rest)) = directive.split_once("::").filter(|_| !directive.contains('{')) else { continue };
-        let endings = FACADES.iter().filter(|(facade, _)| *facade == name).flat_map(|(_, endings)| *endings);
+        let endings = CRATE_GROUPS.iter().filter(|(prefix, _)| *prefix == name).flat_map(|(_, endings)| *endings);
         directives.extend(endings.map(|ending| format!("{name}_{ending}::{rest}")));
     }
     directives.join(",")
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn a_filter_finds_a_module_by_its_public_path() {
+    fn a_filter_finds_a_module_without_its_layer() {
         let ask = || {
             [
                 enabled!(target: "plantao_node_raft::consensus::forward", Level::DEBUG),

@@ -1,12 +1,11 @@
 //! Serves the metrics to Prometheus, and refreshes the gauges. Their names are in `plantao_node_data::metrics`.
 
-pub use plantao_node_data::metrics::*;
-
 use crate::monitoring::{sources, units};
 use crate::tasks::Task;
 use metrics::{counter, gauge};
 use metrics_exporter_prometheus::PrometheusBuilder;
 use plantao_node_data::images::keeping::{ImagesReport, Keeper};
+use plantao_node_data::metrics::*;
 use plantao_node_data::requests::Requests;
 use plantao_node_data::requests::outbox::{Mirror, State};
 use plantao_node_raft::consensus::{Role, Status};

@@ -1,8 +1,8 @@
 //! Counts and times requests by plane and gRPC code, including those that the caller cancels. It records nothing of
 //! their content.
 
-use super::metrics;
 use plantao_node_data::deadline::CallerTimeout;
+use plantao_node_data::metrics;
 use plantao_node_raft::transport::{Plane, ServerLimits};
 use std::future::Future;
 use std::pin::Pin;

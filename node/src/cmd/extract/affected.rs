@@ -2,10 +2,8 @@
 //! and the table are those of the incident file.
 
 use super::{convert, identities};
-use crate::clock::{Clock as _, SystemClock};
 use crate::cmd::archived::zone;
 use crate::cmd::console::Translated;
-use crate::requests::{DemographicsContent, Error, Plaintext};
 use anyhow::{Context as _, Result, bail};
 use jiff::Timestamp;
 use plantao_client::desk::sheets;
@@ -13,6 +11,8 @@ use plantao_client::time::parse_in_zone;
 use plantao_domain::imports::is_erased_or_hidden;
 use plantao_domain::oversight::{self, Scope};
 use plantao_domain::{ClusterTime, Interval, PatientId, rows};
+use plantao_node_base::clock::{Clock as _, SystemClock};
+use plantao_node_data::requests::{DemographicsContent, Error, Plaintext};
 use plantao_node_services::oversight::age;
 use std::io::Write as _;
 use std::path::Path;

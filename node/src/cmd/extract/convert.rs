@@ -1,15 +1,14 @@
 //! Rows and opened content as the values that the client library turns into FHIR and tables.
 
-use crate::images::content_type;
-use crate::requests::DemographicsContent;
-use crate::requests::ImageContent;
 use plantao_client::time::format_rfc3339;
 use plantao_client::{Id, fhir};
 use plantao_domain::ImageId;
-use plantao_domain::command::{AppointmentState, Purpose};
-use plantao_domain::rows::ImageRow;
-use plantao_domain::rows::{ConsentRow, RecordRow};
+use plantao_domain::command::AppointmentState;
+use plantao_domain::rows::{ConsentRow, ImageRow, Purpose, RecordRow};
 use plantao_domain::{ClusterTime, PatientId};
+use plantao_node_data::images::content_type;
+use plantao_node_data::requests::DemographicsContent;
+use plantao_node_data::requests::ImageContent;
 use plantao_proto::public::v1;
 use serde_json::Value;
 

@@ -6,13 +6,13 @@
 //! anybody         the id in the trail
 //! ```
 
-use crate::requests::Plaintext;
-use crate::storage::scan::scan;
 use anyhow::{Result, bail};
 use plantao_client::Id;
 use plantao_client::identity::Identity;
 use plantao_domain::rows::{self, PAGE_ROWS_MAX, prefix};
 use plantao_domain::{ActorId, Sealed, View};
+use plantao_node_data::requests::Plaintext;
+use plantao_node_store::storage::scan::scan;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) fn find(plain: &Plaintext<'_>, typed: &str) -> Result<ActorId> {

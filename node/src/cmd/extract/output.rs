@@ -1,11 +1,11 @@
 //! The files that `extract` writes. None is named after a person.
 
-use crate::storage::fs::create_dir_durably;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use plantao_client::desk::sheets::quoted;
 use plantao_client::time::find_zone;
 use plantao_domain::ClusterTime;
+use plantao_node_store::storage::fs::create_dir_durably;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::fs::File;

@@ -3,15 +3,11 @@
 use super::machine::{Machine, MachineArguments, NOT_FINISHED, Purpose, Unfinished};
 use super::residence::Residence;
 use super::service::Service;
-use super::{defaults, locking, service};
-use crate::app::Platform;
+use super::{defaults, service};
 use crate::cmd::archived::{ArchiveArguments, past_time, zone};
 use crate::cmd::console::Console;
 use crate::cmd::inspect::Output;
 use crate::cmd::{ConfigArguments, date, init, restore};
-use crate::config::Config;
-use crate::crypto::recovery_phrase::RecoveryPhrase;
-use crate::entropy::SystemEntropy;
 use anyhow::{Context as _, bail, ensure};
 use plantao_client::config::{Contexts, Ports};
 use plantao_client::country::{Basis, Country};
@@ -19,7 +15,10 @@ use plantao_client::identity::{Identity, Slug};
 use plantao_client::pki::{Authority, KeyRequest, OperatorAccess, Passphrase, Request, Terms};
 use plantao_client::transport::unix_seconds;
 use plantao_client::{Cluster, ConnectOptions};
-use plantao_domain::upgrade::LEVEL_NEWEST;
+use plantao_node_app::app::Platform;
+use plantao_node_app::config::Config;
+use plantao_node_base::entropy::SystemEntropy;
+use plantao_node_store::crypto::recovery_phrase::RecoveryPhrase;
 use plantao_text::changes;
 use plantao_text::{Lang, install as say, keys};
 use std::io::IsTerminal as _;
@@ -115,7 +114,7 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
     let now = unix_seconds(SystemTime::now());
     date::question(now, now)?;
 
-    machine.ask_lock(Purpose::Unit, LEVEL_NEWEST, arguments.recovery_file.as_deref())?;
+    machine.ask_lock(Purpose::Unit, arguments.recovery_file.as_deref())?;
 
     let phrase = match &archive {
         Some(archive) => archive.paper()?,
@@ -140,13 +139,10 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
                 }
                 None => show_paper(&phrase, console)?,
             }
-            let today = jiff::Zoned::now().with_time_zone(zone()?);
+            let today = jiff::ZonedDateTime::now().with_time_zone(zone()?);
             let date = today.strftime(if lang == Lang::PtBr { "%d/%m/%Y" } else { "%Y-%m-%d" });
             console.say(keys::write_on_paper(lang, keys::paper_name(lang, 1, date)));
         }
-    }
-    if machine.key_box.is_some() {
-        locking::check_level_of(&config)?;
     }
     machine.commit(Purpose::Unit, &Unfinished::Setup { authority: medium })?;
     runtime.block_on(start(&machine, &config, &authority, &contexts, residence, console)).context(NOT_FINISHED)
@@ -177,7 +173,7 @@ async fn start(
     }
     revoke_earlier_certificates(&cluster, authority).await?;
     if let Some(residence) = residence {
-        residence.record(&cluster, console).await?;
+        residence.record(&cluster).await.context("the cluster has not recorded the country")?;
     }
     machine.finish(Purpose::Unit).await?;
     if machine.key_box.is_some() {

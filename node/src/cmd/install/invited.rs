@@ -3,22 +3,22 @@
 use super::machine::{Machine, NOT_FINISHED, Purpose, Unfinished};
 use super::service::check_free;
 use super::{called, locking};
-use crate::app::Platform;
 use crate::cmd::console::Console;
 use crate::cmd::join::make_directory;
 use crate::cmd::unseal::paper;
-use crate::config::Config;
-use crate::config::address::is_loopback;
-use crate::entropy::SystemEntropy;
-use crate::join::call_back::{self, Found};
-use crate::join::convert;
-use crate::storage::fs::DataDir;
 use anyhow::{Context as _, anyhow, bail, ensure};
 use plantao_client::config::Ports;
 use plantao_client::pki::{Invitation, KeyRequest, confirmation_code};
 use plantao_client::time::format_rfc3339;
 use plantao_client::transport::{ChannelOptions, ClientTls, channel, unix_seconds};
+use plantao_node_app::app::Platform;
+use plantao_node_app::config::Config;
+use plantao_node_app::config::address::is_loopback;
+use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_raft::peer::StandIn;
+use plantao_node_services::join::call_back::{self, Found};
+use plantao_node_services::join::convert;
+use plantao_node_store::storage::fs::DataDir;
 use plantao_proto::peer::v1::join_service_client::JoinServiceClient;
 use plantao_proto::peer::v1::{ApplyRequest, ApplyResponse};
 use plantao_text::install as say;
@@ -81,7 +81,7 @@ pub(super) async fn join_through(
     let ports = machine.ask_address()?;
     let why = "no unit is left to hand over the root key: add --recovery-file FILE";
     let phrase = offer.needs_paper.then(|| paper(recovery_file, why, console)).transpose()?;
-    machine.ask_lock(purpose, offer.format_level, recovery_file)?;
+    machine.ask_lock(purpose, recovery_file)?;
     let config = machine.prepare(&invitation.name, &ports, purpose)?;
     let found = match invitation.is_called || stand_in.is_some() {
         true => Found::Us,
@@ -89,7 +89,7 @@ pub(super) async fn join_through(
     };
     match found {
         Found::Us | Found::Unknown { .. } => {}
-        Found::NotUs { .. } if offer.has_tunnels && is_loopback(&ports.peer()) == is_loopback(&target.address) => {
+        Found::NotUs { .. } if is_loopback(&ports.peer()) == is_loopback(&target.address) => {
             console.say(say::calls_out_only(lang, ports.peer()));
         }
         Found::NoName { why } | Found::NotUs { why } => {

@@ -4,12 +4,8 @@ use super::service::{Service, Started, is_under_systemd};
 use crate::cmd::console::Console;
 use crate::cmd::key_box::{KeyBox, card, check_swap};
 use crate::cmd::unlock::asker;
-use crate::config::Config;
-use crate::storage::fs::DataDir;
-use crate::storage::identity::NodeIdentity;
-use crate::storage::level::Levels;
-use anyhow::{Context as _, ensure};
-use plantao_domain::upgrade::LEVEL_LOCK;
+use anyhow::Context as _;
+use plantao_node_app::config::Config;
 use plantao_text::Lang;
 use plantao_text::lock::{Closure, machine as say};
 use std::io::IsTerminal as _;
@@ -66,20 +62,6 @@ impl LockArguments {
         check_swap()?;
         card::check_place(self.card_file.as_deref()).map(|()| true)
     }
-}
-
-/// An older node could not be a keeper.
-pub(super) fn check_level(level: u32) -> anyhow::Result<()> {
-    ensure!(
-        level >= LEVEL_LOCK,
-        "locking needs format level 6: go on without the lock, and run plantaod lock after plantao upgrade finalize"
-    );
-    Ok(())
-}
-
-pub(in crate::cmd) fn check_level_of(config: &Config) -> anyhow::Result<()> {
-    let path = DataDir::new(&config.node.data_dir).identity();
-    check_level(Levels::of(config.upgrade.level_max, path.clone(), NodeIdentity::load(&path)?).reached())
 }
 
 /// Starts `plantaod unlock`, unless it runs.

@@ -7,11 +7,6 @@ use super::service::Service;
 use crate::cmd::ConfigArguments;
 use crate::cmd::console::Console;
 use crate::cmd::key_box::{Contents, KeyBox, Stage, card};
-use crate::config::{Config, LoadError};
-use crate::crypto::SlotSource;
-use crate::entropy::{SystemEntropy, random};
-use crate::storage::fs::{create_dir_durably, rename_durably, write_durably};
-use crate::transport::REVOKED_FILE;
 use anyhow::{Context as _, ensure};
 use plantao_client::config::Ports;
 use plantao_client::country::Country;
@@ -19,6 +14,11 @@ use plantao_client::identity::Slug;
 use plantao_client::lock::KeyFolder;
 use plantao_client::pki::{KeyRequest, NAMES_MAX, SubjectName};
 use plantao_client::volume::{Volume, VolumeKind};
+use plantao_node_app::config::{Config, LoadError};
+use plantao_node_base::entropy::{SystemEntropy, random};
+use plantao_node_raft::transport::REVOKED_FILE;
+use plantao_node_store::crypto::SlotSource;
+use plantao_node_store::storage::fs::{create_dir_durably, rename_durably, write_durably};
 use plantao_text::install as say;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
@@ -130,7 +130,7 @@ impl MachineArguments {
         config: &'a ConfigArguments,
         console: Console,
     ) -> anyhow::Result<Machine<'a>> {
-        crate::crypto::process::close_to_others().context("core dumps cannot be turned off")?;
+        plantao_node_store::crypto::process::close_to_others().context("core dumps cannot be turned off")?;
         let (file, data, service) = match self.trial.as_ref().map(path::absolute).transpose()? {
             Some(trial) => (trial.join("plantaod.toml"), trial.join("data"), Service::Trial),
             None => (path::absolute(&config.config)?, DATA_DIR.into(), Service::of_package("plantao")?),
@@ -225,9 +225,9 @@ impl Machine<'_> {
     }
 
     /// Decides whether this machine is locked. `paper` is the file of the paper passphrase, which opens the machine's archive.
-    pub(super) fn ask_lock(&mut self, purpose: Purpose, level: u32, paper: Option<&Path>) -> anyhow::Result<()> {
+    pub(super) fn ask_lock(&mut self, purpose: Purpose, paper: Option<&Path>) -> anyhow::Result<()> {
         let possible = match purpose {
-            Purpose::Unit => locking::check_level(level),
+            Purpose::Unit => Ok(()),
             Purpose::OffSite => Err(anyhow::anyhow!(locking::OFF_SITE)),
         };
         self.is_to_lock = self.arguments.keys.is_none() && self.arguments.locking.decide(possible, self.console)?;

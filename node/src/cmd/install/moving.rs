@@ -65,8 +65,9 @@ fn replace_in(file: &Path, old: IpAddr, new: IpAddr) -> std::io::Result<()> {
         address if address.parse() == Ok(old) => word.replace(address, &new.to_string()),
         _ => word.to_owned(),
     });
-    crate::storage::fs::write_durably(&next, String::from_iter(words).as_bytes()).map_err(std::io::Error::other)?;
+    plantao_node_store::storage::fs::write_durably(&next, String::from_iter(words).as_bytes())
+        .map_err(std::io::Error::other)?;
     std::os::unix::fs::chown(&next, Some(was.uid()), Some(was.gid()))?;
     std::fs::set_permissions(&next, was.permissions())?;
-    crate::storage::fs::rename_durably(&next, &file).map_err(std::io::Error::other)
+    plantao_node_store::storage::fs::rename_durably(&next, &file).map_err(std::io::Error::other)
 }

@@ -2,7 +2,7 @@
 
 use super::machine::Machine;
 use crate::cmd::console::Console;
-use anyhow::{Context as _, bail};
+use anyhow::bail;
 use plantao_client::country::{Basis, Country};
 use plantao_client::{Cluster, Error};
 use plantao_proto::public::v1::declare_country_request::Place;
@@ -10,8 +10,6 @@ use plantao_proto::public::v1::{DeclareCountryRequest, SetTransferBasisRequest, 
 use plantao_text::desk as say;
 use std::io::IsTerminal as _;
 
-/// A restored network may be below the format level that records countries.
-const NEEDS_LEVEL: u32 = 1731;
 /// The node of `setup`, also after a restore.
 const FIRST_NODE: u64 = 1;
 
@@ -48,18 +46,7 @@ impl Residence {
     }
 
     /// Tells the running network. It may be repeated.
-    pub(super) async fn record(&self, cluster: &Cluster, console: Console) -> anyhow::Result<()> {
-        match self.write(cluster).await {
-            Err(error) if error.code() == Some(NEEDS_LEVEL) => {
-                let command = format!("plantao privacy residency declare {} --node {FIRST_NODE}", self.country);
-                console.say(say::country_not_recorded(console.lang, command));
-                Ok(())
-            }
-            written => written.context("the cluster has not recorded the country"),
-        }
-    }
-
-    async fn write(&self, cluster: &Cluster) -> Result<(), Error> {
+    pub(super) async fn record(&self, cluster: &Cluster) -> Result<(), Error> {
         let country = self.country.to_string();
         if let Some(basis) = &self.basis {
             let basis = Some(TransferBasis { country: country.clone(), basis: basis.as_str().to_owned() });

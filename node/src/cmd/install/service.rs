@@ -2,10 +2,10 @@
 
 use crate::cmd::console::Console;
 use crate::cmd::key_box::{KeyBox, Owner};
-use crate::config::Config;
-use crate::storage::fs::{DataDir, write_durably};
-use crate::storage::lock::{DirectoryLock, LockError};
 use anyhow::{Context as _, bail, ensure};
+use plantao_node_app::config::Config;
+use plantao_node_store::storage::fs::{DataDir, write_durably};
+use plantao_node_store::storage::lock::{DirectoryLock, LockError};
 use plantao_text::install as say;
 use rustix::process::{Pid, Signal, kill_process};
 use std::fs::{self, File, Permissions};

@@ -3,12 +3,12 @@
 use super::{KeyBox, Opener};
 use crate::cmd::console::Console;
 use crate::cmd::unseal::parse_phrase;
-use crate::crypto::RecoveryPhrase;
-use crate::entropy::SystemEntropy;
-use crate::storage::fs::{read_bounded, write_durably};
 use anyhow::{Context as _, bail, ensure};
 use plantao_client::lock::CardVerdict;
 use plantao_client::volume::Volume;
+use plantao_node_base::entropy::SystemEntropy;
+use plantao_node_store::crypto::RecoveryPhrase;
+use plantao_node_store::storage::fs::{read_bounded, write_durably};
 use plantao_text::lock::machine as say;
 use std::io::IsTerminal as _;
 use std::path::Path;

@@ -3,10 +3,10 @@
 //! Root works here in folders that other users own, so nothing follows a link or reuses a file.
 
 use super::OpenBox;
-use crate::storage::fs::{create_dir_durably, rename_durably};
 use anyhow::{Context as _, ensure};
 use minicbor::{Decode, Encode};
 use plantao_client::lock::KeyFolder;
+use plantao_node_store::storage::fs::{create_dir_durably, rename_durably};
 use rustix::fs::{Mode, OFlags};
 use std::fs::{self, File, Metadata, Permissions};
 use std::io::{self, Read as _, Write as _};

@@ -1,9 +1,9 @@
 //! The folder in memory. It is a `ramfs`, because a `tmpfs` can be swapped out. A trial has no root, and uses `/dev/shm`.
 
 use super::KeyBox;
-use crate::entropy::{SystemEntropy, random};
 use anyhow::{Context as _, ensure};
 use plantao_client::lock::{FOLDER, KeyFolder};
+use plantao_node_base::entropy::{SystemEntropy, random};
 use rustix::mount::{MountFlags, mount};
 use std::fs::{self, Permissions};
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};

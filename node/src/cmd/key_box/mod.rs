@@ -17,12 +17,12 @@ mod sealed;
 pub(super) use files::Owner;
 pub(super) use sealed::{Contents, Opener, SealedBox, Stage};
 
-use crate::crypto::RecoveryPhrase;
-use crate::entropy::{SystemEntropy, random};
-use crate::storage::fs::{create_dir_durably, read_bounded, write_durably};
 use anyhow::{Context as _, ensure};
 use minicbor::{Decode, Encode};
 use plantao_client::lock::KeyFolder;
+use plantao_node_base::entropy::{SystemEntropy, random};
+use plantao_node_store::crypto::RecoveryPhrase;
+use plantao_node_store::storage::fs::{create_dir_durably, read_bounded, write_durably};
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
@@ -59,11 +59,11 @@ pub(super) struct OpenBox<'a> {
 /// Keys in memory reach the disk through swap, also through swap that only the next boot turns on.
 pub(super) fn check_swap() -> anyhow::Result<()> {
     check_active_swap()?;
-    refuse_swap(&crate::health::plain_swap_at_boot())
+    refuse_swap(&plantao_node_services::monitoring::health::plain_swap_at_boot())
 }
 
 pub(super) fn check_active_swap() -> anyhow::Result<()> {
-    refuse_swap(&crate::health::plain_swap())
+    refuse_swap(&plantao_node_services::monitoring::health::plain_swap())
 }
 
 fn refuse_swap(plain: &[String]) -> anyhow::Result<()> {

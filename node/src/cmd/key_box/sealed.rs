@@ -6,15 +6,17 @@
 //! ```
 
 use super::files::BoxedFile;
-use crate::crypto::slots::SlotPlace;
-use crate::crypto::{PassphraseCost, RecoveryPhrase, Slot, SlotError, SlotSecret, StorageKey, StorageSeal};
-use crate::entropy::{SystemEntropy, random};
-use crate::lock::{KeeperAddress, Secret};
-use crate::storage::row_seal::RowSeal as _;
 use anyhow::Context as _;
 use minicbor::bytes::ByteVec;
 use minicbor::{Decode, Encode};
 use plantao_domain::{ClusterId, NodeId};
+use plantao_node_base::entropy::{SystemEntropy, random};
+use plantao_node_services::lock::{KeeperAddress, Secret};
+use plantao_node_store::crypto::slots::SlotPlace;
+use plantao_node_store::crypto::{
+    PassphraseCost, RecoveryPhrase, Slot, SlotError, SlotSecret, StorageKey, StorageSeal,
+};
+use plantao_node_store::storage::row_seal::RowSeal as _;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use zeroize::Zeroizing;

@@ -10,9 +10,9 @@ use super::certificates::Issuer;
 use super::{UNFINISHED, Unit};
 use crate::cmd::install::{Service, locking};
 use crate::cmd::key_box::{Contents, KeyBox, Stage, card, check_swap};
-use crate::storage::fs::DataDir;
-use crate::storage::identity::NodeIdentity;
 use anyhow::{Context as _, ensure};
+use plantao_node_store::storage::fs::DataDir;
+use plantao_node_store::storage::identity::NodeIdentity;
 use plantao_text::lock::machine as say;
 use std::fs::File;
 
@@ -21,7 +21,6 @@ impl Unit<'_> {
         let identity = NodeIdentity::load(&DataDir::new(&self.config.node.data_dir).identity())
             .context("this is not a node's directory")?;
         ensure!(identity.keyed, locking::OFF_SITE);
-        locking::check_level_of(&self.config)?;
         check_swap()?;
         let only = File::open(self.config_file.with_file_name("."))?;
         ensure!(only.try_lock().is_ok(), "another plantaod lock is running on this server: end it first");

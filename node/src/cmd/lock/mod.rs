@@ -8,9 +8,9 @@ use super::console::Console;
 use super::key_box::{KeyBox, Stage, card};
 use super::unlock::{NOT_LOCKED, now_ms};
 use super::{ConfigArguments, examples};
-use crate::config::Config;
 use anyhow::{Context as _, bail, ensure};
 use plantao_client::lock::CardVerdict;
+use plantao_node_app::config::Config;
 use plantao_text::lock::machine as say;
 use std::path::{Path, PathBuf};
 
@@ -71,7 +71,7 @@ struct Unit<'a> {
 }
 
 pub(super) async fn run(arguments: &Lock, console: Console) -> anyhow::Result<()> {
-    crate::crypto::process::close_to_others().context("core dumps cannot be turned off")?;
+    plantao_node_store::crypto::process::close_to_others().context("core dumps cannot be turned off")?;
     let config_file = std::path::absolute(&arguments.config)?;
     let found = KeyBox::find(&config_file)?;
     let mut unit = Unit { arguments, config: load(&config_file)?, config_file, console };

@@ -6,18 +6,18 @@
 //! A slot always opens with one of the two, so every step can be repeated.
 
 use super::{Unit, load};
-use crate::app::{passphrase_cost, slot_secret};
 use crate::cmd::install::Service;
 use crate::cmd::key_box::{KeyBox, Owner};
 use crate::cmd::ownership::KeepOwner;
-use crate::crypto::slots::SlotPlace;
-use crate::crypto::{Slot, SlotFile, SlotPurpose, SlotSecret, SlotSource};
-use crate::entropy::{SystemEntropy, random};
-use crate::storage::fs::DataDir;
-use crate::storage::identity::NodeIdentity;
 use anyhow::{Context as _, ensure};
 use plantao_client::lock::{KeyFolder, place_of};
 use plantao_client::volume::Volume;
+use plantao_node_app::app::{passphrase_cost, slot_secret};
+use plantao_node_base::entropy::{SystemEntropy, random};
+use plantao_node_store::crypto::slots::SlotPlace;
+use plantao_node_store::crypto::{Slot, SlotFile, SlotPurpose, SlotSecret, SlotSource};
+use plantao_node_store::storage::fs::DataDir;
+use plantao_node_store::storage::identity::NodeIdentity;
 use plantao_text::lock::machine as say;
 use std::collections::BTreeSet;
 use std::fs;

@@ -1,6 +1,6 @@
 //! Why a quorum is not recovered. Every refusal leaves the directory as it was.
 
-use crate::storage::recovery::MarkError;
+use plantao_node_store::storage::recovery::MarkError;
 
 /// A refusal of `plantaod quorum recover`.
 #[derive(Debug, thiserror::Error)]

@@ -13,13 +13,13 @@
 //! applies the entries and writes the incarnation into CHECKPOINT.
 
 use super::error::RecoverError;
-use crate::app::log_identity;
-use crate::storage::fs::DataDir;
-use crate::storage::identity::NodeIdentity;
-use crate::storage::recovery::{self, BegunRecovery};
-use crate::storage::seal::PayloadSeal;
-use crate::storage::wal::{Ballot, EntryId, LogEntry, Wal, WalOptions};
 use anyhow::{Context, bail, ensure};
+use plantao_node_app::app::log_identity;
+use plantao_node_store::storage::fs::DataDir;
+use plantao_node_store::storage::identity::NodeIdentity;
+use plantao_node_store::storage::recovery::{self, BegunRecovery};
+use plantao_node_store::storage::seal::PayloadSeal;
+use plantao_node_store::storage::wal::{Ballot, EntryId, LogEntry, Wal, WalOptions};
 use std::sync::Arc;
 use tokio::sync::oneshot;
 

@@ -2,20 +2,20 @@
 //! has come. Read, and never written.
 
 use super::error::RecoverError;
-use crate::app::{log_identity, owner, storage_key};
-use crate::config::Config;
-use crate::consensus::log_store::proposal_of;
-use crate::consensus::offline::{OfflineMembership, membership_of, membership_of_state};
-use crate::crypto::StorageSeal;
-use crate::entropy::SystemEntropy;
-use crate::storage::fs::DataDir;
-use crate::storage::identity::NodeIdentity;
-use crate::storage::rebuild::{self, Options as StateOptions, Start};
-use crate::storage::recovery::EntryPlace;
-use crate::storage::snapshot::Snapshots;
-use crate::storage::wal::{EntryId, Wal, WalOptions, WalState};
 use anyhow::Context;
 use plantao_domain::{ClusterTime, codec};
+use plantao_node_app::app::{log_identity, owner, storage_key};
+use plantao_node_app::config::Config;
+use plantao_node_base::entropy::SystemEntropy;
+use plantao_node_raft::consensus::log_store::proposal_of;
+use plantao_node_raft::consensus::offline::{OfflineMembership, membership_of, membership_of_state};
+use plantao_node_store::crypto::StorageSeal;
+use plantao_node_store::storage::fs::DataDir;
+use plantao_node_store::storage::identity::NodeIdentity;
+use plantao_node_store::storage::rebuild::{self, Options as StateOptions, Start};
+use plantao_node_store::storage::recovery::EntryPlace;
+use plantao_node_store::storage::snapshot::Snapshots;
+use plantao_node_store::storage::wal::{EntryId, Wal, WalOptions, WalState};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -91,7 +91,8 @@ impl Survivor {
         let opened = rebuild::open(&options, &snapshots).context("its state cannot be opened").map_err(untrusted)?;
         let meta = opened.store.meta();
         let log = wal.state();
-        let place = |id: crate::storage::state::EntryId| EntryId { term: id.term, node: id.node, index: id.index };
+        let place =
+            |id: plantao_node_store::storage::state::EntryId| EntryId { term: id.term, node: id.node, index: id.index };
         let applied = meta.applied.map(place);
         let mut survivor = Self {
             membership: membership_of_state(&meta.membership).context("its membership")?.unwrap_or_default(),

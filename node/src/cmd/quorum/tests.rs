@@ -3,14 +3,14 @@
 use super::steps::{Step, execute};
 use super::survivor::{Shown, Survivor};
 use super::*;
-use crate::app::log_identity;
-use crate::consensus::offline::{OfflineMember, OfflineMembership};
-use crate::consensus::types::Member;
-use crate::crypto::StorageKey;
-use crate::storage::recovery::MarkError;
-use crate::storage::wal::{Ballot, EntryId, LogEntry, Wal, WalOptions, WalState};
 use plantao_domain::ClusterId;
 use plantao_domain::command::Role;
+use plantao_node_app::app::log_identity;
+use plantao_node_raft::consensus::offline::{OfflineMember, OfflineMembership};
+use plantao_node_raft::consensus::types::Member;
+use plantao_node_store::crypto::StorageKey;
+use plantao_node_store::storage::recovery::MarkError;
+use plantao_node_store::storage::wal::{Ballot, EntryId, LogEntry, Wal, WalOptions, WalState};
 use tempfile::TempDir;
 
 const US: u64 = 3;
@@ -205,7 +205,8 @@ fn the_plan_goes_beyond_every_vote_and_names_who_is_dropped() {
     assert_eq!((made.term, made.incarnation, made.base), (10, 2, Some(id(7, 1, 918).into())));
     let alone = offline::membership_of(&made.payloads[0].clone().into()).unwrap().unwrap();
     assert_eq!(alone.members, [member(US, "cofre")]);
-    let proposal = crate::consensus::log_store::proposal_of(&made.payloads[1].clone().into()).unwrap().unwrap();
+    let proposal =
+        plantao_node_raft::consensus::log_store::proposal_of(&made.payloads[1].clone().into()).unwrap().unwrap();
     let envelope = codec::decode_envelope(&proposal).unwrap();
     assert_eq!(envelope.proposed_at.millis(), 5_000, "cluster time does not go back with this clock");
     assert!(envelope.not_after > envelope.proposed_at);
@@ -218,7 +219,8 @@ fn the_plan_goes_beyond_every_vote_and_names_who_is_dropped() {
     let operator = ActorId::from_bytes([7; 16]);
     for by in [None, Some(operator)] {
         let made = plan(&survivor, &Asked { by, reason: "fire" }, early, &SystemEntropy).unwrap();
-        let proposal = crate::consensus::log_store::proposal_of(&made.payloads[1].clone().into()).unwrap().unwrap();
+        let proposal =
+            plantao_node_raft::consensus::log_store::proposal_of(&made.payloads[1].clone().into()).unwrap().unwrap();
         let actor = codec::decode_envelope(&proposal).unwrap().actor;
         assert_eq!((actor.role, actor.id == operator), (Role::Node, by.is_some()));
     }

@@ -1,12 +1,12 @@
 //! What a drill asks of the restored node, over TLS and gRPC like any client.
 
-use crate::drill::Sample;
 use anyhow::{Context as _, ensure};
 use bytes::Bytes;
 use futures_util::TryStreamExt as _;
 use plantao_client::archive::sha256;
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, Id};
+use plantao_node_data::drill::Sample;
 use plantao_proto::public::v1;
 use sha2::{Digest as _, Sha256};
 use std::ops::Range;

@@ -1,13 +1,13 @@
 //! The "new computer" of a drill. It listens on loopback and has an authority of its own, so it and the real network cannot
 //! talk to each other. The secret of its slots ends with the process, so what a power cut leaves of it is unreadable.
 
-use crate::config::{self, Config};
-use crate::crypto::SlotSource;
 use plantao_client::config::Context;
 use plantao_client::identity::{Identity, Kind, Scope, Slug};
 use plantao_client::pki::Terms;
 use plantao_client::pki::{Authority, Issued, Request};
 use plantao_client::{Cluster, ConnectOptions};
+use plantao_node_app::config::{self, Config};
+use plantao_node_store::crypto::SlotSource;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::Path;

@@ -91,7 +91,3 @@ pub use layout::Found;
 pub use set_digest::{PARTITIONS, SetDigest, partition_of};
 pub use settings::{ChunkSettings, LinkSettings};
 pub use store::ChunkStore;
-
-/// The released name of [`FileObserver`].
-#[doc(hidden)]
-pub use disk::FileObserver as Witness;

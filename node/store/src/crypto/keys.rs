@@ -10,7 +10,7 @@
 //! Each key's id is expanded from it, so unwrapping also checks that the key inside is the one that was announced.
 
 use super::seal::{Context, DataKey, Kind, OpenError, Owner, open, seal};
-use plantao_domain::command::{KeyOwner, WrappedKey};
+use plantao_domain::rows::{KeyOwner, WrappedKey};
 use plantao_domain::{ClusterId, KeyId, Sealed};
 use plantao_node_base::entropy::{Entropy, random};
 use zeroize::Zeroizing;

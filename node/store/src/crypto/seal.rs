@@ -14,7 +14,7 @@
 use super::aead::{self, KEY_BYTES, TAG_BYTES};
 use super::generations::Family;
 use hkdf::Hkdf;
-use plantao_domain::command::KeyOwner;
+use plantao_domain::rows::KeyOwner;
 use plantao_domain::{ClusterId, KeyId, NodeId, PatientId, UnitId};
 use plantao_node_base::entropy::{Entropy, random};
 use sha2::{Digest, Sha256};

@@ -13,7 +13,7 @@ pub mod segment;
 mod writer;
 
 use crate::crypto::JournalSeal;
-use plantao_domain::command::ReadNote;
+use plantao_domain::audit::ReadNote;
 use plantao_domain::{Actor, ClusterTime, JournalId, PatientId, audit::Object};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};

@@ -16,8 +16,8 @@ use crate::storage::fs::{
     FsError, create_dir_durably, read_bounded, remove_durably, rename_durably, sync_dir, write_durably, write_over,
 };
 use plantao_domain::JournalId;
+use plantao_domain::audit::ReadNote;
 use plantao_domain::codec;
-use plantao_domain::command::ReadNote;
 use std::collections::VecDeque;
 use std::fs::{File, OpenOptions};
 use std::io;

@@ -16,20 +16,18 @@ pub use error::RepositoryError;
 pub use store::Admitted;
 
 use super::Images;
-use crate::requests::computers::is_password_of;
+use crate::requests::clinic::computers::is_password_of;
 use crate::requests::{self, Requests};
 use allowance::{Allowances, Use};
 use bytes::Bytes;
-use plantao_domain::command::KeyOwner;
 use plantao_domain::computers::{
     self, ComputerRow, Content, DeleteFile, FileKind, FileName, FileRow, NoteServer, ServerRow,
 };
 use plantao_domain::images::{CHUNK_BYTES, Copies, Holders};
-use plantao_domain::rows::{self, PAGE_ROWS_MAX, PartOf};
-use plantao_domain::{ClusterTime, Command, ComputerId, NodeId, Outcome, Rejection, UploadId};
+use plantao_domain::rows::{self, KeyOwner, PAGE_ROWS_MAX, PartOf};
+use plantao_domain::{ClusterTime, Command, NodeId, Outcome, Rejection, UploadId};
 use reports::Runs;
-use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
@@ -64,14 +62,12 @@ pub struct Repositories {
     intake: Arc<Semaphore>,
     allowances: Arc<Allowances>,
     runs: Arc<Runs>,
-    /// The permissions to prune under which a deletion was refused. Below format level 7, the rules do not end them.
-    ended: Arc<Mutex<BTreeMap<ComputerId, Option<ClusterTime>>>>,
 }
 
 impl Repositories {
     pub fn new(images: Images, free_bytes_min: u64) -> Self {
         let intake = Arc::new(Semaphore::new(INTAKE_BYTES_MAX));
-        Self { images, free_bytes_min, intake, allowances: Arc::default(), runs: Arc::default(), ended: Arc::default() }
+        Self { images, free_bytes_min, intake, allowances: Arc::default(), runs: Arc::default() }
     }
 
     /// Records the page of this node, unless the rows have it already.
@@ -153,19 +149,10 @@ impl Repositories {
             return Ok(());
         }
         let is_allowed = may_prune || file.kind == FileKind::Lock;
-        let ended = || self.ended.lock().unwrap_or_else(PoisonError::into_inner);
-        let has_ended =
-            may_prune && file.kind != FileKind::Lock && ended().get(&computer.id) == Some(&computer.pruning_until);
-        if has_ended || (!is_allowed && !self.allowances.take(computer.id, Use::RefusedDeletion, Instant::now())) {
+        if !is_allowed && !self.allowances.take(computer.id, Use::RefusedDeletion, Instant::now()) {
             return Err(Rejection::AppendOnly.into());
         }
-        let deleted = self
-            .propose(&computer, Command::DeleteBackupFile(DeleteFile { computer: computer.name.clone(), file }))
-            .await;
-        if deleted.is_err() && file.kind == FileKind::Snapshot && computer.pruning_since.is_none() {
-            ended().insert(computer.id, computer.pruning_until);
-        }
-        deleted
+        self.propose(&computer, Command::DeleteBackupFile(DeleteFile { computer: computer.name.clone(), file })).await
     }
 
     fn requests(&self) -> &Requests {

@@ -1,11 +1,10 @@
 //! What a computer's script says about its run.
 //!
-//! A released script reports only a failure, and names no snapshot. Each of its runs begins by reading the config, so the
-//! failure belongs to the snapshot that has arrived since then, if there is one.
+//! Some installed scripts report only a failure, and name no snapshot. Each of their runs begins by reading the config, so
+//! the failure belongs to the snapshot that has arrived since then, if there is one.
 
 use super::{Access, Repositories, RepositoryError};
 use plantao_domain::computers::{FileKind, FileName, ReportComplete, ReportFailure, snapshots};
-use plantao_domain::upgrade::LEVEL_RESTORES;
 use plantao_domain::{Command, ComputerId};
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -45,8 +44,7 @@ impl Repositories {
     pub async fn report_failure(&self, access: &Access) -> Result<(), RepositoryError> {
         let computer = self.current_computer(access).await?;
         self.count_run(&computer)?;
-        let is_named = !access.reports && self.keeps_reports()?;
-        let snapshot = self.runs.snapshot(computer.id).filter(|_| is_named);
+        let snapshot = self.runs.snapshot(computer.id).filter(|_| !access.reports);
         let report = ReportFailure { computer: computer.name.clone(), snapshot };
         self.propose(&computer, Command::ReportBackupFailure(report)).await
     }
@@ -60,15 +58,8 @@ impl Repositories {
         self.count_run(&computer)?;
         let all = snapshots(self.requests().view(), &computer, None)?;
         let found = all.iter().find(|one| one.id.starts_with(start)).ok_or(RepositoryError::NoSuchFile)?;
-        if !self.keeps_reports()? {
-            return Ok(());
-        }
         let snapshot = FileName { kind: FileKind::Snapshot, sha256: found.id };
         let report = ReportComplete { computer: computer.name.clone(), snapshot };
         self.propose(&computer, Command::ReportBackupComplete(report)).await
-    }
-
-    pub(super) fn keeps_reports(&self) -> Result<bool, RepositoryError> {
-        Ok(self.requests().level()? >= LEVEL_RESTORES)
     }
 }

@@ -6,12 +6,12 @@ use crate::images::{ChunkReceipt, Error, KeepError, placement};
 use crate::requests;
 use bytes::Bytes;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
-use plantao_domain::command::KeyOwner;
 use plantao_domain::computers::{
     Admission, ComputerRow, FILE_BYTES_MAX, FileKind, FileName, Flaw, NewContent, SMALL_FILE_BYTES_MAX, StoreFile,
     admit,
 };
 use plantao_domain::images::{BackupUpload, CHUNK_BYTES, ChunkEntry, Receipt, part_digest};
+use plantao_domain::rows::KeyOwner;
 use plantao_domain::{Command, ImageId, Rejection, UploadId};
 use plantao_node_base::entropy::random;
 use plantao_node_base::work;
@@ -92,7 +92,7 @@ impl Repositories {
         let (computer, admission) = self.admit(access, file, bytes).await?;
         let permits = u32::try_from(bytes).unwrap_or(u32::MAX);
         let memory = Arc::clone(&self.intake).try_acquire_many_owned(permits).map_err(|_| Error::Busy)?;
-        let awaits_report = access.reports && file.kind == FileKind::Snapshot && self.keeps_reports()?;
+        let awaits_report = access.reports && file.kind == FileKind::Snapshot;
         let flaw = awaits_report.then_some(Flaw::Unreported);
         Ok(Admitted { computer, file, bytes, admission, flaw, pieces: Vec::new(), _memory: memory })
     }

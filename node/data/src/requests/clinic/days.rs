@@ -36,7 +36,6 @@ pub struct Contact {
 
 impl Requests {
     pub async fn open_agenda(&self, actor: &Actor, unit: UnitId, days: Interval) -> Result<Days, Error> {
-        self.check_level_of_people()?;
         if days.length_ms() > OPENED_MS_MAX {
             return Err(Error::Invalid { field: "to_ms", why: "is more than a week after from_ms" });
         }

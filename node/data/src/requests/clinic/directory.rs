@@ -3,10 +3,9 @@
 use super::former_names::rename;
 use crate::requests::{DirectoryContent, Error, Requests};
 use plantao_domain::audit::{Module, Object};
-use plantao_domain::command::KeyOwner;
 use plantao_domain::directory::{EntryId, Rename};
 use plantao_domain::outcome::What;
-use plantao_domain::rows::{self, UnitRow};
+use plantao_domain::rows::{self, KeyOwner, UnitRow};
 use plantao_domain::{Actor, ClusterTime, Command, PractitionerId, Rejection, RoomId, UnitId};
 
 /// What belongs to a unit: its id, the unit, its names, and when it was retired.

@@ -14,7 +14,7 @@ pub struct FormerName {
     pub until: ClusterTime,
 }
 
-/// Oldest first. `None` before the first change, so that such contents are encoded as released programs encode them.
+/// Oldest first. `None` before the first change, so that contents without former names keep their stored form.
 pub type FormerNames = Option<Vec<FormerName>>;
 
 /// Replaces `name` and remembers it. The first name always stays, because an import may bring it again.

@@ -8,7 +8,6 @@ use crate::requests::{Error, ImageContent, Requests};
 use plantao_domain::command::Tag;
 use plantao_domain::identifiers::{Tokens, objects};
 use plantao_domain::rows::{self, ImageRow};
-use plantao_domain::upgrade::LEVEL_EVIDENCE;
 use plantao_domain::{ImageId, View};
 
 const IDENTIFIER: &str = "identifier";
@@ -22,7 +21,7 @@ impl Requests {
         let own = identifier_values(document).map(|value| self.keyed(IDENTIFIER, value.as_bytes()));
         let replaced = replaced_files(document).into_iter().map(|id| self.keyed(REPLACES, &id));
         let tokens = own.chain(replaced).collect::<Result<Vec<_>, _>>()?;
-        Ok((!tokens.is_empty() && self.level()? >= LEVEL_EVIDENCE).then_some(tokens))
+        Ok((!tokens.is_empty()).then_some(tokens))
     }
 
     /// The bookings and files that may have an identifier with this value.

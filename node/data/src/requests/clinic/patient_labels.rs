@@ -4,10 +4,10 @@
 //! ```text
 //! label ─► a UUID?                               ─► itself
 //!       ─► registered under the secret id?       ─► that        HMAC under the network's search key
-//!       ─► registered under the public hash?     ─► that        imports by programs that knew nothing else
+//!       ─► registered under the public hash?     ─► that        ids that the client derived itself
 //!       ─► the secret id
 //! ```
-//! The secret id is tried first. If an older client later registers the same label under its public hash, the label
+//! The secret id is tried first. If a client later registers the same label under its public hash, the label
 //! still leads to the original chart. The label of a patient whose import was undone leads to the successor of that id.
 
 use crate::requests::{Error, Requests};

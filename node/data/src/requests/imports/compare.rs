@@ -11,7 +11,6 @@ use plantao_domain::audit::{Action, Module, Object};
 use plantao_domain::imports::{Detail, Named, Standing, Subject, block_standing, current_subject, named, standing};
 use plantao_domain::outcome::{Resource, What};
 use plantao_domain::rows::{self, AppointmentRow, Occupancy};
-use plantao_domain::upgrade::{LEVEL_DOUBTS, LEVEL_EVIDENCE, LEVEL_HISTORIES};
 use plantao_domain::*;
 use plantao_node_base::work;
 use plantao_node_store::crypto::{self, SearchTerm};
@@ -97,12 +96,9 @@ pub struct Holder {
     pub is_of_source: bool,
 }
 
-/// The findings in the order of the queries, and what the network and the caller can do.
+/// The findings in the order of the queries, and what the caller may do.
 pub struct Comparison {
     pub findings: Vec<Finding>,
-    pub keeps_imports: bool,
-    pub holds_items: bool,
-    pub knows_privacy: bool,
     pub may_encaixe: bool,
     pub may_register_places: bool,
 }
@@ -123,9 +119,6 @@ impl Requests {
             work::blocking(move || queries.iter().map(|query| comparer.find(query)).collect::<Result<_, _>>());
         Ok(Comparison {
             findings: findings.await.map_err(|_| Error::Damaged)??,
-            keeps_imports: self.level()? >= LEVEL_HISTORIES,
-            holds_items: self.level()? >= LEVEL_DOUBTS,
-            knows_privacy: self.level()? >= LEVEL_EVIDENCE,
             may_encaixe: rights.has(Module::Agenda, Action::Encaixe, None),
             may_register_places: rights.has(Module::Directory, Action::Create, None),
         })
@@ -384,7 +377,7 @@ impl Comparer {
     /// Whether the source has changed the details of a booking. If staff have changed the booking, no update applies them and nobody
     /// can by hand, so that counts only until the booking is over.
     fn has_other_details(&self, id: AppointmentId, now: &Standing, query: &Query) -> Result<bool, Error> {
-        if query.sha256.is_empty() || self.requests.level()? < LEVEL_EVIDENCE {
+        if query.sha256.is_empty() {
             return Ok(false);
         }
         let Some(row) = rows::appointment(self.view(), id)? else { return Ok(false) };

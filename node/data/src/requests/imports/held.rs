@@ -11,10 +11,10 @@ use crate::requests::privacy::patient_copy::all_pages;
 use crate::requests::{Error, REQUEST_TIME_MAX, Requests};
 use plantao_client_core::essence::essence;
 use plantao_domain::audit::{Action, Module, Object};
-use plantao_domain::command::{KeyOwner, Tag};
+use plantao_domain::command::Tag;
 use plantao_domain::imports::{HeldVerdict, HoldItem, SettleHeld, Subject, current_subject};
 use plantao_domain::outcome::What;
-use plantao_domain::rows::{self, HeldKey, HeldReason, HeldRecord, HeldRow, HeldShelf, PAGE_ROWS_MAX};
+use plantao_domain::rows::{self, HeldKey, HeldReason, HeldRecord, HeldRow, HeldShelf, KeyOwner, PAGE_ROWS_MAX};
 use plantao_domain::view::Order;
 use plantao_domain::{
     Actor, ClusterTime, Command, ImportId, Interval, Outcome, PatientId, RecordId, Rejection, UnitId,

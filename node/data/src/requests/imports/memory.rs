@@ -3,10 +3,9 @@
 use crate::requests::pipeline::seal::Binding;
 use crate::requests::{Caller, Draft, Error, Header, Requests, Written};
 use plantao_domain::audit::{Module, Object};
-use plantao_domain::command::KeyOwner;
 use plantao_domain::imports::{NoteSource, Subject};
 use plantao_domain::outcome::What;
-use plantao_domain::rows::{self, Shortfall, SourceNotes};
+use plantao_domain::rows::{self, KeyOwner, Shortfall, SourceNotes};
 use plantao_domain::{Actor, Command, PatientId, UnitId};
 use plantao_node_store::crypto::{Kind, Owner};
 

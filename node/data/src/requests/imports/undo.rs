@@ -8,12 +8,13 @@
 use super::{Kind, Rights};
 use crate::deadline;
 use crate::requests::{Draft, Error, REQUEST_TIME_MAX, Requests};
+use plantao_domain::agenda::Earlier;
 use plantao_domain::audit::Object;
 use plantao_domain::images::Shelf;
 use plantao_domain::imports::{BeginUndo, Deed, Fate, HeldVerdict, Left, SettleHeld, Subject, Undo, WithdrawPatient};
 use plantao_domain::outcome::What;
 use plantao_domain::rows::{self, HeldShelf, ImportItem, ItemCursor, PAGE_ROWS_MAX};
-use plantao_domain::{Actor, ClusterTime, Command, ImportId, Outcome, Rejection, RestoreId, command::Earlier};
+use plantao_domain::{Actor, ClusterTime, Command, ImportId, Outcome, Rejection, RestoreId};
 use plantao_node_base::work;
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -1,13 +1,14 @@
 //! Seals the writes that only an import makes.
 
+use crate::requests::clinic::booking_service::named_in;
 use crate::requests::pipeline::seal::of_patient;
-use crate::requests::service::named_in;
 use crate::requests::{Caller, Draft, Error, Header, Requests, Written};
-use plantao_domain::agenda::{BlockTime, PutAppointment};
+use plantao_domain::agenda::{BlockTime, PutAppointment, Slot};
 use plantao_domain::audit::Object;
-use plantao_domain::command::{AppointmentState, KeyOwner, Sealed, Slot};
+use plantao_domain::command::{AppointmentState, Sealed};
 use plantao_domain::imports::{Deed, Detail, Subject};
 use plantao_domain::outcome::What;
+use plantao_domain::rows::KeyOwner;
 use plantao_domain::{
     Actor, AppointmentId, Command, ConsentId, ImportId, Outcome, PatientId, RecordId, Rejection, rows,
 };

@@ -2,11 +2,11 @@
 
 use super::derived_id;
 use super::entry::Entry;
+use crate::requests::clinic::booking_service::named_in;
 use crate::requests::people::or_erased;
-use crate::requests::service::named_in;
 use crate::requests::{Draft, Error, Requests};
-use plantao_domain::agenda::{self, AmendAppointment, Amendment};
-use plantao_domain::command::{AppointmentState, Slot};
+use plantao_domain::agenda::{self, AmendAppointment, Amendment, Slot};
+use plantao_domain::command::AppointmentState;
 use plantao_domain::outcome::Resource;
 use plantao_domain::rows::{self, AppointmentRow, Occupancy, PendingRow};
 use plantao_domain::{AppointmentId, ClusterTime, Command, PatientId, RequestId};

@@ -19,12 +19,11 @@ use crate::requests::pipeline::clock_ahead::is_decision;
 use crate::requests::{Draft, Error, REQUEST_TIME_MAX, Requests, Written, node_envelope, propose_as_node};
 use plantao_client_core::identity::Identity;
 use plantao_domain::audit::Object;
-use plantao_domain::command::{Batch, Grouping, KeyOwner, Part, WrappedKey};
+use plantao_domain::command::{Batch, Grouping, Part};
 use plantao_domain::outcome::Field;
 use plantao_domain::planted::{Bug, planted};
 use plantao_domain::provisional::ServeUnit;
-use plantao_domain::rows::{self, Fate};
-use plantao_domain::upgrade::LEVEL_HISTORIES;
+use plantao_domain::rows::{self, Fate, KeyOwner, WrappedKey};
 use plantao_domain::{Changes, ClusterTime, Command, Envelope, PatientId, Rejection, codec};
 use plantao_node_raft::consensus::Progress;
 use plantao_node_store::outbox::OutboxFiles;
@@ -92,7 +91,7 @@ impl Courier {
         }
         requests.tend_files().await?;
         self.refresh_forecast().await?;
-        if !requests.has_majority() || requests.level()? < LEVEL_HISTORIES {
+        if !requests.has_majority() {
             return Ok(Step::Idle);
         }
         let next = requests.outbox().queue().requests.values().next().cloned();

@@ -7,10 +7,9 @@ use super::{Mirror, accept, derived_request};
 use crate::requests::{Error, Requests};
 use bytes::Bytes;
 use plantao_client_core::identity::Identity;
+use plantao_domain::Interval;
 use plantao_domain::audit::Object;
 use plantao_domain::rows::{self, Fate};
-use plantao_domain::upgrade::LEVEL_HISTORIES;
-use plantao_domain::{Interval, Rejection};
 use plantao_node_base::work;
 use plantao_node_store::outbox::{Name, OutboxFiles};
 use std::collections::BTreeSet;
@@ -180,17 +179,13 @@ impl Requests {
     /// Takes one request of another outbox. `part` is the file that the previous answer asked for, or empty.
     ///
     /// # Errors
-    /// This node has no keys, the network is below level 5, or the outbox has no room.
+    /// This node has no keys, or the outbox has no room.
     pub async fn import_request(&self, request: Bytes, part: Bytes) -> Result<Imported, Error> {
         let requests = self.without_forecast();
         work::spawn(async move { requests.import(&request, part).await }).await.map_err(|_| Error::Unknown)?
     }
 
     async fn import(&self, request: &[u8], part: Bytes) -> Result<Imported, Error> {
-        let (needs, level) = (LEVEL_HISTORIES, self.level()?);
-        if level < needs {
-            return Err(Error::Rejected(Rejection::LevelTooLow { needs, level }, 0));
-        }
         if self.keyring().is_sealed() || !self.outbox().queue().is_loaded {
             return Err(Error::Sealed);
         }

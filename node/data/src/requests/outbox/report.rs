@@ -9,7 +9,6 @@ use super::shape::Action;
 use super::term::Phase;
 use crate::requests::{Error, Requests};
 use plantao_domain::rows::{self, Fate, ResultRow};
-use plantao_domain::upgrade::LEVEL_HISTORIES;
 use plantao_domain::{ClusterTime, RequestId, UnitId};
 use plantao_node_raft::consensus::is_removed;
 
@@ -25,7 +24,6 @@ pub enum State {
     /// It is cut off, and takes work.
     Accepting,
     TurnedOff,
-    LevelTooLow,
     NoUnit,
     /// It cannot open its outbox.
     Sealed,
@@ -139,8 +137,6 @@ impl Requests {
             recognition.suspension().is_some() && !(has_requests && recognition.may_be_taken_for_a_clone());
         let state = if self.accept_for_ms() == Some(0) {
             State::TurnedOff
-        } else if self.level()? < LEVEL_HISTORIES {
-            State::LevelTooLow
         } else if unit.is_none() {
             State::NoUnit
         } else if self.keyring().is_sealed() || !is_loaded {
@@ -172,7 +168,7 @@ impl Requests {
         let start_ms = since_ms.filter(|_| state.is_able()).map(|_| now_ms.saturating_sub(self.cut_off_ms()));
         let after =
             |term_ms: Option<i64>| Some(ClusterTime::saturating_from_millis(start_ms?.saturating_add(term_ms?)));
-        let (term_ms, is_extended, next_ms) = (self.term_ms(), self.extended_ms().is_some(), self.next_term_ms()?);
+        let (term_ms, is_extended, next_ms) = (self.term_ms(), self.extended_ms().is_some(), self.next_term_ms());
         let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
         let queue = self.outbox().queue();
         let first_change = queue.requests.values().find(|waiting| waiting.entry.is_change());

@@ -8,14 +8,13 @@ use crate::requests::clinic::hidden::has_hidden_parts;
 use crate::requests::pipeline::write::{Header, Written, envelope, tag};
 use crate::requests::{Caller, Draft, Error, Requests};
 use plantao_domain::access::{Decision, decide};
+use plantao_domain::agenda::Slot;
 use plantao_domain::audit::{Action, Module, Object};
 use plantao_domain::command::AppointmentState::Arrived;
-use plantao_domain::command::Slot;
 use plantao_domain::outcome::What;
 use plantao_domain::patients::Merge;
 use plantao_domain::provisional::{Resolve, Topic};
 use plantao_domain::rows::{self, PendingRow};
-use plantao_domain::upgrade::LEVEL_EVIDENCE;
 use plantao_domain::{Actor, Command, ConsentId, Outcome, RecordId, Rejection};
 
 /// What a person has decided.
@@ -123,7 +122,7 @@ impl Requests {
                 wanted.rebook(resolution.slot, resolution.encaixe_reason, self.consensus().time());
                 let mut drafts = wanted.drafts(item.id, rows::appointment(self.view(), id)?.as_ref());
                 let is_author = item.author.id == decider.id && is_created(steps);
-                if !is_author && self.level()? >= LEVEL_EVIDENCE {
+                if !is_author {
                     disown_document(&mut drafts);
                 }
                 Ok(drafts)

@@ -1,8 +1,8 @@
 //! What the outbox needs to know of a draft: what it does, to which object, and which version it saw.
 
 use crate::requests::Draft;
+use plantao_domain::agenda::Slot;
 use plantao_domain::audit::Object;
-use plantao_domain::command::Slot;
 use plantao_domain::{Command, PatientId, View, ViewFault, rows};
 
 pub use plantao_domain::provisional::Action;

@@ -3,10 +3,9 @@
 
 use super::settings::PROVISIONAL_SPAN_MAX;
 use crate::requests::{Error, Requests};
-use plantao_domain::command::Slot;
+use plantao_domain::agenda::Slot;
 use plantao_domain::outcome::What;
 use plantao_domain::rows::{self, AgendaOf, AgendaShow, PAGE_ROWS_MAX};
-use plantao_domain::upgrade::LEVEL_HISTORIES;
 use plantao_domain::{ClusterTime, Interval, NodeId, UnitId};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -46,7 +45,6 @@ impl Requests {
                 None => to_it().map(|link| link.lasting).max().filter(|_| !is_reached),
             };
             if let Some(lasting) = lasting.filter(|lasting| *lasting >= SILENCE_MIN.min(self.outbox().settings.after))
-                && self.level()? >= LEVEL_HISTORIES
                 && let Some(unit) = rows::home_unit(view, NodeId(node))?
             {
                 units.insert(unit, lasting);

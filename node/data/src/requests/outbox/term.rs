@@ -14,7 +14,6 @@ use plantao_domain::audit::Object;
 use plantao_domain::command::AppointmentState;
 use plantao_domain::people::may_open_chart;
 use plantao_domain::rows::{self, AgendaOf, AgendaShow, PAGE_ROWS_MAX, PersonRow};
-use plantao_domain::upgrade::LEVEL_EVIDENCE;
 use plantao_domain::{Actor, ClusterTime, Interval, PatientId, Role};
 use std::time::Duration;
 
@@ -69,22 +68,21 @@ impl Requests {
     }
 
     /// The term that an extension would give now. A form that is sent twice extends once.
-    pub(super) fn next_term_ms(&self) -> Result<Option<i64>, Error> {
+    pub(super) fn next_term_ms(&self) -> Option<i64> {
         let (settings, used_ms) = (&self.outbox().settings, self.cut_off_ms());
-        let is_allowed =
-            settings.may_extend.unwrap_or(settings.accept_for.is_none()) && self.level()? >= LEVEL_EVIDENCE;
+        let is_allowed = settings.may_extend.unwrap_or(settings.accept_for.is_none());
         let term_ms = self.term_ms().filter(|term_ms| is_allowed && *term_ms > 0 && self.is_cut_off());
         let is_near = |term_ms: &i64| self.extended_ms().is_none() || term_ms - used_ms <= 2 * DAY_MS;
         let from_ms =
             term_ms.filter(is_near).map(|term_ms| term_ms.max(used_ms)).filter(|ms| *ms < millis(EXTENDED_MAX));
-        Ok(from_ms.map(|from_ms| (from_ms + USUAL_TERM_MS).min(millis(EXTENDED_MAX))))
+        from_ms.map(|from_ms| (from_ms + USUAL_TERM_MS).min(millis(EXTENDED_MAX)))
     }
 
     pub(in crate::requests) fn extension_by(&self, person: &PersonRow) -> Result<i64, Error> {
         let is_here =
             self.outbox_state()?.1.is_some_and(|home| person.units.is_empty() || person.units.contains(&home));
         let may_extend = self.is_local() && is_here && person.duties().roles().contains(&Role::Manager);
-        self.next_term_ms()?.filter(|_| may_extend).ok_or(Error::Denied)
+        self.next_term_ms().filter(|_| may_extend).ok_or(Error::Denied)
     }
 
     /// A provisional booking does not count, because a dismissed person could have made it.

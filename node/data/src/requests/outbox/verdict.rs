@@ -9,11 +9,11 @@ use crate::requests::{Draft, Error, Requests, node_actor};
 use plantao_client_core::identity::Identity;
 use plantao_domain::agenda::Amendment;
 use plantao_domain::audit::Object;
-use plantao_domain::command::{AppointmentState, KeyOwner, Tag};
+use plantao_domain::command::{AppointmentState, Tag};
 use plantao_domain::imports::is_erased_or_hidden;
 use plantao_domain::layout::{self, Standing};
 use plantao_domain::provisional::{Held, NoteDelivery, Origin, Verdict, has_lost_access};
-use plantao_domain::rows::{self, Fate};
+use plantao_domain::rows::{self, Fate, KeyOwner};
 use plantao_domain::{Command, Interval, NodeId, Rejection, RequestId, UnitId, View, ViewFault};
 use std::borrow::Cow;
 

@@ -9,8 +9,7 @@ use plantao_client_core::identity::{Identity, Kind, Scope};
 use plantao_client_core::transport::Leaf;
 use plantao_domain::command::Through;
 use plantao_domain::people::NoteName;
-use plantao_domain::upgrade::LEVEL_PEOPLE;
-use plantao_domain::{Actor, ActorId, Command, ImportId, Rejection, Role, UnitId, rows};
+use plantao_domain::{Actor, ActorId, Command, ImportId, Role, UnitId, rows};
 use std::borrow::Cow;
 use std::sync::Arc;
 
@@ -93,7 +92,6 @@ impl Requests {
 
     fn acting(&self, caller: &Caller) -> Result<Actor, Error> {
         let Some(named) = &caller.person else { return self.actor(&caller.leaf.identity) };
-        self.check_level_of_people()?;
         let program = ActorId::from_bytes(caller.leaf.identity.actor_id());
         let (id, role, units): (_, _, Vec<UnitId>) = match named {
             Named::Session(token) => {
@@ -125,16 +123,6 @@ impl Requests {
             unit,
             through: Some(Through { program, is_asserted: matches!(named, Named::Asserted { .. }) }),
         })
-    }
-
-    /// Older programs do not read an actor who is a person, nor an opened agenda.
-    pub(in crate::requests) fn check_level_of_people(&self) -> Result<(), Error> {
-        let level = self.level()?;
-        if level >= LEVEL_PEOPLE {
-            Ok(())
-        } else {
-            Err(Error::Rejected(Rejection::LevelTooLow { needs: LEVEL_PEOPLE, level }, 0))
-        }
     }
 
     pub(in crate::requests) fn own_actor(&self, caller: &Caller) -> Actor {

@@ -22,7 +22,8 @@ pub struct DoorSecrets {
     /// `None` if the operator supplies the certificate.
     #[n(3)]
     pub account: Option<AcmeAccount>,
-    /// Here version 0.3.0 keeps the account from before a key rotation, until its certificate is replaced and revoked.
+    /// The account from before a key rotation, until its certificate is replaced and revoked. Only rows that were written
+    /// at format level 6 hold one.
     #[n(4)]
     pub exposed_account: Option<AcmeAccount>,
     /// A new account that waits for its CAA record or its first certificate.

@@ -8,7 +8,7 @@ pub(super) mod roles;
 pub mod sessions;
 pub(super) mod settings;
 
-use super::former_names::{FormerNames, rename};
+use super::clinic::former_names::{FormerNames, rename};
 use super::{Error, Requests};
 use crate::requests::pipeline::content;
 use crate::requests::pipeline::seal::Binding;

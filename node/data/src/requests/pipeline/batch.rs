@@ -5,15 +5,14 @@
 //! If the node foresees that the earlier write is refused, it refuses the later one itself.
 
 use super::write::{envelope, tag};
-use crate::requests::caller::Named;
 use crate::requests::imports::ImportDraft;
 use crate::requests::outbox::derived_request;
+use crate::requests::people::caller::Named;
 use crate::requests::{Caller, Draft, Error, Header, Requests, Written, node_envelope};
 use futures_util::future::{BoxFuture, try_join_all};
 use plantao_domain::audit::Object;
 use plantao_domain::command::{Batch, Grouping, Part};
 use plantao_domain::outcome::{Field, What};
-use plantao_domain::upgrade::LEVEL_HISTORIES;
 use plantao_domain::{Actor, Command, Envelope, Outcome, Rejection, codec};
 use plantao_node_base::work::may_block_throughout;
 use std::collections::{BTreeMap, BTreeSet};
@@ -194,20 +193,19 @@ impl Requests {
         }
     }
 
-    /// Proposes commands that are harmless to repeat, in as few entries as the network's format level allows.
+    /// Proposes commands that are harmless to repeat, in as few entries as possible.
     /// They must not depend on each other's order. Gives one answer for each.
     pub(in crate::requests) async fn propose_each(
         &self,
         actor: Actor,
         commands: Vec<Command>,
     ) -> Result<Vec<Written>, Error> {
-        let has_batches = self.level()? >= LEVEL_HISTORIES;
         let (mut groups, mut room) = (Vec::<Vec<Envelope>>::new(), EntryRoom::default());
         for command in commands {
             let mut alone = node_envelope(self.node(), actor, command, self.consensus().time(), &*self.0.parts.entropy);
             self.choose_role(&mut alone)?;
             match (room.take(&alone), groups.last_mut()) {
-                (true, Some(group)) if has_batches => group.push(alone),
+                (true, Some(group)) => group.push(alone),
                 _ => {
                     room = EntryRoom::default();
                     room.take(&alone);

@@ -46,11 +46,11 @@ pub struct DemographicsContent {
     #[n(5)]
     #[cbor(with = "minicbor::bytes")]
     pub document: Vec<u8>,
-    /// The name by which the patient is called; never stored empty, and never below level 5.
+    /// The name by which the patient is called; never stored empty.
     /// In the draft of an amendment, `None` keeps the stored name and an empty one removes it.
     #[n(6)]
     pub social_name: Option<String>,
-    /// A day, or `unknown`; never below level 7. A draft treats it as it treats the social name.
+    /// A day, or `unknown`. A draft treats it as it treats the social name.
     #[n(7)]
     pub death: Option<String>,
 }
@@ -122,7 +122,7 @@ pub struct ImageContent {
     #[n(2)]
     #[cbor(with = "minicbor::bytes")]
     pub sha256: Vec<u8>,
-    /// A FHIR `DocumentReference` without the file's bytes; never below level 7.
+    /// A FHIR `DocumentReference` without the file's bytes. Rows written below format level 7 have none.
     #[n(3)]
     pub document: Option<minicbor::bytes::ByteVec>,
 }

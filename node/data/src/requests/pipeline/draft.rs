@@ -3,9 +3,11 @@
 use super::content::{DemographicsContent, DirectoryContent};
 use minicbor::{Decode, Encode};
 use plantao_domain::Command;
+use plantao_domain::agenda::Slot;
 use plantao_domain::audit::Object;
-use plantao_domain::command::{AppointmentState, Description, Purpose, Slot};
+use plantao_domain::command::{AppointmentState, Description};
 use plantao_domain::provisional::Action;
+use plantao_domain::rows::Purpose;
 use plantao_domain::*;
 use plantao_domain::{agenda, directory, people};
 

@@ -1,7 +1,7 @@
 //! Reads wrapped data keys from the rows and unwraps them with the keyring.
 
 use crate::requests::{Error, Requests};
-use plantao_domain::command::{KeyOwner, WrappedKey};
+use plantao_domain::rows::{KeyOwner, WrappedKey};
 use plantao_domain::{View, ViewFault, rows};
 use plantao_node_store::crypto::{DataKey, KeyError, Keyring};
 use std::sync::Arc;

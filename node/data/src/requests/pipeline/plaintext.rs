@@ -12,10 +12,10 @@ use crate::requests::outbox::{Entry, step_binding};
 use crate::requests::people::{self, PROFILE, Profile};
 use bytes::Bytes;
 use minicbor::Decode;
-use plantao_domain::command::{KeyOwner, Sealed};
+use plantao_domain::command::Sealed;
 use plantao_domain::computers::ComputerRow;
 use plantao_domain::imports::{Origin, Subject};
-use plantao_domain::rows::{self, ImageRow, PendingRow, PersonRow};
+use plantao_domain::rows::{self, ImageRow, KeyOwner, PendingRow, PersonRow};
 use plantao_domain::{ActorId, AppointmentId, ImageId, PatientId, UnitId, View, ViewFault};
 use plantao_node_store::crypto::{DataKey, Keyring, Kind, open_chunk};
 use std::sync::Arc;
@@ -109,7 +109,7 @@ impl<'a> Plaintext<'a> {
         let open = |version, frame| self.of_patient(row.patient, id.as_bytes(), version, Kind::Appointment, frame);
         Ok(match corrected {
             Some(service) => String::from_utf8_lossy(&open(service.version, &service.text)?).into_owned(),
-            None => crate::requests::service::named_in(&open(1, &row.content)?),
+            None => crate::requests::clinic::booking_service::named_in(&open(1, &row.content)?),
         })
     }
 

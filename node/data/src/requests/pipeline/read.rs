@@ -181,7 +181,7 @@ impl Requests {
 
     /// A list without content still tells a program that this patient was treated, and when. An incident must find that.
     async fn note_list_of_program(&self, actor: &Actor, object: Object, patient: PatientId) -> Result<(), Error> {
-        if actor.through.is_some() || self.level()? < upgrade::LEVEL_HISTORIES {
+        if actor.through.is_some() {
             return Ok(());
         }
         self.note(actor, object, Some(patient), Some(0)).await

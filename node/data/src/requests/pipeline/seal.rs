@@ -3,10 +3,12 @@
 use super::content::{self, DemographicsContent, DirectoryContent, SCHEMA};
 use crate::requests::people::EMERGENCY_VERSION;
 use crate::requests::{Draft, Error, Requests};
+use plantao_domain::agenda::Overlap;
 use plantao_domain::bounds::NO_TOKEN;
-use plantao_domain::command::{Command, KeyOwner, Overlap, Sealed, Tag, WrappedKey};
+use plantao_domain::command::{Command, Sealed, Tag};
 use plantao_domain::outcome::What;
 use plantao_domain::people::BreakGlass;
+use plantao_domain::rows::{KeyOwner, WrappedKey};
 use plantao_domain::*;
 use plantao_node_store::crypto::{Context, DataKey, Kind, Owner, SearchTerm};
 use std::sync::Arc;
@@ -150,21 +152,6 @@ impl Requests {
         Ok(find(self.view(), version)?)
     }
 
-    /// Each needs its format level, because an older node would drop it at the next amendment.
-    fn settle_optional_fields(&self, content: &mut DemographicsContent) -> Result<(), Error> {
-        content.drop_empty();
-        let needs = match (&content.death, &content.social_name) {
-            (Some(_), _) => upgrade::LEVEL_EVIDENCE,
-            (None, Some(_)) => upgrade::LEVEL_HISTORIES,
-            (None, None) => return Ok(()),
-        };
-        let level = self.level()?;
-        if level < needs {
-            return Err(Error::Rejected(Rejection::LevelTooLow { needs, level }, self.consensus().progress().index));
-        }
-        Ok(())
-    }
-
     fn tokens(&self, content: &DemographicsContent) -> Result<Vec<Tag>, Error> {
         let mut tokens = Vec::with_capacity(1 + content.phones.len());
         // The first token is the unique one: without a CPF, a mark takes its place.
@@ -267,7 +254,7 @@ impl Requests {
                         content.inherit(self.open_demographics(id, seen_version, &seen.content)?);
                     }
                 }
-                self.settle_optional_fields(&mut content)?;
+                content.drop_empty();
                 let tokens = self.tokens(&content)?;
                 let version = seen_version.saturating_add(1);
                 let content = self.seal_demographics(&key, id, version, &content);
@@ -373,7 +360,7 @@ impl Requests {
         mut content: DemographicsContent,
         made: Option<WrappedKey>,
     ) -> Result<Command, Error> {
-        self.settle_optional_fields(&mut content)?;
+        content.drop_empty();
         let (key, wrapped) = self.key_to_register(KeyOwner::Patient(id), made)?;
         let tokens = self.tokens(&content)?;
         let content = self.seal_demographics(&key, id, 1, &content);

@@ -131,8 +131,8 @@ impl Requests {
             if let Some(written) = self.in_network_time(&mut envelope).await? {
                 return Ok(written);
             }
-            // Every proposal of this node passes here: what older programs do not read must not enter the log, for they would
-            // stop at it. Rows that lag know a lower level at most.
+            // Every proposal of this node passes here: a command above the cluster's format level must not enter the log,
+            // because a member that cannot read it would stop there. Rows that lag know a lower level at most.
             if let Err(rejection) = upgrade::admits(&**self.state(), &envelope.command)? {
                 return Err(Error::Rejected(rejection, self.consensus().progress().index));
             }

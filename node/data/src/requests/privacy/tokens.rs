@@ -8,7 +8,6 @@ use plantao_domain::command::Tag;
 use plantao_domain::imports::is_erased_or_hidden;
 use plantao_domain::people::programs::program;
 use plantao_domain::privacy::{NoteErasureTokens, with_erasure_token};
-use plantao_domain::upgrade::{LEVEL_EVIDENCE, level};
 use plantao_domain::{Actor, PatientId, Rejection, View, ViewFault, rows};
 use plantao_node_store::crypto::{DataKey, KeyError, Keyring, Kind};
 
@@ -55,10 +54,7 @@ pub(crate) fn missing_erasure_tokens(
     patient: PatientId,
     key: &DataKey,
 ) -> Result<Option<NoteErasureTokens>, ViewFault> {
-    let row = match rows::patient(view, patient)? {
-        Some(row) if row.withdrawn_at.is_none() && level(view)? >= LEVEL_EVIDENCE => row,
-        _ => return Ok(None),
-    };
+    let Some(row) = rows::patient(view, patient)?.filter(|row| row.withdrawn_at.is_none()) else { return Ok(None) };
     let is_shared = is_in_trail(view, patient, &|entry| Ok(program(view, entry.actor.id)?.is_some()))?;
     let (mut tokens, mut is_missing) = (Vec::new(), false);
     for version in (1..=row.version).rev() {

@@ -18,9 +18,9 @@ pub(in crate::requests) use document::{
 pub(in crate::requests) use reach::is_in_trail;
 pub use selection::{Bookings, Chart, Content, Cursor, Extent, Page, Patients, SearchToken, Selected, Selection, Type};
 
-use crate::requests::caller::Named;
+use crate::requests::people::caller::Named;
+use crate::requests::people::sessions::Token;
 use crate::requests::people::{PROFILE, Profile};
-use crate::requests::sessions::Token;
 use crate::requests::{Caller, Error, Requests};
 use plantao_client_core::words::fold;
 use plantao_domain::audit::{Module, Object};

@@ -5,7 +5,7 @@ use super::criterion::Traits;
 use super::index::STEP;
 use super::table::Signed;
 use crate::requests::{Error, Requests};
-use plantao_domain::command::KeyOwner;
+use plantao_domain::rows::KeyOwner;
 use plantao_domain::view::Order;
 use plantao_domain::{MemView, PatientId, rows};
 

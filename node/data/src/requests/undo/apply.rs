@@ -15,10 +15,12 @@ use crate::requests::Caller;
 use crate::requests::pipeline::write::{envelope, tag};
 use crate::requests::{Consistency, Draft, Error, Header, Requests, Written};
 use plantao_domain::access::{Decision, decide};
+use plantao_domain::agenda::Returned;
 use plantao_domain::audit::{Action, Module};
-use plantao_domain::command::{Envelope, KeyOwner, Returned};
+use plantao_domain::command::Envelope;
 use plantao_domain::outcome::What;
-use plantao_domain::rows::{self, LEVEL_OF_VERSIONS};
+use plantao_domain::rows;
+use plantao_domain::rows::KeyOwner;
 use plantao_domain::{Actor, ClusterTime, Command, Outcome, PatientId, RecordId, RequestId, RestoreId, UnitId};
 use tokio::sync::mpsc;
 
@@ -130,8 +132,6 @@ impl Requests {
         (seen_version, to): (u32, u32),
         reason: String,
     ) -> Result<Draft, Error> {
-        // Below this level a patient's version has no reason.
-        let reason = if self.level()? >= LEVEL_OF_VERSIONS { reason } else { String::new() };
         let mut content = self.old_patient(id, to)?;
         // An empty name removes a social name that was added since.
         content.social_name.get_or_insert_default();

@@ -4,8 +4,7 @@
 use super::cycles::{self, Move};
 use super::plan::{Found, Item, Obstacle, Place, Plan, Step, Subject, Target, Written, target};
 use super::scope::Scope;
-use plantao_domain::agenda::{RETURNED_MAX, holders, is_retired};
-use plantao_domain::command::{Earlier, Returned};
+use plantao_domain::agenda::{Earlier, RETURNED_MAX, Returned, holders, is_retired};
 use plantao_domain::rows::{self, AppointmentRow};
 use plantao_domain::{AppointmentId, ClusterTime, View, ViewFault};
 

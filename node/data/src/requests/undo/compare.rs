@@ -10,8 +10,8 @@ use plantao_domain::access::{self, Decision, decide};
 use plantao_domain::audit::{Action, Module, Object};
 use plantao_domain::bounds::NO_TOKEN;
 use plantao_domain::imports::is_erased_or_hidden;
-use plantao_domain::rows::{self, LEVEL_OF_VERSIONS};
-use plantao_domain::{Actor, ClusterTime, PatientId, RecordId, Role, UnitId, View, ViewFault, upgrade};
+use plantao_domain::rows;
+use plantao_domain::{Actor, ClusterTime, PatientId, RecordId, Role, UnitId, View, ViewFault};
 use plantao_node_store::crypto::Kind;
 
 /// Who works with patients' data, in the order in which they are named.
@@ -32,7 +32,6 @@ impl Requests {
         until: Option<ClusterTime>,
     ) -> Result<Plan, Error> {
         let view = &**self.state();
-        let keeps_versions = upgrade::level(view)? >= LEVEL_OF_VERSIONS;
         let mut plan = Plan::default();
         for object in trail::changed(view, scope, since)? {
             let found = match object {
@@ -47,10 +46,6 @@ impl Requests {
                 item.step = Step::Leave(if is_new { Obstacle::MadeSince } else { Obstacle::ChangedLater });
             }
             let module = item.module();
-            if module == Module::Agenda && !keeps_versions && item.step != Step::Leave(Obstacle::MadeSince) {
-                plan.level_needed = Some(LEVEL_OF_VERSIONS);
-                item.step = Step::Leave(Obstacle::NotKept);
-            }
             let may = |unit: &UnitId| decide(actor, module, right(module), Some(*unit)) == Decision::Allowed;
             let mut deny = |module| {
                 plan.denied.entry(module).or_insert_with(|| Denied { count: 0, roles: roles(module) }).count += 1;
@@ -164,8 +159,8 @@ fn has_others_cpf(view: &dyn View, id: PatientId, version: u32) -> Result<bool, 
     let Some(cpf) = old.and_then(|old| old.tokens.first().copied()).filter(|token| *token != NO_TOKEN) else {
         return Ok(false);
     };
-    // As in the rules: from level 5 on, a person's CPF may stand in each of their merged registrations.
-    let own = if upgrade::level(view)? >= upgrade::LEVEL_HISTORIES { rows::same_person(view, id)? } else { vec![id] };
+    // As in the rules, a person's CPF may stand in each of their merged registrations.
+    let own = rows::same_person(view, id)?;
     let mut after = None;
     loop {
         let page = rows::patients_by_token(view, &cpf, after, rows::PAGE_ROWS_MAX)?;

@@ -179,7 +179,8 @@ fn occupied(one: &Move) -> impl Iterator<Item = (Resource, Place)> + use<> {
 mod tests {
     use super::*;
     use plantao_domain::Interval;
-    use plantao_domain::command::{AppointmentState, Slot};
+    use plantao_domain::agenda::Slot;
+    use plantao_domain::command::AppointmentState;
     use plantao_domain::{PractitionerId, RoomId, UnitId};
     use proptest::prelude::*;
 

@@ -5,9 +5,8 @@ use crate::requests::pipeline::seal::Binding;
 use crate::requests::{Error, Requests};
 use plantao_domain::access::{Decision, decide};
 use plantao_domain::audit::{Action, Module, Object};
-use plantao_domain::command::KeyOwner;
 use plantao_domain::outcome::What;
-use plantao_domain::rows::{self, AppointmentVersionRow};
+use plantao_domain::rows::{self, AppointmentVersionRow, KeyOwner};
 use plantao_domain::{Actor, AppointmentId, PatientId, RestoreId, UnitId};
 use plantao_node_store::crypto::{Kind, Owner};
 

@@ -8,8 +8,9 @@
 //!                   │     v1 (X)                       left: made since        a booking is cancelled
 //! ```
 
+use plantao_domain::agenda::Slot;
 use plantao_domain::audit::Module;
-use plantao_domain::command::{AppointmentState, Slot};
+use plantao_domain::command::AppointmentState;
 use plantao_domain::rows::{AppointmentRow, AppointmentVersionRow, Occupancy};
 use plantao_domain::{ActorId, AppointmentId, ClusterTime, PatientId, RecordId, Role, UnitId};
 use std::collections::BTreeMap;
@@ -168,8 +169,6 @@ pub struct Plan {
     pub items: Vec<Item>,
     /// What the caller may not change, by area.
     pub denied: BTreeMap<Module, Denied>,
-    /// The format level that bookings need, where the network is below it and some changed.
-    pub level_needed: Option<u32>,
     /// Bookings that go into one entry of the log each, by places in `items`.
     pub(super) entries: Vec<Vec<usize>>,
 }

@@ -1,6 +1,6 @@
 //! Converts rows about the archive, its copies and drills to and from protobuf messages.
 
-use crate::admin::About;
+use crate::about::About;
 use crate::monitoring::backups::Backup;
 use bytes::Bytes;
 pub(super) use plantao_domain::Actor;
@@ -8,7 +8,6 @@ use plantao_domain::archive::{
     CopyContent, CopyEvent, CopyKind, CopyMedium, DrillRow, GIVEN_UP_MAX, GiveUpChunks, NoteCopy, ReportCopy, Scenario,
     Verdict,
 };
-use plantao_domain::upgrade::{LEVEL_HISTORIES, LEVEL_RESTORES};
 use plantao_domain::{ChunkId, ClusterTime, Command, CopyId, Interval, Role, UploadId, rows};
 use plantao_node_data::archive::{ArchiveSender, State, chunks_of_upload};
 use plantao_node_data::drill::{DRILLS_READ_MAX, Record, module_name};
@@ -62,9 +61,9 @@ pub(super) fn archive(
         applied_index,
         has_leader: has_leader(requests),
         copies: copies.collect(),
-        records_kinds: requests.level()? >= LEVEL_HISTORIES,
+        records_kinds: true,
         awaits_images: rows::awaits_images(&**requests.state())?,
-        records_names: requests.level()? >= LEVEL_RESTORES,
+        records_names: true,
         papers: papers(requests)?,
     })
 }

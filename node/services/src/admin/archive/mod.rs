@@ -5,7 +5,7 @@ mod warnings;
 
 pub(super) use warnings::warnings;
 
-use crate::admin::About;
+use crate::about::About;
 use crate::api::convert::status as status_of;
 use crate::api::image_status;
 use crate::monitoring::plugged_disk::PluggedDisk;

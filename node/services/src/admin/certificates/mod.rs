@@ -6,13 +6,14 @@ mod convert;
 mod pages;
 
 use super::convert::order;
-use crate::api::convert::{error_status, status as status_of};
+use crate::api::convert::status as status_of;
 use crate::leases::FOLLOW_EVERY;
 use crate::monitoring::warnings::Raised;
 use plantao_client_core::pki::KeyRequest;
 use plantao_client_core::transport::CertificateId;
 use plantao_node_base::clock::SharedClock;
 use plantao_node_data::requests::Requests;
+use plantao_node_raft::refusal::error_status;
 use plantao_node_raft::transport::{InstallError, ReloadStatus, TlsReloader, error_chain, peer_identity};
 use plantao_proto::admin::v1;
 use plantao_proto::rpc;

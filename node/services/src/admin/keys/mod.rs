@@ -5,10 +5,11 @@ mod warnings;
 
 pub(super) use warnings::warnings;
 
-use crate::api::convert::{error_status, key_id, optional, status};
+use crate::api::convert::{key_id, optional, status};
 use crate::keys::RootSlots;
 use plantao_node_base::work::blocking;
 use plantao_node_data::requests::{Error, Requests};
+use plantao_node_raft::refusal::error_status;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
 use plantao_proto::rpc;

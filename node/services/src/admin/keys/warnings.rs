@@ -2,7 +2,6 @@
 
 use crate::monitoring::warnings::Raised;
 use crate::privacy::{exposed_people, is_list_unchecked};
-use plantao_domain::upgrade::{self, LEVEL_HISTORIES};
 use plantao_domain::{ViewFault, purge, rows};
 use plantao_node_data::requests::Requests;
 use plantao_text::warnings as table;
@@ -24,7 +23,7 @@ fn try_warnings(requests: &Requests, raised: &mut Raised) -> Result<(), ViewFaul
     if is_overdue && purge::purged(view, requests.node())?.number < wanted.wanted {
         raised.add(table::PURGE_OVERDUE.with([]));
     }
-    if !requests.consensus().leads() || upgrade::level(view)? < LEVEL_HISTORIES {
+    if !requests.consensus().leads() {
         return Ok(());
     }
     if rows::rotation(view)?.is_some_and(|row| row.is_under_way()) {

@@ -3,10 +3,9 @@
 use crate::api::convert::coming_time;
 use crate::lead::Handover;
 use plantao_domain::View;
+use plantao_domain::bounds::REASON_BYTES_MAX;
 use plantao_domain::cluster::NodeRow;
-use plantao_domain::lead::{
-    HISTORY_MAX, LeadCause, LeadChange, LeadKind, LeadPolicy, LeadershipRow, Pause, REASON_BYTES_MAX,
-};
+use plantao_domain::lead::{HISTORY_MAX, LeadCause, LeadChange, LeadKind, LeadPolicy, LeadershipRow, Pause};
 use plantao_domain::recovery::RecoveryRow;
 use plantao_domain::rows::{self, AuditPlace};
 use plantao_domain::{ClusterTime, NodeId};

@@ -2,11 +2,12 @@
 
 mod convert;
 
-use crate::api::convert::{error_status, status as status_of};
+use crate::api::convert::status as status_of;
 use crate::lead::{self, ForcedElection};
 use plantao_node_base::work;
 use plantao_node_data::requests::Requests;
 use plantao_node_raft::consensus::TransferError;
+use plantao_node_raft::refusal::error_status;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
 use plantao_proto::rpc;

@@ -1,7 +1,7 @@
 //! Converts membership requests and plans between protobuf messages and domain types.
 
 use crate::admin::convert::{NewToken, join_token};
-use crate::api::convert::{error_status, status};
+use crate::api::convert::status;
 use crate::members::{Forecast, Members, Pending, Refusal, Wait, peer_address};
 use plantao_domain::layout::{self, LayoutRow, MemberChange, Standing};
 use plantao_domain::outcome::What;
@@ -9,6 +9,7 @@ use plantao_domain::{ClusterTime, Command, NodeId, Outcome, View, rows};
 use plantao_node_base::entropy::Entropy;
 use plantao_node_data::requests::{Error, Written};
 use plantao_node_raft::consensus::Status as Seen;
+use plantao_node_raft::refusal::error_status;
 use plantao_proto::admin::v1;
 use std::time::Duration;
 use tonic::{Code, Status};

@@ -2,7 +2,7 @@
 
 mod convert;
 
-use crate::admin::About;
+use crate::about::About;
 use crate::api::convert::status as status_of;
 use crate::members::Members;
 use plantao_node_base::entropy::SharedEntropy;

@@ -47,7 +47,6 @@ fn state(state: State) -> v1::OutboxState {
         State::Ready => v1::OutboxState::Ready,
         State::Accepting => v1::OutboxState::Accepting,
         State::TurnedOff => v1::OutboxState::TurnedOff,
-        State::LevelTooLow => v1::OutboxState::LevelTooLow,
         State::NoUnit => v1::OutboxState::NoUnit,
         State::Sealed => v1::OutboxState::Sealed,
         State::OldCopy => v1::OutboxState::OldCopy,

@@ -3,7 +3,7 @@
 
 mod convert;
 
-use super::About;
+use crate::about::About;
 use crate::api::convert::status as status_of;
 use convert::Question;
 use futures_util::stream;

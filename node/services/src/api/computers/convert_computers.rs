@@ -9,7 +9,7 @@ use plantao_domain::computers::{
 use plantao_domain::outcome::What;
 use plantao_domain::{ClusterTime, Command, NodeId, Outcome, rows};
 use plantao_node_data::images::keeping::Keeper;
-use plantao_node_data::requests::computers::NewComputer;
+use plantao_node_data::requests::clinic::computers::NewComputer;
 use plantao_node_data::requests::{Asked, Draft, Error, Requests, Written};
 use plantao_proto::public::v1;
 

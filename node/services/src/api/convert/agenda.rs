@@ -1,10 +1,10 @@
 //! Converts bookings and agenda queries.
 
 use super::*;
-use plantao_domain::agenda::{AmendAppointment, Amendment, Block, BlockTime};
+use plantao_domain::agenda::{AmendAppointment, Amendment, Block, BlockTime, Slot};
 use plantao_domain::outcome::Resource;
-use plantao_node_data::requests::days::Days;
-use plantao_node_data::requests::service::SERVICE_CHARS_MAX;
+use plantao_node_data::requests::clinic::booking_service::SERVICE_CHARS_MAX;
+use plantao_node_data::requests::clinic::days::Days;
 
 pub(crate) fn agenda_cursor(token: &[u8]) -> Checked<Option<AgendaCursor>> {
     Ok(place(token)?.map(|(start, id)| AgendaCursor { start, appointment: AppointmentId::from_bytes(id) }))
@@ -14,9 +14,9 @@ pub(crate) fn agenda_token(item: &(AppointmentId, rows::AppointmentRow)) -> Byte
     place_token(item.1.slot.interval.start, item.0.as_bytes())
 }
 
-pub(crate) fn slot(slot: Option<&v1::Slot>) -> Checked<command::Slot> {
+pub(crate) fn slot(slot: Option<&v1::Slot>) -> Checked<Slot> {
     let Some(slot) = slot else { return invalid("slot", "is missing") };
-    Ok(command::Slot {
+    Ok(Slot {
         unit: unit_id("slot.unit_id", &slot.unit_id)?,
         practitioner: practitioner_id("slot.practitioner_id", &slot.practitioner_id)?,
         room: room_id("slot.room_id", &slot.room_id)?,
@@ -104,7 +104,7 @@ pub(crate) fn appointment_state(state: command::AppointmentState) -> v1::Appoint
     }
 }
 
-pub(crate) fn wire_slot(slot: &command::Slot) -> v1::Slot {
+pub(crate) fn wire_slot(slot: &Slot) -> v1::Slot {
     v1::Slot {
         unit_id: wire(slot.unit.as_bytes()),
         practitioner_id: wire(slot.practitioner.as_bytes()),

@@ -1,19 +1,20 @@
 //! Consents.
 
 use super::*;
+use plantao_domain::rows::Purpose;
 
 pub(crate) fn consent_draft(request: &v1::GrantConsentRequest) -> Checked<Draft> {
     if request.purposes.len() > 8 {
         return invalid("purposes", "are more than 8");
     }
     let purposes = request.purposes.iter().map(|purpose| match v1::Purpose::try_from(*purpose) {
-        Ok(v1::Purpose::Treatment) => Ok(command::Purpose::Treatment),
-        Ok(v1::Purpose::ClinicalImages) => Ok(command::Purpose::ClinicalImages),
-        Ok(v1::Purpose::Sharing) => Ok(command::Purpose::Sharing),
-        Ok(v1::Purpose::Research) => Ok(command::Purpose::Research),
-        Ok(v1::Purpose::Marketing) => Ok(command::Purpose::Marketing),
-        Ok(v1::Purpose::Publication) => Ok(command::Purpose::Publication),
-        Ok(v1::Purpose::Privacy) => Ok(command::Purpose::Privacy),
+        Ok(v1::Purpose::Treatment) => Ok(Purpose::Treatment),
+        Ok(v1::Purpose::ClinicalImages) => Ok(Purpose::ClinicalImages),
+        Ok(v1::Purpose::Sharing) => Ok(Purpose::Sharing),
+        Ok(v1::Purpose::Research) => Ok(Purpose::Research),
+        Ok(v1::Purpose::Marketing) => Ok(Purpose::Marketing),
+        Ok(v1::Purpose::Publication) => Ok(Purpose::Publication),
+        Ok(v1::Purpose::Privacy) => Ok(Purpose::Privacy),
         Ok(v1::Purpose::Unspecified) | Err(_) => invalid("purposes", "has one that this version does not know"),
     });
     Ok(Draft::Consent {
@@ -40,13 +41,13 @@ pub(crate) fn revoke_consent_draft(request: &v1::RevokeConsentRequest) -> Checke
 
 pub(crate) fn consent(requests: &Requests, id: ConsentId, row: &rows::ConsentRow, document: Vec<u8>) -> v1::Consent {
     let purposes = row.purposes.iter().map(|purpose| match purpose {
-        command::Purpose::Treatment => v1::Purpose::Treatment.into(),
-        command::Purpose::ClinicalImages => v1::Purpose::ClinicalImages.into(),
-        command::Purpose::Sharing => v1::Purpose::Sharing.into(),
-        command::Purpose::Research => v1::Purpose::Research.into(),
-        command::Purpose::Marketing => v1::Purpose::Marketing.into(),
-        command::Purpose::Publication => v1::Purpose::Publication.into(),
-        command::Purpose::Privacy => v1::Purpose::Privacy.into(),
+        Purpose::Treatment => v1::Purpose::Treatment.into(),
+        Purpose::ClinicalImages => v1::Purpose::ClinicalImages.into(),
+        Purpose::Sharing => v1::Purpose::Sharing.into(),
+        Purpose::Research => v1::Purpose::Research.into(),
+        Purpose::Marketing => v1::Purpose::Marketing.into(),
+        Purpose::Publication => v1::Purpose::Publication.into(),
+        Purpose::Privacy => v1::Purpose::Privacy.into(),
     });
     v1::Consent {
         id: wire(id.as_bytes()),

@@ -3,7 +3,7 @@
 use super::*;
 use plantao_domain::directory::EntryId;
 use plantao_domain::retirement::Retire;
-use plantao_node_data::requests::former_names::FormerNames;
+use plantao_node_data::requests::clinic::former_names::FormerNames;
 
 fn directory_content(name: &str, label: &str, document_bytes: &[u8]) -> Checked<DirectoryContent> {
     Ok(DirectoryContent {

@@ -63,7 +63,7 @@ pub(crate) fn chart(requests: &Requests, chart: Chart, as_of: Option<v1::AsOf>) 
         same_cpf_patient_ids: chart.undecided.same_cpf.iter().map(|id| wire(id.as_bytes())).collect(),
         gaps: gaps(chart.gaps),
         denial: chart.denial.map(denial),
-        takes_denial: requests.level().is_ok_and(|level| level >= plantao_domain::upgrade::LEVEL_EVIDENCE),
+        takes_denial: true,
         duplicates: Vec::from_iter(
             chart
                 .duplicates

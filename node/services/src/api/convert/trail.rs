@@ -143,8 +143,8 @@ pub fn audit_entry(entry: &AuditEntry) -> v1::AuditEntry {
     }
 }
 
-pub(crate) fn access(access: plantao_node_data::requests::accesses::Access) -> v1::Access {
-    let plantao_node_data::requests::accesses::Access { entry, name, name_then, program, unit } = access;
+pub(crate) fn access(access: plantao_node_data::requests::privacy::accesses::Access) -> v1::Access {
+    let plantao_node_data::requests::privacy::accesses::Access { entry, name, name_then, program, unit } = access;
     v1::Access { entry: Some(audit_entry(&entry)), name, name_then, program, unit }
 }
 

@@ -5,7 +5,7 @@ use crate::api::convert::{self, Checked};
 use crate::api::images::convert::{cursor, whole_image};
 use plantao_domain::images::{Reinstate, Withdraw};
 use plantao_domain::{ClusterTime, Command};
-use plantao_node_data::requests::files::{FilesOf, FilesQuery, ListedFile};
+use plantao_node_data::requests::clinic::files::{FilesOf, FilesQuery, ListedFile};
 use plantao_node_data::requests::{Draft, Requests};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::list_files_request::Of;

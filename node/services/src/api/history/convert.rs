@@ -4,10 +4,10 @@ use crate::api::check::{REASON_CHARS_MAX, line};
 use crate::api::convert::{self as common, Checked, invalid, optional, wire};
 use plantao_domain::audit::Module;
 use plantao_domain::{ClusterTime, RestoreId};
+use plantao_node_data::requests::clinic::unit_changes::UnitChanges;
 use plantao_node_data::requests::undo::{
     Authors, BookingHistory, Description, Item, Names, Obstacle, Place, Plan, Restore, Restored, Scope, Step, Subject,
 };
-use plantao_node_data::requests::unit_changes::UnitChanges;
 use plantao_proto::public::v1;
 use tonic::Status;
 
@@ -167,7 +167,7 @@ fn summary(plan: &Plan, as_of: Option<v1::AsOf>) -> v1::RestoreSummary {
         left,
         denied: denied.collect(),
         plan_digest: plan.digest().to_vec().into(),
-        level_needed: plan.level_needed.unwrap_or(0),
+        level_needed: 0,
     }
 }
 

@@ -2,8 +2,8 @@
 
 use crate::api::check::{NAME_CHARS_MAX, document, line};
 use crate::api::convert::{
-    Checked, as_of, consent_id, error_status, image_id, invalid, optional, outcome, patient_id, place, place_token,
-    rejection, time, unit_id, upload_id, wire,
+    Checked, as_of, consent_id, image_id, invalid, optional, outcome, patient_id, place, place_token, rejection, time,
+    unit_id, upload_id, wire,
 };
 use bytes::Bytes;
 use plantao_domain::command::Sealed;
@@ -13,6 +13,7 @@ pub(super) use plantao_domain::{Actor, NodeId, UploadId};
 use plantao_domain::{AppointmentId, ImageId, ImportId, View};
 use plantao_node_data::images::{Begin, Class, CopyReport, Error, Finished, Reader, UploadView, Variant};
 use plantao_node_data::requests::{self, ImageContent, Reading};
+use plantao_node_raft::refusal::error_status;
 use plantao_node_store::chunks::content_type::ContentType;
 use plantao_proto::limits::DOCUMENT_BYTES_MAX;
 use plantao_proto::public::v1;

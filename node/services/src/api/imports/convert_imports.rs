@@ -8,11 +8,11 @@ use plantao_domain::imports::{EVERY_MS_MAX, Left, NoteImport, NoteLabel, is_sour
 use plantao_domain::rows::ItemCursor;
 use plantao_domain::{Actor, ClusterTime, Command, ImportId, PatientId, UnitId};
 use plantao_node_data::requests::Draft;
+use plantao_node_data::requests::clinic::booking_service::SERVICE_CHARS_MAX;
 use plantao_node_data::requests::imports::{
     Booking, Comparison, ENCAIXE_REASON, Finding, ImportDraft, ImportsPage, Kind, Nameless, Query, Step, UndoPart,
     Wanted,
 };
-use plantao_node_data::requests::service::SERVICE_CHARS_MAX;
 use plantao_proto::imports::COMPARED_MAX;
 use plantao_proto::public::v1;
 
@@ -161,9 +161,9 @@ pub(super) fn comparison(comparison: Comparison, actor: &Actor) -> v1::CompareIt
     v1::CompareItemsResponse {
         as_of: None,
         findings: comparison.findings.into_iter().map(finding).collect(),
-        keeps_imports: comparison.keeps_imports,
-        holds_items: comparison.holds_items,
-        knows_privacy: comparison.knows_privacy,
+        keeps_imports: true,
+        holds_items: true,
+        knows_privacy: true,
         may_encaixe: comparison.may_encaixe,
         may_register_places: comparison.may_register_places,
         own_unit_id: wire_unit(actor.unit),

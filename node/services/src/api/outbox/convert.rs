@@ -4,8 +4,8 @@ use crate::api::convert::{self as common, Checked, invalid, optional, request_id
 use crate::api::images::convert::{begin, wire_image};
 use crate::monitoring::outages::earlier;
 use bytes::Bytes;
+use plantao_domain::agenda::Slot;
 use plantao_domain::audit::{Module, Object};
-use plantao_domain::command::Slot;
 use plantao_domain::provisional::{Resolve, Topic};
 use plantao_domain::rows::{self, Fate};
 use plantao_domain::{Actor, ClusterTime, ImageId, Outcome, RequestId, Sealed};

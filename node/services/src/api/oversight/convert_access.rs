@@ -10,7 +10,7 @@ use plantao_domain::audit::Action;
 use plantao_domain::outcome::What;
 use plantao_domain::oversight::{self as rules, Grantee, ReviewRow};
 use plantao_domain::{Actor, Command, Role, rows};
-use plantao_node_data::requests::oversight::Known;
+use plantao_node_data::requests::privacy::oversight::Known;
 use plantao_node_data::requests::{Draft, Error};
 use plantao_proto::public::v1;
 use serde_json::{Value, json};

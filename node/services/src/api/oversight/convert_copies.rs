@@ -7,13 +7,13 @@ use crate::api::convert::{self, Checked, actor_id, invalid, matter_id, patient_i
 use crate::api::images::convert::whole_image;
 use crate::oversight::duties::Deadlines;
 use plantao_domain::access::{Scope, scope};
+use plantao_domain::agenda::Slot;
 use plantao_domain::audit::{Action, Module};
-use plantao_domain::command::Slot;
 use plantao_domain::directory::EntryId;
 use plantao_domain::images::Shelf;
 use plantao_domain::oversight::{self as rules, CopyRow};
 use plantao_domain::{Actor, ClusterTime, Command, Role, rows};
-use plantao_node_data::requests::patient_copy::{CopyCursor, CopyItem, Earlier};
+use plantao_node_data::requests::privacy::patient_copy::{CopyCursor, CopyItem, Earlier};
 use plantao_node_data::requests::{Draft, Requests};
 use plantao_proto::public::v1::{self, copy_item::Item};
 use std::collections::BTreeMap;

@@ -13,7 +13,7 @@ use plantao_domain::audit::{Action, Module};
 use plantao_domain::images::is_limited_to_terms;
 use plantao_domain::oversight::{self as rules, SetStatement};
 use plantao_domain::{Actor, Command, computers, rows};
-use plantao_node_data::requests::oversight::Counted;
+use plantao_node_data::requests::privacy::oversight::Counted;
 use plantao_node_data::requests::{Draft, Error, Requests, role_of};
 use plantao_node_store::storage::scan::Counts;
 use plantao_proto::public::v1::{self, DataClass, statistics_cell};

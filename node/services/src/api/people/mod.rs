@@ -3,7 +3,7 @@
 pub(super) mod convert;
 
 use super::{PublicServices, caller, refuse, writes};
-use plantao_node_data::requests::sessions::Call;
+use plantao_node_data::requests::people::sessions::Call;
 use plantao_node_data::requests::{Caller, Header};
 use plantao_proto::public::v1;
 use plantao_proto::rpc;

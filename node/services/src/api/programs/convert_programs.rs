@@ -18,9 +18,7 @@ pub(super) fn draft(requests: &Requests, request: &v1::ManageProgramRequest) -> 
     let step = match &request.step {
         Some(Step::Register(new)) => {
             let (mut grant, secret) = (grant(&new.grant.clone().unwrap_or_default())?, digest(&new.secret)?);
-            if requests.level()? >= plantao_domain::upgrade::LEVEL_EVIDENCE {
-                grant.all_allergies.get_or_insert(true);
-            }
+            grant.all_allergies.get_or_insert(true);
             ProgramStep::Register { name, country: known_country(&new.country)?, grant, secret }
         }
         Some(Step::NewSecret(secret)) => ProgramStep::NewSecret(digest(secret)?),

@@ -1,10 +1,11 @@
 //! Repositories on the wire.
 
-use crate::api::convert::{Checked, error_status};
+use crate::api::convert::Checked;
 use plantao_domain::computers::{FileKind, FileName, ServerRow};
 use plantao_domain::{ClusterTime, Rejection};
 use plantao_node_data::images::repositories::{Access, RepositoryError};
 use plantao_node_data::requests::Error;
+use plantao_node_raft::refusal::error_status;
 use plantao_proto::public::v1;
 use tonic::{Code, Status};
 

@@ -12,8 +12,6 @@ pub(super) struct Computer {
     pub(super) is_unit: bool,
     /// `None` while it is silent.
     pub(super) signs: Option<Signs>,
-    /// It is heard, and may run version 0.3.0.
-    pub(super) is_older: bool,
     pub(super) is_verifying: bool,
     pub(super) has_bad_disk: bool,
     /// Another voter may need its vote, and its disk is too slow for that.
@@ -37,7 +35,7 @@ pub(super) struct Network {
 impl Computer {
     /// Whether it may count towards a spare.
     pub(super) fn stores(&self) -> bool {
-        self.is_older || (self.has(Sign::Stores) && !self.votes_late && self.unsteady.is_none())
+        self.has(Sign::Stores) && !self.votes_late && self.unsteady.is_none()
     }
 
     pub(super) fn saves(&self, network: &Network) -> State {

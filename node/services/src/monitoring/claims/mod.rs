@@ -23,7 +23,6 @@ use crate::monitoring::signs::{Sign, Signs};
 use computer::{Computer, Network};
 use plantao_domain::notices::Notice;
 use plantao_domain::rows;
-use plantao_domain::upgrade::LEVEL_EVIDENCE;
 use plantao_node_data::images::LocalChunks;
 use plantao_node_data::requests::outbox::State as Outbox;
 use plantao_node_data::requests::{Error, Requests};
@@ -103,7 +102,7 @@ impl Claims {
             .collect())
     }
 
-    /// Whether each saves, is reached, and can send e-mail. A node of version 0.3.0 has these claims only while it is silent.
+    /// Whether each saves, is reached, and can send e-mail.
     pub(crate) fn of_computers(&self) -> Result<Vec<Judged>, Error> {
         let (consensus, status) = (self.consensus(), self.consensus().status());
         let network = Network {
@@ -121,7 +120,7 @@ impl Claims {
                 computer.is_unit.then(|| (Claim::Reached, computer.is_reached())),
                 Some((Claim::Mail, computer.sends_mail(&network))),
             ];
-            for (claim, state) in states.into_iter().flatten().filter(|_| !computer.is_older) {
+            for (claim, state) in states.into_iter().flatten() {
                 let one = Judged::new(claim, member.id, &member.member.name, state);
                 judged.push(if member.id == status.node { self.in_detail(one)? } else { one });
             }
@@ -158,7 +157,7 @@ impl Claims {
     }
 
     fn computers<'a>(&self, status: &'a Status, links: &[Link]) -> Result<Vec<(&'a MemberStatus, Computer)>, Error> {
-        let (consensus, all_attest) = (self.consensus(), self.0.requests.level()? >= LEVEL_EVIDENCE);
+        let consensus = self.consensus();
         let recent = Recent::read(self.0.requests.view(), consensus.time(), self.0.after)?;
         let silent =
             BTreeSet::from_iter(links.iter().filter(|link| links::is_silence(consensus, link)).map(|link| link.to));
@@ -168,7 +167,6 @@ impl Claims {
                 Signs::heard(consensus, status, member.id, SILENCE_MAX).filter(|_| !silent.contains(&member.id));
             Computer {
                 is_unit: member.member.keyed,
-                is_older: !all_attest && signs.is_some_and(|signs| !signs.has(Sign::Attests)),
                 is_verifying: consensus.verified_percent(member.id).is_some(),
                 has_bad_disk: consensus.disk_fault(member.id).is_some(),
                 votes_late: has_elections && member.voter && consensus.votes_late(member.id),
@@ -218,7 +216,7 @@ impl Claims {
         let has_spare = links::topology(consensus, &status, &links).with_unfit(unproved.clone()).spare() > Some(0);
         // Only a unit with the root key can write for a patient.
         let units = || computers.iter().map(|(_, computer)| computer).filter(|computer| computer.is_unit);
-        let serving = units().filter(|unit| unit.stores() && (unit.has(Sign::HasRootKey) || unit.has(Sign::Writes)));
+        let serving = units().filter(|unit| unit.stores() && unit.has(Sign::HasRootKey));
         let lacks_unit = serving.count() < units().count().min(2);
         let is_whole = unproved.is_empty() && links.iter().all(|link| !link.cut);
         let oldest = voters().filter(|(_, voter)| voter.stores()).filter_map(|(_, voter)| Some(voter.signs?.age)).max();

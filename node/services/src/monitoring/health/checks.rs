@@ -450,9 +450,7 @@ fn outbox(facts: &Facts) -> Vec<Finding> {
         State::NoUnit if facts.keyed && is_needed => {
             found(&cases::OUTBOX_NO_UNIT, [facts.units_without_node.join(", ")])
         }
-        State::NoUnit | State::TurnedOff | State::LevelTooLow | State::Sealed | State::OldCopy => {
-            found(&cases::OUTBOX_NONE, [])
-        }
+        State::NoUnit | State::TurnedOff | State::Sealed | State::OldCopy => found(&cases::OUTBOX_NONE, []),
     };
     let mirror = (facts.mirror == Mirror::Failing).then(|| found(&cases::OUTBOX_MIRROR, []));
     [state].into_iter().chain(mirror).collect()

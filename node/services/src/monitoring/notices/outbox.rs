@@ -4,7 +4,6 @@ use super::courier::Courier;
 use super::{LOOK_EVERY, Notices};
 use crate::monitoring::outages::earlier;
 use plantao_domain::notices::{NoteSent, NoteServed, Notice};
-use plantao_domain::upgrade::LEVEL_HISTORIES;
 use plantao_domain::{ClusterTime, Command, rows};
 use plantao_node_data::requests::{Error, Requests, propose_as_node};
 use std::time::Duration;
@@ -26,7 +25,6 @@ impl Notices {
         }
     }
 
-    /// Below level 5 only this node's memory knows who has a notice that still waits for others.
     async fn record(&self, courier: &mut Courier) -> Result<(), Error> {
         let view = &**self.requests.state();
         let (outbox, current) = (rows::outbox(view)?, rows::mail(view)?);
@@ -39,7 +37,7 @@ impl Notices {
                     warn!(notice = notice.id, "a recipient has not accepted a notice for five days; it is dropped");
                 }
                 Command::NoteSent(NoteSent(notice.at, notice.id))
-            } else if has_news && self.requests.level()? >= LEVEL_HISTORIES {
+            } else if has_news {
                 Command::NoteServed(NoteServed(notice.at, notice.id, progress.served))
             } else {
                 continue;

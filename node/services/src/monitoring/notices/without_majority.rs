@@ -9,7 +9,6 @@ use super::courier::Courier;
 use crate::monitoring::claims::steadiness::Recent;
 use crate::monitoring::outages::earlier;
 use plantao_domain::notices::{Incident, Notice};
-use plantao_domain::upgrade::LEVEL_HISTORIES;
 use plantao_domain::{codec, rows};
 use plantao_node_data::requests::Error;
 use plantao_node_raft::consensus::MemberStatus;
@@ -64,10 +63,7 @@ impl MinorityNotifier {
                 notices.next_incident(&topic, logged.as_ref(), None, earlier(notices.now(), calm))
             };
             let next = self.unlogged.clone().or_else(|| ended().map(|(incident, notice)| (incident, Some(notice))));
-            if let Some((incident, mut notice)) = next {
-                if notices.requests.level()? < LEVEL_HISTORIES {
-                    notice = notice.map(|notice| Notice { served: None, ..notice });
-                }
+            if let Some((incident, notice)) = next {
                 notices.queue(logged, incident, notice).await?;
             }
             return Ok(());

@@ -11,7 +11,7 @@ use plantao_domain::archive::{CopyKind, Verdict, restored_at};
 use plantao_domain::people::programs::programs;
 use plantao_domain::privacy::{FORMER_COMPUTER, Holder, Interruption, Stage as ErasureStage};
 use plantao_domain::todo::done_at;
-use plantao_domain::upgrade::{self, LEVEL_EVIDENCE, LEVEL_HISTORIES, LEVEL_UPKEEP, reached_at};
+use plantao_domain::upgrade::{LEVEL_6, reached_at};
 use plantao_domain::{ClusterTime, View, ViewFault, lock, rows};
 use plantao_node_data::drill::DRILLS_READ_MAX;
 use plantao_node_data::requests::Error;
@@ -46,15 +46,12 @@ pub(super) fn add(list: &mut List, view: &dyn View, now: ClusterTime, facts: &Fa
     if rows::mail(view)?.server.is_empty() {
         list.add("mail", Risk, &say::no_mail(list.lang));
     }
-    if let Some(since) = reached_at(view, LEVEL_UPKEEP)? {
+    if let Some(since) = reached_at(view, LEVEL_6)? {
         add_unseen_steps(list, view, since, now)?;
         add_restore(list, view, since)?;
         add_cancelled_erasures(list, view)?;
     }
-    // Below this level, neither a rotation nor a declaration can end the item.
-    if upgrade::level(view)? >= LEVEL_HISTORIES {
-        add_removed_units(list, view)?;
-    }
+    add_removed_units(list, view)?;
     add_questions(list, view, now)?;
     add_rotation(list, view, &copies)?;
     for number in rows::privacy_head(view)?.hiding {
@@ -104,7 +101,7 @@ pub(super) fn add_door(list: &mut List, door: &Door) -> Result<(), Error> {
 /// What an upgrade must not decide by itself for a program or a source that is in use.
 fn add_questions(list: &mut List, view: &dyn View, now: ClusterTime) -> Result<(), ViewFault> {
     let count = programs(view)?.iter().filter(|row| row.has_access(now) && row.grant.awaits_allergies()).count();
-    if count > 0 && upgrade::level(view)? >= LEVEL_EVIDENCE {
+    if count > 0 {
         list.add("program-allergies", Soon, &say::program_allergies(list.lang, count));
     }
     for (source, memory) in rows::source_memories(view)? {

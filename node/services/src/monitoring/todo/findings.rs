@@ -50,7 +50,7 @@ pub(crate) struct Heard {
 
 pub(crate) enum Answer {
     Given(GetFindingsResponse),
-    /// It runs, but it is starting, older, or behind a cut link.
+    /// It runs, but it is starting or behind a cut link.
     Missing,
     /// It has had no time to find a relay that has just started.
     Awaited,

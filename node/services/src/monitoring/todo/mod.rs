@@ -24,7 +24,6 @@ use crate::monitoring::outages::Outages;
 use crate::monitoring::protection::Protection;
 use list::{Item, List};
 use plantao_domain::todo::remarks;
-use plantao_domain::upgrade::{self, LEVEL_UPKEEP};
 use plantao_domain::{Interval, NodeId};
 use plantao_node_data::proof;
 use plantao_node_data::requests::outbox::State;
@@ -124,7 +123,7 @@ impl Todo {
             has_majority: self.outages.condition().is_confirmed,
             refuses_provisional_work: is_unit && !takes_work,
             is_paused: self.requests.lead_policy()?.is_paused(now),
-            level: upgrade::level(view)?,
+            level: self.requests.level()?,
         };
         of_nodes::add(&mut list, &network, heard);
         of_nodes::add_claims(&mut list, claims, heard);
@@ -133,10 +132,8 @@ impl Todo {
         }
         duties::add(&mut list, view, now, facts)?;
         duties::add_deadlines(&mut list, &self.deadlines, now)?;
-        if network.level >= LEVEL_UPKEEP {
-            duties::add_door(&mut list, &self.door)?;
-            changes::add(&mut list, &self.requests)?;
-        }
+        duties::add_door(&mut list, &self.door)?;
+        changes::add(&mut list, &self.requests)?;
         for remark in remarks(view)? {
             if let Some((reason, until)) = remark.acceptance(now) {
                 list.accept(&remark.id, reason, until.millis());

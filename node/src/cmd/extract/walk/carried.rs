@@ -2,8 +2,6 @@
 
 use super::{Walk, uuid};
 use crate::cmd::extract::convert::demographics;
-use crate::requests::DemographicsContent;
-use crate::storage::scan::scan;
 use anyhow::Result;
 use data_encoding::HEXLOWER;
 use plantao_client::Id;
@@ -16,6 +14,8 @@ use plantao_domain::imports::{
 use plantao_domain::outcome::Resource;
 use plantao_domain::rows::{self, ImportMark, PatientRow, prefix};
 use plantao_domain::{ClusterTime, Interval, PatientId, UnitId, agenda};
+use plantao_node_data::requests::DemographicsContent;
+use plantao_node_store::storage::scan::scan;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Numbers that are tried beyond the highest one of a source, and in all.

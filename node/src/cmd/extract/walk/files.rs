@@ -4,8 +4,6 @@
 use super::super::convert;
 use super::super::output::{DOCUMENTS_TABLE, IMAGES_TABLE, WITHDRAWN_TABLE};
 use super::{Document, Walk};
-use crate::archive::chunks_of_image;
-use crate::images::content_type;
 use anyhow::Result;
 use data_encoding::HEXLOWER;
 use plantao_client::Id;
@@ -14,6 +12,8 @@ use plantao_domain::ImageId;
 use plantao_domain::images::{Shelf, chunk_count};
 use plantao_domain::imports::Subject;
 use plantao_domain::rows::{self, ImageRow, prefix};
+use plantao_node_data::archive::chunks_of_image;
+use plantao_node_data::images::content_type;
 use std::fs::File;
 use std::io::Write as _;
 

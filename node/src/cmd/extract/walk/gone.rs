@@ -3,14 +3,14 @@
 
 use super::carried::{hexadecimal, kind};
 use super::{Walk, uuid};
-use crate::requests::imports::essence_in_chart;
-use crate::storage::scan::scan;
 use anyhow::Result;
 use data_encoding::HEXLOWER;
 use plantao_client::import::{Carried, label_by_content};
 use plantao_domain::imports::{Detail, Subject, current_subject};
 use plantao_domain::rows::{self, ImportMark, ImportRow, prefix};
 use plantao_domain::{AppointmentId, ConsentId, ImageId, PatientId, RecordId, agenda};
+use plantao_node_data::requests::imports::essence_in_chart;
+use plantao_node_store::storage::scan::scan;
 
 impl Walk<'_> {
     /// Its source may have given it no id. The next network then knows it only by its essence.

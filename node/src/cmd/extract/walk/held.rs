@@ -2,13 +2,13 @@
 
 use super::super::convert;
 use super::{Walk, uuid};
-use crate::crypto::Kind;
-use crate::storage::fs::create_dir_durably;
 use anyhow::Result;
 use data_encoding::BASE64;
 use plantao_client::import::{Carried, CarriedRecord};
 use plantao_domain::rows::{self, HeldReason, HeldRow, PAGE_ROWS_MAX, prefix};
 use plantao_domain::{PatientId, RecordId};
+use plantao_node_store::crypto::Kind;
+use plantao_node_store::storage::fs::create_dir_durably;
 use serde_json::json;
 
 const FOLDER: &str = "held";

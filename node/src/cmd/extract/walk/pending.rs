@@ -2,17 +2,16 @@
 
 use super::super::convert;
 use super::{Walk, state_in_portuguese};
-use crate::requests::outbox::{Action, Entry};
-use crate::requests::{DemographicsContent, Draft, Error};
-use crate::storage::fs::create_dir_durably;
 use anyhow::Result;
 use data_encoding::HEXLOWER;
 use plantao_client::fhir::purpose_code;
 use plantao_domain::Command;
-use plantao_domain::agenda::Amendment;
-use plantao_domain::command::Slot;
+use plantao_domain::agenda::{Amendment, Slot};
 use plantao_domain::imports::is_erased_or_hidden;
 use plantao_domain::rows::{PendingRow, prefix};
+use plantao_node_data::requests::outbox::{Action, Entry};
+use plantao_node_data::requests::{DemographicsContent, Draft, Error};
+use plantao_node_store::storage::fs::create_dir_durably;
 use serde_json::{Value, json};
 
 const FOLDER: &str = "pending";

@@ -3,7 +3,6 @@
 use super::super::convert;
 use super::{Walk, uuid};
 use crate::cmd::archived::Progress;
-use crate::storage::scan::scan;
 use anyhow::Result;
 use data_encoding::HEXLOWER;
 use plantao_client::Id;
@@ -11,6 +10,7 @@ use plantao_client::identity::Identity;
 use plantao_domain::rows::{self, PAGE_ROWS_MAX, prefix};
 use plantao_domain::{ActorId, Sealed};
 use plantao_node_services::api::convert::{audit_entry, role};
+use plantao_node_store::storage::scan::scan;
 use serde_json::{Value, json};
 
 const PEOPLE: &str = "people.ndjson";

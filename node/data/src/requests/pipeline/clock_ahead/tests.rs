@@ -2,7 +2,8 @@
 
 use super::*;
 use plantao_domain::cluster::NodeDescription;
-use plantao_domain::command::{Actor, Sealed, Tag, WrappedKey};
+use plantao_domain::command::{Actor, Sealed, Tag};
+use plantao_domain::rows::WrappedKey;
 use plantao_domain::{ActorId, ClusterId, Command, KeyId, LogId, MemView, NodeId, Role, UnitId, apply};
 use plantao_node_raft::consensus::steady::{Clocks, Deadline, SteadyClock};
 use proptest::prelude::*;

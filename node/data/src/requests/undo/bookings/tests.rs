@@ -2,9 +2,11 @@
 
 use super::super::trail;
 use super::*;
+use plantao_domain::agenda::{Overlap, Slot};
 use plantao_domain::audit::Object;
 use plantao_domain::cluster::NodeDescription;
-use plantao_domain::command::{Actor, AppointmentState, Envelope, Overlap, Role, Sealed, Slot, Tag, WrappedKey};
+use plantao_domain::command::{Actor, AppointmentState, Envelope, Role, Sealed, Tag};
+use plantao_domain::rows::WrappedKey;
 use plantao_domain::{
     ActorId, ClusterId, Command, Interval, KeyId, LogId, MemView, NodeId, Outcome, PatientId, PractitionerId,
     RequestId, RestoreId, RoomId, UnitId, apply,
@@ -54,7 +56,7 @@ impl Clinic {
                 search_key: wrapped(),
                 tag_key: wrapped(),
                 first_node,
-                level: Some(rows::LEVEL_OF_VERSIONS),
+                level: Some(plantao_domain::upgrade::LEVEL_NEWEST),
             },
         );
         let content = || Sealed(vec![1]);
