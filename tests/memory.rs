@@ -4,7 +4,7 @@
 #[expect(dead_code, reason = "the thread that does it every so often is the daemon's")]
 mod allocator;
 
-use plantao_node::local_network::resident_bytes;
+use plantao_node_local::local_network::resident_bytes;
 use std::collections::BTreeMap;
 use std::thread::sleep;
 use std::time::Duration;

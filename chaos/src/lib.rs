@@ -1,6 +1,6 @@
 //! Faults and thin lines against real processes, the same workload and checks against a simulated network, and disks that lie.
 //!
-//! Real networks are made and driven by `plantao_node::local_network`, as in the demonstration; what is measured is what a
+//! Real networks are made and driven by `plantao_node_local::local_network`, as in the demonstration; what is measured is what a
 //! program sees through the client. The programs of this package are one line each: [`chaos`], [`chaos_sim`] and [`chaos_disk`].
 
 mod checks;

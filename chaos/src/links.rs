@@ -12,7 +12,7 @@ use anyhow::Context;
 use plantao_chaos_common::aftermath::Aftermath;
 use plantao_chaos_common::ground::{Ground, Standing, exit, millis, say, until_signal, yes};
 use plantao_client::ConnectOptions;
-use plantao_node::local_network::load::{Load, LoadOptions};
+use plantao_node_local::local_network::load::{Load, LoadOptions};
 use serde::Serialize;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};

@@ -17,7 +17,7 @@ use plantao_chaos_common::aftermath::{copies_are_equal, say_copies};
 use plantao_chaos_common::ground::{Ground, Standing, exit, millis, say, until_signal, yes};
 use plantao_chaos_common::seed::Chance;
 use plantao_client::{Cluster, ConnectOptions, Id};
-use plantao_node::local_network::checks::{OverlapReport, overlaps};
+use plantao_node_local::local_network::checks::{OverlapReport, overlaps};
 use plantao_proto::public::v1;
 use serde::Serialize;
 use std::collections::BTreeMap;

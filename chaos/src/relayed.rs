@@ -14,7 +14,7 @@ use plantao_chaos_common::ground::{Ground, Standing, bytes, exit, say, until_sig
 use plantao_client::bench::Gallery;
 use plantao_client::config::{Context, KnownNode};
 use plantao_client::{Cluster, ConnectOptions, Id};
-use plantao_node::local_network::load::{Stage, Work};
+use plantao_node_local::local_network::load::{Stage, Work};
 use plantao_proto::public::v1::ReadImageRequest;
 use serde::Serialize;
 use std::net::SocketAddr;

@@ -1,7 +1,7 @@
 //! Bit rot of stored chunks, which are files named by their digest: made, and looked for.
 
 use plantao_chaos_common::seed::Chance;
-use plantao_node::crypto::chunk_seal::chunk_id;
+use plantao_node_store::crypto::chunk_seal::chunk_id;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};

@@ -98,9 +98,7 @@ pub(crate) async fn run(arguments: &Run) -> anyhow::Result<ExitCode> {
     let is_broad = arguments.faults.is_empty() && arguments.seeds >= SEEDS_WITH_ALL_WORK;
     let lacks_work = provisional == 0 && is_broad;
     if lacks_work {
-        say(
-            "harness failure: no seed had provisional work; check that the nodes have a home unit and level 5 or later",
-        );
+        say("harness failure: no seed had provisional work; check that the nodes have a home unit");
     }
     let [rotations, erasures] =
         ["rotations", "erasures"].map(|name| told.iter().filter_map(|it| it.report[name].as_u64()).sum::<u64>());

@@ -2,7 +2,7 @@
 //! Tools of the field (promtool, systemd-analyze) are used where they are, and where they are not, the test says so.
 
 use crate::support::world::{PROGRAM, TOOL, World};
-use plantao_node::telemetry::metrics;
+use plantao_node_data::metrics;
 use plantao_test_needs::has_tools;
 use plantao_tests::wait::until;
 use plantao_tidy::root;
@@ -135,12 +135,19 @@ fn the_node_starts_the_backup_service_and_serves_its_socket() {
     assert!(node.contains("\nWants=plantao-backup.service\n"));
     assert!(assets("cli").iter().any(|asset| asset.ends_with("plantao-backup.service")));
     let socket = node.lines().find_map(|line| line.strip_prefix("Environment=PLANTAO_ARCHIVE_SOCKET=")).unwrap();
-    let help = Command::new(TOOL).args(["archive", "auto", "--help"]).output().unwrap();
+    let help = Command::new(TOOL).args(["backup", "auto", "--help"]).output().unwrap();
     assert!(String::from_utf8_lossy(&help.stdout).contains(socket));
     let directory = tempfile::tempdir().unwrap();
     let installed = unit.replace("/usr/bin/plantao ", &format!("{TOOL} "));
     fs::write(directory.path().join("plantao-backup.service"), installed).unwrap();
     assert_succeeds("systemd-analyze", &["verify", "./plantao-backup.service"], directory.path());
+}
+
+#[test]
+fn the_services_of_the_cli_speak_portuguese_without_a_locale() {
+    for unit in ["backup", "renew"].map(|name| read(&format!("deploy/systemd/plantao-{name}.service"))) {
+        assert!(unit.contains("\nEnvironment=PLANTAO_LANG=pt-br\n"), "{unit}");
+    }
 }
 
 #[test]
@@ -361,7 +368,7 @@ pub(crate) fn no_node_takes_huge_pages(world: &World) {
 pub(crate) async fn a_probe_tells_a_node_that_runs_from_one_that_does_not(world: &World) {
     let probe = |configuration: &Path, more: &[&str]| {
         let arguments = ["probe", "--config", configuration.to_str().unwrap()];
-        Command::new(PROGRAM).args([&arguments[..], more].concat()).output().unwrap()
+        Command::new(PROGRAM).env("LC_ALL", "C").args([&arguments[..], more].concat()).output().unwrap()
     };
     for node in world.network.nodes() {
         for more in [[].as_slice(), &["--leader"]] {

@@ -2,8 +2,8 @@
 //! stale. `PLANTAO_UPDATE_GOLDEN=1 cargo test -p plantao-tests --test it reference` rewrites the pages.
 
 use crate::support::world::PROGRAM;
-use plantao_node::health::CASES;
-use plantao_node::telemetry::metrics;
+use plantao_node_data::metrics;
+use plantao_node_services::monitoring::health::CASES;
 use plantao_tests::json_tables::{SCHEMA, Tables};
 use plantao_text::{Lang, doctor, door};
 use plantao_tidy::{assert_current, assert_none, root, strings_of};

@@ -8,7 +8,7 @@ use plantao_client::connect::ConnectOptions;
 use plantao_client::pki::Terms;
 use plantao_client::pki::{Authority, Request};
 use plantao_client::{AdminNode, Cluster};
-use plantao_node::local_network::{
+use plantao_node_local::local_network::{
     Endpoints, Error, Links, LocalNetwork, NetworkOptions, Node, NodeDigest, NodeSpec, Route, Timers,
 };
 use plantao_proto::admin::v1::GetStatusResponse;
@@ -148,6 +148,7 @@ impl Network {
     pub fn daemon(&self, arguments: &[&str]) -> Output {
         let mut child = Command::new(&self.program)
             .args(arguments)
+            .env("LC_ALL", "C")
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())

@@ -23,6 +23,7 @@ fn members() -> BTreeMap<String, String> {
 
 /// For each crate, the crates that it may use. The reasons are in `docs/decisions/development.md`.
 fn allowed_arrows() -> BTreeMap<&'static str, Vec<&'static str>> {
+    let node = [&NODE_LAYERS[..], &["node", "node/local"]].concat();
     let mut allowed = BTreeMap::from([
         ("proto", vec![]),
         ("domain", vec![]),
@@ -39,12 +40,12 @@ fn allowed_arrows() -> BTreeMap<&'static str, Vec<&'static str>> {
         ("web", vec!["client", "manual", "proto", "text"]),
         ("chaos/apply", vec!["domain", "node/base", "node/store"]),
         ("chaos/common", vec!["client/core", "node/local", "proto"]),
-        ("chaos/measure", vec!["chaos/common", "client", "node", "node/local", "proto"]),
-        ("chaos", vec!["chaos/common", "chaos/measure", "client", "domain", "node", "proto"]),
+        ("chaos/measure", vec!["chaos/common", "client", "node/data", "node/local", "node/store", "proto"]),
+        ("chaos", [&node[..], &["chaos/common", "chaos/measure", "client", "domain", "proto"]].concat()),
         ("tests/features", vec!["client/core"]),
         ("tests/needs", vec![]),
         ("tests/tidy", vec![]),
-        ("tests", vec!["cli", "client", "client/core", "domain", "node", "proto", "text", "web"]),
+        ("tests", [&node[..], &["cli", "client", "client/core", "domain", "proto", "text", "web"]].concat()),
     ]);
     for (at, layer) in NODE_LAYERS.into_iter().enumerate() {
         // Never `client`: an edit in the importer must not rebuild the node. `text` embeds pages of the manual.

@@ -1,8 +1,10 @@
 //! Records the log of a clinic whose desks take turns. Its bytes are the same in every run.
 
-use plantao_domain::audit::Object;
+use plantao_domain::agenda::{Overlap, Slot};
+use plantao_domain::audit::{Object, ReadNote};
 use plantao_domain::cluster::NodeDescription;
-use plantao_domain::command::{AppointmentState, Overlap, ReadNote, Slot, Tag, WrappedKey};
+use plantao_domain::command::{AppointmentState, Tag};
+use plantao_domain::rows::WrappedKey;
 use plantao_domain::upgrade::LEVEL_NEWEST;
 use plantao_domain::*;
 

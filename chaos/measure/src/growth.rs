@@ -15,8 +15,8 @@ use plantao_chaos_common::ground::{CommandRun, Ground, Standing, exit, say, unti
 use plantao_chaos_common::operator::resident_peak;
 use plantao_client::ConnectOptions;
 use plantao_client::bench::{self, BenchKind, BenchOptions, BenchReport};
-use plantao_node::storage::fs::DataDir;
 use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Timers};
+use plantao_node_store::storage::fs::DataDir;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fs;

@@ -11,10 +11,10 @@ use plantao_chaos_common::ground::{CommandRun, Ground, Standing, exit, median_an
 use plantao_chaos_common::seed::Chance;
 use plantao_chaos_common::wires::Cannot;
 use plantao_client::ConnectOptions;
-use plantao_node::archive::{Loss, Secret, Sources, replay, scratch_state};
-use plantao_node::crypto::RecoveryPhrase;
+use plantao_node_data::archive::{Loss, Secret, Sources, replay, scratch_state};
 use plantao_node_local::local_network::load::{Load, LoadOptions, Work};
 use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Timers};
+use plantao_node_store::crypto::RecoveryPhrase;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fs;

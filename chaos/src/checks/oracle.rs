@@ -13,8 +13,10 @@ use super::{Findings, Lie};
 use crate::history::{Booking, Call, Life, Operation, Outcome, Slot, Stage};
 use crate::model::{is_about_the_request, refusal};
 use plantao_client::Id;
+use plantao_domain::agenda::Overlap;
 use plantao_domain::cluster::NodeDescription;
-use plantao_domain::command::{AppointmentState, Overlap, Tag, WrappedKey};
+use plantao_domain::command::{AppointmentState, Tag};
+use plantao_domain::rows::WrappedKey;
 use plantao_domain::{
     Actor, ActorId, AppointmentId, ClusterId, ClusterTime, Command, Envelope, Interval, KeyId, LogId, MemView, NodeId,
     Outcome as Decided, PatientId, PractitionerId, RecordId, RequestId, Role, RoomId, Sealed, UnitId, apply, rows,
@@ -508,8 +510,8 @@ fn wrapped(n: u8) -> WrappedKey {
     WrappedKey { key_id: KeyId::from_bytes([n; 16]), epoch: 1, frame: sealed() }
 }
 
-fn place(slot: &Slot) -> plantao_domain::command::Slot {
-    plantao_domain::command::Slot {
+fn place(slot: &Slot) -> plantao_domain::agenda::Slot {
+    plantao_domain::agenda::Slot {
         unit: UnitId::from_bytes(*slot.unit.as_bytes()),
         practitioner: PractitionerId::from_bytes(*slot.practitioner.as_bytes()),
         room: RoomId::from_bytes(*slot.room.as_bytes()),

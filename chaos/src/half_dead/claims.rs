@@ -56,7 +56,7 @@ pub(super) async fn false_claims(clinic: &Clinic, faults: &[Fault]) -> anyhow::R
                     clinic.headline(unit).await.is_some()
                 };
                 let status = clinic.status().await?;
-                if status.holds(claim, unit) == works || (works && (is_bypassed || status.claims.is_empty())) {
+                if status.holds(claim, unit) == works || (works && is_bypassed) {
                     break;
                 }
                 if waited > if works { PATIENCE } else { fresh } {

@@ -52,8 +52,6 @@ pub(super) struct Status {
     pub(super) term: Option<u64>,
     leader_id: Option<u64>,
     pub(super) warnings: Vec<String>,
-    /// Version 0.3.0 has none.
-    #[serde(default)]
     pub(super) claims: Vec<Claim>,
     nodes: Vec<Node>,
 }
@@ -76,10 +74,9 @@ impl Status {
         self.may_lose.unwrap_or(0)
     }
 
-    /// Without claims, a good situation says that all is well.
     pub(super) fn holds(&self, claim: &str, at: usize) -> bool {
         let found = self.claims.iter().find(|one| one.claim == claim && one.subject.as_deref() == Some(NODES[at]));
-        found.map_or(self.situation == "ok", |one| one.state == "holds")
+        found.is_some_and(|one| one.state == "holds")
     }
 }
 

@@ -12,7 +12,7 @@ use plantao_chaos_common::disks::{self, LossyDisk};
 use plantao_chaos_common::ground::Standing;
 use plantao_chaos_common::seed::Chance;
 use plantao_chaos_common::wires::{Cannot, Wires};
-use plantao_node::local_network::{LocalNetwork, NetworkOptions, Node, Timers};
+use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Node, Timers};
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{Seek, SeekFrom, Write};

@@ -5,7 +5,7 @@ use super::cluster::Cluster;
 use crate::checks::Findings;
 use plantao_domain::rows::{self, ImageRow, PartOf};
 use plantao_domain::{ChunkId, ImageId, View};
-use plantao_node::chunks::FileObserver;
+use plantao_node_store::chunks::FileObserver;
 use rand::RngExt;
 use rand::rngs::StdRng;
 use std::collections::{BTreeMap, BTreeSet};

@@ -19,15 +19,15 @@ use plantao_client::pki::{Authority, Request};
 use plantao_client::transport::{ClientTls, Credentials, CredentialsPaths, Network, TlsVersions};
 use plantao_client::{Cluster as Way, ConnectOptions};
 use plantao_domain::{View, rows};
-use plantao_node::app::{App, Platform, Storage, Store};
-use plantao_node::chunks::FileObserver;
-use plantao_node::clock::{Clock, SystemClock};
-use plantao_node::config::{self, Config, Sources};
-use plantao_node::consensus::Consensus;
-use plantao_node::consensus::status::Status;
-use plantao_node::entropy::{SystemEntropy, random};
-use plantao_node::storage::log::ForeignLog;
-use plantao_node::storage::state::{OpenEngine, StateStore};
+use plantao_node_app::app::{App, Platform, Storage, Store};
+use plantao_node_app::config::{self, Config, Sources};
+use plantao_node_base::clock::{Clock, SystemClock};
+use plantao_node_base::entropy::{SystemEntropy, random};
+use plantao_node_raft::consensus::Consensus;
+use plantao_node_raft::consensus::status::Status;
+use plantao_node_store::chunks::FileObserver;
+use plantao_node_store::storage::log::ForeignLog;
+use plantao_node_store::storage::state::{OpenEngine, StateStore};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use std::cell::{Cell, RefCell};
@@ -135,7 +135,7 @@ impl Machine {
             entropy: Arc::new(SystemEntropy),
             network,
             storage: Storage::Foreign(machine.clone()),
-            thumbnailer: plantao_node::chunks::thumbnail::Thumbnailer::none(),
+            thumbnailer: plantao_node_store::chunks::thumbnail::Thumbnailer::none(),
             is_trial: true,
         }
     }

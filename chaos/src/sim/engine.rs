@@ -2,8 +2,8 @@
 //! after it. Sealing, counting, digests, CHECKPOINT and rebuilding are the product's, above it.
 
 use plantao_domain::view::Order;
-use plantao_node::storage::state::OpenEngine;
-use plantao_node::storage::state::engine::{Engine, EngineError, RawBatch, RawView, Visit};
+use plantao_node_store::storage::state::OpenEngine;
+use plantao_node_store::storage::state::engine::{Engine, EngineError, RawBatch, RawView, Visit};
 use rand::RngExt;
 use rand::rngs::StdRng;
 use std::collections::BTreeMap;

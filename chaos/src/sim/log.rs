@@ -5,8 +5,8 @@
 //! power cut:  durable + a random first part of pending; the rest never was
 //! ```
 
-use plantao_node::storage::log::{ForeignLog, Synced};
-use plantao_node::storage::wal::{Ballot, EntryId, LogEntry, WalError, WalState};
+use plantao_node_store::storage::log::{ForeignLog, Synced};
+use plantao_node_store::storage::wal::{Ballot, EntryId, LogEntry, WalError, WalState};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use std::collections::{BTreeMap, VecDeque};

@@ -2,7 +2,7 @@
 //! simulation is worth nothing.
 
 use crate::history::Call;
-use plantao_node::consensus::status::Status;
+use plantao_node_raft::consensus::status::Status;
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, BufWriter, Write};

@@ -61,8 +61,8 @@ pub(crate) fn an_unchanged_run_writes_almost_nothing_and_nothing_in_clear(clinic
 pub(crate) async fn only_operators_get_files_and_only_those_of_the_archive(clinic: &Clinic) {
     let (certificate, key) = clinic.world.network.credentials("rede/manager/dona");
     let manager = |words| format!("plantao --cert {} --key {} {words}", certificate.display(), key.display());
-    clinic.output(0, &manager("archive status"));
-    clinic.output(8, &manager("archive attach dela"));
+    clinic.output(0, &manager("backup status"));
+    clinic.output(8, &manager("backup attach dela"));
     clinic.output(8, &manager("drill run deletion"));
     clinic.says(1, "plantao backup attach cofre/data", "é o diretório de dados de um nó");
     clinic.says(1, "plantao backup attach sem/disco", "PLT-9080");

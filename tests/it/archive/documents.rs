@@ -86,7 +86,7 @@ async fn only_a_units_document_is_removed(clinic: &Clinic, report: Id) -> Id {
     clinic.says(8, &clinic.as_software(&format!("file get {contract} --out -")), "PLT-1310");
     clinic.output(0, &clinic.as_software(&format!("file restore {contract}")));
     assert_eq!(clinic.listed("--unit centro", "name"), ["aluguel.pdf"]);
-    assert_eq!(clinic.listed("--unit centro --removed", "name"), ["luz.pdf"]);
+    assert_eq!(clinic.listed("--unit centro --withdrawn", "name"), ["luz.pdf"]);
     contract
 }
 

@@ -3,7 +3,7 @@
 use super::{Clinic, RECORD_TEXT, START};
 use crate::clinic::undo::{amend, shift};
 use crate::support::world::{DAY, PEOPLE, PROGRAM, SOFTWARE};
-use plantao_node::local_network::NodeSpec;
+use plantao_node_local::local_network::NodeSpec;
 use plantao_tests::network::Network;
 
 pub(crate) async fn an_extract_is_imported_into_another_network(clinic: &mut Clinic) {
@@ -70,7 +70,7 @@ async fn merges_and_purposes_come_back(clinic: &Clinic, mut other: Network, tool
     for _ in 0..2 {
         clinic.output(0, &format!("{tool} import unidos"));
     }
-    clinic.says(0, &format!("{tool} restore plan --patient helena --at '2026-01-01 08:00'"), "--undo");
+    clinic.says(0, &format!("{tool} undo plan --patient helena --at '2026-01-01 08:00'"), "--undo");
     clinic.output(0, &format!("{tool} patient merge de-novo --into helena --undo --yes"));
     clinic.says(3, &format!("{tool} import unidos"), "PLT-9127");
     clinic.output(0, &format!("{tool} patient merge de-novo --into helena --yes"));

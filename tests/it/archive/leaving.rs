@@ -6,7 +6,7 @@ use crate::support::world::{DAY, NOON, PEOPLE, PROGRAM, booking, id};
 use plantao_client::id::{LabelKind, id_for_label};
 use plantao_client::import::{Decision, ImportOptions, ImportReport, Importer, UndoMode, undo_import};
 use plantao_client::{Cluster, Id};
-use plantao_node::local_network::NodeSpec;
+use plantao_node_local::local_network::NodeSpec;
 use plantao_proto::public::v1::{self, find_patients_request::By};
 use plantao_tests::network::{Network, text};
 use plantao_tests::wait::until;

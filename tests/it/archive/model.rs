@@ -173,8 +173,6 @@ impl Life {
         match self.chance.below(24) {
             0..4 => Step::Write(role),
             4..12 => Step::Attach(role, disk),
-            // Released programs have no such flag.
-            12 if std::env::var_os(PROGRAMS).is_some() => Step::Attach(role, disk),
             12 => Step::TakeOver(role, disk),
             13 => Step::Pull(disk),
             14 => Step::Spoil(disk),

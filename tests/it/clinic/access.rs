@@ -286,7 +286,7 @@ pub(crate) async fn every_role_has_the_rights_of_the_table_and_no_other(world: &
                 let expected = match right {
                     Scope::Network => true,
                     Scope::OwnUnit if deed.0 == Module::Backups => true,
-                    // From format level 4 on, a patient is amended in the unit of the caller.
+                    // A patient is amended in the unit of the caller.
                     Scope::OwnUnit => at == 0 || deed == (Module::Patients, Action::Amend),
                     Scope::Nowhere => false,
                 };

@@ -258,7 +258,7 @@ fn extract_from_the_off_site_copy(world: &World, documents: &Documents) {
     };
     // Another network's paper.
     let other = elsewhere.path().join("other.txt");
-    let phrase = plantao_node::crypto::RecoveryPhrase::generate(&plantao_node::entropy::SystemEntropy);
+    let phrase = plantao_node_store::crypto::RecoveryPhrase::generate(&plantao_node_base::entropy::SystemEntropy);
     std::fs::write(&other, phrase.to_text().as_bytes()).unwrap();
     let refused = extract(&other, &elsewhere.path().join("none"));
     assert!(!refused.status.success(), "another passphrase opened it: {}", text(&refused));

@@ -200,7 +200,7 @@ pub(crate) async fn health_and_metrics_tell_what_they_should(world: &World) {
         // The gauges of copies appear with a node's first look at what it should hold.
         until("every described metric is served", || async {
             let text = String::from_utf8(crate::clinic::secrecy::metrics(&node.metrics())).unwrap();
-            let names = plantao_node::telemetry::metrics::ALL.iter().map(|(name, ..)| *name);
+            let names = plantao_node_data::metrics::ALL.iter().map(|(name, ..)| *name);
             let missing: Vec<&str> = names.filter(|name| !text.contains(&format!("\n{name}"))).collect();
             if missing.is_empty() { Ok(()) } else { Err(format!("{} does not serve {missing:?}", node.name())) }
         })

@@ -27,7 +27,7 @@ pub(crate) fn command(world: &World, who: &str, words: &[&str]) -> Command {
     let mut tool = Command::new(TOOL);
     tool.env_clear().env("PLANTAO_CLUSTER", CLUSTER).env("PLANTAO_ENDPOINTS", endpoints);
     tool.env("PLANTAO_CA", world.network.roots()).env("PLANTAO_CERT", certificate).env("PLANTAO_KEY", key);
-    tool.args(words).args(["--no-input", "--timeout", "60"]);
+    tool.env("PLANTAO_LANG", "pt-br").args(words).args(["--no-input", "--timeout", "60"]);
     tool
 }
 
@@ -146,18 +146,18 @@ pub(crate) async fn what_one_certificate_did_is_undone_and_nothing_else(world: &
     let later = booking(world.patients[1], world.centro.slot(1, START + DAY + 60 * MINUTE, 30));
     world.through("centro").book(later.clone()).await.unwrap();
 
-    let scope = ["--changed-by", CULPRIT, "--since", &at];
-    let plan = json(world, REPAIR, 0, &[&["restore", "plan"], &scope[..]].concat());
+    let scope = ["--changed-by", CULPRIT, "--at", &at];
+    let plan = json(world, REPAIR, 0, &[&["undo", "plan"], &scope[..]].concat());
     assert_eq!((&plan["returns"], &plan["cancels"], &plan["left"]), (&16.into(), &1.into(), &0.into()), "{plan}");
     assert!(plan.to_string().contains("Iracema Tupinambá Furtado") && plan.to_string().contains("XXXX"), "{plan}");
     assert_ne!(record(world, records[0]).await, b"{}", "a plan writes nothing");
 
     // Reception sees what it may not repair, and who may.
-    let seen = json(world, "centro/reception/balcao", 0, &[&["restore", "plan"], &scope[..]].concat());
+    let seen = json(world, "centro/reception/balcao", 0, &[&["undo", "plan"], &scope[..]].concat());
     assert_eq!((&seen["denied"][0]["module"], &seen["denied"][0]["count"]), (&"records".into(), &3.into()), "{seen}");
     assert!(seen["denied"][0]["roles"].to_string().contains("clinician"), "{seen}");
 
-    let apply = [&["restore", "apply"], &scope[..], &["--reason", "acidente"]].concat();
+    let apply = [&["undo", "apply"], &scope[..], &["--reason", "acidente"]].concat();
     let refused = tool(world, REPAIR, &apply);
     assert_eq!(refused.status.code(), Some(2), "{}", text(&refused));
     let other = tool(world, REPAIR, &[&apply[..], &["--yes", "--plan", "00000000"]].concat());
@@ -188,14 +188,14 @@ pub(crate) async fn what_one_certificate_did_is_undone_and_nothing_else(world: &
 }
 
 pub(crate) async fn a_restore_that_makes_no_sense_is_refused(world: &World) {
-    let plan = |words: &[&str]| tool(world, REPAIR, &[&["restore", "plan"], words, &["-o", "json"]].concat());
+    let plan = |words: &[&str]| tool(world, REPAIR, &[&["undo", "plan"], words, &["-o", "json"]].concat());
     for (words, exit, said) in [
         (&["--unit", "centro", "--at", "2999-01-01 08:00"][..], 2, "PLT-2653"),
         (&["--at", "2026-01-01 08:00"], 2, "PLT-9033"),
         (&["--appointment", &id().to_string(), "--at", "2026-01-01 08:00"], 7, ""),
-        (&["--changed-by", "ninguem", "--since", "2026-01-01 08:00"], 2, "PLT-9125"),
-        (&["--changed-by", "centro/reception/ninguem", "--since", "2026-01-01 08:00"], 2, "PLT-9125"),
-        (&["--changed-by", &id().to_string(), "--since", "2026-01-01 08:00"], 2, "PLT-9125"),
+        (&["--changed-by", "ninguem", "--at", "2026-01-01 08:00"], 2, "PLT-9125"),
+        (&["--changed-by", "centro/reception/ninguem", "--at", "2026-01-01 08:00"], 2, "PLT-9125"),
+        (&["--changed-by", &id().to_string(), "--at", "2026-01-01 08:00"], 2, "PLT-9125"),
         (&["--unit", "centro", "--at", "01/01/26 08:00"], 2, "PLT-9010"),
     ] {
         let output = plan(words);
@@ -204,9 +204,9 @@ pub(crate) async fn a_restore_that_makes_no_sense_is_refused(world: &World) {
     }
     // Nothing changed since: no fault.
     let at = now(world).await;
-    let nothing = json(world, REPAIR, 0, &["restore", "plan", "--unit", "jardins", "--at", &at]);
+    let nothing = json(world, REPAIR, 0, &["undo", "plan", "--unit", "jardins", "--at", &at]);
     assert_eq!(nothing["items"], Value::Array(Vec::new()));
-    let operator = tool(world, "rede/operator/plantonista", &["restore", "plan", "--unit", "centro", "--at", &at]);
+    let operator = tool(world, "rede/operator/plantonista", &["undo", "plan", "--unit", "centro", "--at", &at]);
     assert_eq!(operator.status.code(), Some(8), "{}", text(&operator));
 }
 
@@ -221,7 +221,7 @@ pub(crate) async fn a_slot_that_was_given_away_is_a_conflict(world: &World) {
     let taken = booking(world.patients[2], world.centro.slot(0, day, 30));
     world.through("centro").book(taken.clone()).await.unwrap();
     let date = plantao_client::time::format_rfc3339(day).unwrap()[..10].to_owned();
-    let words = ["restore", "apply", "--day", &date, "--at", &at, "--reason", "engano", "--yes"];
+    let words = ["undo", "apply", "--day", &date, "--at", &at, "--reason", "engano", "--yes"];
     let done = json(world, "centro/reception/balcao", 3, &words);
     assert_eq!(done["restored"]["appointments"], 2, "{done}");
     let conflict = done["items"].as_array().unwrap().iter().find(|one| one["obstacle"] == "slot_taken").unwrap();
@@ -237,7 +237,7 @@ pub(crate) async fn two_restores_at_once_do_everything_once(world: &World) {
     for one in &ids {
         cancel(&world.through("centro"), *one, 1).await;
     }
-    let words = ["restore", "apply", "--unit", "centro", "--at", &at, "--reason", "engano", "--yes", "-o", "json"];
+    let words = ["undo", "apply", "--unit", "centro", "--at", &at, "--reason", "engano", "--yes", "-o", "json"];
     let outputs = std::thread::scope(|scope| {
         let both =
             ["rede/integration/um", "rede/integration/dois"].map(|who| scope.spawn(move || tool(world, who, &words)));

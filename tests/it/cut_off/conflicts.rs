@@ -8,7 +8,7 @@ use super::{
 use crate::support::world::{World, booking, code, id};
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Error, Id};
-use plantao_node::local_network::checks::overlaps;
+use plantao_node_local::local_network::checks::overlaps;
 use plantao_proto::public::v1::{self as wire, AppointmentState, PendingAction, PendingTopic, ResultState};
 use plantao_tests::network::text;
 use serde_json::Value;

@@ -72,6 +72,6 @@ pub(super) async fn an_opted_in_call_gets_the_answer_of_any_other(world: &World)
         assert!(!matches!(refused.code(), Some(2110..=2112)), "{refused}");
     }
     let outbox = world.network.admin(ISLAND).outbox().await.unwrap();
-    assert_eq!((outbox.state(), outbox.requests), (OutboxState::LevelTooLow, 0));
+    assert_eq!((outbox.state(), outbox.requests), (OutboxState::TurnedOff, 0));
     assert_eq!(desk.get_condition(wire::GetConditionRequest::default()).await.unwrap().outbox, None);
 }

@@ -93,8 +93,8 @@ async fn an_outbox_has_limits() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn a_network_at_level_4_takes_no_provisional_work() {
-    let world = World::start(&[SOON, "upgrade.level_max=4"]).await;
+async fn an_outbox_that_is_turned_off_takes_no_provisional_work() {
+    let world = World::start(&[SOON, "outbox.accept_for=0s"]).await;
     limits::an_opted_in_call_gets_the_answer_of_any_other(&world).await;
 }
 

@@ -9,7 +9,7 @@ use crate::clinic::undo;
 use crate::support::gallery::{MIB, dicom};
 use crate::support::world::{Place, World, booking};
 use plantao_client::Id;
-use plantao_node::local_network::NodeSpec;
+use plantao_node_local::local_network::NodeSpec;
 use plantao_proto::public::v1::AppointmentState;
 use plantao_tests::json_tables::holds;
 use plantao_tests::network::{CLUSTER, text};
@@ -166,7 +166,7 @@ async fn delivered_work_is_undone_and_a_held_booking_becomes_an_encaixe(world: &
     manager.json(0, &format!("pending apply {item} --encaixe combinado")).await;
     assert!(appointment(&centro, &held).await.unwrap().encaixe);
 
-    let restore = format!("restore apply --changed-by {CARELESS} --since {since} --reason engano --yes");
+    let restore = format!("undo apply --changed-by {CARELESS} --at {since} --reason engano --yes");
     Tool { who: SOFTWARE, ..manager }.json(0, &restore).await;
     assert_eq!(appointment(&centro, &moved).await.unwrap().slot, moved.slot);
     assert_eq!(appointment(&centro, &invented).await.unwrap().state(), AppointmentState::Cancelled);

@@ -217,8 +217,7 @@ fn the_door_opens_only_when_all_is_in_place_and_renews_its_certificate_with_eith
     clinic.run_long(&format!("! {OPEN} {PEBBLE} --without-caa >said 2>&1 && grep PLT-2685 said && grep NET_BIND said"));
     clinic.site.until(OFFICE, &format!("! {listens}"), 0, "");
     let record = clinic.open();
-    // Released versions call the command `door`.
-    assert!(clinic.site.run(OFFICE, "plantao door show").contains(&record));
+    assert!(clinic.site.run(OFFICE, "plantao gateway show").contains(&record));
     clinic.site.until(OFFICE, "plantao doctor", 4, "nenhum navegador");
     let stranger = format!("curl --silent --noproxy '*' --cacert ../acme/root.crt https://{NAME}/entrar");
     assert!(!clinic.site.until(OFFICE, &stranger, 0, "acesso de contingência do Plantão").contains("<form"));

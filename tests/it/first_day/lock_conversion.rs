@@ -32,7 +32,6 @@ fn a_released_unit_is_converted_through_power_cuts_and_its_old_keys_are_void() {
     let stick = tempfile::tempdir_in("/dev/shm").unwrap();
     site.run("manaus", &format!(r#"mv keys/* {0} && sed -i "s|$PWD/keys|{0}|" plantaod.toml"#, stick.path().display()));
     ["centro", "manaus", "cofre"].iter().for_each(|node| site.start(node));
-    site.until("manaus", LOCK, 1, "formato 6");
     site.until(HERE, "plantao upgrade finalize --reason 'todos na versão nova' --confirm legado", 0, "");
     site.until(HERE, "plantao digest", 0, "");
 

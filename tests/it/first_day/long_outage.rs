@@ -5,7 +5,7 @@ use super::site::{Running, Site, eventually};
 use crate::cluster::machine::{FAKETIME, has_faketime};
 use crate::status::alerts::SERVER;
 use crate::support::world::id;
-use plantao_node::crypto::factors;
+use plantao_node_store::crypto::factors;
 use plantao_test_needs::{has_python, has_tools, skip};
 use rustix::process::Signal;
 use std::fs;

@@ -36,7 +36,7 @@ pub(super) fn the_runbook_works_as_written(site: &Site) {
     let at = clock(Timestamp::now(), "%F %T");
     site.run(OFFICE, &format!("{desk} agenda cancel tarde --seen-version 1 --reason engano"));
 
-    let plan = |who: &str, scope: &str| format!("{who} restore plan {scope} --at '{at}'");
+    let plan = |who: &str, scope: &str| format!("{who} undo plan {scope} --at '{at}'");
     for scope in
         ["--appointment tarde", "--patient maria", "--changed-by balcao", "--changed-by manaus/reception/balcao"]
     {

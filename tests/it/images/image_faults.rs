@@ -238,7 +238,7 @@ pub(crate) async fn a_read_does_not_wait_for_a_node_that_stands_still(world: &Wo
 }
 
 pub(crate) async fn a_fourth_node_takes_the_place_of_one_that_is_away(world: &mut World) {
-    world.network.add(plantao_node::local_network::NodeSpec::unit("moema")).await;
+    world.network.add(plantao_node_local::local_network::NodeSpec::unit("moema")).await;
     let patient = world.patients[0];
     let agreed = consent(world, patient).await;
     world.network.kill("jardins").await;

@@ -15,7 +15,7 @@ use plantao_client::{Cluster, Id};
 use plantao_domain::View as _;
 use plantao_domain::rows::prefix::ERASURE_TOKEN;
 use plantao_domain::view::Order;
-use plantao_node::crypto::archive_seal::ArchiveKeys;
+use plantao_node_store::crypto::archive_seal::ArchiveKeys;
 use plantao_proto::public::v1::{self as wire, ErasureStage, PlaceState};
 use plantao_test_needs::{has_python, has_tools};
 use plantao_tests::benchmark::{size, within};

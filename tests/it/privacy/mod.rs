@@ -18,7 +18,7 @@ use crate::support::world::World;
 use bytes::Bytes;
 use plantao_client::services::{Acting, LINEARIZABLE};
 use plantao_client::{Cluster, Id};
-use plantao_node::crypto::factors;
+use plantao_node_store::crypto::factors;
 use plantao_proto::public::v1::{self as wire, ErasureBasis, ErasureStage, RotationStage};
 use plantao_tests::wait::until;
 use std::sync::Mutex;

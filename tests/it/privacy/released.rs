@@ -5,7 +5,7 @@ use super::{Login, People, wait_for_report, wait_for_rotation};
 use crate::first_day::site::Site;
 use plantao_client::config::Contexts;
 use plantao_client::{Cluster, ConnectOptions};
-use plantao_node::crypto::factors;
+use plantao_node_store::crypto::factors;
 use plantao_proto::public::v1::{self as wire, PlaceKind, PlaceState};
 use plantao_test_needs::skip;
 use plantao_tidy::root;
@@ -34,15 +34,15 @@ async fn released_data_is_rotated_and_erased_and_its_old_disk_still_restores() {
     NODES.iter().for_each(|node| site.start(node));
     site.environment.clear();
     site.until(HERE, "plantao digest", 0, "");
-    // Every patient of the release has a young chart. This one is written at its format level.
+    // Every patient of the release has a young chart. The nodes accept this one once they have raised the level.
     let software = "plantao --context integration";
-    site.run(HERE, &format!("{software} patient register --unit centro --id esquecida --name '{NAME}'"));
+    site.until(HERE, &format!("{software} patient register --unit centro --id esquecida --name '{NAME}'"), 0, "");
     let patient = site.json(HERE, &format!("{software} patient get esquecida"))["patient"]["id"]
         .as_str()
         .unwrap()
         .parse()
         .unwrap();
-    site.run(HERE, "plantao archive attach disco --node centro");
+    site.run(HERE, "plantao backup attach disco --node centro");
     let before = jiff::Timestamp::now();
     site.until(HERE, "plantao upgrade finalize --reason 'todos na versão nova' --confirm legado", 0, "");
 
@@ -64,7 +64,7 @@ async fn released_data_is_rotated_and_erased_and_its_old_disk_still_restores() {
     wait_for_report(&operator, number, |signed| signed.places.iter().all(is_clean)).await;
     site.until(HERE, &format!("! {software} patient get {patient}"), 0, "PLT-1212");
     site.run(HERE, &format!("{software} record get exame && {software} image verify depois"));
-    site.run(HERE, "plantao archive attach disco --node centro");
+    site.run(HERE, "plantao backup attach disco --node centro");
     for drill in DRILLS {
         let from = if drill == "ransomware" { "--from disco" } else { "" };
         site.run(HERE, &format!("plantao drill run {drill} --node centro {from}"));

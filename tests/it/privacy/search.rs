@@ -5,20 +5,20 @@
 use plantao_client::Id;
 use plantao_domain::rows::{self, KeyOwner, WrappedKey};
 use plantao_domain::{ClusterId, ClusterTime, KeyId, PatientId, codec};
-use plantao_node::archive::{Loss, Secret, Sources, replay, scratch_state};
-use plantao_node::crypto::archive_seal::ArchiveKeys;
-use plantao_node::crypto::light_seal;
-use plantao_node::crypto::seal::{ALGORITHM, MAGIC, OVERHEAD_BYTES};
-use plantao_node::crypto::{
+use plantao_node_base::entropy::SystemEntropy;
+use plantao_node_data::archive::{Loss, Secret, Sources, replay, scratch_state};
+use plantao_node_store::crypto::archive_seal::ArchiveKeys;
+use plantao_node_store::crypto::light_seal;
+use plantao_node_store::crypto::seal::{ALGORITHM, MAGIC, OVERHEAD_BYTES};
+use plantao_node_store::crypto::{
     DataKey, EpochKey, Kind, RecoveryPhrase, RootKey, SlotFile, SlotSecret, StorageSeal, frame_key_id,
 };
-use plantao_node::entropy::SystemEntropy;
-use plantao_node::storage::fs::DataDir;
-use plantao_node::storage::identity::NodeIdentity;
-use plantao_node::storage::keyspaces::snapshot_context;
-use plantao_node::storage::row_seal::RowSeal;
-use plantao_node::storage::seal::PayloadSeal;
-use plantao_node::storage::state::StateStore;
+use plantao_node_store::storage::fs::DataDir;
+use plantao_node_store::storage::identity::NodeIdentity;
+use plantao_node_store::storage::keyspaces::snapshot_context;
+use plantao_node_store::storage::row_seal::RowSeal;
+use plantao_node_store::storage::seal::PayloadSeal;
+use plantao_node_store::storage::state::StateStore;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};

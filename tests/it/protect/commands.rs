@@ -85,12 +85,12 @@ impl Office {
 
     /// A shell that runs `plantao computer`.
     pub(super) fn protect(&self, arguments: &str) -> Command {
-        self.tool(&format!("protect {arguments}"))
+        self.tool(&format!("computer {arguments}"))
     }
 
     #[track_caller]
     pub(super) fn protect_json(&self, arguments: &str) -> Value {
-        self.json(&format!("protect {arguments}"))
+        self.json(&format!("computer {arguments}"))
     }
 
     /// The command fails, and leaves nothing that could be taken for a script.

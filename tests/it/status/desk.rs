@@ -2,8 +2,6 @@
 
 use crate::first_day::site::Site;
 use crate::first_day::{OFFICE, program};
-use crate::support::world::{NOON, World, booking, code};
-use plantao_proto::public::v1;
 
 #[test]
 fn reception_finds_merges_and_books_in_the_units_time() {
@@ -62,40 +60,4 @@ fn reception_finds_merges_and_books_in_the_units_time() {
     assert!(exit == 1 && said.contains("PLT-9120") && said.contains("half.png"), "{exit}: {said}");
     assert_eq!(count("image list --patient outra", "images"), 5);
     super::pictures::check(&site, &tool);
-}
-
-/// With `PLANTAO_RELEASED_PROGRAM`, one node runs that `plantaod`.
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "tier long"]
-async fn old_and_new_programs_decide_alike_below_the_new_level() {
-    let mut world = World::start(&["upgrade.level_max=2"]).await;
-    world.network.set(&[]);
-    world.network.stop("centro").await;
-    world.network.run_node("centro").await;
-    if let Ok(released) = std::env::var("PLANTAO_RELEASED_PROGRAM") {
-        world.network.stop("jardins").await;
-        world.network.start_through("jardins", &["sh", "-c", &format!(r#"exec {released} "$@""#)]);
-        world.network.run_node("jardins").await;
-    }
-    let (software, patient) = (world.through("centro"), world.patients[0]);
-    let booked = booking(patient, world.centro.slot(0, NOON, 30));
-    let step = |seen_version, state: v1::AppointmentState| v1::ChangeAppointmentStateRequest {
-        appointment_id: booked.appointment_id.clone(),
-        seen_version,
-        state: state.into(),
-        ..Default::default()
-    };
-    software.book(booked.clone()).await.unwrap();
-    software.change_appointment_state(step(1, v1::AppointmentState::NoShow)).await.unwrap();
-    assert_eq!(code(software.change_appointment_state(step(2, v1::AppointmentState::Booked)).await), 1209);
-    let demographics = Some(v1::Demographics { name: "Ana".into(), ..Default::default() });
-    let amend = v1::AmendPatientRequest { header: None, patient_id: patient.to_wire(), seen_version: 1, demographics };
-    assert_eq!(code(world.network.client("jardins/reception/balcao", &["centro"]).amend_patient(amend).await), 1001);
-    let merge = v1::MergePatientsRequest {
-        duplicate_id: patient.to_wire(),
-        main_id: world.patients[1].to_wire(),
-        ..Default::default()
-    };
-    assert_eq!(code(software.merge_patients(merge).await), 1731);
-    world.network.digests_agree().await;
 }

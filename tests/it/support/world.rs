@@ -1,7 +1,7 @@
 //! What most promises start from: a network of three nodes and a small clinic of two units.
 
 use plantao_client::{Cluster, Error, Id};
-use plantao_node::local_network::NodeSpec;
+use plantao_node_local::local_network::NodeSpec;
 use plantao_proto::public::v1::{
     AddRecordRequest, BookRequest, Demographics, ListAppointmentsRequest, ListConsentsRequest, ListPatientsRequest,
     ListRecordsRequest, Practitioner, ReadOptions, RegisterPatientRequest, RegisterPractitionerRequest,

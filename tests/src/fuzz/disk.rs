@@ -3,10 +3,10 @@
 
 use super::input::{Input, assert_canonical, assert_settled};
 use plantao_domain::{ClusterId, ClusterTime, JournalId, NodeId, codec, digest};
-use plantao_node::crypto::keys::StorageKey;
-use plantao_node::crypto::{JournalSeal, StorageSeal};
-use plantao_node::entropy::Entropy;
 use plantao_node::fuzzing;
+use plantao_node_base::entropy::Entropy;
+use plantao_node_store::crypto::keys::StorageKey;
+use plantao_node_store::crypto::{JournalSeal, StorageSeal};
 use std::sync::Arc;
 
 const CLUSTER: ClusterId = ClusterId::from_bytes([7; 16]);
@@ -106,8 +106,8 @@ pub(super) mod double_file {
 /// How far the log had certainly come.
 pub(super) mod watermark {
     use super::*;
-    use plantao_node::storage::wal::{Ballot, EntryId};
-    use plantao_node::storage::watermark::{LogIdentity, Mark, Watermark};
+    use plantao_node_store::storage::wal::{Ballot, EntryId};
+    use plantao_node_store::storage::watermark::{LogIdentity, Mark, Watermark};
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
         let directory = tempfile::tempdir().unwrap();
@@ -244,9 +244,9 @@ pub(super) mod log_value {
 /// log that opens at least what can be read of it is what was written there.
 pub(super) mod log_file {
     use super::*;
-    use plantao_node::storage::fs::DataDir;
-    use plantao_node::storage::wal::{Ballot, EntryId, LogEntry, Wal, WalOptions};
-    use plantao_node::storage::watermark::LogIdentity;
+    use plantao_node_store::storage::fs::DataDir;
+    use plantao_node_store::storage::wal::{Ballot, EntryId, LogEntry, Wal, WalOptions};
+    use plantao_node_store::storage::watermark::LogIdentity;
     use std::path::{Path, PathBuf};
     use std::sync::{Mutex, OnceLock, PoisonError};
     use tokio::runtime::Runtime;
@@ -357,7 +357,7 @@ pub(super) mod log_file {
 
 /// What an entry of the log says, as offline commands read it.
 pub(super) mod log_payload {
-    use plantao_node::consensus::{log_store, offline};
+    use plantao_node_raft::consensus::{log_store, offline};
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
         let membership = br#"{"configs":[[1,2,3]],"nodes":{"1":{"name":"centro","peer_address":"a:1","keyed":true},"2":{"name":"jardins","peer_address":"b:1","keyed":true},"3":{"name":"cofre","peer_address":"c:1","keyed":false}}}"#;
@@ -398,7 +398,7 @@ pub(super) mod log_payload {
 pub(super) mod journal_of_reads {
     use super::*;
     use plantao_domain::audit::Object;
-    use plantao_domain::command::ReadNote;
+    use plantao_domain::audit::ReadNote;
     use plantao_domain::{Actor, ActorId, PatientId, RecordId, Role, UnitId};
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {

@@ -4,8 +4,8 @@ use super::input::assert_settled;
 use super::world;
 use plantao_domain::provisional::Origin;
 use plantao_domain::{ClusterTime, RecordId, RequestId, Role, UnitId, codec};
-use plantao_node::requests::Draft;
-use plantao_node::requests::outbox::{Entry, Work, fuzz_decode};
+use plantao_node_data::requests::Draft;
+use plantao_node_data::requests::outbox::{Entry, Work, fuzz_decode};
 
 /// The file of a request, or the entry inside its frame.
 pub(super) mod outbox_request {

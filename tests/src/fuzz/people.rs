@@ -14,7 +14,7 @@ fn file(text: &[u8]) -> tempfile::NamedTempFile {
 /// `plantaod.toml`; lines that begin with `--set ` are flags.
 pub(super) mod node_configuration {
     use super::*;
-    use plantao_node::config::{self, LoadError, Sources};
+    use plantao_node_app::config::{self, LoadError, Sources};
     use std::collections::BTreeMap;
     use std::time::Duration;
 
@@ -83,7 +83,7 @@ pub(super) mod contexts {
 
 /// What bulk may take of each link, by the hour.
 pub(super) mod calendar {
-    use plantao_node::chunks::calendar::{DayMinute, LinkCaps};
+    use plantao_node_store::chunks::calendar::{DayMinute, LinkCaps};
     use std::time::Duration;
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {

@@ -1,9 +1,9 @@
 //! Bytes of images, as a program sends them.
 
-use plantao_node::chunks::content_type::{
+use plantao_node_store::chunks::content_type::{
     ContentType, DICOM_PREAMBLE_BYTES, SNIFFED_BYTES, has_dicom_preamble, zero_dicom_preamble,
 };
-use plantao_node::chunks::thumbnail::{EDGE_PIXELS_MAX, thumbnail as make};
+use plantao_node_store::chunks::thumbnail::{EDGE_PIXELS_MAX, thumbnail as make};
 
 /// What begins so. Program and node must agree, or an upload is refused that its sender could not foresee.
 pub(super) mod kind_of_image {

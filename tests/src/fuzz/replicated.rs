@@ -3,6 +3,7 @@
 
 use super::input::{Input, assert_settled};
 use super::world;
+use plantao_domain::audit::ReadNote;
 use plantao_domain::rows::{Reencoded, RowKind, prefix};
 use plantao_domain::*;
 
@@ -112,7 +113,7 @@ pub(super) mod row {
             check(value, |bytes| kind.reencode(bytes));
         }
         // A node's journal encodes its notes like rows.
-        check(value, Reencoded::of::<command::ReadNote>);
+        check(value, Reencoded::of::<ReadNote>);
     }
 
     fn check(value: &[u8], reencode: impl Fn(&[u8]) -> Result<Reencoded, codec::DecodeError>) {

@@ -3,7 +3,7 @@
 use super::disk::Fixed;
 use super::input::{Input, assert_canonical};
 use plantao_domain::{ClusterId, NodeId, PatientId, UnitId};
-use plantao_node::crypto::seal::{
+use plantao_node_store::crypto::seal::{
     Context, DataKey, Kind, OVERHEAD_BYTES, Owner, frame_bytes, frame_key_id, open, seal,
 };
 use std::sync::OnceLock;
@@ -87,7 +87,7 @@ pub(super) mod sealed_frame {
 /// A piece of an image: its name is what it became.
 pub(super) mod chunk_frame {
     use super::*;
-    use plantao_node::crypto::{chunk_id, open_chunk, seal_chunk};
+    use plantao_node_store::crypto::{chunk_id, open_chunk, seal_chunk};
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
         vec![[[8].as_slice(), b"a piece.", &[0, 50, 1]].concat(), vec![0], [vec![200], vec![3; 203]].concat()]
@@ -115,9 +115,9 @@ pub(super) mod chunk_frame {
 /// The files that keep a key, as they are, and with a right digest where the last byte is even.
 pub(super) mod slot {
     use super::*;
-    use plantao_node::crypto::keys::{RootKey, StorageKey};
-    use plantao_node::crypto::slot_source::SlotSecret;
-    use plantao_node::crypto::slots::{PassphraseCost, Slot, SlotPlace};
+    use plantao_node_store::crypto::keys::{RootKey, StorageKey};
+    use plantao_node_store::crypto::slot_source::SlotSecret;
+    use plantao_node_store::crypto::slots::{PassphraseCost, Slot, SlotPlace};
 
     const BODY_BYTES: usize = 214;
 
@@ -149,7 +149,8 @@ pub(super) mod slot {
         assert_canonical(&file, |bytes| Some(Slot::decode(bytes).ok()?.encode()));
         let Ok(slot) = Slot::decode(&file) else { return };
         // Sealed under this key and not as it was made: never opened. A passphrase's work is not done for a fuzzer.
-        if matches!(slot.secret_kind(), plantao_node::crypto::slots::SecretKind::Key) && !slots().contains(&file) {
+        if matches!(slot.secret_kind(), plantao_node_store::crypto::slots::SecretKind::Key) && !slots().contains(&file)
+        {
             let (cluster, node) = (slot.place().cluster, slot.place().node);
             assert!(slot.open_root(cluster, node, &secret()).is_err(), "an altered slot opens");
             assert!(slot.open_storage(cluster, node, &secret()).is_err(), "an altered slot opens");
@@ -160,7 +161,7 @@ pub(super) mod slot {
 /// The paper passphrase as somebody types it.
 pub(super) mod recovery_phrase {
     use super::*;
-    use plantao_node::crypto::RecoveryPhrase;
+    use plantao_node_store::crypto::RecoveryPhrase;
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
         let text = RecoveryPhrase::generate(&Fixed).to_text();

@@ -2,7 +2,7 @@
 
 use super::input::Input;
 use plantao_node::fuzzing;
-use plantao_node::storage::state::EntryId;
+use plantao_node_store::storage::state::EntryId;
 
 /// Rows made of the input, cut into parts; then damage to one of them, which must be found before the end counts. Without any
 /// rows the rest of the input itself is offered as parts.

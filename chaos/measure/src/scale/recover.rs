@@ -31,7 +31,7 @@ pub(super) async fn measure(standing: &Standing, records: u32, image_bytes: u64,
     settle(&network).await?;
     wait_for_snapshots(&network).await;
     std::fs::create_dir(&disk)?;
-    operator.done(&[Path::new("archive"), Path::new("attach"), &disk]).await?;
+    operator.done(&[Path::new("backup"), Path::new("attach"), &disk]).await?;
     let age = Age::of(&disk)?;
     say(&format!(
         "recover: {records} records, imported in {:.0} s; the disk has {:.0} MiB, and {:.0} MiB of entries after its snapshot",
@@ -68,7 +68,7 @@ pub(super) async fn measure(standing: &Standing, records: u32, image_bytes: u64,
     }
     let mut images = None;
     if image_bytes > 0 {
-        let took = operator.done(&[Path::new("archive"), Path::new("restore-images"), &disk]).await?.took.as_secs_f64();
+        let took = operator.done(&[Path::new("backup"), Path::new("restore-images"), &disk]).await?.took.as_secs_f64();
         say(&format!("  the images follow in {took:.1} s"));
         images = Some(took);
     }

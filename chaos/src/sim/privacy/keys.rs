@@ -3,7 +3,7 @@
 use crate::checks::Findings;
 use crate::sim::cluster::Cluster;
 use plantao_client::Id;
-use plantao_domain::command::KeyOwner;
+use plantao_domain::rows::KeyOwner;
 use plantao_domain::{PatientId, View, ViewFault, rows};
 use serde::Serialize;
 use std::cell::RefCell;
@@ -90,7 +90,7 @@ mod tests {
     use super::*;
     use plantao_domain::cluster::ClusterRow;
     use plantao_domain::codec::encode_row;
-    use plantao_domain::command::WrappedKey;
+    use plantao_domain::rows::WrappedKey;
     use plantao_domain::{Changes, ClusterId, ClusterTime, KeyId, MemView, NodeId, Sealed};
 
     #[test]

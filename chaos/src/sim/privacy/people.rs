@@ -5,7 +5,7 @@ use anyhow::ensure;
 use bytes::Bytes;
 use plantao_client::Cluster as Way;
 use plantao_client::services::{Acting, LINEARIZABLE};
-use plantao_node::crypto::factors;
+use plantao_node_store::crypto::factors;
 use plantao_proto::public::v1;
 use std::time::Duration;
 
