@@ -69,7 +69,7 @@ pub(crate) enum Command {
     #[command(subcommand)]
     Notice(cmd::notice::NoticeCommand),
     /// Failover gateway: staff and programs work through another unit when their server stops
-    #[command(subcommand, name = "gateway", visible_alias = "door")]
+    #[command(subcommand, name = "gateway")]
     Door(cmd::door::DoorCommand),
     /// Show the provisional writes that nodes saved while cut off and have yet to deliver
     Outbox(cmd::outbox::OutboxArgs),
@@ -119,13 +119,13 @@ pub(crate) enum Command {
     #[command(subcommand)]
     Room(cmd::directory::RoomCommand),
     /// Undo changes to appointments, patients and records
-    #[command(subcommand, name = "undo", visible_alias = "restore")]
+    #[command(subcommand, name = "undo")]
     Restore(cmd::restore::RestoreCommand),
     /// Back up the last 30 days to disks and buckets
-    #[command(subcommand, name = "backup", visible_alias = "archive")]
+    #[command(subcommand, name = "backup")]
     Archive(cmd::archive::ArchiveCommand),
     /// Back up the clinic's other computers with restic
-    #[command(subcommand, name = "computer", visible_alias = "protect")]
+    #[command(subcommand, name = "computer")]
     Protect(cmd::protect::ProtectCommand),
     /// Run recovery drills, which test that the data can be restored
     #[command(subcommand)]

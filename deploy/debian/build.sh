@@ -38,8 +38,6 @@ for program in plantao plantaod; do
         plantao)
             "$tool" man --out "$pages/en" --lang en >/dev/null
             "$tool" man --out "$pages/pt-br" --lang pt-br >/dev/null
-            # `door` is an alias of `gateway`, and released packages have its pages.
-            for page in "$pages"/*/plantao-gateway*.1; do cp "$page" "${page%/*}/plantao-door${page##*gateway}"; done
             gzip -9n "$pages"/pt-br/*
             ;;
         plantaod) "$tool" man --out "$pages/en" ;;

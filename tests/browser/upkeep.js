@@ -58,9 +58,9 @@ await julia.post("/unidade", { acao: "reativar", tipo: "sala", id: seat.sala }, 
 // An undo leaves a booking whose room is retired, and brings it back once the room is in use again.
 const cancelledAt = software(`agenda history ${coming}`).versions.map((version) => Date.parse(version.at)).sort().at(-1);
 const undo = `--appointment ${coming} --at ${new Date(cancelledAt - 1).toISOString()}`;
-assert.match(run(`${world.software} restore plan ${undo} -o json || true`), /"obstacle": "retired"/);
+assert.match(run(`${world.software} undo plan ${undo} -o json || true`), /"obstacle": "retired"/);
 run("plantao room retire centro-sala-1 --undo");
-software(`restore apply ${undo} --reason engano --yes`);
+software(`undo apply ${undo} --reason engano --yes`);
 
 // An import still knows an entry under its former name, and retires what its source calls inactive.
 const room = (id, name, status) =>

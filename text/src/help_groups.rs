@@ -15,7 +15,6 @@ crate::sentences::sentences! {
     diagnose() = "Diagnóstico", "Diagnose";
     services() = "Serviços e instalação manual", "Services and manual installation";
     usual_exits(codes) = "{codes}: veja plantao --help", "{codes}: see plantao --help";
-    alias(name) = "(também: {name})", "(also: {name})";
     more() =
         "Todos os comandos: plantao --help\n\
          Ajuda de um comando: plantao COMANDO --help\n\

@@ -64,7 +64,7 @@ pub(crate) struct ListArgs {
     #[arg(long, value_name = "UNIT", group = "owner")]
     unit: Option<String>,
     /// List withdrawn or removed documents instead; for a patient, images too
-    #[arg(long, visible_alias = "removed")]
+    #[arg(long)]
     withdrawn: bool,
     /// Newest first
     #[arg(long)]

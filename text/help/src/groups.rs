@@ -19,7 +19,7 @@ pub fn template(root: &Command, groups: &[Group], lang: Lang) -> String {
     for (heading, names) in groups {
         text += &format!("── {} ──\n", heading(lang));
         for command in names.split(' ').filter_map(|name| root.find_subcommand(name)) {
-            text += &entry(command, command.get_visible_aliases().map(|alias| say::alias(lang, alias)));
+            text += &entry(command);
         }
     }
     format!("{text}\n{global}:\n{{options}}{}", footer(root))
@@ -29,18 +29,18 @@ pub fn template(root: &Command, groups: &[Group], lang: Lang) -> String {
 pub fn short_page(root: &Command, (heading, names): Group, lang: Lang) -> String {
     let about = root.get_about().map(ToString::to_string).unwrap_or_default();
     let commands = names.split(' ').filter_map(|name| root.find_subcommand(name));
-    let entries = String::from_iter(commands.map(|command| entry(command, std::iter::empty())));
+    let entries = String::from_iter(commands.map(entry));
     format!("{about}\n\n{}:\n{entries}\n{}\n", heading(lang), say::more(lang).replace("plantao", root.get_name()))
 }
 
-fn entry(command: &Command, remarks: impl Iterator<Item = String>) -> String {
+fn entry(command: &Command) -> String {
     let about = command.get_about().map(ToString::to_string).unwrap_or_default();
     let (mut text, mut line) = (String::new(), format!("  {:1$}", command.get_name(), INDENT - 3));
-    for word in about.split(' ').map(str::to_owned).chain(remarks) {
+    for word in about.split(' ') {
         if line.chars().count() + word.chars().count() >= WIDTH {
             text += &(std::mem::replace(&mut line, " ".repeat(INDENT - 1)) + "\n");
         }
-        line = line + " " + &word;
+        line = line + " " + word;
     }
     text + &line + "\n"
 }
