@@ -8,8 +8,6 @@ use plantao_client::pki::{self, Authority, IssuedRecord, Passphrase};
 use plantao_text::install;
 use std::path::PathBuf;
 
-/// The first format level with rows of certificates.
-pub(crate) const LEASES_LEVEL: u32 = 4;
 const PHRASE_BYTES_MAX: u64 = 4_096;
 
 #[derive(Debug, Args)]

@@ -207,7 +207,7 @@ async fn knock_at(cluster: &Cluster, needs: Needs, at: usize, address: &str) -> 
         Err(error) if error.code() == Some(WITHOUT_LEASE) => {
             Knock::Refused(Failure::Unadmitted { help: error.help().to_owned() })
         }
-        // A node of an older version, or one that is starting.
+        // The node is starting.
         Err(error) if matches!(error, Error::Invalid(_)) || error.code().is_some() => Knock::Works,
         Err(error) => match cluster.distrust_at(address).await {
             Some(distrust) => Knock::Refused(Failure::Distrusted { distrust, why: address.to_owned() }),

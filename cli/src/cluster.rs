@@ -296,30 +296,13 @@ impl ClusterCalls {
 
     /// The clinic's other computers, and the pages that serve restic.
     pub(crate) async fn computers(&self) -> Result<v1::ListComputersResponse, Failure> {
-        self.computers_if_known().await?.ok_or_else(|| Failure::Invalid {
-            why: "this node runs an earlier version, which has no backups of computers".to_owned(),
-        })
+        Ok(self.cluster.list_computers(v1::ListComputersRequest { read: Some(self.read) }).await?)
     }
 
-    /// `None` from a node of an earlier version.
-    pub(crate) async fn computers_if_known(&self) -> Result<Option<v1::ListComputersResponse>, Failure> {
-        match self.cluster.list_computers(v1::ListComputersRequest { read: Some(self.read) }).await {
-            Err(error) if error.is_unknown_method() => Ok(None),
-            answer => Ok(Some(answer?)),
-        }
-    }
-
-    /// What a restore of a computer can take. `None` from a node of an earlier version.
-    pub(crate) async fn snapshots(
-        &self,
-        name: &str,
-        as_of_ms: i64,
-    ) -> Result<Option<v1::ListSnapshotsResponse>, Failure> {
+    /// What a restore of a computer can take.
+    pub(crate) async fn snapshots(&self, name: &str, as_of_ms: i64) -> Result<v1::ListSnapshotsResponse, Failure> {
         let request = v1::ListSnapshotsRequest { read: Some(self.read), name: name.to_owned(), as_of_ms };
-        match self.cluster.list_snapshots(request).await {
-            Err(error) if error.is_unknown_method() => Ok(None),
-            answer => Ok(Some(answer?)),
-        }
+        Ok(self.cluster.list_snapshots(request).await?)
     }
 
     /// The computers as the quickest node knows them, also without a majority. Each node is asked once.
@@ -330,11 +313,8 @@ impl ClusterCalls {
         let request = || v1::ListComputersRequest { read: Some(LOCAL) };
         let mut asking: FuturesUnordered<_> = nodes.iter().map(|node| node.list_computers(request())).collect();
         while let Some(answer) = asking.next().await {
-            match answer {
-                Ok(list) => return Some(list.computers),
-                // A network has no computers until all its nodes know them.
-                Err(error) if error.is_unknown_method() => break,
-                Err(_) => {}
+            if let Ok(list) = answer {
+                return Some(list.computers);
             }
         }
         None
@@ -388,15 +368,12 @@ impl ClusterCalls {
         Ok(self.cluster.list_appointment_versions(request).await?)
     }
 
-    /// Whom a name means, and where a scope lies. `None`: the node is of an earlier version.
+    /// Whom a name means, and where a scope lies.
     pub(crate) async fn describe_restore_scope(
         &self,
         request: v1::DescribeRestoreScopeRequest,
-    ) -> Result<Option<v1::DescribeRestoreScopeResponse>, Failure> {
-        match self.cluster.describe_restore_scope(request).await {
-            Err(error) if error.is_unknown_method() => Ok(None),
-            answer => answer.map(Some).map_err(Failure::of_order),
-        }
+    ) -> Result<v1::DescribeRestoreScopeResponse, Failure> {
+        self.cluster.describe_restore_scope(request).await.map_err(Failure::of_order)
     }
 
     /// What a restore would do.
@@ -442,14 +419,14 @@ impl ClusterCalls {
     /// The open pending items that the caller may see, without content.
     pub(crate) async fn pending_items(&self, unit: Option<Id>) -> Result<Vec<v1::Pending>, Failure> {
         let request = v1::ListPendingRequest { read: Some(self.read), unit_id: wire(unit), ..Default::default() };
-        self.cluster.pending(request).try_collect().await.map_err(Failure::of_outbox)
+        Ok(self.cluster.pending(request).try_collect().await?)
     }
 
     /// One open pending item; with `content` both of its sides, and then audited.
     pub(crate) async fn pending_item(&self, id: Id, content: bool) -> Result<Option<v1::Pending>, Failure> {
         let request =
             v1::ListPendingRequest { read: Some(self.read), pending_id: id.to_wire(), content, ..Default::default() };
-        Ok(self.cluster.list_pending(request).await.map_err(Failure::of_outbox)?.items.pop())
+        Ok(self.cluster.list_pending(request).await?.items.pop())
     }
 
     /// What became of provisional requests, in their order. Only the node that took a request knows that it still waits, so
@@ -516,7 +493,7 @@ impl ClusterCalls {
 async fn results_at(cluster: &Cluster, read: ReadOptions, requests: &[Id]) -> Result<Vec<v1::RequestResult>, Failure> {
     let request_ids = requests.iter().map(|id| id.to_wire()).collect();
     let request = v1::GetResultsRequest { read: Some(read), request_ids };
-    let answer = cluster.accepting_provisional().get_results(request).await.map_err(Failure::of_outbox)?;
+    let answer = cluster.accepting_provisional().get_results(request).await?;
     if answer.results.len() != requests.len() {
         return Err(Failure::BadAnswer { why: "the number of results is not that of the requests".to_owned() });
     }

@@ -123,7 +123,6 @@ impl Exit {
             9126 | 9127 | 9201..=9299 | 9320..=9337 => Self::Partial,
             9303 => Self::NotFound,
             9304 => Self::Denied,
-            9305 => Self::Refused,
             9306..=9317 => Self::Usage,
             9006 | 9032 => Self::Interrupted,
             9008 | 9009 | 9130 => Self::NotFound,

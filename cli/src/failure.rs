@@ -541,14 +541,6 @@ impl Failure {
         }
     }
 
-    /// What a call about an outbox or a pending item ended with.
-    pub(crate) fn of_outbox(error: Error) -> Self {
-        if error.is_unknown_method() {
-            return Self::Invalid { why: "this node runs an earlier version, which has no outbox".to_owned() };
-        }
-        error.into()
-    }
-
     /// What an operator's order ended with: a refusal keeps its number, and so its exit code.
     pub(crate) fn of_order(error: Error) -> Self {
         let numbered = |answer: &Answer| matches!(answer.code, Some(1001..=1999 | 2104 | 2600..=2699));

@@ -3,10 +3,9 @@
 //! ```text
 //! find ─► announce ─► the operator confirms, the node leaves ─► revoke: the caller's own last
 //! ```
-//! Their names tell which they are, so this also works for machines that an earlier release installed.
+//! Their names tell which they are, so no record of the installation is needed.
 //! The list is made before a new machine of the same name gets its certificates.
 
-use crate::authority::LEASES_LEVEL;
 use crate::failure::Failure;
 use crate::session::Session;
 use crate::{access, context};
@@ -82,7 +81,7 @@ impl MachineKeys {
                 .filter(|unit| unit.node_name == *name && unit.browsers > 0);
             keys.warnings.extend(units.map(|unit| changes::suspends_browsers(lang, name, unit.browsers)));
         }
-        let (Ok(cluster), true) = (status.cluster_name.parse::<Slug>(), status.format_level >= LEASES_LEVEL) else {
+        let Ok(cluster) = status.cluster_name.parse::<Slug>() else {
             return Ok(keys);
         };
         // A machine whose node came back under a new number still has the page's certificate of the old number.

@@ -18,7 +18,7 @@ pub(crate) struct PageAddress {
     pub(crate) address: String,
 }
 
-/// The pages that the nodes of the context know. Older nodes know none, and then the usual port of the first node stands in.
+/// The pages that the nodes of the context know. If they know none, the usual port of the first node stands in.
 pub(crate) async fn ask(cluster: &Cluster) -> Vec<PageAddress> {
     let nodes = cluster.addresses();
     let ask_node = async |address: &str| {

@@ -20,9 +20,6 @@ use plantao_text::{Lang, desk as say, reasons};
 use std::fmt::Display;
 use std::str::FromStr;
 
-/// From this format level on, the network records countries.
-pub(crate) const COUNTRIES_LEVEL: u32 = 5;
-
 /// Where a node or a copy is.
 #[derive(Debug, Args)]
 pub(crate) struct CountryArgs {

@@ -1,8 +1,5 @@
-//! Every public Rust path of the released crates, with one file for each crate. A path that is gone breaks the build of
-//! this test. Names are only ever added. Methods, fields, variants and signatures are not listed.
-//!
-//! A release adds its new names to `client` and `proto` only. The other three lists end with version 0.3.0
-//! (docs/integrate/compatibility.md).
+//! The promised Rust paths, with one file for each crate (docs/integrate/compatibility.md). A path that is gone breaks the
+//! build of this test. Methods, fields, variants and signatures are not listed.
 
 /// Imports the names of each `module: name name …;`. Each module has a block of its own, because modules share names.
 macro_rules! released {
@@ -17,16 +14,13 @@ macro_rules! released {
     };
 }
 
-mod client;
-mod domain;
-mod node;
 mod proto;
-mod text;
 
+/// The other tests make the typed calls.
 #[test]
-fn released_faults_of_an_import_keep_their_variants() {
-    use plantao_client::import::{Fault, ImageFault};
-    let other = ImageFault::from(Fault::OtherKind { expected: "Patient" });
-    assert!(matches!(other, ImageFault::Line(Fault::OtherKind { expected: "Patient" })));
-    assert_eq!(ImageFault::OtherSize { found: 1, said: 2 }.to_string(), "the file has 1 bytes, the row says 2");
+fn cluster_has_the_methods_that_the_manual_names() {
+    use plantao_client::Cluster;
+    let _ = Cluster::accepting_provisional;
+    let _ = async |cluster: &Cluster, image, source| cluster.put_image(image, source, drop).await;
+    let _ = async |cluster: &Cluster, file, source, options| cluster.put_document(file, source, options, drop).await;
 }

@@ -180,9 +180,6 @@ impl DeskWord {
 
 crate::sentences::sentences! {
     nothing_due() = "Nada está pendente.", "Nothing is due.";
-    below_level() =
-        "O cluster ainda não concluiu a atualização, por isso não acompanha prazos: plantao upgrade status",
-        "The cluster has not finished its upgrade, so it tracks no deadlines yet: plantao upgrade status";
     no_mail() =
         "O cluster não tem servidor de e-mail, então não envia alertas nem lembretes: plantao notice set --help",
         "The cluster has no mail server, so it sends no alerts and no reminders: plantao notice set --help";

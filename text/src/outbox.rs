@@ -28,7 +28,6 @@ pub enum OutboxWord {
     Delivering,
     Accepting,
     TurnedOff,
-    LevelTooLow,
     NoUnit,
     Sealed,
     OldCopy,
@@ -74,7 +73,6 @@ impl OutboxWord {
             Self::Delivering => ("enviando", "delivering"),
             Self::Accepting => ("isolado, trabalhando", "cut off, working"),
             Self::TurnedOff => ("desativado", "turned off"),
-            Self::LevelTooLow => ("formato antigo", "format too old"),
             Self::NoUnit => ("sem unidade", "no unit"),
             Self::Sealed => ("não aceita", "takes none"),
             Self::OldCopy => ("nó revertido", "rolled back"),
@@ -183,9 +181,6 @@ crate::sentences::sentences! {
     turned_off(node) =
         "{node} não aceita trabalho provisório, porque outbox.accept_for é 0s.",
         "{node} takes no provisional work, because outbox.accept_for is 0s.";
-    level_too_low(node) =
-        "{node} só aceita trabalho provisório a partir do formato 5 → plantao upgrade status",
-        "{node} takes provisional work only from format level 5 on → plantao upgrade status";
     no_unit(node) =
         "{node} não aceita trabalho provisório, porque não é de nenhuma unidade → informe o nome curto dela em outbox.unit e reinicie o nó",
         "{node} takes no provisional work, because it belongs to no unit → set outbox.unit to the unit's short name, and restart the node";

@@ -9,11 +9,11 @@ crate::sentences::sentences! {
     silent(node) =
         "{node} não responde; confira a energia e a internet de lá",
         "{node} does not answer; check its power and its internet link";
-    too_old(node) =
-        "{node} ainda está iniciando, ou roda uma versão anterior, que só pode ser administrada no próprio servidor: \
-         journalctl -u plantaod; systemctl restart plantaod plantao-web",
-        "{node} is still starting, or runs an earlier version, which you can manage only on its server: journalctl -u \
-         plantaod; systemctl restart plantaod plantao-web";
+    still_starting(node) =
+        "{node} ainda está iniciando, e só pode ser administrado no próprio servidor: journalctl -u plantaod; \
+         systemctl restart plantaod plantao-web",
+        "{node} is still starting, so you can manage it only on its server: journalctl -u plantaod; systemctl restart \
+         plantaod plantao-web";
     support_written() =
         "O arquivo não tem dados de pacientes nem segredos. Ele tem os nomes e os endereços dos servidores.",
         "The file has no patient data and no secrets. It has the servers' names and addresses.";
@@ -45,9 +45,9 @@ crate::sentences::sentences! {
         "{name} continua rodando como antes. Remova a causa e repita: {why}",
         "{name} goes on running as before. Remove the cause and repeat: {why}";
     page_silent(page, node) =
-        "O {page} está parado ou roda uma versão anterior. Veja plantao logs {node} --page. Se ele foi desativado de \
+        "O {page} está parado. Veja plantao logs {node} --page. Se ele foi desativado de \
          propósito: plantao notice retire-page {node}. Para seguir sem ele, um nó de cada vez: plantao restart NOME",
-        "The {page} has stopped, or runs an earlier version. See plantao logs {node} --page. If it is off on purpose: \
+        "The {page} has stopped. See plantao logs {node} --page. If it is off on purpose: \
          plantao notice retire-page {node}. To go on without it, one node at a time: plantao restart NAME";
     not_back(name, seconds) =
         "{name} não voltou a trabalhar em {seconds} s, e nada mais foi reiniciado. Acompanhe com plantao todo. Se não \

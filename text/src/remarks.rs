@@ -39,9 +39,6 @@ crate::sentences::sentences! {
     undo_needs_certificate() =
         "Para desfazer, use um certificado provisório de gestor (veja desfazer.md): plantao pki issue --name desfazer --role manager --days 1 --out .",
         "To undo, use a short-lived manager's certificate (see undo.md): plantao pki issue --name desfazer --role manager --days 1 --out .";
-    undo_by_older_node() =
-        "Atenção: este nó é de uma versão anterior. Ele não confere o nome de --changed-by, e só --unit ou --zone escolhem o fuso.",
-        "Warning: this node is of an earlier version. It does not check the name in --changed-by, and only --unit or --zone choose the time zone.";
     time_zones(zones) = "Fuso dos horários: {zones}", "Times are in {zones}";
     no_lag() = "nenhum", "none";
     lag(entries) = "{entries} alterações", "{entries} entries";

@@ -71,7 +71,6 @@ pub enum RestoreSay {
         what: Counts,
         roles: Vec<String>,
     },
-    NeedsLevel(u32),
     Next {
         command: String,
     },
@@ -126,10 +125,6 @@ impl RestoreSay {
                 counts(what),
                 roles.join(" ou ")
             ),
-            Self::NeedsLevel(level) => format!(
-                "▲ O cluster só guarda versões de agendamentos a partir do formato {level} → plantao upgrade finalize \
-                 --reason TEXTO"
-            ),
             Self::Next { command } => format!("Nada foi alterado. Para desfazer → {command} --reason TEXTO"),
             Self::Returned(what) => format!("Restaurado: {}", counts(what)),
             Self::NothingLeft => "Nada ficou para trás.".to_owned(),
@@ -174,10 +169,6 @@ impl RestoreSay {
                 "▲ Your role may not change: {}. Ask somebody who has access to that unit and the role {}",
                 counts(what),
                 roles.join(" or ")
-            ),
-            Self::NeedsLevel(level) => format!(
-                "▲ The cluster keeps versions of appointments from format level {level} on → plantao upgrade finalize \
-                 --reason TEXT"
             ),
             Self::Next { command } => format!("Nothing was changed. To undo → {command} --reason TEXT"),
             Self::Returned(what) => format!("Restored: {}", counts(what)),

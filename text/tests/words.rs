@@ -61,9 +61,7 @@ fn what_reaches_a_person_without_a_number_has_its_portuguese() {
     let (mut sources, mut english) = (Vec::new(), BTreeSet::new());
     files(&root.join("client/src"), &mut sources);
     files(&root.join("client/core/src"), &mut sources);
-    // `released.rs` only keeps older programs compiling: no import gives its errors.
-    let unseen = ["client/src/bench", "client/src/import/released.rs"].map(|path| root.join(path));
-    for path in sources.iter().filter(|path| !unseen.iter().any(|unseen| path.starts_with(unseen))) {
+    for path in sources.iter().filter(|path| !path.starts_with(root.join("client/src/bench"))) {
         english.extend(sentences(&std::fs::read_to_string(path).unwrap(), "#[error("));
     }
     let mut sources = Vec::new();

@@ -103,8 +103,7 @@ pub(crate) async fn run(command: DoorCommand, session: &Session) -> Result<Exit,
             opened.door
         }
     };
-    let why = "this node runs an earlier version, which has no gateway";
-    session.out.report(&view(&door.ok_or_else(|| Failure::Invalid { why: why.to_owned() })?, session))?;
+    session.out.report(&view(&door.unwrap_or_default(), session))?;
     remarks.iter().for_each(|remark| session.out.remark(remark));
     Ok(exit)
 }

@@ -17,8 +17,6 @@ use std::path::{Path, PathBuf};
 const FILE_BYTES_MAX: u64 = 16 << 10;
 /// A mail server limits the connections of one account.
 const SENDERS_AT_ONCE: usize = 3;
-/// The refusal of a node that does not know a field of the request.
-const UNKNOWN_FIELD: u32 = 1402;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum NoticeCommand {
@@ -83,7 +81,7 @@ pub(crate) async fn run(command: NoticeCommand, session: &Session) -> Result<Exi
     let remark = match command {
         NoticeCommand::Show => None,
         NoticeCommand::Set(args) => {
-            set(&network, request(args, session)?).await?;
+            network.change_mail(request(args, session)?).await.map_err(Failure::of_order)?;
             Some(remarks::mail_set(lang))
         }
         NoticeCommand::Test { report: false, node: None } => return test_all(&network, session).await,
@@ -157,41 +155,6 @@ async fn choose(network: &Cluster, node: Option<String>) -> Result<(AdminNode, S
     let chosen = named.max_by_key(|(_, status)| status.role() == NodeRole::Leader);
     let (admin, status) = chosen.ok_or_else(|| Failure::Connect { why: node.unwrap_or_default() })?;
     Ok((admin.clone(), status.node_name))
-}
-
-async fn set(network: &Cluster, request: SetMailRequest) -> Result<(), Failure> {
-    match network.change_mail(request.clone()).await {
-        // An older node only replaces everything, and never gives its password back.
-        Err(error) if error.code() == Some(UNKNOWN_FIELD) && request.monitor.is_none() => {
-            let whole = completed(&request, &network.mail().await?.mail.unwrap_or_default());
-            network.set_mail(whole.ok_or(error)?).await
-        }
-        other => other,
-    }
-    .map_err(Failure::of_order)
-}
-
-/// All settings after the request; `None` if they would lack a server or a part of its login.
-fn completed(request: &SetMailRequest, old: &Mail) -> Option<Mail> {
-    let new = request.mail.as_ref()?;
-    let pick = |keep| if keep { old } else { new };
-    let mut whole = Mail {
-        from: pick(request.keep_from).from.clone(),
-        to: pick(request.keep_to).to.clone(),
-        contact: pick(request.keep_contact).contact.clone(),
-        ..pick(request.keep_server).clone()
-    };
-    if request.new_login {
-        whole.password.clone_from(&new.password);
-        if !new.user.is_empty() {
-            whole.user.clone_from(&new.user);
-        }
-    }
-    let lacks_server =
-        whole.server.is_empty() && !(whole.from.is_empty() && whole.to.is_empty() && whole.user.is_empty());
-    let lacks_login =
-        if request.new_login { whole.user.is_empty() } else { request.keep_server && !old.user.is_empty() };
-    (!lacks_server && !lacks_login).then_some(whole)
 }
 
 fn request(args: SetArgs, session: &Session) -> Result<SetMailRequest, Failure> {

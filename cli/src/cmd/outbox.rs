@@ -8,7 +8,7 @@ mod view;
 
 use crate::cause::Needs;
 use crate::exit::Exit;
-use crate::failure::Failure;
+use crate::failure::{Failure, chain};
 use crate::session::Session;
 use clap::{Args, Subcommand};
 use futures_util::StreamExt as _;
@@ -91,19 +91,11 @@ pub(super) async fn ask(session: &Session, only: Option<&str>) -> Result<Asked, 
     }
     if answers.is_empty() {
         return Err(match errors.into_iter().next() {
-            Some((_, error)) => Failure::of_outbox(error),
+            Some((_, error)) => error.into(),
             None => Failure::NotFound { what: Word::Node, text: only.unwrap_or_default().to_owned() },
         });
     }
     answers.sort_by_key(|(_, outbox)| outbox.node_id);
     errors.sort_by(|one, other| one.0.cmp(&other.0));
-    Ok(Asked { answers, silent: errors.into_iter().map(|(address, error)| (address, why_silent(error))).collect() })
-}
-
-fn why_silent(error: plantao_client::Error) -> String {
-    let chain = crate::failure::chain(&error);
-    match Failure::of_outbox(error) {
-        Failure::Invalid { why } => why,
-        _ => chain,
-    }
+    Ok(Asked { answers, silent: errors.into_iter().map(|(address, error)| (address, chain(&error))).collect() })
 }

@@ -260,7 +260,7 @@ async fn find(args: FindArgs, session: &Session) -> Result<Exit, Failure> {
         (_, Some(phone), _) => Find::Phone(input::value(phone)?),
         (.., Some(name)) => Find::Name(input::value(name)?),
         _ => match input::value(args.text.unwrap_or_default())? {
-            // Only names: older nodes know that search too, and it forgives no typo, which a script would not expect.
+            // The search by name forgives no typo, which a script would not expect.
             text if text.contains(char::is_alphabetic) && !text.contains(|c: char| c.is_ascii_digit() || c == '@') => {
                 Find::Name(text)
             }
@@ -288,7 +288,7 @@ async fn register(args: RegisterArgs, session: &Session) -> Result<Exit, Failure
         unit_id: unit.to_wire(),
         demographics: Some(args.who.read()?),
     };
-    // Only advice: an older node does not know this search.
+    // Only advice, so a failed search does not stop the registration.
     let like = cluster.find_patients(Find::Like(request.demographics.clone().unwrap_or_default())).await;
     let mut like = like.map(|found| found.patients).unwrap_or_default();
     let written = cluster.register_patient(&header, request).await;

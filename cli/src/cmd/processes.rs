@@ -73,7 +73,11 @@ impl Machine {
     }
 }
 
-/// These calls have nothing to get wrong, so a node that does not understand one lacks the service.
+/// These calls have nothing to get wrong, so a node that does not understand one has not started the service yet.
 pub(super) fn failure(error: Error, node: &str, lang: Lang) -> Failure {
-    if matches!(error, Error::Invalid(_)) { Failure::Work { why: say::too_old(lang, node) } } else { error.into() }
+    if matches!(error, Error::Invalid(_)) {
+        Failure::Work { why: say::still_starting(lang, node) }
+    } else {
+        error.into()
+    }
 }

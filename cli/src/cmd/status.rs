@@ -141,7 +141,6 @@ pub(crate) struct Status {
     copies: BTreeMap<u64, NodeCopies>,
     /// What automation does about the lead.
     lead: LeadPolicy,
-    /// `None` from a node of an earlier version.
     pub(crate) door: Option<Door>,
     /// Endpoints of nobody that the membership names, with why they are silent.
     strangers: Vec<(String, String)>,

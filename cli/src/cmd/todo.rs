@@ -15,8 +15,6 @@ use plantao_text::{Lang, Word, todo as say};
 use serde_json::{Map, Value, json};
 use std::time::Duration;
 
-/// The first format level that stores decisions.
-const LEVEL_MIN: u32 = 6;
 const SUMMARY_WAIT: Duration = Duration::from_millis(1_500);
 
 #[derive(Debug, Default, Args)]
@@ -82,11 +80,10 @@ pub(crate) async fn run(args: TodoArgs, session: &Session) -> Result<Exit, Failu
 pub(super) struct Collector {
     node: AdminNode,
     name: String,
-    level: u32,
 }
 
 impl Collector {
-    /// Prefers a program that has the list, and then the node that knows most.
+    /// Prefers the newest program, whose list is the most complete, and then the node that knows most.
     pub(super) async fn find(session: &Session) -> Result<Self, Failure> {
         let (cluster, _) = session.admin()?;
         let asked = status::ask(&cluster).await;
@@ -95,7 +92,7 @@ impl Collector {
         let best = answers
             .max_by_key(|(_, it)| (it.format_level_max, it.leader_id != 0, it.term, it.role() == NodeRole::Leader));
         let (node, own) = best.ok_or_else(|| status::nobody_answers(&asked, session))?;
-        Ok(Self { node: node.clone(), name: own.node_name.clone(), level: own.format_level })
+        Ok(Self { node: node.clone(), name: own.node_name.clone() })
     }
 
     pub(super) async fn items(&self, lang: Lang) -> Result<Vec<TodoItem>, Failure> {
@@ -116,10 +113,8 @@ pub(super) async fn summary(session: &Session) -> Option<String> {
 /// For a command that has taken this step itself.
 pub(super) async fn tick_off(id: &str, session: &Session) -> Result<(), Failure> {
     let collector = Collector::find(session).await?;
-    if collector.level >= LEVEL_MIN {
-        let request = SettleTodoRequest { id: id.to_owned(), decision: Some(Decision::Done(StepDone {})) };
-        collector.node.settle_todo(request).await.map_err(Failure::of_order)?;
-    }
+    let request = SettleTodoRequest { id: id.to_owned(), decision: Some(Decision::Done(StepDone {})) };
+    collector.node.settle_todo(request).await.map_err(Failure::of_order)?;
     Ok(())
 }
 

@@ -84,7 +84,7 @@ pub fn death(recorded: Option<&str>, document: &[u8]) -> Option<String> {
     }
 }
 
-/// The *Filho* or *Neto* that a patient's document puts behind this name. Version 0.3.0 stored names without it.
+/// The *Filho* or *Neto* that a patient's document puts behind this name. Names stored by version 0.3.0 lack it.
 pub fn lost_suffix(name: &str, document: &[u8]) -> Option<String> {
     let patient = parsed_if_it_has("\"suffix\"", document)?;
     let is_it = |one: &&Value| {

@@ -199,11 +199,6 @@ impl Error {
         }
     }
 
-    /// Whether the node is of an earlier version, which does not have the method that was called.
-    pub fn is_unknown_method(&self) -> bool {
-        matches!(self, Self::Invalid(answer) if answer.grpc == Code::Unimplemented)
-    }
-
     /// The number in `PLT-nnnn`, where there is one.
     pub fn code(&self) -> Option<u32> {
         match self {

@@ -17,9 +17,6 @@ pub enum Fault {
     NotJson { column: usize },
     #[error("the line is not a FHIR resource: it has no resourceType")]
     NotFhir,
-    /// Released programs name it. No reader gives it, because a file may hold resources of any kind.
-    #[error("the resource is not of type {expected}, which this file must contain")]
-    OtherKind { expected: &'static str },
     #[error("a resource of this kind is not a patient record")]
     NotARecord,
     #[error("the resource does not follow FHIR R4 at column {column}")]
@@ -128,8 +125,6 @@ pub enum Fault {
     ConsentStaysValid,
     #[error("the patient has a consent that is refused, withdrawn, limited or not understood, and none that covers this image")]
     ImagesRefused,
-    #[error("the cluster's format level is too low for this")]
-    OldNetwork,
     #[error("this identity may not write that in this unit")]
     Denied,
     #[error("the line says that this registration was merged into another one, which was not imported with it")]
@@ -228,11 +223,6 @@ impl Fault {
         self.entry().0
     }
 
-    /// As [`Self::number`], in the form that released programs call.
-    pub const fn code(&self) -> Option<u32> {
-        Some(self.number())
-    }
-
     /// What to do about it.
     pub const fn help(&self) -> &'static str {
         self.entry().1
@@ -274,7 +264,7 @@ impl Fault {
             Self::Truncated => (9203, "copy or export the file again: its end is missing"),
             Self::NotJson { .. } => (9204, "export the file again, or correct it at this place"),
             Self::NotFhir => (9205, "export FHIR R4 resources"),
-            Self::NotARecord | Self::OtherKind { .. } => (9206, "leave it out, or enter it by hand"),
+            Self::NotARecord => (9206, "leave it out, or enter it by hand"),
             Self::Shape { .. } => (9207, "compare the resource with FHIR R4 at this place"),
             Self::Missing { .. } => (9208, "fill it in, and import again"),
             Self::BadId => (9209, "correct the id"),
@@ -328,7 +318,6 @@ impl Fault {
             Self::ChangedByStaff => (9264, "compare the two, and correct by hand what is wrong"),
             Self::ConsentStaysValid => (9265, "use plantao consent revoke; --update revokes it too, unless the refusal has no date"),
             Self::ImagesRefused => (9266, "leave the image out, or grant a new consent for clinical images and import again"),
-            Self::OldNetwork => (9267, "finish the upgrade with plantao upgrade finalize, and import again"),
             Self::MergedIntoMissing => (9126, "export the other patient too, and merge the two: plantao patient merge"),
             Self::KeptApart => (9127, "if they are one person, merge them: plantao patient merge"),
             Self::UnknownUnit => (9270, "correct the name, register the unit, or name the right one with --unit"),

@@ -28,7 +28,7 @@ pub mod values;
 pub use calendar::{Named, named_in};
 pub use export::{CARRIED_FILE, Export, Interrupted, OpenError, Options};
 pub use fault::{Fault, Problem};
-pub use fhir::{CONFIRMED_URL, PURPOSE_SYSTEM, WRITTEN_URL, is_cpf_system, is_fhir_id, read_resource};
+pub use fhir::{CONFIRMED_URL, PURPOSE_SYSTEM, WRITTEN_URL, is_cpf_system, is_fhir_id};
 pub use folders::is_common_name;
 pub use item::*;
 pub use limits::Limits;
@@ -36,8 +36,7 @@ pub use media::examine;
 pub use outline::*;
 pub use scratch::scratch_directory;
 pub use table::{
-    Corrections, CorrectionsError, CorrectionsFault, MarkAnswer, chart_alias, guard_cell, is_administrative,
-    is_chart_number, read_file_rows,
+    Corrections, CorrectionsError, CorrectionsFault, MarkAnswer, chart_alias, guard_cell, is_chart_number,
 };
 
 /// The longest line or single resource that is read, in bytes.

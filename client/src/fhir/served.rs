@@ -162,7 +162,7 @@ fn patient(stored: &v1::Patient) -> Members {
             complete_contacts(contacts, &sent.get("telecom"), &said.email);
         }
         let numbers = |phones: &[String]| Vec::from_iter(phones.iter().map(|phone| digits(phone)));
-        // Version 0.3.0 stored a name without its suffix.
+        // Names stored by version 0.3.0 lack their suffix.
         let has_suffix = |name: &Value| name["suffix"].is_array() && super::name_parts(name).join(" ") == person.name;
         let is_named_so =
             said.name == person.name || sent.get("name").as_array().is_some_and(|all| all.iter().any(has_suffix));

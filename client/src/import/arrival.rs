@@ -28,9 +28,6 @@ use plantao_proto::public::v1;
 use plantao_proto::public::v1::batch_write::Write;
 use std::sync::Arc;
 
-/// The numbers of "the network's format level is too low" and of an older node's "this field is not known".
-const CODES_TOO_OLD: [u32; 2] = [1731, 1402];
-
 /// How the row of a patient ends.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Ending {
@@ -178,7 +175,7 @@ impl Arrival {
                 Err(Trouble::Call(Error::Refused(refusal))) if let Some(holder) = refusal.existing_patient => {
                     return Box::pin(self.meet_cpf_holder(network, id, holder)).await;
                 }
-                // Another import was quicker, or the node does not compare.
+                // Another import was quicker.
                 Err(Trouble::Different(_)) => {}
                 Err(trouble) if trouble.refusal() == Some(CODE_EXISTS) => {}
                 outcome => return outcome,
@@ -220,7 +217,7 @@ impl Arrival {
         let is_in_unit = stored.unit_id == self.unit.to_wire();
         let is_known_source = network.is_named_source(finding.is_of_source);
         let is_correction = (is_in_unit || is_known_source) && identity::is_correction(&persona, &known);
-        // A derived label holds the name and a telephone number, unless an earlier version did not read that.
+        // A derived label holds the name and a telephone number, but labels stored by early imports may lack the number.
         let has_same_phone = !self.has_id
             && self.who.birth_date.is_empty()
             && self.who.cpf.is_empty()
@@ -401,22 +398,10 @@ impl Arrival {
     }
 
     async fn register(&mut self, network: &Network, id: Id) -> Outcome {
-        let unit = self.unit;
-        let send = |who: v1::Demographics| {
-            let (patient_id, unit_id) = (id.to_wire(), unit.to_wire());
-            let request = v1::RegisterPatientRequest { header: None, patient_id, unit_id, demographics: Some(who) };
-            network.gather(Write::RegisterPatient(request))
-        };
-        let mut written = send(self.who.clone()).await;
-        // A network below format level 5 has no social names. The document still has it.
-        let is_too_old =
-            written.as_ref().err().and_then(Trouble::refusal).is_some_and(|code| CODES_TOO_OLD.contains(&code));
-        if is_too_old && self.who.social_name.is_some() {
-            written = send(v1::Demographics { social_name: None, ..self.who.clone() }).await;
-        }
-        let change = match written? {
+        let (patient_id, unit_id, demographics) = (id.to_wire(), self.unit.to_wire(), Some(self.who.clone()));
+        let request = v1::RegisterPatientRequest { header: None, patient_id, unit_id, demographics };
+        let change = match network.gather(Write::RegisterPatient(request)).await? {
             Some(written) if !written.changed && written.kept_content == v1::KeptContent::Same => Change::Unchanged,
-            // A node that does not compare says the same of a stranger who has this id.
             Some(written) if !written.changed => return Err(Trouble::Different(Vec::new())),
             _ => Change::New,
         };

@@ -371,7 +371,6 @@ impl Run<'_> {
             Some(consent) => id_from(&consent.id)?,
             None if is_limited => return Err(Fault::ImagesRefused.into()),
             None if upload.consent.is_some() => return Err(Fault::UnknownReference { field: "consent" }.into()),
-            None if !self.network.can.keeps_imports => return Err(Fault::OldNetwork.into()),
             None => NO_CONSENT,
         });
         Ok(())

@@ -51,9 +51,6 @@ impl Run<'_> {
             self.ledger.set_aside(place, Fault::BlockLeftOut);
             return Ok(());
         }
-        if !self.network.can.keeps_imports {
-            return Err(Fault::OldNetwork.into());
-        }
         let practitioner = self.practitioner_of(unit, booking.practitioner.as_ref()).await?;
         // A meeting stands in several calendars under one id.
         let own = if booking.id.is_empty() { start_ms.to_string() } else { self.labels.named(&booking.id) };

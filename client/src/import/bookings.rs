@@ -170,7 +170,7 @@ impl Run<'_> {
         Ok(candidates)
     }
 
-    /// Released versions took a patient's number for the id of their first booking. That booking keeps it.
+    /// Early imports stored a patient's first booking under the patient's number. That booking keeps its id.
     async fn keep_released_ids(
         &self,
         candidates: &mut [Candidate<Bytes>],
@@ -209,9 +209,6 @@ impl Run<'_> {
         booking: &intake::Booking,
     ) -> Result<Candidate<Bytes>, Trouble> {
         let state = state(booking.status);
-        if state != AppointmentState::Booked && !self.network.can.keeps_imports {
-            return Err(Fault::OldNetwork.into());
-        }
         let unit = self.unit_of_booking(place, booking)?;
         // A row that cannot go in must not leave a patient behind, so the patient is only registered for a whole one.
         let clock = unit.unwrap_or(Id::from_bytes([0; 16]));
@@ -258,7 +255,7 @@ impl Run<'_> {
             service: booking.service.clone(),
         };
         self.coverage.add(unit, practitioner);
-        let details = self.network.can.knows_privacy.then(|| sha256(booking_details(&booking.document).as_bytes()));
+        let details = sha256(booking_details(&booking.document).as_bytes());
         Ok(Candidate {
             place,
             kind: Kind::Booking,
@@ -268,7 +265,7 @@ impl Run<'_> {
             chart,
             record_kind: String::new(),
             content: short(&[&booking.document]),
-            query: v1::ItemQuery { details_sha256: details.unwrap_or_default(), ..query(unit, wanted) },
+            query: v1::ItemQuery { details_sha256: details, ..query(unit, wanted) },
             item: booking.document.clone(),
         })
     }
@@ -346,11 +343,6 @@ pub(super) async fn put(
     overlap: Overlap,
 ) -> Outcome {
     let appointment_id = finding.id.clone();
-    if !network.can.keeps_imports {
-        let v1::Booking { patient_id, slot, .. } = booking.unwrap_or_default();
-        let request = v1::BookRequest { appointment_id, patient_id, slot, document, ..Default::default() };
-        return network.gather_new(Write::Book(request)).await;
-    }
     let encaixe_reason = if overlap == Overlap::Encaixe { ENCAIXE_REASON } else { "" }.to_owned();
     let request = v1::PutAppointmentRequest {
         header: None,
@@ -359,7 +351,7 @@ pub(super) async fn put(
         booking,
         encaixe_reason,
         document,
-        replaces_document: finding.exists && network.can.knows_privacy,
+        replaces_document: finding.exists,
     };
     let change = network.gather_new(Write::PutAppointment(request)).await?;
     Ok(if finding.exists && change == Change::New { Change::Updated } else { change })

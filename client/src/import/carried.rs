@@ -255,7 +255,6 @@ impl Run<'_> {
                 let block = v1::Block { id: id(&block)?.to_wire(), resource: of, start_ms, end_ms, reason };
                 gathered.blocks.push(Block::new(place, (self.unit_carried(&unit)?, resource), block, false));
             }
-            _ if !network.can.holds_items => return Err(Fault::OldNetwork.into()),
             Carried::Erased { label } => gathered.origins.erased_labels.push(label),
             Carried::Source { name, notes, open_titles } => {
                 let request =

@@ -1,14 +1,14 @@
 //! Consents. Only a plain yes is granted. Anything else is an *objection*: the network notes it, so that no later import brings
 //! a photograph of this patient without a consent.
 
+use super::PURPOSE_SYSTEM;
 use super::intake::fhir::read_alone;
 use super::intake::{Answer, Consent, Fault, Item, Purpose};
 use super::labels::sha256;
 use super::ledger::{Change, Outcome, Trouble};
-use super::network::{CODE_EXISTS, Network, shown};
+use super::network::{Network, shown};
 use super::roster::Chart;
 use super::run::Run;
-use super::{PURPOSE_SYSTEM, earlier};
 use crate::error::Error;
 use crate::fhir::served::Members;
 use crate::id::Id;
@@ -52,11 +52,9 @@ impl Run<'_> {
             [consent.valid_from, consent.valid_until].map(|at| at.map(|at| self.instant(chart.unit, at)));
         let has = |purpose| consent.purposes.contains(&purpose);
         // In an objection, treatment stands for "no purpose named".
-        let is_exact = self.network.can.knows_privacy && consent.answer == Answer::Given;
+        let is_exact = consent.answer == Answer::Given;
         let purposes = if is_exact { wire_all(&consent.named_purposes()) } else { wire_all(&consent.purposes) };
-        let is_revocation = self.network.can.keeps_imports
-            && was_revoked_in_plantao(&consent)
-            && !self.objections.superseded.contains(&consent.id);
+        let is_revocation = was_revoked_in_plantao(&consent) && !self.objections.superseded.contains(&consent.id);
         self.objections.revoked.extend(is_revocation.then_some(id));
         if consent.answer != Answer::Given {
             self.objections.consents.insert(id);
@@ -164,7 +162,7 @@ impl Stated {
         if !has_period || ours.purposes == stored.purposes {
             return Ok(has_period);
         }
-        // Below level 7 an import adds treatment to a consent for privacy. That is no change in the source.
+        // A consent for privacy that was stored below format level 7 also names treatment. That is no change in the source.
         let request = v1::GetConsentRequest { read: Some(network.read), consent_id: stored.id.clone() };
         let document = network.ask(network.cluster.get_consent(request)).await?.consent.unwrap_or_default().document;
         let Ok((Item::Consent(said), _)) = read_alone(&document) else { return Ok(false) };
@@ -172,20 +170,13 @@ impl Stated {
     }
 
     async fn grant(&self, network: &Network) -> Outcome {
-        let outcome = network.gather_new(Write::GrantConsent(self.request.clone())).await;
-        if outcome.as_ref().is_err_and(|trouble| trouble.refusal() == Some(CODE_EXISTS))
-            && let Some(before) = earlier::consent(self.request.clone())
-            && let same @ (Ok(_) | Err(Trouble::Different(_))) = network.gather_new(Write::GrantConsent(before)).await
-        {
-            return same;
-        }
-        outcome
+        network.gather_new(Write::GrantConsent(self.request.clone())).await
     }
 
     async fn object(&self, network: &Network, query: &v1::ItemQuery, finding: &v1::ItemFinding) -> Outcome {
         let (patient_id, unit_id) = (self.request.patient_id.clone(), self.request.unit_id.clone());
         let was_noted = has_objection(network, &patient_id, &unit_id).await?;
-        if !was_noted && network.can.keeps_imports {
+        if !was_noted {
             let request = v1::NoteObjectionRequest { header: None, patient_id: patient_id.clone(), unit_id };
             network.write(|cluster| cluster.note_objection(request)).await?;
         }

@@ -49,7 +49,7 @@ impl Run<'_> {
         need: Need,
         unsure: Unsure,
     ) -> Result<Chart, Trouble> {
-        if !self.network.can.keeps_imports || !matches!(unsure.fault, Fault::OtherPatient | Fault::AmbiguousPatient) {
+        if !matches!(unsure.fault, Fault::OtherPatient | Fault::AmbiguousPatient) {
             return Err(unsure.into());
         }
         let phone: String = who.phone.chars().filter(char::is_ascii_digit).collect();

@@ -174,7 +174,7 @@ impl Run<'_> {
         }
         let directory = &mut self.directory;
         let in_use = directory.units.iter().filter(|(_, unit)| !unit.is_retired).map(|(id, _)| *id);
-        let default = only(of_files).or(self.network.can.own_unit).or(only(in_use));
+        let default = only(of_files).or(self.network.caller.own_unit).or(only(in_use));
         directory.chosen = self.network.options.unit.as_deref().and_then(|text| directory.unit_called(text));
         directory.default = if self.network.options.unit.is_some() { directory.chosen } else { default };
         Ok(())
@@ -309,7 +309,7 @@ impl Run<'_> {
 
     pub(super) async fn register(&mut self, kind: EntryKind, id: Id, listed: Listed) -> Outcome {
         let network = self.network;
-        if !network.can.may_register_places {
+        if !network.caller.may_register_places {
             return Err(Fault::MayNotRegisterPlaces.into());
         }
         let Listed { label, name, document, .. } = listed.clone();

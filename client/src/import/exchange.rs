@@ -14,7 +14,7 @@ impl Run<'_> {
     pub(super) async fn exchange(&mut self, circles: Vec<Wanted>) -> Vec<Wanted> {
         let mut left = Vec::new();
         for group in groups(circles) {
-            let writes = writes_of(&group, self.network.can.knows_privacy);
+            let writes = writes_of(&group);
             if writes.len() <= BATCH_WRITES_MAX && self.write_whole(writes).await.unwrap_or(false) {
                 group.iter().for_each(|_| self.ledger.count_change(Kind::Booking, Change::Updated));
             } else {
@@ -54,7 +54,7 @@ fn groups(circles: Vec<Wanted>) -> Vec<Vec<Wanted>> {
 }
 
 /// First the cancellations of those that are in the way, then all as the source has them.
-fn writes_of(group: &[Wanted], replaces_document: bool) -> Vec<v1::BatchWrite> {
+fn writes_of(group: &[Wanted]) -> Vec<v1::BatchWrite> {
     let in_the_way: HashSet<&Bytes> =
         group.iter().flat_map(|one| &one.finding.holders).map(|holder| &holder.id).collect();
     let put = |one: &Wanted, seen_version, booking, document| {
@@ -64,7 +64,7 @@ fn writes_of(group: &[Wanted], replaces_document: bool) -> Vec<v1::BatchWrite> {
             seen_version,
             booking,
             document,
-            replaces_document,
+            replaces_document: true,
             ..Default::default()
         };
         v1::BatchWrite { write: Some(Write::PutAppointment(request)) }

@@ -120,12 +120,12 @@ pub(super) fn item(id: Id, chart: Chart, reason: HeldReason) -> v1::HeldItem {
 
 impl Run<'_> {
     fn keeps_holds(&self) -> bool {
-        self.network.can.holds_items && !self.network.options.is_dry_run
+        !self.network.options.is_dry_run
     }
 
     pub(super) async fn load_markers(&mut self) -> Result<(), Halt> {
         let (network, mut page) = (self.network, v1::Page { size: COMPARED_MAX as u32, ..Default::default() });
-        while network.can.holds_items && self.holds.stored.len() < MARKERS_MAX {
+        while self.holds.stored.len() < MARKERS_MAX {
             let source = Some(network.options.source.clone().unwrap_or_default());
             let request =
                 v1::ListHeldRequest { read: Some(network.read), source, with_record: false, page: Some(page.clone()) };

@@ -246,7 +246,7 @@ impl Run<'_> {
     ) -> Result<Option<Identified<T>>, Halt> {
         if finding.is_denied {
             // What a chart would get waits for a clinician.
-            if one.kind == Kind::Booking || !self.network.can.holds_items {
+            if one.kind == Kind::Booking {
                 self.ledger.count(one.kind, one.place, Err(Fault::Denied.into()));
                 return Ok(None);
             }

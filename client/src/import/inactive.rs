@@ -2,14 +2,13 @@
 //!
 //! Only entries that this import registered are retired: somebody may have put an older one back into use on purpose.
 
-use super::ledger::Trouble;
 use super::run::Run;
 use crate::id::Id;
 use plantao_proto::public::v1::{self, EntryKind};
 use serde::Deserialize;
 
-/// The network's format has no retirement yet, or the source still has coming bookings there. The entry then stays in use.
-const STAYS_IN_USE: [u32; 2] = [1731, 1231];
+/// PLT-1231: the source still has coming bookings there. The entry then stays in use.
+const STAYS_IN_USE: u32 = 1231;
 
 pub(super) struct Inactive {
     kind: EntryKind,
@@ -35,8 +34,7 @@ impl Run<'_> {
             let request = v1::RetireEntryRequest { header: None, kind: kind.into(), id: id.to_wire(), undo: false };
             match self.network.write(|cluster| cluster.retire_entry(request)).await {
                 Ok(_) => {}
-                Err(Trouble::Call(error)) if error.is_unknown_method() => {}
-                Err(trouble) if trouble.refusal().is_some_and(|code| STAYS_IN_USE.contains(&code)) => {}
+                Err(trouble) if trouble.refusal() == Some(STAYS_IN_USE) => {}
                 Err(trouble) => self.ledger.remark(place, trouble),
             }
         }

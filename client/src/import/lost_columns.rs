@@ -78,10 +78,7 @@ async fn check_booking(network: &Network, columns: &[Column], one: &Wanted) -> R
     ];
     let lost = changes.into_iter().filter(|(meaning, _, is_changed)| *is_changed && lacks(*meaning));
     let mut titles = Vec::from_iter(lost.map(|(_, title, _)| title.to_owned()));
-    // An earlier network keeps the document that it has.
-    if network.can.knows_privacy {
-        titles.extend(lost_titles(columns, [&one.item, &stored.document]));
-    }
+    titles.extend(lost_titles(columns, [&one.item, &stored.document]));
     refuse(&titles)
 }
 

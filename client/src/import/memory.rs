@@ -46,7 +46,7 @@ struct Notes {
     corrections: Corrections,
     /// By [`name_pattern`].
     tables: BTreeMap<String, Table>,
-    /// No table is left whose values were never questioned, as under version 0.3.0.
+    /// Every table has been questioned about its values. Notes stored by version 0.3.0 lack this field.
     has_asked_by_values: bool,
     /// A digest of table and title for each column that has gone in as allergies or deaths. No update takes those back.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
@@ -69,7 +69,7 @@ struct Table {
     has_ended: bool,
     /// Some of its rows have gone in.
     is_taken: bool,
-    /// Whether a question about it waits in `todo`. `None` if only version 0.3.0 has read it.
+    /// Whether a question about it waits in `todo`. `None` in notes stored by version 0.3.0.
     has_deferred: Option<bool>,
 }
 
@@ -105,12 +105,12 @@ impl Memory {
     }
 }
 
-/// Empty if the source has no name, the network is too old, or the caller may not import patients.
+/// Empty if the source has no name, or the caller may not import patients.
 async fn fetch(cluster: &Cluster, source: Option<&String>) -> Result<(v1::GetSourceResponse, Notes), Error> {
     let Some(name) = source.cloned() else { return Ok(Default::default()) };
     let stored =
         match cluster.get_source(v1::GetSourceRequest { read: Some(LINEARIZABLE), name, ..Default::default() }).await {
-            Err(error) if error.is_unknown_method() || matches!(error, Error::Denied(_)) => Default::default(),
+            Err(Error::Denied(_)) => Default::default(),
             stored => stored?,
         };
     // Another importer may keep notes of its own.
@@ -182,9 +182,6 @@ impl Run<'_> {
     /// Compares the export with what the source was like, before anything is written.
     pub(super) async fn recall_source(&mut self) -> Result<(), Halt> {
         let (network, options) = (self.network, &self.network.options);
-        if !network.can.holds_items {
-            return Ok(());
-        }
         let name = options.source.clone().unwrap_or_default();
         (self.memory.stored, self.memory.notes) = fetch(&network.cluster, Some(&name)).await?;
         if name.is_empty() || self.export.has_refused_rows() {
@@ -328,7 +325,7 @@ impl Run<'_> {
     pub(super) async fn remember_source(&mut self) -> Result<(), Error> {
         let shortfall = self.note_shortfall();
         let (network, options, memory) = (self.network, &self.network.options, &mut self.memory);
-        if !network.can.holds_items || options.is_dry_run || network.lost().is_some() {
+        if options.is_dry_run || network.lost().is_some() {
             return Ok(());
         }
         let columns =

@@ -25,7 +25,6 @@ mod conflicting;
 mod consents;
 mod decisions;
 mod directory;
-mod earlier;
 mod exchange;
 mod gather;
 mod holds;
@@ -48,7 +47,6 @@ mod places;
 mod possible_names;
 mod record;
 mod records;
-mod released;
 mod removed;
 mod report;
 mod roster;
@@ -70,7 +68,6 @@ pub use identity::{SharedKey, is_other_person, is_same_person};
 pub use intake::{Fault, LINE_BYTES_MAX, PURPOSE_SYSTEM, Phase, guard_cell, is_cpf_system, is_fhir_id};
 pub use plantao_client_core::essence::essence;
 pub use plantao_client_intake as intake;
-pub use released::{ImageFault, fhir_again, image_rows_again};
 pub use report::{
     Cause, FileReport, HeldPatient, ISSUES_MAX, ImportReport, Issue, IssueKind, Person, ProbableDuplicate, RefusedRow,
     StoredInDoubt, Tally,
@@ -146,9 +143,6 @@ pub enum ImportError {
     /// [`ImportOptions::allows_encaixes`] needs a right that this identity lacks.
     #[error("this identity may not overbook (encaixe)")]
     NoRightToEncaixe,
-    /// A dry run needs newer nodes. An update, an *encaixe* and a regular source also need format level 5.
-    #[error("the cluster must be upgraded for this option")]
-    OldNetwork,
 }
 
 impl From<OpenError> for ImportError {
@@ -226,13 +220,6 @@ impl Importer {
     #[must_use]
     pub fn with(self, options: ImportOptions) -> Self {
         Self { options, ..self }
-    }
-
-    /// Sets [`ImportOptions::zone`].
-    #[must_use]
-    pub fn in_zone(mut self, zone: Zone) -> Self {
-        self.options.zone = Some(zone);
-        self
     }
 
     /// Sets [`ImportOptions::source`].

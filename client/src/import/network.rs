@@ -21,24 +21,13 @@ use tokio::sync::{OnceCell, Semaphore};
 
 /// The number of "another object has this id".
 pub(super) const CODE_EXISTS: u32 = 1202;
-/// The number of "the request has a field that this node does not know".
-const CODE_UNKNOWN_FIELD: u32 = 1402;
 /// The number of "the session has ended", for an import from the page.
 const CODE_SESSION_ENDED: u32 = 1803;
 /// So many calls in a row without an answer end the import: the cluster is gone, and each further line would wait a minute.
 const UNANSWERED_MAX: usize = CONCURRENCY;
 
-/// What the network and the caller can do.
-#[derive(Default)]
-pub(super) struct Abilities {
-    /// Its nodes answer `CompareItems`. Otherwise everything counts as absent, and the answer to a write shows what is there.
-    pub(super) compares: bool,
-    /// It is at format level 5.
-    pub(super) keeps_imports: bool,
-    /// It is at format level 6.
-    pub(super) holds_items: bool,
-    /// It is at format level 7.
-    pub(super) knows_privacy: bool,
+/// What the caller's role allows.
+pub(super) struct Rights {
     pub(super) may_encaixe: bool,
     pub(super) may_register_places: bool,
     pub(super) own_unit: Option<Id>,
@@ -49,16 +38,15 @@ pub(super) type Lost = (String, Option<u32>);
 
 pub(super) struct Network {
     pub(super) options: ImportOptions,
-    pub(super) can: Abilities,
+    pub(super) caller: Rights,
     /// The files are what `plantaod extract` wrote of this network, maybe of another of its histories.
     pub(super) is_own_extract: bool,
     /// For reads.
     pub(super) cluster: Cluster,
     pub(super) read: v1::ReadOptions,
-    /// Marks its writes, if the network keeps imports.
+    /// Marks its writes with the id of this import.
     writer: Cluster,
-    /// Only a network that keeps imports has batches.
-    gatherer: Option<Gatherer>,
+    gatherer: Gatherer,
     /// Bounds the calls that go alone.
     calls: Semaphore,
     id: Id,
@@ -77,26 +65,19 @@ impl Network {
         exported_ms: i64,
     ) -> Result<Self, Error> {
         let request = v1::CompareItemsRequest { read: Some(read), ..Default::default() };
-        let can = match cluster.compare_items(request).await {
-            Ok(answer) => Abilities {
-                compares: true,
-                keeps_imports: answer.keeps_imports,
-                holds_items: answer.holds_items,
-                knows_privacy: answer.knows_privacy,
-                may_encaixe: answer.may_encaixe,
-                may_register_places: answer.may_register_places,
-                own_unit: Id::from_wire(&answer.own_unit_id).ok(),
-            },
-            Err(error) if error.is_unknown_method() => Abilities { may_register_places: true, ..Abilities::default() },
-            Err(error) => return Err(error),
+        let answer = cluster.compare_items(request).await?;
+        let caller = Rights {
+            may_encaixe: answer.may_encaixe,
+            may_register_places: answer.may_register_places,
+            own_unit: Id::from_wire(&answer.own_unit_id).ok(),
         };
         let id = Id::in_order(SystemTime::now()).map_err(Error::Randomness)?;
-        let writer = if can.keeps_imports { cluster.importing(id) } else { cluster.clone() };
+        let writer = cluster.importing(id);
         Ok(Self {
             options,
-            gatherer: can.keeps_imports.then(|| Gatherer::start(writer.clone())),
+            gatherer: Gatherer::start(writer.clone()),
             calls: Semaphore::new(CONCURRENCY),
-            can,
+            caller,
             is_own_extract: false,
             cluster: cluster.clone(),
             read,
@@ -147,10 +128,8 @@ impl Network {
         if self.lost().is_some() {
             return Err(Trouble::NotTried);
         }
-        if self.can.keeps_imports {
-            let announce = || async { self.ask(self.note(self.description())).await.map(drop) };
-            self.announced.get_or_try_init(announce).await?;
-        }
+        let announce = || async { self.ask(self.note(self.description())).await.map(drop) };
+        self.announced.get_or_try_init(announce).await?;
         Ok(Some(&self.writer))
     }
 
@@ -176,9 +155,7 @@ impl Network {
     /// As [`Self::write`], in one batch with the writes of other items.
     pub(super) async fn gather(&self, write: Write) -> Result<Option<Written>, Trouble> {
         let Some(writer) = self.writer().await? else { return Ok(None) };
-        if let Some(gatherer) = &self.gatherer
-            && let Some(answer) = gatherer.write(write.clone()).await
-        {
+        if let Some(answer) = self.gatherer.write(write.clone()).await {
             self.heard(answer.as_ref().err());
             return Ok(Some(answer?));
         }
@@ -192,7 +169,7 @@ impl Network {
 
     /// Another import may have made the same write in between. Then its refusal is no trouble.
     pub(super) async fn unless_overtaken(&self, outcome: Outcome, query: &v1::ItemQuery) -> Outcome {
-        if self.can.compares && matches!(outcome, Err(Trouble::Call(Error::Refused(_)))) {
+        if matches!(outcome, Err(Trouble::Call(Error::Refused(_)))) {
             let finding = self.compare_one(query.clone()).await?;
             if finding.exists && finding.is_same {
                 return Ok(Change::Unchanged);
@@ -201,34 +178,13 @@ impl Network {
         outcome
     }
 
-    /// A node of an earlier release refuses the fields that it does not know. Each call finds that out anew: during an upgrade the
-    /// next one may reach a newer node, whose check of the telephone keeps namesakes apart.
-    async fn compare_at_any_node(&self, items: &[v1::ItemQuery]) -> Result<Vec<v1::ItemFinding>, Error> {
-        let compare = |items| {
-            let source = self.options.source.clone().unwrap_or_default();
-            self.cluster.compare_items(v1::CompareItemsRequest { read: Some(self.read), source, items })
-        };
-        let answer = match compare(items.to_vec()).await {
-            Err(error) if error.code() == Some(CODE_UNKNOWN_FIELD) && !self.can.holds_items => {
-                let released = |item| v1::ItemQuery { phone: String::new(), patient_id: bytes::Bytes::new(), ..item };
-                compare(items.iter().cloned().map(released).collect()).await
-            }
-            answer => answer,
-        };
-        Ok(answer?.findings)
-    }
-
     /// One finding for each query, in the same order.
     pub(super) async fn compare(&self, queries: Vec<v1::ItemQuery>) -> Result<Vec<v1::ItemFinding>, Error> {
-        if !self.can.compares {
-            return Ok(queries
-                .into_iter()
-                .map(|query| v1::ItemFinding { id: query.id, ..Default::default() })
-                .collect());
-        }
         let mut findings = Vec::with_capacity(queries.len());
         for items in queries.chunks(COMPARED_MAX) {
-            findings.extend(self.compare_at_any_node(items).await?);
+            let source = self.options.source.clone().unwrap_or_default();
+            let request = v1::CompareItemsRequest { read: Some(self.read), source, items: items.to_vec() };
+            findings.extend(self.cluster.compare_items(request).await?.findings);
         }
         if findings.len() != queries.len() {
             return Err(Error::Protocol("the answer does not have one result for each item"));
@@ -298,7 +254,7 @@ impl Network {
     /// Notes that the label of `finding` leads to `patient`, unless the network knows that.
     pub(super) async fn note_label(&self, finding: &v1::ItemFinding, patient: Id) -> Result<(), Trouble> {
         let (import_id, label_id, patient_id) = (self.id.to_wire(), finding.id.clone(), patient.to_wire());
-        if self.can.keeps_imports && label_id != patient_id && !finding.noted_patient_ids.contains(&patient_id) {
+        if label_id != patient_id && !finding.noted_patient_ids.contains(&patient_id) {
             let request = v1::NoteLabelRequest { header: None, import_id, label_id, patient_id };
             self.write(|cluster| cluster.note_label(request)).await?;
         }
@@ -331,7 +287,7 @@ impl Network {
         let ImportOptions { source, is_update, is_dry_run, every, .. } = &self.options;
         let has_written = self.announced.initialized();
         let is_watched = source.is_some() && (*is_update || every.is_some());
-        if self.can.keeps_imports && !is_dry_run && self.lost().is_none() && (has_written || is_watched) {
+        if !is_dry_run && self.lost().is_none() && (has_written || is_watched) {
             self.note(v1::Import { is_finished, problems, ..self.description() }).await?;
         }
         Ok(has_written.then_some(self.id))

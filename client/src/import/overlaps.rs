@@ -163,7 +163,7 @@ impl Run<'_> {
         if let Some(holder) = occupancy.holders(one).find(|holder| !is_ours(holder)) {
             return Some(about(Fault::SlotTaken, holder));
         }
-        if self.network.options.allows_encaixes || !self.network.can.compares {
+        if self.network.options.allows_encaixes {
             return None;
         }
         Some(occupancy.holders(one).next().map_or(Fault::Overlap.into(), |holder| about(Fault::Overlap, holder)))

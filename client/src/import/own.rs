@@ -98,7 +98,7 @@ impl Line {
             is_revoked: false,
             document: &[],
         };
-        // Version 0.3.0 wrote it from the rows alone.
+        // An extract written by version 0.3.0 has the consent as the rows alone give it.
         let lines =
             [&stored.document[..], &[]].map(|document| fhir::consent(&self.id, &fhir::Consent { document, ..row }));
         Ok(lines.contains(&self.resource).then_some(stored.document))

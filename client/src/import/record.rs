@@ -1,10 +1,9 @@
 //! Writes one record as its source has it: adds it, corrects it, or takes it back.
 
-use super::earlier;
 use super::intake::Fault;
 use super::intake::values::{self, DateOrder};
 use super::ledger::{Change, Outcome, Trouble};
-use super::network::{CODE_EXISTS, Network, REASON_CORRECTED, check_whole, shown};
+use super::network::{Network, REASON_CORRECTED, check_whole, shown};
 use bytes::Bytes;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::batch_write::Write;
@@ -73,14 +72,7 @@ impl Record<'_> {
 
     async fn add(&self, record_id: Bytes) -> Outcome {
         let request = v1::AddRecordRequest { record_id, ..self.request.clone() };
-        let outcome = self.network.gather_new(Write::AddRecord(request.clone())).await;
-        if outcome.as_ref().is_err_and(|trouble| trouble.refusal() == Some(CODE_EXISTS))
-            && let Some(before) = earlier::record(request)
-            && let same @ (Ok(_) | Err(Trouble::Different(_))) = self.network.gather_new(Write::AddRecord(before)).await
-        {
-            return same;
-        }
-        outcome
+        self.network.gather_new(Write::AddRecord(request)).await
     }
 
     pub(super) async fn withdraw(&self) -> Outcome {

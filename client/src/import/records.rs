@@ -270,7 +270,7 @@ impl Run<'_> {
                 query.set_kind(v1::ItemKind::Record);
                 query.patient_id = request.patient_id.clone();
                 let is_row = self.ledger.is_row(place);
-                if !has_own_id && (is_row || doubt.is_some()) && self.network.can.holds_items {
+                if !has_own_id && (is_row || doubt.is_some()) {
                     query.nameless = Some(nameless(&request));
                 }
                 let (is_entered_in_error, may_be_cut) = (record.is_entered_in_error, self.ledger.is_open_line(place));

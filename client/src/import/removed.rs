@@ -76,7 +76,7 @@ impl Run<'_> {
     }
 
     fn list(&mut self, place: Place, fault: Fault, id: &[u8]) {
-        self.ledger.report.refused_rows.push(RefusedRow { place, column: None, code: fault.code() });
+        self.ledger.report.refused_rows.push(RefusedRow { place, column: None, code: Some(fault.number()) });
         self.ledger.remark(place, Trouble::About(fault, shown(id)));
     }
 }

@@ -115,7 +115,6 @@ impl IssueKind {
             | Fault::SlotTaken
             | Fault::MergedIntoMissing
             | Fault::MayNotRegisterPlaces
-            | Fault::OldNetwork
             | Fault::Denied => Self::Refused,
             _ => Self::Invalid,
         }

@@ -110,8 +110,7 @@ pub(super) async fn import(
         (network.options.source, network.options.every) = (Some(OWN_SOURCE.to_owned()), None);
     }
     // Bookings that overlapped in another network were allowed to.
-    network.options.allows_encaixes |=
-        export.carried().is_some() && network.can.keeps_imports && network.can.may_encaixe;
+    network.options.allows_encaixes |= export.carried().is_some() && network.caller.may_encaixe;
     let mut run = Run::new(&network, export, ledger);
     if let Err(halt) = Box::pin(run.phases()).await {
         run.halt(halt)?;
@@ -135,12 +134,7 @@ pub(super) async fn import(
 }
 
 fn check_options(network: &Network) -> Result<(), ImportError> {
-    let (options, can) = (&network.options, &network.can);
-    let needs_marks = options.is_update || options.allows_encaixes || options.every.is_some();
-    if (options.is_dry_run && !can.compares) || (needs_marks && !can.keeps_imports) {
-        return Err(ImportError::OldNetwork);
-    }
-    if options.allows_encaixes && !can.may_encaixe {
+    if network.options.allows_encaixes && !network.caller.may_encaixe {
         return Err(ImportError::NoRightToEncaixe);
     }
     Ok(())

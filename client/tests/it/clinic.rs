@@ -5,6 +5,7 @@ use bytes::Bytes;
 use plantao_client::error::{NOT_DONE, OUTCOME_KEY};
 use plantao_client::id::{Id, LabelKind, id_for_label};
 use plantao_proto::public::v1::{self, write_outcome::Outcome};
+use sha2::{Digest, Sha256};
 use std::collections::{HashMap, VecDeque};
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
@@ -38,10 +39,7 @@ pub struct State {
     patients: Vec<v1::PatientSummary>,
     /// What was registered, for whoever reads a patient.
     pub people: HashMap<Bytes, v1::Patient>,
-    /// Whether it knows labels and compares content; nodes of the first version do not.
-    pub is_first_version: bool,
-    /// When each record was written, as its request said.
-    pub authored: HashMap<Bytes, i64>,
+    pub records: HashMap<Bytes, v1::AddRecordRequest>,
     pub consents: Vec<v1::Consent>,
     bookings: Vec<(v1::BookRequest, v1::Slot)>,
     /// Request ids of the writes that came, in order.
@@ -63,12 +61,8 @@ fn confirmed(changed: bool) -> Outcome {
 }
 
 /// As a node answers for what is there already under the same id, whatever its content.
-fn kept(compares: bool, is_same: bool) -> Outcome {
-    let kept_content = match (compares, is_same) {
-        (false, _) => v1::KeptContent::Unspecified,
-        (true, true) => v1::KeptContent::Same,
-        (true, false) => v1::KeptContent::Different,
-    };
+fn kept(is_same: bool) -> Outcome {
+    let kept_content = if is_same { v1::KeptContent::Same } else { v1::KeptContent::Different };
     Outcome::Confirmed(v1::Confirmed {
         unit_is_silent: false,
         version: 1,
@@ -124,7 +118,7 @@ impl Clinic {
             Some(outcome) => outcome.clone(),
             None => {
                 let outcome = match state.objects.get(id) {
-                    Some(there) => kept(!state.is_first_version, *there == content),
+                    Some(there) => kept(*there == content),
                     None => apply(state).unwrap_or_else(|| {
                         state.objects.insert(id.clone(), content);
                         confirmed(true)
@@ -226,7 +220,7 @@ impl v1::directory_service_server::DirectoryService for Clinic {
         &self,
         _: Request<v1::RetireEntryRequest>,
     ) -> Result<Response<v1::RetireEntryResponse>, Status> {
-        Err(Status::unimplemented("as a node of an earlier version answers"))
+        Err(Status::unimplemented("no test retires an entry"))
     }
 
     async fn set_unit_zone(
@@ -286,9 +280,6 @@ impl v1::patient_service_server::PatientService for Clinic {
         &self,
         request: Request<v1::ResolvePatientLabelsRequest>,
     ) -> Answer<v1::ResolvePatientLabelsResponse> {
-        if self.0.lock().unwrap().is_first_version {
-            return Err(Status::unimplemented("not in this node"));
-        }
         let patient_ids = request.into_inner().labels.iter().map(|label| secret_id(label).to_wire()).collect();
         Ok(Response::new(v1::ResolvePatientLabelsResponse { as_of: None, patient_ids }))
     }
@@ -325,13 +316,13 @@ impl v1::record_service_server::RecordService for Clinic {
 
     async fn add_record(&self, request: Request<v1::AddRecordRequest>) -> Answer<v1::AddRecordResponse> {
         let it = request.into_inner();
-        let there = self.0.lock().unwrap().authored.get(&it.record_id).copied();
+        let there = self.0.lock().unwrap().records.get(&it.record_id).map(|there| there.authored_ms);
         if there.is_some_and(|authored_ms| authored_ms != it.authored_ms) {
             let outcome = Some(v1::WriteOutcome { outcome: Some(rejected(1202)), index: 1 });
             return Ok(Response::new(v1::AddRecordResponse { outcome }));
         }
-        let outcome = self.write(it.header, &it.record_id, it.document, |state| {
-            state.authored.insert(it.record_id.clone(), it.authored_ms);
+        let outcome = self.write(it.header.clone(), &it.record_id, it.document.clone(), |state| {
+            state.records.insert(it.record_id.clone(), it.clone());
             None
         })?;
         Ok(Response::new(v1::AddRecordResponse { outcome }))
@@ -437,6 +428,87 @@ impl v1::agenda_service_server::AgendaService for Clinic {
 
     async fn block_time(&self, _: Request<v1::BlockTimeRequest>) -> Result<Response<v1::BlockTimeResponse>, Status> {
         Err(Status::unimplemented("no import calls this"))
+    }
+}
+
+impl State {
+    /// No item has a second version, and every item is of the asking source.
+    fn find(&self, query: &v1::ItemQuery) -> v1::ItemFinding {
+        let mut finding = v1::ItemFinding { id: query.id.clone(), ..Default::default() };
+        let has_digest = |document: &Bytes| Sha256::digest(document)[..] == query.sha256[..];
+        finding.is_same = self.objects.get(&query.id).is_some_and(has_digest);
+        if let Some(patient) = self.people.get(&query.id).filter(|_| query.kind() == v1::ItemKind::Patient) {
+            (finding.patient_id, finding.unit_id) = (patient.id.clone(), patient.unit_id.clone());
+        } else if let Some(record) = self.records.get(&query.id) {
+            (finding.patient_id, finding.unit_id) = (record.patient_id.clone(), record.unit_id.clone());
+            (finding.record_kind, finding.authored_ms) = (record.kind.clone(), record.authored_ms);
+        } else if let Some(consent) = self.consents.iter().find(|consent| consent.id == query.id) {
+            (finding.patient_id, finding.unit_id) = (consent.patient_id.clone(), query.unit_id.clone());
+        } else if let Some((booking, slot)) = self.bookings.iter().find(|(it, _)| it.appointment_id == query.id) {
+            (finding.patient_id, finding.unit_id) = (booking.patient_id.clone(), slot.unit_id.clone());
+            finding.slot = Some(slot.clone());
+            finding.is_same = query.booking.as_ref().is_some_and(|wanted| wanted.slot == finding.slot);
+        } else if let Ok(image) = self.gallery.image(&query.id) {
+            finding.is_same = image.sha256 == query.sha256;
+            (finding.patient_id, finding.unit_id) = (image.patient_id, image.unit_id);
+        } else {
+            return finding;
+        }
+        v1::ItemFinding { exists: true, is_of_source: true, version: 1, ..finding }
+    }
+}
+
+/// The outcome of a note that this node accepts and forgets.
+fn noted() -> Option<v1::WriteOutcome> {
+    Some(v1::WriteOutcome { outcome: Some(confirmed(true)), index: 1 })
+}
+
+/// The node has no batches, so the importer sends each write alone.
+#[tonic::async_trait]
+impl v1::import_service_server::ImportService for Clinic {
+    async fn compare_items(&self, request: Request<v1::CompareItemsRequest>) -> Answer<v1::CompareItemsResponse> {
+        let state = self.0.lock().unwrap();
+        let findings = request.into_inner().items.iter().map(|query| state.find(query)).collect();
+        Ok(Response::new(v1::CompareItemsResponse { findings, may_register_places: true, ..Default::default() }))
+    }
+    async fn put_appointment(&self, request: Request<v1::PutAppointmentRequest>) -> Answer<v1::PutAppointmentResponse> {
+        let v1::PutAppointmentRequest { header, appointment_id, booking, document, .. } = request.into_inner();
+        let v1::Booking { patient_id, slot, .. } = booking.unwrap();
+        let request = v1::BookRequest { header, appointment_id, patient_id, slot, document, ..Default::default() };
+        let booked = v1::agenda_service_server::AgendaService::book(self, Request::new(request)).await?;
+        Ok(Response::new(v1::PutAppointmentResponse { outcome: booked.into_inner().outcome }))
+    }
+    async fn note_import(&self, _: Request<v1::NoteImportRequest>) -> Answer<v1::NoteImportResponse> {
+        Ok(Response::new(v1::NoteImportResponse { outcome: noted() }))
+    }
+    async fn note_objection(&self, _: Request<v1::NoteObjectionRequest>) -> Answer<v1::NoteObjectionResponse> {
+        Ok(Response::new(v1::NoteObjectionResponse { outcome: noted() }))
+    }
+    async fn note_label(&self, _: Request<v1::NoteLabelRequest>) -> Answer<v1::NoteLabelResponse> {
+        Ok(Response::new(v1::NoteLabelResponse { outcome: noted() }))
+    }
+    async fn list_imports(&self, _: Request<v1::ListImportsRequest>) -> Answer<v1::ListImportsResponse> {
+        Ok(Response::new(Default::default()))
+    }
+    async fn hold_items(&self, _: Request<v1::HoldItemsRequest>) -> Answer<v1::HoldItemsResponse> {
+        Ok(Response::new(Default::default()))
+    }
+    async fn settle_held(&self, _: Request<v1::SettleHeldRequest>) -> Answer<v1::SettleHeldResponse> {
+        Ok(Response::new(Default::default()))
+    }
+    async fn list_held(&self, _: Request<v1::ListHeldRequest>) -> Answer<v1::ListHeldResponse> {
+        Ok(Response::new(Default::default()))
+    }
+    async fn get_source(&self, _: Request<v1::GetSourceRequest>) -> Answer<v1::GetSourceResponse> {
+        Ok(Response::new(Default::default()))
+    }
+    async fn note_source(&self, _: Request<v1::NoteSourceRequest>) -> Answer<v1::NoteSourceResponse> {
+        Ok(Response::new(v1::NoteSourceResponse { outcome: noted() }))
+    }
+    not_here! {
+        retract_item(RetractItemRequest) -> RetractItemResponse;
+        undo_import(UndoImportRequest) -> UndoImportResponse;
+        note_origins(NoteOriginsRequest) -> NoteOriginsResponse;
     }
 }
 

@@ -145,7 +145,7 @@ impl Gallery {
         Ok(v1::FinishUploadResponse { result: Some(Finish::Committed(committed)) })
     }
 
-    fn image(&self, id: &Bytes) -> Result<v1::Image, Status> {
+    pub fn image(&self, id: &Bytes) -> Result<v1::Image, Status> {
         let upload_id = self.images.get(id).ok_or_else(|| Status::not_found("no such image"))?.clone();
         let upload = &self.uploads[&upload_id];
         let begin = &upload.begin;

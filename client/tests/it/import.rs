@@ -291,7 +291,7 @@ async fn images_are_imported_once_with_their_consents_and_each_bad_row_is_told()
     let other = of(photograph(path, "images/1.jpg", 500, 77), "p-1");
     write(path, "images.csv", &[format!("{head}{}{other}{}", good[0], good[2]).as_bytes()]);
     let changed = Importer::new(&cluster).run(path, &|_| {}).await.unwrap();
-    assert_eq!((changed.images.unchanged, changed.images.refused, changed.issue_count), (2, 1, 1), "{changed:?}");
+    assert_eq!((changed.images.unchanged, changed.images.different, changed.issue_count), (2, 1, 1), "{changed:?}");
     let back = read_back_images(&cluster, path, LOCAL, &|_| {}).await.unwrap();
     assert_eq!((back.identical, back.different), (2, 1), "{back:?}");
     // Without the names of its columns a file says nothing.

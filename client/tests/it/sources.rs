@@ -4,7 +4,7 @@
 use crate::clinic::{Clinic, secret_id};
 use crate::transport::{Network, patient};
 use plantao_client::Cluster;
-use plantao_client::id::{Id, LabelKind, id_for_label};
+use plantao_client::id::{LabelKind, id_for_label};
 use plantao_client::import::{ImportReport, Importer, IssueKind, read_back};
 use plantao_client::services::LOCAL;
 use plantao_client::time::{TIME_MS_MIN, parse_rfc3339};
@@ -92,23 +92,20 @@ async fn a_second_source_that_counts_from_1_too_gets_into_nobodys_chart() {
         // Nothing to tell them apart, and nothing that makes them one.
         (json!({}), json!({"name": [{"text": "Beltrana"}]}), false),
     ] {
-        for is_first_version in [false, true] {
-            let (clinic, cluster) = empty().await;
-            clinic.0.lock().unwrap().is_first_version = is_first_version;
-            let north = import(&cluster, &numbered("norte", first.clone())).await;
-            assert!(north.is_clean() && north.appointments.new == 1, "{north:?}");
-            let south = import(&cluster, &numbered("sul", second.clone())).await;
-            let what = format!("{first} {second}: {south:?}");
-            assert!(!south.is_clean(), "{what}");
-            let brought = [south.records.new, south.appointments.new];
-            assert_eq!(brought, if is_same { [1, 1] } else { [0, 0] }, "{what}");
-            if !is_same {
-                let held = [south.patients, south.records, south.appointments].map(|tally| tally.held_back);
-                assert_eq!(held, [1, 1, 1], "{what}");
-                assert!(south.issues.iter().all(|issue| issue.what == IssueKind::HeldBack && issue.code.is_some()));
-                let record = id_for_label(LabelKind::Record, "sul-r").to_wire();
-                assert!(!clinic.0.lock().unwrap().objects.contains_key(&record), "{what}");
-            }
+        let (clinic, cluster) = empty().await;
+        let north = import(&cluster, &numbered("norte", first.clone())).await;
+        assert!(north.is_clean() && north.appointments.new == 1, "{north:?}");
+        let south = import(&cluster, &numbered("sul", second.clone())).await;
+        let what = format!("{first} {second}: {south:?}");
+        assert!(!south.is_clean(), "{what}");
+        let brought = [south.records.new, south.appointments.new];
+        assert_eq!(brought, if is_same { [1, 1] } else { [0, 0] }, "{what}");
+        if !is_same {
+            let held = [south.patients, south.records, south.appointments].map(|tally| tally.held_back);
+            assert_eq!(held, [1, 1, 1], "{what}");
+            assert!(south.issues.iter().all(|issue| issue.what == IssueKind::HeldBack && issue.code.is_some()));
+            let record = id_for_label(LabelKind::Record, "sul-r").to_wire();
+            assert!(!clinic.0.lock().unwrap().objects.contains_key(&record), "{what}");
         }
     }
 }
@@ -157,17 +154,6 @@ async fn without_the_line_of_a_patient_their_number_is_not_trusted() {
     let more = files(&[("records", vec![finding("r", "1", "x")])]);
     assert_eq!(import(&cluster, &more).await.records.new, 1);
     assert!(read_back(&cluster, more.path(), LOCAL, &|_| {}).await.unwrap().holds());
-}
-
-#[tokio::test]
-async fn patients_of_the_first_version_keep_their_ids() {
-    let (clinic, cluster) = empty().await;
-    let files = numbered("norte", json!({"birthDate": "1990-05-01"}));
-    clinic.0.lock().unwrap().is_first_version = true;
-    assert!(import(&cluster, &files).await.is_clean());
-    let there = |id: Id| clinic.0.lock().unwrap().objects.contains_key(&id.to_wire());
-    assert!(there(id_for_label(LabelKind::Patient, "1")) && !there(secret_id("1")));
-    assert!(import(&cluster, &files).await.nothing_changed());
 }
 
 #[tokio::test]
@@ -311,7 +297,7 @@ async fn records_have_the_date_of_their_file_on_the_clinics_clock() {
     assert_eq!((report.records.new, report.records.refused), (cases.len() as u64, 2), "{report:?}");
     for (nth, (kind, field, _, authored_ms)) in cases.iter().enumerate() {
         let id = id_for_label(LabelKind::Record, &format!("r-{nth}")).to_wire();
-        assert_eq!(clinic.0.lock().unwrap().authored[&id], *authored_ms, "{kind}.{field}");
+        assert_eq!(clinic.0.lock().unwrap().records[&id].authored_ms, *authored_ms, "{kind}.{field}");
     }
 
     // What the first version imported under the dates that it read is there, and no other.
@@ -321,7 +307,7 @@ async fn records_have_the_date_of_their_file_on_the_clinics_clock() {
             _ => TIME_MS_MIN,
         };
         let id = id_for_label(LabelKind::Record, &format!("r-{nth}")).to_wire();
-        clinic.0.lock().unwrap().authored.insert(id, before);
+        clinic.0.lock().unwrap().records.get_mut(&id).unwrap().authored_ms = before;
     }
     let again = import(&cluster, &directory).await;
     assert_eq!((again.records.unchanged, again.issue_count), (cases.len() as u64, 2), "{again:?}");

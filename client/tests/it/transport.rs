@@ -76,6 +76,7 @@ impl Network {
             .add_service(
                 v1::image_service_server::ImageServiceServer::new(clinic.clone()).max_decoding_message_size(4 << 20),
             )
+            .add_service(v1::import_service_server::ImportServiceServer::new(clinic.clone()))
             .add_service(GarbledFiles)
             .add_service(v1::change_service_server::ChangeServiceServer::new(clinic.clone()));
         tokio::spawn(router.serve_with_incoming(tokio_stream::wrappers::ReceiverStream::new(rx)));

@@ -22,7 +22,6 @@ impl Medium {
 }
 
 const CORRECT_ON_THE_PAGE: &str = "corrija na planilha antes de importar, ou depois, no cadastro do paciente";
-const ASK_FOR_AN_UPGRADE: &str = "peça a quem cuida da rede que conclua a atualização";
 
 /// For the codes whose own remedy needs a terminal.
 const PAGE_REMEDIES: &[(u32, &str)] = &[
@@ -45,12 +44,10 @@ const PAGE_REMEDIES: &[(u32, &str)] = &[
     (9262, "escolha a unidade"),
     (9263, "corrija o horário, ou importe as sobreposições como encaixe"),
     (9265, "revogue o consentimento na ficha do paciente"),
-    (9267, ASK_FOR_AN_UPGRADE),
     (9268, "peça a quem tem o direito; só um profissional de saúde importa prontuários"),
     (9270, "corrija o nome na planilha, ou escolha a unidade"),
     (9303, "escolha outra unidade"),
     (9304, "importe sem encaixes, ou peça a quem tem esse direito"),
-    (9305, ASK_FOR_AN_UPGRADE),
     (9320, "escolha o que há nessa coluna, ou deixe um profissional de saúde decidir no prontuário"),
     (9321, "escolha o que fazer com as anotações nas células"),
     (9322, "escolha o que fazer com as linhas riscadas"),
@@ -262,7 +259,7 @@ mod tests {
     fn the_page_never_advises_an_option_or_a_command() {
         // The later ones are about options that only the tool has.
         let of_imports =
-            codes::all().filter(|code| matches!(code.number, 9071..=9079 | 9126 | 9127 | 9201..=9305 | 9320..=9337));
+            codes::all().filter(|code| matches!(code.number, 9071..=9079 | 9126 | 9127 | 9201..=9304 | 9320..=9337));
         for code in of_imports {
             let remedy = remedy(Medium::Page, code.number).unwrap_or("--");
             assert!(!remedy.contains("--") && !remedy.contains("plantao "), "PLT-{}: {remedy}", code.number);

@@ -35,10 +35,10 @@ crate::sentences::sentences! {
         "{name} does not answer this node\n\
          phone that unit, and ask about power, internet and what the web app says; do not replace or wipe anything yet";
     unheard(name) =
-        "a lista pode estar incompleta: {name} não informou tudo, ou roda uma versão anterior\n\
-         repita em um minuto; se continuar: plantao doctor e plantao upgrade status",
-        "the list may be incomplete: {name} did not report everything, or runs an earlier version\n\
-         repeat in a minute; if it lasts: plantao doctor and plantao upgrade status";
+        "a lista pode estar incompleta: {name} não informou tudo\n\
+         repita em um minuto; se continuar: plantao doctor",
+        "the list may be incomplete: {name} did not report everything\n\
+         repeat in a minute; if it lasts: plantao doctor";
     awaited(name) =
         "a lista pode estar incompleta: um nó acabou de ligar, e ainda não há notícia de {name}\nrepita em meio minuto",
         "the list may be incomplete: a node has just started, and there is no news of {name} yet\nrepeat in half a minute";

@@ -68,7 +68,7 @@ impl Kind {
         ALL.iter().find(|kind| kind.code == code).unwrap_or(&&OF_LATER_VERSION)
     }
 
-    /// `None` for a warning of version 0.3.0, which has no name, or of a later version.
+    /// `None` for a warning of a later version.
     #[must_use]
     pub fn named(name: &str) -> Option<&'static Self> {
         ALL.iter().find(|kind| kind.name == name).copied()

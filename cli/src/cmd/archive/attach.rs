@@ -98,7 +98,7 @@ pub(super) async fn run(args: AttachArgs, session: &Session) -> Result<Exit, Fai
     let Updated { held, is_recorded, exit } = update(job, nodes, session).await?;
     if held.kind() == CopyKind::Folder {
         remembered.remove(|disk| Path::new(&held.place).starts_with(&disk.mount_point));
-    } else if is_recorded && network.records_kinds {
+    } else if is_recorded {
         remembered.remove(|disk| disk.id == held.id);
     } else {
         remembered.add(&held);
@@ -118,9 +118,8 @@ async fn choose_country(
     network: &GetArchiveResponse,
     session: &Session,
 ) -> Result<Option<Country>, Failure> {
-    let is_recordable = network.records_kinds && network.has_leader;
     let question = if !args.is_given() {
-        let is_asked = session.may_ask() && is_recordable && target.kind() != CopyKind::Folder;
+        let is_asked = session.may_ask() && network.has_leader && target.kind() != CopyKind::Folder;
         if is_asked && identity::is_new(target, &network.copies).await { Question::Ask } else { Question::Skip }
     } else if network.has_leader || identity::is_new(target, &network.copies).await {
         Question::Skip
@@ -214,8 +213,8 @@ async fn write(
         paper: catalog.head.paper(),
         ..job.target.clone()
     };
-    // A network without a majority, or in the middle of an upgrade, needs its copy most.
-    let recorded = record::attached(node, job.network, &held).await;
+    // A network without a majority needs its copy most.
+    let recorded = record::attached(node, &held).await;
     let is_outage = recorded.as_ref().is_err_and(|failure| matches!(failure.exit(), Exit::NoLeader | Exit::Unknown));
     if is_outage {
         session.out.line(&say::not_noted_in_outage(session.out.lang));
@@ -223,7 +222,7 @@ async fn write(
         let why = told(failure, session.out.lang, &Subject::default());
         session.out.line(&ArchiveSay::NotNoted { why: why.trim_end() }.say(session.out.lang));
     }
-    held.automatic = recorded.is_ok() && job.network.records_kinds && !held.volume.is_empty();
+    held.automatic = recorded.is_ok() && !held.volume.is_empty();
     super::bucket::warn(&place.protect(when::now_ms().min(catalog.head.until_ms)).await, session);
     let reader = Reader::of(session);
     let mut report = reader.attached(&held, progress, job.network);

@@ -243,9 +243,8 @@ impl Service<'_> {
                 continue;
             }
             let catalogs = Survey::of(&place).await?.catalogs;
-            // A rotation changes the network's key, so the first one names the network. An older node knows only one.
-            let ours =
-                if network.first_network_key.is_empty() { &network.network_key } else { &network.first_network_key };
+            // A rotation changes the network's key, so the first one names the network.
+            let ours = &network.first_network_key;
             if !catalogs.is_empty() && catalogs.iter().all(|catalog| catalog.head.first_key().to_string() == *ours) {
                 return Ok((copy.clone(), folder));
             }

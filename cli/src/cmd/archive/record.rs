@@ -1,17 +1,17 @@
-//! What the network is told about a copy, in a form that its format level can record.
+//! What the network is told about a copy.
 
 use crate::failure::Failure;
 use crate::session::Session;
 use plantao_client::AdminNode;
 use plantao_client::archive::names_a_bucket;
 use plantao_client::archive::{Error, Place};
-use plantao_proto::admin::v1::{self, ArchiveCopy, CopyKind, GetArchiveResponse};
+use plantao_proto::admin::v1::{self, ArchiveCopy, CopyKind};
 use plantao_text::disks as say;
 
-/// Below format level 5 a copy has no kind. This ending of its place marks a folder, and older programs still find the path.
+/// A copy that was recorded below format level 5 has no kind. This ending of its place marks a folder.
 const FOLDER_MARK: &str = "/.";
 
-/// Gives a copy the kind that its place shows, which an older node does not report.
+/// Gives a copy the kind that its place shows, because its stored row may have none.
 pub(super) fn complete(copy: &mut ArchiveCopy) {
     if names_a_bucket(&copy.place) {
         copy.set_kind(CopyKind::Bucket);
@@ -22,25 +22,9 @@ pub(super) fn complete(copy: &mut ArchiveCopy) {
 }
 
 /// Records that `held` is up to date.
-pub(super) async fn attached(
-    node: &AdminNode,
-    network: &GetArchiveResponse,
-    held: &ArchiveCopy,
-) -> Result<(), Failure> {
-    let copy = match (network.records_names, network.records_kinds) {
-        (true, _) => held.clone(),
-        (false, true) => ArchiveCopy { name: String::new(), paper: 0, ..held.clone() },
-        (false, false) => without_kind(held),
-    };
-    node.note_copy(v1::NoteCopyRequest { copy: Some(copy), forget: false }).await.map(drop).map_err(Failure::of_order)
-}
-
-/// An older node refuses a request with a field that it does not know.
-fn without_kind(copy: &ArchiveCopy) -> ArchiveCopy {
-    let mark = if matches!(copy.kind(), CopyKind::Folder | CopyKind::Share) { FOLDER_MARK } else { "" };
-    let (id, place) = (copy.id.clone(), format!("{}{mark}", copy.place));
-    let ArchiveCopy { period, bytes, missing_chunks, .. } = *copy;
-    ArchiveCopy { id, place, period, bytes, missing_chunks, ..ArchiveCopy::default() }
+pub(super) async fn attached(node: &AdminNode, held: &ArchiveCopy) -> Result<(), Failure> {
+    let request = v1::NoteCopyRequest { copy: Some(held.clone()), forget: false };
+    node.note_copy(request).await.map(drop).map_err(Failure::of_order)
 }
 
 /// Ends the network's claim that this copy can be restored. A check also works without a network.
@@ -83,10 +67,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_folder_stays_a_folder_in_a_network_that_records_no_kinds() {
+    fn a_folder_that_was_recorded_without_a_kind_is_a_folder() {
         let folder = ArchiveCopy { place: "/srv/pasta".into(), kind: CopyKind::Folder.into(), ..Default::default() };
-        let mut recorded = without_kind(&folder);
-        assert_eq!(recorded.kind(), CopyKind::Unspecified);
+        let mut recorded = ArchiveCopy { place: "/srv/pasta/.".into(), ..Default::default() };
         complete(&mut recorded);
         assert_eq!(recorded, folder);
     }

@@ -77,7 +77,7 @@ pub(super) async fn run(args: RestoreImagesArgs, session: &Session) -> Result<Ex
     }
     bar.finish_and_clear();
     let is_done = returned.missing == 0 || args.accept_loss;
-    for ids in lost.chunks(GIVEN_UP_AT_ONCE).filter(|_| args.accept_loss && about.records_names) {
+    for ids in lost.chunks(GIVEN_UP_AT_ONCE).filter(|_| args.accept_loss) {
         node.give_up_chunks(GiveUpChunksRequest { ids: ids.to_vec() }).await.map_err(Failure::of_order)?;
     }
     if is_done && about.awaits_images {

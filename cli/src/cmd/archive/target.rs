@@ -41,7 +41,7 @@ pub(super) fn describe(name: &str) -> ArchiveCopy {
     copy
 }
 
-/// Refuses to begin a copy among the files of another one. A copy that an older program began there goes on.
+/// Refuses to begin a copy among the files of another one. A copy that already exists there goes on.
 pub(super) fn check_not_nested(target: &ArchiveCopy) -> Result<(), Failure> {
     let path = Path::new(&target.place);
     match enclosing_copy(path) {

@@ -70,11 +70,6 @@ pub(super) fn place_id(place: &ErasurePlace) -> String {
     if place.kind() == PlaceKind::Node { place.node_id.to_string() } else { ids::text(&place.copy_id) }
 }
 
-/// A node of an earlier version sends no label.
-fn label(place: &ErasurePlace) -> &str {
-    if place.label.is_empty() { &place.name } else { &place.label }
-}
-
 pub(crate) fn yes_or_no(lang: Lang, yes: bool) -> Cell {
     lang.word(if yes { Word::Yes } else { Word::No }).into()
 }
@@ -143,7 +138,7 @@ pub(super) fn report(reader: &Reader<'_>, signed: &GetErasureReportResponse, fil
         let (_, state, tone) = place_state(place);
         vec![
             lang.word(place_kind(place.kind()).1).into(),
-            label(place).into(),
+            place.label.as_str().into(),
             place_id(place).into(),
             yes_or_no(lang, place.in_use),
             Cell { text: state.say(lang).to_owned(), tone },
@@ -162,7 +157,7 @@ pub(super) fn report(reader: &Reader<'_>, signed: &GetErasureReportResponse, fil
         json!({
             "kind": place_kind(place.kind()).0, "id": place_id(place), "name": place.name,
             "state": place_state(place).0, "since": rfc3339_if_set(place.since_ms), "in_use": place.in_use,
-            "chunks_left": place.chunks_left, "label": label(place),
+            "chunks_left": place.chunks_left, "label": place.label,
         })
     };
     let written =
@@ -186,7 +181,9 @@ pub(super) fn report(reader: &Reader<'_>, signed: &GetErasureReportResponse, fil
 fn next_steps(reader: &Reader<'_>, signed: &GetErasureReportResponse) -> Vec<String> {
     let lang = reader.lang;
     let Erasure { number, sources, .. } = signed.erasure.clone().unwrap_or_default();
-    let stolen = Vec::from_iter(signed.places.iter().filter(|place| place.state() == PlaceState::Stolen).map(label));
+    let stolen = Vec::from_iter(
+        signed.places.iter().filter(|place| place.state() == PlaceState::Stolen).map(|place| &*place.label),
+    );
     let mut lines = vec![match signed.complete {
         true if stolen.is_empty() => say::complete(lang, number),
         true => say::complete_but_stolen(lang, number, stolen.join(", ")),
@@ -197,12 +194,12 @@ fn next_steps(reader: &Reader<'_>, signed: &GetErasureReportResponse) -> Vec<Str
         lines.push(match (place.in_use, is_node) {
             (true, true) => say::node_waits(lang, &place.name),
             (true, false) if place.updated_ms != 0 => {
-                say::copy_updated(lang, label(place), reader.time(place.updated_ms))
+                say::copy_updated(lang, &place.label, reader.time(place.updated_ms))
             }
-            (true, false) => say::copy_waits(lang, label(place)),
+            (true, false) => say::copy_waits(lang, &place.label),
             (false, _) => {
                 let flag = if is_node { "--node" } else { "--copy" };
-                say::unused_waits(lang, label(place), format!("plantao erasure destroyed {flag} {}", place_id(place)))
+                say::unused_waits(lang, &place.label, format!("plantao erasure destroyed {flag} {}", place_id(place)))
             }
         });
     }
@@ -292,6 +289,7 @@ pub(crate) mod samples {
         let place = |kind: PlaceKind, name: &str, in_use| ErasurePlace {
             kind: kind.into(),
             name: name.into(),
+            label: name.into(),
             state: PlaceState::Waiting.into(),
             in_use,
             ..ErasurePlace::default()

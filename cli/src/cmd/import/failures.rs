@@ -14,7 +14,6 @@ pub(super) enum Obstacle {
     TooManyFiles,
     UnknownUnit,
     NoRightToEncaixe,
-    OldNetwork,
     RefusedInsideInput,
     UnusedCorrections,
     Corrections(CorrectionsFault),
@@ -28,7 +27,6 @@ impl Obstacle {
             Self::TooManyFiles => 9302,
             Self::UnknownUnit => 9303,
             Self::NoRightToEncaixe => 9304,
-            Self::OldNetwork => 9305,
             Self::RefusedInsideInput => 9306,
             Self::UnusedCorrections => 9310,
             Self::Corrections(CorrectionsFault::Syntax) => 9311,
@@ -57,7 +55,6 @@ pub(super) fn of_import(error: ImportError, args: &FileArgs, lang: Lang) -> Fail
             Obstacle::UnknownUnit.about(format!("“{unit}” ({})", say::known_units(lang, known.join(", "))))
         }
         ImportError::NoRightToEncaixe => Obstacle::NoRightToEncaixe.about(""),
-        ImportError::OldNetwork => Obstacle::OldNetwork.about(""),
     }
 }
 

@@ -1,7 +1,6 @@
 //! `plantao import list`: the imports that the network remembers, and the sources that it expects again.
 
 use super::args::FileArgs;
-use super::failures::Obstacle;
 use super::view::count;
 use crate::cluster::ClusterCalls;
 use crate::exit::Exit;
@@ -35,11 +34,7 @@ pub(super) async fn run(limit: u32, session: &Session) -> Result<Exit, Failure> 
 pub(super) async fn fetch(calls: &ClusterCalls, limit: u32) -> Result<ListImportsResponse, Failure> {
     let page = |size: u32, token| async move {
         let request = ListImportsRequest { read: Some(calls.read()), page: Some(Page { size, token }) };
-        calls
-            .client()
-            .list_imports(request)
-            .await
-            .map_err(|error| if error.is_unknown_method() { Obstacle::OldNetwork.about("") } else { error.into() })
+        calls.client().list_imports(request).await
     };
     let mut listed = page(limit.min(PAGE_ITEMS), Default::default()).await?;
     for _ in 0..IMPORTS_MAX / PAGE_ITEMS {

@@ -103,17 +103,13 @@ fn next_steps(reader: &Reader<'_>, keys: &Keys, rotation: &Rotation, stick: Opti
     [step].into_iter().chain((rotation.cause() != RotationCause::PaperLost).then(|| say::keep_both(lang))).collect()
 }
 
-/// Each with the paper that it needs. A node of an earlier version knows only their places.
+/// Each with the paper that it needs.
 fn outdated(reader: &Reader<'_>, rotation: &Rotation) -> Vec<String> {
     let with_paper = |copy: &OutdatedCopy| match copy.paper {
         0 => copy.label.clone(),
         paper => format!("{}: {}", copy.label, reader.paper(paper, copy.paper_made_ms)),
     };
-    if rotation.outdated.is_empty() {
-        rotation.outdated_copies.clone()
-    } else {
-        rotation.outdated.iter().map(with_paper).collect()
-    }
+    rotation.outdated.iter().map(with_paper).collect()
 }
 
 fn checklist(reader: &Reader<'_>, keys: &Keys, rotation: &Rotation, stick: Option<&Stick>) -> Vec<String> {
@@ -214,6 +210,7 @@ pub(crate) mod samples {
             ended_ms: MOMENT + 90_000,
             unpurged_nodes: vec!["jardins".into()],
             outdated_copies: vec!["/media/backup".into()],
+            outdated: vec![OutdatedCopy { label: "/media/backup".into(), ..OutdatedCopy::default() }],
             ..rotation
         });
         status(

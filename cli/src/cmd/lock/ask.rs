@@ -77,13 +77,8 @@ impl Messengers {
         let first = call(&self.0[0]).await;
         let others = if first.as_ref().is_ok_and(suffices) { &[] } else { &self.0[1..] };
         let mut others = join_all(others.iter().map(call)).await.into_iter().flatten();
-        match first.or_else(|error| others.next().ok_or(error)) {
-            Ok(first) => Ok((first, others.collect())),
-            Err(error) if error.is_unknown_method() => {
-                Err(Failure::Invalid { why: "this node runs an earlier version, which has no lock".to_owned() })
-            }
-            Err(error) => Err(Failure::of_order(error)),
-        }
+        let first = first.or_else(|error| others.next().ok_or(error)).map_err(Failure::of_order)?;
+        Ok((first, others.collect()))
     }
 }
 

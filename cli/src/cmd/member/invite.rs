@@ -6,7 +6,7 @@
 
 use super::join::plain;
 use super::{answers, leader};
-use crate::authority::{LEASES_LEVEL, admit};
+use crate::authority::admit;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::{Items, Report, Table};
@@ -158,20 +158,15 @@ impl Inviting<'_> {
     async fn welcome(&self, lifetime: Duration) -> Result<u64, Failure> {
         let applicant = timeout(lifetime, self.confirmed_applicant()).await.map_err(|_| Failure::InvitationOver)??;
         let names = applicant.hosts.iter().map(|host| host.parse()).collect::<Result<_, _>>()?;
-        let has_leases = self.host.get_status().await?.format_level >= LEASES_LEVEL;
         let (token, key) = (self.token().await?, self.request.borrow().key.clone());
         let accept = v1::AcceptApplicantRequest { key, applicant: Some(applicant.clone()), token };
         let id = self.host.accept_applicant(accept).await.map_err(Failure::of_order)?.node_id;
 
-        let wanted = Request {
-            identity: self.identity(id),
-            names,
-            terms: if has_leases { Terms::leased() } else { Terms::default() },
-        };
+        let wanted = Request { identity: self.identity(id), names, terms: Terms::leased() };
         let signed = self.authority.answer(&applicant.request_pem, &wanted, SystemTime::now())?;
         admit(&self.cluster, &signed.record).await?;
         let mut page_pem = String::new();
-        if has_leases && self.request.borrow().keyed {
+        if self.request.borrow().keyed {
             let page = self.authority.answer(
                 &applicant.page_request_pem,
                 &Request::of_page(self.authority.cluster(), id),

@@ -11,7 +11,7 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::machine_keys::{MachineKeys, warn_of_own};
 use crate::output::{Items, Report, Table};
-use crate::residence::{self, CountryArgs, Question};
+use crate::residence::{CountryArgs, Question};
 use crate::session::Session;
 use crate::{access, when};
 use clap::{ArgGroup, Args};
@@ -103,15 +103,14 @@ pub(crate) struct ReinitArgs {
 /// A token for a node.
 pub(super) async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failure> {
     if let Some(name) = args.name {
-        let (leader, members) = leader(&session.admin()?.0).await?;
+        let (_, members) = leader(&session.admin()?.0).await?;
         if members.nodes.iter().any(|node| node.standing() != Standing::Removed && node.name == name.as_str()) {
             let why = format!(
                 "a node has this name; to replace its server: plantao member replace {name} --invite --reason troca"
             );
             return Err(Failure::BadValue { field: "NAME", why });
         }
-        let is_asked = session.may_ask() && leader.get_status().await?.format_level >= residence::COUNTRIES_LEVEL;
-        let question = if is_asked { Question::Ask } else { Question::Skip };
+        let question = if session.may_ask() { Question::Ask } else { Question::Skip };
         let country = args.country.choose(name.as_str(), question, session).await?;
         let (place, authority) = (Place::New { keyed: !args.off_site, country }, args.authority.open(session)?);
         invite::run(name.clone(), place, &args.call, &authority, args.hours, session).await?;

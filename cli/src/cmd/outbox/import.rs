@@ -138,8 +138,7 @@ async fn send(node: &AdminNode, file: &Path) -> Result<ImportResult, Stop> {
     let mut message = ImportOutboxRequest { request: request.into(), ..ImportOutboxRequest::default() };
     let refused = |why: &str| Err(Stop::File(why.to_owned()));
     for _ in 0..=PARTS_MAX {
-        let answer =
-            node.import_outbox(message.clone()).await.map_err(|error| Stop::Node(Failure::of_outbox(error)))?;
+        let answer = node.import_outbox(message.clone()).await.map_err(|error| Stop::Node(error.into()))?;
         let name = &answer.part_name;
         match answer.result() {
             ImportResult::NeedsPart if is_part_name(name) => {

@@ -112,12 +112,11 @@ impl Shown<'_> {
 
     fn state(&self, outbox: &GetOutboxResponse) -> Cell {
         match outbox.state() {
-            OutboxState::Unspecified => "?".into(),
+            OutboxState::Unspecified | OutboxState::LevelTooLow => "?".into(),
             OutboxState::Ready if has_work(outbox) => self.cell(OutboxWord::Delivering, Tone::Warn),
             OutboxState::Ready => self.cell(OutboxWord::Ready, Tone::Plain),
             OutboxState::Accepting => self.cell(OutboxWord::Accepting, Tone::Warn),
             OutboxState::TurnedOff => self.cell(OutboxWord::TurnedOff, Tone::Plain),
-            OutboxState::LevelTooLow => self.cell(OutboxWord::LevelTooLow, Tone::Plain),
             OutboxState::NoUnit => self.cell(OutboxWord::NoUnit, Tone::Plain),
             OutboxState::Sealed => self.cell(OutboxWord::Sealed, Tone::Plain),
             OutboxState::OldCopy => self.cell(OutboxWord::OldCopy, Tone::Bad),
@@ -131,12 +130,11 @@ impl Shown<'_> {
         let (lang, node) = (self.lang, &outbox.node_name);
         let since = self.zone.minute(outbox.cut_off_since_ms, lang);
         let state = match outbox.state() {
-            OutboxState::Unspecified => None,
+            OutboxState::Unspecified | OutboxState::LevelTooLow => None,
             OutboxState::Ready => has_work(outbox).then(|| say::delivering(lang, node)),
             OutboxState::Accepting if outbox.until_ms == 0 => Some(say::accepting_without_end(lang, node, since)),
             OutboxState::Accepting => Some(say::accepting(lang, node, since, self.zone.minute(outbox.until_ms, lang))),
             OutboxState::TurnedOff => Some(say::turned_off(lang, node)),
-            OutboxState::LevelTooLow => Some(say::level_too_low(lang, node)),
             OutboxState::NoUnit => Some(say::no_unit(lang, node)),
             OutboxState::Sealed => Some(say::sealed(lang, node)),
             OutboxState::OldCopy => Some(say::old_copy(lang, node)),

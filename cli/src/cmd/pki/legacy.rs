@@ -9,7 +9,7 @@ use plantao_proto::admin::v1::Certificate;
 use plantao_proto::public::v1::{self, RotationStage};
 use plantao_text::changes as say;
 
-/// Names it, and ends it if the caller agrees. `--yes` alone ends nothing, because a released script does not expect that.
+/// Names it, and ends it if the caller agrees. `--yes` alone ends nothing, because a script that revokes one certificate does not expect that.
 pub(super) async fn settle(revoked: &[Certificate], ends: Option<bool>, session: &Session) -> Result<(), Failure> {
     let who = |one: &Certificate| one.identity.parse::<Identity>().ok();
     let operators = Vec::from_iter(revoked.iter().filter_map(who).filter(|who| who.kind() == Some(Kind::Operator)));

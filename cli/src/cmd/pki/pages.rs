@@ -17,7 +17,7 @@ const ASK_EVERY: Duration = Duration::from_millis(300);
 const TRUST_TIME_MAX: Duration = Duration::from_secs(10);
 const RENEWAL_TIME_MAX: Duration = Duration::from_secs(30);
 
-/// A node of an earlier version lists none.
+/// The pages that call the nodes that answer.
 async fn calling(nodes: &Nodes) -> Vec<(&Seen, CallingPage)> {
     let mut all = Vec::new();
     for one in &nodes.seen {

@@ -4,7 +4,6 @@ use super::leases;
 use super::nodes::{Nodes, report};
 use super::parse;
 use crate::authority::AuthorityArgs;
-use crate::authority::LEASES_LEVEL;
 use crate::cmd::member;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -89,7 +88,7 @@ pub(crate) async fn revoke(args: RevokeArgs, session: &Session) -> Result<Exit, 
         let mut head = head_of(&lists);
         head.insert("revoked".to_owned(), revoked.iter().map(super::value).collect());
         let done = nodes.push_lists(&lists.pem).await;
-        if nodes.seen.iter().any(|one| one.status.leader_id != 0 && one.status.format_level >= LEASES_LEVEL) {
+        if nodes.seen.iter().any(|one| one.status.leader_id != 0) {
             // For nodes that are away or join later. The list alone decides the result: it works without a majority.
             let _ = session.admin()?.0.revoke(certificates.clone()).await;
             settle_legacy(&args, &certificates, session).await?;

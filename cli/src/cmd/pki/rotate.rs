@@ -240,12 +240,8 @@ async fn warn_of_pages(
     Ok(())
 }
 
-/// Nodes of the first release list no certificates.
 async fn known(session: &Session) -> Result<Vec<KnownCertificate>, Failure> {
-    match session.admin()?.0.certificates().await {
-        Err(plantao_client::Error::Invalid(_)) => Ok(Vec::new()),
-        known => Ok(known?),
-    }
+    Ok(session.admin()?.0.certificates().await?)
 }
 
 /// Who would lose access with the old root, as `pki revoke` takes their names.

@@ -62,12 +62,7 @@ pub(super) fn report(lang: Lang, desk: &GetDeskResponse) -> Report {
             "practice": duty.practice,
         })
     };
-    // A network that records duties always has the next review among them.
-    let mut footer = match &desk.duties[..] {
-        [] => vec![say::below_level(lang)],
-        duties if duties.iter().all(|duty| !duty.due) => vec![say::nothing_due(lang)],
-        _ => Vec::new(),
-    };
+    let mut footer = Vec::from_iter(desk.duties.iter().all(|duty| !duty.due).then(|| say::nothing_due(lang)));
     footer.extend((!desk.sends_mail).then(|| say::no_mail(lang)));
     let columns = [DeskWord::Duty.into(), DeskWord::Deadline.into(), Word::State, Word::Fix].map(Column::of).into();
     let mut head = list_head(desk.as_of.as_ref());

@@ -69,14 +69,7 @@ pub(crate) async fn run(args: PrivacyArgs, session: &Session) -> Result<Exit, Fa
         PrivacyCommand::Statistics(args) => Box::pin(statistics::run(args, session)),
         PrivacyCommand::Review(args) => Box::pin(review::run(args, session)),
     };
-    let ended = running.await;
-    if matches!(ended, Err(Failure::Invalid { .. }))
-        && desk(&session.decided_cluster()?).await.is_err_and(|error| error.is_unknown_method())
-    {
-        let why = "this node runs an earlier version, which lacks the data protection officer's features".to_owned();
-        return Err(Failure::Invalid { why });
-    }
-    ended
+    running.await
 }
 
 async fn desk(cluster: &ClusterCalls) -> Result<GetDeskResponse, Error> {

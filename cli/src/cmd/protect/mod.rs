@@ -58,9 +58,9 @@ pub(crate) async fn run(command: ProtectCommand, session: &Session) -> Result<Ex
     }
 }
 
-/// The computers that make backups, for other commands. A network of an earlier version has none.
+/// The computers that make backups, for other commands.
 pub(crate) async fn in_use(cluster: &ClusterCalls) -> Result<Vec<Computer>, Failure> {
-    let mut computers = cluster.computers_if_known().await?.unwrap_or_default().computers;
+    let mut computers = cluster.computers().await?.computers;
     computers.retain(|computer| computer.state() != BackupState::Removed);
     Ok(computers)
 }
@@ -148,11 +148,10 @@ impl Run<'_> {
         }
         let access = Access { as_of_ms, ..handover::obtain((name, server), delivery.wait_ms, cluster, session).await? };
         let snapshots = cluster.snapshots(name, as_of_ms.unwrap_or(0)).await?;
-        snapshots
-            .iter()
-            .flat_map(|found| view::choice(&Reader::of(session), found))
-            .for_each(|line| session.advise(&line));
-        let choice = snapshots.as_ref().map_or_else(Choice::by_restic, Choice::of);
+        for line in view::choice(&Reader::of(session), &snapshots) {
+            session.advise(&line);
+        }
+        let choice = Choice::of(&snapshots);
         self.print(&access, &access.restorer((delivery.os, lang), &choice), Some(&choice))?;
         session.advise(&say::run_restore(lang));
         Ok(Exit::Done)

@@ -33,11 +33,6 @@ impl Choice {
         let complete = found.last_complete.as_ref().map(|one| hex(&one.id)).unwrap_or_default();
         Self { complete, newer_incomplete: found.newer_incomplete.iter().map(short_id).collect() }
     }
-
-    /// A node of an earlier version cannot name a snapshot.
-    pub(super) fn by_restic() -> Self {
-        Self { complete: "latest".to_owned(), newer_incomplete: Vec::new() }
-    }
 }
 
 /// As restic shows it.
@@ -238,7 +233,7 @@ mod tests {
     #[test]
     fn no_mark_of_a_template_is_left_in_a_script() {
         for form in [Os::Linux, Os::Windows].into_iter().flat_map(|os| [(os, Lang::PtBr), (os, Lang::En)]) {
-            for script in [access().installer(form, "", 0), access().restorer(form, &Choice::by_restic())] {
+            for script in [access().installer(form, "", 0), access().restorer(form, &Choice::of(&Default::default()))] {
                 let is_key = |part: &&str| !part.is_empty() && part.chars().all(|c| c.is_ascii_uppercase() || c == '_');
                 assert_eq!(script.split('@').find(is_key), None, "{form:?}");
                 assert!(!script.contains("{{") && !script.contains("}}"), "{form:?}");

@@ -126,7 +126,7 @@ async fn ask(args: &ScopeArgs, session: &Session) -> Result<(Shown, Zone, Names)
     let cluster = session.decided_cluster()?;
     args.check_times(&session.zone)?;
     let zones = session.unit_zones(&cluster).await?;
-    let asked = Box::pin(args.resolve(&cluster, &zones, session)).await?;
+    let asked = Box::pin(args.resolve(&cluster, &zones)).await?;
     let request = PlanRestoreRequest { scope: Some(asked.scope.clone()), at_ms: asked.at_ms };
     let plan = Box::pin(cluster.plan_restore(request)).await?;
     let names = agenda::directory(session, &cluster).await;

@@ -1,18 +1,15 @@
 //! What is to be undone, as people type it.
 
 use crate::cluster::ClusterCalls;
-use crate::context;
 use crate::escape::shell_word;
 use crate::failure::Failure;
 use crate::ids;
 use crate::options::Global;
-use crate::session::Session;
 use crate::when::Zone;
 use clap::{Args, ValueEnum};
 use plantao_client::id::{Id, LabelKind};
-use plantao_client::identity::Identity;
-use plantao_proto::public::v1::{DescribeRestoreScopeRequest, DescribeRestoreScopeResponse, Module, RestoreScope};
-use plantao_text::{Word, remarks};
+use plantao_proto::public::v1::{DescribeRestoreScopeRequest, Module, RestoreScope};
+use plantao_text::Word;
 
 /// What can be undone.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -28,6 +25,7 @@ pub(crate) struct ScopeArgs {
     #[command(flatten)]
     of: Of,
     /// The time to go back to, in the unit's zone; with --changed-by you may write --since
+    // Runbooks that clinics have printed say `--since`.
     #[arg(long, value_name = "TIME", alias = "since")]
     at: String,
     /// Also cancel appointments that anyone booked after the time of --at
@@ -81,28 +79,11 @@ impl ScopeArgs {
     }
 
     /// Asks the network what the names mean, and reads the times in the zone of the unit that they lead to.
-    pub(super) async fn resolve(
-        &self,
-        cluster: &ClusterCalls,
-        zones: &Zone,
-        session: &Session,
-    ) -> Result<Asked, Failure> {
+    pub(super) async fn resolve(&self, cluster: &ClusterCalls, zones: &Zone) -> Result<Asked, Failure> {
         let (mut scope, name) = (self.objects(cluster).await?, self.of.changed_by.as_deref());
         let request =
             DescribeRestoreScopeRequest { scope: Some(scope.clone()), changed_by: name.unwrap_or_default().to_owned() };
-        let found = match cluster.describe_restore_scope(request).await? {
-            Some(found) => found,
-            None => {
-                session.out.remark(&remarks::undo_by_older_node(session.out.lang));
-                let network = context::resolve(&session.global)?.context.cluster;
-                let author = name.map(|name| identity(name, &network)).transpose()?;
-                DescribeRestoreScopeResponse {
-                    changed_by_ids: author.map(Id::to_wire).into_iter().collect(),
-                    unit_ids: vec![scope.unit_id.clone()],
-                    ..Default::default()
-                }
-            }
-        };
+        let found = cluster.describe_restore_scope(request).await?;
         match (name.map(str::to_owned), found.changed_by_ids.as_slice()) {
             (None, _) => {}
             (Some(_), [one]) => scope.changed_by_id = one.clone(),
@@ -179,30 +160,9 @@ impl ScopeArgs {
     }
 }
 
-/// For a node of an earlier version, the id of an identity: as the trail has it, as a certificate has it, or without what all certificates of the network share.
-fn identity(text: &str, cluster: &str) -> Result<Id, Failure> {
-    if let Ok(id) = text.parse() {
-        return Ok(id);
-    }
-    let whole = if text.contains("://") { text.to_owned() } else { format!("spiffe://{cluster}/unit/{text}") };
-    match whole.parse::<Identity>() {
-        Ok(identity) => Ok(Id::from_bytes(identity.actor_id())),
-        Err(_) => Err(Failure::BadId { what: Word::Identity, text: text.to_owned() }),
-    }
-}
-
 #[cfg(test)]
-#[allow(clippy::unwrap_used, reason = "tests")]
 mod tests {
     use super::*;
-
-    #[test]
-    fn an_identity_is_meant_in_three_ways() {
-        let short = identity("centro/reception/balcao", "estetica-sul").unwrap();
-        assert_eq!(identity("spiffe://estetica-sul/unit/centro/reception/balcao", "outra").unwrap(), short);
-        assert_eq!(identity(&short.to_string(), "outra").unwrap(), short);
-        assert!(identity("balcao", "estetica-sul").is_err());
-    }
 
     #[test]
     fn a_value_stays_one_word_in_a_shell() {

@@ -129,9 +129,6 @@ impl Shown {
         }
         let mut lines: Vec<String> =
             by_roles.into_iter().map(|(roles, what)| told(lang, RestoreSay::Denied { what, roles })).collect();
-        if summary.level_needed > 0 {
-            lines.push(told(lang, RestoreSay::NeedsLevel(summary.level_needed)));
-        }
         lines
             .extend(self.asked.merges.iter().map(|(duplicate, main)| remarks::undo_keeps_merge(lang, duplicate, main)));
         lines

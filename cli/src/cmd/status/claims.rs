@@ -12,11 +12,9 @@ use serde_json::{Value, json};
 /// A row with more subjects gives their number, if nothing is wrong with them.
 const NAMES_MAX: usize = 5;
 
-/// The claims of `source`, or of another node if that one runs version 0.3.0.
+/// The claims of `source`, refined by what each node says about itself.
 pub(super) fn merge(source: &GetStatusResponse, answers: &[&GetStatusResponse]) -> Vec<Claim> {
-    let judges = answers.iter().filter(|one| !one.claims.is_empty() && one.leader_id == source.leader_id);
-    let mut all =
-        judges.max_by_key(|one| one.node_id == source.node_id).map(|one| one.claims.clone()).unwrap_or_default();
+    let mut all = source.claims.clone();
     answers.iter().for_each(|one| Claim::refine(&mut all, one.node_id, &one.claims));
     all
 }

@@ -72,7 +72,7 @@ pub struct Catalog {
     pub files: BTreeMap<FileName, Digest>,
     /// Lists that cannot be read; their files are not in `files`.
     pub lost_lists: Vec<String>,
-    /// Lists of older programs give none.
+    /// Lists written by early releases give none.
     lengths: BTreeMap<FileName, u64>,
     /// Whether the place that holds it has the mark of [`Head::aside_path`].
     pub(super) is_set_aside: bool,

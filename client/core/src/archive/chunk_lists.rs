@@ -20,7 +20,7 @@ pub(super) const FOLDER: &str = "chunks/lists";
 /// The lengths of a listed chunk.
 #[derive(Clone, Copy, Default, Debug)]
 pub(super) struct Lengths {
-    /// What its list says. Lists of older programs say nothing.
+    /// What its list says. Lists written by early releases say nothing.
     pub(super) listed: Option<u64>,
     /// Of its file, if there is one.
     pub(super) found: Option<u64>,

@@ -141,7 +141,7 @@ impl Backend for Disk {
         if self.read("identity").await?.is_some() {
             return Err(Error::Unfit { place: self.name(), why: Unfit::DataDirectory });
         }
-        // A copy that an older program began on FAT32 goes on for as long as it fits.
+        // A copy that already exists on FAT32 goes on for as long as it fits.
         if self.with("archive", |disk, archive| Ok(is_fat(&disk.root) && !archive.exists())).await? {
             return Err(Error::Unfit { place: self.name(), why: Unfit::Fat });
         }

@@ -29,7 +29,7 @@ type ChunkId = [u8; 32];
 /// The content of [`FILE`], which has its SHA-256 beside it.
 #[derive(Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Unnamed {
-    /// Of the newest head when this was written. An older tool writes heads, and notes nothing.
+    /// Of the newest head when this was written. Early releases wrote heads without this note.
     until_ms: i64,
     /// By the chunks' ids in hexadecimal.
     since_ms: BTreeMap<String, i64>,
@@ -110,7 +110,7 @@ impl Forgetting {
     /// Needs no network, and writes nothing.
     ///
     /// # Errors
-    /// The place is a bucket, is in use, has no archive or a damaged one, or was last written by an older tool.
+    /// The place is a bucket, is in use, has no archive or a damaged one, or its last backup noted no unused chunks.
     pub async fn plan(place: Place, now_ms: i64) -> Result<Self, Error> {
         let unfit = |why| Error::Unfit { place: place.to_string(), why };
         if place.is_bucket() {

@@ -110,9 +110,9 @@ pub struct Head {
     pub recovery_slot: Vec<u8>,
     /// Counts the restores and quorum recoveries that led to its history, from 1.
     pub incarnation: u32,
-    /// Those restores and recoveries, from old to new. It is empty in the first history, and in heads of older programs.
+    /// Those restores and recoveries, from old to new. It is empty in the first history, and in heads of early releases.
     pub lineage: Vec<Fork>,
-    /// How many images the rows hold. It is 0 in heads of older programs.
+    /// How many images the rows hold. It is 0 in heads of early releases.
     pub images: u64,
     /// Counts the heads of the series.
     pub sequence: u64,
@@ -145,7 +145,7 @@ impl Head {
         format!("heads/{:010}-{}.sha256", self.sequence, compact_time(self.until_ms))
     }
 
-    /// Its history; `None` if an older program wrote it after a restore or a quorum recovery.
+    /// Its history; `None` in a head that an early release wrote after a restore or a quorum recovery.
     pub fn history(&self) -> Option<HistoryId> {
         let first = || (self.incarnation == 1).then(|| HistoryId::first(self.grant.network_id));
         self.lineage.last().map(|fork| fork.history).or_else(first)

@@ -6,7 +6,7 @@
 //!              └──────► restored                        └──────► restored
 //! one branch: a restore gives `restored`   two branches: a person must choose
 //! ```
-//! Heads of older programs state only an incarnation. Their series form one history unless they contradict
+//! Heads of early releases state only an incarnation. Their series form one history unless they contradict
 //! each other (docs/decisions/backups.md).
 
 use super::catalog::{Catalog, Period, periods};

@@ -44,7 +44,7 @@ pub struct Fork {
     /// When it began.
     pub at_ms: i64,
     /// The parent's last entry in the copies that the restore read. A restore to an earlier time leaves the entries
-    /// up to here out on purpose. Quorum recoveries and older programs do not record it.
+    /// up to here out on purpose. Quorum recoveries do not record it, and heads of early releases lack it.
     pub known: Option<u64>,
 }
 

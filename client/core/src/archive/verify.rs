@@ -80,7 +80,7 @@ async fn check(
             chunks_min = count.listed;
             missing_chunks.insert(catalog.head.series(), count.missing);
         } else if catalog.head.images > chunks_min && !place.is_data_directory().await? {
-            // An older tool wrote the copy, or the count is lost too. Each image has at least one chunk of its own.
+            // The copy was written without a count, or the count is lost too. Each image has at least one chunk of its own.
             chunks_min = catalog.head.images;
         }
     }

@@ -83,11 +83,8 @@ impl Cluster {
     }
 
     async fn keeps_files(&self, file: &v1::BeginUploadRequest) -> Result<bool, Error> {
-        match self.keep_chunk(file, 0, Bytes::new()).await {
-            Ok(answer) => Ok(!matches!(answer.step, Some(Step::UploadInstead(_)))),
-            Err(error) if error.is_unknown_method() => Ok(false),
-            Err(error) => Err(error),
-        }
+        let answer = self.keep_chunk(file, 0, Bytes::new()).await?;
+        Ok(!matches!(answer.step, Some(Step::UploadInstead(_))))
     }
 
     /// `None` if the node has stopped keeping this file.

@@ -7,9 +7,16 @@ use plantao_proto::public::v1::MediaType;
 /// So many first bytes tell every type.
 pub const HEAD_BYTES: usize = 132;
 
-/// The types of images that a network takes at every format level. From level 5 on, it also takes TIFF and BMP.
-pub const MEDIA_TYPES: [MediaType; 5] =
-    [MediaType::Jpeg, MediaType::Png, MediaType::Dicom, MediaType::Webp, MediaType::Heic];
+/// The types of images that a cluster takes.
+const MEDIA_TYPES: [MediaType; 7] = [
+    MediaType::Jpeg,
+    MediaType::Png,
+    MediaType::Dicom,
+    MediaType::Webp,
+    MediaType::Heic,
+    MediaType::Tiff,
+    MediaType::Bmp,
+];
 
 /// What the first [`HEAD_BYTES`] of a file say; `None` for what is no image that is taken.
 pub fn guess(head: &[u8]) -> Option<MediaType> {
@@ -54,8 +61,7 @@ pub const fn name(media_type: MediaType) -> &'static str {
 
 /// The type with this [`name`], in any case.
 pub fn named(text: &str) -> Option<MediaType> {
-    let mut all = MEDIA_TYPES.into_iter().chain([MediaType::Tiff, MediaType::Bmp]);
-    all.find(|media_type| name(*media_type).eq_ignore_ascii_case(text.trim()))
+    MEDIA_TYPES.into_iter().find(|media_type| name(*media_type).eq_ignore_ascii_case(text.trim()))
 }
 
 /// Ending of a file, without the dot.
@@ -107,7 +113,7 @@ mod tests {
         ] {
             assert_eq!(guess(head), wanted, "{head:?}");
         }
-        for media_type in MEDIA_TYPES.into_iter().chain([MediaType::Tiff, MediaType::Bmp]) {
+        for media_type in MEDIA_TYPES {
             assert_eq!(named(&name(media_type).to_uppercase()), Some(media_type));
         }
         assert_eq!(named("text/plain"), None);

@@ -23,7 +23,7 @@ mod teller;
 mod uploader;
 mod whole;
 
-pub use media_type::{HEAD_BYTES, MEDIA_TYPES, document_ending, ending, guess, name, named};
+pub use media_type::{HEAD_BYTES, document_ending, ending, guess, name, named};
 pub use outcome::{Progress, PutError, PutOptions};
 pub use put::{KIND_OF_TERM, NO_CONSENT, NewDocument, NewImage};
 pub use read::{ReadError, Replace};

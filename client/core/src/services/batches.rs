@@ -40,7 +40,7 @@ impl Cluster {
         })
     }
 
-    /// Makes one write of a batch as a call of its own, which networks below format level 5 need.
+    /// Makes one write of a batch as a call of its own.
     pub fn write_alone(&self, write: Write) -> BoxFuture<'_, Result<Written, Error>> {
         match write {
             Write::RegisterPatient(request) => self.register_patient(request),

@@ -136,7 +136,7 @@ reads! {
     list_patients(ListPatientsRequest) -> v1::ListPatientsResponse;
     /// Registrations that are probably of one person, ids only.
     list_duplicates(ListDuplicatesRequest) -> v1::ListDuplicatesResponse;
-    /// The ids of patients by the labels of a source; `Error::Invalid` from nodes of earlier versions.
+    /// The ids of patients by the labels of a source.
     resolve_patient_labels(ResolvePatientLabelsRequest) -> v1::ResolvePatientLabelsResponse;
     /// One booking.
     get_appointment(GetAppointmentRequest) -> v1::GetAppointmentResponse;
@@ -149,7 +149,7 @@ reads! {
     /// The versions of one booking, with reasons; audited.
     list_appointment_versions(ListAppointmentVersionsRequest)
         -> v1::ListAppointmentVersionsResponse;
-    /// Whom a name means, and where the scope of a restore lies; `Error::Invalid` from nodes of earlier versions.
+    /// Whom a name means, and where the scope of a restore lies.
     describe_restore_scope(DescribeRestoreScopeRequest) -> v1::DescribeRestoreScopeResponse;
     /// One record; audited.
     get_record(GetRecordRequest) -> v1::GetRecordResponse;

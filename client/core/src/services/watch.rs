@@ -59,9 +59,9 @@ struct Place {
     /// How many changes of `next` to pass over, because a resumed stream repeats them.
     skip: usize,
     started: bool,
-    /// Of the log that the indexes are of; 0: a node of an earlier version did not say.
+    /// The incarnation of the log that the indexes belong to; 0 before the first stream.
     incarnation: u32,
-    /// Tells two restores from one backup apart; 0: there was none, or the node did not say.
+    /// Tells two restores from one backup apart; 0: there was none.
     recovered_ms: i64,
 }
 
@@ -257,10 +257,7 @@ mod tests {
         let started = |incarnation| Event::Started(Started { from_index: 7, incarnation, recovered_ms: 0 });
         let mut place = Place::default();
         assert!(matches!(place.accept(started(1)), Some(Ok(WatchEvent::Started { .. }))));
-        // A node of an earlier version says nothing of it.
-        for same in [1, 0, 1] {
-            assert!(matches!(place.accept(started(same)), Some(Ok(WatchEvent::Resumed { .. }))));
-        }
+        assert!(matches!(place.accept(started(1)), Some(Ok(WatchEvent::Resumed { .. }))));
         assert!(matches!(place.accept(started(2)), Some(Err(WatchError::Compacted { list_from_index: 7 }))));
 
         let restored = |recovered_ms| Event::Started(Started { from_index: 7, incarnation: 2, recovered_ms });

@@ -15,7 +15,7 @@ use prost::Message;
 use std::io;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 
-/// A released node does not know this name, and refuses it in the handshake.
+/// The protocol name that selects a tunnel in the handshake of a peer port.
 pub const ALPN_TUNNEL: &[u8] = b"plantao-tunnel/1";
 
 /// The longest message is a refusal of one sentence.

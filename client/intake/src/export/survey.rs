@@ -107,7 +107,7 @@ impl Parts<'_> {
                     Reading::Calendar { file_stem },
                 );
             }
-            // Released versions kept an XLS or ODS file in a patient's folder as a document.
+            // An XLS or ODS file in a patient's folder is a document, as early imports stored it.
             Shape::Document(_) if self.folders.owners_by_folder(file).names_a_person => {
                 self.push_document(file, Vec::new())
             }

@@ -217,17 +217,6 @@ fn is_passed_over(resource: &Resource<'_>) -> bool {
     }
 }
 
-/// What one line of the standard layout says.
-#[must_use]
-pub fn read_resource(mut line: &[u8]) -> Vec<Result<Item, Fault>> {
-    let mut items = Vec::new();
-    let result = Reader::default().read(0, Some(Phase::Records), &mut line, &mut |_, entry| {
-        items.push(entry.item.map_err(|problem| problem.fault));
-        ControlFlow::Continue(())
-    });
-    if result.is_ok() { items } else { vec![Err(Fault::Unreadable)] }
-}
-
 /// What one resource says on its own, and the values that were set aside. The item has no document.
 ///
 /// # Errors

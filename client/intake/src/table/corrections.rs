@@ -34,7 +34,7 @@ pub struct Corrections {
     /// What the source's earlier imports were told, by [`values::name_pattern`].
     #[serde(skip)]
     earlier: BTreeMap<String, Section>,
-    /// The source was set up under version 0.3.0, so a question that it did not ask must not stop its imports.
+    /// The source's stored notes predate the questions about values, so those questions must not stop its imports.
     #[serde(skip)]
     pub defers_questions: bool,
 }

@@ -40,14 +40,14 @@ pub use corrections::{Corrections, CorrectionsError, CorrectionsFault, MarkAnswe
 pub(crate) use delimited::csv;
 pub use fields::chart_alias;
 pub(crate) use numbering::share_numbering;
-pub use plantao_client_words::titles::{is_administrative, is_chart_number};
+pub use plantao_client_words::titles::is_chart_number;
 pub(crate) use rows::Rows;
 pub(crate) use survey::{Survey, survey};
 pub(crate) use workbook::Workbook;
 
 use crate::Sink;
 use crate::fault::Fault;
-use crate::item::{Attachment, Entry, Item, Location, Mention, Phase, Place, Who};
+use crate::item::{Entry, Mention, Phase, Place, Who};
 use crate::outline::{Meaning, TableKind};
 use corrections::Section;
 use fields::Fields;
@@ -227,27 +227,4 @@ impl Table {
             }
         }
     }
-}
-
-/// The good rows of a CSV table of files, each with its path, without looking for the files. `None` if it is no such table.
-#[doc(hidden)]
-pub fn read_file_rows(text: &[u8]) -> Option<Vec<(String, Attachment)>> {
-    let text = text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text);
-    let open = || Ok(Box::new(text) as Box<dyn io::BufRead + '_>);
-    let table = survey("images.csv", &mut csv(&open), &Corrections::default()).ok()?.table.ok()?;
-    let (paths, mut found) = (std::cell::RefCell::new(Vec::<String>::new()), Vec::new());
-    let number = |path: &str| {
-        paths.borrow_mut().push(path.to_owned());
-        u32::try_from(paths.borrow().len() - 1).map_err(|_| Fault::TooLarge)
-    };
-    let mut sink = |_, entry: Entry| {
-        if let Ok(Item::Attachment(file)) = entry.item
-            && let Location::Part(part) = file.location
-        {
-            found.push((paths.borrow()[part as usize].clone(), file));
-        }
-        ControlFlow::Continue(())
-    };
-    table.read(0, &mut csv(&open), &number, &mut sink).ok()?;
-    Some(found)
 }

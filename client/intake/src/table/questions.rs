@@ -22,7 +22,7 @@ pub(super) fn add(questions: &mut Questions, table: &Table, row: &Row) {
     for clue in &clues {
         let Doubt::Possible { problem, is_answered: false } = clue.doubt else { continue };
         questions.columns.insert(clue.column);
-        // Version 0.3.0 asked about each cell by itself, without the title of a mark, and not about adverse reactions.
+        // Stored answers may be about single cells, without the title of a mark, and never about adverse reactions.
         let (title, cell) = (&table.headings[clue.column].key, doubts::cell(row, clue.column));
         let is_reaction = values::is_reaction_title(title) || values::mentions_reaction(&cell);
         let is_new = || clues.len() > 1 || problem.column.is_none() || cells::is_mark(&cell) || is_reaction;

@@ -1,6 +1,6 @@
 //! A resource that a program wants stored, with its conditions.
 
-use crate::fhir::issue::{Issue, NOT_ACCEPTED};
+use crate::fhir::issue::Issue;
 use crate::fhir::metadata::{Family, Type};
 use crate::fhir::query::Query;
 use plantao_client::Id;
@@ -123,5 +123,5 @@ pub(super) fn refusal(status: u16, fault: Fault) -> Issue {
         Fault::UnknownReference { field } => format!("{field} does not refer to TYPE/ID"),
         _ => fault.to_string(),
     };
-    Issue::new(status, what, "correct the resource; nothing was stored").coded(fault.code().unwrap_or(NOT_ACCEPTED))
+    Issue::new(status, what, "correct the resource; nothing was stored").coded(fault.number())
 }

@@ -256,7 +256,7 @@ pub(in crate::cmd::privacy) fn affected(lang: Lang, patients: &[AffectedPatient]
         })
     };
     let mut columns = Vec::from([Word::Name, Word::BirthDate, Word::Phones, Word::Email].map(Column::of));
-    // Released scripts find the id in the fifth column.
+    // Scripts find the id in the fifth column.
     columns.extend([Column::of(Word::Id).wide(), Column::of(DeskWord::CivilName.into())]);
     Report {
         kind: "affected_patients",

@@ -128,11 +128,10 @@ function Remove-Dumps { if (Test-Path -LiteralPath $dumps) { Remove-Item -Litera
 function Save-Snapshot([string[]]$options) {
     . (Join-Path $config 'settings.ps1')
     Initialize-Repository
-    # {{Neste endereço, um snapshot só conta depois do aviso de que é completo. Uma página de versão anterior não o tem.|At this address, a snapshot counts only once it is reported as complete. A page of an earlier version lacks the address.}}
-    if ((Invoke-Page "${pageUrl}reported/config" '200', '404') -eq '200') {
-        $script:reported = 'reported/'
-        $env:RESTIC_REPOSITORY_FILE = Join-Path $config 'repository.reported'
-    }
+    # {{Neste endereço, um snapshot só conta depois do aviso de que é completo.|At this address, a snapshot counts only once it is reported as complete.}}
+    $null = Invoke-Page "${pageUrl}reported/config" '200'
+    $script:reported = 'reported/'
+    $env:RESTIC_REPOSITORY_FILE = Join-Path $config 'repository.reported'
     Remove-Dumps
     New-Item -ItemType Directory -Path $dumps | Out-Null
     Copy-Item -LiteralPath (Join-Path $config 'sources.txt') -Destination $dumps
@@ -158,7 +157,7 @@ function Save-Snapshot([string[]]$options) {
     $omissions = @($omissions | Where-Object { -not (Test-Inside $_ $accepted) } | Select-Object -Unique)
     $omissions | ForEach-Object { Write-Log "{{fica de fora|left out}}: $_; {{para aceitar isso, acrescente esta linha a|to accept that, add this line to}} sources.txt: omit $_" }
     if ($omissions) { throw '{{o snapshot está incompleto; inclua o destino de cada link com uma linha folder, ou conserte a cópia de sombra|the snapshot is incomplete; add the target of each link with a line folder, or repair the shadow copy}}' }
-    if ($reported) { $null = Invoke-Page ($post + "${pageUrl}reported/complete/$id") '200' }
+    $null = Invoke-Page ($post + "${pageUrl}reported/complete/$id") '200'
     [IO.File]::WriteAllText((Join-Path $config 'complete'), $id)
 }
 

@@ -48,14 +48,11 @@ init() {
     esac
 }
 
-# {{Neste endereço, um snapshot só conta depois do aviso de que é completo. Uma página de versão anterior não o tem.|At this address, a snapshot counts only once it is reported as complete. A page of an earlier version lacks the address.}}
+# {{Neste endereço, um snapshot só conta depois do aviso de que é completo.|At this address, a snapshot counts only once it is reported as complete.}}
 promise_report() {
     ask "${url}reported/config"
-    case $answer in
-    200) reported=reported/ RESTIC_REPOSITORY_FILE=$config/repository.reported ;;
-    404) ;;
-    *) refused ;;
-    esac
+    [ "$answer" = 200 ] || refused
+    reported=reported/ RESTIC_REPOSITORY_FILE=$config/repository.reported
 }
 
 has_files() { [ -n "$(find "$1" ! -type d -print -quit 2>/dev/null)" ]; }
@@ -246,10 +243,8 @@ save_snapshot() {
     }
     id=$(sed -n 's/^snapshot \([0-9a-f]*\) saved$/\1/p' "$state/said" | tail -n 1)
     [ -n "$id" ] || fail '{{o restic não informou o id do snapshot|restic did not print the id of its snapshot}}'
-    if [ -n "$reported" ]; then
-        ask --data '' "${url}reported/complete/$id"
-        [ "$answer" = 200 ] || refused
-    fi
+    ask --data '' "${url}reported/complete/$id"
+    [ "$answer" = 200 ] || refused
     echo "$id" >"$state/complete"
 }
 

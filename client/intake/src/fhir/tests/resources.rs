@@ -38,7 +38,8 @@ fn untidy_values_are_set_aside_and_the_patient_goes_in() {
     assert_eq!([&ana.id, &ana.name, &ana.social_name, &ana.cpf], ["nº 1", "Ana Lima", "Aninha", ""]);
     assert_eq!([&ana.phones[..], &ana.aliases[..]], [["11 3333-0003"], ["urn:x|7"]]);
     assert_eq!(patients[1].birth_date, "1980-03-04");
-    assert_eq!(read_resource(someone("nº 1").to_string().as_bytes()), [Err(Fault::BadId)]);
+    let standard = read_files(&[someone("nº 1").to_string().as_bytes()], Some(Phase::Records));
+    assert_eq!(faults(&standard[0]), [Fault::BadId]);
 }
 
 #[test]
