@@ -7,11 +7,16 @@
 //! level 2   RaiseLevel (39); RedeemJoinToken says what the program of the node that joins can read
 //! level 3   versions of bookings; ReturnAppointments (40); AmendPatient has a reason; CreateCluster has a level;
 //!           copies and drills (41 to 43)
-//! level 4   commands 44 to 59; any unit amends a patient; a no-show can be taken back
-//! level 5   commands from 60 to 181; a restored history has an identity and a parent
-//! level 6   commands 182 to 201; the first step of an approval ends with that person's access; the rows of former levels stay;
-//!           entries of the trail share rows
-//! level 7   every command that `domain/tests/levels.golden` does not list
+//! level 4   commands 44 to 59: leases, notices, merged patients, time zones, people; any unit amends a patient; a no-show
+//!           can be taken back
+//! level 5   commands 60 to 181: provisional work, imports, batches, erasure, key rotation; a restored history has an
+//!           identity and a parent
+//! level 6   commands 182 to 201: the gateway and its browsers, programs with a secret, locked servers, accepted risks, held
+//!           import items, the memory of sources, complete snapshots, lost images and stolen copies, an incident's
+//!           assessment and declaration; consents to publication; an approval counts only while its author is entitled;
+//!           terms end by the time of day; the rows of former levels stay; entries of the trail share rows; the light seal
+//! level 7   evidence that each node sends about itself, devices, the outside monitor
+//! level 8   every command that `domain/tests/levels.golden` does not list
 //! ```
 
 use crate::id::ActorId;
@@ -24,34 +29,19 @@ use minicbor::{Decode, Encode};
 /// The level of a network that was never raised; there is no row then.
 pub const LEVEL_FIRST: u32 = 1;
 /// The newest level that this program reads and writes. A new level needs a new version (`domain/tests/levels.golden`).
-pub const LEVEL_NEWEST: u32 = 7;
-/// The level of leases, notices, merged patients, time zones and people.
-pub const LEVEL_PEOPLE: u32 = 4;
-/// The level of histories with an identity, provisional work, imports, batches, erasure and key rotation.
-pub const LEVEL_HISTORIES: u32 = 5;
-/// The level from which an invitation, a rotation or an agreement to lift a legal hold counts only while its author is entitled.
-pub const LEVEL_APPROVALS: u32 = 6;
-/// The level from which terms end by the time of day while network time is ahead of it.
-pub const LEVEL_TIME_OF_DAY: u32 = 6;
-/// The level of the door and its browsers.
-pub const LEVEL_DOOR: u32 = 6;
-/// Accepted risks, and rotations without an exposure.
-pub const LEVEL_UPKEEP: u32 = 6;
-/// Programs that sign in with a secret.
-pub const LEVEL_PROGRAMS: u32 = 6;
-/// The level of an incident's assessment, declaration and dated notices, of growing alerts, and of people's last sign-in.
-pub const LEVEL_DECLARATIONS: u32 = 6;
-/// Locked computers.
-pub const LEVEL_LOCK: u32 = 6;
-/// The level of held import items, of the memory of sources, of consents to publication and of revocations in any unit.
-pub const LEVEL_DOUBTS: u32 = 6;
-/// The level of complete snapshots, of names for disks and papers, of lost images and stolen copies, and of items that keep their
-/// origin in another network.
-pub const LEVEL_RESTORES: u32 = 6;
-/// The level at which entries of the trail share rows, and nodes seal their rows lightly.
-pub const LEVEL_SMALL_ROWS: u32 = 6;
-/// The level at which every node sends evidence about itself, and that of devices and of the outside monitor.
-pub const LEVEL_EVIDENCE: u32 = 7;
+pub const LEVEL_NEWEST: u32 = 8;
+/// The oldest level that a node serves. It raises older data to this level first, so only the rules and the store meet lower ones.
+pub const LEVEL_SERVED: u32 = 7;
+/// Level 3 of the table above.
+pub(crate) const LEVEL_3: u32 = 3;
+/// Level 4 of the table above.
+pub const LEVEL_4: u32 = 4;
+/// Level 5 of the table above.
+pub const LEVEL_5: u32 = 5;
+/// Level 6 of the table above.
+pub const LEVEL_6: u32 = 6;
+/// Level 7 of the table above.
+pub const LEVEL_7: u32 = 7;
 
 /// What the log carries, by the level that it needs.
 pub trait Leveled {
@@ -60,15 +50,6 @@ pub trait Leveled {
 
     /// The least level of a network at which it may be written.
     fn level_to_write(&self) -> u32;
-}
-
-/// The least level that a network can begin at by its first command; below it that command has no field for it.
-pub(crate) const LEVEL_TO_BEGIN: u32 = 3;
-
-/// What `CreateCluster` says of the level, so that a network begins at the newest one that its first program writes. `None` if
-/// that program, or a setting, keeps to levels that have no field for it: the network begins at the first then.
-pub fn level_of_new_network(newest: u32) -> Option<u32> {
-    (newest >= LEVEL_TO_BEGIN).then_some(newest)
 }
 
 /// The level and who raised it to there.
@@ -98,12 +79,12 @@ pub fn level_row(view: &dyn View) -> Result<Option<LevelRow>, ViewFault> {
     read(view, &level_key())
 }
 
-/// Key of the row that a level had until it was raised. Levels below [`LEVEL_HISTORIES`] leave none.
+/// Key of the row that a level had until it was raised. Levels below [`LEVEL_5`] leave none.
 pub(crate) fn former_level_key(level: u32) -> Vec<u8> {
     key(prefix::LEVEL, &[&level.to_be_bytes()])
 }
 
-/// Since when the network has the features of `level`, which is [`LEVEL_HISTORIES`] or later; `None` while it is below.
+/// Since when the network has the features of `level`, which is [`LEVEL_5`] or later; `None` while it is below.
 /// Deadlines and warnings count from this time, so a later upgrade must not move it.
 ///
 /// # Errors

@@ -4,20 +4,18 @@
 use super::Disk;
 use super::store::{About, ROOT};
 use fuser::{
-    Errno, FileAttr, FileHandle, FileType, Filesystem, FopenFlags, Generation, INodeNo, LockOwner, OpenFlags,
-    RenameFlags, ReplyAttr, ReplyCreate, ReplyData, ReplyDirectory, ReplyEmpty, ReplyEntry, ReplyOpen, ReplyStatfs,
-    ReplyWrite, Request, TimeOrNow, WriteFlags,
+    Errno, FallocateFlags, FileAttr, FileHandle, FileType, Filesystem, FopenFlags, Generation, INodeNo, LockOwner,
+    Mode, OpenFlags, Owner, RenameFlags, ReplyAttr, ReplyCreate, ReplyData, ReplyDirectory, ReplyEmpty, ReplyEntry,
+    ReplyOpen, ReplyStatfs, ReplyWrite, Request, SecurityContext, SetAttr, WriteFlags,
 };
 use std::ffi::OsStr;
 use std::sync::Arc;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 /// Asked again each time: a power cut changes everything at once.
 const TTL: Duration = Duration::ZERO;
 /// As `statfs` counts.
 const BLOCK: u32 = 4_096;
-/// `fallocate` that leaves the length as it is.
-const KEEP_SIZE: i32 = 1;
 
 /// What is mounted.
 pub(super) struct Mounted(pub(super) Arc<Disk>);
@@ -74,30 +72,13 @@ impl Filesystem for Mounted {
         }
     }
 
-    fn setattr(
-        &self,
-        _: &Request,
-        inode: INodeNo,
-        mode: Option<u32>,
-        _: Option<u32>,
-        _: Option<u32>,
-        size: Option<u64>,
-        _: Option<TimeOrNow>,
-        _: Option<TimeOrNow>,
-        _: Option<SystemTime>,
-        _: Option<FileHandle>,
-        _: Option<SystemTime>,
-        _: Option<SystemTime>,
-        _: Option<SystemTime>,
-        _: Option<fuser::BsdFileFlags>,
-        reply: ReplyAttr,
-    ) {
+    fn setattr(&self, _: &Request, inode: INodeNo, changes: SetAttr, _: Option<FileHandle>, _: bool, reply: ReplyAttr) {
         let changed = self.0.change(|store| {
-            if let Some(size) = size {
+            if let Some(size) = changes.size {
                 store.resize(inode.0, size)?;
             }
-            if let Some(mode) = mode {
-                store.set_mode(inode.0, mode)?;
+            if let Some(mode) = changes.mode {
+                store.set_mode(inode.0, mode.bits().into())?;
             }
             store.about(inode.0)
         });
@@ -107,8 +88,18 @@ impl Filesystem for Mounted {
         }
     }
 
-    fn mkdir(&self, _: &Request, parent: INodeNo, name: &OsStr, mode: u32, umask: u32, reply: ReplyEntry) {
-        Self::entry(reply, self.0.change(|store| store.create(parent.0, name, mode & !umask, true)));
+    fn mkdir(
+        &self,
+        _: &Request,
+        parent: INodeNo,
+        name: &OsStr,
+        mode: Mode,
+        umask: Mode,
+        _: Owner,
+        _: &[SecurityContext<'_>],
+        reply: ReplyEntry,
+    ) {
+        Self::entry(reply, self.0.change(|store| store.create(parent.0, name, (mode - umask).bits().into(), true)));
     }
 
     fn unlink(&self, _: &Request, parent: INodeNo, name: &OsStr, reply: ReplyEmpty) {
@@ -127,6 +118,7 @@ impl Filesystem for Mounted {
         new_parent: INodeNo,
         new_name: &OsStr,
         flags: RenameFlags,
+        _: Option<Owner>,
         reply: ReplyEmpty,
     ) {
         if !(flags - RenameFlags::RENAME_NOREPLACE).is_empty() {
@@ -141,16 +133,28 @@ impl Filesystem for Mounted {
         Self::entry(reply, self.0.change(|store| store.link(inode.0, parent.0, name)));
     }
 
-    fn open(&self, _: &Request, inode: INodeNo, _: OpenFlags, reply: ReplyOpen) {
+    fn open(&self, _: &Request, inode: INodeNo, _: OpenFlags, _: bool, reply: ReplyOpen) {
         match self.0.look(|store| store.open(inode.0)) {
             Ok(handle) => reply.opened(FileHandle(handle), FopenFlags::FOPEN_DIRECT_IO),
             Err(error) => reply.error(code(error)),
         }
     }
 
-    fn create(&self, _: &Request, parent: INodeNo, name: &OsStr, mode: u32, umask: u32, _: i32, reply: ReplyCreate) {
+    fn create(
+        &self,
+        _: &Request,
+        parent: INodeNo,
+        name: &OsStr,
+        mode: Mode,
+        umask: Mode,
+        _: OpenFlags,
+        _: bool,
+        _: Owner,
+        _: &[SecurityContext<'_>],
+        reply: ReplyCreate,
+    ) {
         let created = self.0.change(|store| {
-            let about = store.create(parent.0, name, mode & !umask, false)?;
+            let about = store.create(parent.0, name, (mode - umask).bits().into(), false)?;
             Ok((about, store.open(about.inode)?))
         });
         match created {
@@ -261,13 +265,13 @@ impl Filesystem for Mounted {
         handle: FileHandle,
         offset: u64,
         length: u64,
-        mode: i32,
+        mode: FallocateFlags,
         reply: ReplyEmpty,
     ) {
         let Some(end) = offset.checked_add(length) else { return reply.error(Errno::EFBIG) };
         match mode {
-            0 => Self::done(reply, self.0.change(|store| store.allocate(handle.0, end))),
-            KEEP_SIZE => reply.ok(),
+            _ if mode.is_empty() => Self::done(reply, self.0.change(|store| store.allocate(handle.0, end))),
+            FallocateFlags::FALLOC_FL_KEEP_SIZE => reply.ok(),
             _ => reply.error(Errno::EOPNOTSUPP),
         }
     }

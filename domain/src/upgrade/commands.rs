@@ -2,7 +2,7 @@
 
 use crate::bounds::{hold, operators_reason};
 use crate::id::NodeId;
-use crate::level::{self, LEVEL_FIRST, LEVEL_HISTORIES, LevelRow};
+use crate::level::{self, LEVEL_5, LEVEL_FIRST, LevelRow};
 use crate::members::layout::{self, Standing};
 use crate::outcome::{Field, Rejection};
 use crate::row::put;
@@ -80,7 +80,7 @@ impl Rule for RaiseLevel<'_> {
         let row = LevelRow { level: to, raised_at: case.at, by: case.actor.id, reason: self.reason.to_owned() };
         let mut changes = Changes::new();
         put(&mut changes, level::level_key(), &row);
-        if let Some(former) = level::level_row(case.view)?.filter(|former| former.level >= LEVEL_HISTORIES) {
+        if let Some(former) = level::level_row(case.view)?.filter(|former| former.level >= LEVEL_5) {
             put(&mut changes, level::former_level_key(former.level), &former);
         }
         Ok(Done::changed(to, changes))

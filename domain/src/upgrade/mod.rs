@@ -7,8 +7,7 @@ mod commands;
 pub(crate) use commands::RaiseLevel;
 
 pub use crate::level::{
-    LEVEL_APPROVALS, LEVEL_DOOR, LEVEL_DOUBTS, LEVEL_EVIDENCE, LEVEL_FIRST, LEVEL_HISTORIES, LEVEL_LOCK, LEVEL_NEWEST,
-    LEVEL_PEOPLE, LEVEL_PROGRAMS, LEVEL_RESTORES, LEVEL_SMALL_ROWS, LEVEL_TIME_OF_DAY, LEVEL_UPKEEP, LevelRow, Leveled,
-    admits, level, level_needed, level_of_new_network, reached_at,
+    LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_7, LEVEL_FIRST, LEVEL_NEWEST, LEVEL_SERVED, LevelRow, Leveled, admits, level,
+    level_needed, reached_at,
 };
 pub use commands::{Capability, PROGRAMS_MAX, nodes};

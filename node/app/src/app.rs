@@ -18,6 +18,7 @@ mod relay;
 mod services;
 mod starting;
 mod storage;
+mod unserved;
 
 use crate::config::Config;
 use anyhow::Context;
@@ -165,6 +166,7 @@ impl App {
         }
         let health = HealthReporter::new();
         let (core, early) = starting::open(config, &tls, &tunnels, platform, &mut listeners, &health).await?;
+        tasks.hold_until_served(Arc::clone(core.consensus.levels()));
         let journal = open_journal(config, &core)?;
         let requests = Requests::new(RequestParts {
             node: core.identity.node,

@@ -20,6 +20,7 @@ pub use switch::PanicSwitch;
 
 use futures_util::future::{BoxFuture, FutureExt};
 use plantao_node_data::metrics;
+use plantao_node_store::storage::level::Levels;
 use std::collections::BTreeMap;
 use std::panic::AssertUnwindSafe;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -88,6 +89,7 @@ tasks! {
     Health = "health", Restart, "tells health checks which services work";
     LeadHistory = "lead_history", Restart, "records changes of leader";
     Members = "members", Restart, "changes the members of the cluster";
+    Upgrade = "upgrade", Report, "raises old data to a format level that this node serves";
     Links = "links", Restart, "greets the other nodes and compares clocks";
     Peers = "peers", Restart, "records the replication progress of the other nodes";
     Checkpoints = "checkpoints", Restart, "syncs the database to disk";
@@ -133,6 +135,20 @@ tasks! {
     NodeMetrics = "node_metrics", Restart, "refreshes the metrics of the node";
     DiskMetrics = "disk_metrics", Restart, "refreshes the metrics of the disks";
     CopyMetrics = "copy_metrics", Restart, "refreshes the metrics of images";
+}
+
+impl Task {
+    /// Whether the task also runs on a format level that the node does not serve. Those that do keep the node a member, safe and
+    /// observable. All others may assume a served level.
+    const fn runs_at_any_level(self) -> bool {
+        use Task::*;
+        matches!(
+            self,
+            PublicPort | AdminPort | PeerPort | Tunnels | Links | Peers | Names | Tls | Leases | TimeFloor | Outages
+        ) || matches!(self, Leader | LeadHistory | StalledLead | Members | Upgrade | Unseal | Keeper | OwnLock)
+            || matches!(self, Checkpoints | Snapshots | HistoryCheck | Compact | Archive | DiskSpace | DiskProbe)
+            || matches!(self, Health | Events | NodeMetrics | DiskMetrics)
+    }
 }
 
 /// How often a task failed.
@@ -196,11 +212,17 @@ pub struct Supervisor {
     report: TaskReport,
     /// Once the node stops, a task may end.
     stopping: CancellationToken,
+    levels: Option<Arc<Levels>>,
 }
 
 impl Supervisor {
     pub fn new(report: TaskReport, stopping: CancellationToken) -> Self {
-        Self { running: JoinSet::new(), report, stopping }
+        Self { running: JoinSet::new(), report, stopping, levels: None }
+    }
+
+    /// From now on, a task that assumes a served format level starts only once `levels` has one.
+    pub fn hold_until_served(&mut self, levels: Arc<Levels>) {
+        self.levels = Some(levels);
     }
 
     /// Runs the future from `make`, and a new one after each failure. The first future is made before this returns.
@@ -218,6 +240,10 @@ impl Supervisor {
     }
 
     fn start(&mut self, task: Task, first: BoxFuture<'static, ()>, make: Option<Make>) {
+        let first = match self.levels.clone().filter(|_| !task.runs_at_any_level()) {
+            Some(levels) => async move { levels.served().await }.then(|()| first).boxed(),
+            None => first,
+        };
         self.running.spawn(supervise(task, first, make, self.report.clone(), self.stopping.clone()));
     }
 

@@ -7,16 +7,32 @@
 //! The node asks again for each request, because a program may have been replaced a minute ago. When the entry is
 //! applied, the rules compare the answers with the rows once more, so that a node that joined meanwhile is not
 //! overlooked.
+//!
+//! Only an operator raises the level past [`LEVEL_SERVED`]. Up to it the nodes do so by themselves, because they serve no lower one.
 
 use crate::members::peer_address;
 use plantao_domain::cluster::NodeRow;
 use plantao_domain::layout::{self, Standing};
-use plantao_domain::upgrade::{self, Capability, LevelRow};
-use plantao_domain::{Actor, Command, NodeId, Outcome, Rejection, rows};
+use plantao_domain::upgrade::{self, Capability, LEVEL_SERVED, LevelRow};
+use plantao_domain::{Actor, Command, NodeId, Outcome, Rejection, Role, rows};
 use plantao_node_data::requests::{Consistency, Error, Requests, Written};
-use plantao_node_raft::consensus::{Affiliation, Program, ask_programs};
+use plantao_node_raft::consensus::{Affiliation, Consensus, Program, ask_programs};
+use plantao_node_raft::refusal::error_status;
 use plantao_node_raft::transport::PeerChannels;
 use plantao_node_store::storage::level::{LEVEL_FIRST, PROGRAM};
+use plantao_text::Lang;
+use plantao_text::cases::Case;
+use plantao_text::warnings::{Kind, LEVEL_NOT_SERVED};
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+use tonic::{Code, Status};
+
+/// The pause between two rounds of questions while the level is not served.
+const ASK_EVERY: Duration = Duration::from_millis(500);
+/// Nodes that start together need this long to answer and to elect. A node that waits longer logs why.
+const SILENT_WAIT_MAX: Duration = Duration::from_secs(10);
+/// Stored with a level that the nodes raised by themselves.
+const OWN_REASON: &str = "formato mínimo desta versão";
 
 /// One node and what it runs.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -40,10 +56,6 @@ pub struct UpgradeStatus {
     /// Every node that was not removed, by number.
     pub nodes: Vec<NodeProgram>,
 }
-
-/// The released name of [`UpgradeStatus`].
-#[doc(hidden)]
-pub use self::UpgradeStatus as Picture;
 
 /// Why the level does not rise.
 #[derive(Debug, thiserror::Error)]
@@ -186,4 +198,53 @@ impl Upgrades {
             Outcome::ConfirmedWithConflict { .. } | Outcome::Batch(_) => Err(Error::Unknown.into()),
         }
     }
+
+    /// Ends once the level is served. The leader raises it as soon as every member answers and runs this version. Until then the
+    /// data stays as the former version left it, so the operator can go back.
+    pub async fn raise_until_served(self, node: Actor) {
+        let (consensus, began, mut logged) = (self.requests.consensus(), Instant::now(), None);
+        while !consensus.levels().is_served() {
+            if let (Some(warning), Ok(status)) = (unserved(consensus), self.look().await) {
+                let is_ready = |one: &&NodeProgram| one.program.as_ref().is_some_and(|it| it.version == PROGRAM);
+                let waits_for: Vec<_> = status.nodes.iter().filter(|one| !is_ready(one)).map(|one| &one.name).collect();
+                if waits_for.is_empty() && consensus.leads() {
+                    // A failure leaves the level as it is, and the next round asks again.
+                    let _ =
+                        self.finalize(as_operator(node), status.level, LEVEL_SERVED, OWN_REASON.into(), false).await;
+                } else if began.elapsed() > SILENT_WAIT_MAX {
+                    let waits_for = format!("{waits_for:?}");
+                    if logged.replace(waits_for.clone()).as_ref() != Some(&waits_for) {
+                        let (problem, remedy) = warning.kind.lines(Lang::En, &warning.values).unwrap_or_default();
+                        tracing::error!(code = warning.kind.code, waits_for, remedy, "{problem}");
+                    }
+                }
+            }
+            sleep(ASK_EVERY).await;
+        }
+    }
+}
+
+/// The rules let only an operator raise the level. The audit trail still names the node that did.
+fn as_operator(node: Actor) -> Actor {
+    Actor { role: Role::Operator, ..node }
+}
+
+/// The entry by which `node`, the only member of a restored cluster, raises its `level` to one that it serves, if it must.
+pub fn raise_alone(actor: Actor, node: NodeId, level: u32) -> Option<(Actor, Command)> {
+    let (to, programs) = (LEVEL_SERVED, vec![Capability { node, newest: LEVEL_SERVED }]);
+    (level < to)
+        .then(|| (as_operator(actor), Command::RaiseLevel { seen: level, to, programs, reason: OWN_REASON.into() }))
+}
+
+/// The warning of a node whose data has a level that it does not serve. A new member has no data yet, and no such warning.
+pub(crate) fn unserved(consensus: &Consensus) -> Option<Case<Kind>> {
+    let levels = consensus.levels();
+    (!levels.is_served() && consensus.progress().index > 0).then(|| LEVEL_NOT_SERVED.with([&levels.reached()]))
+}
+
+/// That warning as the refusal of a call. The caller may try another node.
+pub fn unserved_status(consensus: &Consensus) -> Option<Status> {
+    let Case { kind, values } = unserved(consensus)?;
+    let (problem, remedy) = kind.lines(Lang::En, &values)?;
+    Some(error_status(Code::Unavailable, problem, kind.code.try_into().ok()?, &remedy, true))
 }

@@ -4,22 +4,21 @@
 //! `CreateCluster`. The paper passphrase is written once; nobody can ask for it again.
 
 use super::{ConfigArguments, date};
-use crate::app::{Core, Platform, certificates, passphrase_cost, slot_secret};
-use crate::config::{Config, NodeSettings};
-use crate::consensus::types::Member;
-use crate::crypto::slots::SlotPlace;
-use crate::crypto::{NewCluster, RecoveryPhrase, RootKey, Slot, SlotFile, StorageKey, StorageSeal};
-use crate::entropy::{Entropy, random};
-use crate::requests::{node_actor, node_envelope};
-use crate::storage::fs::DataDir;
-use crate::storage::identity::NodeIdentity;
 use anyhow::{Context, bail, ensure};
 use bytes::Bytes;
 use plantao_client::identity::Identity;
 use plantao_domain::cluster::NodeDescription;
 use plantao_domain::command::Sealed;
-use plantao_domain::upgrade::level_of_new_network;
 use plantao_domain::{ClusterId, Command, NodeId, Outcome, codec};
+use plantao_node_app::app::{Core, Platform, certificates, passphrase_cost, slot_secret};
+use plantao_node_app::config::{Config, NodeSettings};
+use plantao_node_base::entropy::{Entropy, random};
+use plantao_node_data::requests::{node_actor, node_envelope};
+use plantao_node_raft::consensus::types::Member;
+use plantao_node_store::crypto::slots::SlotPlace;
+use plantao_node_store::crypto::{NewCluster, RecoveryPhrase, RootKey, Slot, SlotFile, StorageKey, StorageSeal};
+use plantao_node_store::storage::fs::DataDir;
+use plantao_node_store::storage::identity::NodeIdentity;
 use std::collections::BTreeMap;
 use std::io::Write;
 use std::os::unix::fs::OpenOptionsExt;
@@ -134,7 +133,7 @@ pub(super) async fn begin_with(
         search_key: keys.search_key,
         tag_key: keys.tag_key,
         first_node: description,
-        level: level_of_new_network(core.consensus.levels().newest()),
+        level: Some(core.consensus.levels().newest()),
     };
     let actor = node_actor(&Identity::Node { cluster: cluster.parse()?, id: 1 });
     let envelope = node_envelope(identity.node, actor, command, clock.now(), entropy);

@@ -4,21 +4,21 @@ use super::ConfigArguments;
 use super::console::Console;
 use super::install::{self, MachineArguments};
 use super::unseal::read_phrase;
-use crate::app::{Platform, passphrase_cost, slot_secret};
-use crate::config::{Config, LoadError, address};
-use crate::crypto::slots::SlotPlace;
-use crate::crypto::{RecoveryPhrase, Slot, SlotFile, StorageKey, StorageSeal};
-use crate::entropy::SystemEntropy;
-use crate::join::call_back::{self, Found};
-use crate::join::{convert, seeds};
-use crate::storage::fs::{DataDir, read_bounded};
-use crate::storage::identity::NodeIdentity;
-use crate::transport::system_time;
 use anyhow::{Context, bail, ensure};
 use plantao_client::identity::Identity;
 use plantao_client::transport::{
     ChannelOptions, ClientTls, Credentials, CredentialsPaths, ExpectedServer, Target, TlsVersions, channel,
 };
+use plantao_node_app::app::{Platform, passphrase_cost, slot_secret};
+use plantao_node_app::config::{Config, LoadError, address};
+use plantao_node_base::entropy::SystemEntropy;
+use plantao_node_raft::transport::system_time;
+use plantao_node_services::join::call_back::{self, Found};
+use plantao_node_services::join::{convert, seeds};
+use plantao_node_store::crypto::slots::SlotPlace;
+use plantao_node_store::crypto::{RecoveryPhrase, Slot, SlotFile, StorageKey, StorageSeal};
+use plantao_node_store::storage::fs::{DataDir, read_bounded};
+use plantao_node_store::storage::identity::NodeIdentity;
 use plantao_proto::peer::v1::JoinResponse;
 use plantao_proto::rpc;
 use std::io::Write;
@@ -57,12 +57,6 @@ pub struct Join {
     /// File with the recovery key; needed if no other unit is left to hand over the root key.
     #[arg(long, value_name = "FILE")]
     recovery_file: Option<PathBuf>,
-}
-
-impl Join {
-    pub(super) fn is_invited(&self) -> bool {
-        self.invitation.is_some()
-    }
 }
 
 /// Runs it.

@@ -2,7 +2,7 @@
 //! swapped theirs and one of them led; a new node is told of a wrong one before its token is spent.
 
 use crate::support::world::{PROGRAM, World, id};
-use plantao_node::local_network::NodeSpec;
+use plantao_node_local::local_network::NodeSpec;
 use plantao_test_needs::has;
 use plantao_tests::benchmark::within;
 use plantao_tests::links::address;
@@ -147,6 +147,7 @@ pub(crate) async fn a_new_node_is_refused_with_its_token_unspent(world: &mut Wor
 fn says(config: &Path, setting: &str, words: &str) -> std::process::Child {
     let mut child = Command::new(PROGRAM)
         .args(["run", "--config", config.to_str().unwrap(), "--set", setting])
+        .env("LC_ALL", "C")
         .stdout(Stdio::null())
         .stderr(Stdio::piped())
         .spawn()
@@ -229,7 +230,8 @@ pub(crate) async fn a_start_as_root_leaves_no_files_that_the_service_cannot_open
     fs::copy(PROGRAM, &program).unwrap();
     let user = ["--reuid=65534", "--regid=65534", "--clear-groups"];
     let config = network.node("cofre").config().to_owned();
-    let refused = Command::new("setpriv").args(user).arg(&program).arg("run").arg("--config").arg(&config).output();
+    let refused =
+        Command::new("setpriv").args(user).arg(&program).args(["run", "--lang=en", "--config"]).arg(&config).output();
     let said = text(&refused.unwrap());
     assert!(said.contains("permission denied") && said.contains("sudo chown -R "), "{said}");
     assert!(!said.contains("cannot be trusted"), "{said}");

@@ -241,7 +241,7 @@ impl Machine {
         let settings = ports.map(|(key, port)| format!("listen.{key}={ip}:{port}"));
         let others = [format!("node.data_dir={}", data.display()), format!("node.peer_address={ip}:7502")];
         let mut clone = Command::new(PROGRAM);
-        clone.arg("run").arg("--config").arg(node.config());
+        clone.env("LC_ALL", "C").arg("run").arg("--config").arg(node.config());
         for setting in settings.iter().chain(&others) {
             clone.arg("--set").arg(setting);
         }

@@ -2,7 +2,7 @@
 
 use crate::support::world::{TOOL, World};
 use plantao_client::services::{EventFollower, Followed};
-use plantao_node::health::CASES;
+use plantao_node_services::monitoring::health::CASES;
 use plantao_proto::admin::v1::{Check, CheckVerdict, Event, EventKind};
 use plantao_tests::network::Network;
 use plantao_tests::wait::until;
@@ -19,7 +19,7 @@ const NODES: [&str; 3] = ["centro", "jardins", "cofre"];
 async fn tool(network: &Network, arguments: &[&str]) -> Output {
     let (cert, key) = network.credentials("rede/operator/plantao");
     let list =
-        |of: fn(&plantao_node::local_network::Node) -> String| NODES.map(|name| of(network.node(name))).join(",");
+        |of: fn(&plantao_node_local::local_network::Node) -> String| NODES.map(|name| of(network.node(name))).join(",");
     let mut command = Command::new(TOOL);
     command.args(arguments).env_clear().env("HOME", network.directory()).stdin(std::process::Stdio::null());
     command.env("PLANTAO_CLUSTER", plantao_tests::network::CLUSTER).env("PLANTAO_CA", network.roots());

@@ -6,7 +6,7 @@ use plantao_client::pki::RenewWhen;
 use plantao_client::retry::RetryPolicy;
 use plantao_client::services::LOCAL;
 use plantao_client::{Error, Id};
-use plantao_node::local_network::NodeSpec;
+use plantao_node_local::local_network::NodeSpec;
 use plantao_proto::admin::v1::NodeRole;
 use plantao_proto::public::v1 as wire;
 use plantao_tests::network::text;

@@ -8,9 +8,9 @@ use crate::support::raw;
 use crate::support::world::{SOFTWARE, TOOL, World};
 use bytes::Bytes;
 use plantao_client::{AdminNode, Error, Id};
-use plantao_node::local_network::NodeSpec;
-use plantao_node::local_network::checks::{look_for, overlaps};
-use plantao_node::local_network::load::{Load, LoadOptions, Work};
+use plantao_node_local::local_network::NodeSpec;
+use plantao_node_local::local_network::checks::{look_for, overlaps};
+use plantao_node_local::local_network::load::{Load, LoadOptions, Work};
 use plantao_proto::admin::v1::{
     ChangeMembersRequest, GetMembersResponse, MemberChange, NodeStanding, StageMembersRequest, Standing,
 };

@@ -1,7 +1,7 @@
 //! A majority is gone for good: the runbook's own commands, on real processes, and what becomes of the old members.
 
 use crate::support::world::{DAY, MINUTE, NOON, PROGRAM, SOFTWARE, TOOL, World, appointments, booking};
-use plantao_node::local_network::NodeSpec;
+use plantao_node_local::local_network::NodeSpec;
 use plantao_proto::admin::v1::NodeRole;
 use plantao_proto::public::v1 as wire;
 use plantao_tests::network::{CLUSTER, text};
@@ -95,6 +95,8 @@ impl Desk {
         let path = format!("{}:/usr/bin:/bin", self.directory.join("bin").display());
         let mut shell = Command::new("/bin/sh");
         shell.env_clear().env("PATH", path).args(["-c", command]).current_dir(&self.directory);
+        // The tests at this desk read the daemon in English, and the CLI in Portuguese.
+        shell.env("PLANTAO_LANG", if command.contains("plantaod ") { "en" } else { "pt-br" });
         // The daemon takes such variables for its configuration.
         if command.starts_with("plantao ") {
             shell.env("PLANTAO_CLUSTER", CLUSTER).env("PLANTAO_ADMIN_ENDPOINTS", &self.endpoints);
@@ -251,7 +253,7 @@ fn the_bound_is_true(desk: &Desk, lost: &Lost) {
     assert_eq!((&report["keep"], &report["voter"]), (&"cofre".into(), &true.into()), "{report}");
     assert_eq!(report["members"].as_array().map(Vec::len), Some(3), "{report}");
     let written_at: jiff::Timestamp = report["last_written_at"].as_str().unwrap().parse().unwrap();
-    assert!(SystemTime::from(written_at) <= lost.since, "{report}");
+    assert!(SystemTime::try_from(written_at).unwrap() <= lost.since, "{report}");
 }
 
 async fn everything_up_to_the_bound_is_there(world: &World, lost: &Lost) {

@@ -1,17 +1,21 @@
-//! A rolling upgrade from the real `plantaod` of each released version, under load. `.ci/run upgrade` builds those programs and
-//! names them in `PLANTAO_RELEASED_PROGRAMS`. `upgrade.rs` checks the refusals of an upgrade, with today's program alone.
+//! A rolling upgrade from the real `plantaod` of 0.4.0, under load and with faults. `.ci/run upgrade` builds that program and
+//! names it in `PLANTAO_RELEASED_PROGRAM`. `upgrade.rs` checks the refusals of an upgrade, with today's program alone.
 
 use crate::cluster::members::tool;
 use crate::cluster::upgrade::{THREE, a_load, levels, nothing_was_lost, restart};
-use crate::support::world::{PROGRAM, World};
-use plantao_domain::upgrade::LEVEL_NEWEST;
-use plantao_node::local_network::load::Load;
+use crate::support::world::{PROGRAM, World, id};
+use plantao_domain::upgrade::{LEVEL_NEWEST, LEVEL_SERVED};
+use plantao_node_local::local_network::load::Load;
 use plantao_proto::admin::v1::TransferLeadershipRequest;
 use plantao_test_needs::skip;
 use plantao_tests::network::{CLUSTER, Network};
 use plantao_tests::wait::until;
+use rustix::process::{Pid, Signal, kill_process};
 use std::path::{Path, PathBuf};
-use std::time::Instant;
+use std::time::{Duration, Instant};
+
+/// A handover that falls back on an election takes longer than this: the lease and the shortest election timeout.
+const ELECTION_TIME_MIN: Duration = Duration::from_secs(2);
 
 /// The `plantaod` that a node runs from its next start on: a link that leads to the old or the new program.
 struct Installed(PathBuf);
@@ -27,9 +31,12 @@ impl Installed {
     async fn restart(&self, network: &mut Network, name: &str, program: &Path) {
         self.set(program);
         restart(network, name).await;
-        let running = std::fs::read_link(format!("/proc/{}/exe", network.node(name).pid().unwrap())).unwrap();
-        assert_eq!(running, program.canonicalize().unwrap(), "{name}");
+        assert_eq!(running(network, name), program.canonicalize().unwrap(), "{name}");
     }
+}
+
+fn running(network: &Network, name: &str) -> PathBuf {
+    std::fs::read_link(format!("/proc/{}/exe", network.node(name).pid().unwrap())).unwrap()
 }
 
 /// Gives the lead to a node, and waits for writes that it acknowledges as the leader.
@@ -41,48 +48,80 @@ async fn write_under(leader: &str, network: &Network, load: &Load) {
         }
         let to_node_id = network.node(leader).id();
         let request = TransferLeadershipRequest { to_node_id, reason: "teste".into(), ..Default::default() };
-        Err(format!("{now} leads: {:?}", network.admin(&now).transfer_leadership(request).await))
+        let (began, answer) = (Instant::now(), network.admin(&now).transfer_leadership(request).await);
+        assert!(answer.is_err() || began.elapsed() < ELECTION_TIME_MIN, "{now} to {leader} took {:?}", began.elapsed());
+        Err(format!("{now} leads: {answer:?}"))
     })
     .await;
     load.acknowledged_after(Instant::now(), 10).await.unwrap();
 }
 
-async fn upgrade_from(old: &Path) {
-    let (directory, new) = (tempfile::tempdir().unwrap(), Path::new(PROGRAM));
+/// Each unit leads in turn. It is frozen, and then killed and kept away until only a snapshot from the other unit brings it back.
+async fn each_unit_fails(world: &mut World, installed: &Installed, load: &Load) {
+    for (unit, other) in [("centro", "jardins"), ("jardins", "centro")] {
+        let network = &mut world.network;
+        write_under(unit, network, load).await;
+        let pid = Pid::from_raw(network.node(unit).pid().unwrap().cast_signed()).unwrap();
+        kill_process(pid, Signal::STOP).unwrap();
+        load.acknowledged_after(Instant::now(), 10).await.unwrap();
+        kill_process(pid, Signal::CONT).unwrap();
+
+        write_under(unit, network, load).await;
+        let away_since = network.status(unit).await.unwrap().applied_index;
+        installed.set(&running(network, unit));
+        network.kill(unit).await;
+        write_under(other, network, load).await;
+        let purged = until("the log to be purged past the killed unit", || async {
+            for _ in 0..100 {
+                let record = world.record(id(), world.patients[0]);
+                world.through(other).add_record(record).await.map_err(|error| error.to_string())?;
+            }
+            let purged = world.network.status(other).await.map_err(|error| error.to_string())?.purged_index;
+            if purged > away_since + 100 {
+                Ok(purged)
+            } else {
+                Err(format!("purged {purged}, away since {away_since}"))
+            }
+        })
+        .await;
+        world.network.run_node(unit).await;
+        write_under(unit, &world.network, load).await;
+        let snapshot = world.network.status(unit).await.unwrap().snapshot_index;
+        assert!(snapshot >= purged, "no snapshot came to {unit}: {snapshot} < {purged}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "step upgrade"]
+async fn nodes_of_the_last_release_work_beside_new_ones() {
+    let Some(old) = std::env::var_os("PLANTAO_RELEASED_PROGRAM") else {
+        return skip("it needs the program that `.ci/run upgrade` builds");
+    };
+    let (directory, old, new) = (tempfile::tempdir().unwrap(), Path::new(&old), Path::new(PROGRAM));
     let installed = Installed(directory.path().join("plantaod"));
     installed.set(old);
     let mut world = World::start_program(installed.0.to_str().unwrap(), &["raft.snapshot_entries=100"]).await;
     let load = a_load(&world).await;
-    let network = &mut world.network;
 
-    installed.restart(network, "cofre", new).await;
-    installed.restart(network, "jardins", new).await;
-    write_under("centro", network, &load).await;
-    write_under("jardins", network, &load).await;
+    // Two of three nodes are old, and then one.
+    for name in ["jardins", "cofre"] {
+        installed.restart(&mut world.network, name, new).await;
+        each_unit_fails(&mut world, &installed, &load).await;
+    }
 
     // Before the upgrade is final, the old program opens what the new one wrote.
+    let network = &mut world.network;
     installed.restart(network, "jardins", old).await;
     installed.restart(network, "cofre", old).await;
     write_under("jardins", network, &load).await;
 
-    installed.restart(network, "cofre", new).await;
-    installed.restart(network, "jardins", new).await;
-    installed.restart(network, "centro", new).await;
+    for name in ["cofre", "jardins", "centro"] {
+        installed.restart(network, name, new).await;
+    }
+    write_under("centro", network, &load).await;
+    levels(network, &THREE, LEVEL_SERVED).await;
     tool(network, &THREE, 0, "", &["upgrade", "finalize", "--reason", "todos na versão nova", "--confirm", CLUSTER])
         .await;
     levels(network, &THREE, LEVEL_NEWEST).await;
     nothing_was_lost(&world, load).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-#[expect(clippy::print_stdout, reason = "it names each upgrade that it has tried")]
-#[ignore = "step upgrade"]
-async fn nodes_of_each_released_version_work_beside_new_ones() {
-    let Some(programs) = std::env::var_os("PLANTAO_RELEASED_PROGRAMS") else {
-        return skip("it needs the programs that `.ci/run upgrade` builds");
-    };
-    for old in std::env::split_paths(&programs) {
-        upgrade_from(&old).await;
-        println!("upgraded from {} and lost nothing", old.display());
-    }
 }

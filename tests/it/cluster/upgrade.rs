@@ -4,9 +4,9 @@
 
 use crate::cluster::members::tool;
 use crate::support::world::{SOFTWARE, World};
-use plantao_node::local_network::NodeSpec;
-use plantao_node::local_network::checks::{look_for, overlaps};
-use plantao_node::local_network::load::{Load, LoadOptions, Work};
+use plantao_node_local::local_network::NodeSpec;
+use plantao_node_local::local_network::checks::{look_for, overlaps};
+use plantao_node_local::local_network::load::{Load, LoadOptions, Work};
 use plantao_proto::admin::v1 as admin;
 use plantao_proto::public::v1 as wire;
 use plantao_tests::network::{CLUSTER, Network, text};
@@ -16,13 +16,13 @@ use std::fs;
 use std::time::{Duration, Instant};
 
 pub(crate) const THREE: [&str; 3] = ["centro", "jardins", "cofre"];
-const OLD: &str = "\n[upgrade]\nlevel_max = 1\n";
+const OLD: &str = "\n[upgrade]\nlevel_max = 7\n";
 const WHY: &str = "todos na versão nova";
 
 /// It begins at the level of the old program. Each node's configuration says from its next start on which one it runs.
 pub(crate) async fn a_network_of_the_old_program() -> World {
     let often = "raft.snapshot_entries=100";
-    let mut world = World::start(&[often, "upgrade.level_max=1"]).await;
+    let mut world = World::start(&[often, "upgrade.level_max=7"]).await;
     world.network.set(&[often]);
     world
 }
@@ -31,7 +31,7 @@ pub(crate) async fn a_network_of_the_old_program() -> World {
 pub(crate) async fn a_new_network_begins_at_the_newest_level(world: &World) {
     for name in THREE {
         let status = world.network.status(name).await.unwrap();
-        assert!(status.format_level > 2 && status.format_level == status.format_level_max, "{name}: {status:?}");
+        assert!(status.format_level == 8 && status.format_level_max == 8, "{name}: {status:?}");
         let identity = fs::read_to_string(world.network.node(name).data_dir().join("identity")).unwrap();
         assert!(identity.contains("\"format\":2"), "{name}: {identity}");
     }
@@ -90,8 +90,8 @@ pub(crate) async fn before_the_end_every_node_goes_back_and_forth(world: &mut Wo
         replace(network, name, true).await;
     }
     let shown = tool(network, &THREE, 0, "", &["upgrade", "status"]).await;
-    assert_eq!((&shown["level"], &shown["can_finalize_to"]), (&1.into(), &json!(null)), "{shown}");
-    let finalize = ["upgrade", "finalize", "--to", "2", "--reason", WHY, "--confirm", CLUSTER];
+    assert_eq!((&shown["level"], &shown["can_finalize_to"]), (&7.into(), &json!(null)), "{shown}");
+    let finalize = ["upgrade", "finalize", "--to", "8", "--reason", WHY, "--confirm", CLUSTER];
     tool(network, &THREE, 6, "PLT-2632", &finalize).await;
     for (nth, name) in ["cofre", "jardins"].into_iter().enumerate() {
         replace(network, name, false).await;
@@ -104,36 +104,36 @@ pub(crate) async fn before_the_end_every_node_goes_back_and_forth(world: &mut Wo
     }
     // One node is left; its program would stop at the first entry of the new level.
     tool(network, &THREE, 6, "PLT-2632", &finalize).await;
-    levels(network, &THREE, 1).await;
+    levels(network, &THREE, 7).await;
 }
 
 pub(crate) async fn it_ends_only_when_every_node_answers_and_reads_it(world: &mut World) {
     let network = &mut world.network;
     replace(network, "centro", false).await;
     network.kill("cofre").await;
-    let finalize = ["upgrade", "finalize", "--reason", WHY, "--to", "2", "--confirm", CLUSTER];
+    let finalize = ["upgrade", "finalize", "--reason", WHY, "--to", "8", "--confirm", CLUSTER];
     tool(network, &["centro", "jardins"], 6, "PLT-2631", &finalize).await;
     network.run_node("cofre").await;
     tool(network, &THREE, 2, "--confirm", &finalize[..6]).await;
     tool(network, &THREE, 6, "PLT-9052", &[&finalize[..6], &["--confirm", "outra-rede"]].concat()).await;
     let trial = tool(network, &THREE, 0, "", &[&finalize[..6], &["--dry-run"]].concat()).await;
     assert_eq!(trial["upgrade_finalize"]["changed"], false, "{trial}");
-    levels(network, &THREE, 1).await;
+    levels(network, &THREE, 7).await;
     let auditor = network.client("rede/auditor/conselho", &["centro"]).admin_nodes()[0].clone();
-    let request = admin::FinalizeUpgradeRequest { seen_level: 1, to_level: 2, reason: WHY.into(), dry_run: false };
+    let request = admin::FinalizeUpgradeRequest { seen_level: 7, to_level: 8, reason: WHY.into(), dry_run: false };
     assert_eq!(auditor.finalize_upgrade(request).await.unwrap_err().code(), Some(1001));
 
     tool(network, &THREE, 0, "", &finalize).await;
-    levels(network, &THREE, 2).await;
+    levels(network, &THREE, 8).await;
     let shown = tool(network, &THREE, 0, "", &["upgrade", "status"]).await;
-    assert_eq!((&shown["level"], &shown["reason"]), (&2.into(), &WHY.into()), "{shown}");
+    assert_eq!((&shown["level"], &shown["reason"]), (&8.into(), &WHY.into()), "{shown}");
     let auditor = network.client("rede/auditor/auditoria", &["jardins"]);
     let mut from_sequence = 0;
     let raised = loop {
         let request = wire::ListEntriesRequest { from_sequence, page_size: 500, ..Default::default() };
         let page = auditor.list_entries(request).await.unwrap();
         let of_level = |entry: &&wire::AuditEntry| {
-            entry.module() == wire::Module::Cluster && entry.action == "amend" && entry.version == 2
+            entry.module() == wire::Module::Cluster && entry.action == "amend" && entry.version == 8
         };
         if let Some(entry) = page.entries.iter().find(of_level) {
             break entry.clone();
@@ -150,11 +150,9 @@ pub(crate) async fn afterwards_the_old_program_is_refused_and_changes_nothing(wo
     install(network, "jardins", true);
     let identity = network.node("jardins").data_dir().join("identity");
     let before = fs::read(&identity).unwrap();
-    // A program of before there were levels reads format 1 of this file, and says so.
-    assert!(String::from_utf8_lossy(&before).contains("\"format\":2"));
     let output = network.run("run", network.node("jardins"), &[]);
     let said = text(&output);
-    assert!(!output.status.success() && said.contains("PLT-3209") && said.contains("format level 2"), "{said}");
+    assert!(!output.status.success() && said.contains("PLT-3209") && said.contains("format level 8"), "{said}");
     assert!(!said.contains("ready node"), "{said}");
     assert_eq!(fs::read(&identity).unwrap(), before);
     install(network, "jardins", false);
@@ -176,7 +174,7 @@ pub(crate) async fn who_joins_reads_what_the_network_writes(world: &mut World) {
     }
     network.join(at, &token).await.unwrap_or_else(|error| panic!("the token was spent: {error}"));
     network.run_node("moema").await;
-    levels(network, &["moema"], 2).await;
+    levels(network, &["moema"], 8).await;
     until("the new node's directory to be marked", || async {
         let identity = fs::read_to_string(network.node("moema").data_dir().join("identity")).unwrap();
         if identity.contains("\"format\":2") { Ok(()) } else { Err(identity) }

@@ -4,7 +4,7 @@
 use crate::cluster::members::{hello_as, leader, named, tool, voters};
 use crate::cluster::upgrade::{a_load, nothing_was_lost};
 use crate::support::world::World;
-use plantao_node::local_network::NodeSpec;
+use plantao_node_local::local_network::NodeSpec;
 use plantao_proto::admin::v1::Standing;
 use plantao_tests::network::text;
 use plantao_tests::wait::until;

@@ -4,8 +4,8 @@
 use super::budgets::Budgets;
 use futures_util::future::BoxFuture;
 use http::{Request, Response};
+use plantao_node_raft::refusal::error_status;
 use plantao_node_raft::transport::{Acceptor, Plane, PlaneLayer, ServerLimits, server};
-use plantao_node_services::api::convert::error_status;
 use plantao_node_services::tasks::{Supervisor, Task, TaskReport};
 use plantao_node_services::telemetry::{RequestCounts, RequestMeter};
 use plantao_proto::rpc::Router;

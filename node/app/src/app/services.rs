@@ -3,6 +3,7 @@
 use super::App;
 use super::listeners::services as services_of;
 use super::relay::{Relay, Relayed, around_bad_disk, find_stand_in};
+use super::unserved::refuse_until_served;
 use crate::config::Config;
 use anyhow::Context;
 use plantao_client_core::transport::Stream;
@@ -11,11 +12,13 @@ use plantao_node_data::images::chunk_service::PeerChunkService;
 use plantao_node_data::images::repositories::Repositories;
 use plantao_node_data::proof::evidence::convert::PeerEvidenceService;
 use plantao_node_data::proof::{ClusterCopySource, EvidencePeers, Prover};
+use plantao_node_data::requests::node_actor;
 use plantao_node_raft::peer::{Gate, PeerForwardService, PeerRaftService, PeerSuccessionService};
 use plantao_node_raft::transport::{Plane, PlaneLayer};
+use plantao_node_services::about::About;
 use plantao_node_services::admin::{
-    About, AdminServices, ArchiveServices, CertificateServices, KeyServices, LeadServices, MembersServices,
-    OutboxServices, ProofServices, QuorumServices, UpgradeServices,
+    AdminServices, ArchiveServices, CertificateServices, KeyServices, LeadServices, MembersServices, OutboxServices,
+    ProofServices, QuorumServices, UpgradeServices,
 };
 use plantao_node_services::api::ConditionServices;
 use plantao_node_services::api::{
@@ -244,6 +247,7 @@ impl App {
                 .with(public::door_page(door)),
         );
         let relay = self.find_stand_in();
+        let local = refuse_until_served(&self.core.consensus, local);
         self.listeners.public(around_bad_disk(local, self.core.consensus.clone(), relay));
         Ok(routes.with(public::condition(condition)))
     }
@@ -298,6 +302,7 @@ impl App {
         let members =
             MembersServices::new(self.requests.clone(), self.members.clone(), about.clone(), self.core.entropy.clone());
         let upgrades = Upgrades::new(self.requests.clone(), self.core.affiliation(), self.core.channels.clone());
+        self.tasks.once(Task::Upgrade, upgrades.clone().raise_until_served(node_actor(&self.core.tls.identity())));
         let upgrades = UpgradeServices::new(self.requests.clone(), upgrades, about.clone());
         let quorum = QuorumServices::new(self.requests.clone(), survivors);
         let archive = ArchiveServices::new(
@@ -335,7 +340,7 @@ impl App {
             .with(admin::health(health))
             .with(admin::lead(LeadServices::new(self.requests.clone(), self.forced.clone())))
             .with(admin::certificate(certificates));
-        self.listeners.admin(services_of(routes));
+        self.listeners.admin(refuse_until_served(&self.core.consensus, services_of(routes)));
         Ok(notices)
     }
 
@@ -422,7 +427,7 @@ impl App {
             .with(peer::join(join));
         let meter = RequestMeter::for_plane(Plane::Public).counting(Arc::clone(&self.request_counts.0));
         let relayed = Relayed::new(gate, self.core.consensus.clone(), (self.layer(Plane::Public), meter), public);
-        self.listeners.peer(relayed.beside(services_of(routes)));
+        self.listeners.peer(refuse_until_served(&self.core.consensus, relayed.beside(services_of(routes))));
     }
 
     fn prover(&self) -> Prover {

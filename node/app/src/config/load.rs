@@ -213,7 +213,7 @@ mod tests {
             [members]
             replace_silent_after = "19s"
             [upgrade]
-            level_max = 1
+            level_max = 7
             [limits]
             requests = 20
             journal = "21 MiB"
@@ -257,7 +257,7 @@ mod tests {
         assert_eq!(links.zone, Zone::parse("Europe/Lisbon").unwrap());
         assert_eq!((raft.timers, raft.prefer_leader), (Timers::Lan, false));
         assert_eq!((raft.snapshot_entries, raft.clock_skew_max), (1_700, seconds(18)));
-        assert_eq!((members.replace_silent_after, upgrade.level_max), (Some(seconds(19)), 1));
+        assert_eq!((members.replace_silent_after, upgrade.level_max), (Some(seconds(19)), 7));
         assert_eq!((limits.requests_max, limits.journal_bytes_max), (20, 21 << 20));
         assert_eq!((&*log.level, log.format), ("warn", LogFormat::Text));
         assert_eq!(doubts, []);

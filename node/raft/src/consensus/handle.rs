@@ -262,7 +262,7 @@ impl Consensus {
     }
 
     /// Up to which format level this node reads and writes.
-    pub fn levels(&self) -> &Levels {
+    pub fn levels(&self) -> &Arc<Levels> {
         &self.0.levels
     }
 

@@ -86,6 +86,9 @@ impl AdminServices {
         if let Some(monitor) = self.about.claims.mail().unreached_monitor() {
             raised.add(table::MONITOR_UNREACHED.with([&monitor]));
         }
+        if let Some(warning) = crate::upgrade::unserved(self.requests.consensus()) {
+            raised.add(warning);
+        }
         if status.leader.is_none() {
             raised.add(table::NO_LEADER.with([]));
         }

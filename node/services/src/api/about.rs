@@ -44,7 +44,8 @@ pub fn add_reflection(routes: &mut RoutesBuilder, descriptors: &[&[u8]]) -> anyh
 /// The facts that decide which services are reported as serving.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct Condition {
-    /// Programs are to go elsewhere: an operator drained this node, its disk is bad, or it stops.
+    /// Programs are to go elsewhere: an operator drained this node, its disk is bad, its format level is not
+    /// served, or it stops.
     leaves: bool,
     /// There is no root key here.
     sealed: bool,
@@ -95,7 +96,8 @@ impl Serving {
                 (drained, reading) = (read.unwrap_or(drained), None);
             }
             let has_bad_disk = requests.consensus().disk_fault(requests.node().0).is_some();
-            let leaves = drained || has_bad_disk || self.stops.load(Ordering::Relaxed);
+            let is_served = requests.consensus().levels().is_served();
+            let leaves = drained || has_bad_disk || !is_served || self.stops.load(Ordering::Relaxed);
             let now = Condition { leaves, sealed: requests.keyring().is_sealed() };
             if told != Some(now) {
                 self.publish(now).await;

@@ -1,16 +1,15 @@
 //! Converts join messages to and from domain types, for the new node and for the member that admits it.
 
-use crate::api::convert::error_status;
 use crate::api::convert::{key_id, status};
 use crate::members::peer_address;
 use plantao_domain::cluster::{NODES_MAX, NodeDescription, NodeRow};
 use plantao_domain::command::{Sealed, Tag};
-use plantao_domain::upgrade::{LEVEL_FIRST, LEVEL_NEWEST};
 use plantao_domain::{ClusterId, Command, NodeId, Outcome, Rejection, View, ViewFault, rows};
 use plantao_node_base::config::{NodeSettings, address};
 use plantao_node_data::requests::Requests;
 use plantao_node_data::requests::Written;
 use plantao_node_raft::consensus::Status as Seen;
+use plantao_node_raft::refusal::error_status;
 use plantao_node_store::storage::identity::NodeIdentity;
 use plantao_node_store::storage::level::PROGRAM;
 use plantao_proto::peer::v1;
@@ -33,19 +32,14 @@ pub fn request(node: &NodeSettings, level_max: u32, token: &str) -> v1::JoinRequ
         country: node.country.clone(),
         medium: node.medium.clone(),
         peer_address: node.peer_address.clone(),
-        format_max: level_max.min(LEVEL_NEWEST),
+        format_max: level_max,
     }
-}
-
-/// The newest format level that the program of a node that joins reads.
-pub(crate) fn newest_level(request: &v1::JoinRequest) -> u32 {
-    request.format_max.max(LEVEL_FIRST)
 }
 
 /// Whether the network writes what that program does not read; its number is not spent then.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub(crate) fn check_level(request: &v1::JoinRequest, level: u32) -> Result<(), Status> {
-    if newest_level(request) >= level {
+    if request.format_max >= level {
         return Ok(());
     }
     let refused = Rejection::ProgramTooOld { needs: level };
@@ -107,9 +101,9 @@ pub(super) fn name_in_use(name: &str, node: u64) -> Status {
     error_status(Code::FailedPrecondition, text, NAME_IN_USE, help, true)
 }
 
-/// The command that spends a token, in a network at this format level. What the node may be follows from the token, not from what it says.
+/// The command that spends a token. What the node may be follows from the token, not from what it says.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
-pub(crate) fn redeem(request: &v1::JoinRequest, level: u32) -> Result<Command, Status> {
+pub(crate) fn redeem(request: &v1::JoinRequest) -> Result<Command, Status> {
     let country = request.country.as_str();
     if country.len() != 2 || !country.bytes().all(|byte| byte.is_ascii_uppercase()) {
         return Err(Status::invalid_argument("country: two capital letters, as BR"));
@@ -124,9 +118,7 @@ pub(crate) fn redeem(request: &v1::JoinRequest, level: u32) -> Result<Command, S
         keyed: true,
         voter: true,
     };
-    // Programs of the first level do not read what it says of levels.
-    let level = (level > LEVEL_FIRST).then(|| newest_level(request));
-    Ok(Command::RedeemJoinToken { token: token_digest(&request.token), node, level })
+    Ok(Command::RedeemJoinToken { token: token_digest(&request.token), node, level: Some(request.format_max) })
 }
 
 /// The number that a spent token gave.

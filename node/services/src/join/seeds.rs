@@ -27,7 +27,7 @@ pub fn write(data: &DataDir, seeds: &[Seed]) -> Result<(), FsError> {
     write_durably(&path(data), text.as_bytes())
 }
 
-/// The addresses by number. Without the file, as in a node of an older version, there are none: then somebody calls this node.
+/// The addresses by number. Without the file there are none: then somebody calls this node.
 pub fn read(data: &DataDir) -> BTreeMap<u64, String> {
     let text = read_bounded(&path(data), FILE_BYTES_MAX).unwrap_or_default();
     let text = String::from_utf8_lossy(&text);

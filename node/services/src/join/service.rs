@@ -70,7 +70,7 @@ impl JoinServer {
         let level = self.requests.level().map_err(|e| status(&e))?;
         convert::check_level(&message, level)?;
         convert::check_numbers(&self.requests.nodes().map_err(|e| status(&e))?)?;
-        let command = convert::redeem(&message, level)?;
+        let command = convert::redeem(&message)?;
         self.check_name(&message).await?;
         let written = propose_as_node(&self.requests, &self.identity, command).await.map_err(|e| status(&e))?;
         let number = convert::number(&written)?;
@@ -141,7 +141,7 @@ impl rpc::peer::JoinService for JoinServer {
         if let Some(node) = &request.get_ref().node {
             let level = self.requests.level().map_err(|e| status(&e))?;
             convert::check_level(node, level)?;
-            convert::redeem(node, level)?;
+            convert::redeem(node)?;
         }
         let answer = self.invitations.apply(key.as_bytes(), request.into_inner())?;
         let (needs_paper, now_ms) = (answer.keyed && self.lacks_root_key(), self.requests.clock().now().millis());

@@ -1,10 +1,10 @@
 //! Who can sign in to a restored network. An archive does not know who left after it was written, so the report lists everybody.
 
-use crate::archive::Sources;
 use crate::cmd::console::Console;
-use crate::requests::{Plaintext, role_of};
 use plantao_client::identity::Kind;
 use plantao_domain::{View, rows};
+use plantao_node_data::archive::Sources;
+use plantao_node_data::requests::{Plaintext, role_of};
 use serde::Serialize;
 
 const END: &str = "`plantao person end LOGIN`";

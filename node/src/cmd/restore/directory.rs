@@ -1,9 +1,9 @@
 //! A data directory during a restore. Its folder `restoring` says that everything beside it is ours to remove.
 
-use crate::storage::fs::{DataDir, create_dir_durably, sync_dir};
-use crate::storage::identity::NodeIdentity;
-use crate::storage::lock::DirectoryLock;
 use anyhow::{Context, bail, ensure};
+use plantao_node_store::storage::fs::{DataDir, create_dir_durably, sync_dir};
+use plantao_node_store::storage::identity::NodeIdentity;
+use plantao_node_store::storage::lock::DirectoryLock;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};

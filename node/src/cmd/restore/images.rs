@@ -1,13 +1,13 @@
 //! The chunks of restored images and backups, into the new node's chunk directory.
 
-use crate::app::Platform;
-use crate::archive::{Sources, chunks_of_image};
-use crate::chunks::{ChunkDirectory, DirectoryOptions};
-use crate::config::Config;
-use crate::storage::scan::scan;
 use anyhow::Context;
 use plantao_domain::rows::{ImageRow, prefix};
 use plantao_domain::{ChunkId, View};
+use plantao_node_app::app::Platform;
+use plantao_node_app::config::Config;
+use plantao_node_data::archive::{Sources, chunks_of_image};
+use plantao_node_store::chunks::{ChunkDirectory, DirectoryOptions};
+use plantao_node_store::storage::scan::scan;
 
 /// Gives what stores a chunk of the sources, and says whether they have it.
 pub(in crate::cmd) fn store_of<'a>(

@@ -1,19 +1,11 @@
-//! The first entries of a restored network: this node alone, and each revocation that the restored time lacks.
+//! The first entries of a restored network: this node alone, a format level that it serves, and each revocation that the
+//! restored time lacks.
 //!
 //! They are applied before the node ever runs. So it knows no other member and calls none: trying a restore on a spare
 //! machine cannot disturb a network that still works.
 
-use crate::app::Platform;
-use crate::archive::{Replayed, Sources, replay, scratch_state, tag_of_restore};
 use crate::cmd::archived::Progress;
 use crate::cmd::init::first_node;
-use crate::config::Config;
-use crate::consensus::offline;
-use crate::requests::outbox::lost_before_restore;
-use crate::requests::{node_actor, node_envelope};
-use crate::storage::identity::NodeIdentity;
-use crate::storage::scan::scan;
-use crate::storage::state::{Batch, EntryId, StateStore};
 use anyhow::{Context, ensure};
 use plantao_client::identity::Identity;
 use plantao_domain::archive::{
@@ -23,9 +15,19 @@ use plantao_domain::audit::{Action, Object};
 use plantao_domain::layout::{self, Standing};
 use plantao_domain::recovery::Recovery;
 use plantao_domain::rows::{self, ConsentRow, prefix};
-use plantao_domain::upgrade::{LEVEL_HISTORIES, level};
+use plantao_domain::upgrade::level;
 use plantao_domain::{Actor, Command, ConsentId, Envelope, LogId, NodeId, Outcome, Overlay, PatientId, View, digest};
 use plantao_domain::{Changes, ChunkId, ClusterTime, Interval, computers, privacy};
+use plantao_node_app::app::Platform;
+use plantao_node_app::config::Config;
+use plantao_node_data::archive::{Replayed, Sources, replay, scratch_state, tag_of_restore};
+use plantao_node_data::requests::outbox::lost_before_restore;
+use plantao_node_data::requests::{node_actor, node_envelope};
+use plantao_node_raft::consensus::offline;
+use plantao_node_services::upgrade::raise_alone;
+use plantao_node_store::storage::identity::NodeIdentity;
+use plantao_node_store::storage::scan::scan;
+use plantao_node_store::storage::state::{Batch, EntryId, StateStore};
 use std::path::Path;
 
 /// What becomes of the restored mail settings.
@@ -158,11 +160,10 @@ pub(super) fn begin(
         last_term: replayed.last.term,
         last_index: replayed.last.index,
         dropped_voters: voters.map(|(id, _)| id).collect(),
-        reason: tag_of_restore(replayed.known_index, crate::entropy::random(&*platform.entropy)),
+        reason: tag_of_restore(replayed.known_index, plantao_node_base::entropy::random(&*platform.entropy)),
     };
     let gap = Interval { start: replayed.time, end: at };
-    let has_outboxes = level(&state)? >= LEVEL_HISTORIES;
-    let lost_outboxes = if has_outboxes { lost_before_restore(&state, node, gap)? } else { Vec::new() };
+    let lost_outboxes = lost_before_restore(&state, node, gap)?;
     let us = node_actor(&Identity::Node { cluster: identity.cluster_name.parse()?, id: node.0 });
     let (member, description) = first_node(config);
     let cluster = rows::cluster(&state)?.context("the archive holds no cluster")?;
@@ -183,8 +184,10 @@ pub(super) fn begin(
     let revocations = later.revocations.len() as u64;
     let mut applied =
         EntryId { term: replayed.last.term + 1, node: node.0, ..state.meta().applied.unwrap_or_default() };
-    let ours = [Command::NoteRecovery { recovery }].into_iter().chain(lost_outboxes);
-    for (actor, command) in ours.map(|command| (us, command)).chain(later.revocations) {
+    let raise = raise_alone(us, node, level(&rows)?);
+    let first = [(us, Command::NoteRecovery { recovery })].into_iter().chain(raise);
+    let lost_outboxes = lost_outboxes.into_iter().map(|command| (us, command));
+    for (actor, command) in first.chain(lost_outboxes).chain(later.revocations) {
         applied.index += 1;
         let envelope = Envelope { proposed_at: at, ..node_envelope(node, actor, command, at, &*platform.entropy) };
         let done = plantao_domain::apply(&rows, LogId { term: applied.term, index: applied.index }, &envelope)?;

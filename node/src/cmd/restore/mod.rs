@@ -15,22 +15,7 @@ use super::inspect::Output;
 use super::lacks::{Lacks, Walked};
 use super::ownership::KeepOwner;
 use super::{ConfigArguments, erasures, init};
-use crate::app::{Platform, certificates, log_identity, owner};
-use crate::archive::{Replayed, Sources, replay};
 use crate::cmd::console::Translated;
-use crate::config::Config;
-use crate::crypto::RecoveryPhrase;
-use crate::storage::fs::DataDir;
-use crate::storage::identity::{NodeIdentity, Raised};
-use crate::storage::level::{LEVEL_FIRST, PROGRAM};
-use crate::storage::rebuild;
-use crate::storage::scan::Counts;
-use crate::storage::seal::PayloadSeal;
-use crate::storage::snapshot::Snapshots;
-use crate::storage::state::StateStore;
-use crate::storage::threads::Threads;
-use crate::storage::wal::{Ballot, EntryId, Wal, WalOptions};
-use crate::transport::{TlsReloader, error_chain};
 use anyhow::{Context, bail};
 use directory::Unfinished;
 pub(super) use images::store_of;
@@ -39,6 +24,21 @@ pub(super) use incarnation::{Choices, Images, Mailing};
 use plantao_client::identity::Identity;
 use plantao_client::time::format_rfc3339;
 use plantao_domain::{ChunkId, NodeId, View, computers, rows, upgrade};
+use plantao_node_app::app::{Platform, certificates, log_identity, owner};
+use plantao_node_app::config::Config;
+use plantao_node_data::archive::{Replayed, Sources, replay};
+use plantao_node_raft::transport::{TlsReloader, error_chain};
+use plantao_node_store::crypto::RecoveryPhrase;
+use plantao_node_store::storage::fs::DataDir;
+use plantao_node_store::storage::identity::{NodeIdentity, Raised};
+use plantao_node_store::storage::level::PROGRAM;
+use plantao_node_store::storage::rebuild;
+use plantao_node_store::storage::scan::Counts;
+use plantao_node_store::storage::seal::PayloadSeal;
+use plantao_node_store::storage::snapshot::Snapshots;
+use plantao_node_store::storage::state::StateStore;
+use plantao_node_store::storage::threads::Threads;
+use plantao_node_store::storage::wal::{Ballot, EntryId, Wal, WalOptions};
 use serde_json::json;
 use std::io::Write;
 use std::sync::Arc;
@@ -68,7 +68,7 @@ pub struct Restore {
 /// # Errors
 /// The directory is not empty, or the archives do not give what was asked for. It holds no node then.
 pub fn run(arguments: &Restore, runtime: &Handle) -> anyhow::Result<()> {
-    crate::crypto::process::close_to_others().context("core dumps cannot be turned off")?;
+    plantao_node_store::crypto::process::close_to_others().context("core dumps cannot be turned off")?;
     let mailing = if arguments.no_mail { Mailing::End } else { Mailing::Keep };
     let images = if arguments.images_later { Images::Later } else { Images::Now };
     let (config, archive) = (arguments.config.load()?, &arguments.archive);
@@ -241,8 +241,7 @@ impl NewNode {
         later.give_up(&state, &bring_chunks(&state)?)?;
         let hidden_patients = later.keep_erasures(sources, &*state, platform.clock.now().max(replayed.time))?;
         let consents_revoked = incarnation::begin(config, &identity, &*state, replayed, later, choices, &platform)?;
-        let level = upgrade::level(&state)?;
-        identity.raised = (level > LEVEL_FIRST).then(|| Raised { level, program: PROGRAM.to_owned() });
+        identity.raised = Some(Raised { level: upgrade::level(&state)?, program: PROGRAM.to_owned() });
         Ok(Self { state, replayed, consents_revoked, hidden_patients, identity, snapshots, seal, tls, directory })
     }
 

@@ -27,8 +27,8 @@ impl Zone {
 
     /// The local date and time.
     #[must_use]
-    pub fn local(&self, time: ClusterTime) -> jiff::Zoned {
-        Timestamp::from_millisecond(time.millis()).unwrap_or(Timestamp::UNIX_EPOCH).to_zoned(self.0.clone())
+    pub fn local(&self, time: ClusterTime) -> jiff::ZonedDateTime {
+        Timestamp::from_millisecond(time.millis()).unwrap_or(Timestamp::UNIX_EPOCH).to_zoned_datetime(self.0.clone())
     }
 
     /// The minute of the day that it is there.

@@ -40,7 +40,7 @@ impl Secrets {
         Self::new(password, salt, self.authenticator.clone())
     }
 
-    /// Older programs hashed a password as it was typed, so that form fits too.
+    /// Some stored hashes are of the password as it was typed, so that form fits too.
     /// The number of hashes depends only on what was typed, and the time reveals nothing about the login.
     pub fn fits(&self, password: &str) -> bool {
         let fits = |form: &str| bool::from(hash(form, &self.salt).ct_eq(&self.hash));

@@ -17,7 +17,7 @@ use crate::storage::keyspaces::SNAPSHOT_PART;
 use crate::storage::level::Levels;
 use crate::storage::row_seal::{self, RowSeal};
 use crate::storage::seal::{self, PayloadSeal};
-use plantao_domain::upgrade::LEVEL_SMALL_ROWS;
+use plantao_domain::upgrade::LEVEL_6;
 use plantao_domain::{ClusterId, JournalId, NodeId};
 use plantao_node_base::entropy::Entropy;
 use std::sync::Arc;
@@ -42,7 +42,7 @@ impl StorageSeal {
         Self { key, cluster, node, uniq: UniqSource::new(entropy), light, levels: None }
     }
 
-    /// Seals rows lightly as soon as `levels` keeps older programs out of the directory.
+    /// Seals rows lightly as soon as `levels` has marked the directory with a level that has the light seal.
     #[must_use]
     pub fn following(self, levels: Arc<Levels>) -> Self {
         Self { levels: Some(levels), ..self }
@@ -82,7 +82,7 @@ impl PayloadSeal for StorageSeal {
 
 impl RowSeal for StorageSeal {
     fn seal(&self, row_key: &[u8], plaintext: &[u8]) -> Vec<u8> {
-        let is_allowed = self.levels.as_ref().is_some_and(|levels| levels.reached() >= LEVEL_SMALL_ROWS);
+        let is_allowed = self.levels.as_ref().is_some_and(|levels| levels.reached() >= LEVEL_6);
         // The parts of a snapshot are too long to gain anything.
         if is_allowed && row_key.first() != Some(&SNAPSHOT_PART) {
             return self.light.seal(row_key, plaintext, &self.uniq.next_at(row_key, plaintext));
@@ -155,12 +155,12 @@ mod tests {
 
     #[test]
     fn rows_become_light_with_their_level_and_stay_bound_to_their_place() {
-        let levels = Arc::new(Levels::unmarked(LEVEL_SMALL_ROWS));
+        let levels = Arc::new(Levels::unmarked(LEVEL_6));
         let storage = sealing(1, 1, 1).following(Arc::clone(&levels));
         let seal = || RowSeal::seal(&storage, b"patient/1", b"value");
-        levels.reach(LEVEL_SMALL_ROWS - 1).unwrap();
+        levels.reach(LEVEL_6 - 1).unwrap();
         let full = seal();
-        levels.reach(LEVEL_SMALL_ROWS).unwrap();
+        levels.reach(LEVEL_6).unwrap();
         let light = seal();
         assert_eq!([full.len(), light.len()], [5 + 106, 5 + 33]);
         assert_ne!(light, seal());

@@ -4,12 +4,13 @@
 //! The node writes the mark *before* it applies the entry that raises the level. The mark changes the format of the
 //! identity file, so a program that predates levels also refuses the directory.
 
-pub use plantao_domain::upgrade::{LEVEL_FIRST, LEVEL_NEWEST};
+pub use plantao_domain::upgrade::{LEVEL_FIRST, LEVEL_NEWEST, LEVEL_SERVED};
 
 use super::identity::{IdentityError, NodeIdentity, Raised};
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Mutex, PoisonError};
+use tokio::sync::SetOnce;
 
 /// The program's version, as marks and peers are told it.
 pub const PROGRAM: &str = env!("CARGO_PKG_VERSION");
@@ -61,6 +62,8 @@ impl LevelError {
 pub struct Levels {
     newest: u32,
     reached: AtomicU32,
+    /// Set once `reached` is at least [`LEVEL_SERVED`].
+    served: SetOnce<()>,
     place: Option<(PathBuf, Mutex<NodeIdentity>)>,
 }
 
@@ -70,13 +73,14 @@ impl Levels {
         Self {
             newest: level_max.min(LEVEL_NEWEST),
             reached: identity.level().into(),
+            served: SetOnce::new_with((identity.level() >= LEVEL_SERVED).then_some(())),
             place: Some((path, Mutex::new(identity))),
         }
     }
 
     /// Marks nothing: for a state machine without a directory of a node.
     pub fn unmarked(newest: u32) -> Self {
-        Self { newest, reached: LEVEL_FIRST.into(), place: None }
+        Self { newest, reached: LEVEL_FIRST.into(), served: SetOnce::new(), place: None }
     }
 
     /// The newest level that this node reads and writes.
@@ -87,6 +91,16 @@ impl Levels {
     /// The level that the directory is marked with.
     pub fn reached(&self) -> u32 {
         self.reached.load(Ordering::Acquire)
+    }
+
+    /// Whether the cluster has committed a level that this program serves. The answer needs no disk.
+    pub fn is_served(&self) -> bool {
+        self.served.initialized()
+    }
+
+    /// Waits until [`Self::is_served`].
+    pub async fn served(&self) {
+        self.served.wait().await;
     }
 
     /// Whether this node reads a level.
@@ -109,7 +123,7 @@ impl Levels {
         self.marked().map_or(Ok(()), |raised| self.check(raised.level))
     }
 
-    /// The network is at this level, or is about to be by a committed entry: no older program runs on this directory again.
+    /// Marks the directory with a level that a committed entry has reached. The mark keeps out every program that cannot read it.
     ///
     /// # Errors
     /// See [`LevelError`]; nothing may be applied then.
@@ -117,6 +131,10 @@ impl Levels {
         self.check(level)?;
         self.mark(level)?;
         self.reached.fetch_max(level, Ordering::Release);
+        if level >= LEVEL_SERVED {
+            // A later level finds it set.
+            let _ = self.served.set(());
+        }
         Ok(())
     }
 

@@ -281,7 +281,7 @@ impl Unverified {
         self.record.engine != self.options.engine
     }
 
-    /// The format level that its rows are of. This one row is read before the others: an older program must not apply anything to
+    /// The format level that its rows are of. This one row is read before the others: a program that cannot read it must not apply anything to
     /// newer ones, nor vote.
     ///
     /// # Errors

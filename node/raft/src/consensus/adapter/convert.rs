@@ -220,9 +220,11 @@ pub(in crate::consensus) fn appended(
     use wire::append_response::Result;
     Ok(match response.result.ok_or(ConvertError::Missing { field: "result" })? {
         Result::Success(_) => Ok(last),
-        Result::Conflict(_) => {
-            Err(AppendError::Conflict { log_id: previous.ok_or(ConvertError::Missing { field: "previous" })?, hint: None })
-        }
+        Result::Partial(_) => return Err(ConvertError::Missing { field: "success" }),
+        Result::Conflict(_) => Err(AppendError::Conflict {
+            log_id: previous.ok_or(ConvertError::Missing { field: "previous" })?,
+            hint: None,
+        }),
         Result::HigherVote(higher) => Err(AppendError::HigherVote(vote(Some(higher), "higher_vote")?)),
     })
 }

@@ -21,8 +21,8 @@ use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError
 use openraft::network::v2::RaftNetworkV2;
 use openraft::network::{RPCOption, RaftNetworkFactory, stream_append_sequential};
 use openraft::raft::{
-    AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderRequest,
-    TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse,
+    VoteRequest, VoteResponse,
 };
 use plantao_client_core::transport::MESSAGE_BYTES_MAX;
 use plantao_proto::peer::v1 as wire;
@@ -229,7 +229,9 @@ impl Peer {
         match answer {
             Ok(matched) => recognition.note_acknowledged(self.target, vote, matched.as_ref().map(entry_id)),
             Err(AppendError::Conflict { log_id, .. }) => {
-                recognition.check_denial(asked, vote, Some(entry_id(log_id))).map_err(|reverted| unreachable(&reverted))?;
+                recognition
+                    .check_denial(asked, vote, Some(entry_id(log_id)))
+                    .map_err(|reverted| unreachable(&reverted))?;
             }
             Err(AppendError::HigherVote(_)) => {}
         }

@@ -108,8 +108,8 @@ mod tests {
     use std::time::Duration;
     use tokio::sync::Semaphore;
     use tokio::time::timeout;
-    use tonic::{Code, Request};
     use tonic::transport::{Channel, Endpoint, Server, server::TcpIncoming};
+    use tonic::{Code, Request};
 
     type RaftClient = RaftServiceClient<Channel>;
 

@@ -1,7 +1,8 @@
 //! Converts format levels and program versions to protobuf messages.
 
-use crate::api::convert::{error_status, status};
+use crate::api::convert::status;
 use crate::upgrade::{NodeProgram, Refusal, UpgradeStatus};
+use plantao_node_raft::refusal::error_status;
 use plantao_proto::admin::v1;
 use tonic::{Code, Status};
 

@@ -3,7 +3,7 @@
 
 mod convert;
 
-use crate::admin::About;
+use crate::about::About;
 use crate::api::convert::status as status_of;
 use crate::upgrade::Upgrades;
 use plantao_node_base::work;

@@ -1,0 +1,35 @@
+//! Keeps callers away from data of a format level that this program opens and does not serve.
+//!
+//! ```text
+//! programs, also through another node ─► refused
+//! operators ─► status, members, leadership, restarts, quorum recovery and the upgrade; all else is refused
+//! nodes, health checks, reflection ─► answered
+//! ```
+//! `upgrade` in the services raises the level, and `tasks` holds the clinic's background work back until then.
+
+use super::listeners::{Handler, not_yet};
+use plantao_node_raft::consensus::Consensus;
+use plantao_node_services::upgrade::unserved_status;
+use std::sync::Arc;
+
+/// The operators' services that work at every level.
+const OPEN: [&str; 7] = ["Cluster", "Health", "Lead", "Members", "Process", "Quorum", "Upgrade"];
+
+fn needs_served_level(path: &str) -> bool {
+    match path.strip_prefix("/plantao.admin.v1.").and_then(|rest| rest.split_once("Service/")) {
+        Some((service, _)) => !OPEN.contains(&service),
+        None => path.starts_with("/plantao.public.v1."),
+    }
+}
+
+/// Wraps the handler of any port.
+pub(super) fn refuse_until_served(consensus: &Consensus, handler: Handler) -> Handler {
+    let consensus = consensus.clone();
+    Arc::new(move |request| {
+        if consensus.levels().is_served() || !needs_served_level(request.uri().path()) {
+            return handler(request);
+        }
+        let refusal = unserved_status(&consensus).unwrap_or_else(|| not_yet("this node has no data yet".to_owned()));
+        Box::pin(std::future::ready(refusal.into_http()))
+    })
+}
