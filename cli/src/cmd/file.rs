@@ -63,9 +63,12 @@ pub(crate) struct ListArgs {
     /// Unit
     #[arg(long, value_name = "UNIT", group = "owner")]
     unit: Option<String>,
-    /// List withdrawn or removed documents instead; for a patient, images too
+    /// List a patient's withdrawn documents and images instead
     #[arg(long)]
     withdrawn: bool,
+    /// List a unit's removed documents instead
+    #[arg(long)]
+    removed: bool,
     /// Newest first
     #[arg(long)]
     newest_first: bool,
@@ -127,17 +130,18 @@ async fn withdraw(args: WithdrawArgs, session: &Session) -> Result<Exit, Failure
 
 async fn list(args: ListArgs, session: &Session) -> Result<Exit, Failure> {
     let calls = session.cluster()?;
+    let is_taken_out = args.withdrawn || args.removed;
     let (of, images) = match &args.patient {
         Some(patient) => {
             let patient = ids::patient(&calls, patient).await?.to_wire();
-            (Of::DocumentsOfPatientId(patient.clone()), args.withdrawn.then_some(Of::ImagesOfPatientId(patient)))
+            (Of::DocumentsOfPatientId(patient.clone()), is_taken_out.then_some(Of::ImagesOfPatientId(patient)))
         }
         None => {
             let unit = ids::unit(&calls, args.unit.as_deref().unwrap_or_default()).await?;
             (Of::DocumentsOfUnitId(unit.to_wire()), None)
         }
     };
-    let (at, mut files) = calls.files(&of, args.withdrawn, args.newest_first).await?;
+    let (at, mut files) = calls.files(&of, is_taken_out, args.newest_first).await?;
     if let Some(images) = images {
         files.extend(calls.files(&images, true, args.newest_first).await?.1);
     }

@@ -169,7 +169,7 @@ pub(super) static EXAMPLES: &[Examples] = &[
         "plantao file get 5b1c8a52-7d0e-4c55-9a0c-0c2161c61913 --out -",
         &[Done, Failed, Usage, NoLeader, NotFound, Denied, Integrity, Connect],
     ),
-    of("file list", "plantao file list --patient 875ac127", "plantao file list --unit centro --withdrawn", READ),
+    of("file list", "plantao file list --patient 875ac127", "plantao file list --unit centro --removed", READ),
     of(
         "file withdraw",
         "plantao file withdraw 5b1c8a52-7d0e-4c55-9a0c-0c2161c61913 --reason 'paciente errado'",

@@ -24,10 +24,12 @@ pub(super) enum Kind {
 pub(crate) struct ScopeArgs {
     #[command(flatten)]
     of: Of,
-    /// The time to go back to, in the unit's zone; with --changed-by you may write --since
-    // Runbooks that clinics have printed say `--since`.
-    #[arg(long, value_name = "TIME", alias = "since")]
-    at: String,
+    /// The time to go back to, in the unit's zone
+    #[arg(long, value_name = "TIME", required_unless_present = "since")]
+    at: Option<String>,
+    /// With --changed-by: undo that author's changes from this time on
+    #[arg(long, value_name = "TIME", conflicts_with = "at")]
+    since: Option<String>,
     /// Also cancel appointments that anyone booked after the time of --at
     #[arg(long)]
     cancel_new: bool,
@@ -72,10 +74,14 @@ pub(super) struct Asked {
 }
 
 impl ScopeArgs {
+    fn time(&self) -> &str {
+        self.at.as_deref().or(self.since.as_deref()).expect("clap requires one of them")
+    }
+
     /// Refuses a mistyped time, which needs no network.
     pub(super) fn check_times(&self, zone: &Zone) -> Result<(), Failure> {
         self.of.day.as_deref().map(|day| zone.day(day)).transpose()?;
-        zone.parse(&self.at).map(drop)
+        zone.parse(self.time()).map(drop)
     }
 
     /// Asks the network what the names mean, and reads the times in the zone of the unit that they lead to.
@@ -101,7 +107,7 @@ impl ScopeArgs {
             let concerned = duplicates.iter().filter(|one| [*one, main].contains(&&scope.patient_id));
             concerned.map(|duplicate| (ids::text(duplicate), ids::text(main))).collect()
         });
-        Ok(Asked { scope, at_ms: zone.parse(&self.at)?, zone, merges })
+        Ok(Asked { scope, at_ms: zone.parse(self.time())?, zone, merges })
     }
 
     /// The scope without its day and its author.
@@ -152,7 +158,7 @@ impl ScopeArgs {
                 command.push_str(&format!(" {option} {}", shell_word(value)));
             }
         }
-        command.push_str(&format!(" --at {}", shell_word(&self.at)));
+        command.push_str(&format!(" --at {}", shell_word(self.time())));
         if self.cancel_new {
             command.push_str(" --cancel-new");
         }
