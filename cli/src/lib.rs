@@ -51,7 +51,7 @@ use std::process::ExitCode;
 pub fn main() -> ExitCode {
     plantao_client::process::program::forbid_dumps();
     let arguments: Vec<OsString> = std::env::args_os().collect();
-    let lang = plantao_text_help::language(&arguments).unwrap_or_default();
+    let lang = plantao_text_help::language(&arguments);
     let parse = |arguments: &[OsString]| {
         help::pages(lang).try_get_matches_from(arguments).and_then(|found| Cli::from_arg_matches(&found))
     };
@@ -68,7 +68,7 @@ pub fn main() -> ExitCode {
         Ok(cli) => cli,
         Err(error) => return not_run(&error, lang, &arguments).into(),
     };
-    run(cli).into()
+    run(cli, lang).into()
 }
 
 /// Help and version go to the standard output; anything else was not understood.
@@ -99,13 +99,8 @@ fn not_run(error: &clap::Error, lang: Lang, arguments: &[OsString]) -> Exit {
     }
 }
 
-fn run(cli: Cli) -> Exit {
-    let out = Out {
-        format: cli.global.output,
-        lang: cli.global.lang,
-        style: Style::detect(cli.global.color),
-        quiet: cli.global.quiet,
-    };
+fn run(cli: Cli, lang: Lang) -> Exit {
+    let out = Out { format: cli.global.output, lang, style: Style::detect(cli.global.color), quiet: cli.global.quiet };
     let zone = match Zone::named(cli.global.zone.as_deref().unwrap_or(when::ZONE_DEFAULT)) {
         Ok(zone) => zone,
         Err(failure) => {

@@ -2,11 +2,11 @@
 //! types without a circle.
 
 use crate::output::{Colour, Format};
-use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
+use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgAction, Args};
 use plantao_client::id::Id;
 use plantao_client::identity::Kind;
-use plantao_text::Lang;
+use plantao_text_help::LangOption;
 use std::path::PathBuf;
 
 /// Lists the roles in the help and in errors.
@@ -17,12 +17,6 @@ pub(crate) fn role() -> impl TypedValueParser<Value = Kind> {
 pub(crate) fn role_of_person() -> impl TypedValueParser<Value = Kind> {
     let roles = Kind::ALL.into_iter().filter(|role| !matches!(role, Kind::Integration | Kind::Web));
     PossibleValuesParser::new(roles.map(Kind::as_str)).try_map(|name| name.parse::<Kind>())
-}
-
-/// Takes the name of a language.
-fn lang() -> impl TypedValueParser<Value = Lang> {
-    let names = [PossibleValue::new("pt-br").alias("pt"), PossibleValue::new("en")];
-    PossibleValuesParser::new(names).map(|name| Lang::named(&name).unwrap_or_default())
 }
 
 /// Options of every command. Each has a twin in the environment; the flag wins, then the environment, then the context.
@@ -64,10 +58,8 @@ pub(crate) struct Global {
         default_value_t
     )]
     pub(crate) output: Format,
-    /// Language of tables and messages
-    #[arg(long, global = true, env = "PLANTAO_LANG", value_name = "LANGUAGE", default_value = "pt-br",
-        value_parser = lang())]
-    pub(crate) lang: Lang,
+    #[command(flatten)]
+    _lang: LangOption,
     /// Time zone; default: that of the unit, or America/Sao_Paulo
     #[arg(long, global = true, env = "PLANTAO_ZONE", value_name = "ZONE")]
     pub(crate) zone: Option<String>,

@@ -9,10 +9,10 @@ use std::path::Path;
 use std::process::{Command, Output, Stdio};
 use tempfile::TempDir;
 
-/// The tool in an empty environment: what is set on the machine that tests must not matter.
+/// The tool in a Brazilian locale and an otherwise empty environment: what is set on the machine that tests must not matter.
 fn plantao(home: &Path) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_plantao"));
-    command.env_clear().env("HOME", home).stdin(Stdio::null()).current_dir(home);
+    command.env_clear().env("LANG", "pt_BR.UTF-8").env("HOME", home).stdin(Stdio::null()).current_dir(home);
     command
 }
 

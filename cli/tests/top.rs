@@ -21,6 +21,7 @@ const PATIENCE: Duration = Duration::from_secs(90);
 fn plantao(home: &Path) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_plantao"));
     command.env_clear().env("HOME", home).env("TERM", "xterm").stdin(Stdio::null()).current_dir(home);
+    command.env("LANG", "pt_BR.UTF-8");
     command
 }
 

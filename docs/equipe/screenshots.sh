@@ -23,6 +23,7 @@ PATH=$bin:${PLANTAO_CI_TOOLS:-${XDG_CACHE_HOME:-$HOME/.cache}/plantao-ci}/browse
 hash node chromium certutil playwright-core pgrep || fail "a tool is missing; install it with: .ci/run tools"
 # The caller's settings could point the programs at a real network.
 unset "${!PLANTAO_@}"
+export PLANTAO_LANG=pt-br
 
 work=$(mktemp -d "${TMPDIR:-/tmp}/plantao-screenshots.XXXXXX")
 demo='' scene=''

@@ -12,7 +12,7 @@ assert.equal(asked(foreign[2], "/introduction"), "403");
 const leader = () => page.locator("#network .good").getAttribute("id");
 await leader();
 const { guide } = await page.evaluate("fetch('/introduction').then((answer) => answer.json())");
-const [, folder] = guide.printed.match(/Arquivos em (.*)\. Ctrl-C/);
+const [, folder] = guide.printed.match(/The files are in (.*)\. Press Ctrl-C/);
 /** Of the node's process, by `ps`; empty if there is none. */
 const state = (name) => run("ps -ww -eo stat,args").split("\n").find((line) => line.includes(" run ") && line.includes(`${folder}/nodes/${name}/`))?.[0] ?? "";
 const leads = (name) => /^plantao_raft_leader\b\S* 1/m.test(run(`curl -s --noproxy '*' ${guide.printed.match(`# ${name} .*(http\\S+)`)[1]}`));

@@ -12,7 +12,7 @@ export const run = (line) => execSync(line, { encoding: "utf8", stdio: "pipe" })
 export const require = createRequire(realpathSync(run("command -v playwright-core")));
 
 /** @type {NodeJS.ProcessEnv} */
-const env = { ...process.env, PLANTAO_LANG: undefined, LANGUAGE: "", LC_ALL: "C" };
+const env = { ...process.env, PLANTAO_LANG: undefined, LC_ALL: "C" };
 const terminal = spawn("script", ["--quiet", "--return", "--command", "exec plantaod demo", "/dev/null"], { env });
 process.on("exit", () => terminal.kill());
 export let printed = "";

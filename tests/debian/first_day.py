@@ -23,6 +23,7 @@ from pathlib import Path
 PAGE = Path(__file__).resolve().parents[2] / "tests/it/scripts/install-direct.md"
 MACHINES = ["centro", "jardins", "cofre", "escritorio"]
 PAPER = r"\w{4}(?:-\w{4}){7}"
+ENVIRONMENT = {"HOME": "/root", "PATH": "/usr/sbin:/usr/bin", "PLANTAO_LANG": "pt-br"}
 PATIENCE_SECONDS = 120
 BOOT_SECONDS_MAX = 1500
 BOOT = """set -e
@@ -60,7 +61,7 @@ echo "restarts of the backup service: $(systemctl show -P NRestarts plantao-back
 UNIT = """[Unit]
 FailureAction=poweroff
 [Service]
-Environment=HOME=/root
+Environment=HOME=/root PLANTAO_LANG=pt-br
 ExecStart=/bin/sh /boot.sh
 StandardOutput=tty
 TTYPath=/dev/ttyS0
@@ -84,7 +85,7 @@ class Terminal:
         self.decoder = codecs.getincrementaldecoder("utf-8")("replace")
         self.pid, self.file = pty.fork()
         if self.pid == 0:
-            os.execvpe(command[0], command, {"HOME": "/root", "PATH": "/usr/sbin:/usr/bin"})
+            os.execvpe(command[0], command, ENVIRONMENT)
 
     def read(self) -> bool:
         assert select.select([self.file], [], [], self.patience_seconds)[0], "the command is silent"

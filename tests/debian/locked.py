@@ -21,7 +21,7 @@ from first_day import BOOT_SECONDS_MAX, PAPER, Terminal, connect, enter_namespac
 ROUTER = "02:00:5e:10:20:30"
 PAGE_SECONDS_MAX = 300
 SHELL = """[Service]
-Environment=HOME=/root TERM=dumb SYSTEMD_PAGER= PS1=ready:
+Environment=HOME=/root PLANTAO_LANG=pt-br TERM=dumb SYSTEMD_PAGER= PS1=ready:
 ExecStartPre=/bin/sh -ec 'until ip link set eth0 up; do sleep 1; done; \\
     ip address add 10.0.0.1/24 dev eth0; ip route add default via 10.0.0.254'
 ExecStartPre=/bin/sh -ec 'mkdir -p /media/autoridade; mount /dev/vdb /media/autoridade'

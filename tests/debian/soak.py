@@ -23,7 +23,7 @@ from statistics import median
 from threading import Event
 
 from desks import Desk, Ledger, new_name
-from first_day import PAGE, enter_namespaces, follow, prepare_machines, sh
+from first_day import ENVIRONMENT, PAGE, enter_namespaces, follow, prepare_machines, sh
 from network import Network
 
 UNITS = {"centro": "10.0.0.1", "jardins": "10.0.0.2"}
@@ -111,7 +111,7 @@ class Site:
         enter = f"ip netns exec escritorio chroot {self.office.parent} sh -c".split()
         ended = subprocess.run(
             [*enter, f"cd; {command} 2>&1"],
-            env={"HOME": "/root", "PATH": "/usr/sbin:/usr/bin"},
+            env=ENVIRONMENT,
             input="",
             capture_output=True,
             text=True,

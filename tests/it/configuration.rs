@@ -10,7 +10,7 @@ use std::path::Path;
 use std::process::{Command, Output};
 
 fn daemon(arguments: &[&str]) -> Output {
-    Command::new(PROGRAM).args(arguments).output().unwrap()
+    Command::new(PROGRAM).env("LC_ALL", "C").args(arguments).output().unwrap()
 }
 
 fn good(directory: &Path) -> String {

@@ -19,6 +19,24 @@ fn a_node_that_ends_by_itself_ends_the_demo_with_its_reason() {
 }
 
 #[test]
+fn into_a_pipe_the_demo_prints_english_logins_and_commands_that_work() {
+    let site = Site::new();
+    // The demo stops when this test closes its input, also after a failure.
+    let line = "{ env -u PLANTAO_LANG LC_ALL=C plantaod demo --dir 'a b' & cat; kill -INT $!; } | tee demo.txt";
+    let mut demo = site.spawn(OFFICE, line);
+    demo.word_after("Press Ctrl-C");
+    // The demo names the CLI beside its own file, which a test build gives another name.
+    site.until(OFFICE, r#"eval "$(grep 'export PLANTAO_CONFIG=' demo.txt)" && plantao status"#, 0, "jardins");
+
+    let said = demo.succeed();
+    for words in ["Agenda: https://127.0.0.1:", "Password: sexta de plantao", "kill -9", "Stopping the nodes"] {
+        assert!(said.contains(words), "no {words}: {said}");
+    }
+    let is_portuguese = |word: &str| ["e", "em", "o", "os", "um", "para", "com", "não"].contains(&word);
+    assert!(!said.split_whitespace().any(is_portuguese), "{said}");
+}
+
+#[test]
 #[ignore = "tier long"]
 fn each_button_of_the_control_room_does_to_the_nodes_what_it_says() {
     if plantao_test_needs::has_tools("node chromium playwright-core script curl ps") {

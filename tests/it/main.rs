@@ -19,6 +19,7 @@ mod fuzz;
 mod images;
 mod integrate;
 mod json_tables;
+mod language;
 mod moving_in;
 mod planted;
 mod privacy;

@@ -71,10 +71,9 @@ pub use say::{CopiesOfNode, CutLink, Finding, Named, ProvedKind, Say, Slot, deci
 pub use word::Word;
 
 /// A language of tables and messages.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Lang {
     /// Portuguese of Brazil.
-    #[default]
     PtBr,
     /// English.
     En,

@@ -134,7 +134,7 @@ const INTRODUCTION: &str = "\
 > Generated from the errors in the code and `text/src/codes` by `text/tests/errors.rs`. Do not edit this page.
 
 Every error, warning and event has a code of the form `PLT-nnnn`, which never changes its meaning.
-`plantao explain PLT-1204` prints the explanation in a terminal, in Portuguese unless you add `--lang en`.
+`plantao explain PLT-1204` prints the explanation in a terminal.
 
 | range | meaning | did the request change anything? |
 |---|---|---|

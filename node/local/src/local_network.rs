@@ -209,7 +209,7 @@ impl LocalNetwork {
         let identities = self.directory.join("identities");
         Context {
             cluster: self.cluster.to_string(),
-            label: "demonstração".to_owned(),
+            label: CONTEXT.to_owned(),
             endpoints: self.nodes.iter().filter(|node| node.spec.keyed).map(Node::public).collect(),
             admin_endpoints: self.nodes.iter().map(Node::admin).collect(),
             ca: identities.join("ca.crt"),

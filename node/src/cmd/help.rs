@@ -5,9 +5,9 @@ use clap::error::ErrorKind;
 use clap::{Command, Parser};
 use plantao_text::{Lang, help_groups as say};
 use plantao_text_help::groups::{self, Group};
-use plantao_text_help::{asked_for, dress, in_words, language, misunderstood};
+use plantao_text_help::{asked_for, dress, in_words, misunderstood};
 use std::ffi::OsString;
-use std::io::{IsTerminal as _, Write as _};
+use std::io::Write as _;
 
 const COMMON: Group = (say::common, "demo setup join move lock check-config");
 
@@ -20,21 +20,14 @@ pub(super) const GROUPS: [Group; 5] = [
 ];
 
 /// Parses the command line, or prints help or an error and ends the process.
-///
-/// Help is in Portuguese unless another language is named, as that of `plantao`. An error follows the other messages of
-/// `plantaod`: without a named language, a pipe gets English, except while installing.
-pub(super) fn parse<T: Parser>() -> T {
-    let words: Vec<OsString> = std::env::args_os().collect();
-    let english = match T::try_parse_from(&words) {
+pub(super) fn parse<T: Parser>(words: &[OsString], lang: Lang) -> T {
+    let english = match T::try_parse_from(words) {
         Ok(arguments) => return arguments,
         Err(error) => error,
     };
     let is_help = |error: &clap::Error| {
         matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand)
     };
-    let is_for_people =
-        is_help(&english) || std::io::stderr().is_terminal() || words.iter().any(|word| word == "setup");
-    let lang = language(&words).unwrap_or(if is_for_people { Lang::PtBr } else { Lang::En });
     if lang == Lang::En && !is_help(&english) {
         english.exit();
     }
@@ -46,7 +39,7 @@ pub(super) fn parse<T: Parser>() -> T {
         }
         command.try_get_matches_from(words).err()
     };
-    let error = fail(&words).and_then(|error| match asked_for(&words, &error) {
+    let error = fail(words).and_then(|error| match asked_for(words, &error) {
         Some(words) => fail(&words),
         None => Some(error),
     });

@@ -7,10 +7,10 @@ use super::{
     check_config, demo, examples, exit, extract, init, inspect, join, lock, log_copies, manual, probe, quorum, restore,
     run, sandbox, unlock, unseal,
 };
-use crate::archive::ReadError;
 use clap::{CommandFactory as _, Parser, Subcommand};
+use plantao_node_data::archive::ReadError;
 use plantao_text::Lang;
-use std::io::IsTerminal as _;
+use plantao_text_help::{LangOption, language};
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -20,9 +20,8 @@ use std::time::Duration;
 struct Arguments {
     #[command(subcommand)]
     command: Command,
-    /// pt-br or en. Without it: Portuguese in help pages, at a terminal and while installing, else English.
-    #[arg(long, global = true, env = "PLANTAO_LANG", value_name = "LANGUAGE", value_parser = language)]
-    lang: Option<Lang>,
+    #[command(flatten)]
+    _lang: LangOption,
 }
 
 #[derive(Subcommand)]
@@ -94,38 +93,6 @@ enum Command {
     Thumbnail,
 }
 
-fn language(name: &str) -> Result<Lang, &'static str> {
-    Lang::named(name).ok_or("pt-br or en")
-}
-
-/// In the order of GNU gettext.
-fn system_speaks_portuguese() -> bool {
-    let mut settings =
-        ["LANGUAGE", "LC_ALL", "LC_MESSAGES", "LANG"].into_iter().filter_map(|name| std::env::var(name).ok());
-    settings.find(|value| !value.is_empty()).is_some_and(|value| value.starts_with("pt"))
-}
-
-impl Arguments {
-    /// Scripts read the English of the older commands, so a pipe keeps it.
-    fn console(&self) -> Console {
-        let is_for_people = match &self.command {
-            Command::Setup(_) | Command::Relay(_) | Command::Lock(_) | Command::Move(_) => true,
-            Command::Join(join) => join.is_invited(),
-            Command::Quorum(_) | Command::Verify(_) | Command::Extract(_) | Command::Restore(_) => {
-                std::io::stdout().is_terminal()
-            }
-            Command::Demo(_) => std::io::stdout().is_terminal() && system_speaks_portuguese(),
-            _ => false,
-        };
-        if matches!(self.command, Command::Setup(_) | Command::Extract(_) | Command::Restore(_) | Command::Verify(_))
-            && let Ok(zone) = super::archived::zone()
-        {
-            Console::show_times_in(zone);
-        }
-        Console::install(self.lang.unwrap_or(if is_for_people { Lang::PtBr } else { Lang::En }))
-    }
-}
-
 /// Half of the processors: what waits for a sync or computes for long (log, applied rows, images) has threads of its own, and tasks
 /// that wake each other across threads cost more than they do (docs/decisions/consensus.md).
 fn async_threads() -> usize {
@@ -140,8 +107,14 @@ const IDLE_THREAD_TIME_MAX: Duration = Duration::from_millis(20);
 
 /// Does what the command line says.
 pub fn main() -> ExitCode {
-    let arguments: Arguments = super::help::parse();
-    let console = arguments.console();
+    let words = Vec::from_iter(std::env::args_os());
+    let console = Console::install(language(&words));
+    let arguments: Arguments = super::help::parse(&words, console.lang);
+    if matches!(arguments.command, Command::Setup(_) | Command::Extract(_) | Command::Restore(_) | Command::Verify(_))
+        && let Ok(zone) = super::archived::zone()
+    {
+        Console::show_times_in(zone);
+    }
     let report = |error: &anyhow::Error| report(error, &arguments.command, console);
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(async_threads())
@@ -169,7 +142,7 @@ pub fn main() -> ExitCode {
         Command::Extract(arguments) => extract::run(arguments, runtime.handle()),
         Command::Restore(arguments) => restore::run(arguments, runtime.handle()),
         Command::DrillSandbox => sandbox::run(runtime.handle()),
-        Command::Thumbnail => crate::chunks::thumbnail::serve().map_err(Into::into),
+        Command::Thumbnail => plantao_node_store::chunks::thumbnail::serve().map_err(Into::into),
         Command::Unseal(arguments) => unseal::run(arguments),
         Command::Quorum(arguments) => return quorum::run(arguments).unwrap_or_else(|error| report(&error)),
         Command::Completion(arguments) => manual::completion(arguments, Arguments::command()),
@@ -202,7 +175,7 @@ fn report(error: &anyhow::Error, command: &Command, console: Console) -> ExitCod
     ExitCode::from(match error.downcast_ref::<ReadError>() {
         Some(ReadError::NotCovered { .. } | ReadError::Forked(_) | ReadError::NoSuchHistory(_)) => exit::USAGE,
         Some(error) if error.is_damage() => exit::DAMAGED,
-        _ if error.is::<crate::config::LoadError>() => exit::USAGE,
+        _ if error.is::<plantao_node_app::config::LoadError>() => exit::USAGE,
         _ => exit::FAILED,
     })
 }

@@ -66,7 +66,7 @@ fn a_unit_moves_is_sold_and_closes_and_the_list_knows_what_remains() {
     assert!(site.run(OFFICE, &remove("moema")).contains("may still be unlocked"));
     site.start("moema");
     site.until(OFFICE, "plantao lock status --lang en | grep moema", 0, "has confirmed");
-    site.until("moema", "plantaod run", 1, "removed");
+    site.until("moema", "plantaod run --lang en", 1, "removed");
 
     let said = site.run(OFFICE, "plantao unit retire jardins --lang en");
     assert!(said.contains("can still sign in: 1") && said.contains("member remove jardins"), "{said}");

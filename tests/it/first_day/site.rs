@@ -184,6 +184,7 @@ impl Site {
             .args(["-c", &format!("unset FAKETIME_SHARED; {}", self.local(line))])
             .current_dir(&home)
             .env("PATH", format!("{}:{}", self.directory.path().display(), std::env::var("PATH").unwrap()))
+            .env("PLANTAO_LANG", "pt-br")
             .env("PLANTAO_TRIAL", &home)
             .env("PLANTAO_CONFIG", home.join("contexts.toml"))
             .env("PLANTAO_CONFIG_FILE", home.join("plantaod.toml"))

@@ -1,11 +1,14 @@
-//! Help pages and usage errors of `plantao` and `plantaod`, in the reader's language. The English stands with each command, and
-//! its Portuguese in `text/src/help.txt`.
+//! The choice of the reader's language, and the help pages and usage errors of `plantao` and `plantaod` in that language. The
+//! English stands with each command, and its Portuguese in `text/src/help.txt`.
 //!
 //! ```text
 //! language ─► dress ─► build ─► in_words ─► parse ─► an error? asked_for, else misunderstood
 //! ```
 
 pub mod groups;
+mod language;
+
+pub use language::{LangOption, language};
 
 use clap::builder::{Str, StyledStr};
 use clap::error::{ContextKind, ContextValue, ErrorKind};
@@ -13,18 +16,6 @@ use clap::{Arg, ArgAction, Command};
 use plantao_text::Lang;
 use plantao_text::help::{Frame, Misunderstood};
 use std::ffi::OsString;
-
-/// The language before the command line is understood: flag, then environment. `None`: neither names one.
-pub fn language(arguments: &[OsString]) -> Option<Lang> {
-    let mut texts = arguments.iter().filter_map(|argument| argument.to_str());
-    while let Some(text) = texts.next() {
-        let value = if text == "--lang" { texts.next() } else { text.strip_prefix("--lang=") };
-        if let Some(lang) = value.and_then(Lang::named) {
-            return Some(lang);
-        }
-    }
-    std::env::var("PLANTAO_LANG").ok().as_deref().and_then(Lang::named)
-}
 
 /// Gives the text below the options of a command, from its words (`agenda list`; empty for the program) and the command itself.
 pub type After<'a> = &'a dyn Fn(&str, &Command) -> Option<String>;

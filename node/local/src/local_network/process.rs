@@ -131,6 +131,8 @@ fn command(program: &Program, files: &NodeFiles, command: &'static str) -> Resul
             process.env_remove(name);
         }
     }
+    // Errors quote the end of a node's log, and their caller translates them.
+    process.env("LC_ALL", "C");
     process.env(OWNER_VARIABLE, std::process::id().to_string());
     process.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(log).kill_on_drop(true);
     // A Ctrl-C at the terminal is for the caller alone, who stops the nodes in order.

@@ -2,8 +2,7 @@
 
 use super::figures::{Figures, millis};
 use super::samples;
-use super::teller::{Teller, seconds};
-use crate::local_network::LocalNetwork;
+use super::teller::Teller;
 use anyhow::{Context as _, ensure};
 use bytes::Bytes;
 use futures_util::TryStreamExt as _;
@@ -11,7 +10,9 @@ use plantao_client::images::{NewImage, upload_id};
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::time::unix_ms;
 use plantao_client::{Cluster, Id};
+use plantao_node_local::local_network::LocalNetwork;
 use plantao_proto::public::v1;
+use plantao_text::demo as say;
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
@@ -44,7 +45,8 @@ pub(super) async fn tell(
     figures: &mut Figures,
     teller: &Teller,
 ) -> anyhow::Result<()> {
-    teller.step(&format!("{UNIT} fica sem internet e continua trabalhando"));
+    let lang = teller.lang;
+    teller.step(&say::cut_off_step(lang, UNIT));
     restart_with_relays(network).await?;
     let (at, inside) = through(network, cluster, UNIT)?;
     // Without opting in, these calls wait for a node that has not yet found its leader.
@@ -55,20 +57,21 @@ pub(super) async fn tell(
     network.cut_off(at)?;
     wait_for(&inside, "to take provisional work", |outbox| outbox.accepting).await?;
     let work = Box::pin(work_alone(&inside, unit, &slot)).await.context("the cut-off unit took no work")?;
-    let text = format!("{UNIT}, sem internet, aceitou como provisórios: paciente, agendamento, evolução e foto");
-    teller.line(&format!("   {text}"));
+    let text = say::provisional_accepted(lang, UNIT);
+    teller.detail(&text);
     figures.claim("provisional_work_accepted", work.is_provisional, text);
     let rival = booking(register(&outside, unit, "Rita Campos").await?.0, &slot)?;
     outside.book(rival.clone()).await?;
-    teller.line(&format!("   enquanto isso, {OTHER_UNIT} confirmou o mesmo horário da mesma profissional"));
+    teller.detail(&say::rival_booking(lang, OTHER_UNIT));
 
     network.reconnect(at)?;
     let took = wait_for(&inside, "to deliver", |outbox| outbox.requests + outbox.files == 0).await?;
-    teller.line(&format!("   a internet voltou: tudo entregue em {}", seconds(took)));
-    let goal = format!("trabalho provisório entregue em {} (meta 30 s)", seconds(took));
+    let text = teller.timed(&say::delivered(lang), took);
+    teller.detail(&text);
+    let goal = say::with_goal(lang, text, teller.seconds(DELIVERY_MAX));
     figures.goal("delivery_ms", millis(took), millis(DELIVERY_MAX), goal);
 
-    let text = format!("{OTHER_UNIT} lê a evolução e a foto que {UNIT} fez sem internet, byte a byte");
+    let text = say::provisional_read(lang, OTHER_UNIT, UNIT);
     let has_arrived = has_arrived(&outside, &work).await?;
     figures.claim("provisional_work_delivered", has_arrived, text);
     let request = v1::ListPendingRequest { unit_id: unit.to_wire(), ..Default::default() };
@@ -79,8 +82,8 @@ pub(super) async fn tell(
     let is_one = matches!(&items[..], [item] if item.id == work.booking_request.to_wire());
     let request = v1::GetAppointmentRequest { appointment_id: rival.appointment_id, ..Default::default() };
     let confirmed = outside.get_appointment(request).await?.appointment.unwrap_or_default();
-    let text = format!("o agendamento confirmado ficou; pendências em {UNIT}: {}", items.len());
-    teller.line(&format!("   {text}"));
+    let text = say::collision(lang, UNIT, items.len());
+    teller.detail(&text);
     figures.claim("collision_is_pending", is_one && confirmed.version == 1, text);
     Ok(network.settle().await?)
 }

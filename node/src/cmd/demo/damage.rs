@@ -4,14 +4,14 @@
 use super::figures::{Damage, millis};
 use super::images::{Account, all_images};
 use super::name;
-use super::teller::{grouped, seconds};
-use crate::local_network::LocalNetwork;
 use anyhow::Context;
 use futures_util::TryStreamExt;
 use futures_util::stream::{self, StreamExt};
 use plantao_client::Cluster;
 use plantao_client::services::LINEARIZABLE;
+use plantao_node_local::local_network::LocalNetwork;
 use plantao_proto::public::v1;
+use plantao_text::demo as say;
 use std::fs::{self, OpenOptions};
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
@@ -90,7 +90,7 @@ pub(super) struct Stage {
 
 impl Stage {
     pub(super) async fn new(network: &LocalNetwork, cluster: &Cluster) -> anyhow::Result<Self> {
-        let keyed = |it: &&crate::local_network::Node| it.spec().keyed;
+        let keyed = |it: &&plantao_node_local::local_network::Node| it.spec().keyed;
         let at = network.nodes().iter().rposition(|it| keyed(&it)).context("there is no unit")?;
         let node = network.nodes().get(at).context("there is no unit")?;
         let first = network.nodes().iter().find(keyed).context("there is no unit")?;
@@ -153,8 +153,8 @@ pub(super) async fn lose_directory(
     account: &mut Account<'_>,
 ) -> anyhow::Result<()> {
     let stage = Stage::new(network, cluster).await?;
-    let unit = stage.unit.clone();
-    account.teller.step(&format!("{unit} perde o diretório de imagens inteiro"));
+    let (unit, teller) = (stage.unit.clone(), account.teller);
+    teller.step(&say::directory_step(teller.lang, &unit));
     network.stop(stage.at).await?;
     let files = chunk_files(&stage.chunks)?.len() as u64;
     fs::remove_dir_all(&stage.chunks).with_context(|| format!("cannot remove {}", stage.chunks.display()))?;
@@ -163,14 +163,9 @@ pub(super) async fn lose_directory(
     let begun = Instant::now();
     let now = Box::pin(healed(&stage.asked, &stage.images, stage.node)).await?;
     let took = begun.elapsed();
-    let text = format!(
-        "{unit} sem {} arquivos de imagens: {} de {} blocos provados de novo, em {}",
-        grouped(files),
-        grouped(now.good),
-        grouped(now.chunks),
-        seconds(took)
-    );
-    account.teller.line(&format!("   {text}"));
+    let [lost, good, chunks] = [files, now.good, now.chunks].map(|count| teller.grouped(count));
+    let text = teller.timed(&say::directory_healed(teller.lang, &unit, lost, good, chunks), took);
+    teller.detail(&text);
     account.figures.claim("lost_directory_healed", files > 0 && now.is_whole(), text);
     account.found.lost_directory =
         Some(Damage { node: unit, files, found: files, set_aside: 0, healed: now.good, healed_ms: millis(took) });
@@ -180,8 +175,8 @@ pub(super) async fn lose_directory(
 /// Flips a bit in ten chunk files of a running unit: the proof finds them, the unit sets them aside and heals.
 pub(super) async fn rot(network: &LocalNetwork, cluster: &Cluster, account: &mut Account<'_>) -> anyhow::Result<()> {
     let stage = Stage::new(network, cluster).await?;
-    let unit = stage.unit.clone();
-    account.teller.step(&format!("Um bit muda em {ROTTEN} arquivos de imagens de {unit}"));
+    let (unit, teller) = (stage.unit.clone(), account.teller);
+    teller.step(&say::rot_step(teller.lang, ROTTEN, &unit));
     // None but good copies: what is found afterwards is what was done here.
     let before = Box::pin(healed(&stage.asked, &stage.images, stage.node)).await?;
     let aside_before = aside(&stage.chunks)?;
@@ -190,16 +185,9 @@ pub(super) async fn rot(network: &LocalNetwork, cluster: &Cluster, account: &mut
     let now = stage.repair().await?;
     let took = begun.elapsed();
     let set_aside = aside(&stage.chunks)?.saturating_sub(aside_before);
-    let text = format!(
-        "{} bits mudados em {unit}: {} achados pela prova, {} postos de lado, {} de {} blocos bons outra vez em {}",
-        count,
-        rotten.bad,
-        set_aside,
-        grouped(now.good),
-        grouped(now.chunks),
-        seconds(took)
-    );
-    account.teller.line(&format!("   {text}"));
+    let [good, chunks] = [now.good, now.chunks].map(|count| teller.grouped(count));
+    let text = teller.timed(&say::rot_healed(teller.lang, count, &unit, rotten.bad, set_aside, good, chunks), took);
+    teller.detail(&text);
     let holds = before.is_whole() && count > 0 && set_aside >= count && now.is_whole();
     account.figures.claim("rot_found_and_healed", holds, text);
     account.found.rot = Some(Damage {

@@ -3,14 +3,15 @@
 
 use super::figures::{Figures, millis};
 use super::pages::free_port;
-use super::teller::{Teller, seconds};
-use crate::local_network::LocalNetwork;
+use super::teller::Teller;
 use anyhow::Context as _;
 use plantao_client::pki::{BrowserCertificates, SubjectName};
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, ConnectOptions, Id};
+use plantao_node_local::local_network::LocalNetwork;
 use plantao_proto::admin::v1::OpenDoorRequest;
 use plantao_proto::public::v1;
+use plantao_text::demo as say;
 use std::time::{Duration, Instant, SystemTime};
 
 const NAME: &str = "localhost";
@@ -52,7 +53,7 @@ pub(super) async fn open(network: &LocalNetwork) -> anyhow::Result<Door> {
 
 /// A program that knows only the door writes on while the unit behind it is killed.
 pub(super) async fn tell(network: &mut LocalNetwork, figures: &mut Figures, teller: &Teller) -> anyhow::Result<()> {
-    teller.step("Um programa que só conhece o acesso de contingência continua gravando quando uma unidade cai");
+    teller.step(&say::gateway_step(teller.lang));
     let mut context = network.context("sistema");
     (context.endpoints, context.follow_members) = (vec![open(network).await?.programs], false);
     (context.admin_endpoints, context.nodes) = Default::default();
@@ -67,9 +68,14 @@ pub(super) async fn tell(network: &mut LocalNetwork, figures: &mut Figures, tell
     super::cut_off::register(&program, unit, "Olívia Porto").await.context("the gateway led to no other unit")?;
     let (took, second) = (began.elapsed(), network.position(serving().await?)?);
     let [lost, next] = [super::name(network, first)?, super::name(network, second)?];
-    let text = format!("{lost} caiu; o mesmo endereço gravou por {next} em {}", seconds(took));
-    teller.line(&format!("   {text}"));
-    figures.goal("door_ms", millis(took), millis(PAUSE_MAX), format!("porta: {text} (meta 15 s)"));
+    let text = teller.timed(&say::gateway_moved(teller.lang, lost, next), took);
+    teller.detail(&text);
+    figures.goal(
+        "door_ms",
+        millis(took),
+        millis(PAUSE_MAX),
+        say::with_goal(teller.lang, text, teller.seconds(PAUSE_MAX)),
+    );
 
     network.start(first).await?;
     network.settle().await?;

@@ -1,11 +1,12 @@
 //! The drill of the demonstration: a unit restores everything from the archive of the off-site node.
 
 use super::figures::Figures;
-use super::teller::{Teller, grouped, seconds};
-use crate::local_network::LocalNetwork;
+use super::teller::Teller;
 use anyhow::Context;
 use plantao_client::{AdminNode, Cluster, ConnectOptions};
+use plantao_node_local::local_network::LocalNetwork;
 use plantao_proto::admin::v1::{DrillScenario, DrillVerdict, StartDrillRequest};
+use plantao_text::demo as say;
 use std::time::Duration;
 
 /// Gives the node that runs it, and its number.
@@ -18,18 +19,18 @@ pub(super) async fn start(network: &LocalNetwork) -> anyhow::Result<(AdminNode, 
 
 /// Tells it.
 pub(super) async fn tell(network: &LocalNetwork, figures: &mut Figures, teller: &Teller) -> anyhow::Result<()> {
-    teller.step("Simulado: o disco de uma unidade falhou, e tudo volta do backup de outro nó");
+    let lang = teller.lang;
+    teller.step(&say::drill_step(lang));
     let (node, number) = start(network).await?;
     let drill = node.wait_for_drill(number).await?;
-    for (measure, name) in drill.measures.iter().zip(["agendamentos", "registros", "imagens"]) {
-        let (restored, live) = (grouped(measure.restored), grouped(measure.live));
-        let [rpo, rto] = [measure.rpo_ms, measure.rto_ms].map(|ms| seconds(Duration::from_millis(ms)));
-        teller.line(&format!("   {restored} de {live} {name}: RPO {rpo}, RTO {rto}"));
+    for (measure, name) in drill.measures.iter().zip([say::bookings(lang), say::records(lang), say::images(lang)]) {
+        let (restored, live) = (teller.grouped(measure.restored), teller.grouped(measure.live));
+        let [rpo, rto] = [measure.rpo_ms, measure.rto_ms].map(|ms| teller.seconds(Duration::from_millis(ms)));
+        teller.detail(&say::restored(lang, restored, live, name, rpo, rto));
     }
     let is_passed = drill.verdict() == DrillVerdict::Passed;
-    let said =
-        if is_passed { "simulado aprovado".to_owned() } else { format!("simulado NÃO aprovado: {}", drill.finding) };
-    teller.line(&format!("   {said}"));
+    let said = if is_passed { say::drill_passed(lang) } else { say::drill_failed(lang, teller.reason(&drill.finding)) };
+    teller.detail(&said);
     figures.claim("drill", is_passed, said);
     Ok(())
 }

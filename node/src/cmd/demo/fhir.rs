@@ -6,6 +6,7 @@ use plantao_client::services::{LINEARIZABLE, secret};
 use plantao_client::{Cluster, Id};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::manage_program_request::Step;
+use plantao_text::{Lang, demo as say};
 
 const NAME: &str = "Agenda na Nuvem";
 
@@ -36,8 +37,8 @@ impl Sandbox {
         Ok(Self { id: Id::from_wire(&program.id)?, secret })
     }
 
-    pub(super) fn what_to_try(&self, door: &Door) -> String {
-        format!("\nFHIR, como o programa \"{NAME}\" (docs/integrate/fhir.md):\n{}", self.commands(door))
+    pub(super) fn what_to_try(&self, lang: Lang, door: &Door) -> String {
+        say::try_fhir(lang, NAME, self.commands(door))
     }
 
     /// They wait for the pages, which may still be starting.

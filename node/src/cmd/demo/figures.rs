@@ -1,9 +1,10 @@
 //! What the story found: figures for `--json` (English keys, a stable contract) and the table of claims at its end.
 
-use crate::local_network::NodeDigest;
-use crate::local_network::checks::{AcknowledgedReport, OverlapReport};
-use crate::local_network::load::{Ledger, Object};
 use plantao_client::import::{ConflictReport, ImportReport, ReadBackReport};
+use plantao_node_local::local_network::NodeDigest;
+use plantao_node_local::local_network::checks::{AcknowledgedReport, OverlapReport};
+use plantao_node_local::local_network::load::{Ledger, Object};
+use plantao_text::{Lang, demo as say};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -223,18 +224,11 @@ impl Figures {
     }
 
     /// The table at the end.
-    pub(super) fn verdict(&self) -> String {
-        let claims = self.claims.iter().map(|claim| (if claim.held { "ok" } else { "FALHOU" }, &claim.text));
-        let goals = self.goals.iter().map(|goal| (if goal.met { "ok" } else { "fora da meta" }, &goal.text));
-        let mut table = String::from("Promessas\n");
-        for (verdict, text) in claims {
-            let _ = writeln!(table, "  {verdict:<12} {text}");
-        }
-        table.push_str("Metas de tempo e memória\n");
-        for (verdict, text) in goals {
-            let _ = writeln!(table, "  {verdict:<12} {text}");
-        }
-        table
+    pub(super) fn verdict(&self, lang: Lang) -> String {
+        let row = |is_good, bad: String, text| format!("  {:<12} {text}\n", if is_good { "ok" } else { &bad });
+        let claims = String::from_iter(self.claims.iter().map(|claim| row(claim.held, say::failed(lang), &claim.text)));
+        let goals = String::from_iter(self.goals.iter().map(|goal| row(goal.met, say::missed(lang), &goal.text)));
+        format!("{}\n{claims}{}\n{goals}", say::promises(lang), say::goals(lang))
     }
 }
 
@@ -255,9 +249,12 @@ mod tests {
         figures.goal("b", 3, 2, "B".to_owned());
         figures.conclude(Duration::ZERO);
         assert!(figures.held && !figures.goals_met);
-        assert!(figures.verdict().contains("ok           A") && figures.verdict().contains("fora da meta B"));
+        assert!(
+            figures.verdict(Lang::PtBr).contains("ok           A")
+                && figures.verdict(Lang::PtBr).contains("fora da meta B")
+        );
         figures.claim("c", false, "C".to_owned());
         figures.conclude(Duration::ZERO);
-        assert!(!figures.held && figures.verdict().contains("FALHOU       C"));
+        assert!(!figures.held && figures.verdict(Lang::En).contains("FAILED       C"));
     }
 }

@@ -3,13 +3,14 @@
 
 use super::internet::Switches;
 use super::room::{Guide, Room};
-use super::teller::{Teller, grouped, seconds};
+use super::teller::Teller;
 use super::{DemoOptions, Interrupts, SYNTHETIC, clinic, ended_by_itself, name, profile_flag, start};
-use crate::local_network::{Error, LocalNetwork, NodeSpec};
+use crate::cmd::ownership::quoted;
 use futures_util::TryStreamExt;
 use plantao_client::import::Importer;
 use plantao_client::services::LOCAL;
 use plantao_client::{Cluster, ConnectOptions};
+use plantao_node_local::local_network::{Error, LocalNetwork, NodeSpec};
 use plantao_proto::public::v1;
 use plantao_text::{Lang, demo as say};
 use rustix::process::Signal;
@@ -27,6 +28,11 @@ const ELECTION: Duration = Duration::from_secs(5);
 /// Between two looks whether all nodes run.
 const LOOK: Duration = Duration::from_millis(250);
 
+/// The contexts that every local cluster has.
+const SOFTWARE: &str = "demo";
+const AUDITOR: &str = "demo-auditoria";
+const OPERATOR: &str = "demo-operador";
+
 /// What a visitor uses beside the nodes.
 pub(super) struct Stage {
     pub(super) switches: Switches,
@@ -43,58 +49,54 @@ pub(super) async fn prepare(
     teller: &Teller,
 ) -> anyhow::Result<Stage> {
     let begun = Instant::now();
-    teller.room_lang.into_iter().for_each(|lang| Teller::print(&say::starting(lang)));
-    teller.line("Plantão: um cluster de demonstração neste computador (centro, jardins e cofre, externo)");
+    let lang = teller.lang;
+    if teller.has_room {
+        Teller::print(&say::starting(lang));
+    }
+    teller.line(&say::title(lang));
     start(network, missing).await?;
     let new = !missing.is_empty();
-    let what = if new { "criada" } else { "religada" };
-    teller.line(&format!("   {what} em {}", seconds(begun.elapsed())));
+    let took = teller.seconds(begun.elapsed());
+    teller.detail(&if new { say::created(lang, took) } else { say::restarted(lang, took) });
     let cluster = network.connect(&ConnectOptions::default())?;
     if new || options.import.is_some() {
         let files = clinic(options, directory).await?;
-        let on_progress = |progress| teller.progress("importação", progress);
+        let on_progress = |progress| teller.progress(&say::import(lang), progress);
         let report = Importer::new(&cluster).run(&files, &on_progress).await?;
-        teller.line(&format!(
-            "   {} pacientes, {} registros, {} agendamentos; {} linhas recusadas",
-            grouped(report.patients.accepted()),
-            grouped(report.records.accepted()),
-            grouped(report.appointments.accepted()),
-            grouped(report.issue_count)
-        ));
+        let [patients, records, bookings] =
+            [report.patients, report.records, report.appointments].map(|tally| teller.grouped(tally.accepted()));
+        teller.detail(&say::imported_briefly(lang, patients, records, bookings, teller.grouped(report.issue_count)));
     }
     // An imported clinic is somebody's own, so nothing is invented for it.
     let is_invented = options.import.is_none() && directory.join(SYNTHETIC).is_dir();
     let day = if is_invented { None } else { first_day(&cluster).await };
     let welcome = super::people::invite(network, is_invented).await;
-    let door = super::door::open(network).await;
+    let door = super::door::open(network).await?;
     let sandbox = welcome.as_ref().ok().and_then(super::people::Welcome::sandbox);
     let pages = super::pages::start(network, day.as_deref(), welcome, teller)?;
     let mut guide = Guide {
-        tool: tool(network),
+        tool: tool(network, SOFTWARE),
         page: pages.first().map(|page| format!("https://{}", page.address)),
         has_manager: is_invented,
-        browser_flags: super::pages::browser_flags(network, &pages, door.as_ref().ok()).into(),
+        browser_flags: super::pages::browser_flags(network, &pages, &door).into(),
         ..Guide::default()
     };
-    if let (Some(sandbox), Ok(door), false) = (sandbox, &door, pages.is_empty()) {
-        teller.line(&sandbox.what_to_try(door));
-        guide.fhir = sandbox.commands(door);
+    if let Some(sandbox) = sandbox.filter(|_| !pages.is_empty()) {
+        teller.line(&sandbox.what_to_try(lang, &door));
+        guide.fhir = sandbox.commands(&door);
     }
     let switches = Switches::new(network)?;
-    // A kept network of an older format has no door.
-    let failover = door.map(|door| super::pages::what_to_try(network, &pages, &door));
-    failover
-        .unwrap_or_else(|error| Some(format!("\nA porta não abriu: {error:#}")))
-        .iter()
-        .for_each(|text| teller.line(text));
+    if let Some(failover) = super::pages::what_to_try(lang, network, &pages, &door) {
+        teller.line(&failover);
+    }
     // Proteção shows its result, and nobody waits for it.
     if new
         && is_invented
         && let Err(error) = super::drill::start(network).await
     {
-        teller.line(&format!("\nO simulado de recuperação não começou: {error:#}"));
+        teller.line(&say::drill_not_started(lang, teller.reason(error)));
     }
-    teller.line(&what_to_try(network, day.as_deref(), &switches));
+    teller.line(&what_to_try(lang, network, day.as_deref(), &switches));
     Ok(Stage { switches, pages, guide: Guide { printed: teller.take_kept(), ..guide } })
 }
 
@@ -102,9 +104,10 @@ pub(super) async fn prepare(
 pub(super) async fn stay(network: &mut LocalNetwork, mut stage: Stage, teller: &Teller) -> anyhow::Result<ExitCode> {
     let mut returns = BTreeMap::new();
     let mut room = None;
-    if let Some(lang) = teller.room_lang {
+    let lang = teller.lang;
+    if teller.has_room {
         let room = room.insert(Room::open(network, lang, std::mem::take(&mut stage.guide)).await?);
-        Teller::print(&say::ready(lang, room.address()));
+        Teller::print(&say::ready(lang, room.address(), as_operator(network, "    ")));
     }
     loop {
         tokio::time::sleep(LOOK).await;
@@ -121,15 +124,15 @@ pub(super) async fn stay(network: &mut LocalNetwork, mut stage: Stage, teller: &
             // Without a majority there is none; the nodes that come back make one.
             let leader = match tokio::time::timeout(ELECTION, network.leader()).await {
                 Ok(Ok(leader)) => name(network, leader)?,
-                Ok(Err(_)) | Err(_) => "ninguém, falta maioria".to_owned(),
+                Ok(Err(_)) | Err(_) => say::no_leader(lang),
             };
-            teller.line(&format!("{node} caiu; quem lidera: {leader}. Volta em {} s.", AWAY.as_secs()));
+            teller.line(&say::node_down(lang, node, leader, AWAY.as_secs()));
             returns.insert(at, Instant::now() + AWAY);
         }
         let due: Vec<_> = returns.extract_if(.., |_, due| *due <= Instant::now()).collect();
         for (at, _) in due {
             let took = network.start(at).await?;
-            teller.line(&format!("{} de volta: pronto em {}.", name(network, at)?, seconds(took)));
+            teller.line(&say::node_back(lang, name(network, at)?, teller.seconds(took)));
         }
     }
 }
@@ -145,7 +148,7 @@ pub(super) async fn stop(
     interrupts: &mut Interrupts,
     teller: &Teller,
 ) -> Result<(), Error> {
-    Teller::print(&say::stopping(teller.room_lang.unwrap_or(Lang::PtBr)));
+    Teller::print(&say::stopping(teller.lang));
     // A node that a visitor has hung would not stop.
     network.nodes().iter().for_each(|node| drop(super::room::signal(node, Signal::CONT)));
     let stopped = tokio::select! {
@@ -178,45 +181,47 @@ async fn first_day(cluster: &Cluster) -> Option<String> {
     plantao_client::time::format_rfc3339(start_ms)?.get(..10).map(str::to_owned)
 }
 
-/// How a visitor calls `plantao` for this network.
-fn tool(network: &LocalNetwork) -> String {
+/// How a visitor starts `plantao`, which a fresh build has not put on the `PATH`.
+fn program() -> String {
     let beside = std::env::current_exe().ok().map(|program| program.with_file_name("plantao"));
-    let tool = match beside.filter(|tool| tool.is_file()) {
-        Some(tool) => tool.display().to_string(),
+    match beside.filter(|tool| tool.is_file()) {
+        Some(tool) => quoted(&tool),
         None => format!("cargo run{} --bin plantao --", profile_flag()),
-    };
-    format!("{tool} --config {}", network.contexts_file().display())
+    }
 }
 
-fn what_to_try(network: &LocalNetwork, day: Option<&str>, switches: &Switches) -> String {
-    let plantao = tool(network);
+/// The start of a command that works in any shell, also after [`as_operator`].
+fn tool(network: &LocalNetwork, context: &str) -> String {
+    format!("{} --config {} -c {context}", program(), quoted(&network.contexts_file()))
+}
+
+/// Two lines after which a shell runs the manual's commands against this cluster.
+fn as_operator(network: &LocalNetwork, indent: &str) -> String {
+    let contexts = quoted(&network.contexts_file());
+    format!("{indent}export PLANTAO_CONFIG={contexts} PLANTAO_CONTEXT={OPERATOR}\n{indent}{} status", program())
+}
+
+fn what_to_try(lang: Lang, network: &LocalNetwork, day: Option<&str>, switches: &Switches) -> String {
     let day = day.map(|day| format!(" --day {day}")).unwrap_or_default();
-    let mut text = String::from("\nO cluster está no ar. Em outro terminal, experimente:\n");
-    for (command, meaning) in [
-        ("status -W".to_owned(), "quem lidera, quem está em dia"),
-        (format!("agenda list --unit centro{day}"), "a agenda de um dia"),
-        ("watch --unit centro".to_owned(), "cada mudança na hora em que acontece"),
-        ("patient list".to_owned(), "os pacientes, só números; o conteúdo fica cifrado"),
-        ("bench book --clients 16 --seconds 10".to_owned(), "agendamentos por segundo"),
-        ("digest".to_owned(), "as três cópias são iguais?"),
-        ("-c demo-auditoria audit list".to_owned(), "quem viu o quê"),
-        ("-c demo-operador person list".to_owned(), "quem entra no sistema web; person confirm confirma um convite"),
+    let mut lines = vec![say::try_cli(lang), format!("  # {}", say::try_operator(lang)), as_operator(network, "  ")];
+    for (context, command, meaning) in [
+        (SOFTWARE, format!("agenda list --unit centro{day}").as_str(), say::try_agenda(lang)),
+        (SOFTWARE, "watch --unit centro", say::try_watch(lang)),
+        (SOFTWARE, "patient list", say::try_patients(lang)),
+        (SOFTWARE, "bench book --clients 16 --seconds 10", say::try_bench(lang)),
+        (SOFTWARE, "digest", say::try_digest(lang)),
+        (AUDITOR, "audit list", say::try_audit(lang)),
+        (OPERATOR, "person list", say::try_people(lang)),
     ] {
-        text.push_str(&format!("  # {meaning}\n  {plantao} {command}\n"));
+        lines.push(format!("  # {meaning}\n  {} {command}", tool(network, context)));
     }
-    text.push_str("\nDerrube um nó e veja o status: outro assume, e ele volta sozinho.\n");
+    lines.push(say::try_kill(lang));
     for node in network.nodes() {
         let pid = node.pid().map(|pid| pid.to_string()).unwrap_or_default();
-        let row = format!(
-            "  kill -9 {pid:<8} # {:<8} público {}, operação {}, métricas http://{}/metrics\n",
-            node.name(),
-            node.public(),
-            node.admin(),
-            node.metrics()
-        );
-        text.push_str(&row);
+        let addresses = say::addresses(lang, node.public(), node.admin(), node.metrics());
+        lines.push(format!("  kill -9 {pid:<8} # {:<8} {addresses}", node.name()));
     }
-    text.push_str(&switches.what_to_try(&plantao));
-    text.push_str(&format!("\nArquivos em {}. Ctrl-C para parar.", network.directory().display()));
-    text
+    lines.push(switches.what_to_try(lang, &tool(network, SOFTWARE)));
+    lines.push(say::files_in(lang, network.directory().display()));
+    lines.join("\n")
 }

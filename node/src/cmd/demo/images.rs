@@ -2,9 +2,8 @@
 //! outlives the node that takes it.
 
 use super::figures::{Figures, ImageFigures, InterruptedUpload, millis};
-use super::teller::{Teller, grouped, mebibytes, seconds};
+use super::teller::Teller;
 use super::{damage, name, story};
-use crate::local_network::LocalNetwork;
 use anyhow::Context;
 use bytes::Bytes;
 use futures_util::TryStreamExt;
@@ -12,7 +11,9 @@ use plantao_client::images::{NewImage, Progress, sha256_of, upload_id};
 use plantao_client::import::read_back_images;
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, Id};
+use plantao_node_local::local_network::LocalNetwork;
 use plantao_proto::public::v1;
+use plantao_text::{demo as say, size};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -60,23 +61,18 @@ async fn read_back(
     imported: u64,
     account: &mut Account<'_>,
 ) -> anyhow::Result<()> {
-    account.teller.step("Imagens: cada uma lida de volta, de cada unidade, com o mesmo SHA-256");
+    let (teller, lang) = (account.teller, account.teller.lang);
+    teller.step(&say::images_step(lang));
     for node in network.nodes().iter().filter(|node| node.spec().keyed) {
         let only = cluster.only(&node.public()).context("a unit is not among the endpoints")?;
-        let on_progress = |progress| account.teller.progress(node.name(), progress);
+        let on_progress = |progress| teller.progress(node.name(), progress);
         let report = read_back_images(&only, files, LINEARIZABLE, &on_progress).await?;
-        let text = format!(
-            "{}: {} de {} imagens com o mesmo SHA-256 ({})",
-            node.name(),
-            grouped(report.identical),
-            grouped(report.expected),
-            mebibytes(report.bytes)
-        );
-        let took = seconds(Duration::from_millis(report.elapsed_ms));
-        account.teller.line(&format!("   {text}, em {took}"));
-        story::issues(&report.issues, account.teller);
+        let [identical, expected] = [report.identical, report.expected].map(|count| teller.grouped(count));
+        let text = say::images_read_back(lang, node.name(), identical, expected, size(lang, report.bytes));
+        teller.detail(&teller.timed(&text, Duration::from_millis(report.elapsed_ms)));
+        story::issues(&report.issues, teller);
         let holds = report.holds() && report.identical == imported;
-        account.figures.claim("images_read_back", holds, format!("imagens em {text}"));
+        account.figures.claim("images_read_back", holds, text);
         account.found.read_back.insert(node.name().to_owned(), report);
     }
     Ok(())
@@ -108,8 +104,9 @@ async fn off_site(cluster: &Cluster, imported: u64, account: &mut Account<'_>) -
     };
     account.found.stored = all;
     account.found.protected = off_site;
-    let text = format!("{} de {} imagens têm cópia externa", grouped(off_site), grouped(all));
-    account.teller.line(&format!("   {text}"));
+    let teller = account.teller;
+    let text = say::images_off_site(teller.lang, teller.grouped(off_site), teller.grouped(all));
+    teller.detail(&text);
     account.figures.claim("images_protected", all >= imported && off_site == all, text);
     Ok(())
 }
@@ -147,9 +144,8 @@ async fn interrupt(network: &mut LocalNetwork, cluster: &Cluster, account: &mut 
     // Of the keyed nodes, which are the endpoints, the first one is where this begins.
     let at = network.nodes().iter().position(|node| node.spec().keyed).context("there is no unit")?;
     let killed = name(network, at)?;
-    account
-        .teller
-        .step(&format!("Um exame de {} é enviado a {killed}; na metade, kill -9", mebibytes(LARGE_BYTES as u64)));
+    let (teller, lang) = (account.teller, account.teller.lang);
+    teller.step(&say::upload_step(lang, size(lang, LARGE_BYTES as u64), &killed));
     let (patient_id, unit_id, consent_id) = consenting(cluster).await?;
     let image_id = Id::random()?;
     let image = NewImage {
@@ -195,8 +191,8 @@ async fn interrupt(network: &mut LocalNetwork, cluster: &Cluster, account: &mut 
     let put = put.context("the upload did not outlive its node")?;
     let sites = put.image.map_or(0, |image| image.sites);
     let resumed_at = resumed_at.unwrap_or_default();
-    let text = format!("{killed} caiu no meio do envio; retomado em {} e confirmado", mebibytes(resumed_at));
-    account.teller.line(&format!("   {text} em {} locais, {} depois do começo", sites, seconds(took)));
+    let text = say::upload_resumed(lang, &killed, size(lang, resumed_at), sites);
+    teller.detail(&teller.timed(&text, took));
     network.start(at).await?;
     network.settle().await?;
     let expected = sha256_of(&content);
@@ -216,7 +212,7 @@ async fn interrupt(network: &mut LocalNetwork, cluster: &Cluster, account: &mut 
         .await?;
         same &= sha256_of(&read) == expected;
     }
-    account.teller.line(&format!("   lido de cada unidade: {}", if same { "o mesmo SHA-256" } else { "OUTROS BYTES" }));
+    teller.detail(&if same { say::upload_same(lang) } else { say::upload_differs(lang) });
     account.figures.claim("upload_resumed", same && sites >= 2, text);
     account.found.interrupted_upload = Some(InterruptedUpload {
         killed,

@@ -2,8 +2,10 @@
 //! `sem-internet`. A file, and not a key, because the demonstration may run without a terminal.
 
 use super::teller::Teller;
-use crate::local_network::{LocalNetwork, Node};
+use crate::cmd::ownership::quoted;
 use anyhow::Context as _;
+use plantao_node_local::local_network::{LocalNetwork, Node};
+use plantao_text::{Lang, demo as say};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
@@ -29,18 +31,8 @@ impl Switches {
         Ok(switches)
     }
 
-    pub(super) fn what_to_try(&self, plantao: &str) -> String {
-        let file = self.folder.join(UNIT);
-        let file = file.display();
-        format!(
-            "\nTire a internet de uma unidade: ela continua trabalhando.\n  \
-             # em 10 s, o sistema web de {UNIT} diz PODE TRABALHAR, PROVISÓRIO\n  \
-             touch {file}\n  \
-             # nele, agende, escreva e fotografe; no de centro, ocupe o mesmo horário da mesma profissional\n  \
-             {plantao} outbox\n  \
-             # a internet volta: tudo é entregue, e o horário disputado vira uma Pendência em {UNIT}\n  \
-             rm {file}\n"
-        )
+    pub(super) fn what_to_try(&self, lang: Lang, plantao: &str) -> String {
+        say::try_cut(lang, UNIT, quoted(&self.folder.join(UNIT)), plantao)
     }
 
     /// Cuts and mends links as the files say.
@@ -52,7 +44,7 @@ impl Switches {
         }
         for &at in self.off.difference(&off) {
             network.reconnect(at)?;
-            teller.line(&format!("{} tem internet de novo.", super::name(network, at)?));
+            teller.line(&say::link_back(teller.lang, super::name(network, at)?));
         }
         // A node that came back has also mended its links to those that stay cut off.
         for &at in &off {
@@ -60,7 +52,7 @@ impl Switches {
         }
         for &at in off.difference(&self.off) {
             let node = &network.nodes()[at];
-            teller.line(&format!("{} está sem internet. Para religar: rm {}", node.name(), self.file(node).display()));
+            teller.line(&say::link_cut(teller.lang, node.name(), quoted(&self.file(node))));
         }
         self.off = off;
         Ok(())

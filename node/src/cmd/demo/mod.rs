@@ -2,9 +2,9 @@
 //! Ctrl-C and prints what to try ([`foreground`]), or on a terminal serves a [`room`].
 //! With it, it tells the whole story and ends ([`story`]).
 //!
-//! What is told goes to standard output in Portuguese, progress to standard error. Only what a
+//! The account goes to standard output, progress to standard error. Only what a
 //! broken disk does to a node's files is done to them here ([`damage`]); otherwise the network is driven as an operator and
-//! asked as a program would ([`crate::local_network`]).
+//! asked as a program would ([`plantao_node_local::local_network`]).
 
 mod charts;
 mod cut_off;
@@ -26,11 +26,11 @@ mod story;
 mod teller;
 mod today;
 
-use crate::local_network::{Error, LocalNetwork, NetworkOptions, NodeSpec, Timers};
 use anyhow::Context;
 use plantao_client::import::intake::scratch_directory;
 use plantao_client::synthetic::{self, SyntheticOptions};
-use plantao_text::Lang;
+use plantao_node_local::local_network::{Error, LocalNetwork, NetworkOptions, NodeSpec, Timers};
+use plantao_text::{Lang, demo as say};
 use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -78,7 +78,8 @@ pub struct DemoOptions {
 pub async fn run(options: DemoOptions, lang: Lang) -> anyhow::Result<ExitCode> {
     let mut interrupts = Interrupts::new().context("cannot wait for signals")?;
     let place = Place::new(options.dir.as_deref()).context("cannot make the directory of the cluster")?;
-    let teller = Teller::new((!options.once && std::io::stdout().is_terminal()).then_some(lang));
+    let mut teller = Teller::new(lang);
+    teller.has_room = !options.once && std::io::stdout().is_terminal();
     let mut network = None;
     let told = tokio::select! {
         told = Box::pin(show(&options, place.path(), &mut network, &teller)) => Some(told),
@@ -91,7 +92,7 @@ pub async fn run(options: DemoOptions, lang: Lang) -> anyhow::Result<ExitCode> {
         None => Ok(()),
     };
     drop(network);
-    place.close().await;
+    place.close(lang).await;
     let code = match told {
         Some(told) => told?,
         None if options.once => ExitCode::from(EXIT_INTERRUPTED),
@@ -131,9 +132,7 @@ async fn show(
 
 /// A node that ends by itself ends the demonstration. Its reason is the error.
 fn ended_by_itself(node: &str, reason: Error, teller: &Teller) -> anyhow::Error {
-    teller.line(&format!(
-        "\nO nó {node} parou sozinho, e a demonstração termina aqui. Com --dir PASTA, o log inteiro fica guardado."
-    ));
+    teller.line(&say::ended_by_itself(teller.lang, node));
     reason.into()
 }
 
@@ -181,7 +180,8 @@ async fn clinic(options: &DemoOptions, directory: &Path) -> anyhow::Result<PathB
     }
     let directory = directory.join(SYNTHETIC);
     let into = directory.clone();
-    let written = crate::work::blocking(move || synthetic::write(&into, &SyntheticOptions::default())).await;
+    let written =
+        plantao_node_base::work::blocking(move || synthetic::write(&into, &SyntheticOptions::default())).await;
     written.context("the synthetic clinic was not written")?.context("cannot write the synthetic clinic")?;
     Ok(directory)
 }
@@ -210,7 +210,7 @@ impl Place {
         }
     }
 
-    async fn close(self) {
+    async fn close(self, lang: Lang) {
         let Self::Temporary(directory) = self else { return };
         let path = directory.keep();
         for _ in 0..REMOVALS {
@@ -220,7 +220,7 @@ impl Place {
                 Err(_) => tokio::time::sleep(REMOVAL_PAUSE).await,
             }
         }
-        Teller::print(&format!("Não foi possível remover {}; remova à mão.", path.display()));
+        Teller::print(&say::not_removed(lang, path.display()));
     }
 }
 

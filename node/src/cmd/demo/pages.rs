@@ -4,8 +4,10 @@ use super::door::Door;
 use super::people::{PAGE_IDENTITY, Welcome};
 use super::teller::Teller;
 use crate::cmd::install::page_program;
-use crate::local_network::{LocalNetwork, Node};
+use crate::cmd::ownership::quoted;
 use plantao_client::pki::BrowserCertificates;
+use plantao_node_local::local_network::{LocalNetwork, Node};
+use plantao_text::{Lang, demo as say};
 use std::net::{Ipv4Addr, TcpListener};
 use std::process::Stdio;
 use std::time::{Duration, Instant, SystemTime};
@@ -48,28 +50,18 @@ impl Page {
 }
 
 /// How to see a desk go on without its computer. Only a browser that accepts the certificates installs the door's worker.
-pub(super) fn what_to_try(network: &LocalNetwork, pages: &[Page], door: &Door) -> Option<String> {
+pub(super) fn what_to_try(lang: Lang, network: &LocalNetwork, pages: &[Page], door: &Door) -> Option<String> {
     let page = pages.first()?;
     let node = network.nodes().get(page.at)?;
-    Some(format!(
-        "\nDerrube o servidor de {}: a recepção continua na mesma aba, pelo acesso de contingência.\n  \
-         # entre como julia neste navegador, que aceita só os certificados da demonstração\n  \
-         chromium {} https://{}/agenda\n  \
-         # o nó e o sistema web caem; continue agendando\n  \
-         kill -9 {} {}\n  \
-         # o endereço único para programas é {}",
-        node.name(),
-        browser_flags(network, pages, Some(door)).join(" "),
-        page.address,
-        node.pid()?,
-        page.child.id()?,
-        door.programs
-    ))
+    let [profile, pins] = browser_flags(network, pages, door);
+    let browser = format!("chromium {} {pins} https://{}/agenda", quoted(profile.as_ref()), page.address);
+    let kill = format!("kill -9 {} {}", node.pid()?, page.child.id()?);
+    Some(say::try_gateway(lang, node.name(), browser, kill, &door.programs))
 }
 
 /// They give Chromium a profile of its own, which accepts only the certificates of the demonstration besides the usual ones.
-pub(super) fn browser_flags(network: &LocalNetwork, pages: &[Page], door: Option<&Door>) -> [String; 2] {
-    let pins = Vec::from_iter(pages.iter().map(|page| page.key_pin.as_str()).chain(door.map(|it| it.key_pin.as_str())));
+pub(super) fn browser_flags(network: &LocalNetwork, pages: &[Page], door: &Door) -> [String; 2] {
+    let pins = Vec::from_iter(pages.iter().map(|page| page.key_pin.as_str()).chain([door.key_pin.as_str()]));
     [
         format!("--user-data-dir={}", network.directory().join("chromium").display()),
         format!("--ignore-certificate-errors-spki-list={}", pins.join(",")),
@@ -83,7 +75,8 @@ pub(super) fn start(
     teller: &Teller,
 ) -> anyhow::Result<Vec<Page>> {
     let Some(program) = page_program() else {
-        teller.line(&format!("\nPara ver também a página: cargo build{} --bin plantao-web", super::profile_flag()));
+        let build = format!("cargo build{} --bin plantao-web", super::profile_flag());
+        teller.line(&say::build_web_app(teller.lang, build));
         return Ok(Vec::new());
     };
     let units: Vec<(usize, &Node)> = network.nodes().iter().enumerate().filter(|(_, node)| node.spec().keyed).collect();
@@ -92,7 +85,7 @@ pub(super) fn start(
         addresses.push((free_address(7_480 + nth)?, free_address(7_443 + nth)?));
     }
     let (mut pages, day) = (Vec::new(), day.map(|day| format!("?dia={day}")).unwrap_or_default());
-    teller.line("\nNo navegador:");
+    teller.line(&say::in_browser(teller.lang));
     for (nth, ((at, node), (http, https))) in units.iter().zip(&addresses).enumerate() {
         let next = (nth + 1) % units.len();
         // A page stands in its unit: without internet it cannot reach the other unit's node either.
@@ -109,7 +102,7 @@ pub(super) fn start(
         command.args(["--other-page", &format!("http://{}", addresses[next].0)]);
         // The page would make the same certificates itself, a moment later.
         let key_pin = BrowserCertificates::open(&node.directory().join("web"), &[], SystemTime::now())?.key_pin()?;
-        if teller.room_lang.is_some() {
+        if teller.has_room {
             command.stderr(std::fs::File::create(node.directory().join("web.log"))?);
         }
         let child = command.stdout(Stdio::null()).kill_on_drop(true).spawn()?;
@@ -122,13 +115,13 @@ pub(super) fn start(
             address: https.clone(),
             is_unplugged: false,
         });
-        teller
-            .line(&format!("  {:<8} Posso atender? http://{http}   Agenda: https://{https}/agenda{day}", node.name()));
+        let (status, agenda) = (format!("http://{http}"), format!("https://{https}/agenda{day}"));
+        teller.line(&say::pages_of_unit(teller.lang, node.name(), status, agenda));
     }
-    // A network of an older format has no people, and its status page still works.
+    // In a kept cluster, a visitor may have changed the password with which the demo signs the manager in.
     teller.line(&match welcome {
-        Ok(welcome) => welcome.text(&addresses[0].1),
-        Err(error) => format!("  Ninguém foi convidado: {error}"),
+        Ok(welcome) => welcome.text(&addresses[0].1, teller),
+        Err(error) => say::nobody_invited(teller.lang, teller.reason(error)),
     });
     Ok(pages)
 }

@@ -1,15 +1,17 @@
 //! The invented people of the demonstration, and what each of them can try.
 
 use super::fhir::Sandbox;
+use super::teller::Teller;
 use super::today::{self, Unit, WAITING};
-use crate::crypto::factors;
-use crate::local_network::LocalNetwork;
 use anyhow::Context as _;
 use plantao_client::identity::{Kind, Scope};
 use plantao_client::services::{Acting, LINEARIZABLE};
 use plantao_client::time::unix_ms;
 use plantao_client::{Cluster, ConnectOptions, Id};
+use plantao_node_local::local_network::LocalNetwork;
+use plantao_node_store::crypto::factors;
 use plantao_proto::public::v1;
+use plantao_text::demo as say;
 use std::time::SystemTime;
 
 pub(super) const PAGE_IDENTITY: &str = "pagina";
@@ -46,28 +48,13 @@ impl Welcome {
         self.today.as_ref()?.as_ref().ok().cloned()
     }
 
-    pub(super) fn text(&self, address: &str) -> String {
+    pub(super) fn text(&self, address: &str, teller: &Teller) -> String {
         let tasks = match &self.today {
             None => String::new(),
-            Some(Err(error)) => format!("  O dia de hoje ficou incompleto: {error:#}\n"),
-            Some(Ok(_)) => format!(
-                "    julia    registre uma chegada e desfaça; busque \"santanna\" ou \"bianca\"\n    \
-                 eduardo  {WAITING} chegou: veja a alergia, escreva a evolução, compare as fotos\n    \
-                 helena   atende em Jardins, onde também há um paciente esperando\n    \
-                 marcos   financeiro: vê a agenda, e nenhum prontuário\n  \
-                 Com a mesma senha e um código de {CODE}1 a {CODE}7, que vale uma vez:\n    \
-                 sonia    gestora: veja Proteção; {WAITING} tem dois cadastros, junte-os\n    \
-                 denise   encarregada de dados: há um alerta, um simulado e um pedido de cópia\n    \
-                 artur    auditor: veja quem acessou o quê\n    \
-                 tiago    TI: confirme convites em Pessoas\n"
-            ),
+            Some(Err(error)) => say::day_incomplete(teller.lang, teller.reason(error)),
+            Some(Ok(_)) => say::tasks(teller.lang, WAITING, CODE),
         };
-        format!(
-            "  Entre como julia (recepção), eduardo ou helena (prontuários). Senha: {PASSWORD}\n  \
-             Convite da gerente: https://{address}/convite/{}\n{tasks}  \
-             O navegador avisa sobre o certificado até você instalar o que a primeira página oferece.",
-            self.invitation
-        )
+        say::logins(teller.lang, PASSWORD, format!("https://{address}/convite/{}", self.invitation), tasks)
     }
 }
 

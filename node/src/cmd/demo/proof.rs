@@ -2,11 +2,12 @@
 //! the network of the demonstration declares simulated media, and the verdict says so.
 
 use super::figures::{Figures, ProofFigures, millis};
-use super::teller::{Teller, grouped, seconds};
-use crate::local_network::LocalNetwork;
+use super::teller::Teller;
 use anyhow::Context;
 use plantao_client::{Cluster, ConnectOptions};
+use plantao_node_local::local_network::LocalNetwork;
 use plantao_proto::admin::v1::{Proof, ProveRequest, Verdict};
+use plantao_text::demo as say;
 use std::time::{Duration, Instant};
 
 /// How long copies that are on their way may take.
@@ -15,7 +16,8 @@ const LOOK_PAUSE: Duration = Duration::from_millis(500);
 
 /// Tells it.
 pub(super) async fn tell(network: &LocalNetwork, figures: &mut Figures, teller: &Teller) -> anyhow::Result<()> {
-    teller.step("A prova 3-2-1: três cópias, duas mídias, uma fora, nenhum erro");
+    let lang = teller.lang;
+    teller.step(&say::proof_step(lang));
     let operator = Cluster::open(&network.context("operador"), &ConnectOptions::default())?;
     let node = operator.admin_nodes().first().context("the cluster has no admin endpoint")?.clone();
     let begun = Instant::now();
@@ -31,26 +33,20 @@ pub(super) async fn tell(network: &LocalNetwork, figures: &mut Figures, teller: 
         tokio::time::sleep(LOOK_PAUSE).await;
     };
     for holder in &proof.holders {
-        teller.line(&format!(
-            "   {} ({}, {}): {} blocos, {} de {} sorteados provados, {} faltam",
-            holder.name,
-            holder.medium,
-            if holder.off_site { "fora" } else { "unidade" },
-            grouped(holder.held_chunks),
-            holder.proved,
-            holder.challenged,
-            grouped(holder.lost_chunks + holder.awaited_chunks),
-        ));
+        let place = if holder.off_site { say::off_site(lang) } else { say::in_unit(lang) };
+        let [held, missing] =
+            [holder.held_chunks, holder.lost_chunks + holder.awaited_chunks].map(|it| teller.grouped(it));
+        let chunks = say::holder(lang, held, holder.proved, holder.challenged, missing);
+        teller.detail(&format!("{} ({}, {place}): {chunks}", holder.name, holder.medium));
     }
-    let took = seconds(Duration::from_millis(proof.took_ms));
-    let word = match proof.verdict() {
-        Verdict::Holds => "cumprida: holds",
-        Verdict::HoldsSimulated => "cumprida, com mídias simuladas: holds (simulated media)",
-        Verdict::DoesNotHold | Verdict::Unspecified => "NÃO cumprida: does not hold",
+    let verdict = match proof.verdict() {
+        Verdict::Holds => say::holds(lang),
+        Verdict::HoldsSimulated => say::holds_simulated(lang),
+        Verdict::DoesNotHold | Verdict::Unspecified => say::does_not_hold(lang),
     };
-    teller.line(&format!("   3-2-1 {word} (em {took})"));
+    teller.detail(&teller.timed(&verdict, Duration::from_millis(proof.took_ms)));
     let held = proof.verdict() == Verdict::HoldsSimulated;
-    figures.claim("proof_321", held, format!("3-2-1 {word}; {} achados", grouped(proof.findings_total)));
+    figures.claim("proof_321", held, say::with_findings(lang, verdict, teller.grouped(proof.findings_total)));
     figures.proof = Some(of(&proof, begun.elapsed()));
     Ok(())
 }

@@ -2,18 +2,19 @@
 //! without internet, the door, and then the question whether all that was promised held.
 
 use super::figures::{DigestFigures, Failover, Fault, Figures, LoadFigures, hexadecimal, millis};
-use super::teller::{Teller, grouped, mebibytes, seconds};
+use super::teller::Teller;
 use super::{DemoOptions, EXIT_NOT_HELD, clinic, images, name, proof, start};
-use crate::local_network::checks::{look_for, overlaps};
-use crate::local_network::load::{Load, LoadOptions};
-use crate::local_network::{LocalNetwork, NodeSpec, Timers};
 use anyhow::Context;
 use plantao_client::import::{
-    ImportReport, Importer, Issue, OnProgress, Phase, Progress, read_back, submit_conflicting,
+    ImportReport, Importer, Issue, OnProgress, Phase, Progress, Tally, read_back, submit_conflicting,
 };
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::synthetic::CONFLICTING_FILE;
 use plantao_client::{Cluster, ConnectOptions};
+use plantao_node_local::local_network::checks::{look_for, overlaps};
+use plantao_node_local::local_network::load::{Load, LoadOptions};
+use plantao_node_local::local_network::{LocalNetwork, NodeSpec, Timers};
+use plantao_text::{demo as say, size};
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::ExitCode;
@@ -47,11 +48,12 @@ pub(super) async fn tell(
 ) -> anyhow::Result<ExitCode> {
     let begun = Instant::now();
     let mut figures = Figures { timers: options.timers.as_str(), ..Figures::default() };
-    teller.line("Plantão: todos os cenários de falha, com três processos reais neste computador");
-    teller.step("O cluster: centro e jardins (com chaves, fjall) e cofre (externo, sem chave, sled)");
+    let lang = teller.lang;
+    teller.line(&say::once_title(lang));
+    teller.step(&say::cluster_step(lang));
     start(network, missing).await?;
     figures.create_ms = millis(begun.elapsed());
-    teller.line(&format!("   no ar em {}: AC nova, três votantes, TLS mútuo", seconds(begun.elapsed())));
+    teller.detail(&say::cluster_up(lang, teller.seconds(begun.elapsed())));
     let files = clinic(options, directory).await?;
     // A read that fails ends the story, and a machine that is busy with other things may need a while.
     let mut patient = ConnectOptions::default();
@@ -67,15 +69,15 @@ pub(super) async fn tell(
     super::drill::tell(network, &mut figures, teller).await?;
 
     figures.conclude(begun.elapsed());
-    teller.step("Veredito");
-    teller.line(&figures.verdict());
+    teller.step(&say::verdict_step(lang));
+    teller.line(&figures.verdict(lang));
     if let Some(path) = &options.json {
         let text = serde_json::to_vec_pretty(&figures).context("the figures cannot be written as JSON")?;
         std::fs::write(path, text).with_context(|| format!("cannot write {}", path.display()))?;
-        teller.line(&format!("Números em {}", path.display()));
+        teller.line(&say::figures_in(lang, path.display()));
     }
     network.stop_all().await?;
-    teller.line(&format!("Fim, em {}.", seconds(begun.elapsed())));
+    teller.line(&say::finished(lang, teller.seconds(begun.elapsed())));
     Ok(if figures.held { ExitCode::SUCCESS } else { ExitCode::from(EXIT_NOT_HELD) })
 }
 
@@ -86,96 +88,84 @@ async fn import(
     figures: &mut Figures,
     teller: &Teller,
 ) -> anyhow::Result<()> {
-    teller.step("Importação");
+    let lang = teller.lang;
+    teller.step(&say::import_step(lang));
     let before_images = Mutex::new(None);
     let on_progress = |progress: Progress| {
         if progress.phase == Phase::Images {
             let mut seen = before_images.lock().unwrap_or_else(PoisonError::into_inner);
             seen.get_or_insert_with(|| resident(network));
         }
-        teller.progress("importação", progress);
+        teller.progress(&say::import(lang), progress);
     };
     let first = import_once(cluster, files, &on_progress, teller).await?;
-    teller.line(&counts(&first));
-    teller.line(&format!("   em {}", seconds(Duration::from_millis(first.elapsed_ms))));
-    figures.claim("import_complete", first.is_clean(), format!("importação completa: {}", counts(&first).trim()));
-    figures.goal(
-        "import_ms",
-        first.elapsed_ms,
-        millis(IMPORT_MAX),
-        format!("importação em {} (meta 20 s)", seconds(Duration::from_millis(first.elapsed_ms))),
-    );
+    let (counts, took) = (counts(&first, teller), Duration::from_millis(first.elapsed_ms));
+    teller.detail(&teller.timed(&counts, took));
+    figures.claim("import_complete", first.is_clean(), say::import_complete(lang, counts));
+    let goal = say::with_goal(lang, teller.timed(&say::import(lang), took), teller.seconds(IMPORT_MAX));
+    figures.goal("import_ms", first.elapsed_ms, millis(IMPORT_MAX), goal);
     figures.import = Some(first);
     let with_images = resident(network);
     let before_images = before_images.into_inner().unwrap_or_else(PoisonError::into_inner);
     let records = before_images.unwrap_or_else(|| with_images.clone());
     let told = |resident: &Resident| {
-        let all = resident.iter().map(|(node, bytes)| format!("{node} {}", mebibytes(*bytes)));
+        let all = resident.iter().map(|(node, bytes)| format!("{node} {}", size(lang, *bytes)));
         (resident.values().copied().max().unwrap_or(u64::MAX), all.collect::<Vec<_>>().join(", "))
     };
     let (most, all) = told(&records);
-    teller.line(&format!("   memória residente, com os registros: {all}"));
-    figures.goal("resident_bytes", most, RESIDENT_MAX, format!("memória por nó, registros: {all} (meta 150 MiB)"));
+    let text = say::memory_with_records(lang, all);
+    teller.detail(&text);
+    figures.goal("resident_bytes", most, RESIDENT_MAX, say::with_goal(lang, text, size(lang, RESIDENT_MAX)));
     let (most, all) = told(&with_images);
-    teller.line(&format!("   e depois das imagens: {all}"));
-    figures.goal(
-        "resident_bytes_with_images",
-        most,
-        RESIDENT_WITH_IMAGES_MAX,
-        format!("memória por nó, depois das imagens: {all} (meta 256 MiB)"),
-    );
+    let text = say::memory_with_images(lang, all);
+    teller.detail(&text);
+    let goal = say::with_goal(lang, text, size(lang, RESIDENT_WITH_IMAGES_MAX));
+    figures.goal("resident_bytes_with_images", most, RESIDENT_WITH_IMAGES_MAX, goal);
     figures.resident_bytes_after_import = records;
     figures.resident_bytes_after_images = with_images;
 
     let conflicting = files.join(CONFLICTING_FILE);
     if tokio::fs::try_exists(&conflicting).await.unwrap_or(false) {
-        teller.step("Agendamentos que conflitam: cada um tem de ser recusado, dizendo o que está ocupado e por qual");
+        teller.step(&say::conflicts_step(lang));
         let report = submit_conflicting(cluster, &conflicting).await.context("cannot read the conflicting bookings")?;
-        let text = format!(
-            "{} de {} recusados: {} por profissional, {} por sala, {} por paciente",
-            report.refused, report.submitted, report.practitioner, report.room, report.patient
+        let text = say::conflicts_refused(
+            lang,
+            report.refused,
+            report.submitted,
+            report.practitioner,
+            report.room,
+            report.patient,
         );
-        teller.line(&format!("   {text}"));
+        teller.detail(&text);
         issues(&report.issues, teller);
-        figures.claim("conflicts_refused", report.holds(), format!("conflitos: {text}"));
+        figures.claim("conflicts_refused", report.holds(), text);
         figures.conflicts = Some(report);
     }
 
-    teller.step("Segunda importação: nada pode mudar");
-    let on_progress = |progress| teller.progress("importação", progress);
+    teller.step(&say::second_import_step(lang));
+    let on_progress = |progress| teller.progress(&say::import(lang), progress);
     let second = import_once(cluster, files, &on_progress, teller).await?;
     let unchanged =
         [second.patients, second.records, second.appointments, second.images].iter().map(|tally| tally.unchanged).sum();
-    teller.line(&format!(
-        "   {}; {} já estavam iguais, em {}",
-        if second.nothing_changed() { "nada mudou" } else { "ALGO MUDOU" },
-        grouped(unchanged),
-        seconds(Duration::from_millis(second.elapsed_ms))
-    ));
-    figures.claim(
-        "second_import_changes_nothing",
-        second.nothing_changed(),
-        "segunda importação não muda nada".to_owned(),
-    );
+    let (unchanged, took) = (teller.grouped(unchanged), teller.seconds(Duration::from_millis(second.elapsed_ms)));
+    teller.detail(&match second.nothing_changed() {
+        true => say::nothing_changed(lang, unchanged, took),
+        false => say::something_changed(lang, unchanged, took),
+    });
+    figures.claim("second_import_changes_nothing", second.nothing_changed(), say::second_import_claim(lang));
     figures.second_import = Some(second);
 
-    teller.step("Leitura de volta: cada registro, byte a byte, de cada unidade");
+    teller.step(&say::read_back_step(lang));
     for node in network.nodes().iter().filter(|node| node.spec().keyed) {
         let only = cluster.only(&node.public()).context("a unit is not among the endpoints")?;
         let on_progress = |progress| teller.progress(node.name(), progress);
         let report = read_back(&only, files, LINEARIZABLE, &on_progress).await?;
-        let text = format!(
-            "{}: {} de {} idênticos ({}, {} consentimentos)",
-            node.name(),
-            grouped(report.identical),
-            grouped(report.expected),
-            mebibytes(report.bytes),
-            report.consents
-        );
-        let took = seconds(Duration::from_millis(report.elapsed_ms));
-        teller.line(&format!("   {text}, em {took}"));
+        let [identical, expected] = [report.identical, report.expected].map(|count| teller.grouped(count));
+        let text =
+            say::records_read_back(lang, node.name(), identical, expected, size(lang, report.bytes), report.consents);
+        teller.detail(&teller.timed(&text, Duration::from_millis(report.elapsed_ms)));
         issues(&report.issues, teller);
-        figures.claim("records_read_back", report.holds(), format!("registros em {text}"));
+        figures.claim("records_read_back", report.holds(), text);
         figures.read_back.insert(node.name().to_owned(), report);
     }
     Ok(())
@@ -198,7 +188,7 @@ async fn import_once(
     let report = Importer::new(cluster).run(files, on_progress).await?;
     issues(&report.issues, teller);
     if let Some(stopped) = &report.stopped {
-        teller.line(&format!("   parou: {stopped}"));
+        teller.detail(&say::import_stopped(teller.lang, teller.reason(stopped)));
     }
     Ok(report)
 }
@@ -207,26 +197,26 @@ async fn import_once(
 pub(super) fn issues(issues: &[Issue], teller: &Teller) {
     for issue in issues.iter().take(ISSUES_SHOWN) {
         let code = issue.code.map(|code| format!(" (PLT-{code:04})")).unwrap_or_default();
-        teller.line(&format!("   {}:{}: {}{code}", issue.file, issue.line, issue.why));
+        teller.detail(&format!("{}:{}: {}{code}", issue.file, issue.line, teller.reason(&issue.why)));
     }
     if issues.len() > ISSUES_SHOWN {
-        teller.line(&format!("   e mais {}", issues.len() - ISSUES_SHOWN));
+        teller.detail(&say::more_issues(teller.lang, issues.len() - ISSUES_SHOWN));
     }
 }
 
-fn counts(report: &ImportReport) -> String {
-    format!(
-        "   {} pacientes, {} profissionais, {} salas, {} unidades, {} registros ({} consentimentos), {} agendamentos, \
-         {} imagens",
-        grouped(report.patients.accepted()),
-        grouped(report.practitioners.accepted()),
-        grouped(report.locations.accepted()),
-        grouped(report.organizations.accepted()),
-        grouped(report.records.accepted()),
-        grouped(report.consents.accepted()),
-        grouped(report.appointments.accepted()),
-        grouped(report.images.accepted())
-    )
+fn counts(report: &ImportReport, teller: &Teller) -> String {
+    let (lang, count) = (teller.lang, |tally: Tally| teller.grouped(tally.accepted()));
+    let of = |tally, what: String| format!("{} {what}", count(tally));
+    [
+        of(report.patients, say::patients(lang)),
+        of(report.practitioners, say::professionals(lang)),
+        of(report.locations, say::rooms(lang)),
+        of(report.organizations, say::units(lang)),
+        say::with_consents(lang, count(report.records), count(report.consents)),
+        of(report.appointments, say::bookings(lang)),
+        of(report.images, say::images(lang)),
+    ]
+    .join(", ")
 }
 
 /// The load, and under it every fault.
@@ -244,47 +234,43 @@ async fn faults(
     figures: &mut Figures,
     teller: &Teller,
 ) -> anyhow::Result<()> {
-    teller.step("Carga constante: 200 escritas por segundo pelas duas unidades, metade agendamentos em disputa");
+    let lang = teller.lang;
+    teller.step(&say::load_step(lang));
     let load = Load::start(cluster, &LoadOptions::default()).await?;
     let mut faults = Faults { network, load, figures, teller };
     faults.flow().await?;
     faults.lose_the_leader(options.timers).await?;
     faults.lose_all().await?;
     let Faults { network, load, figures, .. } = faults;
-    teller.step("Fim da carga; cada escrita sem resposta é repetida com o mesmo número até ser decidida");
+    teller.step(&say::load_end_step(lang));
     let (stage, ledger) = load.stop().await?;
     figures.load = LoadFigures::from(&ledger);
     let it = &figures.load;
-    let text = format!(
-        "{} confirmadas ({} agendamentos, {} registros; {} só na repetição), {} recusadas por horário ocupado",
-        grouped(it.acknowledged),
-        grouped(it.bookings),
-        grouped(it.records),
-        grouped(it.retried),
-        grouped(it.refused)
-    );
-    teller.line(&format!("   {text}, {} sem decisão, {} falhas", it.undecided, it.failed));
+    let [confirmed, bookings, records, retried, refused] =
+        [it.acknowledged, it.bookings, it.records, it.retried, it.refused].map(|count| teller.grouped(count));
+    let text = say::writes(lang, confirmed, bookings, records, retried, refused);
+    teller.detail(&format!("{text}, {}", say::open_writes(lang, it.undecided, it.failed)));
     if let Some(failure) = &it.first_failure {
-        teller.line(&format!("   primeira falha: {failure}"));
+        teller.detail(&say::first_failure(lang, teller.reason(failure)));
     }
     let decided = it.undecided == 0 && it.failed == 0;
-    figures.claim("every_write_decided", decided, format!("toda escrita foi decidida: {text}"));
+    figures.claim("every_write_decided", decided, say::all_decided(lang, text));
 
-    teller.step("Conferência");
+    teller.step(&say::check_step(lang));
     network.settle().await?;
     for node in network.nodes().iter().filter(|node| node.spec().keyed) {
         let only = cluster.only(&node.public()).context("a unit is not among the endpoints")?;
         let report = look_for(&only, &stage, &ledger).await?;
-        let text = format!(
-            "{}: {} de {} escritas confirmadas estão lá, {} perdidas, {} diferentes, {} a mais",
+        let text = say::writes_found(
+            lang,
             node.name(),
-            grouped(report.found),
-            grouped(report.bookings + report.records),
+            teller.grouped(report.found),
+            teller.grouped(report.bookings + report.records),
             report.missing,
             report.different,
-            report.unexpected
+            report.unexpected,
         );
-        teller.line(&format!("   {text}"));
+        teller.detail(&text);
         figures.claim("acknowledged_writes_there", report.holds(), text);
         figures.acknowledged.insert(node.name().to_owned(), report);
     }
@@ -296,32 +282,28 @@ async fn faults(
                 == (first.applied_index, &first.content, &first.chain, first.rows)
         });
     for digest in &digests {
-        teller.line(&format!(
-            "   {} ({}): índice {}, {} linhas, conteúdo {}…, cadeia {}…",
-            digest.node,
-            digest.engine,
-            grouped(digest.applied_index),
-            grouped(digest.rows),
-            &hexadecimal(&digest.content).get(..12).unwrap_or_default(),
-            &hexadecimal(&digest.chain).get(..12).unwrap_or_default()
+        teller.detail(&say::digest(
+            lang,
+            &digest.node,
+            &digest.engine,
+            teller.grouped(digest.applied_index),
+            teller.grouped(digest.rows),
+            hexadecimal(&digest.content).get(..12).unwrap_or_default(),
+            hexadecimal(&digest.chain).get(..12).unwrap_or_default(),
         ));
     }
-    figures.claim(
-        "digests_equal",
-        equal,
-        format!("as três cópias são iguais no índice {} (fjall e sled)", grouped(first.applied_index)),
-    );
+    figures.claim("digests_equal", equal, say::digests_equal(lang, teller.grouped(first.applied_index)));
     figures.digests = digests.iter().map(DigestFigures::from).collect();
     let found = overlaps(cluster).await?;
-    let text = format!(
-        "{} agendamentos de {} unidades: {} sobreposições de profissional, {} de sala, {} de paciente",
-        grouped(found.appointments),
+    let text = say::overlaps(
+        lang,
+        teller.grouped(found.appointments),
         found.units,
         found.practitioners,
         found.rooms,
-        found.patients
+        found.patients,
     );
-    teller.line(&format!("   {text}"));
+    teller.detail(&text);
     figures.claim("nobody_booked_twice", found.holds(), text);
     figures.overlaps = found;
     Ok(())
@@ -342,36 +324,30 @@ impl Faults<'_> {
     async fn lose_the_leader(&mut self, timers: Timers) -> anyhow::Result<()> {
         let leader = self.network.leader().await?;
         let killed = name(self.network, leader)?;
-        self.teller.step(&format!("kill -9 em {killed}, que lidera"));
+        let (teller, lang) = (self.teller, self.teller.lang);
+        teller.step(&say::kill_leader_step(lang, &killed));
         let at = Instant::now();
         self.network.kill(leader).await?;
         self.flow().await?;
         let gap = self.interrupted(at);
         let took_over = name(self.network, self.network.leader().await?)?;
-        self.teller.line(&format!("   {took_over} assumiu sozinho; as escritas pararam por {}", seconds(gap)));
-        self.figures.claim(
-            "another_took_over",
-            took_over != killed,
-            format!("{killed} caiu, {took_over} assumiu sem ninguém intervir"),
-        );
+        let (text, pause) = (say::took_over(lang, &killed, &took_over), say::writes_paused(lang, teller.seconds(gap)));
+        teller.detail(&format!("{text}; {pause}"));
+        self.figures.claim("another_took_over", took_over != killed, text);
         let limit = failover_max(timers);
         self.figures.goal(
             "failover_ms",
             millis(gap),
             millis(limit),
-            format!("escritas paradas por {} (promessa {})", seconds(gap), seconds(limit)),
+            say::with_goal(lang, pause, teller.seconds(limit)),
         );
         self.figures.failover = Some(Failover { killed: killed.clone(), took_over, writes_failed_ms: millis(gap) });
         let mut slowest = self.restart(leader).await?;
         for at in (0..self.network.nodes().len()).filter(|at| *at != leader) {
             slowest = slowest.max(self.lose_one(at).await?);
         }
-        self.figures.goal(
-            "start_ms",
-            millis(slowest),
-            millis(START_MAX),
-            format!("início de um nó com todo o estado em {} (meta 2 s)", seconds(slowest)),
-        );
+        let goal = say::with_goal(lang, teller.timed(&say::node_start(lang), slowest), teller.seconds(START_MAX));
+        self.figures.goal("start_ms", millis(slowest), millis(START_MAX), goal);
         Ok(())
     }
 
@@ -379,7 +355,7 @@ impl Faults<'_> {
         let node = name(self.network, at)?;
         let took = self.network.start(at).await?;
         self.network.settle().await?;
-        self.teller.line(&format!("   {node} de volta: pronto em {}, em dia com os outros", seconds(took)));
+        self.teller.detail(&say::caught_up(self.teller.lang, &node, self.teller.seconds(took)));
         let start_ms = BTreeMap::from([(node.clone(), millis(took))]);
         self.figures.faults.push(Fault { kind: "restart", node, writes_failed_ms: None, start_ms });
         Ok(took)
@@ -387,13 +363,14 @@ impl Faults<'_> {
 
     async fn lose_one(&mut self, at: usize) -> anyhow::Result<Duration> {
         let node = name(self.network, at)?;
-        let leads = if self.network.leader().await? == at { ", que agora lidera" } else { "" };
-        self.teller.step(&format!("kill -9 em {node}{leads}"));
+        let (teller, lang) = (self.teller, self.teller.lang);
+        let leads = self.network.leader().await? == at;
+        teller.step(&if leads { say::kill_leader_step(lang, &node) } else { say::kill_step(lang, &node) });
         let since = Instant::now();
         self.network.kill(at).await?;
         self.flow().await?;
         let gap = self.interrupted(since);
-        self.teller.line(&format!("   maior pausa entre escritas: {}", seconds(gap)));
+        teller.detail(&say::longest_pause(lang, teller.seconds(gap)));
         self.figures.faults.push(Fault {
             kind: "kill",
             node,
@@ -404,11 +381,11 @@ impl Faults<'_> {
     }
 
     async fn lose_all(&mut self) -> anyhow::Result<()> {
-        self.teller.step("Os três param em ordem (SIGTERM) e voltam");
+        self.teller.step(&say::stop_all_step(self.teller.lang));
         let since = Instant::now();
         self.network.stop_all().await?;
         self.all_back("stop_all", since).await?;
-        self.teller.step("Apagão: kill -9 nos três de uma vez, e voltam");
+        self.teller.step(&say::kill_all_step(self.teller.lang));
         let since = Instant::now();
         self.network.kill_all().await?;
         self.all_back("kill_all", since).await
@@ -422,11 +399,8 @@ impl Faults<'_> {
         let start_ms: BTreeMap<String, u64> =
             self.network.nodes().iter().map(|node| node.name().to_owned()).zip(took.into_iter().map(millis)).collect();
         let slowest = start_ms.values().copied().max().unwrap_or_default();
-        self.teller.line(&format!(
-            "   todos prontos em {}; entre a última escrita antes e a primeira depois: {}",
-            seconds(Duration::from_millis(slowest)),
-            seconds(gap)
-        ));
+        let [took, pause] = [Duration::from_millis(slowest), gap].map(|time| self.teller.seconds(time));
+        self.teller.detail(&say::all_back(self.teller.lang, took, pause));
         let node = "all".to_owned();
         self.figures.faults.push(Fault { kind, node, writes_failed_ms: Some(millis(gap)), start_ms });
         Ok(())

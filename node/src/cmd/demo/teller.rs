@@ -1,7 +1,9 @@
-//! How the demonstration speaks: lines on standard output, progress on standard error, figures as Brazilians write them.
+//! How the demonstration speaks: lines on standard output, progress on standard error, both in the visitor's language.
 
+use crate::cmd::console::Console;
 use plantao_client::import::{Phase, Progress};
-use plantao_text::Lang;
+use plantao_text::{Lang, decimal, demo as say};
+use std::fmt::Display;
 use std::io::{IsTerminal, Write};
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
@@ -14,8 +16,9 @@ const PROGRESS_PAUSE: Duration = Duration::from_millis(100);
 pub(super) struct Teller {
     terminal: bool,
     shown: Mutex<Shown>,
-    /// The visitor's language, if a control room shows the lines and the terminal only its address.
-    pub(super) room_lang: Option<Lang>,
+    pub(super) lang: Lang,
+    /// Whether a control room shows the lines. The terminal then shows only how to begin.
+    pub(super) has_room: bool,
     kept: Mutex<String>,
 }
 
@@ -29,14 +32,15 @@ struct Shown {
 }
 
 impl Teller {
-    pub(super) fn new(room_lang: Option<Lang>) -> Self {
-        Self { terminal: std::io::stderr().is_terminal(), shown: Mutex::default(), room_lang, kept: Mutex::default() }
+    pub(super) fn new(lang: Lang) -> Self {
+        let terminal = std::io::stderr().is_terminal();
+        Self { terminal, shown: Mutex::default(), lang, has_room: false, kept: Mutex::default() }
     }
 
     /// One line, or several.
     pub(super) fn line(&self, text: &str) {
         match self.kept.lock() {
-            Ok(mut kept) if self.room_lang.is_some() => kept.extend([text, "\n"]),
+            Ok(mut kept) if self.has_room => kept.extend([text, "\n"]),
             _ => Self::print(text),
         }
     }
@@ -55,19 +59,47 @@ impl Teller {
         self.line(&format!("\n== {text}"));
     }
 
+    /// A line below a heading.
+    pub(super) fn detail(&self, text: &str) {
+        self.line(&format!("   {text}"));
+    }
+
+    /// An English error with its causes, in the visitor's language as far as it is known.
+    pub(super) fn reason(&self, english: impl Display) -> String {
+        Console { lang: self.lang }.translate(format!("{english:#}"))
+    }
+
+    /// `2.41 s`, or `2,41 s`.
+    pub(super) fn seconds(&self, duration: Duration) -> String {
+        format!("{} s", decimal(self.lang, duration.as_secs_f64(), 2))
+    }
+
+    /// `text`, and how long it took.
+    pub(super) fn timed(&self, text: &str, took: Duration) -> String {
+        say::timed(self.lang, text, self.seconds(took))
+    }
+
+    /// `14,592`, or `14.592`.
+    pub(super) fn grouped(&self, number: u64) -> String {
+        let (digits, mut text) = (number.to_string(), String::new());
+        for (at, digit) in digits.chars().enumerate() {
+            if at > 0 && (digits.len() - at).is_multiple_of(3) {
+                text.push(if self.lang == Lang::PtBr { '.' } else { ',' });
+            }
+            text.push(digit);
+        }
+        text
+    }
+
     /// For [`plantao_client::import::OnProgress`]; on a terminal one line that changes, else one at the end of a phase.
     pub(super) fn progress(&self, what: &str, progress: Progress) {
         let ended = progress.done >= progress.total;
-        if self.room_lang.is_some() || !self.due(ended) {
+        if self.has_room || !self.due(ended) {
             return;
         }
-        let text = format!(
-            "   {what}: {} {} de {} ({} por segundo)",
-            phase(progress.phase),
-            grouped(progress.done),
-            grouped(progress.total),
-            grouped(progress.rate as u64)
-        );
+        let [done, total, rate] = [progress.done, progress.total, progress.rate as u64].map(|it| self.grouped(it));
+        let text =
+            format!("   {}", say::progress(self.lang, what, phase(self.lang, progress.phase), done, total, rate));
         let mut out = std::io::stderr().lock();
         let _ = match (self.terminal, ended) {
             (true, false) => write!(out, "\r\x1b[2K{text}"),
@@ -91,39 +123,16 @@ impl Teller {
     }
 }
 
-const fn phase(phase: Phase) -> &'static str {
+fn phase(lang: Lang, phase: Phase) -> String {
     match phase {
-        Phase::Organizations => "unidades",
-        Phase::Practitioners => "profissionais",
-        Phase::Locations => "salas",
-        Phase::Patients => "pacientes",
-        Phase::Records => "registros",
-        Phase::Appointments => "agendamentos",
-        Phase::Images => "imagens",
+        Phase::Organizations => say::units(lang),
+        Phase::Practitioners => say::professionals(lang),
+        Phase::Locations => say::rooms(lang),
+        Phase::Patients => say::patients(lang),
+        Phase::Records => say::records(lang),
+        Phase::Appointments => say::bookings(lang),
+        Phase::Images => say::images(lang),
     }
-}
-
-/// `2,41 s`.
-pub(super) fn seconds(duration: Duration) -> String {
-    format!("{:.2} s", duration.as_secs_f64()).replace('.', ",")
-}
-
-/// `81,3 MiB`.
-pub(super) fn mebibytes(bytes: u64) -> String {
-    format!("{:.1} MiB", bytes as f64 / (1 << 20) as f64).replace('.', ",")
-}
-
-/// `14.592`.
-pub(super) fn grouped(number: u64) -> String {
-    let digits = number.to_string();
-    let mut text = String::new();
-    for (at, digit) in digits.chars().enumerate() {
-        if at > 0 && (digits.len() - at).is_multiple_of(3) {
-            text.push('.');
-        }
-        text.push(digit);
-    }
-    text
 }
 
 #[cfg(test)]
@@ -131,11 +140,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn figures_are_written_as_in_brazil() {
-        assert_eq!(seconds(Duration::from_millis(2_406)), "2,41 s");
-        assert_eq!(mebibytes(85_250_000), "81,3 MiB");
+    fn figures_follow_the_language() {
+        let [portuguese, english] = [Lang::PtBr, Lang::En].map(Teller::new);
+        assert_eq!([&portuguese, &english].map(|it| it.seconds(Duration::from_millis(2_406))), ["2,41 s", "2.41 s"]);
         for (number, text) in [(0, "0"), (999, "999"), (1_000, "1.000"), (14_592, "14.592"), (1_234_567, "1.234.567")] {
-            assert_eq!(grouped(number), text);
+            assert_eq!(portuguese.grouped(number), text);
+            assert_eq!(english.grouped(number), text.replace('.', ","));
         }
     }
 }

@@ -30,7 +30,7 @@ pub(super) struct Unit {
 
 /// Fills today. A second start on the same day changes nothing.
 pub(super) async fn fill(centro: &Unit, jardins: &Unit) -> anyhow::Result<()> {
-    let now = jiff::Timestamp::now().to_zoned(find_zone(ZONE_DEFAULT).ok().context("no time zone")?);
+    let now = jiff::Timestamp::now().to_zoned_datetime(find_zone(ZONE_DEFAULT).ok().context("no time zone")?);
     let (debora, is_new) = register_featured(centro).await?;
     let request = v1::ListPatientsRequest { read: Some(LINEARIZABLE), page: None };
     let mut others: Vec<Bytes> = centro.reception.patients(request).map_ok(|one| one.id).try_collect().await?;

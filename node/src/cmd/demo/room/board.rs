@@ -1,9 +1,9 @@
 //! What the control room shows. The picture is made of the nodes' own answers, and knows nothing of the buttons.
 
 use super::super::people::{CODE, PASSWORD};
-use crate::local_network::LocalNetwork;
-use crate::local_network::load::Load;
 use plantao_client::AdminNode;
+use plantao_node_local::local_network::LocalNetwork;
+use plantao_node_local::local_network::load::Load;
 use plantao_proto::admin::v1::{GetStatusResponse, NodeRole};
 use plantao_text::Lang;
 use serde::{Deserialize, Serialize};

@@ -13,12 +13,12 @@ use super::damage;
 use super::figures::millis;
 use super::foreground::Stage;
 use super::teller::Teller;
-use crate::local_network::checks::look_for;
-use crate::local_network::load::{Load, LoadOptions, Work};
-use crate::local_network::{LocalNetwork, Node};
 use anyhow::{Context as _, ensure};
 use board::{Board, Event, Fault, Order, Proof};
 use plantao_client::{Cluster, ConnectOptions};
+use plantao_node_local::local_network::checks::look_for;
+use plantao_node_local::local_network::load::{Load, LoadOptions, Work};
+use plantao_node_local::local_network::{LocalNetwork, Node};
 use plantao_text::Lang;
 use rustix::process::{Pid, Signal, kill_process};
 use std::net::Ipv4Addr;
@@ -77,7 +77,7 @@ impl Room {
             load.acknowledged_after(Instant::now(), FLOWING).await?;
             Ok(Proof { former_leader, ..self.prove(order, network, load, since).await? })
         };
-        let outcome = outcome.await.map_err(|error: anyhow::Error| format!("{error:#}"));
+        let outcome = outcome.await.map_err(|error: anyhow::Error| teller.reason(error));
         self.board.finish(Event { order, outcome });
     }
 

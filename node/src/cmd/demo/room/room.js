@@ -47,6 +47,8 @@ function introduce({ lang, nodes, guide, password, code, has_browser }) {
   names = nodes.map(({ name }) => name[0].toUpperCase() + name.slice(1));
   for (const one of document.querySelectorAll("[data-say]")) one.textContent = say(one.getAttribute("data-say") ?? "");
   part("language").setAttribute("href", `?lang=${root.lang === "en" ? "pt-BR" : "en"}${location.hash}`);
+  // The link changes the language of this page, but not of the text that the demo has sent.
+  part("printed").lang = lang;
   part("network").append(...nodes.map(card));
   const tool = ["status -W", "agenda list --unit centro", "digest"].map((line) => `${guide.tool} --lang ${root.lang.toLowerCase()} ${line}`);
   const grpc = nodes.filter(({ is_unit }) => is_unit).map(({ name, address }) => `${name}: ${address}`);
@@ -64,7 +66,7 @@ function introduce({ lang, nodes, guide, password, code, has_browser }) {
 
 /** @param {Step} step @returns {HTMLElement} */
 function report({ order: { fault, at, mends }, outcome: { Ok: proof, Err: error = "" } }) {
-  if (!proof) return element("li", { className: "note bad" }, element("strong", {}, say("failed")), element("p", { lang: "en" }, error));
+  if (!proof) return element("li", { className: "note bad" }, element("strong", {}, say("failed")), element("p", { lang: part("printed").lang }, error));
   const { leader, former_leader, pause_ms, confirmed, readers } = proof;
   const lines = [
     ...(leader === null || leader === former_leader ? [] : [say("took_over", names[leader])]),

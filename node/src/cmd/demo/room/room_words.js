@@ -57,5 +57,5 @@ export const WORDS = {
   password: ["Password (Senha):", "Senha:"],
   code: ["The manager also types a code (Código), from {0}1 to {0}7. Each works once.", "A gestora também digita um código, de {0}1 a {0}7. Cada um vale uma vez."],
   commands: ["Try it in a second terminal", "Experimente em outro terminal"],
-  printed: ["More logins and commands, in Portuguese", "Mais usuários e comandos"],
+  printed: ["More logins and commands", "Mais usuários e comandos"],
 };

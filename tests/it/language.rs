@@ -1,0 +1,47 @@
+//! Both programs choose their language by `--lang`, then `PLANTAO_LANG`, then the locale, also into a pipe.
+
+use crate::support::world::{PROGRAM, TOOL};
+use plantao_tests::network::text;
+use std::process::Command;
+
+/// The environment, the flag, and whether they give Portuguese.
+const CASES: [(&str, &str, bool); 16] = [
+    ("", "", false),
+    ("LANG=C", "", false),
+    ("LANG=POSIX", "", false),
+    ("LANG=es_AR.UTF-8", "", false),
+    ("LANG=ptx_XX", "", false),
+    ("LANGUAGE=pt_BR LANG=en_US.UTF-8", "", false),
+    ("LANG=pt_BR.UTF-8", "", true),
+    ("LANG=pt_PT@euro", "", true),
+    ("LC_MESSAGES=C LANG=pt_BR", "", false),
+    ("LC_ALL=pt LC_MESSAGES=en_US", "", true),
+    ("LC_ALL= LC_MESSAGES= LANG=pt_BR", "", true),
+    ("PLANTAO_LANG=en LC_ALL=pt_BR", "", false),
+    ("PLANTAO_LANG=pt-br LC_ALL=C", "", true),
+    ("PLANTAO_LANG=pt-br", "--lang en", false),
+    ("PLANTAO_LANG=en", "--lang=pt-br", true),
+    ("", "--lang pt", true),
+];
+
+#[test]
+fn help_usage_errors_and_errors_follow_the_flag_then_the_variable_then_the_locale() {
+    let empty = tempfile::tempdir().unwrap();
+    for (program, line, english, portuguese) in [
+        (TOOL, "--help", "Usage:", "Uso:"),
+        (TOOL, "statsu", "unrecognized subcommand", "comando desconhecido"),
+        (TOOL, "status", "error PLT-", "erro PLT-"),
+        (PROGRAM, "--help", "Usage:", "Uso:"),
+        (PROGRAM, "statsu", "unrecognized subcommand", "comando desconhecido"),
+        (PROGRAM, "demo --dir /dev/null/demo", "cannot ", "não foi possível "),
+    ] {
+        for (environment, flag, is_portuguese) in CASES {
+            let mut command = Command::new(program);
+            command.env_clear().env("HOME", empty.path()).args(flag.split_whitespace()).args(line.split(' '));
+            command.envs(environment.split_whitespace().filter_map(|setting| setting.split_once('=')));
+            let said = text(&command.output().unwrap());
+            let found = (said.contains(english), said.contains(portuguese));
+            assert_eq!(found, (!is_portuguese, is_portuguese), "{environment} {program} {flag} {line}: {said}");
+        }
+    }
+}

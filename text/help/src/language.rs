@@ -1,0 +1,42 @@
+//! The one place that chooses the language of a command. The staff's pages, the e-mails and the runbooks do not ask: they are
+//! in Portuguese.
+
+use clap::builder::PossibleValue;
+use plantao_text::Lang;
+use std::ffi::OsString;
+
+const VARIABLE: &str = "PLANTAO_LANG";
+/// In the order of POSIX.
+const LOCALE_VARIABLES: [&str; 3] = ["LC_ALL", "LC_MESSAGES", "LANG"];
+
+/// Makes the parser accept, check and describe `--lang`. Programs get its value from [`language`].
+#[derive(Clone, Debug, clap::Args)]
+pub struct LangOption {
+    /// Language of messages; default: Portuguese in a Portuguese locale, else English
+    #[arg(long, global = true, env = VARIABLE, value_name = "LANGUAGE",
+        value_parser = [PossibleValue::new("pt-br").alias("pt"), PossibleValue::new("en")])]
+    lang: Option<String>,
+}
+
+/// The language of this process: `--lang`, then `PLANTAO_LANG`, then the locale. It does not need a command line that parses,
+/// because help pages and usage errors follow it too.
+pub fn language(arguments: &[OsString]) -> Lang {
+    let variable = |name| std::env::var_os(name).filter(|value| !value.is_empty());
+    let named = of_flag(arguments).or_else(|| Lang::named(variable(VARIABLE)?.to_str()?));
+    named.unwrap_or_else(|| {
+        let locale = LOCALE_VARIABLES.into_iter().find_map(variable).unwrap_or_default();
+        // A locale is `language[_territory][.codeset][@modifier]`.
+        if locale.to_string_lossy().split(['_', '.', '@']).next() == Some("pt") { Lang::PtBr } else { Lang::En }
+    })
+}
+
+/// As in the parser, the flag of a subcommand overrides that of the program, and `--` ends the flags.
+fn of_flag(arguments: &[OsString]) -> Option<Lang> {
+    let mut words = arguments.iter().filter_map(|word| word.to_str()).take_while(|word| *word != "--");
+    let mut lang = None;
+    while let Some(word) = words.next() {
+        let value = if word == "--lang" { words.next() } else { word.strip_prefix("--lang=") };
+        lang = value.and_then(Lang::named).or(lang);
+    }
+    lang
+}
