@@ -84,7 +84,7 @@ impl Zone {
 
     fn with(&self, ms: i64, format: &str) -> String {
         match Timestamp::from_millisecond(ms) {
-            Ok(at) => at.to_zoned(self.own.clone()).strftime(format).to_string(),
+            Ok(at) => at.to_zoned_datetime(self.own.clone()).strftime(format).to_string(),
             Err(_) => format!("{ms} ms"),
         }
     }
@@ -116,7 +116,7 @@ impl Zone {
         // `22/12/26` would be in the year 26.
         let date = date.filter(|date| date.year() >= YEAR_MIN).ok_or_else(bad)?;
         let start = |date: Date| -> Result<i64, Failure> {
-            Ok(date.to_zoned(self.own.clone()).map_err(|_| bad())?.timestamp().as_millisecond())
+            Ok(date.to_zoned_datetime(self.own.clone()).map_err(|_| bad())?.timestamp().as_millisecond())
         };
         Ok((start(date)?, start(date.checked_add(1.day()).map_err(|_| bad())?)?))
     }

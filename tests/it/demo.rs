@@ -29,7 +29,7 @@ fn into_a_pipe_the_demo_prints_english_logins_and_commands_that_work() {
     site.until(OFFICE, r#"eval "$(grep 'export PLANTAO_CONFIG=' demo.txt)" && plantao status"#, 0, "jardins");
 
     let said = demo.succeed();
-    for words in ["Agenda: https://127.0.0.1:", "Password: sexta de plantao", "kill -9", "Stopping the nodes"] {
+    for words in ["Agenda: https://127.0.0.1:", "Senha: sexta de plantao", "kill -9", "Stopping the nodes"] {
         assert!(said.contains(words), "no {words}: {said}");
     }
     let is_portuguese = |word: &str| ["e", "em", "o", "os", "um", "para", "com", "não"].contains(&word);

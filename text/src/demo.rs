@@ -29,7 +29,8 @@ crate::sentences::sentences! {
         "  Entre como julia (recepção), eduardo ou helena (prontuários). Senha: {password}\n  \
          Convite da gerente: {invitation}\n{tasks}  \
          O navegador avisa sobre o certificado até você instalar o que a primeira página oferece.",
-        "  Sign in as julia (reception), eduardo or helena (charts). Password: {password}\n  \
+        "  Sign in as julia (reception), eduardo or helena (charts). The pages are in Portuguese.\n  \
+         Type this password into the field Senha: {password}\n  \
          A manager's invitation: {invitation}\n{tasks}  \
          The browser warns about the certificate until you install the one that the status page offers.";
     tasks(patient, code) =

@@ -89,7 +89,7 @@ tasks! {
     Health = "health", Restart, "tells health checks which services work";
     LeadHistory = "lead_history", Restart, "records changes of leader";
     Members = "members", Restart, "changes the members of the cluster";
-    Upgrade = "upgrade", Report, "raises old data to a format level that this node serves";
+    Upgrade = "upgrade", Restart, "raises old data to a format level that this node serves";
     Links = "links", Restart, "greets the other nodes and compares clocks";
     Peers = "peers", Restart, "records the replication progress of the other nodes";
     Checkpoints = "checkpoints", Restart, "syncs the database to disk";

@@ -199,7 +199,7 @@ impl Upgrades {
         }
     }
 
-    /// Ends once the level is served. The leader raises it as soon as every member answers and runs this version. Until then the
+    /// Runs for as long as the node does. The leader raises a level that is not served as soon as every member answers and runs this version. Until then the
     /// data stays as the former version left it, so the operator can go back.
     pub async fn raise_until_served(self, node: Actor) {
         let (consensus, began, mut logged) = (self.requests.consensus(), Instant::now(), None);
@@ -221,6 +221,7 @@ impl Upgrades {
             }
             sleep(ASK_EVERY).await;
         }
+        std::future::pending().await
     }
 }
 

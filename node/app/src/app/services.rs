@@ -302,7 +302,8 @@ impl App {
         let members =
             MembersServices::new(self.requests.clone(), self.members.clone(), about.clone(), self.core.entropy.clone());
         let upgrades = Upgrades::new(self.requests.clone(), self.core.affiliation(), self.core.channels.clone());
-        self.tasks.once(Task::Upgrade, upgrades.clone().raise_until_served(node_actor(&self.core.tls.identity())));
+        let (raising, node) = (upgrades.clone(), node_actor(&self.core.tls.identity()));
+        self.tasks.supervise(Task::Upgrade, move || raising.clone().raise_until_served(node));
         let upgrades = UpgradeServices::new(self.requests.clone(), upgrades, about.clone());
         let quorum = QuorumServices::new(self.requests.clone(), survivors);
         let archive = ArchiveServices::new(

@@ -192,7 +192,9 @@ mod tests {
         client: &RaftServiceClient<Channel>,
         now_ms: i64,
     ) -> Result<i64, Code> {
-        let request = AppendRequest { now_ms, ..AppendRequest::default() };
+        // Each request differs from the last in more than its time, so none is abridged.
+        let committed = Some(wire::EntryId { index: now_ms.unsigned_abs(), ..wire::EntryId::default() });
+        let request = AppendRequest { now_ms, committed, ..AppendRequest::default() };
         let answer = appends.ask(client.clone(), request).await;
         answer.map(|answer| answer.now_ms).map_err(|status| status.code())
     }

@@ -111,6 +111,12 @@ async fn half(cluster: &Cluster, change: &ChangeMembers<u64, Member>) -> u64 {
             continue;
         }
         let consensus = &cluster.nodes[&leader].consensus;
+        // A new leader refuses a change until its first entry is committed.
+        let has_begun = || {
+            let status = consensus.status();
+            !status.leads() || status.committed_index == status.last_index
+        };
+        eventually("the leader's first commit", has_begun).await;
         let mut changing = Box::pin(consensus.0.raft.change_membership(change.clone(), true));
         // The first poll asks for the first entry; the second one is asked for by a later poll.
         poll_fn(|context| {
