@@ -33,8 +33,6 @@ pub const HEADER_BYTES: usize = 58;
 pub const OVERHEAD_BYTES: usize = HEADER_BYTES + COMMITMENT_BYTES + TAG_BYTES;
 /// Kinds that describe a person are padded to steps of this size, so that a length tells little.
 pub const PADDING_STEP_BYTES: usize = 256;
-/// Longest plaintext: a frame is never larger than one message of the service.
-pub const PLAINTEXT_BYTES_MAX: usize = 4 << 20;
 
 const COMMITMENT_BYTES: usize = 32;
 /// Header and commitment: the ciphertext follows them in a frame, the context in what it is bound to.
@@ -297,8 +295,8 @@ impl DataKey {
 /// Seals `plaintext` under `key`, bound to `context`. `uniq` must be random, or a digest that differs for every
 /// (plaintext, context) under this key ([`super::UniqSource`] gives either).
 ///
-/// The frame is [`OVERHEAD_BYTES`] longer than the plaintext, which is padded first if the kind asks for it. Plaintexts
-/// are bounded by the caller ([`PLAINTEXT_BYTES_MAX`]).
+/// The frame is [`OVERHEAD_BYTES`] longer than the plaintext, which is padded first if the kind asks for it.
+/// The caller limits the size of the plaintext.
 pub fn seal(key: &DataKey, context: &Context<'_>, plaintext: &[u8], uniq: &[u8; 32]) -> Vec<u8> {
     let padded_bytes = if context.kind.is_padded() { padded_bytes(plaintext.len()) } else { plaintext.len() };
     let mut frame = Vec::with_capacity(padded_bytes + OVERHEAD_BYTES);
