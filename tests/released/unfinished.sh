@@ -4,6 +4,7 @@
 set -euo pipefail
 HERE=$(cd "$(dirname "$0")/3f30fac/data" && pwd)
 BIN=$(cd "$1" && pwd) DIR=$(mktemp -d)
+# shellcheck source-path=SCRIPTDIR/3f30fac/data
 . "$HERE/network.sh"
 
 unpack network.tar.xz
