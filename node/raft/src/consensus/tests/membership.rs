@@ -3,9 +3,9 @@
 
 use super::cluster::{Cluster, deadline, eventually};
 use super::{ChangeError, Consensus, MIXED};
-use crate::consensus::types::Member;
-use openraft::ChangeMembers;
+use crate::consensus::types::{Member, TypeConfig};
 use openraft::async_runtime::WatchReceiver;
+use openraft::{ChangeMembers, RaftState};
 use plantao_node_store::storage::state::EngineKind;
 use plantao_proto::peer::v1::HelloResponse;
 use std::collections::BTreeSet;
@@ -106,17 +106,11 @@ async fn half(cluster: &Cluster, change: &ChangeMembers<u64, Member>) -> u64 {
     let end = deadline();
     loop {
         let leader = cluster.leader().await;
-        if leader == GOES {
+        if leader >= GOES {
             cluster.lead(1).await;
             continue;
         }
         let consensus = &cluster.nodes[&leader].consensus;
-        // A new leader refuses a change until its first entry is committed.
-        let has_begun = || {
-            let status = consensus.status();
-            !status.leads() || status.committed_index == status.last_index
-        };
-        eventually("the leader's first commit", has_begun).await;
         let mut changing = Box::pin(consensus.0.raft.change_membership(change.clone(), true));
         // The first poll asks for the first entry; the second one is asked for by a later poll.
         poll_fn(|context| {
@@ -124,8 +118,11 @@ async fn half(cluster: &Cluster, change: &ChangeMembers<u64, Member>) -> u64 {
             Poll::Ready(())
         })
         .await;
+        // Raft answers in order, so this sees whether it took the change. A new leader refuses it before its first commit.
+        let is_joint = |state: &RaftState<TypeConfig>| state.membership_state.effective().get_joint_config().len() > 1;
+        let is_taken = consensus.0.raft.with_raft_state(is_joint).await.unwrap();
         drop(changing);
-        while consensus.leads() && !is_half(consensus) {
+        while is_taken && consensus.leads() && !is_half(consensus) {
             assert!(Instant::now() < end, "not within the deadline: a joint membership");
             sleep(Duration::from_millis(10)).await;
         }
@@ -155,8 +152,10 @@ async fn finished(cluster: &Cluster, wanted: &[u64]) {
 /// openraft leaves such a membership as it is for ever, and takes no other change meanwhile.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_change_whose_leader_fell_between_its_two_entries_is_finished_by_another() {
-    let mut cluster = Cluster::start(&[EngineKind::Fjall; 4]).await;
-    let fallen = half(&cluster, &ChangeMembers::RemoveVoters(BTreeSet::from([GOES]))).await;
+    let mut cluster = Cluster::start(&[EngineKind::Fjall; 5]).await;
+    // A change of one voter takes a single entry, so two change here.
+    let going = BTreeSet::from([GOES, 5]);
+    let fallen = half(&cluster, &ChangeMembers::RemoveVoters(going.clone())).await;
     cluster.stop(fallen).await;
     // The worst of them leads next: the one that is to lose its vote hands over before it does.
     cluster.lead(GOES).await;
@@ -166,24 +165,24 @@ async fn a_change_whose_leader_fell_between_its_two_entries_is_finished_by_anoth
     assert!(refused.is_err(), "one change at a time");
     finished(&cluster, &[1, 2, 3]).await;
     let leader = cluster.leader().await;
-    assert_ne!(leader, GOES);
+    assert!(!going.contains(&leader));
     assert!(cluster.nodes[&leader].consensus.status().member(GOES).is_some(), "it stays, without a vote");
     cluster.write(GOES, 1).await;
     cluster.restart(fallen).await;
     cluster.equal().await;
 
     // A leader that gave up waiting for its own change finishes it as well.
-    half(&cluster, &ChangeMembers::AddVoterIds(BTreeSet::from([GOES]))).await;
-    finished(&cluster, &[1, 2, 3, 4]).await;
+    half(&cluster, &ChangeMembers::AddVoterIds(going.clone())).await;
+    finished(&cluster, &[1, 2, 3, 4, 5]).await;
     cluster.write(fallen, 2).await;
     cluster.equal().await;
 
     // Nor is it lost where all of them stop: what is half is found at the next start.
-    half(&cluster, &ChangeMembers::RemoveVoters(BTreeSet::from([GOES]))).await;
-    for node in 1..=GOES {
+    half(&cluster, &ChangeMembers::RemoveVoters(going)).await;
+    for node in 1..=5 {
         cluster.stop(node).await;
     }
-    for node in 1..=GOES {
+    for node in 1..=5 {
         cluster.restart(node).await;
     }
     finished(&cluster, &[1, 2, 3]).await;
