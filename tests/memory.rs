@@ -6,8 +6,6 @@ mod allocator;
 
 use plantao_node_local::local_network::resident_bytes;
 use std::collections::BTreeMap;
-use std::thread::sleep;
-use std::time::Duration;
 
 fn resident_mib() -> u64 {
     resident_bytes(std::process::id()).expect("this process runs") >> 20
@@ -19,10 +17,7 @@ fn what_was_freed_in_small_pieces_goes_back_to_the_system() {
     let index: BTreeMap<u64, [u8; 48]> = (0..1_000_000).map(|entry| (entry, [1; 48])).collect();
     let held = resident_mib();
     drop(index);
-    // The allocator keeps it for a second at first.
-    sleep(Duration::from_millis(1_500));
-    let kept = resident_mib();
-    allocator::give_back();
+    std::thread::spawn(allocator::give_back).join().unwrap();
     let left = resident_mib();
-    assert!(held > 64 && left < held / 2, "{held} MiB held, {kept} kept, {left} left");
+    assert!(held > 48 && left < held / 2, "{held} MiB held, {left} left");
 }

@@ -1,6 +1,5 @@
 //! Where `plantaod` gets its memory from, and how it gives it back.
 
-use std::hint::black_box;
 use std::time::Duration;
 
 /// The system's allocator took a tenth of the processor under load, with rows and messages of a few hundred bytes.
@@ -9,8 +8,6 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// How long what nobody needs may stay.
 const EVERY: Duration = Duration::from_secs(10);
-/// More than the allocator keeps for the next one who asks, in bytes.
-const LARGE_BYTES: usize = 2 << 20;
 
 /// For as long as the process runs.
 pub(crate) fn keep_small() {
@@ -25,8 +22,8 @@ pub(crate) fn keep_small() {
     });
 }
 
-/// Gives back what has been free for a while. The allocator looks for that when a large piece is freed, and a node that has just made
-/// a snapshot, or was filled, may free none for hours.
+/// Returns all free memory to the system. The allocator does that only while it works, and a node that has just made a snapshot may
+/// be idle for hours.
 pub(crate) fn give_back() {
-    drop(black_box(Vec::<u8>::with_capacity(LARGE_BYTES)));
+    mimalloc::collect(true);
 }
