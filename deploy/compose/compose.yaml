@@ -1,7 +1,7 @@
 # Two units and an off-site node in containers of one computer, for trials only: three nodes on one disk are not three
 # copies. `deploy/compose/up.sh` makes the CA, the keys, the tokens and the joins, and starts them one by one.
 x-node: &node
-  image: plantao:0.4.0
+  image: plantao:0.5.0
   user: "${PLANTAO_USER:-10001:10001}"
   restart: unless-stopped
   read_only: true
@@ -54,7 +54,7 @@ services:
     healthcheck: { disable: true }
   # The CLI and the steps before a node runs: `docker compose run --rm tool status`.
   tool:
-    image: plantao:0.4.0
+    image: plantao:0.5.0
     user: "${PLANTAO_USER:-10001:10001}"
     profiles: [tool]
     entrypoint: ["/usr/bin/plantao"]

@@ -34,7 +34,7 @@ spec:
             - { name: tls, mountPath: /run/plantao }
       containers:
         - name: join
-          image: plantao:0.4.0
+          image: plantao:0.5.0
           args:
             - join
             - --peer=centro.example:7402

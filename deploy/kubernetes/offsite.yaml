@@ -125,7 +125,7 @@ spec:
             - { name: tls, mountPath: /run/plantao }
       containers:
         - name: plantaod
-          image: plantao:0.4.0
+          image: plantao:0.5.0
           securityContext: *locked
           env:
             # As systemd would hand over a key.

@@ -136,12 +136,12 @@ pub(super) static EXAMPLES: &[Examples] = &[
         "plantao member reinit jardins --reason 'disco trocado' --confirm jardins -o json",
         MEMBERS_CHANGE,
     ),
-    of("upgrade", "plantao upgrade status", "plantao upgrade finalize --reason 'todos na 0.4.0'", MEMBERS_CHANGE),
+    of("upgrade", "plantao upgrade status", "plantao upgrade finalize --reason 'todos na 0.5.0'", MEMBERS_CHANGE),
     of("upgrade status", "plantao upgrade status", "plantao upgrade status --stale -o json", MEMBERS),
     of(
         "upgrade finalize",
-        "plantao upgrade finalize --reason 'todos na 0.4.0' --dry-run",
-        "plantao upgrade finalize --reason 'todos na 0.4.0' --confirm estetica-sul",
+        "plantao upgrade finalize --reason 'todos na 0.5.0' --dry-run",
+        "plantao upgrade finalize --reason 'todos na 0.5.0' --confirm estetica-sul",
         MEMBERS_CHANGE,
     ),
     of(

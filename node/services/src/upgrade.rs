@@ -199,8 +199,8 @@ impl Upgrades {
         }
     }
 
-    /// Runs for as long as the node does. The leader raises a level that is not served as soon as every member answers and runs this version. Until then the
-    /// data stays as the former version left it, so the operator can go back.
+    /// Runs for as long as the node does. The leader raises a level that is not served as soon as every member answers
+    /// and runs this version. Until then the data stays as the former version left it, so the operator can go back.
     pub async fn raise_until_served(self, node: Actor) {
         let (consensus, began, mut logged) = (self.requests.consensus(), Instant::now(), None);
         while !consensus.levels().is_served() {
