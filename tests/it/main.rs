@@ -338,6 +338,7 @@ async fn a_network_comes_back_from_its_archive() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn an_archive_meets_trouble() {
     use archive::{copies, drills, history};
     let mut clinic = archive::Clinic::start(&["raft.snapshot_entries=100", "archive.interval=1s"]).await;

@@ -62,6 +62,7 @@ fn a_series_finds_its_rooms_and_the_keyboard_keeps_its_place() {
 }
 
 #[test]
+#[ignore = "tier long"]
 fn webkit_signs_in_books_writes_a_note_and_adds_a_photograph() {
     play("webkit_visit.js", WEBKIT);
 }
@@ -108,6 +109,7 @@ fn the_owner_sees_a_failover_and_a_lost_majority_at_a_glance() {
 }
 
 #[test]
+#[ignore = "tier long"]
 fn each_role_reaches_its_pages_and_nothing_else() {
     play("rights.js", "node");
 }
@@ -162,6 +164,7 @@ fn the_officer_and_a_manager_erase_patients_and_confirm_a_rotation() {
 }
 
 #[test]
+#[ignore = "tier long"]
 fn the_officer_takes_an_incident_from_its_alert_to_the_closed_file_and_does_each_other_duty() {
     play("incident.js", &format!("{BROWSER} openssl python3"));
 }

@@ -52,6 +52,7 @@ async fn conflicts_go_to_people() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn provisional_work_is_delivered_exactly_once() {
     let world = World::start(&[SOON]).await;
     noticing::callers_who_do_not_opt_in_see_no_provisional_work(&world).await;
@@ -63,6 +64,7 @@ async fn provisional_work_is_delivered_exactly_once() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn an_outbox_survives_accidents() {
     let mut world = World::start(&[SOON]).await;
     disks::kills_lose_nothing_and_an_import_repeats_nothing(&mut world).await;

@@ -16,6 +16,7 @@ pub(super) const BEHIND_NAT: &str = include_str!("../scripts/install-behind-nat.
 const HUB_LOST: &str = include_str!("../../../docs/operacao/relay.md");
 
 #[test]
+#[ignore = "tier long"]
 fn units_behind_separate_cgnats_are_installed_and_get_through_every_failure() {
     if !has_python("socketserver") {
         return;
@@ -74,6 +75,7 @@ pub(super) fn with_spare_hub() -> Option<Site> {
 }
 
 #[test]
+#[ignore = "tier long"]
 fn a_new_public_computer_replaces_a_lost_hub_and_nobody_visits_a_unit() {
     let Some(mut site) = with_spare_hub().filter(|_| has_python("socketserver")) else { return };
     site.environment = vec![("PLANTAO_NOTICES_AFTER", "3s".into())];

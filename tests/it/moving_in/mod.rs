@@ -64,6 +64,7 @@ async fn a_clinic_moves_in() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn nobody_gets_anothers_note() {
     let world = World::start(&[]).await;
     who_is_who::in_five_nights_no_note_enters_a_chart_that_its_files_speak_against(&world).await;

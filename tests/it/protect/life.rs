@@ -10,6 +10,7 @@ use std::io::{BufRead as _, BufReader};
 use std::process::Stdio;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn restic_backs_up_through_a_kill_restores_through_the_other_unit_and_prunes_only_when_allowed() {
     let restics = restics();
     if restics.is_empty() {
