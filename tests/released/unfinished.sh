@@ -17,7 +17,7 @@ cp "$DIR/centro/data/identity" "$DIR/identity"
 start centro
 start manaus
 eventually grep -q 'plantao upgrade finalize.*cofre\|cofre.*plantao upgrade finalize' "$DIR/centro.log" || fail 'the log does not name the silent member'
-{ as legado status -o json || true; } | json '[warning["code"] for warning in it["warnings"]]' | grep -q 2108 || fail 'status does not warn'
+{ as legado status -o json || true; } | json 'it["warnings"]' | grep -q 'format level 4' || fail 'status does not warn'
 is_refused integration patient get maria || fail 'a program is served'
 is_refused legado notice test || fail 'an operator is served'
 [ "$(level)" = 4 ] && cmp "$DIR/centro/data/identity" "$DIR/identity" || fail 'the level has not stayed'
