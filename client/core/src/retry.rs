@@ -167,13 +167,15 @@ struct Tries<'a> {
     doubtful: bool,
     /// Tries that ended with [`Verdict::Elsewhere`].
     elsewhere: u32,
+    /// Why a node that would otherwise serve cannot do so now. That tells more than a dead endpoint or a node without keys.
+    hindrance: Option<Box<Answer>>,
     pause: Duration,
 }
 
 impl<'a> Tries<'a> {
     fn new(cluster: &'a Cluster, intent: Intent, until: Instant) -> Self {
         let pause = cluster.policy().pause_min;
-        Self { cluster, intent, until, at: 0, attempts: 0, doubtful: false, elsewhere: 0, pause }
+        Self { cluster, intent, until, at: 0, attempts: 0, doubtful: false, elsewhere: 0, hindrance: None, pause }
     }
 
     /// Starts the next try, and returns its channel and its timeout.
@@ -199,25 +201,30 @@ impl<'a> Tries<'a> {
     fn failed(&mut self, status: Status) -> Result<Duration, Error> {
         let Self { cluster, intent, at, .. } = *self;
         let endpoints = u32::try_from(cluster.endpoint_count()).unwrap_or(u32::MAX);
-        let answer = || Box::new(Answer::from_status(&status, cluster.endpoint(at).address()));
+        let last = Box::new(Answer::from_status(&status, cluster.endpoint(at).address()));
         let not_done = certainly_not_done(&status);
         let verdict = judge(status.code(), intent, not_done);
         // A final status speaks of this try only: an earlier one may have been done.
         let doubtful_before = self.doubtful && matches!(intent, Intent::Write { .. });
         if doubtful_before && matches!(verdict, Verdict::Invalid | Verdict::Denied) {
-            return Err(given_up(intent, self.doubtful, answer()));
+            return Err(self.give_up(last));
         }
         self.doubtful |= !not_done;
+        if verdict == Verdict::Again && last.code.is_some() {
+            self.hindrance = Some(last.clone());
+        } else {
+            self.hindrance.take_if(|earlier| earlier.endpoint == last.endpoint);
+        }
         match verdict {
-            Verdict::Invalid => return Err(Error::Invalid(answer())),
-            Verdict::Denied => return Err(Error::Denied(answer())),
-            Verdict::NotFound => return Err(Error::NotFound(answer())),
+            Verdict::Invalid => return Err(Error::Invalid(last)),
+            Verdict::Denied => return Err(Error::Denied(last)),
+            Verdict::NotFound => return Err(Error::NotFound(last)),
             // Whether the earlier try was done can still be learnt.
             Verdict::Elsewhere if doubtful_before => {}
             Verdict::Elsewhere => {
                 self.elsewhere += 1;
                 if self.elsewhere >= endpoints {
-                    return Err(given_up(intent, self.doubtful, answer()));
+                    return Err(self.give_up(last));
                 }
             }
             Verdict::Again => {}
@@ -231,15 +238,15 @@ impl<'a> Tries<'a> {
             self.pause = (self.pause * 2).min(cluster.policy().pause_max);
         }
         if Instant::now() + wait >= self.until {
-            return Err(given_up(intent, self.doubtful, answer()));
+            return Err(self.give_up(last));
         }
         Ok(wait)
     }
-}
 
-fn given_up(intent: Intent, doubtful: bool, last: Box<Answer>) -> Error {
-    match intent {
-        Intent::Write { request_id } if doubtful => Error::Unknown { request_id, last },
-        Intent::Write { .. } | Intent::Read => Error::Unavailable(last),
+    fn give_up(&mut self, last: Box<Answer>) -> Error {
+        match self.intent {
+            Intent::Write { request_id } if self.doubtful => Error::Unknown { request_id, last },
+            Intent::Write { .. } | Intent::Read => Error::Unavailable(self.hindrance.take().unwrap_or(last)),
+        }
     }
 }

@@ -2,7 +2,7 @@
 //! overlap, and a script of what goes wrong.
 
 use bytes::Bytes;
-use plantao_client::error::{NOT_DONE, OUTCOME_KEY};
+use plantao_client::error::{CODE_KEY, NOT_DONE, OUTCOME_KEY};
 use plantao_client::id::{Id, LabelKind, id_for_label};
 use plantao_proto::public::v1::{self, write_outcome::Outcome};
 use sha2::{Digest, Sha256};
@@ -102,10 +102,11 @@ impl Clinic {
         match trouble {
             Trouble::None | Trouble::LostAnswer => {}
             Trouble::NotDone | Trouble::Sealed => {
-                let mut status = match trouble {
-                    Trouble::Sealed => Status::failed_precondition("this node lacks the root key"),
-                    _ => Status::unavailable("no leader"),
+                let (mut status, code) = match trouble {
+                    Trouble::Sealed => (Status::failed_precondition("this node lacks the root key"), 2001),
+                    _ => (Status::unavailable("no leader"), 2101),
                 };
+                status.metadata_mut().insert(CODE_KEY, code.into());
                 status.metadata_mut().insert(OUTCOME_KEY, NOT_DONE.parse().unwrap());
                 return Err(status);
             }

@@ -131,3 +131,13 @@ async fn a_node_that_cannot_is_left_for_others_and_each_is_asked_once() {
     assert!(matches!(&error, Error::Unavailable(answer) if answer.message.contains("lacks the root key")), "{error}");
     assert_eq!((scene.clinic.seen().len(), other.seen().len()), (2, 1));
 }
+
+#[tokio::test]
+async fn a_units_reason_is_reported_before_a_node_without_keys_and_a_dead_one() {
+    let (scene, off_site) = (scene().await, Clinic::default());
+    scene.clinic.trouble(&[], Some(Trouble::NotDone));
+    off_site.trouble(&[], Some(Trouble::Sealed));
+    let endpoints = [scene.address, scene.network.serve(2, &off_site).await, nobody().await];
+    let error = scene.network.client("a", &endpoints, one_round()).add_record(record(1)).await.unwrap_err();
+    assert!(matches!(&error, Error::Unavailable(answer) if answer.code == Some(2101)), "{error}");
+}
