@@ -94,6 +94,8 @@ pub async fn hand_over(
         Err(error) => return Err(error.into()),
     }
     let gap = begun.elapsed();
+    // The new leader calls itself a candidate until a majority has answered it. The lead has moved even if this read fails.
+    let _ = requests.catch_up().await;
     tracing::info!(from = status.node, to, cause = ?wanted.cause, "leadership was transferred");
     Ok(HandoverOutcome { from: status.node, to, gap, term: consensus.status().term })
 }

@@ -88,7 +88,7 @@ pub(crate) type Booking = (AppointmentId, rows::AppointmentRow);
 
 impl Requests {
     /// Waits until this node has applied what any node had committed when the call began. A forecast does not wait.
-    pub(in crate::requests) async fn catch_up(&self) -> Result<u64, Error> {
+    pub async fn catch_up(&self) -> Result<u64, Error> {
         if self.is_local() {
             return Ok(self.consensus().progress().index);
         }
