@@ -17,7 +17,11 @@ cp "$DIR/centro/data/identity" "$DIR/identity"
 start centro
 start manaus
 eventually grep -q 'plantao upgrade finalize.*cofre\|cofre.*plantao upgrade finalize' "$DIR/centro.log" || fail 'the log does not name the silent member'
-{ as legado status -o json || true; } | json 'it["warnings"]' | grep -q 'format level 4' || fail 'status does not warn'
+says() { { as legado --lang en "${@:2}" || true; } | grep -q "$1" || fail "${*:2} does not say: $1"; }
+says 'WORK HAS STOPPED' status
+says 'does not serve the old format level' status
+says PLT-2108 health
+says 'go back to the former version' upgrade status
 is_refused integration patient get maria || fail 'a program is served'
 is_refused legado notice test || fail 'an operator is served'
 [ "$(level)" = 4 ] && cmp "$DIR/centro/data/identity" "$DIR/identity" || fail 'the level has not stayed'

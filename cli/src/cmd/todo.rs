@@ -83,14 +83,21 @@ pub(super) struct Collector {
 }
 
 impl Collector {
-    /// Prefers the newest program, whose list is the most complete, and then the node that knows most.
+    /// Of the nodes that serve, prefers the newest program, whose list is the most complete, and then the one that knows most.
     pub(super) async fn find(session: &Session) -> Result<Self, Failure> {
         let (cluster, _) = session.admin()?;
         let asked = status::ask(&cluster).await;
         let answers =
             cluster.admin_nodes().iter().zip(&asked).filter_map(|(node, one)| Some((node, one.answer.as_ref().ok()?)));
-        let best = answers
-            .max_by_key(|(_, it)| (it.format_level_max, it.leader_id != 0, it.term, it.role() == NodeRole::Leader));
+        let best = answers.max_by_key(|(_, it)| {
+            (
+                status::unserved(it).is_none(),
+                it.format_level_max,
+                it.leader_id != 0,
+                it.term,
+                it.role() == NodeRole::Leader,
+            )
+        });
         let (node, own) = best.ok_or_else(|| status::nobody_answers(&asked, session))?;
         Ok(Self { node: node.clone(), name: own.node_name.clone() })
     }

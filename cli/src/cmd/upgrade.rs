@@ -1,6 +1,7 @@
 //! `plantao upgrade`: what each node runs and reads while versions are mixed, and the end of that. What it takes is decided by
 //! the cluster; here it is shown, asked about, and sent to the leader.
 
+use super::status;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
@@ -8,8 +9,9 @@ use crate::session::Session;
 use crate::when;
 use clap::{Args, Subcommand};
 use plantao_client::{AdminNode, Cluster};
-use plantao_proto::admin::v1::{FinalizeUpgradeRequest, GetUpgradeResponse, NodeProgram};
+use plantao_proto::admin::v1::{FinalizeUpgradeRequest, GetUpgradeResponse, NodeProgram, Warning};
 use plantao_text::upgrade::UpgradeSay;
+use plantao_text::warnings::LEVEL_NOT_SERVED;
 use plantao_text::{Lang, Named, Say, Word};
 use serde_json::{Map, json};
 
@@ -44,27 +46,26 @@ pub(crate) async fn run(command: UpgradeCommand, session: &Session) -> Result<Ex
     match command {
         UpgradeCommand::Status => {
             let (cluster, _) = session.admin()?;
-            let (_, picture) = picture(&cluster, session).await?;
-            session.out.report(&report(&picture, session.out.lang, &|ms| session.zone.minute(ms, session.out.lang)))?;
+            let (picture, asked) = tokio::join!(picture(&cluster, session), status::ask(&cluster));
+            let unserved = asked.iter().find_map(|one| status::unserved(one.answer.as_ref().ok()?));
+            let lang = session.out.lang;
+            session.out.report(&report(&picture?.1, unserved, lang, &|ms| session.zone.minute(ms, lang)))?;
             Ok(Exit::Done)
         }
         UpgradeCommand::Finalize(args) => finalize(args, session).await,
     }
 }
 
-/// What the leader finds, or, where the leader's program is too old to be asked, another node; with `--stale` also where none
-/// leads. Any node asks all others and has the same rows.
+/// Asks the leader. With `--stale` and no leader, it asks all nodes.
 async fn picture(cluster: &Cluster, session: &Session) -> Result<(AdminNode, GetUpgradeResponse), Failure> {
-    let mut first = None;
-    match cluster.leader().await {
-        Some((leader, _)) => match leader.get_upgrade().await {
-            Ok(answer) => return Ok((leader, answer)),
-            Err(error) => first = Some(error),
-        },
-        None if session.global.stale => {}
-        None => return Err(Failure::NoLeader),
+    if let Some((leader, _)) = cluster.leader().await {
+        let answer = leader.get_upgrade().await?;
+        return Ok((leader, answer));
     }
-    let nodes = Session::nodes(cluster);
+    if !session.global.stale {
+        return Err(Failure::NoLeader);
+    }
+    let (nodes, mut first) = (Session::nodes(cluster), None);
     let asked = futures_util::future::join_all(nodes.iter().map(AdminNode::get_upgrade)).await;
     let mut answers = Vec::new();
     for (node, answer) in nodes.into_iter().zip(asked) {
@@ -101,7 +102,12 @@ fn told(lang: Lang, say: UpgradeSay) -> String {
     lang.say(&Say::Upgrade(say))
 }
 
-fn report(picture: &GetUpgradeResponse, lang: Lang, minute: &dyn Fn(i64) -> String) -> Report {
+fn report(
+    picture: &GetUpgradeResponse,
+    unserved: Option<&Warning>,
+    lang: Lang,
+    minute: &dyn Fn(i64) -> String,
+) -> Report {
     let (common, target) = (common(picture), target(picture));
     let waiting: Vec<String> = picture
         .nodes
@@ -121,7 +127,11 @@ fn report(picture: &GetUpgradeResponse, lang: Lang, minute: &dyn Fn(i64) -> Stri
     if picture.raised_ms != 0 {
         footer.push(format!("{}: {} · {}", lang.word(Word::At), minute(picture.raised_ms), picture.reason));
     }
-    footer.push(told(lang, next));
+    // While a node does not serve, upgrading one node at a time would stop the clinic.
+    footer.push(match unserved.and_then(|warning| LEVEL_NOT_SERVED.lines(lang, &warning.values)) {
+        Some((what, remedy)) => format!("■ {what} → {remedy}"),
+        None => told(lang, next),
+    });
     let row = |node: &NodeProgram| {
         let state = state(node, target);
         let tone = if state == UpgradeSay::Ready { Tone::Plain } else { Tone::Bad };
@@ -237,7 +247,7 @@ pub(crate) mod samples {
     }
 
     fn shown(lang: Lang, picture: &GetUpgradeResponse) -> Report {
-        report(picture, lang, &|ms| zone().minute(ms, lang))
+        report(picture, None, lang, &|ms| zone().minute(ms, lang))
     }
 
     pub(crate) fn under_way(lang: Lang) -> Report {

@@ -1,5 +1,5 @@
 //! Remembers which member stands behind each endpoint of a context. This has a file of its own beside the contexts file,
-//! because version 0.4.0 refuses a contexts file with a key that they do not know.
+//! because version 0.4.0 refuses a contexts file with a key that it does not know.
 
 use plantao_client::config::{Context, KnownNode};
 use std::collections::BTreeMap;

@@ -147,7 +147,7 @@ impl Task {
             PublicPort | AdminPort | PeerPort | Tunnels | Links | Peers | Names | Tls | Leases | TimeFloor | Outages
         ) || matches!(self, Leader | LeadHistory | StalledLead | Members | Upgrade | Unseal | Keeper | OwnLock)
             || matches!(self, Checkpoints | Snapshots | HistoryCheck | Compact | Archive | DiskSpace | DiskProbe)
-            || matches!(self, Health | Events | NodeMetrics | DiskMetrics)
+            || matches!(self, Health | Claims | Events | NodeMetrics | DiskMetrics)
     }
 }
 

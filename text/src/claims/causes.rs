@@ -56,6 +56,9 @@ table! {
     // It saves.
     SILENT() = Alarm, "sem contato\nconfira a energia e a internet de lá", "no contact\ncheck its power and its internet link";
     STARTING() = Alarm, "ainda está iniciando\naguarde", "is still starting\nwait";
+    OLD_LEVEL() = Alarm,
+        "não atende o formato antigo dos dados\nveja as duas saídas: plantao upgrade status",
+        "does not serve the old format level of the data\nsee the two ways out: plantao upgrade status";
     NOT_CURRENT() = Alarm,
         "responde, mas não está gravando as alterações atuais\nveja o motivo: plantao doctor, e plantao logs desse nó e do líder",
         "answers, but is not storing current changes\nsee why: plantao doctor, and plantao logs of that node and of the leader";

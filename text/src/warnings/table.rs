@@ -54,11 +54,11 @@ table! {
             provisionally";
     LEVEL_NOT_SERVED(level) = 2108, Stopped, NotSent, Some(Saves), CANNOT_OPEN,
         pt "os dados estão no formato {level}, que esta versão só atende depois que todos os nós a executam e respondem\n\
-            atualize e ligue os nós que plantao upgrade status aponta; ou volte à versão anterior, atualize para a 0.4.0 e \
-            rode nela plantao upgrade finalize",
+            atualize e ligue os nós que plantao upgrade status aponta, o que passa de vez ao formato 7; ou volte à versão \
+            anterior, atualize para a 0.4.0 e rode nela plantao upgrade finalize",
         en "the data is at format level {level}, which this version serves only after every node runs it and answers\n\
-            upgrade and start the nodes that plantao upgrade status names; or go back to the former version, upgrade to 0.4.0, \
-            and run plantao upgrade finalize there";
+            upgrade and start the nodes that plantao upgrade status names, which raises the level to 7 for good; or go back to \
+            the former version, upgrade to 0.4.0, and run plantao upgrade finalize there";
     NO_LEADER() = 2101, Today, NotSent, Some(Saves), NO_LINK,
         pt "o cluster está sem líder: gravações e consultas esperam\n\
             tente de novo em instantes, neste ou em outro nó; para ver o cluster: plantao status",

@@ -1,8 +1,13 @@
 //! Whether the clinic, or one node, can work.
 
 use super::{BEHIND_ENTRIES, Node, Status};
-use plantao_proto::admin::v1::Member;
-use plantao_text::warnings::{DISKS_STOP_WRITES, WRITES_STALL};
+use plantao_proto::admin::v1::{GetStatusResponse, Member, Warning};
+use plantao_text::warnings::{DISKS_STOP_WRITES, LEVEL_NOT_SERVED, WRITES_STALL};
+
+/// The warning of a node that does not serve the format level of its data.
+pub(crate) fn unserved(own: &GetStatusResponse) -> Option<&Warning> {
+    own.warnings.iter().find(|warning| warning.code == LEVEL_NOT_SERVED.code)
+}
 
 impl Status {
     pub(crate) fn members(&self) -> impl Iterator<Item = &Member> {
@@ -27,7 +32,11 @@ impl Status {
 
     /// Whether nobody can write for a patient, even if a node leads.
     pub(super) fn has_stopped(&self) -> bool {
-        let opens = |node: &Node| node.member.keyed && node.alive && node.own.as_ref().is_none_or(|own| own.unsealed);
+        let opens = |node: &Node| {
+            node.member.keyed
+                && node.alive
+                && node.own.as_ref().is_none_or(|own| own.unsealed && unserved(own).is_none())
+        };
         self.writes_stop() || !self.nodes.iter().any(opens)
     }
 

@@ -41,6 +41,8 @@ pub(crate) enum Sign {
     MailFails = 1 << 16,
     RefusesImages = 1 << 28,
     LogDeleted = 1 << 29,
+    /// Its data has a format level that it does not serve. It then sets no other bit.
+    Unserved = 1 << 30,
 }
 
 #[derive(Clone, Copy, Default, Debug)]

@@ -47,6 +47,7 @@ impl Computer {
         }
         let is_current = signs.has(Sign::Stores) && (signs.has(Sign::Confirmed) || !self.is_unit);
         let faults = [
+            (signs.has(Sign::Unserved), causes::OLD_LEVEL),
             (self.has_bad_disk, causes::BAD_DISK),
             (signs.has(Sign::LogDeleted), causes::LOG_DELETED),
             (network.has_full_disks, causes::DISKS_FULL),

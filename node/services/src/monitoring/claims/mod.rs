@@ -69,6 +69,7 @@ impl Claims {
 
     /// Never returns.
     pub async fn run(self) {
+        self.announce_unserved().await;
         tokio::join!(self.witness(), self.watch());
     }
 

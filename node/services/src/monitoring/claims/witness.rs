@@ -3,7 +3,8 @@
 use super::Claims;
 use crate::monitoring::mail_check::Finding;
 use crate::monitoring::pages::Reach;
-use crate::monitoring::signs::Sign;
+use crate::monitoring::signs::{Sign, Signs};
+use crate::upgrade::unserved;
 use plantao_node_base::work::blocking;
 use plantao_node_data::images::LocalChunks;
 use rustix::fs::{Access, access};
@@ -38,6 +39,16 @@ struct Folders {
 }
 
 impl Claims {
+    /// Ends once the node serves its format level. Until then the other nodes must not take it for silent.
+    pub(super) async fn announce_unserved(&self) {
+        while !self.consensus().levels().is_served() {
+            if unserved(self.consensus()).is_some() {
+                Signs::default().with([(Sign::Unserved, true)]).announce(self.consensus());
+            }
+            sleep(ANNOUNCE_EVERY).await;
+        }
+    }
+
     pub(super) async fn witness(&self) {
         let folders = Folders::default();
         tokio::join!(

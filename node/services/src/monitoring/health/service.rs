@@ -8,7 +8,9 @@ use super::facts::{ClockSeen, Facts, LinkSeen, Setup};
 use super::{encryption, machine, media};
 use crate::about::About;
 use crate::monitoring::units;
+use crate::monitoring::warnings::Raised;
 use crate::telemetry::RequestCounts;
+use crate::upgrade::unserved;
 use futures_util::future::join_all;
 use plantao_client_core::transport::names::{self, Lookup};
 use plantao_node_base::work;
@@ -77,7 +79,9 @@ impl HealthServices {
     }
 
     fn faults(&self, status: &RaftStatus) -> Vec<v1::Warning> {
-        let mut faults = Vec::new();
+        let mut raised = Raised::default();
+        unserved(self.parts.requests.consensus()).into_iter().for_each(|warning| raised.add(warning));
+        let mut faults = raised.0;
         let mut fault = |code, message: &str, help: &str| {
             faults.push(v1::Warning { code, message: message.to_owned(), help: help.to_owned(), ..Default::default() });
         };
