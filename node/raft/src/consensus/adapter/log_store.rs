@@ -236,7 +236,8 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     }
 
     async fn save_vote(&mut self, vote: &Vote) -> io::Result<()> {
-        if planted(Bug::VoteNotSaved) {
+        // The founder's first two votes are spared, or openraft would stop it before any other node votes.
+        if planted(Bug::VoteNotSaved) && vote.leader_id.term > 2 {
             return Ok(());
         }
         let _write = self.pace.disk.begin();
