@@ -124,7 +124,7 @@ fn a_revoked_key_ends_everywhere(site: &mut Site) {
 fn only_confirmed_machines_join_and_their_number_decides_the_voters() {
     let mut site = Site::installed();
     assert!(site.until("centro", "plantaod setup", 1, "já tem um nó").contains("de um nó removido"));
-    site.until("moema", "plantaod join", 2, "not provided:\n  <INVITATION>\n");
+    site.until("moema", "plantaod join", 2, "falta informar: <CONVITE>");
     site.until("centro", "plantao pki list | grep -c 'provisório'", 0, "2");
     site.until("centro", "plantao notice show", 0, "plantao notice set");
     site.until(OFFICE, "plantao member add jardins", 2, "plantao member replace jardins --invite");
