@@ -207,7 +207,9 @@ impl Repair {
         let mut skip: BTreeSet<PartOf> = resting.chain(self.parts.keys().copied()).collect();
         let (state, node) = (Arc::clone(self.keeper.chunks.state()), self.keeper.chunks.node());
         let registered = self.registered;
-        let before = self.keeper.requests.consensus().time().millis().saturating_sub(GRACE_MS);
+        // Cluster time that is ahead stands still, so the grace would never end.
+        let consensus = self.keeper.requests.consensus();
+        let before = consensus.time().millis().saturating_add(if consensus.ahead().is_some() { 1 } else { -GRACE_MS });
         let backups = usize::try_from(self.lanes.backlog().chunks[Lane::Backup as usize]).unwrap_or(usize::MAX);
         let is_far_behind = store.expected.minus(store.received).chunks > FEW_CHUNKS;
         let mut room = Room {
