@@ -17,7 +17,8 @@ fn what_was_freed_in_small_pieces_goes_back_to_the_system() {
     let index: BTreeMap<u64, [u8; 48]> = (0..1_000_000).map(|entry| (entry, [1; 48])).collect();
     let held = resident_mib();
     drop(index);
-    std::thread::spawn(allocator::give_back).join().unwrap();
+    // The daemon calls it from a thread that has allocated nothing.
+    std::thread::spawn(allocator::give_back).join().expect("it does not panic");
     let left = resident_mib();
     assert!(held > 48 && left < held / 2, "{held} MiB held, {left} left");
 }
