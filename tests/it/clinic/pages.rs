@@ -68,6 +68,7 @@ fn webkit_signs_in_books_writes_a_note_and_adds_a_photograph() {
 }
 
 #[test]
+#[ignore = "tier long"]
 fn a_whole_day_needs_no_terminal_while_the_leader_is_killed_twice() {
     play("workday.js", BROWSER);
 }

@@ -37,6 +37,7 @@ pub(crate) fn program(site: &Site, name: &str, flags: &str) -> String {
 }
 
 #[test]
+#[ignore = "tier long"]
 fn the_manual_leads_from_empty_machines_through_every_disaster() {
     let mut site = Site::installed();
     let software = program(&site, "software", "--role integration");

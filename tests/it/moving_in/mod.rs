@@ -22,6 +22,7 @@ use std::fs;
 use tempfile::TempDir;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn a_clinic_moves_in() {
     let world = World::start(&[]).await;
     first_day::a_front_desks_spreadsheets_go_in_as_the_dry_run_said(&world).await;

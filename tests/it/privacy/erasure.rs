@@ -47,6 +47,7 @@ struct Trial {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn erased_patients_leave_every_file_and_never_return() {
     let mut trial = Trial::start().await;
     trial.the_search_finds_the_keys_in_every_kind_of_file().await;

@@ -45,6 +45,7 @@ struct Trial {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn a_network_changes_its_keys_twice_and_loses_nothing() {
     let mut trial = Trial::start().await;
     trial.a_power_cut_at_each_step_loses_no_key().await;
