@@ -16,10 +16,9 @@ pub(crate) mod samples;
 mod show;
 mod working;
 
-pub(crate) use working::unserved;
-
 pub(crate) use ask::{Asked, ask};
 pub(crate) use claims::alarm_line;
+pub(crate) use working::unserved;
 pub(crate) use pairs::Pair;
 pub(crate) use show::View;
 

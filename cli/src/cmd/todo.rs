@@ -83,7 +83,7 @@ pub(super) struct Collector {
 }
 
 impl Collector {
-    /// Of the nodes that serve, prefers the newest program, whose list is the most complete, and then the one that knows most.
+    /// Chooses a node that serves. It prefers the newest program, whose list is the most complete, and then the leader.
     pub(super) async fn find(session: &Session) -> Result<Self, Failure> {
         let (cluster, _) = session.admin()?;
         let asked = status::ask(&cluster).await;
