@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! programs, also through another node ─► refused
-//! operators ─► status, members, leadership, restarts, quorum recovery and the upgrade; all else is refused
+//! operators ─► status, members, leadership, restarts, locks, quorum recovery and the upgrade; all else is refused
 //! nodes, health checks, reflection ─► answered
 //! ```
 //! `upgrade` in the services raises the level, and `tasks` holds the clinic's background work back until then.
@@ -14,11 +14,13 @@ use std::sync::Arc;
 
 /// The operators' services that work at every level.
 const OPEN: [&str; 7] = ["Cluster", "Health", "Lead", "Members", "Process", "Quorum", "Upgrade"];
+/// The level rises only once every member answers, so a locked server must be able to return before.
+const LOCKS: &str = "/plantao.public.v1.LockService/";
 
 fn needs_served_level(path: &str) -> bool {
     match path.strip_prefix("/plantao.admin.v1.").and_then(|rest| rest.split_once("Service/")) {
         Some((service, _)) => !OPEN.contains(&service),
-        None => path.starts_with("/plantao.public.v1."),
+        None => path.starts_with("/plantao.public.v1.") && !path.starts_with(LOCKS),
     }
 }
 
