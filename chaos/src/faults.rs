@@ -541,6 +541,8 @@ pub(crate) enum Profile {
     Storm,
     /// The last node is cut off for all the time, and nothing else happens.
     Away,
+    /// World sim: servers are replaced, added and removed, and then a majority is rolled back. `--faults` and `--nodes` do not apply.
+    Members,
 }
 
 impl Profile {
@@ -551,6 +553,7 @@ impl Profile {
             Self::Standard => "standard",
             Self::Storm => "storm",
             Self::Away => "away",
+            Self::Members => "members",
         }
     }
 
@@ -561,7 +564,7 @@ impl Profile {
             Self::Calm => Some([(8_000, 12_000), (1_000, 5_000)]),
             Self::Standard => Some([(2_500, 7_000), (800, 6_000)]),
             Self::Storm => Some([(600, 3_000), (500, 8_000)]),
-            Self::Away => None,
+            Self::Away | Self::Members => None,
         }
     }
 }

@@ -138,6 +138,9 @@ impl Verdict {
 /// Runs it.
 pub(crate) async fn run(arguments: &Run) -> anyhow::Result<ExitCode> {
     match arguments.world {
+        WorldName::Process if arguments.profile == Profile::Members => {
+            anyhow::bail!("the profile members needs --world sim")
+        }
         WorldName::Process => until_signal(seeds(arguments)).await,
         WorldName::Sim => until_signal(simulated::run(arguments)).await,
     }

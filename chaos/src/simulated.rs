@@ -1,5 +1,6 @@
 //! `chaos run --world sim`: a process of `chaos-sim` for each seed, some at a time, and what they say.
 
+use crate::faults::Profile;
 use crate::run::Run;
 use crate::sim::KINDS;
 use anyhow::{Context, bail, ensure};
@@ -95,7 +96,8 @@ pub(crate) async fn run(arguments: &Run) -> anyhow::Result<ExitCode> {
     let count = |verdict: &str| told.iter().filter(|it| it.verdict == verdict).count();
     let (passes, violations) = (count("pass"), count("violation"));
     let provisional: u64 = told.iter().map(|it| it.provisional("requests")).sum();
-    let is_broad = arguments.faults.is_empty() && arguments.seeds >= SEEDS_WITH_ALL_WORK;
+    let is_broad =
+        arguments.faults.is_empty() && arguments.profile != Profile::Members && arguments.seeds >= SEEDS_WITH_ALL_WORK;
     let lacks_work = provisional == 0 && is_broad;
     if lacks_work {
         say("harness failure: no seed had provisional work; check that the nodes have a home unit");
@@ -193,23 +195,31 @@ impl Told {
             || "not caught up while looked for".to_owned(),
             |after| format!("caught up after {:.1} s", Duration::from_millis(after).as_secs_f64()),
         );
-        say(&format!(
-            "{nth} of {all}: seed {}: {}; {} nodes, {} s, {} calls, {} confirmed, {} leaders; ordered {}, decided {} again; {caught_up}; faults: {faults}; trace {}",
-            self.seed,
-            self.verdict,
-            it["nodes"],
-            it["simulated_seconds"],
-            it["calls"],
-            it["confirmed"],
-            it["leaderships"],
-            it["findings"]["ordered_calls"],
-            it["findings"]["replayed"],
-            self.trace,
-        ));
-        let names = ["requests", "confirmed", "pending", "lost", "decided_before", "imported", "files"];
-        let counts = names.map(|name| format!("{} {}", self.provisional(name), name.replace('_', " ")));
-        say(&format!("  provisional: {}", counts.join(", ")));
-        say(&format!("  privacy: {} key rotations, {} erasures", it["rotations"], it["erasures"]));
+        if arguments.profile == Profile::Members {
+            let (Self { seed, verdict, .. }, images) = (self, &it["findings"]["images_kept"]);
+            say(&format!(
+                "{nth} of {all}: seed {seed}: {verdict}; {} s, {images} images; steps: {faults}",
+                it["simulated_seconds"]
+            ));
+        } else {
+            say(&format!(
+                "{nth} of {all}: seed {}: {}; {} nodes, {} s, {} calls, {} confirmed, {} leaders; ordered {}, decided {} again; {caught_up}; faults: {faults}; trace {}",
+                self.seed,
+                self.verdict,
+                it["nodes"],
+                it["simulated_seconds"],
+                it["calls"],
+                it["confirmed"],
+                it["leaderships"],
+                it["findings"]["ordered_calls"],
+                it["findings"]["replayed"],
+                self.trace,
+            ));
+            let names = ["requests", "confirmed", "pending", "lost", "decided_before", "imported", "files"];
+            let counts = names.map(|name| format!("{} {}", self.provisional(name), name.replace('_', " ")));
+            say(&format!("  provisional: {}", counts.join(", ")));
+            say(&format!("  privacy: {} key rotations, {} erasures", it["rotations"], it["erasures"]));
+        }
         if let Some(why) = it["why"].as_str() {
             say(&format!("  {why}"));
         }

@@ -971,4 +971,7 @@ pub enum Command {
     /// How to recognise a patient after the erasure.
     #[n(206)]
     NoteErasureTokens(#[n(0)] privacy::NoteErasureTokens),
+    /// Removes a member that is leaving, once other nodes have its files.
+    #[n(207)]
+    ReleaseMember(#[n(0)] crate::members::layout::ReleaseMember),
 }

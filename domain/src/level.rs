@@ -16,7 +16,7 @@
 //!           assessment and declaration; consents to publication; an approval counts only while its author is entitled;
 //!           terms end by the time of day; the rows of former levels stay; entries of the trail share rows; the light seal
 //! level 7   evidence that each node sends about itself, devices, the outside monitor
-//! level 8   every command that `domain/tests/levels.golden` does not list
+//! level 8   members that leave after their files are copied; every command that `domain/tests/levels.golden` does not list
 //! ```
 
 use crate::id::ActorId;
@@ -42,6 +42,8 @@ pub const LEVEL_5: u32 = 5;
 pub const LEVEL_6: u32 = 6;
 /// Level 7 of the table above.
 pub const LEVEL_7: u32 = 7;
+/// Level 8 of the table above.
+pub(crate) const LEVEL_8: u32 = 8;
 
 /// What the log carries, by the level that it needs.
 pub trait Leveled {

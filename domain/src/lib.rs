@@ -73,6 +73,7 @@ pub mod view;
 pub mod waits;
 
 pub use apply::{Applied, apply, early_answer, foresee, is_allowed, stays_in};
+pub use audit::chain::chain_at;
 pub use command::{Actor, Command, Envelope, Role, Sealed};
 pub use id::*;
 pub use members::{cluster, layout, recovery};

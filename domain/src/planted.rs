@@ -51,6 +51,10 @@ bugs! {
     LostIsNotDone "lost-is-not-done" "node/raft/src/consensus/forward.rs" "a proposal whose answer was lost is told as not done"
     RetryUnderNewId "retry-under-new-id" "node/raft/src/consensus/forward.rs" "a proposal that may have been taken is sent again as another request"
     OwnJumpIgnored "own-jump-ignored" "node/raft/src/consensus/time/clocks.rs" "a jump of the own clock is not noticed until others are heard again"
+    // Members.
+    ChainNotCompared "chain-not-compared" "node/raft/src/consensus/identity/own_chain.rs" "nodes with equal terms and indexes are taken to have the same data"
+    FilesNotAsked "files-not-asked" "node/services/src/members/judge.rs" "a node is removed although files rely on it"
+    SitesNotAsked "sites-not-asked" "node/services/src/members/judge.rs" "the leader leaves a majority of the votes in one site"
     // State.
     FollowerSkips "follower-skips" "node/raft/src/consensus/adapter/state_machine.rs" "followers leave out the rows of one entry in 64"
     ConfirmedNotWritten "confirmed-not-written" "node/raft/src/consensus/adapter/state_machine.rs" "one entry in 64 is confirmed and its rows are not written"

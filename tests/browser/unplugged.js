@@ -324,7 +324,7 @@ step("after a theft, the unit's browsers wait for a manager");
 await sleep(2_500);
 pullPlug();
 await sees(room, AT_THE_DOOR);
-run("plantao member remove centro --reason furto --confirm centro --allow-fewer-voters");
+run("plantao member remove centro --now --reason furto --confirm centro --allow-fewer-voters");
 await sees(room, "O gestor precisa confirmar este navegador");
 assert.match(run("plantao status"), /PLT-2376/);
 await browser.close();

@@ -121,7 +121,7 @@ const CORE: [&str; 3] = ["node/base/src/", "node/store/src/storage/", "node/raft
 
 /// All that the core may take from `domain`. Nothing here knows a patient, a booking or a record.
 const CORE_IMPORTS: &str = "Changes ClusterId ClusterTime Command Envelope LogId MemView NodeId Outcome Overlay RequestId \
-                            Role View ViewFault apply bounds codec digest layout lead planted rows upgrade view";
+                            Role View ViewFault apply bounds chain_at codec digest layout lead planted rows upgrade view";
 
 /// The commands that the core may look into. Both are about the network itself.
 const CORE_COMMANDS: &str = "CreateCluster RaiseLevel";

@@ -344,7 +344,7 @@ const CODE_FILES: &[(&str, &str)] = &[
     ("node/services/src/lead/error.rs", "=>"),
     ("node/store/src/storage/recovery.rs", "=>"),
     ("node/src/cmd/quorum/error.rs", "=>"),
-    ("node/services/src/members/check.rs", "=>"),
+    ("node/services/src/members/judge.rs", "=>"),
     ("proto/src/strict.rs", "=>"),
     ("node/services/src/admin/door/mod.rs", "("),
     ("node/raft/src/transport/install.rs", "=>"),

@@ -3,14 +3,14 @@
 crate::sentences::sentences! {
     closed(name) =
         "{name} confirmou que parou e, se tem tranca, que tirou as chaves da memória. Os dados continuam no disco: \
-         guarde-o ou apague-o; senão, trate-o como furtado.",
+         guarde-o em segurança; senão, trate-o como furtado.",
         "{name} has confirmed that it has stopped, and, if it has a lock, that it has dropped its keys from memory. \
-         The data stays on its disk: store that disk safely or erase it, or else treat it as stolen.";
+         The data stays on its disk: store that disk safely, or else treat it as stolen.";
     may_be_open(name) =
-        "{name} não confirmou que se trancou, e ainda pode estar desbloqueado. Desligue-o e guarde ou apague o disco; \
+        "{name} não confirmou que se trancou, e ainda pode estar desbloqueado. Desligue-o e guarde o disco em segurança; \
          senão, trate-o como furtado.",
         "{name} has not confirmed that it has locked itself, and may still be unlocked. Switch it off, and \
-         store its disk safely or erase it, or else treat it as stolen.";
+         store its disk safely, or else treat it as stolen.";
     open_while_powered(name) =
         "Se {name} não ficou sem energia desde o último contato, ainda pode estar desbloqueado, com as chaves na memória.",
         "If {name} has had power since its last contact, it may still be unlocked, with its keys in memory.";

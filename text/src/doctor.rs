@@ -591,7 +591,7 @@ static OF_TOOL: &[OwnCase] = &[
     own(
         "D37",
         "one-site",
-        ("todos os votantes estão no local {0}", "all voters are at site {0}"),
+        ("a maioria dos votantes está no local {0}", "a majority of the voters is at site {0}"),
         ("ponha um votante em outro local", "put a voter at another site"),
     ),
     own(

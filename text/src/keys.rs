@@ -11,8 +11,8 @@ crate::sentences::sentences! {
          patient data until somebody types the new recovery key at one of them (plantaod unseal). Keep the recovery \
          key within reach.";
     units_get_key() =
-        "Estas unidades vão receber a nova chave raiz. Se alguma foi roubada, pare e remova-a antes: plantao member remove NOME --reason furto",
-        "These units will get the new root key. If one was stolen, stop and remove it first: plantao member remove NAME --reason theft";
+        "Estas unidades vão receber a nova chave raiz. Se alguma foi roubada, pare e remova-a antes: plantao member remove NOME --now --reason furto",
+        "These units will get the new root key. If one was stolen, stop and remove it first: plantao member remove NAME --now --reason theft";
     ask_begin(label) =
         "Trocar as chaves de criptografia e a chave de recuperação de {label}? Todas as pessoas terão de entrar de \
          novo no sistema web. [s/N]",

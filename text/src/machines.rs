@@ -25,10 +25,12 @@ crate::sentences::sentences! {
          --dir DIR --push";
     root_key_stays(name) =
         "A chave raiz que estava no servidor antigo de {name} continua válida até uma troca de chaves. Ela abre os \
-         dados que ficaram nele e os backups. Apague o disco e o pendrive das chaves; em caso de furto, avise hoje o \
+         dados que ficaram nele e os backups. Guarde o disco até plantao compliance 321 não apontar cópias em \
+         falta, e só então apague-o com o pendrive das chaves; em caso de furto, avise hoje o \
          encarregado de dados e troque as chaves → plantao keys rotate",
         "The root key on the old server of {name} is valid until you change the keys. It opens the data on that \
-         server and the backups. Erase its disk and its key drive; after a theft, tell the data protection officer \
+         server and the backups. Keep its disk until plantao compliance 321 finds no missing copy, and only then \
+         erase it and its key drive; after a theft, tell the data protection officer \
          today, and change the keys → plantao keys rotate";
     still_sealed(names) =
         "■ O servidor entrou, mas há unidades sem a chave raiz, que não leem dados de pacientes: {names} → digite a \

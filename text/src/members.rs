@@ -3,6 +3,24 @@
 use super::Lang;
 use super::pt_br::count;
 
+crate::sentences::sentences! {
+    stays_as_source(name, single, lost) =
+        "{name} continua como fonte até outros nós terem os arquivos dele. Sem ele, arquivos com uma só cópia: {single}; sem \
+         nenhuma: {lost}. Se o servidor foi furtado, use --now.",
+        "{name} stays as a source until other nodes have its files. Without it, files with one copy: {single}; with none: {lost}. \
+         If the server was stolen, use --now.";
+    leaves_at_once(name, single, lost) =
+        "{name} sai sem passar os arquivos adiante. Arquivos que ficam com uma só cópia: {single}; sem nenhuma: {lost}.",
+        "{name} leaves without handing its files over. Files left with one copy: {single}; with none: {lost}.";
+    ask_loss(lost) = "Aceita a perda desses arquivos ({lost})?", "Do you accept the loss of those files ({lost})?";
+    recover_files(name) =
+        "▲ Guarde o disco de {name} e os backups: eles podem ter a única cópia de arquivos → plantao backup restore-images",
+        "▲ Keep the disk of {name} and the backups: they may hold the only copy of files → plantao backup restore-images";
+    crowded_site(site) =
+        "▲ A maioria dos votos fica no local {site}: se esse prédio parar, nada é gravado",
+        "▲ Site {site} then has a majority of the votes: if that building fails, nothing is written";
+}
+
 /// What a decision about a node still waits for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[expect(missing_docs, reason = "the names say it")]
@@ -13,6 +31,8 @@ pub enum Waits {
     Unsafe,
     Later,
     NoSuccessor,
+    Copying(u64),
+    OnlyCopy(u64),
 }
 
 /// What a node is to be.
@@ -21,6 +41,7 @@ pub enum Waits {
 pub enum Rank {
     Voter,
     Learner,
+    Leaving,
     Removed,
 }
 
@@ -47,16 +68,6 @@ pub enum MembersSay {
     Even {
         voters: usize,
     },
-    Few {
-        voters: usize,
-    },
-    Staged {
-        changes: usize,
-    },
-    Next {
-        command: String,
-    },
-    NothingStaged,
     Plan {
         name: String,
         from: Rank,
@@ -97,9 +108,11 @@ impl Rank {
         match (lang, self) {
             (Lang::PtBr, Self::Voter) => "votante",
             (Lang::PtBr, Self::Learner) => "sem voto",
+            (Lang::PtBr, Self::Leaving) => "saindo",
             (Lang::PtBr, Self::Removed) => "removido",
             (Lang::En, Self::Voter) => "voter",
             (Lang::En, Self::Learner) => "learner",
+            (Lang::En, Self::Leaving) => "leaving",
             (Lang::En, Self::Removed) => "removed",
         }
     }
@@ -125,6 +138,10 @@ fn waits(lang: Lang, waits: Waits) -> String {
         (Lang::PtBr, Waits::Unsafe) => "poucos votantes respondem".to_owned(),
         (Lang::PtBr, Waits::Later) => "espera outro passo".to_owned(),
         (Lang::PtBr, Waits::NoSuccessor) => "nenhum outro nó pode liderar".to_owned(),
+        (Lang::PtBr, Waits::Copying(files)) => format!("mantenha-o ligado; arquivos a copiar: {files}"),
+        (Lang::PtBr, Waits::OnlyCopy(files)) => format!("o nó não responde; arquivos que só ele tem: {files}"),
+        (Lang::En, Waits::Copying(files)) => format!("keep it running; files to copy: {files}"),
+        (Lang::En, Waits::OnlyCopy(files)) => format!("the node does not answer; files that only it has: {files}"),
         (Lang::En, Waits::Next) => "under way".to_owned(),
         (Lang::En, Waits::CatchingUp(lag)) => format!("{lag} entries behind"),
         (Lang::En, Waits::Silent) => "the node does not answer".to_owned(),
@@ -163,19 +180,6 @@ impl MembersSay {
                     voters - 1
                 )
             }
-            Self::Few { voters } => {
-                format!(
-                    "▲ Com {}, a perda de um só interrompe as gravações: confirme com --allow-fewer-voters",
-                    voters_of(*voters)
-                )
-            }
-            Self::Staged { changes } => {
-                format!("{}, ainda sem efeito", count(*changes as u64, "mudança preparada", "mudanças preparadas"))
-            }
-            Self::Next { command } => format!("→ {command}"),
-            Self::NothingStaged => {
-                "Nenhuma mudança preparada → por exemplo: plantao member stage promote NÓ".to_owned()
-            }
             Self::Plan { name, from, to } => format!("Plano: {name}: {} → {}", from.word(lang), to.word(lang)),
             Self::PlanReplace { old, new } => format!("Plano: {new} entra no lugar de {old}, que sai para sempre"),
             Self::PlanToken { old } => {
@@ -189,13 +193,17 @@ impl MembersSay {
                 )
             }
             Self::Accepted { version } => {
-                format!("Aceito, versão {version}. O cluster faz um passo por vez; Ctrl-C não desfaz nada.")
+                format!(
+                    "Aceito, versão {version}. O cluster faz um passo por vez; Ctrl-C não desfaz nada, e repetir o comando \
+                 volta a acompanhar."
+                )
             }
             Self::Done { version } => format!("concluído, versão {version}"),
             Self::Join { command } => format!("No servidor novo: {command}"),
             Self::OldStays { old } => {
                 format!(
-                    "{old} fica no cluster até o novo estar em dia e depois é recusado → acompanhe: plantao member diff"
+                    "{old} fica no cluster até o novo estar em dia e outros nós terem os arquivos dele → acompanhe: \
+                     plantao member diff"
                 )
             }
             Self::StandIn { after } => {
@@ -219,12 +227,6 @@ impl MembersSay {
             Self::Even { voters } => {
                 format!("▲ {voters} voters are an even number: they tolerate no more losses than {}", voters - 1)
             }
-            Self::Few { voters } => {
-                format!("▲ {voters} voters cannot tolerate any failure: confirm with --allow-fewer-voters")
-            }
-            Self::Staged { changes } => format!("{changes} changes staged, not applied yet"),
-            Self::Next { command } => format!("→ {command}"),
-            Self::NothingStaged => "Nothing is staged → plantao member stage promote NODE".to_owned(),
             Self::Plan { name, from, to } => format!("Plan: {name}: {} → {}", from.word(lang), to.word(lang)),
             Self::PlanReplace { old, new } => {
                 format!("Plan: {new} takes the place of {old}, which is removed for good")
@@ -237,14 +239,15 @@ impl MembersSay {
             }
             Self::Accepted { version } => {
                 format!(
-                    "Accepted, version {version}. The cluster applies the change one step at a time; Ctrl-C undoes nothing."
+                    "Accepted, version {version}. The cluster applies the change one step at a time; Ctrl-C undoes nothing, and \
+                     the same command follows it again."
                 )
             }
             Self::Done { version } => format!("done, version {version}"),
             Self::Join { command } => format!("On the new server: {command}"),
             Self::OldStays { old } => {
                 format!(
-                    "{old} stays until the new node has caught up, and the cluster then rejects it → follow with: \
+                    "{old} stays until the new node has caught up, and other nodes have its files → follow with: \
                      plantao member diff"
                 )
             }

@@ -383,9 +383,9 @@ pub const WORK_EXTENDED: Step = [
 ];
 /// A learner has replaced a silent voter.
 pub const VOTE_MOVED: Step = [
-    "o voto de um computador parado passou para outro",
-    "Assim a rede suporta mais uma falha. Quando voltar, o computador parado continua atendendo a unidade dele, \
-     sem votar.",
+    "o voto de um computador passou para outro",
+    "Isso acontece quando um computador fica parado, ou quando um só prédio tem a maioria dos votos. Assim a rede \
+     suporta mais uma falha. O computador que ficou sem voto continua atendendo a unidade dele.",
     "Nada. A TI vê quem vota em: plantao member list",
 ];
 /// The off-site node takes visitors from the internet.

@@ -46,6 +46,8 @@ impl Weather {
     const AWAY: Self = Self { profile: Profile::Away.name(), seconds: 30, ..Self::CUTS };
     const CLOCKS: Self = Self { faults: &[Kind::Clocks], ..Self::STORM };
     const ROT: Self = Self { faults: &[Kind::Rot], seconds: 20, ..Self::STORM };
+    /// For mistakes in changes of servers.
+    const MEMBERS: Self = Self { profile: Profile::Members.name(), ..Self::STORM };
     /// For an outbox that is not durable: power must fail while requests wait.
     const CUTS_AND_POWER: Self = Self { faults: &[Kind::Isolate, Kind::Kill, Kind::KillAll], ..Self::STORM };
 }
@@ -76,6 +78,10 @@ impl Trap {
             Bug::LostIsNotDone => ("honest", Weather::STORM, 1),
             Bug::RetryUnderNewId => ("acknowledged", Weather::STORM, 1),
             Bug::OwnJumpIgnored => ("steady time", Weather::CLOCKS, 1),
+            // Members
+            Bug::ChainNotCompared => ("forked", Weather::MEMBERS, 1),
+            Bug::FilesNotAsked => ("readable", Weather::MEMBERS, 1),
+            Bug::SitesNotAsked => ("sites", Weather::MEMBERS, 1),
             // State
             Bug::FollowerSkips => ("digest", Weather::CALM, 1),
             Bug::ConfirmedNotWritten => ("linearizable", Weather::CALM, 1),

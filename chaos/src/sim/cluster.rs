@@ -5,6 +5,7 @@ use super::chunks::ChunkDisk;
 use super::engine::EngineDisk;
 use super::line::Line;
 use super::log::LogDisk;
+use super::members::SILENCE_MAX;
 use super::sockets::{self, Silent};
 use crate::checks::Lie;
 use crate::checks::provisional::Break;
@@ -23,8 +24,8 @@ use plantao_node_app::app::{App, Platform, Storage, Store};
 use plantao_node_app::config::{self, Config, Sources};
 use plantao_node_base::clock::{Clock, SystemClock};
 use plantao_node_base::entropy::{SystemEntropy, random};
-use plantao_node_raft::consensus::Consensus;
 use plantao_node_raft::consensus::status::Status;
+use plantao_node_raft::consensus::{Consensus, Suspension};
 use plantao_node_store::chunks::FileObserver;
 use plantao_node_store::storage::log::ForeignLog;
 use plantao_node_store::storage::state::{OpenEngine, StateStore};
@@ -187,6 +188,13 @@ impl Running {
         self.consensus.status()
     }
 
+    /// Whether it is suspended for having other data than a majority, or raises the alarm that nodes differ.
+    pub(super) fn is_accused(&self) -> bool {
+        let _own_time = self.runtime.enter();
+        self.consensus.recognition().suspension() == Some(Suspension::Outvoted)
+            || !self.consensus.chains().undecided().is_empty()
+    }
+
     /// The time of the last entry that it applied, since 1970.
     pub(super) fn last_stamp(&self) -> Duration {
         Duration::from_millis(self.consensus.progress().time.millis().try_into().unwrap_or(0))
@@ -235,6 +243,8 @@ impl Drop for Listed {
 pub(crate) struct Options {
     pub(crate) seed: u64,
     pub(crate) nodes: u64,
+    /// The first so many nodes join by themselves. The profile `members` starts the others when it needs them.
+    pub(crate) founders: u64,
     pub(crate) lan: bool,
     /// Whether every photographer is careless with uploads.
     pub(crate) all_careless: bool,
@@ -259,7 +269,7 @@ impl Options {
 
     /// The first so many vote, and the others replicate (`docs/decisions/membership.md`).
     pub(super) const fn voters(&self) -> u64 {
-        if self.nodes < VOTERS_MAX { self.nodes } else { VOTERS_MAX }
+        if self.founders < VOTERS_MAX { self.founders } else { VOTERS_MAX }
     }
 }
 
@@ -303,6 +313,10 @@ pub(crate) struct Cluster {
     pub(super) name: Slug,
     /// Nodes that have joined: they do so one after another, which makes a host's number its node's.
     pub(super) joined: Rc<Cell<u64>>,
+    /// The token of the next node that is no founder.
+    pub(super) token: Rc<RefCell<Option<String>>>,
+    /// The sites of the hosts that have none of their own.
+    pub(super) sites: Rc<RefCell<BTreeMap<u64, String>>>,
 }
 
 /// A host, and the directory of the node that is there at first.
@@ -340,7 +354,7 @@ impl Cluster {
             refused: Rc::default(),
             lies: Rc::default(),
             breaks: Rc::default(),
-            tenants: Rc::new(RefCell::new(ids.clone().map(|id| (id, Tenant::Node(id))).collect())),
+            tenants: Rc::new(RefCell::new((1..=options.founders).map(|id| (id, Tenant::Node(id))).collect())),
             twin: Rc::default(),
             addresses: Rc::new(hosts.clone().map(|id| (id, sim.lookup(host(id)))).collect()),
             silent: Silent::default(),
@@ -348,6 +362,8 @@ impl Cluster {
             authority: Rc::new(authority),
             name,
             joined: Rc::default(),
+            token: Rc::default(),
+            sites: Rc::default(),
         };
         for kind in [Kind::Integration, Kind::Operator, Kind::Auditor, Kind::Web] {
             let file: Slug = kind.as_str().parse()?;
@@ -377,6 +393,10 @@ impl Cluster {
     /// Files of the node of a machine.
     pub(super) fn directory(&self, id: u64) -> PathBuf {
         self.options.directory.join(host(id))
+    }
+
+    pub(super) fn site(&self, id: u64) -> String {
+        self.sites.borrow().get(&id).cloned().unwrap_or_else(|| format!("s{id}"))
     }
 
     /// Where the node of a machine runs.
@@ -412,12 +432,14 @@ impl Cluster {
         let directory = self.directory(id);
         let at = |file: &str| directory.join(file).display().to_string();
         let any = Ipv4Addr::UNSPECIFIED;
-        let clinic = Clinic::of(self.options.seed);
+        let (clinic, site) = (Clinic::of(self.options.seed), self.site(id));
+        let silence_ms = if self.options.founders < self.options.nodes { SILENCE_MAX.as_millis() } else { 0 };
         let text = format!(
-            "[node]\ndata_dir = {:?}\nname = \"n{id}\"\nsite = \"s{id}\"\ncountry = \"BR\"\nmedium = \"ssd\"\n\
+            "[node]\ndata_dir = {:?}\nname = \"n{id}\"\nsite = \"{site}\"\ncountry = \"BR\"\nmedium = \"ssd\"\n\
              peer_address = {:?}\n[listen]\npublic = \"{any}:{PUBLIC}\"\nadmin = \"{any}:{ADMIN}\"\npeer = \"{any}:{PEER}\"\n\
              [tls]\ncertificate = {:?}\nkey = {:?}\nroots = {:?}\n[slots]\nstorage = {{ key_file = {:?} }}\n\
              root = {{ key_file = {:?} }}\n[storage]\nreserve = \"0 B\"\n[archive]\nenabled = false\n\
+             [members]\nreplace_silent_after = \"{silence_ms}ms\"\n\
              [privacy]\nminute = \"{}ms\"\n[outbox]\nunit = {:?}\nafter = \"1s\"\n[chunks]\n{}[raft]\ntimers = {:?}\nsnapshot_entries = {}\n",
             at("data"),
             self.address(place, PEER),

@@ -104,6 +104,7 @@ impl Invariants {
                 let what = if agreed.0 == digests.0 { "answers" } else { "rows" };
                 format!("n{id} has other {what} at {index}")
             });
+            self.require(!running[&id].is_accused(), "accused", findings, || format!("n{id} is accused of other data"));
             self.last.insert(id, status);
         }
         for (&id, machine) in cluster.machines.iter() {

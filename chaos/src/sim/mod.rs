@@ -17,6 +17,7 @@ mod faults;
 mod invariants;
 mod line;
 mod log;
+mod members;
 mod operator;
 mod outboxes;
 mod privacy;

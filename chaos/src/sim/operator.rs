@@ -127,6 +127,9 @@ impl Cluster {
             let cluster = self.name.clone();
             self.issue(Identity::Node { cluster, id }, &host(id), &"node".parse()?)?;
             init::begin(config, self.name.as_str(), &self.paper_file(), platform).await.context("init")?;
+        } else if id > self.options.founders {
+            let (token, leader) = self.token.take().zip(self.leader_now()).context("no token, or no leader")?;
+            self.spend(id, token, leader, config, platform).await?;
         } else {
             while self.joined.get() + 1 < id || !self.is_settled(id - 1) {
                 tokio::time::sleep(AGAIN).await;

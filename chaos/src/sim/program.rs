@@ -2,6 +2,7 @@
 
 use super::cluster::Options;
 use super::faults::KINDS;
+use super::members::{self, STEP_SECONDS};
 use super::run::{Plan, run};
 use crate::faults::{Kind, Profile};
 use clap::Parser;
@@ -97,10 +98,16 @@ pub fn main<Replaced>(replace: impl FnOnce(u64) -> Replaced) -> ExitCode {
     }));
     let _replaced = replace(seed);
     plantao_client::work::run_inline();
+    let (founders, spares) = match arguments.profile {
+        // A clinic with one unit has two servers.
+        Profile::Members => (if seed % 3 == 0 { 2 } else { 3 }, arguments.seconds.div_ceil(STEP_SECONDS)),
+        _ => (arguments.nodes, 0),
+    };
     let plan = Plan {
         options: Options {
             seed,
-            nodes: arguments.nodes,
+            nodes: founders + spares,
+            founders,
             lan: seed % 2 == 1 || arguments.careless,
             all_careless: arguments.careless,
             has_spare: arguments.faults.iter().any(|kind| matches!(kind, Kind::Clone | Kind::NewAddress)),
@@ -127,18 +134,21 @@ pub fn main<Replaced>(replace: impl FnOnce(u64) -> Replaced) -> ExitCode {
             }
         };
     }
-    let report = match run(&plan) {
+    let report = match plan.profile {
+        Profile::Members => members::run(&plan.options),
+        _ => run(&plan).map(|report| serde_json::json!(report)),
+    };
+    let report = match report {
         Ok(report) => report,
         Err(error) => {
             let _ = writeln!(std::io::stderr(), "seed {seed}: {error:#}");
             return ExitCode::from(3);
         }
     };
-    let line = serde_json::to_string(&report).unwrap_or_else(|error| error.to_string());
-    let _ = writeln!(std::io::stdout(), "{line}");
-    match report.verdict {
-        "pass" => ExitCode::SUCCESS,
-        "violation" => ExitCode::from(10),
+    let _ = writeln!(std::io::stdout(), "{report}");
+    match report["verdict"].as_str() {
+        Some("pass") => ExitCode::SUCCESS,
+        Some("violation") => ExitCode::from(10),
         _ => ExitCode::from(3),
     }
 }

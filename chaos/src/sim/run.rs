@@ -117,7 +117,7 @@ pub(crate) struct Plan {
 
 /// The simulated world as programs see it.
 #[derive(Clone)]
-struct Inside(Cluster);
+pub(super) struct Inside(pub(super) Cluster);
 
 impl World for Inside {
     fn now_ns(&self) -> u64 {

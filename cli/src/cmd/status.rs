@@ -18,9 +18,9 @@ mod working;
 
 pub(crate) use ask::{Asked, ask};
 pub(crate) use claims::alarm_line;
-pub(crate) use working::unserved;
 pub(crate) use pairs::Pair;
 pub(crate) use show::View;
+pub(crate) use working::unserved;
 
 use super::archive::view::Reader;
 use super::protect;
@@ -327,10 +327,12 @@ impl Status {
         Some(self.alive.checked_sub(self.voters / 2 + 1)?.saturating_sub(self.nodes.iter().filter(is_unproved).count()))
     }
 
-    /// A node's name or number, as given to `--to`.
+    /// A node's name or number, as given to `--to`. A node and its replacement may have one name, which then means the voter, or
+    /// else the newer one.
     pub(crate) fn find(&self, text: &str) -> Option<&Member> {
         let number = text.parse::<u64>().ok();
-        self.nodes.iter().map(|node| &node.member).find(|member| member.name == text || Some(member.node_id) == number)
+        let found = self.members().filter(|member| member.name == text || Some(member.node_id) == number);
+        found.max_by_key(|member| (votes(member.role()), member.node_id))
     }
 
     /// Entries that a node lacks.
@@ -470,6 +472,7 @@ impl Status {
                 let is_shared = [
                     table::TWIN_REFUSED.code,
                     table::OLD_COPY_REFUSED.code,
+                    table::DATA_DIFFER.code,
                     table::DISK_LOW.code,
                     table::DISK_HANGS.code,
                     HUB_LOST.code,

@@ -84,32 +84,11 @@ pub(super) static EXAMPLES: &[Examples] = &[
         "plantao member add cofre --off-site --call cofre.clinica.example --dir /media/autoridade",
         MEMBERS_CHANGE,
     ),
-    of("member stage", "plantao member stage promote moema", "plantao member stage remove jardins", MEMBERS_CHANGE),
-    of(
-        "member stage promote",
-        "plantao member stage promote moema pinheiros",
-        "plantao member stage promote 4 -o json",
-        MEMBERS_CHANGE,
-    ),
-    of("member stage demote", "plantao member stage demote jardins", "plantao member stage demote 2 3", MEMBERS_CHANGE),
-    of(
-        "member stage remove",
-        "plantao member stage remove jardins",
-        "plantao member stage remove 2 -o json",
-        MEMBERS_CHANGE,
-    ),
     of("member diff", "plantao member diff", "plantao member diff -o json", MEMBERS),
-    of(
-        "member apply",
-        "plantao member apply --version 4 --reason 'rede cresce'",
-        "plantao member apply --version 4 --reason 'rede cresce' --yes --timeout 300",
-        MEMBERS_CHANGE,
-    ),
-    of("member revert", "plantao member revert", "plantao member revert --yes", MEMBERS_CHANGE),
     of(
         "member promote",
         "plantao member promote moema --reason 'terceira unidade'",
-        "plantao member promote 4 --reason 'terceira unidade' --yes",
+        "plantao member promote moema pinheiros --reason 'rede cresce' --yes",
         MEMBERS_CHANGE,
     ),
     of(
@@ -127,7 +106,7 @@ pub(super) static EXAMPLES: &[Examples] = &[
     of(
         "member remove",
         "plantao member remove jardins --reason 'unidade fechou'",
-        "plantao member remove jardins --reason 'unidade fechou' --confirm jardins",
+        "plantao member remove jardins --reason furto --now --confirm jardins",
         MEMBERS_CHANGE,
     ),
     of(

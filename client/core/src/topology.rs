@@ -6,6 +6,13 @@
 use plantao_proto::admin::v1::Link;
 use std::collections::{BTreeMap, BTreeSet};
 
+/// The site that has a majority of several voters, and its votes. The loss of that one building would stop the cluster.
+pub fn crowded_site<'a>(sites_of_voters: impl Iterator<Item = &'a str>) -> Option<(&'a str, usize)> {
+    let sites = Vec::from_iter(sites_of_voters);
+    let mut votes = sites.iter().map(|site| (*site, sites.iter().filter(|other| *other == site).count()));
+    votes.find(|(_, votes)| *votes > 1 && 2 * votes > sites.len())
+}
+
 /// A node whose failure would cut others off.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Hub {

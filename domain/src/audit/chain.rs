@@ -14,6 +14,22 @@ pub fn entry_digest(entry: &AuditEntry) -> [u8; 32] {
     digest::of_bytes(&cbor::encode_row(entry))
 }
 
+/// The digest of the trail after the log entry `index`, which these rows must have applied. `None` if the rows around that
+/// index do not fit together, so that a missing row never looks like another history.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn chain_at(view: &dyn View, index: u64) -> Result<Option<[u8; 32]>, ViewFault> {
+    let head = rows::trail_head(view)?;
+    if head.index <= index {
+        return Ok(Some(head.digest));
+    }
+    let next = AuditPlace { index: index + 1, ordinal: 0 };
+    let before = rows::audit_newest(view, Some(next), 1)?.pop().map(|(_, entry)| entry_digest(&entry));
+    let after = rows::audit(view, rows::AuditFrom::Index(next.index), u64::MAX, 1)?.pop();
+    Ok(before.filter(|digest| after.is_some_and(|(_, entry)| entry.previous == *digest)))
+}
+
 /// Where a trail does not fit together.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ChainFault {

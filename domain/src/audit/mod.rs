@@ -6,7 +6,7 @@
 //! Entries stand under (log index, ordinal), so a watcher goes on exactly where it was; `sequence` proves that none is
 //! missing. A repeated request, answered from its stored outcome, leaves no entry.
 
-mod chain;
+pub(crate) mod chain;
 mod commands;
 mod opened;
 mod rights;

@@ -106,6 +106,7 @@ impl Command {
             Self::PlanReplacement { token, not_after, node, reason } => {
                 ask(&members::PlanReplacement { token, not_after, node, reason })
             }
+            Self::ReleaseMember(release) => ask(release),
             Self::SucceedMember { old, new, keep_old } => ask(&members::SucceedMember { old, new, keep_old }),
             Self::NoteRecovery { recovery } => ask(recovery),
             Self::RaiseLevel { seen, to, programs, reason } => ask(&upgrade::RaiseLevel { seen, to, programs, reason }),

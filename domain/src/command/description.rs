@@ -229,6 +229,7 @@ impl Command {
             | Self::StageLayout { .. }
             | Self::PlanReplacement { .. }
             | Self::SucceedMember { .. }
+            | Self::ReleaseMember(_)
             | Self::NoteRecovery { .. }
             | Self::RaiseLevel { .. }
             | Self::NoteCopy(_)

@@ -5,6 +5,7 @@ use super::limits::{SITES_MIN, check_placement};
 use super::rights::upon_upload;
 use super::rows::{self, ExpectedRow, PartOf, PartRow, UploadRow, UploadState};
 use crate::id::{NodeId, UploadId};
+use crate::level::{LEVEL_8, level};
 use crate::members;
 use crate::members::rows::{Amount, StoreRow};
 use crate::outcome::{Rejection, What};
@@ -17,6 +18,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The placement in ascending order: nodes with registered stores, on two sites at least. Bounds were checked before.
 pub(super) fn check(view: &dyn View, placement: &[NodeId]) -> Result<Vec<NodeId>, Stop> {
+    check_sites(view, placement, SITES_MIN)
+}
+
+fn check_sites(view: &dyn View, placement: &[NodeId], sites_min: u32) -> Result<Vec<NodeId>, Stop> {
     let nodes: BTreeSet<NodeId> = placement.iter().copied().collect();
     let mut sites = BTreeSet::new();
     for node in &nodes {
@@ -24,7 +29,7 @@ pub(super) fn check(view: &dyn View, placement: &[NodeId]) -> Result<Vec<NodeId>
         members::rows::live_store(view, *node)?.ok_or(Rejection::Unknown { what: What::Store })?;
         sites.insert(row.description.site);
     }
-    if sites.len() < SITES_MIN as usize {
+    if sites.len() < sites_min as usize {
         return Err(Rejection::NoSecondSite.into());
     }
     Ok(nodes.into_iter().collect())
@@ -51,7 +56,9 @@ impl Rule for RePlace<'_> {
         if row.state == UploadState::Closed {
             return Err(Rejection::UploadClosed.into());
         }
-        let placement = check(case.view, self.placement)?;
+        // A cluster with one site must be able to move its files to a new server.
+        let sites_min = if row.is_committed() && level(case.view)? >= LEVEL_8 { 1 } else { SITES_MIN };
+        let placement = check_sites(case.view, self.placement, sites_min)?;
         if row.placement == placement {
             return Ok(Done::unchanged(0));
         }

@@ -54,6 +54,18 @@ impl Holders {
         }
         Ok(Self(holders))
     }
+
+    /// The holders that may take further files, because they are not leaving the cluster.
+    pub fn staying(view: &dyn View) -> Result<Self, ViewFault> {
+        let leaving = members::layout::leaving(view)?;
+        Ok(Self::read(view)?.only(|node| !leaving.contains_key(node)))
+    }
+
+    /// The holders that `is_wanted` selects.
+    #[must_use]
+    pub fn only(&self, is_wanted: impl Fn(&NodeId) -> bool) -> Self {
+        Self(self.0.iter().filter(|(node, _)| is_wanted(node)).map(|(node, holder)| (*node, holder.clone())).collect())
+    }
 }
 
 /// How many copies there are, by receipts: for an image, of its weakest part each.

@@ -1,20 +1,21 @@
-//! Who is to be a member, as operators decided: the standing of each node, the staged layout, replacements. No rule here
-//! knows Raft's membership, which follows: the leader makes it what these rows say, one step at a time, and another leader
-//! goes on where one stopped.
+//! Who is to be a member, as operators decided: the standing of each node, and replacements. No rule here knows Raft's
+//! membership, which follows: the leader makes it what these rows say, one step at a time, and another leader goes on where one
+//! stopped.
 //!
 //! ```text
-//! StageLayout ──► staged, version + 1 ──► ChangeMembers(version) ─┐
-//! ChangeMembers(changes) ─────────────────────────────────────────┴─► standings, version + 1 ──► leader: one step at a time
+//! ChangeMembers ─► standings, version + 1 ─► leader: one step at a time
 //! PlanReplacement ─► token ─► RedeemJoinToken ─► learner that replaces ─► caught up: SucceedMember ─► standings
+//! leaving ─► other nodes have its files: ReleaseMember ─► removed
 //! ```
+//! Only logs of 0.4.0 and earlier hold `StageLayout`, and a `ChangeMembers` that applies what was staged.
 //! A node that was removed never comes back: its number is never used again, and its chunk directory counts no more.
 
 use super::cluster::{self, create_token};
-use super::rows::{self, JoinTokenRow, NODES_MAX};
+use super::rows::{self, Amount, JoinTokenRow, NODES_MAX};
 use super::stores::retire;
 use crate::bounds::{hold, operators_reason, times};
 use crate::id::NodeId;
-use crate::level::{LEVEL_7, level};
+use crate::level::{LEVEL_7, LEVEL_8, LEVEL_FIRST, level};
 use crate::notices::{Sensitive, announce};
 use crate::outcome::{Field, Rejection, What};
 use crate::row::{delete, put};
@@ -23,10 +24,14 @@ use crate::terms::Tag;
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
+use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
 pub use super::rows::{LayoutRow, MemberChange, Replacement, Standing, StandingRow};
-pub use super::standings::{Preview, Standings, VOTERS_SAFE_MIN, after, is_removed, preview, standings, units, voters};
+pub use super::standings::{
+    Preview, Standings, VOTERS_SAFE_MIN, after, exit, is_removed, leaving, preview, standings, staying_sites, units,
+    voters,
+};
 
 /// Changes in one command, and changes that may be staged.
 pub const CHANGES_MAX: usize = 50;
@@ -42,6 +47,10 @@ pub(crate) struct ChangeMembers<'a> {
 impl Rule for ChangeMembers<'_> {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        if self.changes.iter().any(|change| change.to == Standing::Leaving) { LEVEL_8 } else { LEVEL_FIRST }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -161,7 +170,7 @@ impl Rule for PlanReplacement<'_> {
     }
 }
 
-/// `new` gets what `old` is, and `old` is removed, or a learner from now on where it may come back.
+/// `new` gets what `old` is, and `old` leaves, or is a learner from now on where it may come back.
 pub(crate) struct SucceedMember<'a> {
     pub(crate) old: &'a NodeId,
     pub(crate) new: &'a NodeId,
@@ -183,13 +192,13 @@ impl Rule for SucceedMember<'_> {
         let unknown = Rejection::Unknown { what: What::Node };
         let (is, of_new) = (*standings.get(&old).ok_or(unknown.clone())?, *standings.get(&new).ok_or(unknown)?);
         let layout = rows::layout(case.view)?;
-        if is == Standing::Removed || old == new {
+        if matches!(is, Standing::Leaving | Standing::Removed) || old == new {
             return Ok(Done::unchanged(layout.version));
         }
-        if of_new == Standing::Removed {
+        if matches!(of_new, Standing::Leaving | Standing::Removed) {
             return Err(Rejection::NodeRemoved.into());
         }
-        let of_old = if *self.keep_old { Standing::Learner } else { Standing::Removed };
+        let of_old = if *self.keep_old { Standing::Learner } else { exit(case.view)? };
         let takes = if is == Standing::Voter { Standing::Voter } else { of_new };
         let decided = [MemberChange { node: new, to: takes }, MemberChange { node: old, to: of_old }];
         let reason = rows::standing(case.view, new)?.map(|row| row.reason).unwrap_or_default();
@@ -206,7 +215,63 @@ impl Rule for SucceedMember<'_> {
     }
 }
 
-/// Writes one standing; the chunk directory of a node that goes counts no more from here on.
+/// Removes a member that is leaving. The leader proposes this once it has counted that no file relies on the node.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ReleaseMember {
+    /// The member that is leaving.
+    #[n(0)]
+    pub node: NodeId,
+    /// The layout's version when the count began.
+    #[n(1)]
+    pub version: u32,
+    /// The node's receipts when the count began. A computer's backup may arrive during the count, and be on that node alone.
+    #[n(2)]
+    pub received: Amount,
+}
+
+impl ReleaseMember {
+    /// The command for a count that begins now.
+    ///
+    /// # Errors
+    /// The rows cannot be read.
+    pub fn of(view: &dyn View, node: NodeId) -> Result<Self, ViewFault> {
+        let received = rows::live_store(view, node)?.map(|store| store.received).unwrap_or_default();
+        Ok(Self { node, version: rows::layout(view)?.version, received })
+    }
+}
+
+impl Rule for ReleaseMember {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Node(self.node)))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_8
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let layout = rows::layout(case.view)?;
+        let leaving = rows::standing(case.view, self.node)?.filter(|row| row.standing == Standing::Leaving);
+        let Some(row) = leaving else { return Ok(Done::unchanged(layout.version)) };
+        if *self != Self::of(case.view, self.node)? {
+            return Err(Rejection::StaleVersion { current: layout.version }.into());
+        }
+        let mut changes = Changes::new();
+        put_standing(
+            case,
+            self.node,
+            StandingRow { standing: Standing::Removed, changed_at: case.at, ..row },
+            &mut changes,
+        )?;
+        let version = put_layout(&mut changes, layout);
+        Ok(Done::changed(version, changes))
+    }
+}
+
 fn set_standing(case: &Case<'_>, change: MemberChange, reason: &str, changes: &mut Changes) -> Result<(), ViewFault> {
     let before = rows::standing(case.view, change.node)?;
     let row = StandingRow {
@@ -216,11 +281,16 @@ fn set_standing(case: &Case<'_>, change: MemberChange, reason: &str, changes: &m
         reason: reason.to_owned(),
         replaces: before.and_then(|row| row.replaces),
     };
-    put(changes, rows::standing_key(change.node), &row);
-    if change.to == Standing::Removed
-        && let Some(store) = rows::live_store(case.view, change.node)?
+    put_standing(case, change.node, row, changes)
+}
+
+/// The chunk directory of a removed node counts no more from here on.
+fn put_standing(case: &Case<'_>, node: NodeId, row: StandingRow, changes: &mut Changes) -> Result<(), ViewFault> {
+    put(changes, rows::standing_key(node), &row);
+    if row.standing == Standing::Removed
+        && let Some(store) = rows::live_store(case.view, node)?
     {
-        retire(case, changes, change.node, store);
+        retire(case, changes, node, store);
     }
     Ok(())
 }

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! CreateCluster ─► CreateJoinToken ─► RedeemJoinToken ─► NoteRootHanded         `cluster`
-//! StageLayout ─► ChangeMembers; PlanReplacement ─► … ─► SucceedMember           `layout`
+//! ChangeMembers; PlanReplacement ─► … ─► SucceedMember ─► ReleaseMember         `layout`
 //! RegisterStore ─► RetireStore                                                  `stores`
 //! NoteRecovery: a lost majority was given up                                    `recovery`
 //! ```

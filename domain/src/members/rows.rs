@@ -154,6 +154,9 @@ pub enum Standing {
     /// No member, for ever.
     #[n(2)]
     Removed,
+    /// A member without a vote that stays only until other nodes have its files.
+    #[n(3)]
+    Leaving,
 }
 
 /// What one node is to become.

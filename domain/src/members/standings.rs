@@ -2,7 +2,9 @@
 
 use super::rows::{self, LayoutRow, MemberChange, NODES_MAX, NodeRow, Standing, StandingRow};
 use crate::id::NodeId;
+use crate::level::{LEVEL_8, level};
 use crate::outcome::{Rejection, What};
+use crate::time::ClusterTime;
 use crate::view::{View, ViewFault};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -48,6 +50,45 @@ pub fn units(view: &dyn View) -> Result<BTreeSet<NodeId>, ViewFault> {
     let standings = standings(view)?;
     let keyed = rows::every_node(view)?.into_iter().filter(|(_, row)| row.description.keyed).map(|(id, _)| id);
     Ok(keyed.filter(|id| standings.get(id) != Some(&Standing::Removed)).collect())
+}
+
+/// The standing in which a member begins to leave. Programs below level 8 know no member that is leaving.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn exit(view: &dyn View) -> Result<Standing, ViewFault> {
+    Ok(if level(view)? >= LEVEL_8 { Standing::Leaving } else { Standing::Removed })
+}
+
+/// The members whose files must reach other nodes, and since when: those that are leaving, and those whose replacement has
+/// registered a chunk directory.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn leaving(view: &dyn View) -> Result<BTreeMap<NodeId, ClusterTime>, ViewFault> {
+    let mut leaving = BTreeMap::new();
+    for (node, row) in rows::standings(view, NODES_MAX)? {
+        let goes = match (row.standing, row.replaces) {
+            (Standing::Leaving, _) => node,
+            (Standing::Learner, Some(old)) if rows::live_store(view, node)?.is_some() => old,
+            _ => continue,
+        };
+        if !is_removed(view, goes)? {
+            leaving.entry(goes).or_insert(row.changed_at);
+        }
+    }
+    Ok(leaving)
+}
+
+/// The site of each member that is not [`leaving`].
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn staying_sites(view: &dyn View) -> Result<BTreeMap<NodeId, String>, ViewFault> {
+    let (standings, leaving) = (standings(view)?, leaving(view)?);
+    let stays = |node: &NodeId| standings.get(node) != Some(&Standing::Removed) && !leaving.contains_key(node);
+    let nodes = rows::every_node(view)?.into_iter().filter(|(node, _)| stays(node));
+    Ok(nodes.map(|(node, row)| (node, row.description.site)).collect())
 }
 
 /// Nodes that are to vote.

@@ -128,6 +128,9 @@ fn flipped(chance: &mut Chance, envelope: &Envelope) -> Option<Envelope> {
                 |object| matches!(object, Computer(_) | CopyRequest(_) | Alert(_) | Incident(_) | AccessReview(_));
             !reads.iter().any(|read| is_new(read.object))
         }
+        Command::ChangeMembers { changes, .. } | Command::StageLayout { changes, .. } => {
+            changes.iter().all(|change| change.to != Standing::Leaving)
+        }
         _ => true,
     })
 }

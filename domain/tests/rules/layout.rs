@@ -5,7 +5,7 @@ use crate::world::*;
 use plantao_domain::cluster::NODES_MAX;
 use plantao_domain::codec::*;
 use plantao_domain::command::Tag;
-use plantao_domain::layout::{LayoutRow, MemberChange, Standing, StandingRow, standings};
+use plantao_domain::layout::{LayoutRow, MemberChange, ReleaseMember, Standing, StandingRow, standings};
 use plantao_domain::outcome::What;
 use plantao_domain::rows::{self, prefix};
 use plantao_domain::*;
@@ -163,6 +163,43 @@ pub(crate) fn refusals() -> Vec<Rejection> {
         other => panic!("{other:?}"),
     });
     refused.to_vec()
+}
+
+/// Node 4 of a cluster at level 8 leaves.
+pub(crate) fn departure() -> (World, Vec<Command>) {
+    let release = ReleaseMember { node: NodeId(4), version: 1, received: rows::Amount::default() };
+    (with_stores(World::begun_at(8)), vec![change(&[to(4, Standing::Leaving)], 0), Command::ReleaseMember(release)])
+}
+
+#[test]
+fn a_member_that_is_leaving_keeps_its_store_until_a_current_count_releases_it() {
+    let (mut world, _) = departure();
+    let release = |world: &World| Command::ReleaseMember(ReleaseMember::of(&world.rows, NodeId(4)).unwrap());
+    assert_eq!(world.send(release(&world)), confirmed(0, false), "node 4 is not leaving");
+    assert_eq!(world.send(change(&[to(4, Standing::Leaving)], 0)), confirmed(1, true));
+    assert!(rows::live_store(&world.rows, NodeId(4)).unwrap().is_some());
+    assert_eq!(Vec::from_iter(images::Holders::staying(&world.rows).unwrap().0.into_keys()), [1, 2, 3].map(NodeId));
+
+    let counted = ReleaseMember::of(&world.rows, NodeId(4)).unwrap();
+    let before_a_receipt = ReleaseMember { received: rows::Amount { parts: 1, chunks: 1, bytes: 1 }, ..counted };
+    for outdated in [before_a_receipt, ReleaseMember { version: 0, ..counted }] {
+        assert_eq!(world.send(Command::ReleaseMember(outdated)), rejected(Rejection::StaleVersion { current: 1 }));
+    }
+    assert_eq!(world.send(release(&world)), confirmed(2, true));
+    assert_eq!(now(&world)[3], R);
+    assert!(rows::live_store(&world.rows, NodeId(4)).unwrap().is_none());
+}
+
+#[test]
+fn a_replaced_member_is_leaving_from_level_8_on_and_removed_below() {
+    for (level, exit) in [(7, R), (8, Standing::Leaving)] {
+        let mut world = with_stores(World::begun_at(level));
+        world.send(Command::SucceedMember { old: NodeId(2), new: NodeId(4), keep_old: false });
+        assert_eq!(now(&world)[1], exit);
+    }
+    let mut world = with_stores(World::begun_at(7));
+    let too_low = Rejection::LevelTooLow { needs: 8, level: 7 };
+    assert_eq!(world.send(change(&[to(4, Standing::Leaving)], 0)), rejected(too_low));
 }
 
 pub(crate) fn samples() -> Vec<Command> {

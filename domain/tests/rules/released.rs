@@ -129,6 +129,7 @@ pub(crate) fn stories() -> Vec<(World, Vec<Command>)> {
             (World::begun_at(7), vec![crate::chart::tell_apart(false)]),
             (World::begun_at(7), crate::amendments::samples_of_level_7()),
             (World::begun_at(7), vec![crate::erasure::note_tokens(1)]),
+            layout::departure(),
         ])
         .collect()
 }

@@ -189,7 +189,7 @@ pub(crate) fn entitled(command: &Command) -> Actor {
         NoteRecovery { .. } => Role::Node,
         CreateJoinToken { .. } | RetireStore { .. } => Role::Operator,
         ChangeMembers { .. } | StageLayout { .. } | PlanReplacement { .. } | RaiseLevel { .. } => Role::Operator,
-        SucceedMember { .. } => Role::Node,
+        SucceedMember { .. } | ReleaseMember(_) => Role::Node,
         RegisterStore { .. } | RenewIntent { .. } | RePlace { .. } | PutManifestPart { .. } => Role::Node,
         PutReceipts { .. } | ExpireIntents | DropPart { .. } | PutTombstones { .. } | FinishGc { .. } => Role::Node,
         NoteLeadership(_) | EndDrill(_) | NoteCertificateUse(_) => Role::Node,

@@ -29,7 +29,7 @@ use plantao_node_base::entropy::random;
 use plantao_node_data::archive::{ArchivePeers, ArchiveSender, Archiver, Parts as ArchiveParts};
 use plantao_node_data::drill::Drills;
 use plantao_node_data::images::keeping::{Keeper, KeepingOptions};
-use plantao_node_data::images::{Bandwidth, ChunkPeers, Images, LocalChunks, Parts as ImageParts};
+use plantao_node_data::images::{Bandwidth, ChunkPeers, Images, LocalChunks, Parts as ImageParts, Registration};
 use plantao_node_data::proof::OwnEvidence;
 use plantao_node_data::requests::outbox::Outbox;
 use plantao_node_data::requests::{Parts as RequestParts, Requests, node_actor};
@@ -44,8 +44,8 @@ use plantao_node_services::processes::RestartOrder;
 use plantao_node_services::survivor::{Order, Survivors};
 use plantao_node_services::tasks::{Supervisor, Task, TaskReport};
 use plantao_node_services::telemetry::{RequestCounts, metrics};
+use plantao_node_store::chunks::DirectoryOptions;
 use plantao_node_store::chunks::scrub::ScrubOptions;
-use plantao_node_store::chunks::{ChunkDirectory, ChunkStore, DirectoryOptions, FileObserver};
 use plantao_node_store::crypto::JournalSeal;
 use plantao_node_store::journal::{Journal, Options as JournalOptions};
 use plantao_node_store::outbox::OutboxFiles;
@@ -89,6 +89,7 @@ pub struct App {
     core: Core,
     requests: Requests,
     images: Images,
+    registration: Registration,
     evidence: OwnEvidence,
     keeper: Keeper,
     members: Members,
@@ -191,14 +192,23 @@ impl App {
         }
         let bandwidth =
             Bandwidth::new(config.links.caps.clone(), config.links.zone.clone(), clock.clone(), core.consensus.clone());
+        let registration = Registration {
+            requests: requests.clone(),
+            identity: core.tls.identity(),
+            chunks: LocalChunks::new(core.identity.node, Arc::clone(&core.state)),
+            options: DirectoryOptions { path: config.chunk_dir(), reserve_bytes: config.chunks.reserve_bytes },
+            is_configured: config.chunks.directory.is_some(),
+            workers: config.chunks.workers,
+            medium: config.node.medium.clone(),
+            clock: clock.clone(),
+            entropy: core.entropy.clone(),
+            witness: platform.storage.chunks(),
+        };
+        registration.open().await;
         let images = Images::new(ImageParts {
             requests: requests.clone(),
             identity: core.tls.identity(),
-            chunks: LocalChunks::new(
-                core.identity.node,
-                open_chunks(config, &core, platform.storage.chunks()).await,
-                Arc::clone(&core.state),
-            ),
+            chunks: registration.chunks.clone(),
             peers: ChunkPeers::new(core.affiliation(), core.consensus.clone(), core.channels.clone(), bandwidth),
             entropy: core.entropy.clone(),
             thumbnailer: platform.thumbnailer.clone(),
@@ -217,7 +227,8 @@ impl App {
             images.peers().clone(),
             keeping_options(config),
         );
-        let members = Members::new(requests.clone(), core.tls.identity(), config.members.replace_silent_after);
+        let members =
+            Members::new(requests.clone(), keeper.clone(), core.tls.identity(), config.members.replace_silent_after);
         let (survivors, orders) = Survivors::new(
             requests.clone(),
             core.identity.cluster_name.clone(),
@@ -247,6 +258,7 @@ impl App {
             core,
             requests,
             images,
+            registration,
             evidence,
             keeper,
             members,
@@ -402,29 +414,6 @@ fn inlets(public: &Acceptor, admin: &Acceptor, peer: &Acceptor, page: Inlet) -> 
     let is_local = |port: &Acceptor| port.local_addr().ip().is_loopback();
     let inlet = |port: &Acceptor| (!is_local(port) || is_local(peer)).then(|| port.inlet());
     Inlets { public: inlet(public), admin: inlet(admin), peer: peer.inlet(), page: Some(page) }
-}
-
-/// Images never stop the agenda: a directory that cannot be used costs this node its copies, and nothing else.
-async fn open_chunks(config: &Config, core: &Core, witness: Option<Arc<dyn FileObserver>>) -> Option<ChunkStore> {
-    let options = DirectoryOptions { path: config.chunk_dir(), reserve_bytes: config.chunks.reserve_bytes };
-    let (clock, entropy) = (core.clock.clone(), core.entropy.clone());
-    let opening =
-        plantao_node_base::work::blocking(move || ChunkDirectory::open_witnessed(options, clock, entropy, witness));
-    match opening.await {
-        Ok(Ok(directory)) => Some(ChunkStore::new(Arc::new(directory), config.chunks.workers)),
-        Ok(Err(error)) => {
-            let error = anyhow::Error::new(error);
-            tracing::error!(
-                error = format!("{error:#}"),
-                "the chunk directory cannot be used; this node keeps no images"
-            );
-            None
-        }
-        Err(_) => {
-            tracing::error!("opening the chunk directory was cut off; this node keeps no images");
-            None
-        }
-    }
 }
 
 fn open_journal(config: &Config, core: &Core) -> anyhow::Result<Journal> {

@@ -47,7 +47,7 @@ pub async fn run(arguments: &Run) -> anyhow::Result<()> {
     }
     anyhow::ensure!(
         !mark.exists(),
-        "this node was removed from its cluster, as {} records: keep or erase its disk",
+        "this node was removed from its cluster, as {} records: keep its disk until `plantao compliance 321` finds no missing copy",
         mark.display()
     );
     if arguments.check {
@@ -123,7 +123,7 @@ async fn node(config: Config, arguments: &ConfigArguments) -> anyhow::Result<()>
             return Err(stopped.into());
         }
         farewell = removal => {
-            warn!(what_now = "keep or erase its disk", "this node was removed from its cluster, and stops");
+            warn!(what_now = "keep its disk until `plantao compliance 321` finds no missing copy", "this node was removed from its cluster, and stops");
             let is_marked = plantao_node_store::storage::fs::write_durably(&directory.join(REMOVED), &[]).is_ok();
             farewell.close(async { tokio::time::timeout(STOP_TIME_MAX, app.stop()).await.is_ok() && is_marked }).await;
             return Ok(());

@@ -40,7 +40,7 @@ async fn all_there(world: &World, node: &str, written: &[Id]) {
 }
 
 /// The warning of this number that `node` gives, once it does.
-async fn warning(world: &World, node: &str, code: u32) -> (String, String) {
+pub(crate) async fn warning(world: &World, node: &str, code: u32) -> (String, String) {
     until(&format!("{node} to warn with PLT-{code}"), || async {
         let status = world.network.status(node).await.map_err(|error| error.to_string())?;
         let GetStatusResponse { warnings, .. } = status;
@@ -197,7 +197,7 @@ pub(crate) async fn a_node_with_what_the_others_lost_runs_on_and_says_so(world: 
         if world.network.status("centro").await.unwrap().term == term {
             break (old, lost);
         }
-        // On a busy machine jardins may be elected. Its old copy would win the same term again, and give other entries the same ids.
+        // On a busy machine jardins may be elected. This test is about entries with other ids.
         assert!(attempt < 10, "centro never kept the lead");
         world.network.run_node("cofre").await;
         world.network.digests_agree().await;

@@ -1,5 +1,5 @@
 //! The membership changes while the network works: it grows from three to five and shrinks back under load, with a kill in the
-//! middle of each; what was staged is applied as it was seen or not at all; a unit that burned is replaced by its runbook, and
+//! middle of each; a change is applied to the version that was seen or not at all; a unit that burned is replaced by its runbook, and
 //! nobody who was removed gets anywhere.
 
 use crate::cluster::quorum::{Desk, commands};
@@ -11,9 +11,7 @@ use plantao_client::{AdminNode, Error, Id};
 use plantao_node_local::local_network::NodeSpec;
 use plantao_node_local::local_network::checks::{look_for, overlaps};
 use plantao_node_local::local_network::load::{Load, LoadOptions, Work};
-use plantao_proto::admin::v1::{
-    ChangeMembersRequest, GetMembersResponse, MemberChange, NodeStanding, StageMembersRequest, Standing,
-};
+use plantao_proto::admin::v1::{ChangeMembersRequest, GetMembersResponse, MemberChange, NodeStanding, Standing};
 use plantao_proto::peer::v1 as peer;
 use plantao_proto::public::v1::MediaType;
 use plantao_tests::network::{CLUSTER, Network, text};
@@ -126,7 +124,7 @@ fn changes(all: &[(&str, Standing)]) -> ChangeMembersRequest {
     ChangeMembersRequest { changes: all.iter().map(change).collect(), reason, ..ChangeMembersRequest::default() }
 }
 
-/// Decides by the operators' plane, whoever leads, and waits for none of its steps. A lost answer of a staged change is found
+/// Decides by the operators' plane, whoever leads, and waits for none of its steps. A lost answer of a change is found
 /// again as a version that is not the one any more.
 async fn decide(network: &Network, nodes: &[&str], request: &ChangeMembersRequest) {
     until("a leader that takes the change", || async {
@@ -152,7 +150,7 @@ async fn refused(network: &Network, nodes: &[&str], code: u32, request: &ChangeM
     .await;
 }
 
-/// Grows by a staged change whose leader falls as soon as it is decided: nobody says it again, the next leader finishes it.
+/// Grows by a change whose leader falls as soon as it is decided: nobody says it again, the next leader finishes it.
 pub(crate) async fn it_grows_to_five_and_the_leader_falls_on_the_way(world: &mut World) -> (Load, Vec<(Id, Bytes)>) {
     let programs = world.network.client(SOFTWARE, &["centro", "jardins"]);
     let options = LoadOptions { work: Work::Contended, every: Duration::from_millis(100), in_flight_max: 256 };
@@ -160,14 +158,12 @@ pub(crate) async fn it_grows_to_five_and_the_leader_falls_on_the_way(world: &mut
     for name in ["jardim-sul", "moema"] {
         joins_while_the_leader_falls(&mut world.network, name).await;
     }
-    what_is_staged_is_applied_as_it_was_seen(&world.network).await;
     let network = &world.network;
     let seen = tool(network, &FIVE, 0, "", &["member", "diff"]).await;
-    assert_eq!((&seen["now"]["voters"], &seen["after"]["voters"]), (&3.into(), &5.into()), "{seen}");
-    let version = u32::try_from(seen["layout_version"].as_u64().unwrap()).unwrap();
-    assert_eq!(seen["next_command"], format!("plantao member apply --version {version} --reason …"));
-    let apply = ChangeMembersRequest { layout_version: version, reason: "cresce".into(), ..Default::default() };
-    decide(network, &FIVE, &apply).await;
+    assert_eq!((&seen["now"]["voters"], &seen["after"]["voters"]), (&3.into(), &3.into()), "{seen}");
+    let both = changes(&[("jardim-sul", Standing::Voter), ("moema", Standing::Voter)]);
+    refused(network, &FIVE, 1203, &ChangeMembersRequest { layout_version: 99, ..both.clone() }).await;
+    decide(network, &FIVE, &both).await;
     let fallen = leader(network, &FIVE).await;
     world.network.kill(&fallen).await;
     let rest: Vec<&str> = FIVE.into_iter().filter(|name| *name != fallen).collect();
@@ -202,31 +198,6 @@ async fn joins_while_the_leader_falls(network: &mut Network, name: &str) {
     })
     .await;
     network.run_node(&fallen).await;
-}
-
-async fn what_is_staged_is_applied_as_it_was_seen(network: &Network) {
-    tool(network, &FIVE, 0, "", &["member", "stage", "promote", "moema"]).await;
-    // Two operators who saw the same: the first is taken.
-    let both = changes(&[("jardim-sul", Standing::Voter), ("moema", Standing::Voter)]).changes;
-    let old = until("a change that is staged", || async {
-        let (admin, members) = leading(network, &FIVE).await?;
-        let seen_version = members.layout_version;
-        let staged = admin.stage_members(StageMembersRequest { seen_version, changes: both.clone() }).await;
-        staged.map(|_| seen_version).map_err(|error| format!("{error:?}"))
-    })
-    .await;
-    until("the second operator to be refused", || async {
-        let (admin, _) = leading(network, &FIVE).await?;
-        match admin.stage_members(StageMembersRequest { seen_version: old, changes: Vec::new() }).await {
-            Err(error) if error.code() == Some(1203) => Ok(()),
-            Err(error) => Err(format!("{error:?}")),
-            Ok(done) => panic!("not refused: {done:?}"),
-        }
-    })
-    .await;
-    // What was looked at before is not what would be applied.
-    let apply = ["member", "apply", "--version", &old.to_string(), "--reason", "cresce", "--yes"];
-    tool(network, &FIVE, 6, "PLT-1203", &apply).await;
 }
 
 pub(crate) async fn what_is_not_safe_or_not_what_was_seen_is_refused(world: &World) {

@@ -9,6 +9,7 @@ pub(crate) mod damaged_log;
 pub(crate) mod disk_space;
 pub(crate) mod doctor;
 pub(crate) mod faults;
+mod files;
 mod half_dead;
 pub(crate) mod lead;
 pub(crate) mod links;

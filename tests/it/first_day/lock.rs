@@ -119,7 +119,7 @@ fn a_locked_unit_returns_after_a_power_cut_and_opens_for_no_thief() {
     site.until(OFFICE, "plantao todo reopen other-secrets", 7, "nem um passo");
 }
 
-const REMOVE: &str = "plantao member remove jardins --reason furto --confirm jardins --allow-fewer-voters";
+const REMOVE: &str = "plantao member remove jardins --now --reason furto --confirm jardins --allow-fewer-voters";
 
 fn hire_people(site: &mut Site) -> (Runtime, People) {
     // Renata never opened her invitation, and the only manager needs no confirmation.

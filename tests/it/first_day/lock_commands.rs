@@ -84,7 +84,7 @@ fn an_operator_locks_a_unit_blocks_it_without_a_majority_and_gets_a_verdict() {
         let allowed = document(&site, "plantao lock allow jardins", 0);
         (allowed["logged"] == true).then_some(()).ok_or(allowed.to_string())
     });
-    let remove = "plantao member remove jardins --reason furto --confirm jardins";
+    let remove = "plantao member remove jardins --now --reason furto --confirm jardins";
     site.until(OFFICE, remove, 6, "");
     assert_eq!(document(&site, "plantao lock status", 0)["locks"][1]["blocked"], false);
     let removed = &document(&site, &format!("{remove} --allow-fewer-voters"), 0)["locks"][0];

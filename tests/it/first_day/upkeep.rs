@@ -47,7 +47,7 @@ fn the_office_upgrades_units_behind_nat_under_load_and_stops_at_a_broken_program
     assert_eq!(restart(&site, "centro --page --wait 5", 10), ["missing"]);
     site.until(OFFICE, "plantao todo --check", 4, "jardins não responde");
     site.until(OFFICE, "rm -f parte.json; plantao support --to parte.json", 3, "jardins/logs");
-    site.run(OFFICE, "plantao member remove jardins --reason furto --confirm jardins --allow-fewer-voters");
+    site.run(OFFICE, "plantao member remove jardins --now --reason furto --confirm jardins --allow-fewer-voters");
     site.until(OFFICE, "plantao todo", 0, "tinha a chave raiz");
     site.until(OFFICE, "plantao lock status", 0, "como furtado");
     site.run(OFFICE, "plantao erasure destroyed --node 3 --yes && ! plantao todo | grep 'tinha a chave raiz'");

@@ -30,7 +30,7 @@ released! {
         RetirePagesRequest RetirePagesResponse ReturnChunkRequest ReturnChunkResponse RevokeCertificatesRequest
         RevokeCertificatesResponse ScheduledSwitchover SendTestRequest SendTestResponse SetLeadPolicyRequest
         SetLeadPolicyResponse SetMailRequest SetMailResponse SettleTodoRequest SettleTodoResponse ShowDiskRequest
-        ShowDiskResponse StageMembersRequest StageMembersResponse StandForElectionRequest StandForElectionResponse
+        ShowDiskResponse StandForElectionRequest StandForElectionResponse
         Standing StartDrillRequest StartDrillResponse StepDone StepState Stoppage TodoItem TransferLeadershipRequest
         TransferLeadershipResponse Urgency Verdict Warning WatchEventsRequest WatchEventsResponse;
     plantao_proto::admin::v1::archive_service_client: ArchiveServiceClient;

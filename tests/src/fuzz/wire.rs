@@ -94,7 +94,7 @@ requests! {
     admin: GetCertificateRequest RequestCertificateRequest InstallCertificateRequest InstallRootsRequest
         InstallRevocationsRequest GetStatusRequest GetDigestRequest TransferLeadershipRequest CreateJoinTokenRequest
         GetHealthRequest DiagnoseRequest WatchEventsRequest GetHistoryRequest SetLeadPolicyRequest StandForElectionRequest
-        GetMembersRequest ChangeMembersRequest StageMembersRequest PlanReplacementRequest ProveRequest ListCopiesRequest
+        GetMembersRequest ChangeMembersRequest PlanReplacementRequest ProveRequest ListCopiesRequest
         RecoverQuorumRequest GetUpgradeRequest FinalizeUpgradeRequest;
     public: ResolvePatientLabelsRequest FollowRootRequest;
     admin: ListPagesRequest InstallPageCertificateRequest;

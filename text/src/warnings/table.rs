@@ -156,9 +156,15 @@ table! {
             switch off the server that should not run";
     OUTVOTED() = 2323, Today, Reminded, Some(Saves), UPKEEP,
         pt "os outros nós seguiram sem dados confirmados que estão neste disco: guarde-o\n\
-            pare este nó e copie o diretório de dados para outro disco antes de qualquer coisa",
+            pare este nó e copie o diretório de dados para outro disco; depois resgate os dados com plantaod extract",
         en "the others went on without acknowledged entries that are on this disk: keep it\n\
-            stop this node and copy its data directory to another disk before anything else";
+            stop this node and copy its data directory to another disk; then rescue its data with plantaod extract";
+    DATA_DIFFER(one, other) = 2324, Stopped, Sent, None, DATA_DIFFER,
+        id "{one}and{other}holddifferentdata",
+        pt "{one} e {other} têm dados diferentes, e não há maioria que decida entre eles\n\
+            ligue os nós desligados; se o aviso continuar, guarde os dois discos e escolha um lado: plantao explain 2324",
+        en "{one} and {other} hold different data, and no majority decides between them\n\
+            start the nodes that are off; if this lasts, keep both disks and choose a side: plantao explain 2324";
 
     // A node's clock, tasks, snapshot, images and certificate
     TIME_AHEAD(by, until) = 2311, Soon, Reminded, None, CLOCK,
@@ -195,9 +201,14 @@ table! {
             bring back the nodes that are away, with their disks: `plantao status` shows which";
     NO_CHUNK_DIRECTORY() = 3103, Today, Sent, None, IMAGES,
         pt "o diretório de imagens deste nó não funciona; ele não guarda imagens\n\
-            veja o motivo no log do nó, corrija e reinicie o nó",
+            veja o motivo no log do nó e corrija-o",
         en "the chunk directory of this node cannot be used: it keeps no images\n\
-            look at this node's log for the reason, repair it and start the node again";
+            look at this node's log for the reason, and repair it";
+    CHUNK_DIRECTORY_MISSING(path) = 3103, Today, Sent, None, IMAGES,
+        pt "o diretório de imagens deste nó, {path}, sumiu ou está vazio; o nó não guarda imagens\n\
+            monte o disco dele; se ele se perdeu de vez, crie o diretório com um arquivo vazio chamado start-empty",
+        en "the image directory of this node, {path}, is missing or empty: the node keeps no images\n\
+            mount its disk; if that is lost for good, create the directory with an empty file named start-empty in it";
     CERTIFICATE_ENDS(days) = 2301, Today, Sent, None, CERTIFICATES,
         pt "o certificado deste nó vence em {days} dias\nrenove: plantao pki renew --nodes",
         en "this node's certificate expires in {days} days, and a third of its life or less is left\n\
@@ -297,6 +308,11 @@ table! {
         pt "não foi possível gravar o backup deste nó\nprocure \"the archive stands still\" no log desse nó e verifique o disco",
         en "the archive of this node cannot be written\n\
             look for \"the archive stands still\" in this node's log, and check its disk";
+    ARCHIVE_LOST() = 2330, Soon, Sent, None, BACKUP_FAILED,
+        pt "arquivos do backup deste nó foram apagados, e ele começou um backup novo\n\
+            descubra quem apagou a pasta archive; plantao backup status mostra os períodos que ainda podem ser restaurados",
+        en "files of this node's archive were deleted, and it has begun a new archive\n\
+            find out who deleted the folder archive; plantao backup status shows the periods that can still be restored";
     ARCHIVE_TOO_LARGE() = 2333, Risk, NotSent, None, DISK_SPACE,
         pt "os 30 dias de backup deste nó ocupam mais que archive.size_max\n\
             confira o espaço livre nesse nó e aumente archive.size_max",
@@ -466,10 +482,10 @@ table! {
     OPENING_REFUSED(name) = 2381, Today, Sent, Some(Saves), LOCK_REFUSED,
         id "thenetworkrefusestoopenthelockedcomputerof{name}",
         pt "o cluster se recusa a desbloquear o servidor trancado de {name}\n\
-            se ele está na unidade: plantao lock allow {name}; se foi furtado: plantao member remove {name} --reason \
+            se ele está na unidade: plantao lock allow {name}; se foi furtado: plantao member remove {name} --now --reason \
             furto",
         en "the cluster refuses to unlock the locked server of {name}\n\
-            if it is in its unit: plantao lock allow {name}; if it was stolen: plantao member remove {name} --reason \
+            if it is in its unit: plantao lock allow {name}; if it was stolen: plantao member remove {name} --now --reason \
             theft";
     OPERATORS_LOCKED_IN() = 2382, Risk, NotSent, None, LOCK,
         id "everyoperator'saccessisonalockedcomputer",

@@ -30,6 +30,7 @@ impl Task {
 
 pub(super) const UPKEEP: Task = task("Um computador precisa de manutenção", TELL_IT);
 pub(super) const CANNOT_OPEN: Task = task("Um computador não consegue abrir os dados dos pacientes", CALL_IT);
+pub(super) const DATA_DIFFER: Task = task("As unidades mostram dados diferentes", CALL_IT);
 pub(super) const NO_LINK: Task =
     task("Há computadores sem conexão entre si", "Confira a internet das unidades, e avise a TI.");
 pub(super) const DISK_SPACE: Task = task("O disco de um computador está ficando cheio", TELL_IT);

@@ -187,8 +187,8 @@ fn voters(gathered: &Gathered) -> Vec<Finding> {
     let (sites, media) = (distinct(|member| &member.site), distinct(|member| &member.medium));
     let one = |found: &BTreeSet<&String>| found.first().map(|one| one.as_str()).unwrap_or_default().to_owned();
     let mut placement = Vec::new();
-    if count > 1 && sites.len() == 1 {
-        placement.push(own("D37", "one-site", Attention, "", vec![one(&sites)]));
+    if let Some((site, _)) = plantao_client::topology::crowded_site(voters.iter().map(|member| member.site.as_str())) {
+        placement.push(own("D37", "one-site", Attention, "", vec![site.to_owned()]));
     }
     if count > 1 && media.len() == 1 {
         placement.push(own("D37", "one-medium", Attention, "", vec![one(&media)]));

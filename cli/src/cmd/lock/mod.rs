@@ -79,8 +79,9 @@ fn find(computers: &[ComputerLock], text: &str, order: Order) -> Result<u64, Fai
     match found.as_slice() {
         [] => Err(Failure::NotFound { what: Word::Node, text: text.to_owned() }),
         [computer] if computer.state() == LockState::NotLocked => {
-            let why =
-                format!("this server is not locked; if it was stolen: plantao member remove {text} --reason furto");
+            let why = format!(
+                "this server is not locked; if it was stolen: plantao member remove {text} --now --reason furto"
+            );
             Err(Failure::BadValue { field: "NODE", why })
         }
         [computer] if computer.is_removed && order == Order::Allow => {

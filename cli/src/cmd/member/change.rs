@@ -1,38 +1,41 @@
-//! Changes of single nodes: tried first, shown, asked about, decided, and followed until they are so.
+//! Changes of members: tried first, shown, asked about, decided, and followed until they are so.
 
-use super::{find, leader, rank, warn_of_outbox};
+use super::{find, leader, rank};
 use crate::cmd::lock::Leaving;
 use crate::cmd::status::{self, Status};
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::machine_keys::{MachineKeys, warn_of_own};
+use crate::machine_keys::MachineKeys;
 use crate::output::{Items, Report, Table};
 use crate::session::Session;
 use clap::Args;
 use plantao_client::{AdminNode, Cluster, Error};
 use plantao_proto::admin::v1::{
-    ChangeMembersRequest, ChangeMembersResponse, GetMembersResponse, MemberChange, NodeStanding, Standing,
+    ChangeMembersRequest, ChangeMembersResponse, GetMembersResponse, MemberChange, MemberStep, NodeStanding, Standing,
+    StepState,
 };
 use plantao_text::links::Hub;
-use plantao_text::members::MembersSay;
-use plantao_text::{Named, Say, Word};
+use plantao_text::members::{MembersSay, crowded_site};
+use plantao_text::{Say, Word};
 use serde_json::{Map, json};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 /// Between two looks at what is done.
 const PAUSE: Duration = Duration::from_millis(300);
+/// Between two lines about the copying of files.
+const PROGRESS_EVERY: Duration = Duration::from_secs(2);
 /// The node has done nothing.
 const NOT_LEADER: u32 = 2101;
 /// Several elections with the slow timers.
 const HANDOVER_TIME_MAX: Duration = Duration::from_secs(10);
 
-/// One node and a reason.
+/// Some nodes and a reason.
 #[derive(Debug, Args)]
 pub(crate) struct ChangeArgs {
-    /// Node: name, number, or the beginning of its name
-    #[arg(value_name = "NODE")]
-    node: String,
+    /// Nodes: names, numbers, or the beginnings of their names
+    #[arg(value_name = "NODE", required = true, num_args = 1..=50)]
+    nodes: Vec<String>,
     /// The reason, which the cluster keeps for its operators
     #[arg(long, value_name = "TEXT")]
     reason: String,
@@ -44,85 +47,24 @@ pub(crate) struct ChangeArgs {
     yes: bool,
 }
 
-/// One node that goes for good.
-#[derive(Debug, Args)]
-pub(crate) struct RemoveArgs {
-    /// Node: name, number, or the beginning of its name
-    #[arg(value_name = "NODE")]
-    node: String,
-    /// The reason, which the cluster keeps for its operators
-    #[arg(long, value_name = "TEXT")]
-    reason: String,
-    /// Allow fewer than three voters to remain
-    #[arg(long)]
-    allow_fewer_voters: bool,
-    /// Confirm without a prompt: repeat the node's name
-    #[arg(long, value_name = "NAME")]
-    confirm: Option<String>,
-}
-
-/// Gives a node a vote, or takes it.
+/// Gives nodes a vote, or takes it.
 pub(super) async fn to(args: ChangeArgs, to: Standing, session: &Session) -> Result<Exit, Failure> {
     let (cluster, label) = session.admin()?;
     let (_, members) = leader(&cluster).await?;
-    let node = find(&members, &args.node)?;
+    let nodes = args.nodes.iter().map(|text| find(&members, text)).collect::<Result<Vec<_>, _>>()?;
     let request = ChangeMembersRequest {
-        changes: vec![MemberChange { node_id: node.node_id, to: to.into() }],
-        layout_version: 0,
+        changes: nodes.iter().map(|node| MemberChange { node_id: node.node_id, to: to.into() }).collect(),
         reason: args.reason,
         allow_fewer_voters: args.allow_fewer_voters,
-        dry_run: false,
+        ..ChangeMembersRequest::default()
     };
-    tell_plan(session, node, to);
+    nodes.iter().for_each(|node| tell_plan(session, node, to));
     forecast(&cluster, session, &request).await?;
     session.confirm(args.yes, &Say::Ask { label })?;
     decide(&cluster, session, request, &MachineKeys::default()).await
 }
 
-/// Removes a node.
-pub(super) async fn remove(args: RemoveArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin()?;
-    let (_, members) = leader(&cluster).await?;
-    let node = find(&members, &args.node)?;
-    let request = ChangeMembersRequest {
-        changes: vec![MemberChange { node_id: node.node_id, to: Standing::Removed.into() }],
-        layout_version: 0,
-        reason: args.reason,
-        allow_fewer_voters: args.allow_fewer_voters,
-        dry_run: false,
-    };
-    tell_plan(session, node, Standing::Removed);
-    warn_of_outbox(session, &members, node);
-    forecast(&cluster, session, &request).await?;
-    let keys = leaving(session, vec![node.clone()]).await?;
-    session.confirm_name(args.confirm.as_deref(), Named::Node, &node.name, &label)?;
-    decide(&cluster, session, request, &keys).await
-}
-
-/// Finds and names the certificates that leave with these nodes.
-pub(super) async fn leaving(session: &Session, nodes: Vec<NodeStanding>) -> Result<MachineKeys, Failure> {
-    refuse_hubs(session, &nodes).await?;
-    let keys = MachineKeys::find(session, nodes, None).await?;
-    keys.announce(session);
-    warn_of_own(session, &keys.certificates);
-    Ok(keys)
-}
-
-/// No command would work any more once a hub has left.
-pub(super) async fn refuse_hubs(session: &Session, nodes: &[NodeStanding]) -> Result<(), Failure> {
-    let hubs = hubs(&session.admin()?.0, &[]).await;
-    if let Some(hub) = nodes.iter().find(|node| hubs.iter().any(|hub| hub.name == node.name)) {
-        let why = format!(
-            "the units reach each other only through {}; first add another server with a public address: plantao member \
-             add NAME --off-site; or give member replace that address with --call",
-            hub.name
-        );
-        return Err(Failure::BadValue { field: "NODE", why });
-    }
-    Ok(())
-}
-
-fn tell_plan(session: &Session, node: &NodeStanding, to: Standing) {
+pub(super) fn tell_plan(session: &Session, node: &NodeStanding, to: Standing) {
     let plan = MembersSay::Plan { name: node.name.clone(), from: rank(node.standing()), to: rank(to) };
     session.out.note(&Say::Members(plan));
 }
@@ -134,13 +76,18 @@ pub(super) async fn forecast(
     request: &ChangeMembersRequest,
 ) -> Result<ChangeMembersResponse, Failure> {
     let (leader, _) = cluster.leader().await.ok_or(Failure::NoLeader)?;
-    let would = send(cluster, leader, ChangeMembersRequest { dry_run: true, ..request.clone() }).await?;
+    // The removal itself asks about the files.
+    let trial = ChangeMembersRequest { dry_run: true, accept_loss: request.at_once, ..request.clone() };
+    let would = send(cluster, leader, trial).await?;
     let removed = request.changes.iter().filter(|change| change.to() == Standing::Removed);
     let hubs = hubs(cluster, &removed.map(|change| change.node_id).collect::<Vec<_>>()).await;
     let may_lose = if hubs.iter().any(|hub| hub.strands.is_none()) { 0 } else { would.may_lose };
     let (voters, answering) = (would.voters, would.answering);
     session.out.note(&Say::Members(MembersSay::Forecast { voters, answering, may_lose }));
     hubs.iter().for_each(|hub| session.out.remark(&hub.told(session.out.lang)));
+    if !would.crowded_site.is_empty() {
+        session.out.remark(&crowded_site(session.out.lang, &would.crowded_site));
+    }
     if voters % 2 == 0 && voters > 0 {
         session.out.note(&Say::Members(MembersSay::Even { voters: usize::try_from(voters).unwrap_or(usize::MAX) }));
     }
@@ -148,7 +95,7 @@ pub(super) async fn forecast(
 }
 
 /// The nodes on which others depend, once the members `removed` have left.
-async fn hubs(cluster: &Cluster, removed: &[u64]) -> Vec<Hub> {
+pub(super) async fn hubs(cluster: &Cluster, removed: &[u64]) -> Vec<Hub> {
     Status::merge(&status::ask(cluster).await).map(|status| status.hubs(removed)).unwrap_or_default()
 }
 
@@ -164,7 +111,7 @@ pub(super) async fn decide(
     let locks = Leaving::block(session, &status.members, &keys.node_ids()).await;
     let decided = locks.settle(session, send(cluster, leader, request).await).await?;
     session.out.note(&Say::Members(MembersSay::Accepted { version: decided.layout_version }));
-    let members = follow(cluster, session, decided.layout_version).await.inspect_err(|_| keys.advise(session))?;
+    let members = follow(cluster, session, decided.layout_version, keys).await?;
     let mut report = locks.added_to(session, done(session, &decided, &members));
     report.head.insert("closed".to_owned(), json!(keys.revoke(session).await?));
     session.out.report(&report)?;
@@ -188,27 +135,34 @@ pub(super) async fn send(
     }
 }
 
-/// Waits until a leader knows this version and has no step left.
-async fn follow(cluster: &Cluster, session: &Session, version: u32) -> Result<GetMembersResponse, Failure> {
-    let deadline = Instant::now() + Duration::from_secs(session.global.timeout);
-    let mut told = String::new();
-    let mut waits_for = String::new();
+/// Waits until a leader knows this version and has no step left. It waits for the copying of files only if `keys` leave with that
+/// node. The timeout begins anew whenever a step advances.
+pub(super) async fn follow(
+    cluster: &Cluster,
+    session: &Session,
+    version: u32,
+    keys: &MachineKeys,
+) -> Result<GetMembersResponse, Failure> {
+    let (mut advanced, mut told) = (Instant::now(), String::new());
     loop {
         // The leader may be the one that goes: whoever leads next is asked then.
-        if let Ok((_, members)) = leader(cluster).await
+        if let Ok((_, mut members)) = leader(cluster).await
             && members.layout_version >= version
         {
+            let is_long = |step: &MemberStep| matches!(step.state(), StepState::Copying | StepState::OnlyCopy);
+            members.steps.retain(|step| !is_long(step) || keys.node_ids().contains(&step.node_id));
             if members.steps.is_empty() {
                 return Ok(members);
             }
-            waits_for = super::view::steps(&members, session.out.lang).join("; ");
-            if waits_for != told {
+            let waits_for = super::view::steps(&members, session.out.lang).join("; ");
+            if waits_for != told && (advanced.elapsed() >= PROGRESS_EVERY || !members.steps.iter().all(is_long)) {
                 session.out.line(&waits_for);
-                told.clone_from(&waits_for);
+                (advanced, told) = (Instant::now(), waits_for);
             }
         }
-        if Instant::now() >= deadline {
-            return Err(Failure::MembersUnderWay { why: waits_for });
+        if advanced.elapsed() >= Duration::from_secs(session.global.timeout) {
+            keys.advise(session);
+            return Err(Failure::MembersUnderWay { why: told });
         }
         sleep(PAUSE).await;
     }

@@ -55,7 +55,7 @@ impl CallArgs {
 /// What the machine joins as.
 pub(super) enum Place {
     New { keyed: bool, country: Option<Country> },
-    Of { node_id: u64, keyed: bool, reason: String, verdicts: Map<String, Value> },
+    Of { old: Box<NodeStanding>, country: Option<Country>, reason: String, verdicts: Map<String, Value> },
 }
 
 struct Inviting<'a> {
@@ -94,13 +94,13 @@ pub(super) async fn run(
     let address = call.address().or(address).filter(|address| plain(address)).unwrap_or_default();
     let mut invitation = Invitation::new(name.clone(), address)?;
     invitation.is_called = call.address().is_some();
-    let (keyed, country, head) = match &place {
-        Place::New { keyed, country } => (*keyed, country.clone(), Map::new()),
-        Place::Of { keyed, verdicts, .. } => (*keyed, None, verdicts.clone()),
+    let (keyed, site, country, head) = match &place {
+        Place::New { keyed, country } => (*keyed, String::new(), country.clone(), Map::new()),
+        Place::Of { old, country, verdicts, .. } => (old.keyed, old.site.clone(), country.clone(), verdicts.clone()),
     };
     let key = invitation.key()?.as_bytes().to_vec().into();
     let call_address = call.address().unwrap_or_default();
-    let request = InviteRequest { key, name: name.to_string(), keyed, call_address, ..InviteRequest::default() };
+    let request = InviteRequest { key, name: name.to_string(), keyed, site, call_address, ..InviteRequest::default() };
     let answer = host.invite(request.clone()).await?;
     invitation.pin = answer.node_fingerprint.first_chunk().copied().unwrap_or_default();
     let lifetime = Duration::from_secs(hours * 3_600);
@@ -115,8 +115,9 @@ pub(super) async fn run(
         node = inviting.welcome(lifetime) => node?,
         failure = inviting.keep_open() => return Err(failure),
     };
-    if let Some(country) = &country {
-        residence::confirm(Declared::NodeId(node), country, session).await;
+    let named_there = inviting.answer.borrow().applicant.as_ref().and_then(|applicant| applicant.country.parse().ok());
+    if let Some(country) = named_there.or(country) {
+        residence::confirm(Declared::NodeId(node), &country, session).await;
     }
     let members = inviting.settle(node).await?;
     let voters = machines(&members).filter(|node| node.voter).count();
@@ -216,8 +217,9 @@ impl Inviting<'_> {
                 let request = v1::CreateJoinTokenRequest { keyed: *keyed, voter, lifetime_ms: 0 };
                 self.leader.create_join_token(request).await.map(|made| made.token)
             }
-            Place::Of { node_id, reason, .. } => {
-                let request = v1::PlanReplacementRequest { node_id: *node_id, reason: reason.clone(), lifetime_ms: 0 };
+            Place::Of { old, reason, .. } => {
+                let request =
+                    v1::PlanReplacementRequest { node_id: old.node_id, reason: reason.clone(), lifetime_ms: 0 };
                 self.leader.plan_replacement(request).await.map(|made| made.token)
             }
         };
@@ -338,7 +340,7 @@ const fn voters_among(machines: usize) -> usize {
 }
 
 fn machines(members: &GetMembersResponse) -> impl Iterator<Item = &NodeStanding> {
-    members.nodes.iter().filter(|node| node.standing() != Standing::Removed)
+    members.nodes.iter().filter(|node| !matches!(node.standing(), Standing::Leaving | Standing::Removed))
 }
 
 fn decided_voters(members: &GetMembersResponse) -> usize {

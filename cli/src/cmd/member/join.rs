@@ -2,7 +2,8 @@
 //! output alone, and a command that somebody runs on the new computer.
 
 use super::invite::{self, CallArgs, Place};
-use super::{answers, change, find, leader, warn_of_outbox};
+use super::removal::{self, HasteArgs, RemoveArgs};
+use super::{answers, change, find, find_to_remove, leader, warn_of_outbox};
 use crate::authority::AuthorityArgs;
 use crate::cause::MAJORITY_WAIT;
 use crate::cmd::lock::Leaving;
@@ -58,6 +59,7 @@ pub(crate) struct AddArgs {
 
 /// Whose place, and who takes it.
 #[derive(Debug, Args)]
+#[command(group(ArgGroup::new("residence").args(["country", "basis"]).multiple(true).requires("invitation")))]
 pub(crate) struct ReplaceArgs {
     /// Node to remove: name, number, or the beginning of its name
     #[arg(value_name = "NODE")]
@@ -79,6 +81,10 @@ pub(crate) struct ReplaceArgs {
     /// Invite a new server with the same name, and revoke the old one's certificates
     #[arg(long, conflicts_with = "with", group = "invitation")]
     invite: bool,
+    #[command(flatten)]
+    country: CountryArgs,
+    #[command(flatten)]
+    haste: HasteArgs,
     #[command(flatten)]
     authority: AuthorityArgs,
 }
@@ -110,8 +116,7 @@ pub(super) async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failur
             );
             return Err(Failure::BadValue { field: "NAME", why });
         }
-        let question = if session.may_ask() { Question::Ask } else { Question::Skip };
-        let country = args.country.choose(name.as_str(), question, session).await?;
+        let country = args.country.choose(name.as_str(), question(session), session).await?;
         let (place, authority) = (Place::New { keyed: !args.off_site, country }, args.authority.open(session)?);
         invite::run(name.clone(), place, &args.call, &authority, args.hours, session).await?;
         return until_unsealed(|unit| unit == name.as_str(), session).await;
@@ -130,15 +135,26 @@ pub(super) async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failur
     Ok(Exit::Done)
 }
 
+fn question(session: &Session) -> Question {
+    if session.may_ask() { Question::Ask } else { Question::Skip }
+}
+
 /// A learner, or a node that is still to come, takes the place of another.
 pub(super) async fn replace(args: ReplaceArgs, session: &Session) -> Result<Exit, Failure> {
     let (cluster, label) = session.admin()?;
     let (_, members) = leader(&cluster).await?;
-    let Some(with) = &args.with else {
-        let old = find(&members, &args.old)?;
+    let old = find_to_remove(&members, &args.old)?;
+    let with = args.with.as_ref().map(|with| find(&members, with)).transpose()?;
+    if old.standing() == Standing::Leaving {
+        // Its successor has its place already, so a repeated command only follows the removal.
+        let ReplaceArgs { reason, haste, confirm, .. } = args;
+        let node = old.node_id.to_string();
+        return removal::remove(RemoveArgs { node, reason, allow_fewer_voters: false, haste, confirm }, session).await;
+    }
+    let Some(new) = with else {
         // With --call, the new machine joins only if it can be called.
         if args.call.address().is_none() {
-            change::refuse_hubs(session, std::slice::from_ref(old)).await?;
+            removal::refuse_hub(session, old).await?;
         } else {
             let is_silent =
                 |node: &&NodeStanding| node.member && node.node_id != old.node_id && !answers(&members, node);
@@ -148,29 +164,37 @@ pub(super) async fn replace(args: ReplaceArgs, session: &Session) -> Result<Exit
         }
         return if args.invite {
             warn_of_outbox(session, &members, old);
-            by_invitation(args, old, &label, session).await
+            let removal = args.haste.preview(session, &members, old).await?;
+            by_invitation(args, old, removal, &label, session).await
+        } else if args.haste.is_given() {
+            let why =
+                "it needs --invite or --with; after a token, run plantao member remove once the new node has joined";
+            Err(Failure::BadValue { field: "--now", why: why.to_owned() })
         } else {
             by_token(args, old, !answers(&members, old), session).await
         };
     };
-    let (old, new) = (find(&members, &args.old)?, find(&members, with)?);
-    let takes = |node_id, to: Standing| MemberChange { node_id, to: to.into() };
-    let request = ChangeMembersRequest {
-        changes: vec![takes(new.node_id, old.standing()), takes(old.node_id, Standing::Removed)],
-        layout_version: members.layout_version,
-        reason: args.reason,
-        allow_fewer_voters: false,
-        dry_run: false,
-    };
     session.out.note(&Say::Members(MembersSay::PlanReplace { old: old.name.clone(), new: new.name.clone() }));
     warn_of_outbox(session, &members, old);
+    let mut request = args.haste.preview(session, &members, old).await?;
+    (request.layout_version, request.reason) = (members.layout_version, args.reason);
+    if old.standing() != Standing::Removed {
+        request.changes.insert(0, MemberChange { node_id: new.node_id, to: old.standing });
+    }
     change::forecast(&cluster, session, &request).await?;
-    let keys = change::leaving(session, vec![old.clone()]).await?;
+    let keys = removal::leaving(session, old).await?;
     session.confirm_name(args.confirm.as_deref(), Named::Node, &old.name, &label)?;
     change::decide(&cluster, session, request, &keys).await
 }
 
-async fn by_invitation(args: ReplaceArgs, old: &NodeStanding, label: &str, session: &Session) -> Result<Exit, Failure> {
+/// `removal` takes the old node out once the new one has its place.
+async fn by_invitation(
+    args: ReplaceArgs,
+    old: &NodeStanding,
+    removal: ChangeMembersRequest,
+    label: &str,
+    session: &Session,
+) -> Result<Exit, Failure> {
     let (lang, listed) = (session.out.lang, args.authority.listed());
     let keys = MachineKeys::find(session, vec![old.clone()], listed.as_ref()).await?;
     keys.announce(session);
@@ -183,23 +207,29 @@ async fn by_invitation(args: ReplaceArgs, old: &NodeStanding, label: &str, sessi
     }
     session.confirm_name(args.confirm.as_deref(), Named::Node, &old.name, label)?;
     let name = old.name.parse().map_err(|_| Failure::BadId { what: Word::Node, text: old.name.clone() })?;
+    let country = args.country.choose(&old.name, question(session), session).await?;
     let authority = args.authority.open(session)?;
     let locks = block(session, old).await?;
     let replaced = async {
-        let place = Place::Of { node_id: old.node_id, keyed: old.keyed, reason: args.reason, verdicts: locks.head() };
+        let place =
+            Place::Of { old: Box::new(old.clone()), country, reason: args.reason.clone(), verdicts: locks.head() };
         locks.settle(session, invite::run(name, place, &args.call, &authority, args.hours, session).await).await?;
         if let Some(context) = &exchanged {
             let name = access::computer_name(&authority, access::directory(context))?;
             access::renew(session, &authority, context, &name).await?;
             session.out.remark(&install::access_named(lang, name));
         }
-        Ok::<(), Failure>(())
+        if old.keyed {
+            session.out.remark(&machines::browsers_trust_anew(lang, &old.name));
+        }
+        let (cluster, _) = session.admin()?;
+        let request = ChangeMembersRequest { reason: args.reason.clone(), ..removal };
+        let decided = change::send(&cluster, leader(&cluster).await?.0, request).await?;
+        Ok::<_, Failure>((cluster, decided.layout_version))
     };
-    replaced.await.inspect_err(|_| keys.advise(session))?;
+    let (cluster, version) = replaced.await.inspect_err(|_| keys.advise(session))?;
+    change::follow(&cluster, session, version, &keys).await?;
     keys.revoke(session).await?;
-    if old.keyed {
-        session.out.remark(&machines::browsers_trust_anew(lang, &old.name));
-    }
     locks.verdicts(session).iter().for_each(|verdict| session.advise(verdict));
     until_unsealed(|_| old.keyed, session).await
 }
@@ -260,6 +290,7 @@ pub(super) async fn reinit(args: ReinitArgs, session: &Session) -> Result<Exit, 
     let node = find(&members, &args.node)?;
     session.out.note(&Say::Members(MembersSay::PlanToken { old: node.name.clone() }));
     warn_of_outbox(session, &members, node);
+    removal::show_files(session, node, false).await?;
     session.confirm_name(args.confirm.as_deref(), Named::Node, &node.name, &label)?;
     let request = PlanReplacementRequest {
         node_id: node.node_id,

@@ -3,16 +3,16 @@
 //!
 //! ```text
 //! promote, demote, remove, replace ─► asked as a trial ─► plan, question ─► decided ─► steps, until they are done
-//! stage ─► diff ─► apply --version N | revert          add, reinit, replace without --with ─► token ─► plantaod join
+//! add, reinit, replace without --with ─► token ─► plantaod join
 //! ```
 
 mod change;
 mod invite;
 mod join;
+mod removal;
 #[cfg(test)]
 #[allow(clippy::unwrap_used, reason = "tests")]
 pub(crate) mod samples;
-mod stage;
 mod view;
 
 use crate::cmd::status::{self, Status};
@@ -40,23 +40,16 @@ pub(crate) enum MemberCommand {
     Show(ShowArgs),
     /// Invite a new server, and wait until it has caught up
     Add(join::AddArgs),
-    /// Stage membership changes, to review them before they are applied
-    #[command(subcommand)]
-    Stage(stage::StageCommand),
-    /// Show the members, the staged changes and their result
+    /// Show the membership change in progress, and what it waits for
     Diff,
-    /// Apply the staged membership changes
-    Apply(stage::ApplyArgs),
-    /// Discard all staged changes
-    Revert(stage::RevertArgs),
-    /// Promote a learner to voter
+    /// Promote learners to voters
     Promote(change::ChangeArgs),
-    /// Demote a voter to learner; it keeps replicating
+    /// Demote voters to learners; they keep replicating
     Demote(change::ChangeArgs),
     /// Replace a node with another; the old one is removed permanently
     Replace(join::ReplaceArgs),
-    /// Remove a node permanently
-    Remove(change::RemoveArgs),
+    /// Remove a node permanently, once other nodes have its files
+    Remove(removal::RemoveArgs),
     /// Let a node that lost its disk rejoin with the same name and a new number
     Reinit(join::ReinitArgs),
 }
@@ -93,13 +86,14 @@ pub(crate) async fn run(command: MemberCommand, session: &Session) -> Result<Exi
             Ok(Exit::Done)
         }
         MemberCommand::Add(args) => join::add(args, session).await,
-        MemberCommand::Stage(command) => stage::stage(command, session).await,
-        MemberCommand::Diff => stage::diff(session).await,
-        MemberCommand::Apply(args) => stage::apply(args, session).await,
-        MemberCommand::Revert(args) => stage::revert(args, session).await,
+        MemberCommand::Diff => {
+            let (cluster, label) = session.admin()?;
+            session.out.report(&picture(&cluster, session).await?.diff(&view(session, &label)))?;
+            Ok(Exit::Done)
+        }
         MemberCommand::Promote(args) => change::to(args, Standing::Voter, session).await,
         MemberCommand::Demote(args) => change::to(args, Standing::Learner, session).await,
-        MemberCommand::Remove(args) => change::remove(args, session).await,
+        MemberCommand::Remove(args) => removal::remove(args, session).await,
         MemberCommand::Replace(args) => join::replace(args, session).await,
         MemberCommand::Reinit(args) => join::reinit(args, session).await,
     }
@@ -167,6 +161,13 @@ fn find<'a>(members: &'a GetMembersResponse, text: &str) -> Result<&'a NodeStand
     }
 }
 
+/// As [`find`], for a command that removes a node. A repeated command means the node of that name that is leaving, and never its
+/// replacement.
+fn find_to_remove<'a>(members: &'a GetMembersResponse, text: &str) -> Result<&'a NodeStanding, Failure> {
+    let leaving = members.nodes.iter().find(|node| node.name == text && node.standing() == Standing::Leaving);
+    leaving.map_or_else(|| find(members, text), Ok)
+}
+
 /// Whether the leader has just heard this node.
 fn answers(members: &GetMembersResponse, node: &NodeStanding) -> bool {
     node.node_id == members.leader_id || node.last_contact_ms.is_some_and(|silent| silent <= ANSWERS_MS)
@@ -206,6 +207,7 @@ fn rank(standing: Standing) -> Rank {
     match standing {
         Standing::Voter => Rank::Voter,
         Standing::Learner | Standing::Unspecified => Rank::Learner,
+        Standing::Leaving => Rank::Leaving,
         Standing::Removed => Rank::Removed,
     }
 }
@@ -247,7 +249,7 @@ mod tests {
     /// Two operators at once: a script must tell "wait" from "never like this".
     #[test]
     fn each_refusal_of_members_has_its_exit_code() {
-        for code in [1203, 1721, 1722, 1723, 2621, 2623, 2624] {
+        for code in [1203, 1721, 1722, 1723, 2621, 2623, 2624, 2626] {
             assert_eq!(Exit::of_code(code), Exit::Refused, "{code}");
         }
         assert_eq!(Exit::of_code(1724), Exit::Busy);

@@ -3,7 +3,7 @@
 use super::view::{Picture, View};
 use crate::golden::{MOMENT, zone};
 use crate::output::Report;
-use plantao_proto::admin::v1::{GetMembersResponse, MemberChange, MemberStep, NodeStanding, Standing, StepState};
+use plantao_proto::admin::v1::{GetMembersResponse, MemberStep, NodeStanding, Standing, StepState};
 use plantao_text::Lang;
 use std::collections::BTreeMap;
 
@@ -44,7 +44,7 @@ fn members() -> GetMembersResponse {
             node(3, "cofre", "campinas", Standing::Voter, true),
             node(4, "moema", "sp-moema", Standing::Learner, false),
         ],
-        staged: Vec::new(),
+        reliance: None,
         steps: Vec::new(),
         now_ms: MOMENT,
         replace_silent_after_ms: 0,
@@ -72,6 +72,7 @@ fn under_way() -> GetMembersResponse {
         to: to.into(),
         state: state.into(),
         lag_entries,
+        files: 0,
     };
     members.steps =
         vec![step(4, Standing::Voter, StepState::CatchingUp, 8_120), step(2, Standing::Removed, StepState::Later, 0)];
@@ -98,8 +99,9 @@ pub(crate) fn show(lang: Lang) -> Report {
 
 pub(crate) fn diff(lang: Lang) -> Report {
     let mut members = members();
-    let staged = |node_id, to: Standing| MemberChange { node_id, to: to.into() };
-    members.staged = vec![staged(3, Standing::Learner), staged(2, Standing::Removed)];
+    (members.nodes[1].standing, members.nodes[1].voter) = (Standing::Leaving.into(), false);
+    let (to, state) = (Standing::Removed.into(), StepState::Copying.into());
+    members.steps = vec![MemberStep { node_id: 2, to, state, lag_entries: 0, files: 412 }];
     with_view(lang, |view| picture(members).diff(view))
 }
 

@@ -53,6 +53,8 @@ fn waits(step: &MemberStep) -> Waits {
         StepState::Silent => Waits::Silent,
         StepState::Unsafe => Waits::Unsafe,
         StepState::NoSuccessor => Waits::NoSuccessor,
+        StepState::Copying => Waits::Copying(step.files),
+        StepState::OnlyCopy => Waits::OnlyCopy(step.files),
         StepState::Later | StepState::Unspecified => Waits::Later,
     }
 }
@@ -82,6 +84,8 @@ fn state_name(state: StepState) -> &'static str {
         StepState::Unsafe => "unsafe",
         StepState::Later | StepState::Unspecified => "later",
         StepState::NoSuccessor => "no_successor",
+        StepState::Copying => "copying",
+        StepState::OnlyCopy => "only_copy",
     }
 }
 
@@ -150,16 +154,18 @@ impl Picture {
         }
     }
 
-    /// Now, staged, and what would come of it.
+    /// The members as they are, and as they will be once the change in progress is done.
     pub(super) fn diff(&self, view: &View<'_>) -> Report {
         let lang = view.lang;
-        let staged: BTreeMap<u64, Standing> =
-            self.members.staged.iter().map(|change| (change.node_id, change.to())).collect();
-        let after = |node: &NodeStanding| staged.get(&node.node_id).copied().unwrap_or(node.standing());
+        let is = |node: &NodeStanding| if node.voter { Standing::Voter } else { Standing::Learner };
+        let after = |node: &NodeStanding| {
+            let step = self.members.steps.iter().find(|step| step.node_id == node.node_id);
+            step.map_or(node.standing(), MemberStep::to)
+        };
         let nodes: Vec<&NodeStanding> =
             self.members.nodes.iter().filter(|node| node.standing() != Standing::Removed || node.member).collect();
         let row = |node: &&NodeStanding| -> Vec<Cell> {
-            let (now, then) = (rank(node.standing()), rank(after(node)));
+            let (now, then) = (rank(is(node)), rank(after(node)));
             let (text, tone) = if now == then {
                 ("=".to_owned(), Tone::Plain)
             } else {
@@ -179,7 +185,7 @@ impl Picture {
             let sites: BTreeSet<&str> = voters.iter().map(|node| node.site.as_str()).collect();
             (voters.len(), sites.len())
         };
-        let (now, then) = (of(&|node| node.standing()), of(&after));
+        let (now, then) = (of(&is), of(&after));
         let mut footer = vec![say(
             lang,
             MembersSay::Becomes {
@@ -189,22 +195,6 @@ impl Picture {
             },
         )];
         footer.extend(steps(&self.members, lang));
-        let version = self.members.layout_version;
-        let is_few = then.0 < 3 && then.0 < now.0;
-        let allow = if is_few { " --allow-fewer-voters" } else { "" };
-        let command = format!("plantao member apply --version {version} --reason …{allow}");
-        if staged.is_empty() {
-            footer.push(say(lang, MembersSay::NothingStaged));
-        } else {
-            if then.0.is_multiple_of(2) {
-                footer.push(say(lang, MembersSay::Even { voters: then.0.max(1) }));
-            }
-            if is_few {
-                footer.push(say(lang, MembersSay::Few { voters: then.0 }));
-            }
-            footer.push(say(lang, MembersSay::Staged { changes: staged.len() }));
-            footer.push(say(lang, MembersSay::Next { command: command.clone() }));
-        }
         let columns = vec![
             Column::number(Word::Id),
             Column::of(Word::Node),
@@ -220,14 +210,12 @@ impl Picture {
             |(voters, sites): (usize, usize)| json!({"voters": voters, "may_lose": may_lose(voters), "sites": sites});
         head.insert("now".into(), figures(now));
         head.insert("after".into(), figures(then));
-        head.insert("next_command".into(), if staged.is_empty() { Value::Null } else { command.into() });
         let items = nodes.iter().map(|node| {
             json!({
                 "node_id": node.node_id,
                 "name": node.name,
                 "site": node.site,
                 "standing": standing_name(node.standing()),
-                "staged": staged.get(&node.node_id).map(|to| standing_name(*to)),
             })
         });
         Report { kind: "member_diff", head, items: Items::Many("members", items.collect()), table }
@@ -264,10 +252,6 @@ impl Picture {
         let version = self.members.layout_version;
         let may_lose = self.spare().unwrap_or(0);
         let mut footer = vec![say(lang, MembersSay::Voters { voters, may_lose, version })];
-        if !self.members.staged.is_empty() {
-            footer.push(say(lang, MembersSay::Staged { changes: self.members.staged.len() }));
-            footer.push(say(lang, MembersSay::Next { command: "plantao member diff".to_owned() }));
-        }
         let after = self.members.replace_silent_after_ms;
         if after > 0 {
             let after = plantao_text::span(after);
@@ -283,9 +267,9 @@ impl Picture {
                 "to": standing_name(step.to()),
                 "state": state_name(step.state()),
                 "lag_entries": step.lag_entries,
+                "files": step.files,
             })
         };
-        let staged = |change: &plantao_proto::admin::v1::MemberChange| json!({"node_id": change.node_id, "to": standing_name(change.to())});
         let voters = self.voters();
         let value = json!({
             "cluster_name": self.members.cluster_name,
@@ -294,7 +278,6 @@ impl Picture {
             "layout_version": self.members.layout_version,
             "voters": voters,
             "may_lose": self.spare().unwrap_or(0),
-            "staged": self.members.staged.iter().map(staged).collect::<Vec<_>>(),
             "steps": self.members.steps.iter().map(step).collect::<Vec<_>>(),
             "replace_silent_after_ms": self.members.replace_silent_after_ms,
         });

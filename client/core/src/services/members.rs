@@ -15,14 +15,18 @@ admin_calls! {
     get_members {GetMembersRequest} -> GetMembersResponse;
     /// Decides what members are to be, or says whether that would be refused.
     change_members(ChangeMembersRequest) -> ChangeMembersResponse, DECISION_TIMEOUT;
-    /// Stages changes, so that an operator can review them.
-    stage_members(StageMembersRequest) -> StageMembersResponse, DECISION_TIMEOUT;
     /// A token for a node in the place of another. If the node does not answer, a token may exist that nobody has seen; the
     /// next token cancels it.
     plan_replacement(PlanReplacementRequest) -> PlanReplacementResponse, DECISION_TIMEOUT;
 }
 
 impl AdminNode {
+    /// Counts the files that rely on a node. Only a leader of 0.5.0 or later does.
+    pub fn reliance_on(&self, node_id: u64) -> BoxFuture<'_, Result<Option<v1::Reliance>, Error>> {
+        let request = v1::GetMembersRequest { count_files_of: node_id };
+        Box::pin(async move { Ok(self.once_untimed(request, DECISION_TIMEOUT).await?.reliance) })
+    }
+
     /// Opens an invitation on this node, or keeps it open.
     pub fn invite(&self, request: v1::InviteRequest) -> BoxFuture<'_, Result<v1::InviteResponse, Error>> {
         self.once_untimed(request, self.policy().attempt_timeout)

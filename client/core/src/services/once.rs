@@ -25,7 +25,7 @@ macro_rules! admin_calls {
     (@method $(#[$doc:meta])* $name:ident {$request:ident} $response:ident $($timeout:ident)?) => {
         $(#[$doc])*
         pub fn $name(&self) -> BoxFuture<'_, Result<v1::$response, Error>> {
-            self.once(v1::$request {}, admin_calls!(@timeout self $($timeout)?))
+            self.once(v1::$request::default(), admin_calls!(@timeout self $($timeout)?))
         }
     };
     (@timeout $node:ident) => { $node.policy().attempt_timeout };

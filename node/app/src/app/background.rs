@@ -4,8 +4,8 @@ use super::storage::check_the_rest;
 use super::{App, Core, passphrase_cost, slot_secret};
 use crate::config::Config;
 use plantao_client_core::identity::Identity;
+use plantao_node_data::images::deliver_files;
 use plantao_node_data::images::keeping::{self, FINDINGS_MAX};
-use plantao_node_data::images::{deliver_files, register_store};
 use plantao_node_data::requests::outbox::deliver_requests;
 use plantao_node_data::requests::{index_patients, submit_reads};
 use plantao_node_raft::consensus::leader_tasks::{ClockWarning, LeaderTasks};
@@ -64,7 +64,7 @@ impl App {
         keep_in_touch(&mut self.tasks, &self.core, config);
         self.lead(&identity);
         self.keep_rows(config);
-        self.keep_images(&identity, config);
+        self.keep_images();
         self.deliver_outbox(&identity);
         self.watch_itself(config, started);
         self.keep_keys(&identity, config);
@@ -179,12 +179,9 @@ impl App {
     }
 
     /// Copies are repaired, read again and cleaned up after for as long as the node runs.
-    fn keep_images(&mut self, identity: &Identity, config: &Config) {
-        let (requests, identity) = (self.requests.clone(), identity.clone());
-        let (chunks, medium) = (self.images.chunks().clone(), config.node.medium.clone());
-        self.tasks.supervise(Task::RegisterStore, move || {
-            register_store(requests.clone(), identity.clone(), chunks.clone(), medium.clone())
-        });
+    fn keep_images(&mut self) {
+        let registration = self.registration.clone();
+        self.tasks.supervise(Task::RegisterStore, move || registration.clone().run());
         let images = self.images.clone();
         self.tasks.supervise(Task::Uploads, move || images.clone().tend());
         let (findings, found) = mpsc::channel(FINDINGS_MAX);

@@ -15,7 +15,7 @@ use plantao_node_raft::consensus::clocks::PeerClocks;
 use plantao_node_raft::consensus::log_store::LogStore;
 use plantao_node_raft::consensus::profile::Preference;
 use plantao_node_raft::consensus::{
-    Affiliation, Announcement, Begun, Consensus, DiskSpaceTable, Forwarder, Network, Pace, Parts as RaftParts,
+    Affiliation, Announcement, Begun, Chains, Consensus, DiskSpaceTable, Forwarder, Network, Pace, Parts as RaftParts,
     Recognition, Succession, TransferError, offline,
 };
 use plantao_node_raft::transport::{PeerChannels, TlsReloader};
@@ -246,7 +246,7 @@ impl Core {
             None => open_recognition(&data, &identity, config, &log, &state, &entropy).await?,
         };
         names::recall(&data.names());
-        announce_start(&data, &*state, &log, us, levels.newest(), &recognition, &channels).await?;
+        announce_start(&data, &state, &log, us, levels.newest(), &recognition, &channels).await?;
         let preferred = config.raft.prefer_leader && identity.keyed;
         let consensus = Consensus::start_node(RaftParts {
             node: identity.node.0,
@@ -402,7 +402,7 @@ async fn open_recognition(
 /// old one would elect each other.
 async fn announce_start(
     data: &DataDir,
-    state: &dyn StateStore,
+    state: &Arc<dyn StateStore>,
     log: &Log,
     us: Affiliation,
     newest_level: u32,
@@ -415,7 +415,8 @@ async fn announce_start(
     let members = known.into_iter().chain(unapplied).flat_map(|membership| membership.members);
     let addresses: BTreeMap<u64, String> = members.map(|member| (member.id, member.member.peer_address)).collect();
     let members = Vec::from_iter(addresses);
-    let announcement = Announcement { members: &members, us, newest_level, recognition, channels };
+    let chains = &Chains::new(us.node, state);
+    let announcement = Announcement { members: &members, us, newest_level, recognition, chains, channels };
     match announcement.start(&voters).await {
         Some(newer) => Err(superseded(data, newer)),
         None => Ok(()),

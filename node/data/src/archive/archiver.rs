@@ -3,6 +3,7 @@
 
 use super::error::WriteError;
 use super::lineage;
+use super::mark::Mark;
 use super::peers::ArchivePeers;
 use super::retention::Policy;
 use super::series::{Series, Target};
@@ -29,6 +30,8 @@ use tracing::{info, warn};
 const START_RETRY: Duration = Duration::from_millis(500);
 /// A flush asks the leader for so long; a unit that is cut off archives what it has.
 const LEADER_WAIT_MAX: Duration = Duration::from_secs(2);
+/// The daily reading of the warnings then names the loss once.
+const LOSS_SHOWN_MS: i64 = 86_400_000;
 /// Damaged files that wait for the next run.
 const DAMAGED_MAX: usize = 1024;
 
@@ -64,6 +67,14 @@ pub struct Status {
     key_changes: u64,
     /// When that run began.
     began: Option<Instant>,
+    mark: Mark,
+}
+
+impl Status {
+    /// Whether files were deleted within the last day.
+    pub const fn has_lost_files(&self, now_ms: i64) -> bool {
+        now_ms - self.mark.lost_at_ms < LOSS_SHOWN_MS
+    }
 }
 
 /// The components that the archiver uses.
@@ -138,6 +149,7 @@ impl Archiver {
             is_over_limit: false,
             key_changes: 0,
             began: None,
+            mark: Mark::default(),
         };
         Self(Arc::new(Inner {
             input: Input { log, state: Arc::clone(requests.state()), revoked_file },
@@ -257,6 +269,12 @@ impl Archiver {
     }
 
     async fn run_once(&self, writer: &mut Option<Writer>) -> Result<(), WriteError> {
+        if let Some(open) = writer
+            && !open.series.is_on_disk().await
+        {
+            self.note_loss().await;
+            *writer = None;
+        }
         if writer.is_none() {
             *writer = self.open().await?;
         }
@@ -273,7 +291,25 @@ impl Archiver {
         for name in &news.damaged {
             writer.series.recheck(name).await?;
         }
-        writer.run(self.0.requests.clock().now().millis(), news.complete_ms).await
+        writer.run(self.0.requests.clock().now().millis(), news.complete_ms).await?;
+        self.set_mark(Mark { sequence: writer.series.head().sequence, ..self.mark() }).await;
+        Ok(())
+    }
+
+    fn mark(&self) -> Mark {
+        self.0.status.borrow().mark
+    }
+
+    async fn set_mark(&self, mark: Mark) {
+        if mark != self.mark() {
+            mark.write(&self.0.target.directory).await;
+            self.0.status.send_modify(|status| status.mark = mark);
+        }
+    }
+
+    async fn note_loss(&self) {
+        warn!(code = "PLT-2330", "files of the archive were deleted; the archive goes on from what is left");
+        self.set_mark(Mark { lost_at_ms: self.0.requests.clock().now().millis(), ..self.mark() }).await;
     }
 
     /// `None` until the node has the network's first rows and a grant.
@@ -298,13 +334,19 @@ impl Archiver {
         };
         let is_current = |network_key: PublicKey| rotations.last().is_none_or(|last| last.after.0 == network_key.0);
         let Some(grant) = grant.filter(|grant| is_current(grant.network_key)) else { return Ok(None) };
+        let mark = Mark::read(&target.directory).await;
+        self.0.status.send_modify(|status| status.mark = mark);
+        let is_lost = mark.sequence > 0 && survey.catalogs.is_empty() && survey.damaged_heads.is_empty();
+        if is_lost {
+            self.note_loss().await;
+        }
         let head = Head {
             grant,
             recovery_slot: recovery_slot.0,
             incarnation: identity.incarnation,
             lineage: Vec::new(),
             images: 0,
-            sequence: 0,
+            sequence: if is_lost { mark.sequence } else { 0 },
             until_ms: 0,
             former_keys: rotations.iter().map(|row| PublicKey(row.before.0)).collect(),
             erased: Vec::new(),
@@ -331,8 +373,9 @@ impl Archiver {
         metrics::archive_ran(matches!(state, State::Paused | State::Failing), bytes);
         let (head, is_over_limit) = (series.map(|series| series.head().clone()), bytes > self.0.policy.bytes_max);
         let (key_changes, began) = (writer.map_or(0, |writer| writer.key_changes), Some(began));
+        let mark = self.mark();
         let before =
-            self.0.status.send_replace(Status { state, head, periods, bytes, is_over_limit, key_changes, began });
+            self.0.status.send_replace(Status { state, head, periods, bytes, is_over_limit, key_changes, began, mark });
         match ran {
             _ if before.state == state => {}
             Ok(()) => info!("the archive is up to date"),

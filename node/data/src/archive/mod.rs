@@ -13,6 +13,7 @@ mod erasures;
 mod error;
 mod key_files;
 mod lineage;
+mod mark;
 mod patient_keys;
 mod peers;
 mod replay;

@@ -66,7 +66,7 @@ impl Series {
         let ours = || survey.entries.keys().filter_map(|path| Some((path, path.strip_prefix(&folder)?)));
         // After damaged heads too: the next one must sort last.
         let numbers = ours().filter_map(|(_, path)| path.split_once("heads/")?.1.split('-').next()?.parse().ok());
-        head.sequence = numbers.max().unwrap_or(0);
+        head.sequence = numbers.fold(head.sequence, u64::max);
         let found = survey.catalogs.iter().find(|catalog| catalog.head.grant == head.grant);
         let (mut digests, mut sizes) = (BTreeMap::new(), Sizes::new());
         for (name, digest) in found.iter().flat_map(|catalog| &catalog.files) {
@@ -212,6 +212,17 @@ impl Series {
         self.digests.retain(|name, _| !is_unlisted(name));
         self.sizes.retain(|name, _| !is_unlisted(name));
         self.is_changed = true;
+    }
+
+    /// Whether the last head, its lists and the oldest file of each kind are on the disk. People delete folders, or old files.
+    pub(super) async fn is_on_disk(&self) -> bool {
+        let mut oldest = BTreeMap::new();
+        for (name, digest) in &self.digests {
+            oldest.entry(name.kind).or_insert_with(|| self.path(name, digest));
+        }
+        let paths = oldest.values().chain(self.indexes.back().into_iter().flatten());
+        let paths = Vec::from_iter(paths.map(|path| self.target.directory.join(path)));
+        blocking(move || paths.iter().all(|path| path.try_exists().unwrap_or(true))).await.unwrap_or(true)
     }
 
     /// Reads a file that somebody reported. A report alone removes nothing: callers choose the paths that they ask for.

@@ -193,11 +193,13 @@ impl Writer {
         written
     }
 
-    async fn write_rows(&self, parts: &mut Vec<Written>) -> Result<(), WriteError> {
+    async fn write_rows(&mut self, parts: &mut Vec<Written>) -> Result<(), WriteError> {
         let state = Arc::clone(&self.input.state);
         let frozen = blocking(move || state.freeze()).await.map_err(WriteError::input)?.map_err(WriteError::input)?;
         self.check_not_rotated()?;
         let (meta, mut view) = (Arc::clone(frozen.meta()), ThrottledScan::new(frozen, plantao_node_base::work::rest));
+        // The node has applied more since this run began, and the next run continues after the snapshot.
+        self.write_entries(&meta).await?;
         let (mut totals, mut rows_left) = (Totals { rows: meta.rows, content: meta.content }, meta.rows);
         for part in 0.. {
             let rows;

@@ -13,7 +13,8 @@ use plantao_domain::{ChunkId, ClusterTime, NodeId, StoreIncarnation, UploadId, V
 use plantao_node_raft::disk_space::free_bytes;
 use plantao_node_store::chunks::{ChunkStore, GetError, PutError, disk_identity};
 use plantao_node_store::storage::state::StateStore;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -45,7 +46,9 @@ pub enum KeepError {
 
 struct Inner {
     node: NodeId,
-    store: Option<ChunkStore>,
+    store: OnceLock<ChunkStore>,
+    /// The path of a configured directory that the node waits for.
+    missing: Mutex<Option<PathBuf>>,
     state: Arc<dyn StateStore>,
     notes: Notes,
     refused_at: Mutex<Option<Instant>>,
@@ -56,9 +59,28 @@ struct Inner {
 pub struct LocalChunks(Arc<Inner>);
 
 impl LocalChunks {
-    /// `store` is `None` where the directory could not be opened: the node serves everything else.
-    pub fn new(node: NodeId, store: Option<ChunkStore>, state: Arc<dyn StateStore>) -> Self {
-        Self(Arc::new(Inner { node, store, state, notes: Notes::default(), refused_at: Mutex::default() }))
+    /// The node serves everything else while it has no directory.
+    pub fn new(node: NodeId, state: Arc<dyn StateStore>) -> Self {
+        let (store, missing, notes, refused_at) = Default::default();
+        Self(Arc::new(Inner { node, store, missing, state, notes, refused_at }))
+    }
+
+    pub(super) fn open(&self, store: ChunkStore) -> &ChunkStore {
+        self.0.store.get_or_init(|| store)
+    }
+
+    /// The directory, also while it is missing.
+    pub(super) fn opened(&self) -> Option<&ChunkStore> {
+        self.0.store.get()
+    }
+
+    /// The path of the configured directory, while the node waits for its return.
+    pub fn missing(&self) -> Option<PathBuf> {
+        self.0.missing.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    pub(super) fn set_missing(&self, path: Option<PathBuf>) {
+        *self.0.missing.lock().unwrap_or_else(PoisonError::into_inner) = path;
     }
 
     pub fn node(&self) -> NodeId {
@@ -67,7 +89,7 @@ impl LocalChunks {
 
     /// The directory, if there is one.
     pub fn store(&self) -> Option<&ChunkStore> {
-        self.0.store.as_ref()
+        self.opened().filter(|_| self.missing().is_none())
     }
 
     /// The rows.

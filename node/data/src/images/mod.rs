@@ -41,7 +41,7 @@ pub use local::{ChunkReceipt, KeepError, LocalChunks};
 pub use notes::{Note, Notes};
 pub use peers::{ChunkPeers, PeerError};
 pub use read::{Reader, Variant};
-pub use registration::register_store;
+pub use registration::Registration;
 pub use single_call_upload::Announced;
 pub use upload::{Begin, CALL_TIME_MAX, Finished, Taking, UploadView};
 pub use verify::{CopyReport, Verified};

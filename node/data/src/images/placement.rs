@@ -1,9 +1,9 @@
-//! Chooses the nodes for an image. The candidates are the nodes with a registered store, and `chunks::placement` picks
+//! Chooses the nodes for an image. The candidates are the nodes with a registered store that are not leaving, and `chunks::placement` picks
 //! among them.
 
-use plantao_domain::images::{Holder, Holders, PLACEMENT_NODES_MAX};
+use plantao_domain::images::{Holder, Holders, PLACEMENT_NODES_MAX, SITES_MIN};
 use plantao_domain::outcome::What;
-use plantao_domain::{ImageId, NodeId, Outcome, Rejection, View, ViewFault};
+use plantao_domain::{ImageId, NodeId, Outcome, Rejection, View, ViewFault, layout};
 use plantao_node_store::chunks::placement::{CANDIDATES_MAX, Candidate, Rules, place};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +18,7 @@ pub(super) fn choose_nodes(
     image: ImageId,
     away: impl Fn(&NodeId) -> bool,
 ) -> Result<Vec<NodeId>, ViewFault> {
-    let holders = Holders::read(view)?;
+    let holders = Holders::staying(view)?;
     let candidates: Vec<Candidate> = holders
         .0
         .into_iter()
@@ -51,13 +51,15 @@ pub(super) fn choose_nodes_with(
         return Ok(nodes);
     }
     let (sites, media) = variety(&holders, nodes.iter());
+    let is_leaving = layout::leaving(view)?.contains_key(&holder);
     nodes.push(holder);
     // It replaces a unit, unless that costs a site or the second medium.
     let is_spare = |unit: &NodeId| {
         let left = variety(&holders, nodes.iter().filter(|node| *node != unit));
         *unit != holder && holders.get(unit).is_some_and(|it| !it.off_site) && left.0 >= sites && left.1 >= media
     };
-    let replaced = nodes.iter().copied().find(is_spare).filter(|_| nodes.len() > Rules::default().copies);
+    let replaced =
+        nodes.iter().copied().find(is_spare).filter(|_| !is_leaving && nodes.len() > Rules::default().copies);
     nodes.retain(|node| Some(*node) != replaced);
     nodes.sort_unstable();
     Ok(nodes)
@@ -69,19 +71,24 @@ pub(super) fn choose_nodes_with(
 /// # Errors
 /// The state cannot be read.
 pub(super) fn complete(view: &dyn View, image: ImageId, placement: &[NodeId]) -> Result<Vec<NodeId>, ViewFault> {
-    let (mut further, holders) = (choose_nodes(view, image, |_| false)?, Holders::read(view)?.0);
-    let mut nodes = Vec::from_iter(placement.iter().copied().filter(|node| holders.contains_key(node)));
+    let (mut further, holders) = (choose_nodes(view, image, |_| false)?, Holders::staying(view)?.0);
     let (copies, is_off_site) = (further.len(), |node: &NodeId| holders.get(node).is_some_and(|it| it.off_site));
+    let sites = variety(&holders, further.iter()).0.min(SITES_MIN as usize);
+    let mut nodes = Vec::from_iter(placement.iter().copied().filter(|node| holders.contains_key(node)));
     if !nodes.iter().any(is_off_site) {
         nodes.extend(further.iter().copied().find(is_off_site));
     }
-    while nodes.len() < copies {
+    while nodes.len() < copies || variety(&holders, nodes.iter()).0 < sites {
         further.retain(|node| !nodes.contains(node));
         let Some(best) = further.iter().max_by_key(|node| variety(&holders, nodes.iter().chain([*node]))) else {
             break;
         };
         nodes.push(*best);
     }
+    // A node that is leaving remains a source.
+    nodes.extend(
+        Holders::read(view)?.only(|node| placement.contains(node) && !holders.contains_key(node)).0.into_keys(),
+    );
     nodes.sort_unstable();
     Ok(nodes)
 }

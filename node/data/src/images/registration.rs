@@ -1,11 +1,21 @@
-//! Registers this node's chunk directory in the log, which must happen before the node issues a receipt. The node
+//! Opens this node's chunk directory and registers it in the log, which must happen before the node issues a receipt. The node
 //! registers again if the directory was lost or moved.
+//!
+//! A configured directory is usually on a disk of its own. If it is missing or empty, that disk may only be unmounted, so the node
+//! waits for it and does not fill the system disk with a new one.
 
 use super::local::LocalChunks;
 use crate::requests::{Error, Requests, propose_as_node};
 use plantao_client_core::identity::Identity;
-use plantao_domain::{Command, Outcome, rows};
-use plantao_node_store::chunks::disk_identity;
+use plantao_domain::{Command, Outcome, Rejection, ViewFault, rows};
+use plantao_node_base::clock::SharedClock;
+use plantao_node_base::entropy::SharedEntropy;
+use plantao_node_base::work::blocking;
+use plantao_node_raft::transport::error_chain;
+use plantao_node_store::chunks::{
+    ChunkDirectory, ChunkStore, DirectoryOptions, FileObserver, OpenStoreError, disk_identity,
+};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;
 use tracing::{info, warn};
@@ -15,74 +25,139 @@ const LOOK_EVERY: Duration = Duration::from_secs(2);
 /// After a failure, for instance while there is no leader.
 const RETRY_AFTER: Duration = Duration::from_millis(500);
 
-/// For as long as the node runs. `medium` is what the configuration says the copies rest on.
-pub async fn register_store(requests: Requests, identity: Identity, chunks: LocalChunks, medium: String) {
-    let mut told = None;
-    loop {
-        match step(&requests, &identity, &chunks, &medium).await {
-            Ok(()) => {
-                told = None;
-                sleep(LOOK_EVERY).await;
-            }
-            Err(error) => {
-                let text = error.to_string();
-                // Waiting for a leader or for this node's own row is how every start begins.
-                if !matches!(error, StepError::Propose(Error::Unavailable { .. } | Error::Busy | Error::Unknown))
-                    && told.as_ref() != Some(&text)
-                {
-                    warn!(error = %text, "the chunk directory of this node does not count yet");
-                    told = Some(text);
-                }
-                sleep(RETRY_AFTER).await;
-            }
-        }
-    }
+/// Everything that opens and registers the chunk directory.
+#[derive(Clone)]
+pub struct Registration {
+    pub requests: Requests,
+    pub identity: Identity,
+    pub chunks: LocalChunks,
+    pub options: DirectoryOptions,
+    /// The settings name the path, so it lies outside the data directory.
+    pub is_configured: bool,
+    pub workers: usize,
+    /// What the configuration says the copies rest on.
+    pub medium: String,
+    pub clock: SharedClock,
+    pub entropy: SharedEntropy,
+    pub witness: Option<Arc<dyn FileObserver>>,
 }
 
 #[derive(Debug, thiserror::Error)]
 enum StepError {
     #[error("the directory cannot be examined")]
     Look,
-    #[error("a lost chunk directory cannot be made again")]
-    Renew,
-    #[error("{0}")]
-    Propose(#[source] Error),
+    #[error("the directory is missing or empty, and its disk may not be mounted")]
+    Missing,
+    #[error(transparent)]
+    Open(#[from] OpenStoreError),
+    #[error(transparent)]
+    Propose(#[from] Error),
     #[error("the cluster refuses this chunk directory: {0}")]
-    Refused(plantao_domain::Rejection),
+    Refused(Rejection),
 }
 
-async fn step(requests: &Requests, identity: &Identity, chunks: &LocalChunks, medium: &str) -> Result<(), StepError> {
-    let Some(store) = chunks.store().cloned() else { return Ok(()) };
-    let look = move || {
-        let directory = store.directory();
-        if !directory.is_there() {
-            let lost = directory.incarnation();
-            let fresh = directory.renew().map_err(|_| StepError::Renew)?;
-            if fresh != lost {
-                warn!(path = %directory.path().display(), "the chunk directory was lost; a new one takes its place");
+impl From<ViewFault> for StepError {
+    fn from(fault: ViewFault) -> Self {
+        Self::Propose(fault.into())
+    }
+}
+
+impl Registration {
+    /// Opens the directory before the node serves, if that needs no other node. Images never stop the agenda, so a failure only
+    /// leaves the directory to [`Self::run`].
+    pub async fn open(&self) {
+        let this = self.clone();
+        drop(blocking(move || this.is_present().then(|| this.open_directory())).await);
+    }
+
+    /// For as long as the node runs.
+    pub async fn run(self) {
+        let mut told = None;
+        loop {
+            let Err(error) = self.step().await else {
+                told = None;
+                sleep(LOOK_EVERY).await;
+                continue;
+            };
+            let text = error_chain(&error);
+            // Waiting for a leader or for this node's own row is how every start begins.
+            if !matches!(error, StepError::Propose(Error::Unavailable { .. } | Error::Busy | Error::Unknown))
+                && told.as_ref() != Some(&text)
+            {
+                warn!(error = %text, "the chunk directory of this node does not count yet");
+                told = Some(text);
+            }
+            sleep(RETRY_AFTER).await;
+        }
+    }
+
+    async fn step(&self) -> Result<(), StepError> {
+        let (view, node) = (self.requests.view(), self.chunks.node());
+        if !self.on_disk(|this| Ok(this.is_present())).await? {
+            if rows::store(view, node)?.is_none() {
+                // Rows that are being rebuilt may still lack the directory that this node had.
+                self.requests.up_to_date().await?;
+            }
+            if rows::store(view, node)?.is_some() {
+                self.chunks.set_missing(Some(self.options.path.clone()));
+                return Err(StepError::Missing);
             }
         }
-        let disk = disk_identity::disk_of(directory.path()).map_err(|_| StepError::Look)?;
-        Ok((directory.incarnation(), disk))
-    };
-    let (incarnation, disk) = plantao_node_base::work::blocking(look).await.map_err(|_| StepError::Look)??;
-    let node = chunks.node();
-    let row = rows::store(&**chunks.state(), node).map_err(|fault| StepError::Propose(fault.into()))?;
-    let same = row.is_some_and(|row| row.incarnation == incarnation && row.disk == disk && row.medium == medium);
-    if same {
-        return Ok(());
-    }
-    if rows::node(&**chunks.state(), node).map_err(|fault| StepError::Propose(fault.into()))?.is_none() {
-        // This node's own row has not arrived yet.
-        return Err(StepError::Propose(Error::Unavailable { why: "this node is not registered yet" }));
-    }
-    let command = Command::RegisterStore { node, incarnation, disk, medium: medium.to_owned() };
-    let written = propose_as_node(requests, identity, command).await.map_err(StepError::Propose)?;
-    match written.outcome {
-        Outcome::Rejected(rejection) => Err(StepError::Refused(rejection)),
-        _ => {
-            info!(node = node.0, "the chunk directory counts");
-            Ok(())
+        let store = self.on_disk(Self::open_directory).await?;
+        let disk = self.on_disk(|this| disk_identity::disk_of(&this.options.path).map_err(|_| StepError::Look)).await?;
+        let (incarnation, row) = (store.directory().incarnation(), rows::store(view, node)?);
+        if row
+            .as_ref()
+            .is_some_and(|row| row.incarnation == incarnation && row.disk == disk && row.medium == self.medium)
+        {
+            return Ok(());
         }
+        if rows::node(view, node)?.is_none() {
+            return Err(Error::Unavailable { why: "this node is not registered yet" }.into());
+        }
+        let command = Command::RegisterStore { node, incarnation, disk, medium: self.medium.clone() };
+        match propose_as_node(&self.requests, &self.identity, command).await?.outcome {
+            // Another directory has had its place meanwhile, so its receipts count no more. Repair verifies its chunks again.
+            Outcome::Rejected(Rejection::StoreRefused) if !plantao_domain::layout::is_removed(view, node)? => {
+                warn!("a former chunk directory has returned, and is registered anew");
+                self.on_disk(move |_| Ok(store.directory().disown()?)).await
+            }
+            Outcome::Rejected(rejection) => Err(StepError::Refused(rejection)),
+            _ => {
+                info!(node = node.0, "the chunk directory counts");
+                Ok(())
+            }
+        }
+    }
+
+    /// Whether the directory may be opened without a look at the rows. Blocks.
+    fn is_present(&self) -> bool {
+        !self.is_configured || ChunkDirectory::is_meant(&self.options.path)
+    }
+
+    /// Opens the directory, or reads it again if it was away. Blocks.
+    fn open_directory(&self) -> Result<ChunkStore, StepError> {
+        let store = match self.chunks.opened() {
+            Some(store) => store,
+            None => {
+                let Self { options, clock, entropy, witness, .. } = self.clone();
+                let directory = ChunkDirectory::open_witnessed(options, clock, entropy, witness)?;
+                self.chunks.open(ChunkStore::new(Arc::new(directory), self.workers))
+            }
+        };
+        let (directory, before) = (store.directory(), store.directory().incarnation());
+        if (self.chunks.missing().is_some() || !directory.is_there()) && directory.renew()? != before {
+            warn!(path = %directory.path().display(), "the chunk directory was lost; a new one takes its place");
+        }
+        self.chunks.set_missing(None);
+        Ok(store.clone())
+    }
+
+    async fn on_disk<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&Self) -> Result<T, StepError> + Send + 'static,
+    ) -> Result<T, StepError> {
+        let this = self.clone();
+        blocking(move || work(&this)).await.map_err(|_| StepError::Look)?
     }
 }

@@ -39,6 +39,7 @@ use super::state_machine::{Applier, Progress, StateMachine};
 use super::status::Status;
 use super::steady::Deadline;
 use super::types::{Applied, Member, PROPOSAL_BYTES_MAX, Proposal, Raft, TypeConfig};
+use crate::consensus::identity::chains::Chains;
 use crate::consensus::leadership::fitness::Fitness;
 use crate::consensus::leadership::row_verification::RowVerification;
 use crate::consensus::leadership::stalled_transfer::TransferState;
@@ -156,6 +157,7 @@ pub(super) struct Inner {
     pub(super) starts: RowVerification,
     pub(super) pace: Pace,
     pub(super) recognition: Recognition,
+    chains: Chains,
     incarnations: Incarnations,
     /// One membership change at a time.
     pub(super) changes: Mutex<()>,
@@ -195,6 +197,7 @@ impl Consensus {
         N::Network: NetSnapshot<TypeConfig, SnapshotData = Arc<VerifiedSnapshot>>,
     {
         let starts = RowVerification::new(parts.store.trust());
+        let chains = Chains::new(parts.node, &parts.store);
         let (machine, applier) =
             StateMachine::start(parts.store, parts.snapshots, Arc::clone(&parts.levels)).map_err(StartError::Thread)?;
         let config = profile::config(&parts.cluster_name, parts.timers, parts.preference, parts.snapshot_entries);
@@ -215,6 +218,7 @@ impl Consensus {
             starts,
             pace: parts.pace,
             recognition: parts.recognition,
+            chains,
             incarnations: Incarnations::new(),
             changes: Mutex::default(),
             applier,
@@ -397,6 +401,11 @@ impl Consensus {
     /// Whether this node and the others are what they were.
     pub fn recognition(&self) -> &Recognition {
         &self.0.recognition
+    }
+
+    /// Whether this node and the others hold the same data.
+    pub fn chains(&self) -> &Chains {
+        &self.0.chains
     }
 
     /// What this node hears of newer incarnations of the network.

@@ -36,6 +36,7 @@ pub use adapter::state_machine::Progress;
 pub use forward::{ForwardError, Forwarder, LinearizeError};
 pub use handle::{Consensus, NotApplied, Parts, ProposeError, StartError, Stopped};
 pub use identity::announcement::{Announcement, take_leave};
+pub use identity::chains::Chains;
 pub use identity::peer_memory::{Connection, Objection};
 pub use identity::recognition::{Begun, Recognition};
 pub use identity::removed::is_removed;

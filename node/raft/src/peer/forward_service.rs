@@ -90,6 +90,7 @@ impl PeerForwardService {
         let start_id = standing.as_ref().and_then(|standing| standing.start_ids.first().copied());
         let objection = recognition.on_hello(from, standing, request.objection, connection, is_led).await;
         let start_unsaved = !recognition.confirm_start(from, start_id).await;
+        let chain = consensus.chains().answer(from, request.chain).await;
         let now = std::time::Instant::now();
         if takes_part && objection.is_none() {
             consensus.reachability().learn(links(request.links), consensus.round_trips().sent_at(from, now));
@@ -110,6 +111,7 @@ impl PeerForwardService {
             standing: recognition.introduction(is_led),
             objection,
             in_place,
+            chain: chain.into(),
             verified_percent: consensus.verified_percent(consensus.node()),
             works_with: if status.leads() { recognition.works_with() } else { Vec::new() },
             start_unsaved,

@@ -103,7 +103,9 @@ impl AdminServices {
         } else if self.about.node.keyed && self.requests.keyring().is_sealed() {
             raised.add(table::SEALED.with([]));
         }
-        if !images.has_directory {
+        if let Some(path) = self.keeper.chunks().missing() {
+            raised.add(table::CHUNK_DIRECTORY_MISSING.with([&path.display()]));
+        } else if !images.has_directory {
             raised.add(table::NO_CHUNK_DIRECTORY.with([]));
         }
         let bad = self.keeper.own_directory().map_or(0, |directory| directory.bad);

@@ -1,5 +1,5 @@
-//! Warnings about nodes that run on an old copy of their data, and about two machines with the same node number.
-//! `consensus` decides which of them to refuse.
+//! Warnings about nodes that run on an old copy of their data, about nodes whose data differ, and about two machines with the
+//! same node number. `consensus` decides which of them to refuse.
 
 use crate::monitoring::warnings::Raised;
 use plantao_node_raft::consensus::{Consensus, Objection, Status, Suspension};
@@ -41,6 +41,10 @@ pub(super) fn warnings(consensus: &Consensus, us: &NodeIdentity, status: &Status
             Suspension::Twice { address } => table::TWIN_RUNS.with([&address]),
             Suspension::Outvoted => table::OUTVOTED.with([]),
         });
+    }
+    for peer in consensus.chains().undecided().into_iter().filter(|_| recognition.suspension().is_none()) {
+        let (one, other) = (us.node.0.min(peer), us.node.0.max(peer));
+        raised.add(table::DATA_DIFFER.with([&name(one), &name(other)]));
     }
     for refused in recognition.refused() {
         let (name, at) = (name(refused.node), refused.address);

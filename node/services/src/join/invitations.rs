@@ -50,8 +50,11 @@ struct Open {
 
 impl Open {
     fn applicant(&self) -> Option<Applicant> {
-        let ApplyRequest { node, hosts, request_pem, page_request_pem } = self.application.clone()?;
-        Some(Applicant { peer_address: node?.peer_address, hosts, request_pem, page_request_pem })
+        let ApplyRequest { node, hosts, request_pem, page_request_pem, has_named_country } =
+            self.application.clone()?;
+        let JoinRequest { peer_address, country, .. } = node?;
+        let country = if has_named_country { country } else { String::new() };
+        Some(Applicant { peer_address, hosts, request_pem, page_request_pem, country })
     }
 }
 
@@ -111,7 +114,8 @@ impl Invitations {
     pub(super) fn apply(&self, key: &[u8], application: ApplyRequest) -> Result<ApplyResponse, Status> {
         let mut all = self.open();
         let open = all.get_mut(key).ok_or_else(closed)?;
-        let mut answer = ApplyResponse { keyed: open.invite.keyed, ..ApplyResponse::default() };
+        let mut answer =
+            ApplyResponse { keyed: open.invite.keyed, site: open.invite.site.clone(), ..ApplyResponse::default() };
         let Some(node) = &application.node else { return Ok(answer) };
         if node.name != open.invite.name || application.encoded_len() > APPLICATION_BYTES_MAX {
             return Err(Status::invalid_argument("the join request does not match the invitation"));

@@ -6,18 +6,20 @@
 //! Raft's membership ─────┴─► plan (pure) ─► one step ─► waited for ─► plan again        a new leader plans from the same rows
 //! ```
 //! If a leader fails during a change, the next leader finishes it. A step that is not safe yet waits, and `GetMembers`
-//! gives the reason. This module makes only one decision by itself: it replaces a voter that has been silent for too
-//! long. `lost_outboxes` tells people when a node leaves while it is silent.
+//! gives the reason. The leader moves a vote by itself when a voter is silent for too long, or when one site has a majority.
+//! `judge` decides whether a change is safe, whoever starts it. `departures` counts the files that rely on a node that leaves.
+//! `lost_outboxes` tells people when a node leaves while it is silent.
 
-mod check;
+mod departures;
+mod judge;
 mod lost_outboxes;
 mod plan;
 mod reconcile;
 mod settings;
 
-pub use check::{Forecast, Refusal};
+pub use judge::{Haste, Refusal};
 pub use plan::{Pending, Plan, Step, Wait};
-pub use reconcile::Members;
+pub use reconcile::{Forecast, Members, Order};
 pub use settings::MemberSettings;
 
 use plantao_domain::NodeId;

@@ -6,17 +6,21 @@
 //! 2 log that a replacement has caught up
 //! 3 change votes: a promotion and a demotion in one joint change if both are due, else the one that is due
 //! 4 remove a node that was removed in the rows and has no vote
-//! 5 replace a voter that has been silent for too long
+//! 5 log that a node that is leaving has no file that relies on it
+//! 6 move the vote of a silent voter, or a vote of a site that has a majority
 //! ```
 //! The leader removes a vote only if a majority of the remaining voters answers now, and never leaves fewer voters than
 //! the operators decided. A leader that has to go hands over first, and the next leader continues.
 
-use plantao_domain::layout::Standing;
+use super::departures::Departure;
+use super::judge::{Files, Refusal, judge};
+use plantao_domain::layout::{MemberChange, ReleaseMember, Standing};
 use plantao_domain::lead::LeadPolicy;
-use plantao_domain::{ClusterTime, View, ViewFault, layout, rows};
+use plantao_domain::{ActorId, ClusterTime, NodeId, View, ViewFault, layout, rows};
 use plantao_node_raft::consensus::membership::LAG_MAX;
 use plantao_node_raft::consensus::types::Member;
 use plantao_node_raft::consensus::{MemberStatus, Status};
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -29,21 +33,40 @@ pub(super) struct DesiredMember {
     pub(super) standing: Standing,
     pub(super) replaces: Option<u64>,
     pub(super) member: Member,
+    pub(super) site: String,
+    /// An operator has decided its standing, so the leader gives it a vote only in the place of a silent voter.
+    pub(super) is_by_operator: bool,
+    /// What it becomes when its replacement has caught up.
+    pub(super) exit: Standing,
+    /// The last count of its files, if it is leaving.
+    pub(super) departure: Option<Departure>,
 }
 
 /// The desired state of every node that ever joined.
 pub(super) type DesiredMembership = BTreeMap<u64, DesiredMember>;
 
-/// Reads it from the rows.
-pub(super) fn wanted(view: &dyn View) -> Result<DesiredMembership, ViewFault> {
-    let standings = layout::standings(view)?;
+/// Reads it from the rows. `actor_of` gives the name under which a node proposes.
+pub(super) fn wanted(
+    view: &dyn View,
+    actor_of: impl Fn(NodeId) -> ActorId,
+    departure_of: impl Fn(NodeId) -> Option<Departure>,
+) -> Result<DesiredMembership, ViewFault> {
+    let (standings, exit) = (layout::standings(view)?, layout::exit(view)?);
     let mut wanted = DesiredMembership::new();
     for (id, row) in rows::every_node(view)? {
-        let Some(standing) = standings.get(&id) else { continue };
-        let replaces = rows::standing(view, id)?.and_then(|row| row.replaces).map(|node| node.0);
-        let about = row.description;
-        let member = Member { name: about.name, peer_address: about.peer_address, keyed: about.keyed };
-        wanted.insert(id.0, DesiredMember { standing: *standing, replaces, member });
+        let Some(&standing) = standings.get(&id) else { continue };
+        let (decided, about) = (rows::standing(view, id)?, row.description);
+        let is_by_node = |by: ActorId| standings.keys().any(|node| actor_of(*node) == by);
+        let desired = DesiredMember {
+            standing,
+            replaces: decided.as_ref().and_then(|row| row.replaces).map(|node| node.0),
+            member: Member { name: about.name, peer_address: about.peer_address, keyed: about.keyed },
+            site: about.site,
+            is_by_operator: standing == Standing::Learner && decided.is_some_and(|row| !is_by_node(row.by)),
+            exit,
+            departure: departure_of(id),
+        };
+        wanted.insert(id.0, desired);
     }
     Ok(wanted)
 }
@@ -84,6 +107,8 @@ pub enum Step {
         /// Whether the old one stays as a learner.
         keep_old: bool,
     },
+    /// A node that is leaving is removed in the rows.
+    Release(ReleaseMember),
 }
 
 /// What a pending change waits for.
@@ -101,6 +126,10 @@ pub enum Wait {
     Later,
     /// This leader is to go, and nobody could lead.
     NoSuccessor,
+    /// Other nodes still copy so many files.
+    Copying { files: u64 },
+    /// The node is lost, and has the only copy of so many files.
+    OnlyCopy { files: u64 },
 }
 
 /// A decided change that Raft's membership does not show yet.
@@ -152,6 +181,11 @@ pub(super) fn answers(status: &Status, id: u64) -> bool {
     id == status.node || status.member(id).and_then(|member| member.silent_for).is_some_and(|silent| silent <= ANSWERS)
 }
 
+/// The members that answer this leader.
+pub(super) fn answering(status: &Status) -> BTreeSet<NodeId> {
+    status.members.iter().filter(|member| answers(status, member.id)).map(|member| NodeId(member.id)).collect()
+}
+
 /// Whether a member answers and lacks almost nothing; else what for it is waited.
 pub(super) fn ready(status: &Status, id: u64) -> Wait {
     if !answers(status, id) {
@@ -185,8 +219,10 @@ pub(super) fn plan(wanted: &DesiredMembership, status: &Status, stand_in: Silent
             plan.add(member.id, Standing::Removed, Wait::Next, Some(Step::Remove { node: member.id }));
         }
     }
-    if plan.pending.is_empty()
-        && let Some((old, new)) = silent_voter(wanted, status, stand_in)
+    departures(wanted, status, &mut plan);
+    // Copying may take days.
+    if plan.pending.iter().all(|pending| matches!(pending.wait, Wait::Copying { .. } | Wait::OnlyCopy { .. }))
+        && let Some((old, new)) = moved_vote(wanted, status, stand_in)
     {
         let step = Step::Succeed { old, new, keep_old: true };
         plan.add(new, Standing::Voter, Wait::Next, Some(step));
@@ -216,11 +252,42 @@ fn hand_over(status: &Status, voters: impl Iterator<Item = u64>) -> (Wait, Optio
 fn succession(wanted: &DesiredMembership, status: &Status, plan: &mut Plan) {
     for (new, want) in wanted {
         let Some(old) = want.replaces.filter(|_| want.standing == Standing::Learner) else { continue };
-        let Some(of_old) = wanted.get(&old).filter(|old| old.standing != Standing::Removed) else { continue };
-        if status.member(*new).is_some() {
-            let step = Step::Succeed { old, new: *new, keep_old: false };
-            plan.add(*new, of_old.standing, ready(status, *new), Some(step));
+        let stays = |old: &&DesiredMember| matches!(old.standing, Standing::Voter | Standing::Learner);
+        let Some(of_old) = wanted.get(&old).filter(stays).filter(|_| status.member(*new).is_some()) else { continue };
+        let wait = match ready(status, *new) {
+            Wait::Next => wait_for(wanted, status, &[change(*new, of_old.standing), change(old, of_old.exit)]),
+            wait => wait,
+        };
+        plan.add(*new, of_old.standing, wait, Some(Step::Succeed { old, new: *new, keep_old: false }));
+    }
+}
+
+/// Nodes that are leaving, and have given up their votes.
+fn departures(wanted: &DesiredMembership, status: &Status, plan: &mut Plan) {
+    for (id, want) in wanted {
+        if want.standing == Standing::Leaving && status.member(*id).is_some_and(|member| !member.voter) {
+            let step = want.departure.map(|departure| Step::Release(departure.release));
+            plan.add(*id, Standing::Removed, wait_for(wanted, status, &[change(*id, Standing::Removed)]), step);
         }
+    }
+}
+
+const fn change(node: u64, to: Standing) -> MemberChange {
+    MemberChange { node: NodeId(node), to }
+}
+
+/// What a change that the leader wants to make waits for.
+fn wait_for(wanted: &DesiredMembership, status: &Status, changes: &[MemberChange]) -> Wait {
+    let removed = changes.iter().find(|change| change.to == Standing::Removed);
+    let files = removed.map_or(Some(Files::default()), |change| Some(wanted.get(&change.node.0)?.departure?.files));
+    match files.map(|files| judge(wanted, status, changes, files)) {
+        Some(Ok(verdict)) if verdict.awaited_files == 0 => Wait::Next,
+        Some(Ok(verdict)) => Wait::Copying { files: verdict.awaited_files },
+        Some(Err(Refusal::LosesFiles { files })) => Wait::OnlyCopy { files },
+        Some(Err(Refusal::NoSuccessor { .. })) => Wait::NoSuccessor,
+        Some(Err(_)) => Wait::Unsafe,
+        // The files are not counted yet.
+        None => Wait::Later,
     }
 }
 
@@ -243,6 +310,7 @@ fn votes(wanted: &DesiredMembership, status: &Status, plan: &mut Plan) {
         (None, None) => (Wait::Later, None),
         _ if !has_quorum(status, &after) => (Wait::Unsafe, None),
         (None, Some(_)) if after.len() < decided => (Wait::Later, None),
+        (Some(node), Some(_)) if voters.len() == 1 => (Wait::Next, Some(Step::Promote { node })),
         (_, Some(goes)) if goes == status.node => hand_over(status, after.intersection(&voters).copied()),
         (Some(comes), Some(goes)) => (Wait::Next, Some(Step::Swap { comes, goes })),
         (Some(node), None) => (Wait::Next, Some(Step::Promote { node })),
@@ -266,24 +334,33 @@ fn votes(wanted: &DesiredMembership, status: &Status, plan: &mut Plan) {
     }
 }
 
-/// A voter that is silent for too long, and the learner that can take its vote.
-fn silent_voter(wanted: &DesiredMembership, status: &Status, stand_in: SilentVoterPolicy) -> Option<(u64, u64)> {
+/// The voter that should give its vote to a learner, and that learner. The voter has been silent for too long, or is in a site
+/// that has a majority of the votes.
+fn moved_vote(wanted: &DesiredMembership, status: &Status, stand_in: SilentVoterPolicy) -> Option<(u64, u64)> {
     let after = stand_in.after?;
-    let silent = |member: &&MemberStatus| {
-        member.voter && member.id != status.node && member.silent_for.unwrap_or(stand_in.leading_for) >= after
+    let crowding = |changes: &[MemberChange]| {
+        let verdict = judge(wanted, status, changes, Files::default()).ok()?;
+        Some(verdict.crowded_site.map_or(0, |(_, votes)| votes))
     };
-    let old = status.members.iter().find(silent)?;
-    // One off-site vote is enough: more would let the network decide without the units.
-    let has_off_site = status.members.iter().any(|member| member.voter && !member.member.keyed && member.id != old.id);
-    let able = |member: &&MemberStatus| {
-        let free = wanted.get(&member.id).is_some_and(|want| want.standing == Standing::Learner);
-        free && !member.voter
-            && (member.member.keyed || !old.member.keyed || !has_off_site)
-            && ready(status, member.id) == Wait::Next
-    };
-    let new = status.members.iter().filter(able).min_by_key(|member| member.member.keyed != old.member.keyed)?;
-    let voters = status.members.iter().filter(|member| member.voter && member.id != old.id).map(|member| member.id);
-    has_quorum(status, &voters.chain([new.id]).collect()).then_some((old.id, new.id))
+    let (crowding_now, voters) = (crowding(&[])?, || status.members.iter().filter(|member| member.voter));
+    let mut moves = Vec::new();
+    for old in voters() {
+        let is_silent = old.id != status.node && old.silent_for.unwrap_or(stand_in.leading_for) >= after;
+        // One off-site vote is enough: more would let the network decide without the units.
+        let may_be_off_site = !old.member.keyed || voters().all(|voter| voter.member.keyed);
+        for (new, want) in wanted.iter().filter(|_| is_silent || crowding_now > 0) {
+            let is_free = want.standing == Standing::Learner && ready(status, *new) == Wait::Next;
+            if is_free
+                && (want.member.keyed || may_be_off_site)
+                && let Some(votes) = crowding(&[change(*new, Standing::Voter), change(old.id, Standing::Learner)])
+                && (is_silent || votes < crowding_now && !want.is_by_operator)
+            {
+                let is_other_kind = want.member.keyed != old.member.keyed;
+                moves.push((!is_silent, votes, is_other_kind, want.is_by_operator, Reverse(old.id), *new));
+            }
+        }
+    }
+    moves.into_iter().min().map(|(.., Reverse(old), new)| (old, new))
 }
 
 #[cfg(test)]

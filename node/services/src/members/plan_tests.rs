@@ -2,7 +2,9 @@
 #![allow(clippy::unwrap_used)]
 
 use super::*;
+use crate::members::Haste;
 use Standing::{Learner as L, Removed as R, Voter as V};
+use plantao_node_data::images::keeping::Reliance;
 use plantao_node_raft::consensus::Role;
 
 const NEVER: SilentVoterPolicy = SilentVoterPolicy { after: None, leading_for: Duration::from_secs(3600) };
@@ -44,10 +46,18 @@ fn seen_by(leader: u64, nodes: &[(u64, bool, u64, u64)]) -> Status {
 }
 
 fn wants(standings: &[Standing]) -> DesiredMembership {
-    let want = |(id, standing): (u64, &Standing)| {
-        (id, DesiredMember { standing: *standing, replaces: None, member: member(id) })
-    };
-    (1..).zip(standings).map(want).collect()
+    (1..).zip(standings).map(|(id, standing)| (id, desired(id, *standing))).collect()
+}
+
+fn desired(id: u64, standing: Standing) -> DesiredMember {
+    let (site, is_by_operator, exit) = (format!("s{id}"), false, Standing::Leaving);
+    DesiredMember { standing, replaces: None, member: member(id), site, is_by_operator, exit, departure: None }
+}
+
+/// A count of the files of node `id`: those that lack two sites without it, and those that would be lost.
+fn counted(id: u64, unsafe_files: u64, lost_files: u64, haste: Haste) -> Option<Departure> {
+    let files = Files { reliance: Reliance { unsafe_files, single_files: 0, lost_files }, haste };
+    Some(Departure { files, release: ReleaseMember { node: NodeId(id), version: 1, received: Default::default() } })
 }
 
 fn step(standings: &[Standing], nodes: &[(u64, bool, u64, u64)]) -> (Option<Step>, Vec<(u64, Wait)>) {
@@ -151,12 +161,83 @@ fn a_voter_that_is_silent_for_too_long_gets_a_stand_in_if_there_is_one() {
     assert_eq!(plan(&wanted, &unheard, after(101)).next, None);
     assert!(plan(&wanted, &unheard, after(100)).next.is_some());
     // A unit's vote goes off-site only while no other vote is there.
-    let mut off_site = seen(&nodes);
+    let (mut off_site, mut wanted) = (seen(&nodes), wanted);
     off_site.members[4].matched = Some(10_000);
-    off_site.members[4].member.keyed = false;
+    wanted.get_mut(&5).unwrap().member.keyed = false;
     assert!(matches!(plan(&wanted, &off_site, after(50)).next, Some(Step::Succeed { new: 5, .. })));
     off_site.members[0].member.keyed = false;
     assert_eq!(plan(&wanted, &off_site, after(50)).next, None);
+}
+
+#[test]
+fn a_node_that_is_leaving_gives_up_its_vote_at_once_and_stays_until_its_files_are_copied() {
+    let mut wanted = wants(&[V, V, Standing::Leaving, V, L]);
+    assert_eq!(plan(&wanted, &seen(&FIVE), NEVER).next, Some(Step::Swap { comes: 4, goes: 3 }));
+    let mut nodes = FIVE;
+    (nodes[2].1, nodes[3].1) = (false, true);
+    let mut wait = |departure| {
+        wanted.get_mut(&3).unwrap().departure = departure;
+        let plan = plan(&wanted, &seen(&nodes), NEVER);
+        assert_eq!(matches!(plan.next, Some(Step::Release(_))), plan.pending[0].wait == Wait::Next);
+        plan.pending[0].wait
+    };
+    assert_eq!(wait(None), Wait::Later);
+    assert_eq!(wait(counted(3, 6, 0, Haste::AfterCopying)), Wait::Copying { files: 6 });
+    assert_eq!(wait(counted(3, 0, 0, Haste::AfterCopying)), Wait::Next);
+    assert_eq!(wait(counted(3, 6, 0, Haste::AtOnce)), Wait::Next, "a lost node is no source");
+    assert_eq!(wait(counted(3, 6, 2, Haste::AtOnce)), Wait::OnlyCopy { files: 2 });
+
+    wanted.get_mut(&3).unwrap().departure = counted(3, 6, 0, Haste::AfterCopying);
+    nodes[1].2 = 100;
+    let moved = plan(&wanted, &seen(&nodes), SilentVoterPolicy { after: Some(SECOND * 60), ..NEVER }).next;
+    assert_eq!(moved, Some(Step::Succeed { old: 2, new: 5, keep_old: true }), "the wait blocks no other change");
+}
+
+#[test]
+fn below_level_8_a_replacement_waits_for_the_files_before_it_takes_the_place() {
+    let mut wanted = wants(&[V, V, V, L]);
+    wanted.get_mut(&4).unwrap().replaces = Some(2);
+    let mut next = |unsafe_files| {
+        let old = wanted.get_mut(&2).unwrap();
+        (old.exit, old.departure) = (R, counted(2, unsafe_files, 0, Haste::AfterCopying));
+        plan(&wanted, &seen(&FIVE[..4]), NEVER).next
+    };
+    assert_eq!([next(1), next(0)], [None, Some(Step::Succeed { old: 2, new: 4, keep_old: false })]);
+}
+
+#[test]
+fn the_only_voter_promotes_its_successor_before_it_hands_over() {
+    let next = |nodes: &[_]| step(&[Standing::Leaving, V], nodes).0;
+    assert_eq!(next(&[(1, true, 0, 0), (2, false, 0, 0)]), Some(Step::Promote { node: 2 }));
+    assert_eq!(next(&[(1, true, 0, 0), (2, true, 0, 0)]), Some(Step::HandOver { to: [2].into() }));
+}
+
+#[test]
+fn no_site_keeps_a_majority_of_the_votes_if_a_learner_elsewhere_is_ready() {
+    let policy = SilentVoterPolicy { after: Some(SECOND * 60), ..NEVER };
+    let moved = |old, new| Some(Step::Succeed { old, new, keep_old: true });
+    let with_sites = |sites: [&str; 5]| {
+        let mut wanted = wants(&[V, V, V, L, L]);
+        wanted.values_mut().zip(sites).for_each(|(want, site)| site.clone_into(&mut want.site));
+        wanted
+    };
+    let mut silent = FIVE;
+    silent[1].2 = 100;
+    assert_eq!(plan(&with_sites(["a", "b", "c", "a", "d"]), &seen(&silent), policy).next, moved(2, 5));
+    assert_eq!(
+        plan(&with_sites(["a", "b", "c", "a", "a"]), &seen(&silent), policy).next,
+        moved(2, 4),
+        "no other choice"
+    );
+
+    let mut crowded = with_sites(["a", "b", "a", "b", "c"]);
+    assert_eq!(plan(&crowded, &seen(&FIVE), policy).next, moved(3, 5));
+    crowded.get_mut(&5).unwrap().is_by_operator = true;
+    assert_eq!(
+        plan(&crowded, &seen(&FIVE), policy).next,
+        None,
+        "node 5 was demoted, and node 4 only moves the majority"
+    );
 }
 
 #[test]
@@ -230,7 +311,7 @@ impl Simulated {
                     id if vote.contains(&id) => V,
                     _ => L,
                 };
-                (id, DesiredMember { standing, replaces: None, member: member(id) })
+                (id, desired(id, standing))
             })
             .collect();
         for id in replacing {
@@ -278,6 +359,7 @@ impl Simulated {
                 assert_eq!(self.members.insert(goes, false), Some(true));
             }
             Step::Remove { node } => assert_eq!(self.members.remove(&node), Some(false), "only without a vote"),
+            Step::Release(_) => unreachable!("these networks remove a replaced node at once"),
             Step::HandOver { to } => self.elect(&to, numbers),
             Step::Succeed { old, new, keep_old } => {
                 if self.wanted[&old].standing == V {

@@ -1,15 +1,17 @@
 //! The task that reconciles Raft's membership with the rows. It runs on every node and acts only on the leader. A new
 //! leader continues where the old one stopped, because both read the same rows.
 
-use super::check::{Forecast, Refusal, forecast};
+use super::departures::Departures;
+use super::judge::{Files, Haste, Refusal, Verdict, judge};
 use super::lost_outboxes::LostOutboxes;
-use super::plan::{Plan, SilentVoterPolicy, Step, plan, wanted};
+use super::plan::{DesiredMembership, Plan, SilentVoterPolicy, Step, answering, answers, plan, wanted};
 use plantao_client_core::identity::Identity;
-use plantao_domain::layout::MemberChange;
-use plantao_domain::{Command, NodeId, Outcome, rows};
-use plantao_node_data::requests::{Error, Requests, propose_as_node};
+use plantao_domain::layout::{self, MemberChange, Preview, ReleaseMember, Standing};
+use plantao_domain::{Command, NodeId, Outcome, rows, upgrade};
+use plantao_node_data::images::keeping::{Keeper, Reliance};
+use plantao_node_data::requests::{Error, Requests, node_actor, propose_as_node};
 use plantao_node_raft::consensus::{ChangeError, Status, TransferError};
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -30,6 +32,27 @@ pub struct Members {
     /// A voter that is silent for so long gets a stand-in.
     replace_silent_after: Option<Duration>,
     seen: Arc<Mutex<LeaderObservations>>,
+    departures: Departures,
+}
+
+/// A change that an operator asks for.
+pub struct Order {
+    pub changes: Vec<MemberChange>,
+    /// The layout's version that the operator saw; 0: any.
+    pub version: u32,
+    pub reason: String,
+    pub allow_fewer_voters: bool,
+    pub haste: Haste,
+}
+
+/// The expected effect of an [`Order`].
+pub struct Forecast {
+    /// The layout's version before.
+    pub version: u32,
+    pub verdict: Verdict,
+    /// The voters that answer now, and how many of those may be lost.
+    pub answering: usize,
+    pub may_lose: usize,
 }
 
 /// What this node saw while it led.
@@ -55,8 +78,9 @@ enum StepError {
 
 impl Members {
     /// On the request layer; `identity` is what this node proposes as.
-    pub fn new(requests: Requests, identity: Identity, replace_silent_after: Option<Duration>) -> Self {
-        Self { requests, identity, replace_silent_after, seen: Arc::default() }
+    pub fn new(requests: Requests, keeper: Keeper, identity: Identity, replace_silent_after: Option<Duration>) -> Self {
+        let departures = Departures::new(requests.clone(), keeper);
+        Self { requests, identity, replace_silent_after, seen: Arc::default(), departures }
     }
 
     /// After how long a silent voter gets a stand-in; `None`: never.
@@ -70,24 +94,57 @@ impl Members {
     /// The state cannot be read.
     pub fn plan(&self) -> Result<(Status, Plan), Error> {
         let status = self.requests.consensus().status();
-        let plan = plan(&wanted(&**self.requests.state())?, &status, self.silent_voter_policy()?);
+        let plan = plan(&self.wanted()?, &status, self.silent_voter_policy()?);
         Ok((status, plan))
     }
 
-    /// What a change would come to, or why it is refused now. An empty list is what is staged.
+    /// Counts the files that rely on these nodes. Only the leader knows which other nodes answer.
+    ///
+    /// # Errors
+    /// This node does not lead, or the state cannot be read.
+    pub async fn reliance(&self, nodes: BTreeSet<NodeId>) -> Result<Reliance, Error> {
+        Ok(self.departures.keeper.reliance(nodes, answering(&self.leading()?)).await?.0)
+    }
+
+    /// The command for an operator's order and its effect, or why the order is refused now.
     ///
     /// # Errors
     /// See [`Refusal`].
-    pub fn forecast(
-        &self,
-        changes: &[MemberChange],
-        version: u32,
-        allow_fewer_voters: bool,
-    ) -> Result<Forecast, Refusal> {
-        let (status, plan) = self.plan()?;
-        let consensus = self.requests.consensus();
-        let is_unfit = |node| consensus.stores_nothing(node) || consensus.votes_late(node);
-        forecast(&**self.requests.state(), &status, &plan, changes, version, allow_fewer_voters, is_unfit)
+    pub async fn prepare(&self, order: Order) -> Result<(Command, Forecast), Refusal> {
+        let Order { mut changes, version, reason, allow_fewer_voters, haste } = order;
+        let (view, consensus) = (self.requests.view(), self.requests.consensus());
+        self.leading()?;
+        let Preview { layout, before, .. } =
+            layout::preview(view, &changes, version, allow_fewer_voters)?.map_err(Refusal::Rules)?;
+        let exit = if haste == Haste::AfterCopying { layout::exit(view)? } else { Standing::Removed };
+        let mut removed = BTreeSet::new();
+        for change in changes.iter_mut().filter(|change| change.to == Standing::Removed) {
+            if before.get(&change.node) != Some(&Standing::Removed) {
+                change.to = exit;
+                removed.extend((exit == Standing::Removed).then_some(change.node));
+            }
+        }
+        let is_counted = !removed.is_empty() && haste != Haste::AcceptingLoss;
+        let reliance = if is_counted { self.reliance(removed).await? } else { Reliance::default() };
+
+        let ((status, plan), wanted) = (self.plan()?, self.wanted()?);
+        let votes = |change: &MemberChange| before.get(&change.node) == Some(&Standing::Voter);
+        let moves_vote = changes.iter().any(|change| votes(change) != (change.to == Standing::Voter));
+        if moves_vote && (status.changing || plan.next.is_some()) {
+            return Err(Refusal::UnderWay);
+        }
+        let verdict = judge(&wanted, &status, &changes, Files { reliance, haste })?;
+        if verdict.awaited_files > 0 {
+            // The node must wait as one that is leaving. The rules refuse that until the upgrade is finalized.
+            changes.iter_mut().filter(|it| it.to == Standing::Removed).for_each(|it| it.to = Standing::Leaving);
+        }
+        let command = Command::ChangeMembers { changes, version, reason, allow_fewer_voters };
+        upgrade::admits(view, &command)?.map_err(Refusal::Rules)?;
+
+        let answering = Vec::from_iter(verdict.voters.iter().copied().filter(|id| answers(&status, *id)));
+        let fit = answering.iter().filter(|id| !consensus.stores_nothing(**id) && !consensus.votes_late(**id)).count();
+        let may_lose = fit.saturating_sub(verdict.voters.len() / 2 + 1);
+        Ok((command, Forecast { version: layout.version, verdict, answering: answering.len(), may_lose }))
     }
 
     /// For how long the log has had entries that a node with this last index lacks; `None`: longer than is remembered, or
@@ -106,7 +163,12 @@ impl Members {
     /// For as long as the node runs.
     pub async fn run(self) {
         let lost_outboxes = LostOutboxes::new(self.requests.clone(), self.identity.clone());
-        tokio::join!(self.reconcile(), lost_outboxes.run());
+        let silence = |node| {
+            let status = self.requests.consensus().status();
+            let unheard = || if node == status.node { Duration::ZERO } else { self.leading_for() };
+            status.member(node).and_then(|member| member.silent_for).unwrap_or_else(unheard)
+        };
+        tokio::join!(self.reconcile(), self.departures.run(silence), lost_outboxes.run());
     }
 
     async fn reconcile(&self) {
@@ -188,15 +250,40 @@ impl Members {
                 info!("this leader is to go; another one leads now");
             }
             Step::Succeed { old, new, keep_old } => {
-                let command = Command::SucceedMember { old: NodeId(old), new: NodeId(new), keep_old };
-                let written = propose_as_node(&self.requests, &self.identity, command).await?;
-                if let Outcome::Rejected(rejection) = written.outcome {
-                    return Err(StepError::Refused(rejection));
-                }
+                self.propose(Command::SucceedMember { old: NodeId(old), new: NodeId(new), keep_old }).await?;
                 info!(old, new, keep_old, "a node takes the place of another");
+            }
+            // An outdated count is followed by a new one.
+            Step::Release(release)
+                if release != ReleaseMember::of(self.requests.view(), release.node).map_err(Error::from)? => {}
+            Step::Release(release) => {
+                self.propose(Command::ReleaseMember(release)).await?;
+                info!(node = release.node.0, "no file relies on a node that is leaving, so it is removed");
             }
         }
         Ok(())
+    }
+
+    async fn propose(&self, command: Command) -> Result<(), StepError> {
+        match propose_as_node(&self.requests, &self.identity, command).await?.outcome {
+            Outcome::Rejected(rejection) => Err(StepError::Refused(rejection)),
+            _ => Ok(()),
+        }
+    }
+
+    fn leading(&self) -> Result<Status, Error> {
+        Some(self.requests.consensus().status())
+            .filter(Status::leads)
+            .ok_or(Error::Unavailable { why: "this node does not lead" })
+    }
+
+    fn wanted(&self) -> Result<DesiredMembership, Error> {
+        let actor_of = |NodeId(id)| node_actor(&Identity::Node { cluster: self.identity.cluster().clone(), id }).id;
+        Ok(wanted(self.requests.view(), actor_of, |node| self.departures.of(node))?)
+    }
+
+    fn leading_for(&self) -> Duration {
+        self.seen().leads_since.map_or(Duration::ZERO, |since| since.elapsed())
     }
 
     /// Writes the new address of a node that moved. The rows keep what it said when it joined.
@@ -211,9 +298,13 @@ impl Members {
     }
 
     fn silent_voter_policy(&self) -> Result<SilentVoterPolicy, Error> {
-        let leading_for = self.seen().leads_since.map_or(Duration::ZERO, |since| since.elapsed());
         let policy = rows::lead_policy(&**self.requests.state())?;
-        Ok(SilentVoterPolicy::under(&policy, self.requests.clock().now(), self.replace_silent_after, leading_for))
+        Ok(SilentVoterPolicy::under(
+            &policy,
+            self.requests.clock().now(),
+            self.replace_silent_after,
+            self.leading_for(),
+        ))
     }
 
     fn seen(&self) -> MutexGuard<'_, LeaderObservations> {

@@ -78,6 +78,7 @@ pub(super) async fn join_through(
     let offer = ask_for_offer(&mut client, invitation).await?;
     compare_clocks(unix_seconds(SystemTime::now()), offer.now_ms)?;
     let purpose = if offer.keyed { Purpose::Unit } else { Purpose::OffSite };
+    machine.inherited_site = offer.site.parse().ok();
     let ports = machine.ask_address()?;
     let why = "no unit is left to hand over the root key: add --recovery-file FILE";
     let phrase = offer.needs_paper.then(|| paper(recovery_file, why, console)).transpose()?;
@@ -109,6 +110,7 @@ pub(super) async fn join_through(
     let application = ApplyRequest {
         node: Some(convert::request(&config.node, config.upgrade.level_max, "")),
         hosts,
+        has_named_country: machine.country.is_some(),
         page_request_pem: page_key.request_pem().to_owned(),
         request_pem: key.request_pem().to_owned(),
     };

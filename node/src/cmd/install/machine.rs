@@ -43,7 +43,7 @@ pub(in crate::cmd) struct MachineArguments {
     /// TCP port for programs; the next two are for operators and nodes. The web app uses this port plus 43 and plus 80.
     #[arg(long, default_value_t = Ports::FIRST, value_parser = clap::value_parser!(u16).range(1024..=65_455))]
     port: u16,
-    /// The building; servers in one building count as one place. Default: the server's name.
+    /// The building; servers in one building count as one place. Default: that of the server which it replaces, or its own name.
     #[arg(long, value_name = "NAME")]
     site: Option<Slug>,
     /// The country in which this server is, such as BR. Without it, `setup` asks on a terminal.
@@ -107,6 +107,8 @@ pub(in crate::cmd) struct Machine<'a> {
     called_at: Option<SubjectName>,
     /// `None` while nobody has named it. The configuration then says Brazil.
     pub(super) country: Option<Country>,
+    /// The site of the node that this machine replaces.
+    pub(super) inherited_site: Option<Slug>,
     pub(super) unfinished: Option<Unfinished>,
     /// This process listens on the peer port itself, until the node starts.
     pub(super) holds_peer_port: bool,
@@ -140,7 +142,7 @@ impl MachineArguments {
             ensure!(
                 !file.exists(),
                 "this server has a node already: {} exists; to reuse the server of a removed node, rescue any \
-                 provisional work from it, then erase its disk and install the system again",
+                 provisional work from it, check with `plantao compliance 321` that no copy is missing, then erase its disk and install the system again",
                 file.display()
             );
             let is_empty = contents(&data).next().is_none();
@@ -170,6 +172,7 @@ impl MachineArguments {
             service,
             hosts,
             called_at: None,
+            inherited_site: None,
             country: self.country.clone(),
             unfinished,
             holds_peer_port: false,
@@ -437,7 +440,10 @@ impl Machine<'_> {
         let mut values = vec![
             ("node.data_dir", path(&self.data)),
             ("node.name", name.as_str().into()),
-            ("node.site", self.arguments.site.as_ref().unwrap_or(name).as_str().into()),
+            (
+                "node.site",
+                self.arguments.site.as_ref().or(self.inherited_site.as_ref()).unwrap_or(name).as_str().into(),
+            ),
             ("node.country", self.country.clone().unwrap_or_default().as_str().into()),
             ("node.medium", medium.into()),
             ("node.peer_address", ports.peer().into()),

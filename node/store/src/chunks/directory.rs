@@ -224,16 +224,27 @@ impl ChunkDirectory {
         self.layout.is_still(incarnation)
     }
 
-    /// Takes a directory that was lost while the node runs for a new and empty one, with another incarnation. Does
-    /// nothing if it is there. Waits for puts that are under way, which fail.
+    /// Whether `path` holds a chunk directory, or is marked to become one. A mount point without its disk is neither.
+    pub fn is_meant(path: &Path) -> bool {
+        Layout::new(path.to_owned()).is_meant()
+    }
+
+    /// Gives the directory a new incarnation. It keeps its chunks.
+    ///
+    /// # Errors
+    /// As [`Self::renew`].
+    pub fn disown(&self) -> Result<(), OpenStoreError> {
+        self.layout.forget_incarnation().map_err(OpenStoreError::Directory)?;
+        self.renew().map(drop)
+    }
+
+    /// Opens the directory again while the node runs. One that was lost is made anew, with another incarnation. Waits for puts
+    /// that are under way.
     ///
     /// # Errors
     /// It cannot be made; [`PutError::Lost`] goes on.
     pub fn renew(&self) -> Result<StoreIncarnation, OpenStoreError> {
         let mut life = self.life.write().unwrap_or_else(PoisonError::into_inner);
-        if self.layout.is_still(life.incarnation) {
-            return Ok(life.incarnation);
-        }
         // Only partitions may be gone, and the lock file still there.
         life.lock = None;
         let Prepared { lock, incarnation, mut found } = self.layout.prepare(&*self.entropy)?;

@@ -6,6 +6,7 @@
 //! 00/ … ff/       chunks: the directory is the first byte of the id, the file all 64 digits
 //! incoming/       files that are being written; emptied at a start
 //! quarantine/     bad copies, at most 256
+//! start-empty     made by an operator: this empty directory is meant, and is no bare mount point; removed at its first use
 //! checks/         00 … ff: when each copy was last checked
 //!
 //! incarnation     = "PLTSTOR1" | incarnation[16] | CRC-32 of bytes 0 to 23, u32 BE                       28 bytes
@@ -98,6 +99,24 @@ impl Layout {
         self.root.join("incarnation")
     }
 
+    fn start_empty(&self) -> PathBuf {
+        self.root.join("start-empty")
+    }
+
+    /// Whether a node has used the directory, or an operator has asked for that.
+    pub(super) fn is_meant(&self) -> bool {
+        [self.incarnation(), self.partition(0), self.start_empty()].iter().any(|path| path.exists())
+    }
+
+    /// Makes the next [`Self::prepare`] give the directory a new incarnation.
+    pub(super) fn forget_incarnation(&self) -> Result<(), FsError> {
+        fs::remove_file(self.incarnation()).map_err(|source| FsError::Io {
+            operation: "remove",
+            path: self.incarnation(),
+            source,
+        })
+    }
+
     /// Takes the directory for this node, makes it ready and says which one it is.
     pub(super) fn prepare(&self, entropy: &dyn Entropy) -> Result<Prepared, OpenStoreError> {
         let mut found = Found::default();
@@ -115,6 +134,7 @@ impl Layout {
             }
         };
         self.make_directories().map_err(OpenStoreError::Directory)?;
+        drop(fs::remove_file(self.start_empty()));
         found.leftovers = self.empty_incoming().map_err(OpenStoreError::Directory)?;
         Ok(Prepared { lock, incarnation, found })
     }

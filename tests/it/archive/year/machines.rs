@@ -154,8 +154,10 @@ impl Year {
 
     pub(super) fn theft(&mut self) {
         self.switch_off("jardins");
-        self.site
-            .run(&self.office, "plantao member remove jardins --reason furto --confirm jardins --allow-fewer-voters");
+        self.site.run(
+            &self.office,
+            "plantao member remove jardins --now --reason furto --confirm jardins --allow-fewer-voters",
+        );
         self.check_stays_locked("jardins");
         self.off.clear();
         self.rotate();

@@ -19,6 +19,7 @@ mod booked;
 mod collect;
 mod fetch;
 mod place_anew;
+mod reliance;
 mod repair;
 mod report;
 mod repositories;
@@ -31,6 +32,7 @@ mod wanted;
 
 pub use collect::collect;
 pub use place_anew::place_anew;
+pub use reliance::{Reliance, Unverified};
 pub use repair::repair;
 pub use report::{DirectoryState, ImagesReport, NodeCopies};
 pub use repositories::tend_repositories;

@@ -1,5 +1,5 @@
-//! Finds under-replicated images: those committed before a node joined, and those placed on a node whose directory was
-//! retired. The leader gives them a new placement, and each node then fetches what it should hold.
+//! Finds under-replicated images: those committed before a node joined, and those placed on a node that is leaving or whose
+//! directory was retired. The leader gives them a new placement, and each node then fetches what it should hold.
 //!
 //! The leader scans all images when the set of registered directories changes. An upload that was in progress commits
 //! later with its old placement, so the leader repeats the scan after pauses that double.
@@ -7,7 +7,7 @@
 use super::Keeper;
 use crate::images::placement::complete;
 use crate::requests::Error;
-use plantao_domain::images::{COPIES_WANTED, Holders};
+use plantao_domain::images::{COPIES_WANTED, Holder, Holders, SITES_MIN};
 use plantao_domain::rows::{self, PAGE_ROWS_MAX};
 use plantao_domain::{Command, NodeId, Outcome, UploadId, View, ViewFault};
 use std::collections::BTreeSet;
@@ -46,7 +46,7 @@ pub async fn place_anew(keeper: Keeper) {
 /// The directories among which all images are placed; `None`: there is more to do.
 async fn step(keeper: &Keeper, settled: Option<&BTreeSet<NodeId>>) -> Result<Option<BTreeSet<NodeId>>, Error> {
     let state = Arc::clone(keeper.requests.state());
-    let live: BTreeSet<NodeId> = Holders::read(&*state)?.0.into_keys().collect();
+    let live: BTreeSet<NodeId> = Holders::staying(&*state)?.0.into_keys().collect();
     if settled == Some(&live) {
         return Ok(Some(live));
     }
@@ -69,9 +69,11 @@ async fn step(keeper: &Keeper, settled: Option<&BTreeSet<NodeId>>) -> Result<Opt
 
 /// Images with fewer places than there could be, with the places that they should have; at most `limit`.
 fn under_replicated(view: &dyn View, limit: usize) -> Result<Vec<(UploadId, Vec<NodeId>)>, ViewFault> {
-    let holders = Holders::read(view)?.0;
+    let holders = Holders::staying(view)?.0;
     let most = usize::try_from(COPIES_WANTED).unwrap_or(usize::MAX).min(holders.len());
     let has_off_site = holders.values().any(|holder| holder.off_site);
+    let sites_of = |holders: &[&Holder]| BTreeSet::from_iter(holders.iter().map(|holder| &holder.site)).len();
+    let sites = sites_of(&Vec::from_iter(holders.values())).min(SITES_MIN as usize);
     let (mut found, mut after) = (Vec::new(), None);
     loop {
         let page = rows::uploads(view, after, PAGE_ROWS_MAX)?;
@@ -79,7 +81,9 @@ fn under_replicated(view: &dyn View, limit: usize) -> Result<Vec<(UploadId, Vec<
         after = Some(*last);
         for (id, upload) in page.iter().filter(|(_, upload)| upload.is_committed()) {
             let kept: Vec<_> = upload.placement.iter().filter_map(|node| holders.get(node)).collect();
-            let is_poor = kept.len() < most || has_off_site && !kept.iter().any(|holder| holder.off_site);
+            let is_poor = kept.len() < most
+                || sites_of(&kept) < sites
+                || has_off_site && !kept.iter().any(|holder| holder.off_site);
             if !is_poor {
                 continue;
             }

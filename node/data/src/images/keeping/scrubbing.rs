@@ -5,18 +5,26 @@ use plantao_domain::ChunkId;
 use plantao_node_store::chunks::Fault;
 use plantao_node_store::chunks::scrub::Scrub;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 use tokio::sync::mpsc;
+use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
+/// Between two looks for a directory, while the node has none.
+const LOOK_EVERY: Duration = Duration::from_secs(2);
 /// Findings between the scrub and the log.
 const FOUND_MAX: usize = 64;
 
 /// Until it is told to stop: reads every copy again, on the budget of the configuration.
 pub async fn scrub(keeper: Keeper, findings: mpsc::Sender<(ChunkId, Fault)>, stopping: CancellationToken) {
-    // A node without a directory has nothing to check.
-    let Some(store) = keeper.chunks.store() else { return stopping.cancelled().await };
+    let store = loop {
+        match keeper.chunks.store() {
+            Some(store) => break store,
+            None if stopping.run_until_cancelled(sleep(LOOK_EVERY)).await.is_none() => return,
+            None => {}
+        }
+    };
     let scrub = Scrub::new(Arc::clone(store.directory()), keeper.options.scrub, Instant::now());
     let (found, mut finding) = mpsc::channel::<(ChunkId, Fault)>(FOUND_MAX);
     let telling = async {

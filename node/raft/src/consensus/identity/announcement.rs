@@ -10,9 +10,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use plantao_proto::peer::v1::{HelloResponse, LinkReport};
 use tokio::time::{Instant, sleep};
 
+use super::chains::Chains;
 use super::incarnations::incarnation_in;
 use super::recognition::{Greeting, Recognition};
 use super::suspension::Suspension;
@@ -43,6 +45,8 @@ pub struct Announcement<'a> {
     pub newest_level: u32,
     /// Learns what the members say of themselves and of this node.
     pub recognition: &'a Recognition,
+    /// Compares this node's data with theirs.
+    pub chains: &'a Chains,
     /// The connections to them.
     pub channels: &'a PeerChannels,
 }
@@ -66,7 +70,8 @@ impl Announcement<'_> {
     /// Gives the newest incarnation that a member told, if it is newer than ours.
     pub async fn start(&self, voters: &BTreeSet<u64>) -> Option<u32> {
         let (deadline, mut settled) = (Instant::now() + START_TIME_MAX, BTreeSet::from([self.us.node]));
-        loop {
+        self.chains.follow(voters.clone(), |_| true);
+        for rounds in 1.. {
             let round = self.round(false, ROUND_TIME_MAX).await;
             if round.newer_incarnation.is_some() {
                 return round.newer_incarnation;
@@ -74,7 +79,8 @@ impl Announcement<'_> {
             let awaited = round.awaited(voters, &mut settled);
             self.find_relays(round);
             match self.recognition.suspension() {
-                None if awaited.is_empty() => break,
+                // A member that is behind compares its chain in the second round.
+                None if awaited.is_empty() && (rounds > 1 || !self.chains.has_open_question()) => break,
                 Some(Suspension::OldCopy(_) | Suspension::Outvoted) => break,
                 // A peer that has not noticed the end of the previous start takes this one for another machine.
                 None | Some(Suspension::Twice { .. }) => {}
@@ -104,9 +110,9 @@ impl Announcement<'_> {
 
     /// `is_led`: this node hears a leader.
     async fn round(&self, is_led: bool, time_max: Duration) -> Round {
-        let Self { members, us, newest_level, recognition, channels } = *self;
-        let mut greetings: BTreeMap<u64, Greeting> =
-            members.iter().map(|(id, _)| (*id, recognition.greet(*id, is_led))).collect();
+        let Self { members, us, newest_level, recognition, chains, channels } = *self;
+        let greet = async |(id, _): &(u64, String)| (*id, recognition.greet_with(chains, *id, is_led).await);
+        let mut greetings: BTreeMap<u64, Greeting> = join_all(members.iter().map(greet)).await.into_iter().collect();
         let tell = |id| {
             greetings.get(&id).map_or_else(HelloPayload::default, |greeting| HelloPayload::of(greeting, Vec::new()))
         };
@@ -116,6 +122,7 @@ impl Announcement<'_> {
             match (answer, greetings.remove(&by)) {
                 (Ok(mut answer), Some(greeting)) => {
                     round.note(by, greeting.standing.as_ref().is_some_and(|ours| ours.suspended), &answer);
+                    recognition.compare(chains, &greeting, &answer).await;
                     recognition.answered(greeting, &mut answer, is_led).await;
                 }
                 (Err(refusal), _) => {
@@ -159,7 +166,8 @@ pub async fn take_leave(consensus: &Consensus, us: Affiliation, channels: &PeerC
     let address = |id| Some((id, status.member(id)?.member.peer_address.clone()));
     let members: Vec<(u64, String)> = callees(&status).into_iter().filter_map(address).collect();
     let newest_level = consensus.levels().newest();
-    let announcement = Announcement { members: &members, us, newest_level, recognition, channels };
+    let announcement =
+        Announcement { members: &members, us, newest_level, recognition, chains: consensus.chains(), channels };
     announcement.round(status.leader.is_some(), STOP_TIME_MAX).await;
     recognition.save_peers().await;
 }

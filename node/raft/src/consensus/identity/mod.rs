@@ -1,8 +1,10 @@
 //! Whether a node is the member that it claims to be, and no clone, old copy or removed member.
 
 pub(super) mod announcement;
+pub(super) mod chains;
 pub mod incarnations;
 pub(super) mod log_conflict;
+mod own_chain;
 pub mod peer_memory;
 pub(super) mod peer_progress;
 pub mod recognition;

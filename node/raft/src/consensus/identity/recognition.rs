@@ -16,6 +16,7 @@ use std::time::Duration;
 use plantao_proto::peer::v1 as wire;
 use tokio::time::{Instant, timeout};
 
+use super::chains::Chains;
 use super::log_conflict::{contradicts, entry_at};
 use super::peer_memory::{Connection, Objection, PeerHistory, PeerMemory, PeersFile, Refused};
 use super::peer_progress::{DiskProgress, NodeStart, OwnProgress, PeerProgress};
@@ -84,6 +85,7 @@ pub(in crate::consensus) struct Greeting {
     held: Option<EntryId>,
     pub(in crate::consensus) standing: Option<wire::Standing>,
     pub(in crate::consensus) objection: Option<wire::Objection>,
+    pub(in crate::consensus) chain: Option<wire::ChainLink>,
 }
 
 /// This node is suspended, so it neither sends nor answers Raft calls.
@@ -307,7 +309,25 @@ impl Recognition {
             self.takes_part().is_ok() && (is_led || !forked)
         });
         let objection = objection.map(|(start_id, objection)| convert::wire_objection(start_id, objection));
-        Greeting { asked: self.before_asking(node, None), sent: Instant::now(), held, standing, objection }
+        Greeting { asked: self.before_asking(node, None), sent: Instant::now(), held, standing, objection, chain: None }
+    }
+
+    /// As [`Self::greet`], with a link of this node's chain. A node that is suspended for good has nothing more to find out.
+    pub(in crate::consensus) async fn greet_with(&self, chains: &Chains, node: u64, is_led: bool) -> Greeting {
+        let chain = if self.0.suspensions.is_for_good() { None } else { chains.question(node).await };
+        Greeting { chain, ..self.greet(node, is_led) }
+    }
+
+    /// Suspends this node if the answer says that a majority has another chain.
+    pub(in crate::consensus) async fn compare(
+        &self,
+        chains: &Chains,
+        greeting: &Greeting,
+        answer: &wire::HelloResponse,
+    ) {
+        if greeting.chain.as_ref().is_some_and(|link| chains.is_outvoted(greeting.asked.node, link.index, answer)) {
+            self.outvoted().await;
+        }
     }
 
     /// Node `from` asks Hello; gives what this node holds against it.

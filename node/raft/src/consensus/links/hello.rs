@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use plantao_proto::peer::v1::forward_service_client::ForwardServiceClient;
-use plantao_proto::peer::v1::{HelloRequest, HelloResponse, LinkReport, Objection, PeerHeader, Standing};
+use plantao_proto::peer::v1::{ChainLink, HelloRequest, HelloResponse, LinkReport, Objection, PeerHeader, Standing};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout_at};
 use tokio_stream::wrappers::ReceiverStream;
@@ -29,12 +29,18 @@ pub(in crate::consensus) struct HelloPayload {
     pub(in crate::consensus) standing: Option<Standing>,
     /// What it holds against the node that it asks.
     pub(in crate::consensus) objection: Option<Objection>,
+    pub(in crate::consensus) chain: Option<ChainLink>,
 }
 
 impl HelloPayload {
     /// What belongs to the question whether this node is what it was, and `links`.
     pub(in crate::consensus) fn of(greeting: &Greeting, links: Vec<LinkReport>) -> Self {
-        Self { links, standing: greeting.standing.clone(), objection: greeting.objection.clone() }
+        Self {
+            links,
+            standing: greeting.standing.clone(),
+            objection: greeting.objection.clone(),
+            chain: greeting.chain.clone(),
+        }
     }
 }
 
@@ -63,13 +69,14 @@ impl Method for Hellos {
 }
 
 fn question(id: u64, us: Affiliation, newest_level: u32, told: HelloPayload, channels: &PeerChannels) -> HelloRequest {
-    let HelloPayload { links, standing, objection } = told;
+    let HelloPayload { links, standing, objection, chain } = told;
     HelloRequest {
         header: Some(PeerHeader { standing, ..us.header(id) }),
         format_min: LEVEL_FIRST,
         format_max: newest_level,
         links,
         objection,
+        chain,
         round_trip_ms: channels.tunnels().round_trips().longest_own_ms(),
         steps: Vec::new(),
     }

@@ -83,6 +83,8 @@ async fn greet_all(consensus: Consensus, us: Affiliation, channels: PeerChannels
         let (status, now) = (consensus.status(), Instant::now());
         let learners = status.members.iter().filter(|member| !member.voter).map(|member| member.id);
         consensus.0.pace.learners.follow(learners, tokio::time::Instant::now());
+        let voters = status.members.iter().filter(|member| member.voter).map(|member| member.id);
+        consensus.chains().follow(voters.collect(), |node| status.member(node).is_some());
         let member = |member: &MemberStatus| (member.id, member.member.peer_address.clone());
         let (members, hints) = about.around(status.node, status.members.iter().map(member).collect());
         let is_new = status.member(status.node).is_none();
@@ -135,9 +137,9 @@ async fn greet(
     other: Option<String>,
 ) -> HelloOutcome {
     let links = consensus.reachability();
-    let (sent, newest) = (Instant::now(), consensus.levels().newest());
     let is_led = || consensus.status().leader.is_some();
-    let greeting = consensus.recognition().greet(peer, is_led());
+    let greeting = consensus.recognition().greet_with(consensus.chains(), peer, is_led()).await;
+    let (sent, newest) = (Instant::now(), consensus.levels().newest());
     let told = || HelloPayload::of(&greeting, convert::wire_links(links.tell_peer(peer, sent)));
     let deadline = tokio::time::Instant::now() + CALL_TIME_MAX;
     let apart = channels.apart();
@@ -168,6 +170,7 @@ async fn greet(
     let mut learns = false;
     if let Some(answer) = &mut answer {
         learns = takes_part(answer);
+        consensus.recognition().compare(consensus.chains(), &greeting, answer).await;
         consensus.recognition().answered(greeting, answer, is_led()).await;
     }
     let now = Instant::now();

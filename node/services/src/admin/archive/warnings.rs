@@ -17,6 +17,9 @@ pub(in crate::admin) fn warnings(requests: &Requests, archive: &Status, raised: 
         State::Failing => raised.add(table::ARCHIVE_FAILS.with([])),
         State::Starting | State::Running | State::Disabled => {}
     }
+    if archive.has_lost_files(requests.clock().now().millis()) {
+        raised.add(table::ARCHIVE_LOST.with([]));
+    }
     if archive.is_over_limit {
         raised.add(table::ARCHIVE_TOO_LARGE.with([]));
     }

@@ -2,8 +2,8 @@
 
 use crate::admin::convert::{NewToken, join_token};
 use crate::api::convert::status;
-use crate::members::{Forecast, Members, Pending, Refusal, Wait, peer_address};
-use plantao_domain::layout::{self, LayoutRow, MemberChange, Standing};
+use crate::members::{Forecast, Haste, Members, Order, Pending, Refusal, Wait, peer_address};
+use plantao_domain::layout::{self, MemberChange, Standing};
 use plantao_domain::outcome::What;
 use plantao_domain::{ClusterTime, Command, NodeId, Outcome, View, rows};
 use plantao_node_base::entropy::Entropy;
@@ -19,9 +19,17 @@ pub(super) fn millis(time: Duration) -> u64 {
     u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
 
-/// The layout's version and what is staged.
-pub(super) fn layout(view: &dyn View) -> Result<LayoutRow, Error> {
-    Ok(rows::layout(view)?)
+pub(super) fn layout_version(view: &dyn View) -> Result<u32, Error> {
+    Ok(rows::layout(view)?.version)
+}
+
+/// Counts the files that rely on `node`, unless that is 0.
+pub(super) async fn reliance(members: &Members, node: u64) -> Result<Option<v1::Reliance>, Error> {
+    if node == 0 {
+        return Ok(None);
+    }
+    let counted = members.reliance([NodeId(node)].into()).await?;
+    Ok(Some(v1::Reliance { single_files: counted.single_files, lost_files: counted.lost_files }))
 }
 
 /// Whether a node holds the root key, and its successor so too.
@@ -33,43 +41,39 @@ fn standing(of: Standing) -> i32 {
     match of {
         Standing::Voter => v1::Standing::Voter,
         Standing::Learner => v1::Standing::Learner,
+        Standing::Leaving => v1::Standing::Leaving,
         Standing::Removed => v1::Standing::Removed,
     }
     .into()
 }
 
-/// A change, on its way out.
-pub(super) fn change(of: &MemberChange) -> v1::MemberChange {
-    v1::MemberChange { node_id: of.node.0, to: standing(of.to) }
-}
-
-/// Changes, on their way in.
-pub(super) fn changes(of: &[v1::MemberChange]) -> Result<Vec<MemberChange>, Error> {
+/// An operator's change.
+pub(super) fn order(of: v1::ChangeMembersRequest) -> Result<Order, Error> {
     let change = |change: &v1::MemberChange| {
         let to = match change.to() {
             v1::Standing::Voter => Standing::Voter,
             v1::Standing::Learner => Standing::Learner,
-            v1::Standing::Removed => Standing::Removed,
+            v1::Standing::Removed | v1::Standing::Leaving => Standing::Removed,
             v1::Standing::Unspecified => return Err(Error::Invalid { field: "changes.to", why: "is missing" }),
         };
         Ok(MemberChange { node: NodeId(change.node_id), to })
     };
-    of.iter().map(change).collect()
-}
-
-/// The command of an operator.
-pub(super) fn change_members(of: &v1::ChangeMembersRequest, changes: Vec<MemberChange>) -> Command {
-    Command::ChangeMembers {
+    if of.changes.is_empty() {
+        return Err(Error::Invalid { field: "changes", why: "is missing" });
+    }
+    let haste = match (of.accept_loss, of.at_once) {
+        (true, _) => Haste::AcceptingLoss,
+        (false, true) => Haste::AtOnce,
+        (false, false) => Haste::AfterCopying,
+    };
+    let changes = of.changes.iter().map(change).collect::<Result<_, _>>()?;
+    Ok(Order {
         changes,
         version: of.layout_version,
-        reason: of.reason.clone(),
+        reason: of.reason,
         allow_fewer_voters: of.allow_fewer_voters,
-    }
-}
-
-/// The command that stages.
-pub(super) fn stage(of: &v1::StageMembersRequest) -> Result<Command, Error> {
-    Ok(Command::StageLayout { seen_version: of.seen_version, changes: changes(&of.changes)? })
+        haste,
+    })
 }
 
 /// A token and the command that makes it good for one place.
@@ -112,23 +116,28 @@ pub(super) fn forecast(of: &Forecast, (layout_version, changed): (u32, bool)) ->
     v1::ChangeMembersResponse {
         layout_version,
         changed,
-        voters: count(of.voters),
+        voters: count(of.verdict.voters.len()),
         may_lose: count(of.may_lose),
         answering: count(of.answering),
+        crowded_site: of.verdict.crowded_site.as_ref().map(|(site, _)| site.clone()).unwrap_or_default(),
     }
 }
 
 /// What is still to be done.
 pub(super) fn step(of: &Pending) -> v1::MemberStep {
-    let (state, lag_entries) = match of.wait {
-        Wait::Next => (v1::StepState::Next, 0),
-        Wait::CatchingUp { lag } => (v1::StepState::CatchingUp, lag),
-        Wait::Silent => (v1::StepState::Silent, 0),
-        Wait::Unsafe => (v1::StepState::Unsafe, 0),
-        Wait::Later => (v1::StepState::Later, 0),
-        Wait::NoSuccessor => (v1::StepState::NoSuccessor, 0),
+    let (state, lag_entries, files) = match of.wait {
+        Wait::Next => (v1::StepState::Next, 0, 0),
+        Wait::CatchingUp { lag } => (v1::StepState::CatchingUp, lag, 0),
+        Wait::Silent => (v1::StepState::Silent, 0, 0),
+        Wait::Unsafe => (v1::StepState::Unsafe, 0, 0),
+        Wait::Later => (v1::StepState::Later, 0, 0),
+        Wait::NoSuccessor => (v1::StepState::NoSuccessor, 0, 0),
+        Wait::Copying { files } => (v1::StepState::Copying, 0, files),
+        Wait::OnlyCopy { files } => (v1::StepState::OnlyCopy, 0, files),
     };
-    v1::MemberStep { node_id: of.node, to: standing(of.to), state: state.into(), lag_entries }
+    // Programs that asked for a removal see a step towards that.
+    let to = if of.to == Standing::Leaving { Standing::Removed } else { of.to };
+    v1::MemberStep { node_id: of.node, to: standing(to), state: state.into(), lag_entries, files }
 }
 
 /// Every node that ever joined.

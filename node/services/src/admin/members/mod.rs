@@ -28,11 +28,16 @@ impl MembersServices {
 }
 
 impl rpc::admin::MembersService for MembersServices {
-    async fn get_members(&self, _: Request<v1::GetMembersRequest>) -> Result<Response<v1::GetMembersResponse>, Status> {
+    async fn get_members(
+        &self,
+        request: Request<v1::GetMembersRequest>,
+    ) -> Result<Response<v1::GetMembersResponse>, Status> {
+        let count = convert::reliance(&self.members, request.get_ref().count_files_of);
+        let reliance = count.await.map_err(|error| status_of(&error))?;
         let (status, plan) = self.members.plan().map_err(|error| status_of(&error))?;
         let nodes =
             convert::nodes(&**self.requests.state(), &status, &self.members).map_err(|error| status_of(&error))?;
-        let layout = convert::layout(&**self.requests.state()).map_err(|error| status_of(&error))?;
+        let layout_version = convert::layout_version(self.requests.view()).map_err(|error| status_of(&error))?;
         let after = self.members.replace_silent_after();
         Ok(Response::new(v1::GetMembersResponse {
             cluster_id: self.about.node.cluster.as_bytes().to_vec().into(),
@@ -41,9 +46,9 @@ impl rpc::admin::MembersService for MembersServices {
             leader_id: status.leader.unwrap_or(0),
             term: status.term,
             last_log_index: status.last_index,
-            layout_version: layout.version,
+            layout_version,
             nodes,
-            staged: layout.staged.iter().map(convert::change).collect(),
+            reliance,
             steps: if status.leads() { plan.pending.iter().map(convert::step).collect() } else { Vec::new() },
             now_ms: self.requests.clock().now().millis(),
             replace_silent_after_ms: after.map_or(0, convert::millis),
@@ -55,30 +60,15 @@ impl rpc::admin::MembersService for MembersServices {
         request: Request<v1::ChangeMembersRequest>,
     ) -> Result<Response<v1::ChangeMembersResponse>, Status> {
         let actor = self.requests.operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
-        let message = request.into_inner();
-        let changes = convert::changes(&message.changes).map_err(|error| status_of(&error))?;
-        let forecast = self
-            .members
-            .forecast(&changes, message.layout_version, message.allow_fewer_voters)
-            .map_err(|refusal| convert::refused(&refusal))?;
+        let is_dry_run = request.get_ref().dry_run;
+        let order = convert::order(request.into_inner()).map_err(|error| status_of(&error))?;
+        let (command, forecast) = self.members.prepare(order).await.map_err(|refusal| convert::refused(&refusal))?;
         let mut decided = (forecast.version, false);
-        if !message.dry_run {
-            let command = convert::change_members(&message, changes);
+        if !is_dry_run {
             let written = self.requests.propose_once(actor, command).await.map_err(|error| status_of(&error))?;
             decided = convert::decided(&written)?;
         }
         Ok(Response::new(convert::forecast(&forecast, decided)))
-    }
-
-    async fn stage_members(
-        &self,
-        request: Request<v1::StageMembersRequest>,
-    ) -> Result<Response<v1::StageMembersResponse>, Status> {
-        let actor = self.requests.operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
-        let command = convert::stage(request.get_ref()).map_err(|error| status_of(&error))?;
-        let written = self.requests.propose_once(actor, command).await.map_err(|error| status_of(&error))?;
-        let (layout_version, changed) = convert::decided(&written)?;
-        Ok(Response::new(v1::StageMembersResponse { layout_version, changed }))
     }
 
     async fn plan_replacement(

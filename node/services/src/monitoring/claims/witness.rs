@@ -124,13 +124,13 @@ impl Claims {
     }
 }
 
-/// Sees a read-only folder, and its repair, without waiting for the next image. The node makes a missing folder anew.
+/// Sees a read-only folder, and its repair, without waiting for the next image.
 async fn watch_chunks(chunks: &LocalChunks, are_closed: &AtomicBool) {
-    let Some(store) = chunks.store() else { return are_closed.store(true, Ordering::Relaxed) };
     loop {
-        let folder = store.directory().path().to_owned();
-        if let Ok(answer) = blocking(move || access(folder, Access::WRITE_OK)).await {
-            let is_open = matches!(answer, Ok(()) | Err(Errno::NOENT));
+        let folder = chunks.store().map(|store| store.directory().path().to_owned());
+        if let Ok(answer) = blocking(move || folder.map(|folder| access(folder, Access::WRITE_OK))).await {
+            // The node makes a lost folder anew, or has no directory a moment later.
+            let is_open = matches!(answer, Some(Ok(()) | Err(Errno::NOENT)));
             if are_closed.swap(!is_open, Ordering::Relaxed) && is_open {
                 chunks.forget_refusal();
             }

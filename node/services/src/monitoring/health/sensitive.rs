@@ -47,7 +47,7 @@ pub(super) fn recent(requests: &Requests) -> BTreeMap<u64, (u32, &'static str)> 
         Sensitive::PruningAllowed => (COMPUTER, "an operator let a computer delete its backups"),
         Sensitive::PruningUndone => (COMPUTER, "a computer tried to delete its last complete backup"),
         Sensitive::WorkExtended => (WORK_EXTENDED, "a manager extended a unit's provisional work"),
-        Sensitive::VoteMoved => (VOTE_MOVED, "another node replaced an unresponsive voter"),
+        Sensitive::VoteMoved => (VOTE_MOVED, "the leader moved a vote to another node"),
         Sensitive::DoorOpened => (DOOR, "an operator opened the gateway"),
         Sensitive::DoorClosed => (DOOR, "an operator closed the gateway"),
         Sensitive::DoorUsed => (DOOR, "the staff of a unit continued working through the gateway"),

@@ -1,0 +1,406 @@
+//! The profile `members`: an operator replaces, adds and removes servers over thin lines, voters fail for long, and at the end a
+//! majority of the voters is rolled back. That loses confirmed writes on purpose, so these runs have checks of their own.
+//!
+//! ```text
+//! ( images are stored ─► one drawn step ─► the members settle ─► checks )* ─► rollback ─► checks
+//! ```
+
+use super::chunks::{SITES_MIN, chunks_of};
+use super::cluster::{Cluster, Options, Running, Tenant, host, simulation};
+use super::run::Inside;
+use crate::checks::Findings;
+use crate::history::Recorder;
+use crate::rot;
+use crate::workload::{Album, Clinic, Photographer, Sight, look_at};
+use anyhow::{Context as _, anyhow, ensure};
+use futures_util::future::LocalBoxFuture;
+use plantao_chaos_common::desk::Desk;
+use plantao_chaos_common::seed::Chance;
+use plantao_client::identity::Kind;
+use plantao_client::{AdminNode, Error};
+use plantao_domain::layout::{self, Standing};
+use plantao_domain::rows;
+use plantao_proto::admin::v1 as admin;
+use rand::rngs::StdRng;
+use serde_json::{Value, json};
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::rc::Rc;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+use tokio::time::sleep;
+use turmoil::Sim;
+
+/// A run has one step for so many of its seconds, and a spare host for each step.
+pub(super) const STEP_SECONDS: u64 = 10;
+/// The setting `members.replace_silent_after` in these runs.
+pub(super) const SILENCE_MAX: Duration = Duration::from_secs(8);
+
+const TICK: Duration = Duration::from_millis(10);
+const AGAIN: Duration = Duration::from_millis(500);
+/// Several megabytes of images need this long on a thin line.
+const SETTLING_MAX: Duration = Duration::from_secs(300);
+const THIN_BITS_PER_SECOND: u64 = 2_000_000;
+const FAST_BITS_PER_SECOND: u64 = 1_000_000_000;
+const PHOTOGRAPHING: Duration = Duration::from_secs(2);
+/// The manual promises that a node with other data is suspended within this time.
+const NOTICED_WITHIN: Duration = Duration::from_secs(10);
+/// A rollback is repeated until the same node wins the same term as before, because only then do the ids of the entries agree.
+const ROLLBACKS_MAX: u32 = 8;
+/// The stream of the seed that draws the steps.
+const STREAM: u64 = 1 << 38;
+
+type Errands = Rc<RefCell<VecDeque<LocalBoxFuture<'static, ()>>>>;
+
+struct Story {
+    sim: Sim<'static>,
+    cluster: Cluster,
+    /// The operator's host does these, one after the other.
+    errands: Errands,
+    chance: Chance,
+    random: StdRng,
+    clinic: Arc<Clinic>,
+    album: Album,
+    /// The hosts whose nodes have joined and are not removed. A node has the number of its host.
+    members: BTreeSet<u64>,
+    steps: BTreeMap<&'static str, u64>,
+    findings: Findings,
+}
+
+/// Runs a seed, and returns its report.
+pub(super) fn run(options: &Options) -> anyhow::Result<Value> {
+    let mut sim = simulation(options, TICK);
+    let (cluster, errands) = (Cluster::start(&mut sim, options)?, Errands::default());
+    let waiting = Rc::clone(&errands);
+    sim.client("desk", async move {
+        loop {
+            let next = waiting.borrow_mut().pop_front();
+            next.unwrap_or_else(|| Box::pin(sleep(TICK))).await;
+        }
+    });
+    let mut story = Story {
+        sim,
+        errands,
+        chance: Chance::of(options.seed, STREAM),
+        random: cluster.random(7),
+        clinic: Arc::new(Clinic::of(options.seed)),
+        album: Album::default(),
+        members: (1..=options.founders).collect(),
+        steps: BTreeMap::new(),
+        findings: Findings::default(),
+        cluster,
+    };
+    let why = story.tell().err().map(|error| format!("{error:#}"));
+    let verdict = match (&why, story.findings.count) {
+        (_, 1..) => "violation",
+        (Some(_), 0) => "harness-failure",
+        (None, 0) => "pass",
+    };
+    let Story { sim, steps, findings, .. } = story;
+    Ok(json!({
+        "schema_version": 1, "world": "sim", "profile": "members", "seed": options.seed, "nodes": options.founders,
+        "simulated_seconds": sim.elapsed().as_secs(), "faults": steps, "findings": findings, "verdict": verdict, "why": why,
+        "trace": format!("{:016x}", sim.elapsed().as_millis()),
+    }))
+}
+
+impl Story {
+    fn tell(&mut self) -> anyhow::Result<()> {
+        self.settle()?;
+        let (world, clinic) = (Inside(self.cluster.clone()), Arc::clone(&self.clinic));
+        self.at_desk(async move {
+            clinic.prepare(&world, &Recorder::default()).await?;
+            Photographer::prepare(&world, &clinic).await
+        })??;
+        for spare in self.cluster.options.founders + 1..=self.cluster.options.nodes {
+            self.photograph(spare)?;
+            let rate = if self.chance.percent(60) { THIN_BITS_PER_SECOND } else { FAST_BITS_PER_SECOND };
+            self.cluster.lines.values().for_each(|line| line.limit(rate));
+            let step = self.step()?;
+            *self.steps.entry(step).or_default() += 1;
+            self.check_copies()?;
+            self.cluster.lines.values().for_each(|line| line.limit(FAST_BITS_PER_SECOND));
+            self.check_readable()?;
+            self.check_votes()?;
+            self.check_agreement(&BTreeSet::new())?;
+            ensure!(self.findings.count == 0, "the step `{step}` has broken a promise");
+        }
+        self.roll_back()
+    }
+
+    /// Draws and makes one change, and returns its name once the members have settled.
+    fn step(&mut self) -> anyhow::Result<&'static str> {
+        let members = Vec::from_iter(self.members.iter().copied());
+        let (node, voters) = (*self.chance.one_of(&members).context("no member")?, self.voters());
+        let name = match self.chance.below(8) {
+            0..=2 if voters.len() >= 3 && members.len() > voters.len() => {
+                let voter = *self.chance.one_of(&voters).context("no voter")?;
+                self.cluster.crash(&mut self.sim, voter, &mut self.random);
+                self.pass(SILENCE_MAX * 2)?;
+                self.cluster.bounce(&mut self.sim, voter);
+                "outage"
+            }
+            0..=2 => {
+                // Half of the new servers stand beside another one.
+                let site = self.chance.percent(50).then(|| self.cluster.site(node));
+                let request = admin::CreateJoinTokenRequest { keyed: true, voter: voters.len() < 3, lifetime_ms: 0 };
+                let made = self.order(move |leader| Box::pin(leader.create_join_token(request)))?;
+                self.join(made.token, site)?;
+                "add"
+            }
+            3 | 4 if members.len() > 1 => {
+                let mut changes = vec![admin::MemberChange { node_id: node, to: admin::Standing::Removed.into() }];
+                let learner = members.iter().find(|other| !voters.contains(other) && voters.contains(&node));
+                changes
+                    .extend(learner.map(|id| admin::MemberChange { node_id: *id, to: admin::Standing::Voter.into() }));
+                let request = admin::ChangeMembersRequest {
+                    changes,
+                    reason: "caos".to_owned(),
+                    allow_fewer_voters: true,
+                    ..Default::default()
+                };
+                self.order(move |leader| Box::pin(leader.change_members(request.clone())))?;
+                self.members.remove(&node);
+                "remove"
+            }
+            _ => {
+                let request =
+                    admin::PlanReplacementRequest { node_id: node, reason: "caos".to_owned(), lifetime_ms: 0 };
+                let made = self.order(move |leader| Box::pin(leader.plan_replacement(request.clone())))?;
+                self.join(made.token, Some(self.cluster.site(node)))?;
+                self.members.remove(&node);
+                "replace"
+            }
+        };
+        self.settle()?;
+        if !self.members.contains(&node) {
+            self.cluster.crash(&mut self.sim, node, &mut self.random);
+        }
+        Ok(name)
+    }
+
+    fn join(&mut self, token: String, site: Option<String>) -> anyhow::Result<()> {
+        let id = self.cluster.joined.get() + 1;
+        self.cluster.sites.borrow_mut().extend(site.map(|site| (id, site)));
+        self.cluster.configure(id, id)?;
+        self.cluster.token.replace(Some(token));
+        self.cluster.tenants.borrow_mut().insert(id, Tenant::Node(id));
+        self.sim.bounce(host(id));
+        self.members.insert(id);
+        Ok(())
+    }
+
+    /// Rolls a majority of the voters back, while the other members are off with later writes, and then starts those.
+    fn roll_back(&mut self) -> anyhow::Result<()> {
+        let mut majority = self.voters();
+        majority.truncate(majority.len() / 2 + 1);
+        let others = BTreeSet::from_iter(self.members.iter().copied().filter(|id| !majority.contains(id)));
+        if others.is_empty() {
+            return Ok(());
+        }
+        self.stop(&self.members.clone());
+        let mut copies = self.copy(&majority)?;
+        let first = self.start_and_write(&majority)?;
+        others.iter().for_each(|id| self.cluster.bounce(&mut self.sim, *id));
+        self.write()?;
+        self.check_agreement(&BTreeSet::new())?;
+        for _ in 0..ROLLBACKS_MAX {
+            self.stop(&self.members.clone());
+            for (id, copy) in majority.iter().zip(&copies) {
+                self.cluster.put_back(&self.sim, *id, copy)?;
+            }
+            copies = self.copy(&majority)?;
+            if self.start_and_write(&majority)? == first {
+                self.steps.insert("rollback to the same term", 1);
+                break;
+            }
+        }
+        // The rolled-back nodes end behind the others, or ahead of them.
+        for _ in 0..self.chance.below(4) {
+            self.write()?;
+        }
+        others.iter().for_each(|id| self.cluster.bounce(&mut self.sim, *id));
+        self.pass(NOTICED_WITHIN)?;
+        self.write()?;
+        self.check_agreement(&others)
+    }
+
+    fn stop(&mut self, nodes: &BTreeSet<u64>) {
+        nodes.iter().for_each(|id| self.cluster.crash(&mut self.sim, *id, &mut self.random));
+    }
+
+    fn copy(&self, nodes: &[u64]) -> std::io::Result<Vec<super::copies::Copy>> {
+        nodes.iter().map(|id| self.cluster.copy(&self.sim, *id)).collect()
+    }
+
+    /// Returns the leader and its term.
+    fn start_and_write(&mut self, nodes: &[u64]) -> anyhow::Result<(u64, u64)> {
+        for id in nodes {
+            self.cluster.bounce(&mut self.sim, *id);
+            // The first one then usually wins the election.
+            self.pass(AGAIN * 4)?;
+        }
+        self.write()?;
+        let status = self.leader()?.status_now();
+        Ok((status.node, status.term))
+    }
+
+    fn write(&mut self) -> anyhow::Result<()> {
+        let cluster = self.cluster.clone();
+        self.at_desk(async move { Desk::open(cluster.way(Kind::Integration, 0)?).await.map(drop) })?
+    }
+
+    fn photograph(&mut self, number: u64) -> anyhow::Result<()> {
+        let (world, clinic, album) = (Inside(self.cluster.clone()), Arc::clone(&self.clinic), self.album.clone());
+        // Every third number would be a careless photographer.
+        let number = u32::try_from(number * 3 + 1)?;
+        self.at_desk(async move {
+            let stop = Arc::new(AtomicBool::new(false));
+            let work = Photographer::new(&world, number, world.0.options.seed, &clinic, &album).run(Arc::clone(&stop));
+            tokio::join!(work, async {
+                sleep(PHOTOGRAPHING).await;
+                stop.store(true, Ordering::Relaxed);
+            });
+        })
+    }
+
+    /// The disks of the members hold each chunk of each file on two sites, or on the only one.
+    fn check_copies(&mut self) -> anyhow::Result<()> {
+        let mut sites_of = BTreeMap::<String, BTreeSet<String>>::new();
+        for id in &self.members {
+            for file in rot::chunk_files(&self.cluster.chunk_directory(*id))? {
+                let name = file.file_name().unwrap_or_default().to_string_lossy().into_owned();
+                sites_of.entry(name).or_default().insert(self.cluster.site(*id));
+            }
+        }
+        let sites = BTreeSet::from_iter(self.members.iter().map(|id| self.cluster.site(*id))).len();
+        // Files that were left with one site need time to reach a site that joins.
+        let wanted = if self.steps.contains_key("one site") { 1 } else { sites.min(SITES_MIN) };
+        if sites < SITES_MIN {
+            self.steps.insert("one site", 1);
+        }
+        let leader = self.leader()?;
+        for (image, row) in rows::images(leader.view(), None, usize::MAX)? {
+            let sites = |chunk: &plantao_domain::ChunkId| sites_of.get(&chunk.to_string()).map_or(0, BTreeSet::len);
+            let least = chunks_of(leader.view(), &row).iter().map(sites).min().unwrap_or(0);
+            self.findings.require(least >= wanted, "readable", || format!("image {image} is left on {least} sites"));
+        }
+        Ok(())
+    }
+
+    fn check_readable(&mut self) -> anyhow::Result<()> {
+        let (cluster, mut stored) = (self.cluster.clone(), self.album.stored());
+        stored.retain(|_, stored| stored.acknowledged_ns.is_some());
+        self.findings.images_kept = stored.len() as u64;
+        let unread = self.at_desk(async move {
+            let (programs, mut unread) = (cluster.way(Kind::Integration, 0)?, Vec::new());
+            for (image, stored) in stored {
+                let bytes = stored.bytes(cluster.options.seed);
+                let sight = look_at(&programs, image, &bytes, 0..bytes.len()).await;
+                unread.extend((sight != Sight::Right).then(|| format!("image {image} is {sight:?}")));
+            }
+            anyhow::Ok(unread)
+        })??;
+        unread.into_iter().for_each(|what| self.findings.add("readable", what));
+        Ok(())
+    }
+
+    /// No site keeps a majority of the votes if a learner elsewhere could take one of them.
+    fn check_votes(&mut self) -> anyhow::Result<()> {
+        self.pass(AGAIN * 6)?;
+        self.settle()?;
+        let (voters, site) = (self.voters(), |id: &u64| self.cluster.site(*id));
+        let votes = |of: &u64| voters.iter().filter(|voter| site(voter) == site(of)).count();
+        let most = voters.iter().map(votes).max().unwrap_or(0);
+        let better = self.members.iter().find(|id| !voters.contains(id) && votes(id) + 1 < most);
+        self.findings.require(2 * most <= voters.len() || better.is_none(), "sites", || {
+            format!("one site has {most} of the voters {voters:?}, although {better:?} could vote")
+        });
+        Ok(())
+    }
+
+    /// Exactly the nodes `forked` are suspended, and the others come to the same data.
+    fn check_agreement(&mut self, forked: &BTreeSet<u64>) -> anyhow::Result<()> {
+        let agree = |story: &Self| {
+            let running = story.cluster.running.borrow();
+            let serving = running.values().filter(|node| !node.is_accused());
+            running.len() == story.members.len() && BTreeSet::from_iter(serving.map(Running::digests)).len() == 1
+        };
+        let agrees = self.until(NOTICED_WITHIN * 3, agree)?;
+        self.findings.require(agrees, "forked", || "nodes that serve hold different data".to_owned());
+        for (id, node) in self.cluster.running.borrow().iter().filter(|(id, _)| !forked.contains(id)) {
+            self.findings.require(!node.is_accused(), "accused", || format!("n{id} is accused of other data"));
+        }
+        Ok(())
+    }
+
+    /// Waits until the rows and Raft agree on the members, and all of them run and have the root key.
+    fn settle(&mut self) -> anyhow::Result<()> {
+        let is_settled = |story: &Self| {
+            let Ok(leader) = story.leader() else { return false };
+            let (status, mut standings) = (leader.status_now(), layout::standings(leader.view()).unwrap_or_default());
+            standings.retain(|_, standing| *standing != Standing::Removed);
+            let is_so = |(id, standing): (&plantao_domain::NodeId, &Standing)| {
+                let is_voter = status.member(id.0).map(|member| member.voter);
+                is_voter == Some(*standing == Standing::Voter) && status.lag(id.0) == Some(0)
+            };
+            let ids = BTreeSet::from_iter(standings.keys().map(|id| id.0));
+            ids == story.members && status.members.len() == ids.len() && !status.changing && standings.iter().all(is_so)
+        };
+        let has_settled = self.until(SETTLING_MAX, is_settled)?;
+        self.findings.require(has_settled, "members", || format!("the members do not settle in {SETTLING_MAX:?}"));
+        ensure!(has_settled, "the members do not settle");
+        Ok(())
+    }
+
+    fn leader(&self) -> anyhow::Result<Running> {
+        let id = self.cluster.leader_now().context("nobody leads")?;
+        Ok(self.cluster.running.borrow()[&id].clone())
+    }
+
+    fn voters(&self) -> Vec<u64> {
+        let members = self.leader().map(|leader| leader.status_now().members).unwrap_or_default();
+        members.iter().filter(|member| member.voter).map(|member| member.id).collect()
+    }
+
+    /// Repeats an operator's call until a leader takes it.
+    fn order<T: 'static>(
+        &mut self,
+        call: impl Fn(&AdminNode) -> LocalBoxFuture<'_, Result<T, Error>> + 'static,
+    ) -> anyhow::Result<T> {
+        let cluster = self.cluster.clone();
+        self.at_desk(async move {
+            let operator = cluster.way(Kind::Operator, 0)?;
+            loop {
+                if let Some((leader, _)) = operator.leader().await
+                    && let Ok(answer) = call(&leader).await
+                {
+                    return Ok(answer);
+                }
+                sleep(AGAIN).await;
+            }
+        })?
+    }
+
+    fn at_desk<T: 'static>(&mut self, errand: impl Future<Output = T> + 'static) -> anyhow::Result<T> {
+        let result = Rc::new(RefCell::new(None));
+        let done = Rc::clone(&result);
+        self.errands.borrow_mut().push_back(Box::pin(async move { drop(done.replace(Some(errand.await))) }));
+        self.until(SETTLING_MAX, |_| result.borrow().is_some())?;
+        result.take().context("the operator's work does not end")
+    }
+
+    fn pass(&mut self, time: Duration) -> anyhow::Result<()> {
+        self.until(time, |_| false).map(drop)
+    }
+
+    /// Lets time pass, and returns whether the condition came true.
+    fn until(&mut self, time_max: Duration, holds: impl Fn(&Self) -> bool) -> anyhow::Result<bool> {
+        let end = self.sim.elapsed() + time_max;
+        while !holds(self) && self.sim.elapsed() < end {
+            self.sim.step().map_err(|error| anyhow!("a host failed: {error}"))?;
+        }
+        Ok(holds(self))
+    }
+}

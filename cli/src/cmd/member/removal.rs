@@ -1,0 +1,124 @@
+//! Removes a node. One that answers stays until other nodes have its files. The operator first sees which files rely on it.
+
+use super::change::{self, hubs};
+use super::{answers, find_to_remove, leader, warn_of_outbox};
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::machine_keys::{MachineKeys, warn_of_own};
+use crate::session::Session;
+use clap::Args;
+use plantao_proto::admin::v1::{
+    ChangeMembersRequest, GetMembersResponse, MemberChange, NodeStanding, Reliance, Standing,
+};
+use plantao_text::{Named, members as say};
+
+/// One node that goes for good.
+#[derive(Debug, Args)]
+pub(crate) struct RemoveArgs {
+    /// Node: name, number, or the beginning of its name
+    #[arg(value_name = "NODE")]
+    pub(super) node: String,
+    /// The reason, which the cluster keeps for its operators
+    #[arg(long, value_name = "TEXT")]
+    pub(super) reason: String,
+    /// Allow fewer than three voters to remain
+    #[arg(long)]
+    pub(super) allow_fewer_voters: bool,
+    #[command(flatten)]
+    pub(super) haste: HasteArgs,
+    /// Confirm without a prompt: repeat the node's name
+    #[arg(long, value_name = "NAME")]
+    pub(super) confirm: Option<String>,
+}
+
+/// Whether the cluster waits for the files of a node that leaves.
+#[derive(Debug, Args)]
+pub(super) struct HasteArgs {
+    /// Remove the node at once, without waiting until other nodes have its files; a silent node always leaves at once
+    #[arg(long)]
+    now: bool,
+    /// Remove the node at once, also if it has the only copy of some files
+    #[arg(long)]
+    accept_loss: bool,
+}
+
+impl HasteArgs {
+    pub(super) const fn is_given(&self) -> bool {
+        self.now || self.accept_loss
+    }
+
+    /// Shows the files that rely on `node`, and asks before any is lost. Returns the request that removes the node.
+    pub(super) async fn preview(
+        &self,
+        session: &Session,
+        members: &GetMembersResponse,
+        node: &NodeStanding,
+    ) -> Result<ChangeMembersRequest, Failure> {
+        let at_once = self.is_given() || !answers(members, node);
+        let lost_files = show_files(session, node, at_once).await?;
+        let is_loss = at_once && lost_files > 0;
+        if is_loss && !self.accept_loss && session.may_ask() {
+            session.confirm_text(false, &say::ask_loss(session.out.lang, lost_files))?;
+        } else if is_loss && !self.accept_loss {
+            return Err(Failure::NeedsConfirmation { flag: "--accept-loss".into() });
+        }
+        let changes = vec![MemberChange { node_id: node.node_id, to: Standing::Removed.into() }];
+        Ok(ChangeMembersRequest { changes, at_once, accept_loss: is_loss || self.accept_loss, ..Default::default() })
+    }
+}
+
+/// Says how many files would have one copy or none without `node`, and returns the number of the latter.
+pub(super) async fn show_files(session: &Session, node: &NodeStanding, at_once: bool) -> Result<u64, Failure> {
+    let (leader, _) = session.admin()?.0.leader().await.ok_or(Failure::NoLeader)?;
+    let reliance = leader.reliance_on(node.node_id).await?.filter(|_| node.standing() != Standing::Removed);
+    let Some(Reliance { single_files, lost_files }) = reliance else { return Ok(0) };
+    let lang = session.out.lang;
+    if at_once {
+        session.out.line(&say::leaves_at_once(lang, &node.name, single_files, lost_files));
+    } else {
+        session.out.remark(&say::stays_as_source(lang, &node.name, single_files, lost_files));
+    }
+    if at_once && lost_files > 0 {
+        session.out.line(&say::recover_files(lang, &node.name));
+    }
+    Ok(lost_files)
+}
+
+/// Runs `member remove`.
+pub(super) async fn remove(args: RemoveArgs, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, label) = session.admin()?;
+    let (_, members) = leader(&cluster).await?;
+    let node = find_to_remove(&members, &args.node)?;
+    change::tell_plan(session, node, Standing::Removed);
+    warn_of_outbox(session, &members, node);
+    let removal = args.haste.preview(session, &members, node).await?;
+    let request = ChangeMembersRequest { reason: args.reason, allow_fewer_voters: args.allow_fewer_voters, ..removal };
+    change::forecast(&cluster, session, &request).await?;
+    let keys = leaving(session, node).await?;
+    session.confirm_name(args.confirm.as_deref(), Named::Node, &node.name, &label)?;
+    change::decide(&cluster, session, request, &keys).await
+}
+
+/// Finds and names the certificates that leave with this node.
+pub(super) async fn leaving(session: &Session, node: &NodeStanding) -> Result<MachineKeys, Failure> {
+    refuse_hub(session, node).await?;
+    let keys = MachineKeys::find(session, vec![node.clone()], None).await?;
+    keys.announce(session);
+    warn_of_own(session, &keys.certificates);
+    Ok(keys)
+}
+
+/// No command would work any more once a hub has left.
+pub(super) async fn refuse_hub(session: &Session, node: &NodeStanding) -> Result<(), Failure> {
+    if node.standing() != Standing::Leaving
+        && hubs(&session.admin()?.0, &[]).await.iter().any(|hub| hub.name == node.name)
+    {
+        let why = format!(
+            "the units reach each other only through {}; first add another server with a public address: plantao member \
+             add NAME --off-site; or give member replace that address with --call",
+            node.name
+        );
+        return Err(Failure::BadValue { field: "NODE", why });
+    }
+    Ok(())
+}

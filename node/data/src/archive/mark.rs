@@ -1,0 +1,34 @@
+//! The file `archive.mark` lies beside the archive, so that it outlasts a deletion of that folder. It holds two numbers in text.
+
+use plantao_node_base::work::blocking;
+use plantao_node_store::storage::fs::{read_bounded, write_durably};
+use std::path::Path;
+
+const BYTES_MAX: u64 = 64;
+
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+pub(super) struct Mark {
+    /// The number of the last head. A new archive counts on from it, because a backup copy refuses a lower one as a rollback.
+    pub(super) sequence: u64,
+    /// When the node last found that files were deleted; 0 if it never did.
+    pub(super) lost_at_ms: i64,
+}
+
+impl Mark {
+    /// A node that has never written a head has no mark.
+    pub(super) async fn read(archive: &Path) -> Self {
+        let file = archive.with_extension("mark");
+        let read = move || {
+            let text = String::from_utf8(read_bounded(&file, BYTES_MAX).ok()?).ok()?;
+            let (sequence, lost_at_ms) = text.trim().split_once(' ')?;
+            Some(Self { sequence: sequence.parse().ok()?, lost_at_ms: lost_at_ms.parse().ok()? })
+        };
+        blocking(read).await.ok().flatten().unwrap_or_default()
+    }
+
+    /// A failure must not stop the archive, and the next head repeats the write.
+    pub(super) async fn write(self, archive: &Path) {
+        let (file, text) = (archive.with_extension("mark"), format!("{} {}\n", self.sequence, self.lost_at_ms));
+        drop(blocking(move || write_durably(&file, text.as_bytes())).await);
+    }
+}

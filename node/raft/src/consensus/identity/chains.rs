@@ -1,0 +1,206 @@
+//! Compares this node's data with that of its peers, in every Hello. Equal terms and indexes prove nothing after a majority was
+//! rolled back, so the nodes compare the digest of their audit trails at one applied index. That digest depends on every earlier
+//! command and its outcome, and the rows keep it for every index (docs/decisions/membership.md).
+//!
+//! ```text
+//! caller: index, digest ─► peer: same │ differs │ differs, and a majority of the voters has the peer's digest │ not there yet
+//!                                                 └► the caller is suspended, unless a majority has its digest too
+//! ```
+//! A node of 0.4.0 neither asks nor answers, so it is never accused.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use plantao_node_store::storage::state::StateStore;
+use plantao_proto::peer::v1::{ChainLink, ChainVerdict, HelloResponse};
+use tokio::time::Instant;
+
+use super::own_chain::OwnChain;
+
+/// A voter that has fallen silent may be rolled back meanwhile, so its agreement counts only this long.
+const SUPPORT_TTL: Duration = Duration::from_secs(6);
+/// A majority needs a few Hellos to confirm its chain, so only a longer difference is an alarm.
+const ALARM_AFTER: Duration = Duration::from_secs(5);
+
+/// The comparison of this node's chain with those of its peers.
+pub struct Chains {
+    own: OwnChain,
+    peers: Mutex<Peers>,
+}
+
+/// The results of the comparisons so far.
+#[derive(Default)]
+struct Peers {
+    node: u64,
+    voters: BTreeSet<u64>,
+    results: BTreeMap<u64, Comparison>,
+}
+
+#[derive(Clone, Copy, Default)]
+struct Comparison {
+    /// The index at which the peer last had this node's chain, and when.
+    same: Option<(u64, Instant)>,
+    /// The peer's applied index, if it had not reached the index of the last question.
+    behind_at: Option<u64>,
+    difference: Option<Difference>,
+}
+
+#[derive(Clone, Copy)]
+struct Difference {
+    /// The lowest index at which the chains were seen to differ. Both nodes go on asking about this one.
+    index: u64,
+    since: Instant,
+    /// A majority of the peer's voters has the peer's digest at that index.
+    has_majority: bool,
+}
+
+impl Chains {
+    pub fn new(node: u64, rows: &Arc<dyn StateStore>) -> Self {
+        Self { own: OwnChain::new(rows), peers: Mutex::new(Peers { node, ..Peers::default() }) }
+    }
+
+    /// Sets the voters, and forgets the nodes that are no members any more.
+    pub(in crate::consensus) fn follow(&self, voters: BTreeSet<u64>, is_member: impl Fn(u64) -> bool) {
+        let mut peers = self.peers();
+        peers.voters = voters;
+        peers.results.retain(|peer, _| is_member(*peer));
+    }
+
+    /// The link of this node's chain that the next Hello to `peer` carries.
+    pub(in crate::consensus) async fn question(&self, peer: u64) -> Option<ChainLink> {
+        let known = self.peers().results.get(&peer).copied().unwrap_or_default();
+        let applied = self.own.applied();
+        let index = known.difference.map(|it| it.index).or(known.behind_at).unwrap_or(applied).min(applied);
+        Some(ChainLink { index, digest: self.own.digest(index).await?.to_vec().into() })
+    }
+
+    /// Compares the link in a Hello from `peer` with this node's chain.
+    pub(crate) async fn answer(&self, peer: u64, theirs: Option<ChainLink>) -> ChainVerdict {
+        let Some(ChainLink { index, digest }) = theirs else { return ChainVerdict::Unspecified };
+        if index > self.own.applied() {
+            return ChainVerdict::Behind;
+        }
+        let Some(is_same) = self.own.has(index, &digest).await else { return ChainVerdict::Unspecified };
+        let mut peers = self.peers();
+        peers.note(peer, index, is_same);
+        match is_same {
+            true => ChainVerdict::Same,
+            false if peers.has_majority(index) => ChainVerdict::Outvoted,
+            false => ChainVerdict::Differs,
+        }
+    }
+
+    /// Records the answer of `peer` to the question about `index`. Returns whether this node must be suspended.
+    /// A suspended peer serves nobody, so it neither accuses nor counts as different.
+    pub(in crate::consensus) fn is_outvoted(&self, peer: u64, index: u64, answer: &HelloResponse) -> bool {
+        let mut peers = self.peers();
+        if answer.standing.as_ref().is_some_and(|standing| standing.suspended) {
+            peers.results.remove(&peer);
+            return false;
+        }
+        peers.note_answer(peer, index, answer.chain(), answer.applied_index)
+    }
+
+    /// Whether a peer could not answer the last question, because it was behind.
+    pub(in crate::consensus) fn has_open_question(&self) -> bool {
+        self.peers().results.values().any(|result| result.behind_at.is_some())
+    }
+
+    /// The peers whose data differ from this node's while no majority decides between the two.
+    pub fn undecided(&self) -> Vec<u64> {
+        self.peers().undecided()
+    }
+
+    fn peers(&self) -> MutexGuard<'_, Peers> {
+        self.peers.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Peers {
+    fn note(&mut self, peer: u64, index: u64, is_same: bool) -> &mut Comparison {
+        let result = self.results.entry(peer).or_default();
+        if is_same {
+            result.same = Some((index, Instant::now()));
+            // A snapshot has replaced the rows of one of the two.
+            result.difference.take_if(|difference| difference.index <= index);
+        } else if result.difference.is_none_or(|difference| index < difference.index) {
+            result.same = None;
+            result.difference = Some(Difference { index, since: Instant::now(), has_majority: false });
+        }
+        result
+    }
+
+    fn note_answer(&mut self, peer: u64, index: u64, verdict: ChainVerdict, applied: u64) -> bool {
+        let result = match verdict {
+            ChainVerdict::Unspecified => return false,
+            ChainVerdict::Behind => self.results.entry(peer).or_default(),
+            _ => self.note(peer, index, verdict == ChainVerdict::Same),
+        };
+        result.behind_at = (verdict == ChainVerdict::Behind).then_some(applied);
+        if let Some(difference) = &mut result.difference {
+            difference.has_majority = verdict == ChainVerdict::Outvoted;
+        }
+        verdict == ChainVerdict::Outvoted && !self.has_majority(index)
+    }
+
+    /// Whether a majority of the voters has this node's chain up to `index`. A voter that is behind that index supports no side.
+    fn has_majority(&self, index: u64) -> bool {
+        let is_support = |(same, at): (u64, Instant)| same >= index && at.elapsed() <= SUPPORT_TTL;
+        let agrees = |voter: &&u64| {
+            **voter == self.node || self.results.get(voter).is_some_and(|result| result.same.is_some_and(is_support))
+        };
+        2 * self.voters.iter().filter(agrees).count() > self.voters.len()
+    }
+
+    /// Both sides can have a majority, if they have changed their voters since they parted.
+    fn undecided(&self) -> Vec<u64> {
+        let is_undecided =
+            |it: Difference| it.since.elapsed() >= ALARM_AFTER && it.has_majority == self.has_majority(it.index);
+        self.results.iter().filter(|(_, it)| it.difference.is_some_and(is_undecided)).map(|(peer, _)| *peer).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use ChainVerdict::{Behind, Differs, Outvoted, Same, Unspecified};
+
+    fn first_of_three() -> Peers {
+        Peers { node: 1, voters: BTreeSet::from([1, 2, 3]), ..Peers::default() }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_difference_without_a_majority_suspends_nobody_and_raises_the_alarm() {
+        let mut peers = first_of_three();
+        assert!(!peers.note_answer(2, 50, Differs, 50));
+        assert!(!peers.note_answer(3, 40, Same, 40));
+        assert!(!peers.has_majority(50), "node 3 is behind the difference");
+        assert!(peers.undecided().is_empty(), "a majority may still form");
+        tokio::time::advance(ALARM_AFTER).await;
+        assert_eq!(peers.undecided(), [2]);
+        peers.note_answer(3, 60, Same, 60);
+        assert!(peers.has_majority(50) && peers.undecided().is_empty());
+        tokio::time::advance(SUPPORT_TTL * 2).await;
+        assert!(!peers.has_majority(50), "node 3 may have been rolled back since");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_majority_outvotes_a_node_that_has_none() {
+        let mut peers = first_of_three();
+        assert!(peers.note_answer(2, 50, Outvoted, 70));
+        peers.note_answer(3, 50, Same, 50);
+        assert!(!peers.note_answer(2, 50, Outvoted, 70), "each side has a majority of its own voters");
+        tokio::time::advance(ALARM_AFTER).await;
+        assert_eq!(peers.undecided(), [2]);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_node_that_is_behind_or_does_not_compare_is_not_accused() {
+        let mut peers = first_of_three();
+        assert!(!peers.note_answer(2, 50, Behind, 20) && !peers.note_answer(3, 50, Unspecified, 50));
+        tokio::time::advance(ALARM_AFTER).await;
+        assert!(peers.undecided().is_empty());
+        assert_eq!(peers.results[&2].behind_at, Some(20));
+    }
+}

@@ -1,0 +1,100 @@
+//! Watches the files of the nodes that are leaving. Counting them reads a row for each file of the cluster, so the leader does it
+//! here, beside the task that changes the members.
+
+use super::judge::{Files, Haste};
+use super::plan::answering;
+use plantao_domain::layout::{self, ReleaseMember};
+use plantao_domain::{NodeId, UploadId};
+use plantao_node_data::images::keeping::Keeper;
+use plantao_node_data::requests::{Error, Requests};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+use tracing::warn;
+
+/// The least pause between two counts. After a long count, the leader rests as long as it has worked.
+const PAUSE: Duration = Duration::from_millis(300);
+/// The verification of copies is interrupted after this time, to show the progress.
+const VERIFY_TIME_MAX: Duration = Duration::from_secs(5);
+/// A shorter silence may be a restart or a busy link.
+const LOST_AFTER: Duration = Duration::from_secs(5);
+
+/// The last count for a node that is leaving.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct Departure {
+    pub(super) files: Files,
+    /// The command that removes the node, unless the members or its files have changed since the count began.
+    pub(super) release: ReleaseMember,
+}
+
+/// Cheap to clone.
+#[derive(Clone)]
+pub(super) struct Departures {
+    requests: Requests,
+    pub(super) keeper: Keeper,
+    counted: Arc<Mutex<BTreeMap<NodeId, Departure>>>,
+}
+
+impl Departures {
+    pub(super) fn new(requests: Requests, keeper: Keeper) -> Self {
+        Self { requests, keeper, counted: Arc::default() }
+    }
+
+    pub(super) fn of(&self, node: NodeId) -> Option<Departure> {
+        self.counted().get(&node).copied()
+    }
+
+    /// Runs for as long as the node does. `silence` says for how long this leader has not heard a node.
+    pub(super) async fn run(&self, silence: impl Fn(u64) -> Duration) {
+        let mut verified = BTreeSet::new();
+        loop {
+            let began = Instant::now();
+            let counted = self.count(&silence, &mut verified).await;
+            *self.counted() = counted
+                .inspect_err(|error| warn!(%error, "the files of leaving nodes cannot be counted"))
+                .unwrap_or_default();
+            sleep(PAUSE.max(began.elapsed())).await;
+        }
+    }
+
+    async fn count(
+        &self,
+        silence: impl Fn(u64) -> Duration,
+        verified: &mut BTreeSet<(UploadId, NodeId)>,
+    ) -> Result<BTreeMap<NodeId, Departure>, Error> {
+        let (view, consensus, mut counted) = (self.requests.view(), self.requests.consensus(), BTreeMap::new());
+        let leaving = if consensus.leads() { layout::leaving(view)? } else { BTreeMap::new() };
+        if leaving.is_empty() {
+            verified.clear();
+        }
+        for (node, since) in leaving {
+            let release = ReleaseMember::of(view, node)?;
+            let (mut reliance, unverified) =
+                self.keeper.reliance([node].into(), answering(&consensus.status())).await?;
+            let until = Instant::now() + VERIFY_TIME_MAX;
+            for (upload, holders) in unverified {
+                for holder in holders {
+                    let copy = (upload, holder);
+                    if verified.contains(&copy)
+                        || Instant::now() < until && self.keeper.verify_copy(holder, upload).await
+                    {
+                        verified.insert(copy);
+                        reliance.unsafe_files -= 1;
+                        break;
+                    }
+                }
+            }
+            // A node that has not answered since it began to leave is no source, so the cluster does not wait for it.
+            let leaving_for = u64::try_from(consensus.time().millis() - since.millis()).unwrap_or(0);
+            let is_lost = silence(node.0) >= LOST_AFTER.max(Duration::from_millis(leaving_for));
+            let files = Files { reliance, haste: if is_lost { Haste::AtOnce } else { Haste::AfterCopying } };
+            counted.insert(node, Departure { files, release });
+        }
+        Ok(counted)
+    }
+
+    fn counted(&self) -> MutexGuard<'_, BTreeMap<NodeId, Departure>> {
+        self.counted.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
