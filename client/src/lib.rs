@@ -13,6 +13,6 @@ pub mod synthetic;
 
 pub use plantao_client_core::{AdminNode, Cluster, ConnectOptions, Error, Id, Written, id_for_label};
 pub use plantao_client_core::{
-    archive, clinical, config, connect, country, error, id, identity, images, lock, pki, process, retry, services,
-    text_file, time, topology, transport, volume, words, work,
+    archive, clinical, config, connect, country, error, id, identity, images, lock, pki, process, retry, routes,
+    services, text_file, time, topology, transport, volume, words, work,
 };

@@ -39,7 +39,7 @@ services:
   centro-web:
     <<: *node
     entrypoint: ["/usr/bin/plantao-web"]
-    command: ["--node=centro:7400,jardins:7400", "--https=0.0.0.0:7443", "--other-page=http://localhost:7481"]
+    command: ["--node=centro:7400,jardins:7400", "--https=0.0.0.0:7443", "--other-page=http://localhost:7481", "--inside=local,router"]
     ports: ["127.0.0.1:7480:7480", "127.0.0.1:7443:7443"]
     volumes:
       - ./network/centro/web:/var/lib/plantao-web
@@ -47,7 +47,7 @@ services:
   jardins-web:
     <<: *node
     entrypoint: ["/usr/bin/plantao-web"]
-    command: ["--node=jardins:7400,centro:7400", "--https=0.0.0.0:7444", "--other-page=http://localhost:7480"]
+    command: ["--node=jardins:7400,centro:7400", "--https=0.0.0.0:7444", "--other-page=http://localhost:7480", "--inside=local,router"]
     ports: ["127.0.0.1:7481:7480", "127.0.0.1:7444:7444"]
     volumes:
       - ./network/jardins/web:/var/lib/plantao-web

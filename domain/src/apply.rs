@@ -229,7 +229,7 @@ fn ruling(view: &dyn View, at: ClusterTime, envelope: &Envelope, right: &Right) 
         let mut ruling = command.decide(&case);
         if let Ok(done @ Done { refusal: None, .. }) = &mut ruling {
             crate::privacy::interrupt(&case, right, done)?;
-            crate::privacy::forget_agreements(&case, right, done)?;
+            crate::lapse::end_open_steps(&case, right, done)?;
         }
         ruling
     })

@@ -974,4 +974,7 @@ pub enum Command {
     /// Removes a member that is leaving, once other nodes have its files.
     #[n(207)]
     ReleaseMember(#[n(0)] crate::members::layout::ReleaseMember),
+    /// How to recognise the patients whom another cluster has erased.
+    #[n(208)]
+    NoteForeignTokens(#[n(0)] privacy::NoteForeignTokens),
 }

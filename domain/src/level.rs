@@ -16,7 +16,9 @@
 //!           assessment and declaration; consents to publication; an approval counts only while its author is entitled;
 //!           terms end by the time of day; the rows of former levels stay; entries of the trail share rows; the light seal
 //! level 7   evidence that each node sends about itself, devices, the outside monitor
-//! level 8   members that leave after their files are copied; every command that `domain/tests/levels.golden` does not list
+//! level 8   members that leave after their files are copied; a manager's link needs more than an operator; open steps end
+//!           with their author's right; failed sign-ins from outside count apart; every command that
+//!           `domain/tests/levels.golden` does not list
 //! ```
 
 use crate::id::ActorId;

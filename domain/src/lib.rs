@@ -43,6 +43,7 @@ pub mod identifiers;
 pub mod images;
 pub mod imports;
 mod keys;
+mod lapse;
 pub mod lead;
 mod level;
 pub mod lock;

@@ -525,4 +525,8 @@ pub enum Rejection {
     #[n(173)]
     #[error("the person who asked for this has left, or has lost the role")]
     FirstPersonLeft,
+    /// The login is a manager's, or was brought back by a restore.
+    #[n(174)]
+    #[error("only a manager or the recovery key can confirm this")]
+    NeedsManager,
 }

@@ -55,7 +55,7 @@ impl Remark {
     }
 }
 
-fn remark_key(id: &str) -> Vec<u8> {
+pub(crate) fn remark_key(id: &str) -> Vec<u8> {
     key(prefix::TODO_REMARK, &[id.as_bytes()])
 }
 

@@ -1,4 +1,4 @@
-//! The clock of the waits before an erasure or a key rotation. The leader advances it by its monotonic clock, so a wrong
+//! The clock of the waits before an erasure, a key rotation or a manager's new link. The leader advances it by its monotonic clock, so a wrong
 //! date shortens no wait. It stands still while nothing waits, and while the network has no leader.
 //!
 //! ```text
@@ -10,6 +10,8 @@ use crate::view::{View, ViewFault};
 
 /// Minutes of a day.
 pub const DAY_MINUTES: u64 = 24 * 60;
+/// The wait of a step that lacks the recovery key. Its announcement is read even if it comes on a Friday evening.
+pub const ANNOUNCED_DAYS: u64 = 3;
 /// The leader reports the minutes in steps of this size. A change of leader loses less than one step.
 pub const STEP_MINUTES: u64 = 10;
 

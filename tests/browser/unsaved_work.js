@@ -126,6 +126,22 @@ await press(page, "Descartar…");
 await press(page, "Descartar");
 await until(async () => (await page.innerText("#unsaved")) === "");
 
+// A tab that dies takes its sessionStorage along, as a power cut does. The next one finds the note, until that is saved.
+/** @type {(at: import("playwright-core").Page) => Promise<number>} */
+const copies = (at) => at.evaluate(async () => (await import("/disk.js")).transact(["drafts", "items"], (store) => store.count()));
+const desk = await browser.newContext({ locale: "pt-BR" });
+const [dying, next] = [await desk.newPage(), await desk.newPage()];
+await dying.goto(`${origin("centro")}/entrar`);
+await submit(dying, "Entrar", { usuario: "eduardo", senha: PASSWORD });
+await dying.goto(`${origin("centro")}/prontuario?paciente=${patient}`);
+await fill(dying, { texto: "Antes da queda de energia" });
+await until(async () => (await copies(dying)) === 1);
+await dying.close();
+await next.goto(`${origin("centro")}/prontuario?paciente=${patient}`);
+await until(async () => (await next.inputValue("[name=texto]")) === "Antes da queda de energia");
+await submit(next, "Salvar");
+await until(async () => (await copies(next)) === 0);
+
 // A note, a photograph and its term follow a merge. The term arrives although a colleague has recorded the consent meanwhile.
 const [main, duplicate] = [await renata.register("Teresa Viana"), await renata.register("Tereza Viana")];
 await renata.book(duplicate, seats("centro", [])[0], "14:00", { dia: TODAY });

@@ -34,7 +34,7 @@ plug() { echo 'hand: plug'; until blkid -p /dev/sda >/dev/null 2>&1; do sleep 1;
 unplug() { echo 'hand: unplug'; while [ -e /dev/sda ]; do sleep 1; done; }
 if [ ! -e /etc/plantao/plantaod.toml ]; then
     mkdir -p /media/autoridade /media/backup && mount -t tmpfs stick /media/autoridade
-    retry plantaod setup --network clinica --name centro --host localhost --recovery-file /papel
+    retry plantaod setup --network clinica --name centro --host localhost --recovery-file /papel --no-lock
     cat /papel
     plantao unit add centro --name Centro --timeout 120
     plug
@@ -154,11 +154,12 @@ def follow(work: Path, page: str) -> str:
     steps = re.findall(r"(?m)^(\w+)# (.*)\n((?:(?!\w+# |```).*\n)*)", page)
     for machine, command, shown in steps:
         is_join = command.startswith("plantaod join")
-        terminal = Terminal(work / machine, invitation if is_join else command)
+        # These machines have no systemd, which the lock needs. locked.py installs one that has.
+        flags = " --no-lock" if command.startswith("plantaod") else ""
+        terminal = Terminal(work / machine, (invitation if is_join else command) + flags)
         if command == "plantaod setup":
             for question, typed in re.findall(r"(.*\]:) ?(.*)", shown):
                 terminal.answer(question, typed)
-            terminal.answer("(s/n)", "n")
             paper = terminal.expect(PAPER)
             terminal.answer("como você a anotou: ", paper)
         if "member add" in command:
@@ -172,8 +173,6 @@ def follow(work: Path, page: str) -> str:
         if is_join:
             if "@wait=" not in invitation:
                 terminal.answer("]:", "")
-            if machine != "cofre":
-                terminal.answer("(s/n)", "n")
             inviting[-1].expect(terminal.expect(r"Código (\d{4}-\d{4})"))
             inviting[-1].answer("[s/N]", "s")
             inviting.pop().succeed()

@@ -114,11 +114,10 @@ def wait_for_page(words: str) -> None:
 def set_up(machine: Machine, off_site: Path) -> tuple[str, str]:
     """Returns the card and the paper passphrase."""
     machine.run("fallocate -l 16M /swap && mkswap -q /swap && swapon /swap")
-    assert "swapoff" in machine.run(f"{SETUP} {STICK} --lock", 1)
+    assert "swapoff" in machine.run(f"{SETUP} {STICK}", 1)
     machine.run("swapoff /swap && ! test -e /etc/plantao/lock")
-    assert "pendrive" in machine.run(f"{SETUP} {STICK} --lock --card-file ~/cartao", 1)
+    assert "pendrive" in machine.run(f"{SETUP} {STICK} --card-file ~/cartao", 1)
     machine.begin(f"{SETUP} {STICK}")
-    machine.answer("(s/n): ", "s")
     card = machine.type_card_back()
     paper = machine.expect(f"de novo:\\s+({PAPER})")
     machine.answer("como você a anotou: ", paper)

@@ -15,6 +15,17 @@ crate::sentences::sentences! {
          convite (plantao person reset)",
         "passwords and authenticators are also those of the restored point in time: a person who changed them later \
          needs a new invitation (plantao person reset)";
+    await_readmission(count) =
+        "o backup não sabe quem saiu da clínica depois dele, por isso estas pessoas ({count}) só entram depois de confirmadas:",
+        "the backup does not know who has left the clinic since, so these people ({count}) can sign in only once confirmed:";
+    manager_readmits(login) =
+        "peça a {login} que entre no sistema web e confirme, na página Pessoas, quem ainda trabalha na clínica",
+        "ask {login} to sign in to the web app, and to confirm on the page Pessoas who still works at the clinic";
+    no_manager_named() =
+        "confirme um gestor que ainda trabalha na clínica, e ele confirma os demais na página Pessoas: plantao person \
+         confirm USUÁRIO --ask-paper",
+        "confirm a manager who still works at the clinic, who then confirms the others on the page Pessoas: plantao person \
+         confirm LOGIN --ask-paper";
     outbox_left(count, place) =
         "A caixa de saída desta cópia tem {count} pedidos de trabalho provisório, que não foram conferidos. Depois de restaurar, entregue-os: plantao outbox import {place}",
         "This copy's outbox has {count} requests of provisional work, which were not checked. After a restore, deliver them: plantao outbox import {place}";

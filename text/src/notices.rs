@@ -381,6 +381,13 @@ pub const WORK_EXTENDED: Step = [
     "Isso ocorreu enquanto ela estava sem contato. Quem perdeu o acesso em outra unidade pôde continuar entrando nela.",
     "Confira a página Pendências. A trilha de auditoria diz quem prorrogou e quando.",
 ];
+/// No manager can confirm a manager's new link.
+pub const MANAGER_WAITS: Step = [
+    "um novo acesso de gestor vai valer sem a confirmação de um gestor",
+    "A TI convidou um gestor ou redefiniu a senha de um, e nenhum gestor pode confirmar. O link passa a valer três dias \
+     depois do pedido. Quem o tiver poderá dar acesso aos prontuários.",
+    "Se nenhum gestor pediu isso, cancele antes do prazo com plantao person end, e fale com o encarregado de dados.",
+];
 /// A learner has replaced a silent voter.
 pub const VOTE_MOVED: Step = [
     "o voto de um computador passou para outro",

@@ -64,16 +64,22 @@ crate::sentences::sentences! {
         "Se a unidade abre o sistema web por outro endereço, troque só o começo do link, até a porta.",
         "If the unit opens its web app at another address, change only the start of the link, up to the port.";
     needs_second() = "Antes, outra pessoa precisa confirmar, na página Pessoas.", "First a second person must confirm, on the page Pessoas.";
-    reset_the_others() =
-        "Se nenhum outro gestor consegue entrar, use plantao person reset em cada um. O último comando mostra como prosseguir.",
-        "If no other manager can sign in, run plantao person reset for each. The last command says how to proceed.";
-    nobody_confirms(login, others) =
-        "Nenhum gestor ou encarregado de dados pode entrar para confirmar. Um gestor único dispensa confirmação, então encerre \
-         o acesso dos outros ({others}) com plantao person end LOGIN, e repita: plantao person reset {login}\n\
-         Depois, plantao person reset LOGIN traz cada um de volta.",
-        "No manager or data protection officer can sign in to confirm. A sole manager needs no confirmation, so end the access \
-         of the others ({others}) with plantao person end LOGIN, and repeat: plantao person reset {login}\n\
-         Afterwards, plantao person reset LOGIN brings each of them back.";
+    needs_manager(login) =
+        "Antes, outro gestor precisa confirmar, na página Pessoas. Se nenhum consegue entrar, use a chave de recuperação: \
+         plantao person confirm {login} --ask-paper",
+        "First another manager must confirm, on the page Pessoas. If none can sign in, use the recovery key: plantao person \
+         confirm {login} --ask-paper";
+    link_waits(login, hours) =
+        "Nenhum gestor pode confirmar {login}, por isso o link só vale daqui a {hours} h. Com a chave de recuperação, vale \
+         já: plantao person confirm {login} --ask-paper",
+        "No manager can confirm {login}, so the link begins to work in {hours} h. With the recovery key it works at once: \
+         plantao person confirm {login} --ask-paper";
+    needs_new_secret(program) =
+        "Um ex-gestor pode conhecer o segredo do programa {program}. Peça a um gestor que gere outro, em Pessoas, Programas.",
+        "A former manager may know the secret of the program {program}. Ask a manager for a new one, under Pessoas, Programas.";
+    router_becomes_outside() =
+        "Daqui em diante, quem chega ao sistema web com o endereço do roteador ou do próprio servidor precisa do código.",
+        "From then on, staff who reach the web app with the address of the router or of the server itself need a code.";
     end_person(name) = "Encerrar o acesso de {name}? [s/N]", "End the access of {name}? [y/N]";
     named_then(name, then) = "{name} (na época, {then})", "{name} (then {then})";
     former_names(login, names) =

@@ -2,6 +2,12 @@
 //
 // An item lives in sessionStorage, encrypted with a key that only that person's pages carry. So it outlives the lock and a
 // restart of the server, and the next person at the computer cannot read it. Each change fires the event `kept`.
+//
+// An item with a notice also has a copy on the disk. After a power cut, or when its tab was closed, the person's next tab takes it over.
+
+import { LEFT_MS_MAX, transact } from "./disk.js";
+
+/** The copy of an item. Its name holds ids, so it is encrypted too. @typedef {{key: string, tab: string, at: number, name: Uint8Array, item: string}} Copy */
 
 /**
  * @typedef {object} Item
@@ -18,6 +24,14 @@ const WRITING_MS = 5_000;
 const MOVING_MS = 3_000;
 /** Marks an item with a notice, so that a page without its key knows that the tab must stay open. */
 const LISTED = "listed:";
+/** Holds the time at which this tab last wrote or forgot such an item. */
+const CHANGED = "changed:";
+/** @type {[string, string]} */
+const DRAFTS = ["drafts", "items"];
+/** A page waits this long for the copies on the disk. */
+const READING_MS = 2_000;
+/** Names this tab's copies, and the lock that it holds while it is open. */
+const TAB = (sessionStorage.tab ??= crypto.randomUUID?.());
 
 export const { person = "" } = document.body.dataset;
 export const { draftKey = "" } = document.querySelector("main")?.dataset ?? {};
@@ -27,6 +41,10 @@ export const OWN = `draft:${person}:`;
 export const LAST = `last:${person}`;
 /** @type {Promise<unknown>} */
 let writing = Promise.resolve();
+/** @type {Promise<unknown>} */
+let copying = Promise.resolve();
+/** The items whose copy waits for its turn. One write serves all keystrokes meanwhile. @type {Set<string>} */
+const outdated = new Set();
 let movedAt = 0;
 /** A worker that has removed itself stays the controller of the pages that are open. */
 let isWorkerRetired = false;
@@ -65,11 +83,53 @@ export const keep = (name, item, first) =>
   write(async () => {
     await first?.();
     sessionStorage.setItem(name, toHex(await seal(draftKey, new TextEncoder().encode(JSON.stringify(item)))));
-    if (item.notice) sessionStorage.setItem(LISTED + name, "");
+    if (!item.notice) return;
+    sessionStorage.setItem(LISTED + name, "");
+    await copy(name);
   });
 
 /** @param {string} name @returns {Promise<boolean>} */
-export const forget = (name) => write(() => [name, LISTED + name].forEach((key) => sessionStorage.removeItem(key)));
+export const forget = (name) =>
+  write(async () => {
+    const wasListed = sessionStorage.getItem(LISTED + name) !== null;
+    for (const key of [name, LISTED + name]) sessionStorage.removeItem(key);
+    if (wasListed) await copy(name);
+  });
+
+/** The key of this tab's copy of an item. @param {string} name @returns {Promise<string>} */
+const copyKeyOf = async (name) => toHex(new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(draftKey + TAB + name))));
+
+/** Has the disk follow this tab's item, without waiting for the disk. @param {string} name @returns {Promise<void>} */
+async function copy(name) {
+  const key = await copyKeyOf(name);
+  sessionStorage.setItem(CHANGED + key, String(Date.now()));
+  if (outdated.has(name)) return;
+  outdated.add(name);
+  copying = copying.then(async () => {
+    outdated.delete(name);
+    const [item, at] = [sessionStorage.getItem(name), Number(sessionStorage.getItem(CHANGED + key))];
+    const row = item && { key, tab: TAB, at, name: await seal(draftKey, new TextEncoder().encode(name)), item };
+    await (row ? transact(DRAFTS, (store) => store.put(row, key)) : transact(DRAFTS, (store) => store.delete(key)));
+  }).catch(() => {});
+}
+
+/** Takes over this person's copies from tabs that have ended, and finishes the writes that the last page left. @returns {Promise<void>} */
+async function recover() {
+  navigator.locks.request(TAB, { mode: "shared" }, () => new Promise(() => {}));
+  const open = ((await navigator.locks.query()).held ?? []).map(({ name }) => name);
+  for (const row of /** @type {Copy[]} */ (await transact(DRAFTS, (store) => store.getAll()))) {
+    const drop = () => transact(DRAFTS, (store) => store.delete(row.key));
+    if (Date.now() - row.at > LEFT_MS_MAX) await drop();
+    const name = await unseal(draftKey, row.name).then((plain) => new TextDecoder().decode(plain), () => "");
+    // A browser that restores its tabs after a power cut gives them an older sessionStorage. A second note waits for the first.
+    const isNewer = row.tab === TAB ? row.at > Number(sessionStorage.getItem(CHANGED + row.key)) : !open.includes(row.tab) && !sessionStorage.getItem(name);
+    if (!name || Date.now() - row.at > LEFT_MS_MAX) continue;
+    if (isNewer) Object.assign(sessionStorage, { [name]: row.item, [LISTED + name]: "" });
+    if (isNewer || row.tab === TAB) await copy(name);
+    if (isNewer && row.tab !== TAB) copying = copying.then(drop).catch(() => {});
+  }
+  await Promise.all(listed().filter((name) => name.startsWith(OWN)).map(copy));
+}
 
 /** @param {string} name @returns {Promise<Item | null>} */
 export async function load(name) {
@@ -100,7 +160,7 @@ export function formFields(form, button) {
 
 /** Opens another page once all is kept. @param {string} address @param {"assign" | "replace" | "reload"} how @returns {Promise<void>} */
 export async function go(address, how = "assign") {
-  await Promise.race([writing, pause(WRITING_MS)]);
+  await Promise.race([writing.then(() => copying), pause(WRITING_MS)]);
   movedAt = Date.now();
   if (how === "reload") location.reload();
   else location[how](address);
@@ -116,7 +176,7 @@ export function element(tag, properties, ...children) {
   return made;
 }
 
-// The items end with the tab, so closing it asks first. A link or a form of the page loses nothing.
+// Unsaved work is easily forgotten, so closing the tab asks first. A link or a form of the page loses nothing.
 for (const type of ["click", "submit"]) {
   addEventListener(type, ({ target, defaultPrevented }) => {
     if (!defaultPrevented && (type === "submit" || /** @type {Element} */ (target).closest("a[href]:not([target])"))) movedAt = Date.now();
@@ -139,4 +199,4 @@ async function followMerge() {
   }
 }
 
-export const merged = followMerge();
+export const merged = write(() => draftKey && Promise.race([recover(), pause(READING_MS)])).then(followMerge);

@@ -96,7 +96,7 @@ addEventListener("click", (event) => {
   const button = /** @type {HTMLElement | null} */ (/** @type {Element} */ (event.target).closest("[data-finishes], [formaction^='/sair']"));
   if (!button || isAnswered || leftBy(button).length === 0) return;
   event.preventDefault();
-  const lines = [...leftBy(button).map(linkTo), element("p", {}, "Isto só existe nesta aba, e se perde quando ela for fechada.")];
+  const lines = [...leftBy(button).map(linkTo), element("p", {}, "Isto só existe neste navegador, que o guarda por sete dias.")];
   ask("Falta salvar", lines, `${button.dataset.finishes ? "Concluir" : "Sair"} mesmo assim`, () => {
     isAnswered = true;
     button.click();

@@ -5,7 +5,7 @@ use crate::banner::Banner;
 use crate::door::Through;
 use crate::fields::Fields;
 use crate::guard::{authority, is_outside};
-use crate::networks::Peer;
+use crate::networks::{Peer, Side};
 use crate::options::Options;
 use crate::problem::Problem;
 use crate::sight::Sight;
@@ -13,6 +13,7 @@ use crate::standing::Standing;
 use crate::unit_links;
 use crate::visit::Visit;
 use askama::Template;
+use axum::body::Bytes;
 use axum::extract::{FromRequest, Request};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, StatusCode};
@@ -155,6 +156,16 @@ impl Call {
 
     pub(crate) fn is_outside(&self) -> bool {
         is_outside(self.peer, &self.head.headers)
+    }
+
+    /// The browser, if it comes through the gateway from a foreign address.
+    pub(crate) fn away_browser(&self) -> Option<&Bytes> {
+        self.through().filter(|through| through.is_away).map(|through| &through.browser)
+    }
+
+    /// The visitor's address, if it counts as inside only until the upgrade is finalized.
+    pub(crate) fn router_address(&self) -> Option<String> {
+        (self.peer.side == Side::Router).then(|| self.peer.address.to_string())
     }
 
     pub(crate) fn count_attempt(&self) -> Result<(), Problem> {

@@ -36,7 +36,7 @@ const KNOWN_SECONDS: u32 = 30 * 86_400;
 
 /// A proxy that the operator has not named may still reveal itself by a header.
 pub(crate) fn is_outside(peer: Peer, headers: &HeaderMap) -> bool {
-    peer.side != Side::Inside
+    !matches!(peer.side, Side::Inside | Side::Router)
         || ["forwarded", "x-forwarded-for", "x-real-ip", "via"].iter().any(|name| headers.contains_key(*name))
 }
 
@@ -128,7 +128,10 @@ fn refuse_outside(peer: Peer) -> Problem {
              PLANTAO_WEB_INSIDE, no arquivo /etc/plantao/web.env. De fora, use o endereço HTTPS.",
             peer.address
         ),
-        Side::Inside | Side::Proxy => "Quem passa por um proxy conta como de fora. Use o endereço HTTPS.".to_owned(),
+        Side::Inside | Side::Router | Side::Proxy => {
+            "Quem passa por um proxy ou pelo roteador, ou usa o próprio servidor, conta como de fora. Use o endereço HTTPS."
+                .to_owned()
+        }
     };
     Problem::new(StatusCode::FORBIDDEN, "Esta página só abre dentro da clínica.", &fix)
 }

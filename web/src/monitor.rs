@@ -18,6 +18,7 @@ use plantao_proto::public::v1::{BackupDisk, GetConditionRequest, GetConditionRes
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant, SystemTime};
 use tokio::sync::watch;
 
@@ -52,6 +53,7 @@ pub(crate) struct Monitor {
     address: String,
     fault: Option<Fault>,
     time: SavedTime,
+    trusts_router: Arc<AtomicBool>,
 }
 
 /// A time in which the own node gives no answer.
@@ -78,6 +80,7 @@ impl Monitor {
             writes_stall: false,
             has_bad_disk: false,
             is_date_unchecked: false,
+            manager_waits: false,
             node_id: 0,
             nodes: connect(&tls, &options.node)?,
             own_node: connect_for_backups(&tls, &options.node)?,
@@ -97,6 +100,7 @@ impl Monitor {
             address: options.origin("").trim_start_matches("https://").to_owned(),
             fault: None,
             time,
+            trusts_router: Arc::clone(&options.networks.trusts_router),
         };
         monitor.publish_remembered();
         monitor.look().await;
@@ -186,6 +190,7 @@ impl Monitor {
             Some((at, answer)) => {
                 (self.heard, self.index) = (Instant::now(), answer.index);
                 self.time.follow(answer.time_floor_ms);
+                self.trusts_router.store(!answer.router_is_outside, Ordering::Relaxed);
                 self.publish(at, answer);
             }
             None if self.heard.elapsed() > SILENCE_MAX => self.publish(0, &GetConditionResponse::default()),
@@ -267,6 +272,7 @@ impl Monitor {
                 sight.writes_stall = answer.writes_stall || (sight.writes_stall && !is_new);
             }
             (sight.has_bad_disk, sight.is_date_unchecked) = (answer.own_disk_fails, answer.date_unchecked);
+            sight.manager_waits = answer.manager_waits;
             let has_new_outbox = sight.outbox != answer.outbox;
             (sight.outbox, sight.node_id) = (answer.outbox.clone(), answer.node_id);
             (sight.standing, sight.best, sight.data_ms) =

@@ -1,7 +1,10 @@
 //! Decides from its address whether a connection comes from inside the clinic.
 
+use plantao_client::routes::{is_default_router, is_own_address};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::str::FromStr;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The prefix of one IPv6 network. A computer may take any number of addresses in it.
 const LINK_BITS: u32 = 64;
@@ -13,6 +16,9 @@ pub(crate) enum Network {
     Local,
     /// The IPv6 network in which the page itself was reached. It follows the provider's changes of the prefix.
     OwnIpv6,
+    /// The default router, and this server's own addresses except loopback. No other value includes them, because a port forwarder
+    /// or a proxy brings its visitors under one of these addresses.
+    Router,
     Range {
         first: IpAddr,
         bits: u32,
@@ -23,12 +29,12 @@ impl FromStr for Network {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        const HELP: &str =
-            "write an address such as 192.168.0.5, a network such as 192.168.0.0/24, or the word local or own-ipv6";
+        const HELP: &str = "write an address such as 192.168.0.5, a network such as 192.168.0.0/24, or the word local, own-ipv6 or router";
         let text = text.trim();
         match text {
             "local" => return Ok(Self::Local),
             "own-ipv6" => return Ok(Self::OwnIpv6),
+            "router" => return Ok(Self::Router),
             _ => {}
         }
         let (first, bits) = text.split_once('/').map_or((text, None), |(first, bits)| (first, Some(bits)));
@@ -46,6 +52,7 @@ impl Network {
             (Self::Local, IpAddr::V4(ip)) => ip.is_private() || ip.is_loopback() || ip.is_link_local(),
             (Self::Local, IpAddr::V6(ip)) => ip.is_unique_local() || ip.is_loopback() || ip.is_unicast_link_local(),
             (Self::OwnIpv6, _) => address.is_ipv6() && prefix(address, LINK_BITS) == prefix(own, LINK_BITS),
+            (Self::Router, _) => false,
         }
     }
 }
@@ -66,6 +73,8 @@ pub(crate) fn subscriber(address: IpAddr) -> IpAddr {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Side {
     Inside,
+    /// It has the address of the router or of this server, and counts as inside until the cluster's upgrade is finalized.
+    Router,
     /// It carries visitors from anywhere, so they are all outside.
     Proxy,
     Outside,
@@ -88,12 +97,16 @@ impl Peer {
 /// The operator's description of the clinic's networks.
 #[derive(clap::Args)]
 pub(crate) struct Networks {
-    /// The clinic's addresses and networks; all others are outside. `local`: private addresses; `own-ipv6`: this server's own /64
+    /// The clinic's addresses and networks; all others are outside. `local`: private addresses; `own-ipv6`: this server's own
+    /// /64; `router`: the default router and this server's own addresses, which no other value includes
     #[arg(long, env = "PLANTAO_WEB_INSIDE", value_name = "NETWORK", value_delimiter = ',', default_value = "local")]
     inside: Vec<Network>,
     /// Addresses of reverse proxies and port forwarders. Their clients count as outside the clinic
     #[arg(long, env = "PLANTAO_WEB_PROXY", value_name = "ADDRESS", value_delimiter = ',')]
     proxy: Vec<Network>,
+    /// The monitor sets this from what the node says.
+    #[arg(skip)]
+    pub(crate) trusts_router: Arc<AtomicBool>,
 }
 
 impl Networks {
@@ -104,13 +117,21 @@ impl Networks {
     /// `own` is the address at which the connection reached this computer.
     pub(crate) fn peer(&self, address: IpAddr, own: IpAddr) -> Peer {
         let (address, own) = (address.to_canonical(), own.to_canonical());
+        let may_forward = !address.is_loopback() && (is_default_router(address) || is_own_address(address));
+        Peer { address, side: self.side(address, own, may_forward) }
+    }
+
+    fn side(&self, address: IpAddr, own: IpAddr, may_forward: bool) -> Side {
         let is_in = |networks: &[Network]| networks.iter().any(|network| network.contains(address, own));
-        let side = match (is_in(&self.proxy), is_in(&self.inside)) {
-            (true, _) => Side::Proxy,
-            (false, true) => Side::Inside,
-            (false, false) => Side::Outside,
-        };
-        Peer { address, side }
+        let names_router = self.inside.iter().any(|network| matches!(network, Network::Router));
+        match (is_in(&self.inside), may_forward) {
+            _ if is_in(&self.proxy) => Side::Proxy,
+            (_, true) if names_router => Side::Inside,
+            (true, false) => Side::Inside,
+            (true, true) if self.trusts_router.load(Ordering::Relaxed) => Side::Router,
+            (true, true) => Side::Proxy,
+            (false, _) => Side::Outside,
+        }
     }
 }
 
@@ -122,7 +143,9 @@ mod tests {
 
     fn side(inside: &str, proxy: &str, address: &str, own: &str) -> Side {
         let list = |text: &str| text.split_terminator(',').map(|one| one.parse().unwrap()).collect();
-        Networks { inside: list(inside), proxy: list(proxy) }.peer(address.parse().unwrap(), own.parse().unwrap()).side
+        let networks = Networks { inside: list(inside), proxy: list(proxy), trusts_router: Arc::default() };
+        let [address, own] = [address, own].map(|text| text.parse::<IpAddr>().unwrap().to_canonical());
+        networks.side(address, own, address == own && !address.is_loopback())
     }
 
     #[test]
@@ -141,6 +164,13 @@ mod tests {
             assert_eq!(side("local", "", address, own), by_default, "{address} at {own}");
             assert_eq!(side("local,own-ipv6,100.64.0.0/10", "", address, own), when_named, "{address} at {own}");
         }
+    }
+
+    #[test]
+    fn the_servers_own_address_is_outside_until_it_is_named() {
+        let of = |inside, address| side(inside, "", address, address);
+        assert_eq!([of("local", "10.7.7.7"), of("10.7.7.0/24", "10.7.7.7")], [Proxy, Proxy]);
+        assert_eq!([of("local,router", "10.7.7.7"), of("local", "127.0.0.1")], [Inside, Inside]);
     }
 
     #[test]

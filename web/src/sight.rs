@@ -27,6 +27,8 @@ pub(crate) struct Sight {
     pub(crate) has_bad_disk: bool,
     /// No other computer has confirmed the date since that node started.
     pub(crate) is_date_unchecked: bool,
+    /// A manager's new link will work after a wait.
+    pub(crate) manager_waits: bool,
     pub(crate) node_id: u64,
     /// The own node comes first.
     pub(crate) nodes: Cluster,

@@ -12,10 +12,11 @@ use plantao_client::identity::Kind;
 use plantao_client::services::{Amended, Invited, roles_of};
 use plantao_client::{Id, Written};
 use plantao_proto::public::v1::{
-    AmendPersonRequest, Duties, InvitePersonRequest, ListPeopleRequest, ManagePersonRequest, Person, PersonChange,
-    PersonState, SettleDutiesRequest,
+    AmendPersonRequest, Duties, InvitePersonRequest, ListPeopleRequest, ListProgramsRequest, ManagePersonRequest,
+    Person, PersonChange, PersonState, SettleDutiesRequest,
 };
 use plantao_text::remarks;
+use std::path::PathBuf;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum PersonCommand {
@@ -42,8 +43,17 @@ pub(crate) enum PersonCommand {
     },
     /// Change a person's name, roles, units or column in the agenda
     Change(ChangeArgs),
-    /// Confirm an invitation, reset or change of roles that another person made
-    Confirm(Login),
+    /// Confirm an invitation, reset or change of roles that another person made, or a login that a restore brought back
+    Confirm {
+        #[command(flatten)]
+        who: Login,
+        /// Ask for the recovery key, which confirms an invitation, a reset or a restored login in the place of a manager
+        #[arg(long)]
+        ask_paper: bool,
+        /// Read the recovery key from this file instead
+        #[arg(long, value_name = "FILE", conflicts_with = "ask_paper")]
+        recovery_file: Option<PathBuf>,
+    },
     /// Reject a change of roles or units that awaits a second person's confirmation
     Decline(Login),
     /// Reset the password and second factor, and print a new invitation link
@@ -115,7 +125,12 @@ pub(crate) async fn run(command: PersonCommand, session: &Session) -> Result<Exi
             (vec![person], token)
         }
         PersonCommand::Reset(who) => invited(calls.client().reset(who.find(&calls).await?.0).await?),
-        PersonCommand::Confirm(who) => (vec![who.confirm(&calls).await?], None),
+        PersonCommand::Confirm { who, ask_paper, recovery_file } if ask_paper || recovery_file.is_some() => {
+            let (id, _) = who.find(&calls).await?;
+            super::keys::vouch_for(id, recovery_file.as_deref(), &calls, session).await?;
+            (vec![who.find(&calls).await?.1], None)
+        }
+        PersonCommand::Confirm { who, .. } => (vec![who.confirm(&calls).await?], None),
         PersonCommand::Decline(who) => (vec![who.decline(&calls).await?], None),
         PersonCommand::End { who, yes } => {
             session.confirm_text(yes, &remarks::end_person(session.out.lang, who.find(&calls).await?.1.name))?;
@@ -126,10 +141,19 @@ pub(crate) async fn run(command: PersonCommand, session: &Session) -> Result<Exi
                 session.out.report(&report)?;
                 return Ok(session.provisional(written.request_id));
             }
+            name_exposed_programs(&calls, session).await;
             (vec![person], None)
         }
     };
     session.list(&view::report(&shown, token, &calls, session).await)
+}
+
+/// The change has succeeded, and `plantao todo` counts these programs too, so a failure here is none of the command.
+async fn name_exposed_programs(calls: &ClusterCalls, session: &Session) {
+    let listed = calls.client().list_programs(ListProgramsRequest { read: Some(calls.read()) }).await;
+    for program in listed.unwrap_or_default().programs.into_iter().filter(|program| program.needs_new_secret) {
+        session.advise(&remarks::needs_new_secret(session.out.lang, program.name));
+    }
 }
 
 async fn people(calls: &ClusterCalls) -> Result<Vec<Person>, Failure> {

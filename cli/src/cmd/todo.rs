@@ -117,6 +117,16 @@ pub(super) async fn summary(session: &Session) -> Option<String> {
     Some(if open.is_empty() { say::nothing(lang) } else { say::summary(lang, open.len(), urgent) })
 }
 
+/// Says who will need a code once the upgrade is finalized. A list that does not come must not stop the upgrade.
+pub(super) async fn name_router_users(session: &Session) {
+    session.advise(&plantao_text::remarks::router_becomes_outside(session.out.lang));
+    let listing = async { Collector::find(session).await?.items(session.out.lang).await };
+    let mut items = listing.await.unwrap_or_default();
+    items.retain(|item| item.id == say::ROUTER_USERS);
+    items.iter().for_each(|item| session.advise(&escape::lines(&item.what)));
+    items.first().inspect(|item| session.advise(&format!("→ {}", item.remedy)));
+}
+
 /// For a command that has taken this step itself.
 pub(super) async fn tick_off(id: &str, session: &Session) -> Result<(), Failure> {
     let collector = Collector::find(session).await?;

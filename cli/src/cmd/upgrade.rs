@@ -193,6 +193,7 @@ async fn finalize(args: FinalizeArgs, session: &Session) -> Result<Exit, Failure
     if to > seen.level {
         note(UpgradeSay::Plan { from: seen.level, to });
         note(UpgradeSay::NoWayBack { to });
+        super::todo::name_router_users(session).await;
         let trial = FinalizeUpgradeRequest { dry_run: true, ..request.clone() };
         node.finalize_upgrade(trial).await.map_err(Failure::of_order)?;
         if !args.dry_run {

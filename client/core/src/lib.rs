@@ -24,6 +24,7 @@ mod network_clock;
 pub mod pki;
 pub mod process;
 pub mod retry;
+pub mod routes;
 pub mod services;
 pub mod text_file;
 pub mod time;

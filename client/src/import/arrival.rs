@@ -7,6 +7,7 @@
 //!                                   └► perhaps ─┐
 //! id is taken ─┬► the same person ─► their chart, corrected by an update
 //!              └► perhaps, or another ──────────┴► held back ─► a person decides ─► register under a second id
+//! CPF and name are an erased patient's ─► skipped, and the label is noted as erased
 //! id is erased ─► skipped, unless the line is of somebody else who has a second id
 //! ```
 //! The *second id* derives from the first and from who the patient is, so a decision holds for later imports too. For "the same
@@ -109,6 +110,13 @@ impl Arrival {
         }
     }
 
+    /// The first query for a row, which also asks whether this person was erased under another label.
+    pub(super) fn first_query(&self, id: Id, network: &Network) -> v1::ItemQuery {
+        // The patients of an extract were registered after their erasure, or are known as erased by their ids.
+        let name = if network.is_extract { String::new() } else { self.who.name.clone() };
+        v1::ItemQuery { name, birth_date: self.who.birth_date.clone(), ..self.query(id) }
+    }
+
     pub(super) async fn settle(mut self, network: &Network, finding: v1::ItemFinding) -> (Self, Outcome) {
         let outcome = self.place_in(network, finding.clone()).await;
         if let Some(chart) = self.chart
@@ -136,6 +144,10 @@ impl Arrival {
     async fn place_in(&mut self, network: &Network, mut finding: v1::ItemFinding) -> Outcome {
         if finding.is_denied {
             return Err(Fault::Denied.into());
+        }
+        if finding.is_erased_person {
+            let erased_labels = vec![self.named.clone()];
+            network.note_origins(v1::NoteOriginsRequest { erased_labels, ..Default::default() }).await?;
         }
         let id = id_from(&finding.id)?;
         if self.ending == Ending::Lost && !(finding.exists && finding.is_same) {

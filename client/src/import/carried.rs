@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! the first line:        which network it is of
-//! before the patients:   zones, erased labels, what is remembered of each source
+//! before the patients:   zones, erased labels and tokens, what is remembered of each source
 //! after all items:       origins, what is withdrawn or undone, notes of labels, blocks, held items
 //! ```
 
@@ -42,6 +42,10 @@ pub enum Carried {
     Zone { unit: String, zone: String },
     /// No import may register the patient with this label.
     Erased { label: String },
+    /// A key of the tokens below, in hexadecimal digits.
+    ErasureKey { key: String },
+    /// No import or program may register the person with this token.
+    ErasureToken { token: String },
     /// The answers that people gave about a source.
     Source { name: String, notes: String, open_titles: Vec<String> },
     /// An import knows this file by its bytes, from which each network derives another id.
@@ -119,6 +123,8 @@ impl Carried {
             Self::Network { .. }
             | Self::Zone { .. }
             | Self::Erased { .. }
+            | Self::ErasureKey { .. }
+            | Self::ErasureToken { .. }
             | Self::Source { .. }
             | Self::FileResource { .. }
             | Self::FileByContent { .. } => Stage::BeforePatients,
@@ -174,6 +180,10 @@ pub(super) async fn is_of(network: &Network, export: &Arc<Export>) -> bool {
     network.secret_id(NETWORK_LABEL.to_owned()).await.ok().is_none_or(|own| own.to_string() == id)
 }
 
+fn from_hex(text: &str) -> Result<Bytes, Fault> {
+    HEXLOWER.decode(text.as_bytes()).map(Bytes::from).map_err(|_| Fault::Damaged)
+}
+
 impl Run<'_> {
     /// Nothing happens unless the export is the output of `extract`.
     pub(super) async fn carry(&mut self, stage: Stage) -> Result<(), Halt> {
@@ -207,7 +217,8 @@ impl Run<'_> {
                 None => Err(Fault::Damaged.into()),
             };
             outcome.unwrap_or_else(|trouble| self.ledger.remark(place, trouble));
-            if gathered.origins.origins.len() + gathered.origins.erased_labels.len() >= COMPARED_MAX {
+            let v1::NoteOriginsRequest { origins, erased_labels, erasure_tokens, .. } = &gathered.origins;
+            if origins.len() + erased_labels.len() + erasure_tokens.len() >= COMPARED_MAX {
                 self.send_origins(place, &mut gathered).await;
             }
         }
@@ -256,6 +267,10 @@ impl Run<'_> {
                 gathered.blocks.push(Block::new(place, (self.unit_carried(&unit)?, resource), block, false));
             }
             Carried::Erased { label } => gathered.origins.erased_labels.push(label),
+            // The cluster has its own keys, and must not hide the patients whom only the other timeline has erased.
+            Carried::ErasureKey { .. } | Carried::ErasureToken { .. } if network.is_own_extract => {}
+            Carried::ErasureKey { key } => gathered.origins.erasure_keys.push(from_hex(&key)?),
+            Carried::ErasureToken { token } => gathered.origins.erasure_tokens.push(from_hex(&token)?),
             Carried::Source { name, notes, open_titles } => {
                 let request =
                     v1::GetSourceRequest { read: Some(network.read), name: name.clone(), ..Default::default() };

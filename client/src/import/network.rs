@@ -41,6 +41,8 @@ pub(super) struct Network {
     pub(super) caller: Rights,
     /// The files are what `plantaod extract` wrote of this network, maybe of another of its histories.
     pub(super) is_own_extract: bool,
+    /// The export is the output of `extract`, of any cluster.
+    pub(super) is_extract: bool,
     /// For reads.
     pub(super) cluster: Cluster,
     pub(super) read: v1::ReadOptions,
@@ -79,6 +81,7 @@ impl Network {
             calls: Semaphore::new(CONCURRENCY),
             caller,
             is_own_extract: false,
+            is_extract: false,
             cluster: cluster.clone(),
             read,
             writer,

@@ -78,7 +78,8 @@ impl Run<'_> {
                 }
                 ids => ids?,
             };
-            let findings = network.compare(arrivals.iter().zip(ids).map(|(it, id)| it.query(id)).collect()).await?;
+            let findings =
+                network.compare(arrivals.iter().zip(ids).map(|(it, id)| it.first_query(id, network)).collect()).await?;
             let mut known = Vec::new();
             for (arrival, finding) in arrivals.into_iter().zip(findings) {
                 let waits = newcomers.len() < NEWCOMERS_MAX && self.is_newcomer(&arrival, &finding);

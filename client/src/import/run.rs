@@ -105,12 +105,13 @@ pub(super) async fn import(
         }
     };
     check_options(&network)?;
+    network.is_extract = export.carried().is_some();
     network.is_own_extract = Box::pin(carried::is_of(&network, &export)).await;
     if network.is_own_extract {
         (network.options.source, network.options.every) = (Some(OWN_SOURCE.to_owned()), None);
     }
     // Bookings that overlapped in another network were allowed to.
-    network.options.allows_encaixes |= export.carried().is_some() && network.caller.may_encaixe;
+    network.options.allows_encaixes |= network.is_extract && network.caller.may_encaixe;
     let mut run = Run::new(&network, export, ledger);
     if let Err(halt) = Box::pin(run.phases()).await {
         run.halt(halt)?;

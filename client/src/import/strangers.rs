@@ -127,8 +127,9 @@ impl Run<'_> {
         }
         let id = self.network.secret_id(named.clone()).await?;
         let arrival = Arrival::new(place, named.clone(), unit, self.only_named(who));
-        let finding = self.network.compare_one(v1::ItemQuery { phone: who.phone.clone(), ..arrival.query(id) }).await?;
-        if finding.is_erased {
+        let query = v1::ItemQuery { phone: who.phone.clone(), ..arrival.first_query(id, self.network) };
+        let finding = self.network.compare_one(query).await?;
+        if finding.is_erased && !finding.is_erased_person {
             return Err(Trouble::Erased);
         }
         if finding.exists {

@@ -7,6 +7,7 @@ use crate::members::rows::{self, ClusterRow, LayoutRow, NodeDescription, NodeRow
 use crate::notices::rows::{Mail, mail, mail_key, notice_key, outbox};
 use crate::row::{PAGE_ROWS_MAX, delete, put};
 use crate::time::ClusterTime;
+use crate::todo::{Decision, Remark, done_at, remark_key};
 use crate::view::{Changes, View, ViewFault};
 
 /// The machine with which a restored network begins.
@@ -44,6 +45,41 @@ pub fn prepare_restore(view: &dyn View, mut cluster: ClusterRow, first: FirstNod
         delete(&mut changes, key);
     }
     Ok(changes)
+}
+
+/// The item of `plantao todo` with which the operator says that a restored cluster is the real one.
+pub const REAL_CLUSTER: &str = "real-cluster";
+/// The restore records this step. Clusters that 0.4.0 restored lack it, and go on sending.
+const MAIL_HELD: &str = "mail-held";
+
+/// Keeps restored rows from sending e-mail, because the restore may be a rehearsal.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn hold_mail(view: &dyn View, at: ClusterTime) -> Result<Changes, ViewFault> {
+    let (mut changes, Mail { server, monitor, .. }) = (Changes::new(), mail(view)?);
+    if !server.is_empty() || monitor.is_some() {
+        put(&mut changes, remark_key(MAIL_HELD), &Remark { id: MAIL_HELD.to_owned(), decision: Decision::Done, at });
+        delete(&mut changes, remark_key(REAL_CLUSTER));
+    }
+    Ok(changes)
+}
+
+/// Whether the cluster was restored, and the operator has not said that it is the real one.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn is_mail_held(view: &dyn View) -> Result<bool, ViewFault> {
+    Ok(done_at(view, MAIL_HELD)?.is_some() && done_at(view, REAL_CLUSTER)?.is_none())
+}
+
+/// The mail settings by which nodes send. They name no server and no monitor while the mail is held.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn active_mail(view: &dyn View) -> Result<Mail, ViewFault> {
+    let stored = mail(view)?;
+    Ok(if is_mail_held(view)? { Mail { contact: stored.contact, ..Mail::default() } } else { stored })
 }
 
 /// Ends e-mail in restored rows and drops the messages that wait. `SetMail` would announce that to the real recipients, who

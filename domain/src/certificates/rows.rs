@@ -5,6 +5,8 @@
 //! 1f serial         CertificateRow
 //! ```
 
+use crate::digest;
+use crate::id::ActorId;
 use crate::row::{KeyRange, all, key, prefix, read};
 use crate::time::ClusterTime;
 use crate::view::{Order, View, ViewFault};
@@ -66,7 +68,7 @@ pub struct CertificateRow {
     pub revoked_at: Option<ClusterTime>,
     /// The operator who brought it into the network, and so probably has its key; from format level 7 on.
     #[n(3)]
-    pub admitted_by: Option<crate::id::ActorId>,
+    pub admitted_by: Option<ActorId>,
 }
 
 /// Whether nodes accept a certificate that has not expired.
@@ -79,6 +81,13 @@ pub enum Validity {
 }
 
 impl CertificateRow {
+    /// The actor of its holder, as `docs/formats.md` defines it.
+    #[must_use]
+    pub fn actor(&self) -> ActorId {
+        let digest = digest::of_bytes(&[b"plantao actor", self.certificate.identity.as_bytes()].concat());
+        ActorId::from_bytes(*digest.first_chunk().expect("a digest has 32 bytes"))
+    }
+
     /// Lease days until it lapses without use; `None` if it never does.
     #[must_use]
     pub fn days_left(&self, clock: &LeaseClock) -> Option<u32> {

@@ -199,6 +199,7 @@ impl Command {
             Self::CancelErasure(command) => ask(command),
             Self::NoteDrained(command) => ask(command),
             Self::NoteErasureTokens(command) => ask(command),
+            Self::NoteForeignTokens(command) => ask(command),
             Self::Erase(command) => ask(command),
             Self::Sweep(command) => ask(command),
             Self::SignErasureList(command) => ask(command),

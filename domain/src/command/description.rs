@@ -186,6 +186,7 @@ impl Command {
             | Self::Deliver { .. }
             | Self::NoteOrigin(_)
             | Self::NoteErasedLabel(_)
+            | Self::NoteForeignTokens(_)
             | Self::HoldItem(_)
             | Self::SettleHeld(_) => unmarked(Description { fits_a_batch: true, ..Description::ALONE }),
 
@@ -193,9 +194,9 @@ impl Command {
             Self::NoteName(name) => unmarked(Description::provisional(Action::NoteName, Object::Person(name.0))),
             Self::ManagePerson(Manage(person, change)) => unmarked(match change {
                 Change::End => Description::provisional(Action::EndAccess, Object::Person(*person)),
-                Change::Confirm | Change::Reset(_) | Change::Keep => Description::ALONE,
+                Change::Confirm | Change::Reset(_) | Change::Keep | Change::Vouch => Description::ALONE,
             }),
-            Self::Authenticate(Authenticate(person, step)) => unmarked(match step {
+            Self::Authenticate(Authenticate(person, step, _)) => unmarked(match step {
                 Step::SignIn { .. } | Step::Extend { .. } | Step::Fail | Step::SignOut(_) => {
                     Description::provisional(Action::SignIn, Object::Person(*person))
                 }

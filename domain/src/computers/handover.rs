@@ -4,6 +4,7 @@
 use super::accounts::{check_account, save};
 use super::rights::{in_use, upon, upon_computer};
 use super::rows::{self, ComputerRow, Handover};
+use crate::id::ActorId;
 use crate::level::LEVEL_5;
 use crate::notices::{Sensitive, announce_in};
 use crate::outcome::Rejection;
@@ -84,6 +85,15 @@ impl Rule for DecideHandover {
         let confirmed = Handover { confirmed_by: open.confirmed_by.or(Some(case.actor.id)), ..open };
         Ok(save(&row, &ComputerRow { handover: self.is_confirmed.then_some(confirmed), ..row.clone() }))
     }
+}
+
+pub(crate) fn end_handovers_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+    for row in rows::computers(edit)? {
+        if row.handover.is_some_and(|open| open.asked_by == author || open.confirmed_by == Some(author)) {
+            edit.put(rows::computer_key(&row.name), &ComputerRow { handover: None, ..row });
+        }
+    }
+    Ok(())
 }
 
 /// The node is about to give the passwords to the operator who asked. The version is that of the account.

@@ -20,6 +20,7 @@ mod servers;
 mod snapshots;
 mod standing;
 
+pub(crate) use handover::end_handovers_by;
 pub(crate) use rights::scope;
 
 pub use accounts::{Add, COMPUTERS_MAX, Change, QUOTA_BYTES_MIN, Remove, Renew, carry_over, check_account};

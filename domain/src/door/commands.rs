@@ -4,7 +4,7 @@ use super::rows::{self, BROWSERS_MAX, Browser, BrowserStanding, Door, VISITS_MAX
 use crate::bounds::{contents, hold, reason};
 use crate::digest;
 use crate::id::{ActorId, NodeId};
-use crate::level::{LEVEL_6, LEVEL_7};
+use crate::level::{LEVEL_6, LEVEL_7, LEVEL_8, level};
 use crate::lock::rows::order_of;
 use crate::notices::{Sensitive, announce};
 use crate::outcome::{Field, Rejection};
@@ -106,6 +106,19 @@ pub struct NoteBrowser {
     /// See [`Browser`].
     #[n(1)]
     pub kind: String,
+    /// Who has signed in. Format level 8.
+    #[n(2)]
+    pub person: Option<ActorId>,
+}
+
+impl NoteBrowser {
+    /// Leaves the person out below level 8.
+    ///
+    /// # Errors
+    /// The rows cannot be read.
+    pub fn new(view: &dyn View, id: Tag, kind: String, person: ActorId) -> Result<Self, ViewFault> {
+        Ok(Self { id, kind, person: (level(view)? >= LEVEL_8).then_some(person) })
+    }
 }
 
 impl Rule for NoteBrowser {
@@ -114,7 +127,7 @@ impl Rule for NoteBrowser {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_6
+        if self.person.is_some() { LEVEL_8 } else { LEVEL_6 }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -125,14 +138,20 @@ impl Rule for NoteBrowser {
         let mut changes = Changes::new();
         if rows::door(case.view)?.is_some_and(|door| door.is_open) {
             let now = time_of_day(case.view, case.at)?;
-            let used_door_at = rows::browser(case.view, &self.id)?.and_then(|known| known.used_door_at);
+            let known = rows::browser(case.view, &self.id)?;
+            let used_door_at = known.as_ref().and_then(|known| known.used_door_at);
+            let former = known.and_then(|known| known.people).unwrap_or_default();
+            let others = former.into_iter().filter(|other| Some(*other) != self.person);
+            let people = Vec::from_iter(self.person.into_iter().chain(others).take(rows::PEOPLE_OF_BROWSER_MAX));
+            let people = (!people.is_empty()).then_some(people);
             let others = rows::browsers(case.view)?.into_iter().filter(|other| other.id != self.id);
             let (lapsed, kept): (Vec<_>, Vec<_>) = others.partition(|other| other.has_lapsed(now));
             for gone in lapsed.iter().chain(crowded_out(&kept, |other| (other.node, other.signed_in_at))) {
                 delete(&mut changes, rows::browser_key(&gone.id));
             }
             let (id, kind) = (self.id, self.kind.clone());
-            let browser = Browser { id, node: case.via, kind, signed_in_at: now, used_door_at, confirmed: None };
+            let browser =
+                Browser { id, node: case.via, kind, signed_in_at: now, used_door_at, confirmed: None, people };
             put(&mut changes, rows::browser_key(&id), &browser);
         }
         Ok(Done::unlisted(changes))
@@ -184,7 +203,8 @@ impl Rule for NoteDoorUse {
         if self.is_first {
             announce(case, &mut changes, Sensitive::DoorUsed)?;
         }
-        let mut visit = Visit { browser: browser.clone(), person: self.person, first_at: now, last_at: now };
+        let seen = Browser { people: None, ..browser.clone() };
+        let mut visit = Visit { browser: seen, person: self.person, first_at: now, last_at: now };
         if let Some(begun) = read::<Visit>(case.view, &visit.key())? {
             visit = Visit { last_at: now.max(begun.last_at), ..begun };
         } else if let Some(oldest) = rows::visits(case.view)?.iter().nth_back(VISITS_MAX - 1) {

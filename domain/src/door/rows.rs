@@ -8,6 +8,7 @@
 //! ```
 
 use crate::id::{ActorId, NodeId};
+use crate::level::{LEVEL_8, level};
 use crate::lock::{self, rows::order_of};
 use crate::members::layout::is_removed;
 use crate::row::{KeyRange, all, key, prefix, read};
@@ -20,6 +21,8 @@ use minicbor::{Decode, Encode};
 pub const BROWSERS_MAX: usize = 1_000;
 /// About a year of outages of a unit with a dozen people. The oldest day loses its visits first.
 pub const VISITS_MAX: usize = 5_000;
+/// The staff of a large unit, at one reception desk.
+pub(super) const PEOPLE_OF_BROWSER_MAX: usize = 64;
 pub(super) const DAY_MS: i64 = 86_400_000;
 /// A browser lapses this long after the last sign-in inside the clinic.
 const KNOWN_MS: i64 = 30 * DAY_MS;
@@ -94,6 +97,9 @@ pub struct Browser {
     /// A manager has vouched for it after its node was removed or blocked, under this order. A later block needs that again.
     #[n(5)]
     pub confirmed: Option<lock::Order>,
+    /// Who has signed in with it inside the clinic, the last one first. Format level 8.
+    #[n(6)]
+    pub people: Option<Vec<ActorId>>,
 }
 
 /// One person's use of the door with one browser on one day. It outlasts the browser and the door, because after a theft a
@@ -166,6 +172,11 @@ pub(super) fn browser_key(id: &Tag) -> Vec<u8> {
 /// One browser, which may have lapsed.
 pub fn browser(view: &dyn View, id: &Tag) -> Result<Option<Browser>, ViewFault> {
     read(view, &browser_key(id))
+}
+
+/// Whether a person has signed in with this browser inside the clinic. Below level 8 the rows do not say, and everybody counts.
+pub fn has_used_inside(view: &dyn View, id: &Tag, person: ActorId) -> Result<bool, ViewFault> {
+    Ok(level(view)? < LEVEL_8 || browser(view, id)?.and_then(|row| row.people).is_some_and(|all| all.contains(&person)))
 }
 
 /// All browsers, of which some may have lapsed.

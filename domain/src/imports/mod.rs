@@ -26,6 +26,7 @@ pub(crate) use erasure::{forget, release};
 pub(crate) use held::erase_held;
 pub(crate) use labels::carry_notes;
 pub(crate) use marking::{Imported, Target};
+pub(crate) use origins::own_import;
 
 pub use held::{HeldVerdict, HoldItem, SettleHeld};
 pub use labels::{Named, NoteLabel, is_erased_or_hidden, named};

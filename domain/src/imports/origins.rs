@@ -124,7 +124,7 @@ impl Rule for NoteErasedLabel {
     }
 }
 
-fn own_import(case: &Case<'_>, import: ImportId) -> Result<ImportRow, Stop> {
+pub(crate) fn own_import(case: &Case<'_>, import: ImportId) -> Result<ImportRow, Stop> {
     let row = rows::import(case.view, import)?.filter(|row| row.undone_at.is_none()).ok_or(Rejection::ImportClosed)?;
     if row.author.id == case.actor.id { Ok(row) } else { Err(Rejection::Denied.into()) }
 }

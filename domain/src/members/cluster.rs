@@ -6,11 +6,11 @@
 use super::abroad::{check_basis, is_country};
 use super::rows::{self, Replacement, Standing, StandingRow};
 use crate::bounds::{contents, hold, ids, is_name, times};
-use crate::id::{ClusterId, NodeId};
+use crate::id::{ActorId, ClusterId, NodeId};
 use crate::keys::rows::{KeyOwner, WrappedKey, data_key_key, epoch_key_key, recovery_slot_key};
-use crate::level::{self, LEVEL_3, LEVEL_FIRST, LevelRow};
+use crate::level::{self, LEVEL_3, LEVEL_8, LEVEL_FIRST, LevelRow};
 use crate::outcome::{Field, Rejection, What};
-use crate::row::{delete, put};
+use crate::row::{Edit, delete, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::terms::{Sealed, Tag};
 use crate::time::ClusterTime;
@@ -113,12 +113,13 @@ impl Rule for CreateJoinToken<'_> {
 
     fn decide(&self, case: &Case<'_>) -> Ruling {
         let (token, not_after, keyed, voter) = (*self.token, *self.not_after, *self.keyed, *self.voter);
-        create_token(case, JoinTokenRow { token, not_after, keyed, voter, replaces: None })
+        create_token(case, JoinTokenRow { token, not_after, keyed, voter, replaces: None, made_by: None })
     }
 }
 
 /// A token for one node. Outdated ones are cleared on the way.
 pub(super) fn create_token(case: &Case<'_>, token: JoinTokenRow) -> Ruling {
+    let token = JoinTokenRow { made_by: (level::level(case.view)? >= LEVEL_8).then_some(case.actor.id), ..token };
     if let Some(row) = rows::join_token(case.view, &token.token)? {
         return if row == token { Ok(Done::unchanged(0)) } else { Err(Rejection::TokenRefused.into()) };
     }
@@ -136,6 +137,12 @@ pub(super) fn create_token(case: &Case<'_>, token: JoinTokenRow) -> Ruling {
     }
     put(&mut changes, rows::join_token_key(&token.token), &token);
     Ok(Done::changed(0, changes))
+}
+
+pub(crate) fn end_join_tokens_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+    let theirs = rows::join_tokens(edit, TOKENS_MAX)?.into_iter().filter(|row| row.made_by == Some(author));
+    theirs.for_each(|row| edit.delete(rows::join_token_key(&row.token)));
+    Ok(())
 }
 
 /// A node joins: the token is spent, and the node gets the next number. It is keyed and votes only where both the token

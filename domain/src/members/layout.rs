@@ -159,7 +159,7 @@ impl Rule for PlanReplacement<'_> {
         let described = rows::node(case.view, node)?.ok_or(Rejection::Unknown { what: What::Node })?.description;
         let replaces = Some(Replacement { node, by: case.actor.id, reason: self.reason.to_owned() });
         let (keyed, voter) = (described.keyed, standing == Standing::Voter);
-        let row = JoinTokenRow { token, not_after: *self.not_after, keyed, voter, replaces };
+        let row = JoinTokenRow { token, not_after: *self.not_after, keyed, voter, replaces, made_by: None };
         let mut done = create_token(case, row)?;
         for old in rows::join_tokens(case.view, cluster::TOKENS_MAX)? {
             if old.token != token && old.replaces.as_ref().is_some_and(|replaces| replaces.node == node) {

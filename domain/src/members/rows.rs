@@ -79,6 +79,9 @@ pub struct JoinTokenRow {
     /// Whose place the node takes.
     #[n(4)]
     pub replaces: Option<Replacement>,
+    /// Who made it. Format level 8.
+    #[n(5)]
+    pub made_by: Option<ActorId>,
 }
 
 /// The cluster itself.

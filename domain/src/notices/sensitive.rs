@@ -121,6 +121,9 @@ pub enum Sensitive {
     /// A learner has taken the vote of a silent voter.
     #[n(26)]
     VoteMoved,
+    /// A manager's new link will work after a wait, because no manager can confirm it. Repeated daily.
+    #[n(27)]
+    ManagerWaits,
 }
 
 /// As [`announce`], after the changes of `rows`.

@@ -74,6 +74,7 @@ impl Rejection {
             Self::TooManyErasures => 1246,
             Self::NeedsOwnSession => 1811,
             Self::FirstPersonLeft => 1812,
+            Self::NeedsManager => 1813,
             Self::NotThisStep => 1840,
             Self::StillWaiting => 1841,
             Self::IncidentIncomplete => 1850,
@@ -164,6 +165,7 @@ impl Rejection {
             Self::TooManyErasures => "wait until one of them has ended, or cancel one",
             Self::NeedsOwnSession => "sign in to the web app with your own login, and do it there",
             Self::FirstPersonLeft => "reset the invited person to get a new link, or cancel the rotation and ask again",
+            Self::NeedsManager => "ask a manager, or run `plantao person confirm LOGIN --ask-paper`",
             Self::NotThisStep => "check the current state again",
             Self::IncidentIncomplete => {
                 "record who was affected, and either both notifications or the decision not to notify"

@@ -8,12 +8,14 @@ use super::duties::{Duties, Proposal};
 use super::is_staff;
 use super::manage::{check_oversees, check_units, current, has_other_manager, is_only_manager, ticket};
 use super::rows::{self, Access, PersonRow};
+use super::takeover::{check_manager_agrees, is_guarded};
 use crate::bounds::contents;
 use crate::directory;
 use crate::id::{ActorId, PractitionerId};
 use crate::level::LEVEL_5;
 use crate::notices::{Sensitive, announce};
 use crate::outcome::{Rejection, What};
+use crate::row::Edit;
 use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::terms::{Role, Sealed, Tag};
 use crate::trail::{Action, Module, Object};
@@ -134,8 +136,21 @@ impl Rule for Settle {
             check_another_person(case, Party::Login(row.id))?;
         }
         check_another_person(case, Party::Caller(proposal.by))?;
+        if row.role != proposal.duties.role {
+            check_manager_agrees(case, proposal.by, proposal.duties.role)?;
+        }
         take_effect(case, row, proposal)
     }
+}
+
+/// The person who proposes a promotion holds its link, which would let them back in once somebody confirms it.
+pub(crate) fn end_proposals_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+    for row in rows::people(edit)? {
+        if row.proposal.as_ref().is_some_and(|proposal| proposal.by.id == author) {
+            edit.put(rows::person_key(row.id), &PersonRow { proposal: None, ..row });
+        }
+    }
+    Ok(())
 }
 
 /// As for an invitation: a manager decides alone about staff, and the first manager needs nobody.
@@ -145,7 +160,8 @@ fn needs_no_second(case: &Case<'_>, row: &PersonRow, duties: &Duties) -> Result<
     }
     let stays_staff = is_staff(row.role) && is_staff(duties.role);
     let becomes_manager = row.role != Role::Manager && duties.role == Role::Manager;
-    Ok((stays_staff && case.actor.role == Role::Manager) || (becomes_manager && !has_other_manager(case.view, row)?))
+    let is_first = becomes_manager && !has_other_manager(case.view, row)? && !is_guarded(case.view, duties.role)?;
+    Ok(is_first || (stays_staff && case.actor.role == Role::Manager))
 }
 
 fn take_effect(case: &Case<'_>, mut row: PersonRow, Proposal { duties, by, invitation }: Proposal) -> Ruling {

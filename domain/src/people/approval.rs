@@ -68,7 +68,7 @@ pub(crate) fn check_own_session(view: &dyn View, actor: &Actor) -> Result<(), St
     if is_entitled(view, actor.id, &[actor.role])? { Ok(()) } else { Err(Rejection::Denied.into()) }
 }
 
-fn is_signed_in(actor: &Actor) -> bool {
+pub(super) fn is_signed_in(actor: &Actor) -> bool {
     actor.through.is_some_and(|through| !through.is_asserted)
 }
 

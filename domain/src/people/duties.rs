@@ -90,6 +90,6 @@ impl Duties {
 }
 
 /// Whether `own` has all of `units`. An empty list means the whole network.
-pub(super) fn includes(own: &[UnitId], units: &[UnitId]) -> bool {
+pub(crate) fn includes(own: &[UnitId], units: &[UnitId]) -> bool {
     own.is_empty() || (!units.is_empty() && units.iter().all(|unit| own.contains(unit)))
 }

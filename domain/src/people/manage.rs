@@ -4,13 +4,14 @@ use super::approval::{Party, check_another_person, check_first_person};
 use super::duties::{Duties, includes};
 use super::is_staff;
 use super::rows::{self, Access, PEOPLE_MAX, PersonRow, Ticket, later};
+use super::takeover::{self, RESTORE};
 use crate::bounds::{contents, hold};
 use crate::directory;
 use crate::id::{ActorId, UnitId};
-use crate::level::{LEVEL_4, LEVEL_5, level};
-use crate::notices::{Sensitive, announce};
+use crate::level::{LEVEL_4, LEVEL_5, LEVEL_7, LEVEL_8, level};
+use crate::notices::{Sensitive, announce_in};
 use crate::outcome::{Field, Rejection, What};
-use crate::row::put;
+use crate::row::{Edit, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
 use crate::terms::{Actor, Role, Sealed, Tag};
 use crate::time::ClusterTime;
@@ -83,8 +84,9 @@ impl Rule for Invite {
             practitioner: former.and_then(|row| row.practitioner),
             signed_in_at: None,
             proposal: None,
+            was_manager: None,
         };
-        Ok(Done::row(rows::person_key(id), &invited(case, row, invitation)?))
+        save_link(case, &invited(case, row, invitation)?, None)
     }
 }
 
@@ -108,12 +110,25 @@ pub enum Change {
     /// The person leaves.
     #[n(3)]
     End,
+    /// An operator confirms in the place of the second person. The node has checked the recovery key.
+    #[n(4)]
+    Vouch,
+}
+
+impl Change {
+    /// A confirmation for which a node has checked the recovery key. Below level 8 the key counts for nothing.
+    ///
+    /// # Errors
+    /// The rows cannot be read.
+    pub fn by_recovery_key(view: &dyn View) -> Result<Self, ViewFault> {
+        Ok(if level(view)? >= LEVEL_8 { Self::Vouch } else { Self::Confirm })
+    }
 }
 
 impl Rule for Manage {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         let action = match self.1 {
-            Change::Confirm => Action::Confirm,
+            Change::Confirm | Change::Vouch => Action::Confirm,
             Change::Reset(_) => Action::Reset,
             Change::Keep => Action::Review,
             Change::End => Action::Revoke,
@@ -122,7 +137,7 @@ impl Rule for Manage {
     }
 
     fn level(&self) -> u32 {
-        LEVEL_4
+        if self.1 == Change::Vouch { LEVEL_8 } else { LEVEL_4 }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -140,36 +155,54 @@ impl Rule for Manage {
         if self.1 != Change::Keep || !is_only_manager(case.view, &row)? {
             check_another_person(case, Party::Login(row.id))?;
         }
-        let row = match self.1 {
-            Change::Keep => PersonRow { reviewed_at: case.at, ..row },
-            Change::Confirm => {
-                if let Some(first) = row.awaits_second_to {
+        let is_manager = row.role == Role::Manager;
+        let (row, news) = match self.1 {
+            Change::Keep => return Ok(Done::row(rows::person_key(row.id), &PersonRow { reviewed_at: case.at, ..row })),
+            Change::Reset(invitation) => {
+                let news = is_manager.then_some(Sensitive::ManagerReset);
+                return save_link(case, &invited(case, row, invitation)?, news);
+            }
+            Change::Confirm | Change::Vouch => {
+                if let Some(first) = row.awaits_second_to.filter(|_| self.1 == Change::Confirm) {
+                    takeover::check_manager_agrees(case, first, row.role)?;
                     check_another_person(case, Party::Caller(first))?;
                     check_first_person(case.view, &first)?;
                 }
-                PersonRow { awaits_second_to: None, ..row }
+                (PersonRow { awaits_second_to: None, ..row }, None)
             }
-            Change::Reset(invitation) => invited(case, row, invitation)?,
-            Change::End => PersonRow { ended_at: Some(case.at), access: Access::default(), proposal: None, ..row },
+            Change::End => (
+                PersonRow { ended_at: Some(case.at), access: Access::default(), proposal: None, ..row },
+                is_manager.then_some(Sensitive::ManagerEnded),
+            ),
         };
-        let mut done = Done::row(rows::person_key(row.id), &row);
-        if self.1 == Change::End {
-            drop_proposals_by(case.view, row.id, &mut done.changes)?;
-        }
-        match (row.role, &self.1) {
-            (Role::Manager, Change::End) => announce(case, &mut done.changes, Sensitive::ManagerEnded)?,
-            (Role::Manager, Change::Reset(_)) => announce(case, &mut done.changes, Sensitive::ManagerReset)?,
-            _ => {}
-        }
-        Ok(done)
+        let mut edit = Edit::new(case.view);
+        takeover::cancel_wait(&mut edit, row.id)?;
+        save(case, edit, &row, news)
     }
 }
 
-/// The person who proposes a promotion holds its link, which would let them back in once somebody confirms it.
-fn drop_proposals_by(view: &dyn View, leaving: ActorId, changes: &mut Changes) -> Result<(), ViewFault> {
-    for row in rows::people(view)? {
-        if row.id != leaving && row.proposal.as_ref().is_some_and(|proposal| proposal.by.id == leaving) {
-            put(changes, rows::person_key(row.id), &PersonRow { proposal: None, ..row });
+/// Saves a person with a new link.
+fn save_link(case: &Case<'_>, row: &PersonRow, news: Option<Sensitive>) -> Ruling {
+    let mut edit = Edit::new(case.view);
+    takeover::cancel_wait(&mut edit, row.id)?;
+    let waits = takeover::begin_wait(case, &mut edit, row)?;
+    save(case, edit, row, if waits { Some(Sensitive::ManagerWaits) } else { news })
+}
+
+fn save(case: &Case<'_>, mut edit: Edit<'_>, row: &PersonRow, news: Option<Sensitive>) -> Ruling {
+    edit.put(rows::person_key(row.id), row);
+    news.map_or(Ok(()), |news| announce_in(case, &mut edit, news))?;
+    Ok(Done::changed(1, edit.into_changes()))
+}
+
+/// The author of an invitation or a reset holds its link.
+pub(crate) fn end_invitations_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+    for row in rows::people(edit)? {
+        let link_holder = row.access.invited_by.or(row.awaits_second_to.map(|first| first.id));
+        if row.access.invitation.is_some() && link_holder == Some(author) {
+            takeover::cancel_wait(edit, row.id)?;
+            let awaits_second_to = row.awaits_second_to.filter(|first| *first == RESTORE);
+            edit.put(rows::person_key(row.id), &PersonRow { awaits_second_to, access: Access::default(), ..row });
         }
     }
     Ok(())
@@ -251,13 +284,14 @@ pub(super) fn ticket(invitation: Tag, now: ClusterTime) -> Ticket {
 
 /// The holder of the link can become this person, so a reset needs the same agreement as an invitation.
 fn invited(case: &Case<'_>, row: PersonRow, digest: Tag) -> Result<PersonRow, ViewFault> {
-    let is_enough = (is_staff(row.role) && case.actor.role == Role::Manager) || is_only_manager(case.view, &row)?;
+    let is_enough = (is_staff(row.role) && case.actor.role == Role::Manager)
+        || (is_only_manager(case.view, &row)? && !takeover::is_guarded(case.view, row.role)?);
     let invitation = Some(ticket(digest, case.at));
     Ok(PersonRow {
         awaits_second_to: (!is_enough).then_some(case.actor),
         access: Access {
             invitation,
-            invited_by: (level(case.view)? >= crate::level::LEVEL_7).then_some(case.actor.id),
+            invited_by: (level(case.view)? >= LEVEL_7).then_some(case.actor.id),
             ..Access::default()
         },
         ..row

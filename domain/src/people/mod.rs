@@ -18,17 +18,22 @@ pub mod programs;
 mod rights;
 pub(crate) mod rows;
 mod sign_in;
+mod takeover;
 
+pub(crate) use amend::end_proposals_by;
 pub(crate) use approval::{
     Party, SUPERVISORS, check_another_person, check_another_reviewer, check_first_person, check_own_session,
     is_entitled,
 };
-pub(crate) use manage::sign_out_all;
+pub(crate) use duties::includes;
+pub(crate) use manage::{end_invitations_by, sign_out_all};
 pub(crate) use rights::scope;
+pub(crate) use takeover::{finish_waits, remember_manager};
 
 pub use amend::{Amend, Column, Settle};
 pub use chart::{BreakGlass, ReviewEmergency, has_emergency, may_open_chart};
 pub use duties::{Duties, Proposal};
 pub use manage::{Change, Invite, Manage, NoteName, oversees};
 pub use rights::is_staff;
-pub use sign_in::{Authenticate, Factor, LOCKOUT_MS, Step};
+pub use sign_in::{Authenticate, Factor, LOCKOUT_MS, Step, trusts_router};
+pub use takeover::{await_readmission, waiting_managers};

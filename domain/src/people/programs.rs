@@ -12,11 +12,11 @@ use super::manage::{check_oversees, check_units};
 use super::rows::{asserted_name_key, later};
 use crate::bounds::{contents, hold};
 use crate::id::{ActorId, UnitId};
-use crate::level::{LEVEL_6, LEVEL_7};
+use crate::level::{LEVEL_6, LEVEL_7, LEVEL_8, level};
 use crate::members::abroad::{check_basis, is_country};
 use crate::notices::{Sensitive, announce};
 use crate::outcome::{Field, Rejection, What};
-use crate::row::{KeyRange, all, key, prefix, put, read};
+use crate::row::{Edit, KeyRange, all, key, prefix, put, read};
 use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
 use crate::terms::{Actor, Role, Sealed, Tag};
 use crate::time::ClusterTime;
@@ -101,6 +101,12 @@ pub struct ProgramRow {
     /// Only a new registration clears it.
     #[n(8)]
     pub is_ended: bool,
+    /// The manager to whom the web app has shown the secret. This field and the next need format level 8.
+    #[n(9)]
+    pub seen_by: Option<ActorId>,
+    /// Set while somebody may know the secret who is no manager any more.
+    #[n(10)]
+    pub is_exposed: Option<bool>,
 }
 
 /// A new secret or a wider grant.
@@ -128,6 +134,11 @@ impl ProgramRow {
         self.secret.is_some() && self.idle_days(now) < IDLE_DAYS_MAX
     }
 
+    /// Whether it works with a secret that a former manager may know.
+    pub fn needs_new_secret(&self, now: ClusterTime) -> bool {
+        self.has_access(now) && self.is_exposed.is_some()
+    }
+
     /// Whether the secret with this digest gets a token now.
     pub fn takes_secret(&self, digest: Tag, now: ClusterTime) -> bool {
         self.has_access(now) && self.secret == Some(digest)
@@ -151,10 +162,11 @@ impl ProgramRow {
         check_first_person(case.view, &by)?;
         check_basis(case.view, &self.country)?;
         let row = Self { grant, proposal: None, ..self };
-        Ok(match secret {
-            Some(_) => Self { secret, tokens: Vec::new(), used_at: time_of_day(case.view, case.at)?, ..row },
-            None => row,
-        })
+        if secret.is_none() {
+            return Ok(row);
+        }
+        let (used_at, seen_by) = (time_of_day(case.view, case.at)?, (level(case.view)? >= LEVEL_8).then_some(by.id));
+        Ok(Self { secret, tokens: Vec::new(), used_at, seen_by, is_exposed: None, ..row })
     }
 }
 
@@ -180,6 +192,23 @@ pub fn without_secrets(restored: &dyn View) -> Result<Changes, ViewFault> {
         put(&mut changes, program_key(row.id), &row);
     }
     Ok(changes)
+}
+
+pub(crate) fn end_proposals_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+    for row in programs(edit)?.into_iter().filter(|row| row.proposal.is_some_and(|asked| asked.by.id == author)) {
+        edit.put(program_key(row.id), &ProgramRow { proposal: None, ..row });
+    }
+    Ok(())
+}
+
+/// Ending a secret would stop its program, so it is only marked. Any manager may have seen a secret from below level 8.
+pub(crate) fn expose_secrets(edit: &mut Edit<'_>, former_manager: ActorId) -> Result<(), ViewFault> {
+    for row in programs(edit)? {
+        if row.secret.is_some() && row.seen_by.is_none_or(|manager| manager == former_manager) {
+            edit.put(program_key(row.id), &ProgramRow { is_exposed: Some(true), ..row });
+        }
+    }
+    Ok(())
 }
 
 /// A person's decision about a program.
@@ -291,6 +320,8 @@ impl ManageProgram {
                     tokens,
                     used_at: case.at,
                     is_ended: false,
+                    seen_by: None,
+                    is_exposed: None,
                 }
             }
             (ProgramStep::Register { .. }, Some(_)) => return Err(Rejection::Exists { what: What::Person }.into()),

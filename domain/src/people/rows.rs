@@ -34,7 +34,7 @@ pub struct PersonRow {
     /// Login and name.
     #[n(3)]
     pub profile: Sealed,
-    /// Who invited or reset them, until a second person confirms.
+    /// Who invited or reset them, or the restore that brought them back, until a second person confirms.
     #[n(4)]
     pub awaits_second_to: Option<Actor>,
     /// The invitation, or the last review.
@@ -58,6 +58,9 @@ pub struct PersonRow {
     /// Their last sign-in. Format level 6.
     #[n(11)]
     pub signed_in_at: Option<ClusterTime>,
+    /// Set when a manager who had a password loses it or the role. Format level 8.
+    #[n(12)]
+    pub was_manager: Option<bool>,
 }
 
 /// How a person gets in.
@@ -90,6 +93,9 @@ pub struct Access {
     /// Who has the link of the invitation. Format level 7.
     #[n(8)]
     pub invited_by: Option<ActorId>,
+    /// As `failures` and `locked_until`, for attempts from outside the clinic. Format level 8.
+    #[n(9)]
+    pub outside: Option<(u32, Option<ClusterTime>)>,
 }
 
 /// A secret that somebody holds.
@@ -127,6 +133,12 @@ pub struct EmergencyRow {
 }
 
 impl Access {
+    /// Whether the person has a password.
+    #[must_use]
+    pub fn is_enrolled(&self) -> bool {
+        !self.secrets.0.is_empty()
+    }
+
     /// An enrolment with an authenticator proves one of its codes, and so spends a step.
     #[must_use]
     pub const fn has_authenticator(&self) -> bool {
@@ -178,8 +190,7 @@ impl PersonRow {
         self.ended_at.is_none() && now.millis() - self.reviewed_at.millis() > REVIEW_EVERY_MS
     }
 
-    /// Whether any review is due: the quarterly one, or the one after the network's last restore. An archive does not know
-    /// who left after it was written.
+    /// Whether any review is due: the quarterly one, or the one after the network's last restore. It locks nobody out.
     #[must_use]
     pub fn needs_review(&self, now: ClusterTime, restored_at: Option<ClusterTime>) -> bool {
         self.is_review_due(now) || (self.ended_at.is_none() && restored_at.is_some_and(|at| self.reviewed_at <= at))

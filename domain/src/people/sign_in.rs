@@ -5,10 +5,10 @@ use super::rows::{self, Access, PersonRow, Ticket, later};
 use crate::bounds::{contents, hold};
 use crate::digest;
 use crate::id::ActorId;
-use crate::level::{LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_7, level};
+use crate::level::{LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_7, LEVEL_8, level};
 use crate::notices::{Sensitive, announce};
 use crate::outcome::{Field, Rejection};
-use crate::row::{put, read};
+use crate::row::read;
 use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::terms::{Sealed, Tag};
 use crate::time::ClusterTime;
@@ -25,9 +25,43 @@ const SESSION_MS: i64 = 24 * 3_600_000;
 const SESSIONS_MAX: usize = 16;
 const RECOVERY_CODES_MAX: usize = 16;
 
-/// What a node found in what a person typed.
+/// What a node found in what a person typed. The third field is set for an attempt from outside the clinic.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct Authenticate(#[n(0)] pub ActorId, #[n(1)] pub Step);
+pub struct Authenticate(#[n(0)] pub ActorId, #[n(1)] pub Step, #[n(2)] pub Option<bool>);
+
+impl Authenticate {
+    /// Below level 8, failures from outside the clinic count like those from inside.
+    ///
+    /// # Errors
+    /// The rows cannot be read.
+    pub fn new(view: &dyn View, person: ActorId, step: Step, is_outside: bool) -> Result<Self, ViewFault> {
+        Ok(Self(person, step, (is_outside && level(view)? >= LEVEL_8).then_some(true)))
+    }
+
+    /// For an attempt from outside, swaps the two counts of failures. A second call swaps them back.
+    fn swap_counts(&self, mut row: PersonRow) -> PersonRow {
+        if self.2.is_some() {
+            let access = &mut row.access;
+            let other = access.outside.unwrap_or_default();
+            access.outside = Some((access.failures, access.locked_until)).filter(|counted| *counted != (0, None));
+            (access.failures, access.locked_until) = other;
+        }
+        row
+    }
+
+    fn saved(&self, row: PersonRow) -> Done {
+        Done::row(rows::person_key(row.id), &self.swap_counts(row))
+    }
+}
+
+/// Whether visitors with the address of the router or of the server itself still count as inside the clinic. The operator learns
+/// who they are before finalizing the upgrade to level 8.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn trusts_router(view: &dyn View) -> Result<bool, ViewFault> {
+    Ok(level(view)? < LEVEL_8)
+}
 
 /// Tags are digests of secrets.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
@@ -114,6 +148,7 @@ impl Rule for Authenticate {
 
     fn level(&self) -> u32 {
         match self.1 {
+            _ if self.2.is_some() => LEVEL_8,
             Step::Extend { .. } => LEVEL_7,
             Step::ChangePassword { .. } => LEVEL_5,
             _ => LEVEL_4,
@@ -133,7 +168,7 @@ impl Rule for Authenticate {
 
     fn decide(&self, case: &Case<'_>) -> Ruling {
         if let Step::Extend { checked, factor, session, .. } = self.1 {
-            let mut done = Self(self.0, Step::SignIn { checked, factor, session }).decide(case)?;
+            let mut done = Self(self.0, Step::SignIn { checked, factor, session }, self.2).decide(case)?;
             if done.refusal.is_none() {
                 announce(case, &mut done.changes, Sensitive::WorkExtended)?;
             }
@@ -141,17 +176,17 @@ impl Rule for Authenticate {
         }
         // A session that began while its unit was cut off lasts no longer for being delivered late.
         let at = time_of_day(case.view, case.made_at.unwrap_or(case.at))?;
-        let row = rows::person(case.view, self.0)?;
+        let row = rows::person(case.view, self.0)?.map(|row| self.swap_counts(row));
         let is_noted = matches!(self.1, Step::SignIn { .. }) && level(case.view)? >= LEVEL_6;
         let signed_in_at = row.as_ref().and_then(|row| row.signed_in_at).max(is_noted.then_some(at));
         if case.made_at.is_some() && matches!(self.1, Step::SignIn { .. }) {
             let row = row.and_then(|row| Some(PersonRow { access: self.1.delivered(&row, at)?, signed_in_at, ..row }));
-            return Ok(row.map_or(Done::unchanged(1), |row| Done::row(rows::person_key(row.id), &row)));
+            return Ok(row.map_or(Done::unchanged(1), |row| self.saved(row)));
         }
         if let Some(row) = &row
             && let Some(access) = self.1.accepted(row, at)
         {
-            return Ok(Done::row(rows::person_key(row.id), &PersonRow { access, signed_in_at, ..row.clone() }));
+            return Ok(self.saved(PersonRow { access, signed_in_at, ..row.clone() }));
         }
         let day = rows::failed_sign_ins_key(at);
         let mut done = Done::row(day.clone(), &read::<u32>(case.view, &day)?.unwrap_or(0).saturating_add(1));
@@ -161,7 +196,7 @@ impl Rule for Authenticate {
             if row.access.failures == FAILURES_MAX {
                 (row.access.failures, row.access.locked_until) = (0, Some(later(at, LOCKOUT_MS)));
             }
-            put(&mut done.changes, rows::person_key(row.id), &row);
+            done.changes.extend(self.saved(row).changes);
         }
         Ok(Done { refusal: Some(Rejection::SignInRefused), ..done })
     }
@@ -171,7 +206,8 @@ impl Access {
     /// Ends each term no later than it would if it had begun at `now`.
     pub(crate) fn begun_by(mut self, now: ClusterTime) -> Self {
         let cut = |until: &mut ClusterTime, term_ms: i64| *until = later(now, term_ms).min(*until);
-        self.locked_until.iter_mut().for_each(|until| cut(until, LOCKOUT_MS));
+        let outside = self.outside.iter_mut().flat_map(|(_, locked_until)| locked_until);
+        self.locked_until.iter_mut().chain(outside).for_each(|until| cut(until, LOCKOUT_MS));
         self.invitation.iter_mut().for_each(|ticket| cut(&mut ticket.until, super::manage::INVITATION_MS));
         self.sessions.iter_mut().for_each(|ticket| cut(&mut ticket.until, SESSION_MS));
         self

@@ -146,6 +146,7 @@ impl Rule for Release {
     fn decide(&self, case: &Case<'_>) -> Ruling {
         let mut edit = Edit::new(case.view);
         let is_new = imports::release(&mut edit, self.0)?.ok_or(Rejection::NotThisStep)?;
+        super::tokens::release(&mut edit, self.0)?;
         Ok(if is_new { Done::changed(0, edit.into_changes()) } else { Done::unchanged(0) })
     }
 }

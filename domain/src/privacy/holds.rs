@@ -2,12 +2,12 @@
 
 use super::rows::{self, HoldRow};
 use crate::bounds::contents;
-use crate::id::PatientId;
+use crate::id::{ActorId, PatientId};
 use crate::level::{LEVEL_5, LEVEL_6, level};
 use crate::outcome::{Rejection, What};
 use crate::patients::rows::patient;
 use crate::people::{self, Party, SUPERVISORS};
-use crate::row::{KeyRange, decode, each, prefix, put};
+use crate::row::{Edit, KeyRange, decode, each, prefix};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::terms::{Actor, Sealed};
 use crate::trail::{Action, Module, Object};
@@ -78,21 +78,11 @@ pub fn first_lifter(view: &dyn View, hold: &HoldRow) -> Result<Option<Actor>, Vi
     Ok((level(view)? < LEVEL_6 || people::is_entitled(view, first.id, SUPERVISORS)?).then_some(first))
 }
 
-/// Removes the agreements of a person whose access ends or begins anew, so that they do not count again when the person
-/// comes back. `apply` asks this after every command that succeeded.
-pub(crate) fn forget_agreements(case: &Case<'_>, right: &Right, done: &mut Done) -> Result<(), ViewFault> {
-    let (Module::People, Action::Create | Action::Reset | Action::Revoke, Object::Person(person)) =
-        (right.module, right.action, right.object)
-    else {
-        return Ok(());
-    };
-    if level(case.view)? < LEVEL_6 {
-        return Ok(());
-    }
+pub(crate) fn end_liftings_by(case: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
     each(case.view, KeyRange::with_start(vec![prefix::HOLD.byte()]), &mut |key, value| {
         let row: HoldRow = decode(key, value)?;
-        if row.lifted_by.is_some_and(|first| first.id == person) {
-            put(&mut done.changes, key.to_vec(), &HoldRow { lifted_by: None, ..row });
+        if row.lifted_by.is_some_and(|first| first.id == author) {
+            edit.put(key.to_vec(), &HoldRow { lifted_by: None, ..row });
         }
         Ok(())
     })

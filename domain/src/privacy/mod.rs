@@ -21,8 +21,8 @@ mod wait;
 
 use crate::erasures as rows;
 
-pub(crate) use holds::forget_agreements;
-pub(crate) use request::interrupt;
+pub(crate) use holds::end_liftings_by;
+pub(crate) use request::{end_cancellations_by, end_erasures_by, interrupt};
 pub(crate) use rights::scope;
 
 pub use declare::{DeclareDestroyed, DeclareStolen};
@@ -34,5 +34,7 @@ pub use request::{Cancel, Confirm, PATIENTS_MAX, Request, WAIT_DAYS};
 pub use restore::{carry_over, erase_listed, hide, stop_waiting};
 pub use retention::{Retention, SetRetention, expired, retention};
 pub use rows::{Basis, Chosen, ErasureRow, HoldRow, Holder, Interruption, Stage};
-pub use tokens::{NoteErasureTokens, with_erasure_token};
+pub use tokens::{
+    NoteErasureTokens, NoteForeignTokens, erased_tokens, foreign_erasure_keys, is_erased_person, with_erasure_token,
+};
 pub use wait::{CountMinutes, DRAINED_MS_MAX, NoteDrained, is_waiting, undrained_units};

@@ -3,7 +3,7 @@
 use super::retention::retention;
 use super::rows::{self, Basis, Chosen, ErasureRow, Interruption, Stage};
 use crate::bounds::hold;
-use crate::id::PatientId;
+use crate::id::{ActorId, PatientId};
 use crate::level::LEVEL_5;
 use crate::notices::{Sensitive, announce_in};
 use crate::outcome::{Field, Rejection, What};
@@ -141,7 +141,6 @@ pub(crate) fn interrupt(case: &Case<'_>, right: &Right, done: &mut Done) -> Resu
     let cause = match (right.module, right.action) {
         _ if !done.changed || case.actor.role == Role::Node => return Ok(()),
         (Module::Privacy, Action::Block) => Interruption::Hold,
-        (Module::People, Action::Reset | Action::Revoke) => Interruption::AccessChanged,
         (Module::Patients | Module::Agenda | Module::Records | Module::Images | Module::Documents, _)
         | (Module::Consents, Action::Create) => Interruption::PatientChanged,
         _ => return Ok(()),
@@ -150,12 +149,6 @@ pub(crate) fn interrupt(case: &Case<'_>, right: &Right, done: &mut Done) -> Resu
         return Ok(());
     }
     let mut numbers = BTreeSet::new();
-    if cause == Interruption::AccessChanged {
-        for row in rows::open_erasures(case.view)?.into_iter().filter(ErasureRow::is_undecided) {
-            let mut people = row.requested_by.into_iter().chain(row.confirmed.map(|(manager, _)| manager));
-            numbers.extend(people.any(|one| right.object == Object::Person(one.id)).then_some(row.number));
-        }
-    }
     for patient in right.patient.into_iter().chain(done.about.iter().filter_map(|about| about.patient)) {
         numbers.extend(rows::undecided_erasure_of(case.view, patient)?);
     }
@@ -164,12 +157,37 @@ pub(crate) fn interrupt(case: &Case<'_>, right: &Right, done: &mut Done) -> Resu
     }
     let mut edit = Edit::new(case.view);
     edit.write(std::mem::take(&mut done.changes));
-    for row in numbers.into_iter().filter_map(|number| rows::erasure(case.view, number).transpose()) {
-        stopped(row?, case, cause).save(&mut edit)?;
-    }
-    announce_in(case, &mut edit, Sensitive::ErasureCancelled)?;
+    let overtaken = numbers.into_iter().filter_map(|number| rows::erasure(case.view, number).transpose());
+    stop_all(case, &mut edit, overtaken.collect::<Result<_, _>>()?, cause)?;
     done.changes = edit.into_changes();
     Ok(())
+}
+
+pub(crate) fn end_erasures_by(case: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+    let mut theirs = rows::open_erasures(edit)?;
+    theirs.retain(|row| {
+        let mut people = row.requested_by.into_iter().chain(row.confirmed.map(|(manager, _)| manager));
+        row.is_undecided() && people.any(|person| person.id == author)
+    });
+    stop_all(case, edit, theirs, Interruption::AccessChanged)
+}
+
+/// Forgets the first of two agreements to keep the patients of a doubted erasure.
+pub(crate) fn end_cancellations_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+    for row in rows::open_erasures(edit)? {
+        if row.is_undecided() && row.cancelled_by.is_some_and(|first| first.id == author) {
+            ErasureRow { cancelled_by: None, ..row }.save(edit)?;
+        }
+    }
+    Ok(())
+}
+
+fn stop_all(case: &Case<'_>, edit: &mut Edit<'_>, all: Vec<ErasureRow>, cause: Interruption) -> Result<(), ViewFault> {
+    if all.is_empty() {
+        return Ok(());
+    }
+    all.into_iter().try_for_each(|row| stopped(row, case, cause).save(edit))?;
+    announce_in(case, edit, Sensitive::ErasureCancelled)
 }
 
 /// A doubted erasure goes on hiding its patients, and two people decide again.

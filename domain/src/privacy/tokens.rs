@@ -1,22 +1,30 @@
-//! The keyed digests by which a node recognises an erased patient whom a program sends again.
+//! The keyed digests by which a node recognises an erased patient whom a program or an import sends again.
 //!
 //! ```text
-//! 35 token[32] | patient[16]    mark
+//! 35 token[32] | patient[16]    mark; the patient is nil if another cluster has erased them
+//! 35 zeros[32] | label[16]      mark: the officer has released this label
+//! 36 digest[32]                 sealed key of another cluster's tokens
 //! ```
 //! A unit writes them just before the erasure, while it can still open the registration. They have no effect until then.
 
-use crate::bounds::hold;
-use crate::id::PatientId;
-use crate::level::{self, LEVEL_7};
+use crate::bounds::{contents, hold};
+use crate::id::{ImportId, PatientId};
+use crate::imports::{self, Subject};
+use crate::level::{self, LEVEL_7, LEVEL_8};
 use crate::outcome::{Field, Rejection};
 use crate::patients;
-use crate::row::{Edit, KeyRange, PAGE_ROWS_MAX, each, key, last_id, mark, prefix};
+use crate::row::{Edit, KeyRange, PAGE_ROWS_MAX, all, each, key, last_id, mark, prefix, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling};
-use crate::terms::Tag;
+use crate::terms::{Sealed, Tag};
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, Order, View, ViewFault};
 use minicbor::{Decode, Encode};
+
+const ELSEWHERE: PatientId = PatientId::from_bytes([0; 16]);
+const RELEASED: Tag = Tag([0; 32]);
+/// Each move to a new cluster adds one key.
+const FOREIGN_KEYS_MAX: usize = 16;
 
 /// Stores the tokens of a registration that is about to be erased.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
@@ -46,9 +54,7 @@ impl NoteErasureTokens {
 
     fn rows(&self) -> Changes {
         let mut changes = Changes::new();
-        for Tag(token) in &self.tokens {
-            mark(&mut changes, key(prefix::ERASURE_TOKEN, &[token, self.patient.as_bytes()]));
-        }
+        self.tokens.iter().for_each(|token| mark(&mut changes, token_key(*token, self.patient)));
         changes
     }
 }
@@ -70,6 +76,114 @@ impl Rule for NoteErasureTokens {
         patients::check_active(case.view, self.patient)?;
         Ok(Done::unlisted(self.rows()))
     }
+}
+
+/// An import of another cluster's extract brings the tokens of the patients who were erased there.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteForeignTokens {
+    /// Which import. Its undo leaves the tokens.
+    #[n(0)]
+    pub import: ImportId,
+    /// The keys with which the tokens were made, each with a digest that names it.
+    #[n(1)]
+    pub keys: Vec<(Tag, Sealed)>,
+    /// At most a page.
+    #[n(2)]
+    pub tokens: Vec<Tag>,
+}
+
+impl Rule for NoteForeignTokens {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Patients, Action::Create, Object::Many))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_8
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        hold(self.keys.len() <= FOREIGN_KEYS_MAX && self.tokens.len() <= PAGE_ROWS_MAX, Field::Tokens)?;
+        contents(&Vec::from_iter(self.keys.iter().map(|(_, key)| key)))
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        imports::own_import(case, self.import)?;
+        let (mut changes, mut count) = (Changes::new(), foreign_erasure_keys(case.view)?.len());
+        for (Tag(digest), sealed) in &self.keys {
+            let row = key(prefix::ERASURE_KEY, &[digest]);
+            count += usize::from(case.view.get(&row)?.is_none());
+            put(&mut changes, row, sealed);
+        }
+        hold(count <= FOREIGN_KEYS_MAX, Field::Tokens)?;
+        self.tokens.iter().for_each(|token| mark(&mut changes, token_key(*token, ELSEWHERE)));
+        Ok(Done::unlisted(changes))
+    }
+}
+
+/// The sealed keys of the tokens that other clusters have made.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn foreign_erasure_keys(view: &dyn View) -> Result<Vec<Sealed>, ViewFault> {
+    all(view, KeyRange::with_start(key(prefix::ERASURE_KEY, &[])), Order::Ascending, FOREIGN_KEYS_MAX)
+}
+
+/// Whether one of the tokens is of an erased or hidden patient. An import gives the id of its `label`, which the officer may have
+/// released.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn is_erased_person(view: &dyn View, tokens: &[Tag], label: Option<PatientId>) -> Result<bool, ViewFault> {
+    for token in tokens {
+        for patient in with_erasure_token(view, *token)? {
+            if is_erased(view, patient)? && !label.map_or(Ok(false), |label| is_released(view, patient, label))? {
+                return Ok(true);
+            }
+        }
+    }
+    Ok(false)
+}
+
+/// The tokens of all erased or hidden patients, for an extract.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn erased_tokens(view: &dyn View) -> Result<Vec<Tag>, ViewFault> {
+    let (range, mut found) = (KeyRange::with_start(key(prefix::ERASURE_TOKEN, &[])), Vec::new());
+    each(view, range.after_all_with(&key(prefix::ERASURE_TOKEN, &[&RELEASED.0])), &mut |key, _| {
+        if is_erased(view, PatientId::from_bytes(last_id(key)?))? {
+            found.extend(key.get(1..).and_then(<[u8]>::first_chunk).copied().map(Tag));
+        }
+        Ok(())
+    })?;
+    Ok(found)
+}
+
+/// Lets imports register the person of this label, although they have the tokens of an erased patient.
+pub(super) fn release(edit: &mut Edit<'_>, label: PatientId) -> Result<(), ViewFault> {
+    if level::level(edit)? >= LEVEL_8 {
+        let mut changes = Changes::new();
+        mark(&mut changes, token_key(RELEASED, current_id(edit, label)?));
+        edit.write(changes);
+    }
+    Ok(())
+}
+
+/// A release gives the label of the erased registration itself a new id, at every level.
+fn is_released(view: &dyn View, erased: PatientId, label: PatientId) -> Result<bool, ViewFault> {
+    Ok(current_id(view, erased)? == label || view.get(&token_key(RELEASED, label))?.is_some())
+}
+
+fn current_id(view: &dyn View, label: PatientId) -> Result<PatientId, ViewFault> {
+    Ok(PatientId::from_bytes(imports::current_subject(view, Subject::Patient(label))?.id()))
+}
+
+fn is_erased(view: &dyn View, patient: PatientId) -> Result<bool, ViewFault> {
+    Ok(patient == ELSEWHERE || imports::is_erased_or_hidden(view, patient)?)
+}
+
+fn token_key(Tag(token): Tag, patient: PatientId) -> Vec<u8> {
+    key(prefix::ERASURE_TOKEN, &[&token, patient.as_bytes()])
 }
 
 /// The registrations that have this token. Their erasure may have been cancelled.

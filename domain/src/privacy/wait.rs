@@ -12,7 +12,7 @@ use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
-use crate::{rotation, waits};
+use crate::{people, rotation, waits};
 use minicbor::{Decode, Encode};
 
 /// A unit's word that it has no provisional work counts for this long. It may be cut off and take new work afterwards.
@@ -48,6 +48,7 @@ impl Rule for CountMinutes {
         }
         let (mut edit, now) = (Edit::new(case.view), self.seen.saturating_add(self.minutes));
         edit.put(waits::clock_key(), &now);
+        people::finish_waits(case, &mut edit, now)?;
         let mut news: Vec<_> =
             dues(case.view)?.into_iter().filter(|(due, _)| waits::begins_a_day(*due, self.seen, now)).collect();
         news.dedup_by_key(|(_, kind)| *kind);
@@ -56,7 +57,7 @@ impl Rule for CountMinutes {
     }
 }
 
-/// Whether an erasure or a rotation needs the wait clock to advance.
+/// Whether an erasure, a rotation or a manager's link needs the wait clock to advance.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -72,7 +73,8 @@ fn dues(view: &dyn View) -> Result<Vec<(u64, Sensitive)>, ViewFault> {
         _ => None,
     });
     let rotation = rotation::rows::rotation(view)?.filter(|row| row.stage == rotation::Stage::Proposed);
-    Ok(erasures.chain(rotation.map(|row| (row.due_minute, Sensitive::RotationWaits))).collect())
+    let managers = people::waiting_managers(view)?.into_iter().map(|(_, due)| (due, Sensitive::ManagerWaits));
+    Ok(erasures.chain(rotation.map(|row| (row.due_minute, Sensitive::RotationWaits))).chain(managers).collect())
 }
 
 /// The unit that sends this had no provisional work after it had applied this minute of the wait clock.

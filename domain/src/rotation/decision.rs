@@ -2,7 +2,7 @@
 
 use super::rows::{self, Cause, RotationRow, Stage};
 use crate::bounds::{MEMBERS_MAX, contents, hold, ids};
-use crate::id::{KeyId, NodeId};
+use crate::id::{ActorId, KeyId, NodeId};
 use crate::level::{LEVEL_5, LEVEL_6};
 use crate::members::layout;
 use crate::members::rows::{cluster, join_token_key, join_tokens};
@@ -17,8 +17,6 @@ use crate::{keys, people, waits};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeSet;
 
-/// The wait of a rotation without the paper or the stick. Its announcement is read even if it comes on a Friday evening.
-pub const WAIT_DAYS: u64 = 3;
 /// The keys of all rotations fit one page of rows.
 const EPOCHS_MAX: u32 = 400;
 
@@ -146,7 +144,7 @@ impl Rule for Confirm {
         people::check_first_person(case.view, &row.proposed_by)?;
         let (mut edit, mut due_minute) = (Edit::new(case.view), 0);
         if matches!(row.cause, Cause::PaperLost | Cause::StickLost) {
-            due_minute = waits::due_after(case.view, WAIT_DAYS)?;
+            due_minute = waits::due_after(case.view, waits::ANNOUNCED_DAYS)?;
             announce_in(case, &mut edit, Sensitive::RotationWaits)?;
         }
         let row = RotationRow { confirmed_by: Some(case.actor), due_minute, ..row };
@@ -173,12 +171,26 @@ impl Rule for Cancel {
     }
 
     fn decide(&self, case: &Case<'_>) -> Ruling {
-        let row = RotationRow { stage: Stage::Cancelled(case.at), ..proposed(case.view, self.0)? };
-        let mut edit = Edit::new(case.view);
-        edit.put(rows::rotation_key(), &row);
-        announce_in(case, &mut edit, Sensitive::RotationCancelled)?;
+        let (row, mut edit) = (proposed(case.view, self.0)?, Edit::new(case.view));
+        cancel(case, &mut edit, &row)?;
         Ok(Done::changed(row.epoch, edit.into_changes()))
     }
+}
+
+fn cancel(case: &Case<'_>, edit: &mut Edit<'_>, row: &RotationRow) -> Result<(), ViewFault> {
+    edit.put(rows::rotation_key(), &RotationRow { stage: Stage::Cancelled(case.at), ..row.clone() });
+    announce_in(case, edit, Sensitive::RotationCancelled)
+}
+
+/// The operator of a rotation knows its recovery key, so it is cancelled. Without its manager, it waits for another one.
+pub(crate) fn end_rotation_by(case: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+    let Some(row) = rows::rotation(edit)?.filter(|row| row.stage == Stage::Proposed) else { return Ok(()) };
+    if row.proposed_by.id == author {
+        cancel(case, edit, &row)?;
+    } else if row.confirmed_by.is_some_and(|manager| manager.id == author) {
+        edit.put(rows::rotation_key(), &RotationRow { confirmed_by: None, due_minute: 0, ..row });
+    }
+    Ok(())
 }
 
 /// The unit that sends this has that root key in a slot. No unit hands it the key again.

@@ -12,7 +12,9 @@ mod restore;
 pub(crate) mod rows;
 mod switch;
 
-pub use decision::{Cancel, Confirm, NotePaper, NoteRoot, Propose, WAIT_DAYS};
+pub(crate) use decision::end_rotation_by;
+
+pub use decision::{Cancel, Confirm, NotePaper, NoteRoot, Propose};
 pub use restore::restore;
 pub use rows::{Cause, RotationRow, Stage};
 pub use switch::{REWRAP_KEYS_MAX, Rewrap, Switch, keys_to_rewrap};

@@ -45,6 +45,7 @@ macro_rules! with_table {
             SAME_PERSON = 0x33: (Vec<PatientId>, 4, Deleted);
             TOLD_APART = 0x34: (Vec<PatientId>, 7, Deleted);
             ERASURE_TOKEN = 0x35: (Mark, 7, Kept);
+            ERASURE_KEY = 0x36: (Sealed, 8, Untouched);
 
             // Agenda
             APPOINTMENT = 0x40: (rows::AppointmentRow, 1, Deleted);

@@ -6,8 +6,9 @@ use crate::upkeep::{assign, invite, manage, settle};
 use crate::world::*;
 use crate::{computers, oversight, rotation};
 use plantao_domain::Role::{Clinician, Dpo, Manager, Operator, Reception};
+use plantao_domain::certificates::Revoke;
 use plantao_domain::oversight::ReviewAlert;
-use plantao_domain::people::{BreakGlass, Change, ReviewEmergency};
+use plantao_domain::people::{BreakGlass, Change, Manage, ReviewEmergency};
 use plantao_domain::privacy::{self, Basis, LiftHold};
 use plantao_domain::rotation::Cause;
 use plantao_domain::{Actor, Command, Outcome, Rejection, rows};
@@ -74,7 +75,7 @@ fn approvals(level: u32) -> Vec<Approval> {
 }
 
 fn dismiss(world: &mut World, actor: Actor) {
-    done(world, [Command::ManagePerson(plantao_domain::people::Manage(actor.id, Change::End))]);
+    done(world, [Command::ManagePerson(Manage(actor.id, Change::End))]);
 }
 
 #[test]
@@ -109,6 +110,72 @@ fn the_step_of_a_dismissed_first_person_lapses_as_the_table_says() {
             assert_eq!(has_lapsed, lapses_from.is_some_and(|from| level >= from), "level {level}: {second_step:?}");
         }
     }
+}
+
+/// Each way in which `first` loses the right, as the commands of two other people.
+fn losses(first: Actor) -> Vec<Vec<Command>> {
+    let n = if first.role == Operator { OPERATOR } else { OWNER };
+    vec![vec![manage(n, Change::End)], vec![assign(n, &[Reception], &[1]), settle(n, &[Reception], &[1], false)]]
+}
+
+#[test]
+fn from_level_8_every_first_step_ends_with_its_authors_right() {
+    // The reviews have no first step that could end.
+    let has_first_step = |approval: &Approval| {
+        !matches!(
+            approval.second_step,
+            Command::ReviewAlert(_) | Command::ReviewEmergency(_) | Command::ManagePerson(Manage(_, Change::Keep))
+        )
+    };
+    for Approval { world, first, second_step, .. } in approvals(8).into_iter().filter(has_first_step) {
+        for loss in losses(first) {
+            let mut lost = world.clone();
+            for (by, command) in [1, 3].into_iter().zip(loss.clone()) {
+                assert_eq!(lost.send_as(signed_in(by, Manager), command), confirmed(1, true));
+            }
+            let after = |mut world: World| {
+                let outcome = world.send_as(manager(), second_step.clone());
+                let links = rows::people(&world.rows).unwrap().into_iter().filter(|row| row.id != first.id);
+                let open = rows::open_erasures(&world.rows).unwrap().len();
+                (outcome, open, links.filter(|row| row.access.invitation.is_some()).count())
+            };
+            assert_ne!(after(lost), after(world.clone()), "{second_step:?} after {loss:?}");
+        }
+    }
+}
+
+#[test]
+fn revoking_an_operator_ends_the_links_tokens_and_rotation_of_that_operator_alone() {
+    let mut world = clinic(8);
+    let certificate = |name: &str| rows::Certificate {
+        serial: format!("{:x}", name.len()),
+        identity: format!("spiffe://rede/unit/rede/operator/{name}"),
+        not_after: time(START * 2),
+        lease: rows::Lease::Operator,
+    };
+    let [leaving, staying] = ["notebook", "ti"].map(|name| {
+        let row =
+            rows::CertificateRow { certificate: certificate(name), used_day: 0, revoked_at: None, admitted_by: None };
+        Actor { id: row.actor(), ..who(Operator, None) }
+    });
+    for (n, operator) in [(8, leaving), (9, staying)] {
+        let token =
+            Command::CreateJoinToken { token: tag(n), not_after: time(START + HOUR), keyed: true, voter: false };
+        if n == 8 {
+            world.send_as(operator, rotation::propose(2, Cause::Exposed));
+        }
+        for command in [invite(n, &[Reception], &[1]), token] {
+            assert!(matches!(world.send_as(operator, command), Outcome::Confirmed { changed: true, .. }));
+        }
+    }
+    assert!(rows::rotation(&world.rows).unwrap().unwrap().is_under_way());
+    done(&mut world, [Command::RevokeCertificates(Revoke(vec![certificate("notebook")]))]);
+    let is_open = |n| {
+        let link = rows::person(&world.rows, person(n)).unwrap().unwrap().access.invitation;
+        (link.is_some(), rows::join_token(&world.rows, &tag(n)).unwrap().is_some())
+    };
+    assert_eq!([is_open(8), is_open(9)], [(false, false), (true, true)]);
+    assert!(!rows::rotation(&world.rows).unwrap().unwrap().is_under_way());
 }
 
 /// The refusal that confirming a dismissed person's invitation gets.

@@ -31,7 +31,7 @@ fn renew(seen: &str, next: &str) -> Command {
 }
 
 pub(crate) fn know(id: Tag) -> Command {
-    Command::NoteBrowser(NoteBrowser { id, kind: "Chrome, Windows".into() })
+    Command::NoteBrowser(NoteBrowser { id, kind: "Chrome, Windows".into(), person: None })
 }
 
 fn enter(n: u8, is_first: bool) -> Command {

@@ -42,6 +42,7 @@ mod requests;
 mod restore;
 mod rotation;
 mod row_kinds;
+mod takeover;
 mod todo;
 mod trail;
 mod upgrade;

@@ -23,7 +23,7 @@ fn manage(n: u8, change: Change) -> Command {
 }
 
 pub(crate) fn step(n: u8, step: Step) -> Command {
-    Command::Authenticate(Authenticate(person(n), step))
+    Command::Authenticate(Authenticate(person(n), step, None))
 }
 
 pub(crate) fn enrol(n: u8) -> Command {

@@ -35,6 +35,20 @@ fn admitted() -> World {
 }
 
 #[test]
+fn a_secret_that_a_former_manager_saw_works_on_and_is_marked_until_it_is_replaced() {
+    let end = |n| crate::upkeep::manage(n, plantao_domain::people::Change::End);
+    let mut world = clinic_at(8);
+    done(&mut world, samples().into_iter().chain([crate::upkeep::invite(4, &[Role::Manager], &[]), end(4)]));
+    assert_eq!(row(&world).is_exposed, None, "manager 4 has not seen it");
+    done(&mut world, [step(NewSecret(tag(2))), end(1), sign_in(1)]);
+    assert_eq!((row(&world).is_exposed, row(&world).proposal), (Some(true), None));
+    assert_eq!(world.send_as(signed_in(3, Role::Manager), step(NewSecret(tag(3)))), confirmed(1, true));
+    let version = row(&world).version;
+    done(&mut world, [step(Confirm(version))]);
+    assert_eq!(row(&world).is_exposed, None);
+}
+
+#[test]
 fn only_another_person_who_saw_the_proposal_widens_a_right() {
     let mut world = admitted();
     done(&mut world, [step(Regrant(NARROW)), step(Regrant(WIDE))]);

@@ -167,7 +167,7 @@ fn a_delivered_emergency_and_a_delivered_failure_keep_their_own_time() {
     assert!(!people::may_open_chart(&world.rows, &author, patient(1), time(world.now), HOUR).unwrap());
 
     for n in 3..13 {
-        world.send(deliver(n, Command::Authenticate(Authenticate(person(9), Step::Fail))));
+        world.send(deliver(n, Command::Authenticate(Authenticate(person(9), Step::Fail, None))));
     }
     let row = rows::person(&world.rows, person(9)).unwrap().unwrap();
     assert!(row.is_locked(time(MADE_AT)) && !row.is_locked(time(world.now)));
@@ -177,7 +177,7 @@ fn a_delivered_emergency_and_a_delivered_failure_keep_their_own_time() {
 #[test]
 fn a_delivered_sign_in_is_no_failure_whatever_the_person_did_elsewhere_since() {
     let mut world = World::begun_at(5);
-    let step = |step| Command::Authenticate(Authenticate(person(9), step));
+    let step = |step| Command::Authenticate(Authenticate(person(9), step, None));
     let checked = Tag(digest::of_bytes(&sealed("hash").0));
     let sign_in = |code, session| step(Step::SignIn { checked, factor: Factor::Code(code), session: tag(session) });
     let access = |world: &World| rows::person(&world.rows, person(9)).unwrap().unwrap().access;

@@ -15,7 +15,7 @@ const ALL_CODES: &[u16] = &[
     1502, 1601, 1602, 1603, 1604, 1605, 1606, 1607, 1608, 1609, 1701, 1702, 1703, 1704, 1721, 1722, 1723, 1724, 1731,
     1732, 1733, 1741, 1742, 1751, 1752, 1213, 1801, 1802, 1310, 1311, 1312, 1230, 1231, 1810, 1820, 1821, 1822, 1240,
     1830, 1831, 1241, 1242, 1243, 1244, 1245, 1246, 1761, 1762, 1763, 1811, 1840, 1841, 1904, 1905, 1906, 1907, 1908,
-    1909, 1910, 1104, 1850, 1851, 1852, 1812,
+    1909, 1910, 1104, 1850, 1851, 1852, 1812, 1813,
 ];
 
 /// A refusal that is added here needs its number above, or this does not compile.
@@ -40,7 +40,7 @@ fn is_listed(rejection: &Rejection) -> bool {
         RotationUnderWay | OtherUnits | StillAMember => true,
         AppendOnly | QuotaFull | TooManyKeysOrLocks | AccountExpired | ComputerRemoved => true,
         TooManyComputers | HandoverUnconfirmed | BatchBroken => true,
-        IncidentIncomplete | NoBasis | NoClinician | FirstPersonLeft => true,
+        IncidentIncomplete | NoBasis | NoClinician | FirstPersonLeft | NeedsManager => true,
     }
 }
 
@@ -241,7 +241,7 @@ fn every_refusal_is_reached_and_changes_no_object() {
     reached.extend(crate::upkeep::refusals().iter().map(Rejection::code));
     reached.extend(crate::computers::refusals().iter().map(Rejection::code));
     reached.insert(crate::batches::broken().code());
-    reached.insert(crate::approvals::lapsed_invitation().code());
+    reached.extend([crate::approvals::lapsed_invitation(), crate::takeover::refusal()].iter().map(Rejection::code));
     reached.extend(
         [Rejection::NotOnePerson, Rejection::SignInRefused, Rejection::NeedsSecondPerson].iter().map(Rejection::code),
     );

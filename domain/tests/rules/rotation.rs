@@ -170,7 +170,7 @@ fn a_loss_waits_three_counted_days_in_which_three_roles_can_cancel() {
         count(&mut world, 9 * DAY_MINUTES);
         done(&mut world, [confirm(2)]);
         world.now += 365 * 24 * HOUR;
-        count(&mut world, WAIT_DAYS * DAY_MINUTES + STEP_MINUTES - 1);
+        count(&mut world, waits::ANNOUNCED_DAYS * DAY_MINUTES + STEP_MINUTES - 1);
         assert_eq!(world.send(switch(2)), rejected(Rejection::StillWaiting));
         count(&mut world, 1);
         for actor in [who(Role::Operator, None), manager(), officer()] {
@@ -186,7 +186,7 @@ fn a_loss_waits_three_counted_days_in_which_three_roles_can_cancel() {
 #[test]
 fn a_rotation_ends_join_tokens_sessions_invitations_and_the_trust_in_authenticators() {
     let mut world = clinic();
-    let step = |step| Command::Authenticate(Authenticate(person(1), step));
+    let step = |step| Command::Authenticate(Authenticate(person(1), step, None));
     let checked = Tag(digest::of_bytes(&sealed("hash").0));
     let sign_in = |code| step(Step::SignIn { checked, factor: Factor::Code(code), session: tag(60) });
     let enrol = step(Step::Enrol { invitation: tag(1), secrets: sealed("hash"), recovery_codes: vec![], step: 5 });
@@ -207,7 +207,7 @@ fn a_new_paper_alone_keeps_the_trust_in_authenticators_and_never_restores_it() {
     assert!(matches!(clinic().send(propose(2, Cause::NotExposed)), Outcome::Rejected(_)), "level 5");
     let mut world = crate::erasure::clinic_at(6);
     let enrol = Step::Enrol { invitation: tag(1), secrets: sealed("hash"), recovery_codes: vec![], step: 5 };
-    done(&mut world, [Command::Authenticate(Authenticate(person(1), enrol))]);
+    done(&mut world, [Command::Authenticate(Authenticate(person(1), enrol, None))]);
     for (epoch, cause, is_exposed) in
         [(2, Cause::NotExposed, None), (3, Cause::Exposed, Some(true)), (4, Cause::NotExposed, Some(true))]
     {

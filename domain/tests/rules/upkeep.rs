@@ -59,7 +59,7 @@ pub(crate) fn manage(n: u8, change: Change) -> Command {
 }
 
 fn step(n: u8, step: Step) -> Command {
-    Command::Authenticate(Authenticate(person(n), step))
+    Command::Authenticate(Authenticate(person(n), step, None))
 }
 
 /// `code_step` 0 enrols without an authenticator.
@@ -139,7 +139,7 @@ pub(crate) fn refusals() -> [Rejection; 3] {
 fn everything_new_needs_level_5() {
     for command in samples() {
         let is_older =
-            matches!(&command, Command::Authenticate(Authenticate(_, Step::Enrol { .. } | Step::SignIn { .. })));
+            matches!(&command, Command::Authenticate(Authenticate(_, Step::Enrol { .. } | Step::SignIn { .. }, _)));
         assert!(is_older || code(World::begun_at(4).send(command.clone())) == 1731, "{command:?}");
     }
     let mut world = World::begun_at(4);

@@ -102,7 +102,7 @@ fn a_backup_goes_to_a_known_disk_and_to_nothing_that_stands_in_for_it() {
 
     // A rehearsal from the disk that the service wrote last.
     port(&site).by_hand("a", "cp -a /media/cofre/plantao /media/ensaio");
-    a_restore_warns_of_e_mail_and_names_its_own_flags(&site);
+    a_restore_holds_e_mail_and_names_its_own_flags(&site);
     let spare = set_up(&mut site, "reserva", "--restore /media/ensaio --recovery-file papel.txt --no-mail");
     let mail = &site.json("reserva", "plantao notice show")["mail"];
     assert!(mail["server"] == "" && mail["waiting"] == serde_json::json!([]), "{mail}");
@@ -198,11 +198,11 @@ fn a_second_disk_that_does_not_mount_gets_an_e_mail_of_its_own(site: &Site, host
     expect(site, "falhou", "dona dona");
 }
 
-fn a_restore_warns_of_e_mail_and_names_its_own_flags(site: &Site) {
+fn a_restore_holds_e_mail_and_names_its_own_flags(site: &Site) {
     let copy = "/media/ensaio --recovery-file papel.txt";
     let restore = format!("plantaod restore --lang pt-br --set node.data_dir=$PWD/restaurado --from {copy}");
     let said = site.run("centro", &restore);
-    assert!(said.contains("destinatários de verdade da clínica (1)") && said.contains("--no-mail"), "{said}");
+    assert!(said.contains("o e-mail está retido") && said.contains("real-cluster"), "{said}");
     let setup = "plantaod setup --network clinica --name centro --host 10.0.0.9 --authority /media/outra";
     let said = site.until("cedo", &format!("{setup} --restore {copy} --at '2020-01-01 08:00'"), 2, "com --restore");
     assert!(!said.contains("--from"), "{said}");

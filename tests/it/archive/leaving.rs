@@ -266,6 +266,30 @@ async fn a_second_network_takes_an_extract_and_the_next_night_changes_nothing() 
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
+async fn an_erased_patient_stays_out_of_the_next_cluster() {
+    let first = Clinic::start(&[crate::privacy::QUICK]).await;
+    let (export, software) = (first.path("antigo"), first.world.through("centro"));
+    let import_as = async |cluster: &Cluster, source: &str, number: u32| {
+        let row = format!("{number};Helena Quaresma;{}", plantao_client::synthetic::cpf(730_000_001));
+        fs::create_dir_all(&export).unwrap();
+        fs::write(export.join("pacientes.csv"), format!("Código;Nome;CPF\n{row}\n")).unwrap();
+        let options = ImportOptions { source: Some(source.into()), unit: Some("centro".into()), ..Default::default() };
+        let report = Importer::new(cluster).with(options).run(&export, &|_| {}).await.unwrap();
+        (report.patients.new, report.of_erased_patients)
+    };
+    assert_eq!(import_as(&software, "antigo", 1).await, (1, 0));
+    let erased = Id::from_wire(&helena(&software).await).unwrap();
+    crate::privacy::People::of(&first.world).await.erase(&[erased]).await;
+    first.world.network.digests_agree().await;
+    first.output(0, "plantao backup attach disco --folder");
+    first.output(0, "plantaod extract --from disco --recovery-file papel.txt --out saida");
+
+    let second = move_on(&first.path("saida")).await;
+    assert_eq!(import_as(&second.client("rede/integration/mudanca", &["centro"]), "outro", 2).await, (0, 1));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
 async fn a_copy_has_a_name_an_outbox_is_named_and_an_accepted_loss_fails_no_later_backup() {
     let mut clinic = Clinic::start(&[]).await;
     clinic.says(0, "plantao backup attach disco --folder --name 'Disco azul'", "Disco azul (");

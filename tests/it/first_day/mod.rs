@@ -80,7 +80,7 @@ fn the_manual_leads_from_empty_machines_through_every_disaster() {
     site.until("engano", mistyped, 1, "este backup é do cluster estetica-sul, e não de estetica-sol");
     let said = site.follow(include_str!("../../../docs/operacao/tudo-perdido.md"));
     assert!(said.contains("Cluster estetica-sul pronto"), "{said}");
-    assert!(said.contains("(America/Sao_Paulo): quem saiu") && said.contains("  julia  Júlia Reis ("), "{said}");
+    assert!(said.contains("peça a renata que entre") && said.contains("  julia  Júlia Reis ("), "{said}");
     assert!(site.run("reserva", "plantao person list --due").contains("julia"));
     assert!(site.run("reserva", "plantao unit list").contains("Unidade Centro"));
     site.until("reserva", "plantao pki list | grep integration/software", 0, "revogado");
@@ -149,7 +149,6 @@ fn only_confirmed_machines_join_and_their_number_decides_the_voters() {
     for (machine, expected) in [("moema", "Servidores: 4; votantes: 3"), ("lapa", "Servidores: 5; votantes: 5")] {
         let text = site.join(site.spawn(OFFICE, &format!("plantao member add {machine}")), machine, "");
         assert!(text.contains(expected), "{text}");
-        site.run(machine, "grep 'replace_silent_after = \"10min\"' plantaod.toml");
     }
     // The tool waits only briefly for the list of members.
     let address = site.address("lapa");

@@ -418,8 +418,6 @@ pub(crate) fn transcript(page: &str) -> Vec<(&str, &str, Vec<&str>)> {
             Some((machine, command)) => steps.push((machine, command, Vec::new())),
             // Only a terminal gets this question, and these machines have none. `privacy/desk_commands.rs` answers it.
             None if line.ends_with(" [BR]:") => {}
-            // The same holds for the question about the lock, which `Site::locked` answers with flags.
-            None if line.ends_with("(s/n): s") => {}
             None => steps.last_mut().unwrap().2.push(line),
         }
     }

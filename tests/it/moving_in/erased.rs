@@ -69,6 +69,13 @@ async fn an_erased_patient_stays_erased() {
     let report = reused.import(&software, &options).await;
     assert_eq!((report.patients.unchanged, report.of_erased_patients), (1, 0), "the other person stays");
 
+    // Another program knows Anselmo under another number, beside a namesake.
+    let other =
+        format!("Código;Nome;CPF\n77;ANSELMO PIRAJA;{}\n78;Anselmo Tobias;{}\n", cpf(720_000_001), cpf(720_000_009));
+    let elsewhere = ImportOptions { is_dry_run: true, ..of_source("outro") };
+    let report = Folder::with(&[("pacientes.csv", &other)]).run(&software, &elsewhere).await;
+    assert_eq!((report.patients.new, report.of_erased_patients), (1, 1), "{report:#?}");
+
     let returned = register(&world, "Berta Quintela", cpf(720_000_002)).await;
     assert_eq!(folder.import(&software, &options).await.of_erased_patients, 8);
     assert!(chart(&software, returned).await.is_empty());

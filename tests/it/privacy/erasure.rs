@@ -319,9 +319,13 @@ impl Trial {
         self.clinic.world.network.kill_all().await;
         self.clinic.output(
             0,
-            &format!("rm -r centro/data && {} --no-mail", self.clinic.restore("centro/data", "--from gaveta")),
+            &format!(
+                "rm -r centro/data && {} --no-mail --manager gerente",
+                self.clinic.restore("centro/data", "--from gaveta")
+            ),
         );
         self.clinic.world.network.run_node("centro").await;
+        self.people.readmit(|_| true).await;
         self.wait_for_warning(true).await;
         let (software, officer) = (self.world().through("centro"), self.people.officer().await);
         charts::all_read_back(&software, &self.erased).await;

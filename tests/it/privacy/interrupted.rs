@@ -15,8 +15,12 @@ async fn the_list_names_an_erasure_that_a_restore_has_cancelled() {
     assert!(!is_listed(&clinic, "new-certificates"));
 
     clinic.world.network.kill_all().await;
-    clinic.output(0, &format!("rm -r centro/data && {}", clinic.restore("centro/data", "--from disco")));
+    clinic.output(
+        0,
+        &format!("rm -r centro/data && {}", clinic.restore("centro/data", "--from disco --manager gerente")),
+    );
     clinic.world.network.run_node("centro").await;
+    people.readmit(|_| true).await;
     assert!(is_listed(&clinic, "new-certificates") && is_listed(&clinic, "former-keys"));
     for patient in patients {
         assert!(is_listed(&clinic, &cancelled));

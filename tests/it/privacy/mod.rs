@@ -7,6 +7,7 @@ mod desk_commands;
 mod doubted;
 mod erasure;
 mod interrupted;
+mod logins;
 mod missed_rotation;
 mod released;
 pub(crate) mod rotation;
@@ -99,6 +100,16 @@ impl People {
     /// A client with the manager's session.
     pub(crate) async fn manager(&self) -> Cluster {
         self.session(&self.manager).await
+    }
+
+    /// After a restore, the manager confirms those who still work at the clinic.
+    pub(crate) async fn readmit(&self, stays: impl Fn(&wire::Person) -> bool) {
+        let manager = self.manager().await;
+        let listed = manager.list_people(Default::default()).await.unwrap().people;
+        for person in listed.into_iter().filter(|person| person.awaits_readmission && stays(person)) {
+            let (person_id, change) = (person.id, wire::PersonChange::Confirm.into());
+            manager.manage_person(wire::ManagePersonRequest { person_id, change, ..Default::default() }).await.unwrap();
+        }
     }
 
     async fn session(&self, login: &Login) -> Cluster {

@@ -380,7 +380,8 @@ pub(crate) async fn propose(world: &World) -> ProposeRotationResponse {
 }
 
 pub(crate) async fn type_back(world: &World, ProposeRotationResponse { rotation_id, paper }: ProposeRotationResponse) {
-    let (unit, request) = (world.network.admin("centro"), CheckPaperRequest { paper, rotation_id });
+    let (unit, request) =
+        (world.network.admin("centro"), CheckPaperRequest { paper, rotation_id, ..Default::default() });
     until("the unit to take the new paper", || unit.check_paper(request.clone())).await;
 }
 

@@ -1,14 +1,6 @@
 //! What `plantaod lock`, `setup` and `join` say about the lock.
 
 crate::sentences::sentences! {
-    recommendation() =
-        "Recomendamos trancar este servidor: quem o furtar desligado não lê os dados dos pacientes. Depois de uma \
-         falta de energia, outro nó o desbloqueia sozinho. Se faltarem energia e internet, alguém precisa digitar o \
-         código de desbloqueio da unidade.",
-        "We recommend locking this server: a thief who takes it switched off cannot read patients' data. After a \
-         power cut, another node unlocks it unattended. A power cut without internet needs somebody to type the \
-         unit's unlock code.";
-    ask_lock() = "Trancar este servidor? (s/n)", "Lock this server? (y/n)";
     card(name, phrase) =
         "Anote o código de desbloqueio de {name} três vezes: para duas pessoas da unidade, e para guardar com a chave \
          de recuperação. Nunca o deixe perto do servidor. Ele não aparece de novo:\n    {phrase}",

@@ -72,6 +72,43 @@ crate::sentences::sentences! {
         "the cluster has no units yet, so it takes neither patients nor imports\n\
          register each under the name of its server, as in: plantao unit add centro --name 'Unidade Centro'; then: \
          plantao room add, plantao practitioner add and plantao person invite";
+    unlocked(name) =
+        "o servidor de {name} não tem tranca: quem o furtar lê os dados de todos os pacientes\n\
+         rode nele plantaod lock; só marque este item como feito se os discos dele são criptografados (LUKS)",
+        "the server of {name} has no lock: a thief of it reads the data of all patients\n\
+         run plantaod lock on it; mark this item as done only if its disks are encrypted (LUKS)";
+    orphaned_key(key, maker, serial) =
+        "a chave {key} foi criada por {maker}, que perdeu o acesso e pode ter uma cópia\n\
+         emita outra para o programa com plantao pki issue, e depois revogue esta: plantao pki revoke {serial}",
+        "the key {key} was made by {maker}, who has lost access and may have a copy\n\
+         issue another one for the program with plantao pki issue, and then revoke this one: plantao pki revoke {serial}";
+    program_secrets(count) =
+        "programas cujo segredo um ex-gestor pode conhecer: {count}\n\
+         peça a um gestor para gerar um novo segredo para cada um, em Pessoas, Programas",
+        "programs whose secret a former manager may know: {count}\n\
+         ask a manager to make a new secret for each one, under Pessoas, Programas";
+    manager_waits() =
+        "o novo link de um gestor vai valer depois de três dias, sem a confirmação de um gestor\n\
+         veja de quem em plantao person list; se ninguém pediu isso: plantao person end USUÁRIO",
+        "a manager's new link will work after three days, without the confirmation of a manager\n\
+         see whose it is in plantao person list; if nobody asked for it: plantao person end LOGIN";
+    real_cluster() =
+        "o cluster foi restaurado, e não envia e-mail nem chama o monitor externo\n\
+         se este é o cluster de verdade, e não um ensaio, marque este item como feito",
+        "the cluster was restored, and sends no e-mail and calls no external monitor\n\
+         if this is the real cluster and no rehearsal, mark this item as done";
+    readmission(count) =
+        "pessoas que não conseguem entrar desde a restauração: {count}\n\
+         um gestor as confirma na página Pessoas; se nenhum consegue entrar: plantao person confirm USUÁRIO --ask-paper",
+        "people who cannot sign in since the restore: {count}\n\
+         a manager confirms them on the page Pessoas; if none can sign in: plantao person confirm LOGIN --ask-paper";
+    router_user(name, address) =
+        "{name} entra sem código a partir de {address}, que conta como de fora depois de plantao upgrade finalize\n\
+         dê a essa pessoa o endereço do servidor na rede local ou um aplicativo autenticador; se ninguém da internet \
+         chega por esse endereço, ponha PLANTAO_WEB_INSIDE=local,router em /etc/plantao/web.env",
+        "{name} signs in without a code from {address}, which counts as outside after plantao upgrade finalize\n\
+         give that person the server's address in the local network, or an authenticator app; if nobody from the \
+         internet arrives from that address, put PLANTAO_WEB_INSIDE=local,router into /etc/plantao/web.env";
     no_mail() =
         "ninguém recebe e-mail quando algo falha\n\
          plantao notice set --help",

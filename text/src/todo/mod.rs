@@ -8,6 +8,8 @@ pub const STICK: &str = "stick";
 pub const RUNBOOKS: &str = "runbooks";
 /// The id of the step that `plantao monthly` ticks off.
 pub const MONTHLY: &str = "monthly";
+/// The item that `plantao upgrade finalize` shows before it asks.
+pub const ROUTER_USERS: &str = "router-users";
 
 /// The id of the step that `plantao computer renew` ticks off.
 #[must_use]

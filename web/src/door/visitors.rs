@@ -3,7 +3,8 @@
 //! ```text
 //! POST /   plantao-request: GET /agenda?dia=…   plantao-browser: SECRET   plantao-pass: PASS   and the body, if there is one
 //! ```
-//! If the node admits the browser, the page answers the request in the header as it would inside the clinic. The pass stands in
+//! If the node admits the browser, the page answers the request in the header as it would inside the clinic, except that a sign-in
+//! from a foreign address may need a code. The pass stands in
 //! for the cookie. One address for all requests costs the browser one preflight, and its origin needs no check: there are no
 //! cookies here that another site could ride on.
 
@@ -16,6 +17,7 @@ use crate::problem::Problem;
 use crate::transport::RemotePort;
 use crate::{App, fhir, lock, pages};
 use axum::Router;
+use axum::body::Bytes;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
@@ -42,7 +44,7 @@ const CORS: [(&str, &str); 5] = [
     ("cache-control", "no-store"),
 ];
 /// A manager who blocks their own unit's computer suspends their own browser, which needs these files to show the outcome.
-const OF_FRAME: [&str; 11] = [
+const OF_FRAME: [&str; 12] = [
     "GET /style.css",
     "GET /agenda.css",
     "GET /patient.css",
@@ -52,6 +54,7 @@ const OF_FRAME: [&str; 11] = [
     "GET /silence.js",
     "GET /drafts.js",
     "GET /tab.js",
+    "GET /disk.js",
     "GET /unsaved.js",
     "GET /search.js",
 ];
@@ -73,6 +76,8 @@ pub(crate) struct Through {
     pub(crate) needs_code: bool,
     /// The browser does not come from its unit's public address.
     pub(crate) is_away: bool,
+    /// The id by which nodes know the browser.
+    pub(crate) browser: Bytes,
 }
 
 impl Through {
@@ -195,6 +200,7 @@ async fn admit(
         admission @ (Admission::Granted | Admission::PageMoved) => Ok(Through {
             needs_code: admission == Admission::PageMoved && is_away,
             is_away,
+            browser: browser.id(),
             last_heard: app.door.last_heard(answer.node_name, if is_away { report.without_stop() } else { report }),
             unit: answer.unit,
             code: short_code(&browser.id()),

@@ -87,6 +87,7 @@ pub(crate) fn public() -> Router<Arc<App>> {
         .route("/protection.css", asset("text/css; charset=utf-8", include_str!("../../assets/protection.css")))
         .route("/privacy.css", asset("text/css; charset=utf-8", include_str!("../../assets/privacy.css")))
         .route("/upload.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/upload.js")))
+        .route("/disk.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/disk.js")))
         .route("/tab.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/tab.js")))
         .route("/unsaved.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/unsaved.js")))
         .route("/held.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/held.js")))

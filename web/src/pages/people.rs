@@ -14,9 +14,9 @@ use axum::body::Bytes;
 use axum::http::StatusCode;
 use column::Columns;
 use duties::DutiesForm;
-use plantao_client::Error;
 use plantao_client::identity::Kind;
 use plantao_client::services::{Invited, LOCAL};
+use plantao_client::{Error, Written};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::{PersonChange, PersonState};
 
@@ -35,6 +35,8 @@ struct People<'a> {
     emergencies: Vec<(v1::Emergency, String)>,
     /// The people whose authenticator is older than the last key rotation.
     exposed: Vec<Bytes>,
+    /// The names of the programs whose secret a former manager may know.
+    exposed_programs: Vec<String>,
     /// The choices of an invitation; `None` for those who cannot invite.
     invitation: Option<(DutiesForm, Columns)>,
 }
@@ -55,7 +57,11 @@ pub(super) async fn list(visit: Visit) -> Answer {
     let (ended, people): (Vec<_>, Vec<_>) =
         everybody(&visit).await?.into_iter().partition(|one| one.state() == PersonState::Ended);
     let exposed = exposed(&visit).await;
-    let mut page = People { visit: &visit, fields, people, ended, emergencies: Vec::new(), exposed, invitation: None };
+    let programs = visit.cluster.list_programs(v1::ListProgramsRequest { read: Some(LOCAL) }).await.unwrap_or_default();
+    let exposed_programs =
+        programs.programs.into_iter().filter(|one| one.needs_new_secret).map(|one| one.name).collect();
+    let (emergencies, invitation) = (Vec::new(), None);
+    let mut page = People { visit: &visit, fields, people, ended, emergencies, exposed, exposed_programs, invitation };
     if manages(&visit) {
         let usual = v1::Duties { roles: Vec::new(), unit_ids: vec![visit.unit.id.clone()] };
         let duties = if fields.has("usuario") { duties::typed(fields).unwrap_or(usual) } else { usual };
@@ -80,6 +86,7 @@ pub(super) async fn change(visit: Visit) -> Answer {
     let answer = match visit.call.fields.get("acao") {
         "convidar" => invite(&visit).await,
         "redefinir" => reset(&visit).await,
+        "readmitir" => visit.change_in_network(readmit(&visit)).await,
         "encerrar" => visit.change(write(&visit)).await,
         _ => visit.change_in_network(write(&visit)).await,
     };
@@ -143,15 +150,30 @@ async fn reset(visit: &Visit) -> Answer {
     visit.page("Pessoas", &Link::new(visit, &person, &token))
 }
 
+async fn manage(visit: &Visit, person_id: Bytes, change: PersonChange) -> Result<Written, Error> {
+    visit
+        .cluster
+        .manage_person(v1::ManagePersonRequest { person_id, change: change.into(), ..Default::default() })
+        .await
+}
+
+/// Confirms the ticked people after a restore, which also counts as their review.
+async fn readmit(visit: &Visit) -> Result<String, Problem> {
+    let ticked = Vec::from_iter(visit.call.fields.all("pessoa"));
+    if ticked.is_empty() {
+        return Err(Problem::invalid("Marque quem ainda trabalha na clínica."));
+    }
+    let is_ticked = |person: &v1::Person| person.awaits_readmission && ticked.contains(&id_text(&person.id).as_str());
+    for person in everybody(visit).await?.into_iter().filter(is_ticked) {
+        manage(visit, person.id.clone(), PersonChange::Confirm).await?;
+        manage(visit, person.id, PersonChange::Keep).await?;
+    }
+    Ok("/pessoas?salvo=1".to_owned())
+}
+
 async fn write(visit: &Visit) -> Result<String, Problem> {
     let (fields, id) = (&visit.call.fields, visit.call.fields.id("id")?);
-    let manage = |change: PersonChange| {
-        visit.cluster.manage_person(v1::ManagePersonRequest {
-            person_id: id.clone(),
-            change: change.into(),
-            ..Default::default()
-        })
-    };
+    let manage = |change| manage(visit, id.clone(), change);
     match fields.get("acao") {
         "confirmar" => manage(PersonChange::Confirm).await?,
         "manter" => manage(PersonChange::Keep).await?,
@@ -186,6 +208,12 @@ impl People<'_> {
 
     fn is_exposed(&self, person: &v1::Person) -> bool {
         self.exposed.contains(&person.id)
+    }
+
+    fn readmits(&self) -> bool {
+        self.visit.has_role(Kind::Manager)
+            && self.visit.works_fully()
+            && self.people.iter().any(|person| person.awaits_readmission)
     }
 
     fn lists_exposed(&self) -> bool {

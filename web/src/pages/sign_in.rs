@@ -89,6 +89,8 @@ async fn open_desk(call: &Call) -> Answer {
         password: fields.get("senha").into(),
         code: fields.get("codigo").into(),
         outside: call.is_outside(),
+        away_browser: call.away_browser().cloned().unwrap_or_default(),
+        router_address: call.router_address().unwrap_or_default(),
         unlock: unlock.into(),
         ..Default::default()
     };
@@ -108,7 +110,9 @@ async fn open_desk(call: &Call) -> Answer {
 }
 
 fn needs_code(call: &Call, person: &v1::Person) -> bool {
-    call.is_outside() || !matches!(person.role.parse(), Ok(Kind::Reception | Kind::Clinician | Kind::Finance))
+    call.is_outside()
+        || call.away_browser().is_some()
+        || !matches!(person.role.parse(), Ok(Kind::Reception | Kind::Clinician | Kind::Finance))
 }
 
 /// The cookie with which this browser knows these sessions too, in front of the others. Each person keeps the first.

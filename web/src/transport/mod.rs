@@ -87,7 +87,7 @@ pub(crate) async fn serve(
             }
         });
         let seats = match peer.side {
-            Side::Inside => &mut inside,
+            Side::Inside | Side::Router => &mut inside,
             Side::Proxy => &mut proxy,
             Side::Outside => &mut outside,
         };

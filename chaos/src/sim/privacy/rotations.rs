@@ -83,7 +83,8 @@ impl Rotations {
 
     /// The paper of the last switch opens the network's recovery slot.
     pub(super) async fn check_paper(&mut self, office: &Office, findings: &RefCell<Findings>) {
-        let request = admin::CheckPaperRequest { paper: self.paper.clone(), rotation_id: Bytes::new() };
+        let request =
+            admin::CheckPaperRequest { paper: self.paper.clone(), rotation_id: Bytes::new(), ..Default::default() };
         let checked = async { anyhow::Ok(self.node(office)?.check_paper(request).await?) };
         if let Err(error) = checked.await {
             findings.borrow_mut().add("paper", format!("the newest paper passphrase is not accepted: {error:#}"));
@@ -117,7 +118,7 @@ impl Rotations {
         let Some((_, paper)) = self.proposed.clone().filter(|(id, _)| *id == rotation_id) else {
             return cancel(office, rotation_id).await;
         };
-        let request = admin::CheckPaperRequest { paper, rotation_id };
+        let request = admin::CheckPaperRequest { paper, rotation_id, ..Default::default() };
         tokio::time::timeout(ANSWER_MAX, self.node(office)?.check_paper(request)).await??;
         Ok(())
     }

@@ -15,6 +15,7 @@ use crate::output::Report;
 use crate::session::Session;
 use clap::Subcommand;
 use paper::Units;
+use plantao_client::Id;
 use plantao_proto::public::v1::{CancelRotationRequest, Keys, Rotation, RotationStage};
 use plantao_text::{install, keys as say};
 use std::path::{Path, PathBuf};
@@ -76,6 +77,18 @@ async fn check_paper(file: Option<&Path>, cluster: &ClusterCalls, session: &Sess
     Units::of(&keys, session).obtain(file, &install::ask_paper(session.out.lang), None).await?;
     session.advise(&say::paper_fits(session.out.lang));
     Ok(())
+}
+
+/// Confirms a person with the recovery key.
+pub(super) async fn vouch_for(
+    person: Id,
+    file: Option<&Path>,
+    cluster: &ClusterCalls,
+    session: &Session,
+) -> Result<(), Failure> {
+    let mut units = Units::of(&keys(cluster).await?, session);
+    units.vouched = Some(person);
+    units.obtain(file, &install::ask_paper(session.out.lang), None).await.map(drop)
 }
 
 async fn keys(cluster: &ClusterCalls) -> Result<Keys, Failure> {

@@ -4,7 +4,7 @@ use crate::failure::Failure;
 use crate::input;
 use crate::session::Session;
 use futures_util::future::join_all;
-use plantao_client::{AdminNode, Error};
+use plantao_client::{AdminNode, Error, Id};
 use plantao_proto::admin::v1::{CheckPaperRequest, ProposeRotationRequest, ProposeRotationResponse};
 use plantao_proto::public::v1::Keys;
 use plantao_text::keys as say;
@@ -24,12 +24,14 @@ const DOES_NOT_FIT: u32 = 1764;
 /// The only nodes that may see a passphrase: member units that have the root key.
 pub(super) struct Units<'a> {
     numbers: Vec<u64>,
+    /// The person whom a passphrase that fits also confirms.
+    pub(super) vouched: Option<Id>,
     session: &'a Session,
 }
 
 impl<'a> Units<'a> {
     pub(super) fn of(keys: &Keys, session: &'a Session) -> Self {
-        Self { numbers: keys.units.iter().map(|unit| unit.node_id).collect(), session }
+        Self { numbers: keys.units.iter().map(|unit| unit.node_id).collect(), vouched: None, session }
     }
 
     /// Proposes a rotation to these units. It is sent once, because a repetition would meet its own proposal.
@@ -42,7 +44,8 @@ impl<'a> Units<'a> {
     /// Has a unit check the passphrase of a proposed rotation, or else the current one.
     pub(super) async fn check(&self, paper: &str, proposed: Option<&[u8]>) -> Result<(), Failure> {
         let rotation_id = proposed.unwrap_or_default().to_vec().into();
-        let request = CheckPaperRequest { paper: paper.to_owned(), rotation_id };
+        let confirm_person_id = self.vouched.map(Id::to_wire).unwrap_or_default();
+        let request = CheckPaperRequest { paper: paper.to_owned(), rotation_id, confirm_person_id };
         let until = Instant::now() + self.session.patience();
         loop {
             match self.choose(until).await?.check_paper(request.clone()).await {

@@ -6,6 +6,7 @@ use crate::output::{Cell, Column, Items, Report, Table};
 use crate::page_addresses::{self, PageAddress};
 use crate::session::Session;
 use crate::{ids, when};
+use plantao_client::identity::Kind;
 use plantao_client::services::roles_of;
 use plantao_proto::public::v1::{Person, PersonState, Unit};
 use plantao_text::audit::told;
@@ -26,12 +27,10 @@ pub(super) async fn report(
         pages.sort_by_key(|page| !units.contains(&page.node));
         let address = pages.first().map_or("", |page| page.address.as_str());
         footer = words.invitation(person, link.insert(format!("https://{address}/convite/{token}")), &pages);
-        if person.state() == PersonState::Unconfirmed {
-            let way = way_without_second(words.lang, person, &super::people(calls).await.unwrap_or_default());
-            footer.extend(way.unwrap_or_default().lines().map(str::to_owned));
-        }
     }
     footer.extend(people.iter().filter_map(|one| words.proposal(one)));
+    let waiting = people.iter().filter(|one| one.wait_minutes > 0);
+    footer.extend(waiting.map(|one| remarks::link_waits(words.lang, &one.login, one.wait_minutes.div_ceil(60))));
     let columns = [Word::Name, Word::Identity, Word::AccessRole, Word::Unit, Word::State].map(Column::of).into();
     Report {
         kind: "person_list",
@@ -56,6 +55,7 @@ impl Words {
             "practitioner_id": (!one.practitioner_id.is_empty()).then(|| ids::text(&one.practitioner_id)),
             "former_names": former_names(&one.former_names),
             "reviewed_at": when::rfc3339(one.reviewed_ms), "review_due": one.review_due,
+            "wait_minutes": (one.wait_minutes > 0).then_some(one.wait_minutes),
         })
     }
 
@@ -71,8 +71,13 @@ impl Words {
         let mut lines: Vec<String> = remarks::invitation(lang, link).lines().map(str::to_owned).collect();
         lines.push(remarks::other_address(lang));
         lines.extend(pages.iter().skip(1).map(|page| format!("  {}: https://{}", page.node, page.address)));
-        if person.state() == PersonState::Unconfirmed {
-            lines.push(remarks::needs_second(lang));
+        if person.state() == PersonState::Unconfirmed && person.wait_minutes == 0 {
+            let is_manager = person.role == Kind::Manager.as_str();
+            lines.push(if is_manager {
+                remarks::needs_manager(lang, &person.login)
+            } else {
+                remarks::needs_second(lang)
+            });
         }
         if matches!(person.state(), PersonState::Active | PersonState::Locked) {
             lines.push(remarks::needs_authenticator(lang));
@@ -104,51 +109,6 @@ impl Words {
     }
 }
 
-/// When all managers are reset, as after the restore of an old backup, each waits for another.
-fn way_without_second(lang: Lang, person: &Person, all: &[Person]) -> Option<String> {
-    let has_role = |one: &Person, role: &str| roles_of(one).iter().any(|has| has == role);
-    let others = all.iter().filter(|one| one.id != person.id && one.state() != PersonState::Ended);
-    let (waiting, able): (Vec<_>, Vec<_>) = others.partition(|one| one.state() == PersonState::Unconfirmed);
-    let managers = Vec::from_iter(waiting.iter().filter(|one| has_role(one, "manager")).map(|one| one.login.as_str()));
-    let has_second = able.iter().any(|one| has_role(one, "manager") || has_role(one, "dpo"));
-    let way = match has_second {
-        // The network cannot know that their passwords and authenticators are lost too.
-        true => able
-            .iter()
-            .any(|one| has_role(one, "manager") && one.state() != PersonState::Invited)
-            .then(|| remarks::reset_the_others(lang)),
-        false => (!managers.is_empty()).then(|| remarks::nobody_confirms(lang, &person.login, managers.join(", "))),
-    };
-    way.filter(|_| has_role(person, "manager"))
-}
-
 fn state(person: &Person) -> String {
     person.state().as_str_name().trim_start_matches("PERSON_STATE_").to_lowercase()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn managers_who_all_wait_for_each_other_learn_the_way_out() {
-        let person = |login: &str, role: &str, state: PersonState| Person {
-            id: login.to_owned().into(),
-            login: login.into(),
-            role: role.into(),
-            state: state.into(),
-            ..Person::default()
-        };
-        let renata = person("renata", "manager", PersonState::Unconfirmed);
-        let way = |others: &[Person]| {
-            way_without_second(Lang::En, &renata, &[others, std::slice::from_ref(&renata)].concat())
-        };
-        let waiting = person("dora", "manager", PersonState::Unconfirmed);
-        let (gone, desk) =
-            (person("ana", "manager", PersonState::Ended), person("bia", "reception", PersonState::Active));
-        assert!(way(&[waiting.clone(), gone, desk]).is_some_and(|way| way.contains("others (dora)")));
-        assert_eq!(way(&[waiting, person("caio", "dpo", PersonState::Active)]), None);
-        assert_eq!(way(&[person("dora", "manager", PersonState::Invited)]), None);
-        assert_eq!(way(&[person("dora", "manager", PersonState::Active)]), Some(remarks::reset_the_others(Lang::En)));
-    }
 }

@@ -50,7 +50,10 @@ impl rpc::public::ConditionService for ConditionServices {
         for outbox in outbox.iter_mut().filter(|outbox| outbox.cut_off_since_ms != 0) {
             outbox.cause = links::cause_of_outage(consensus, self.todo.findings.claims.mail().has_line());
         }
+        let (router_is_outside, manager_waits) = super::people::convert::condition(&self.requests).map_err(refuse)?;
         Ok(Response::new(v1::GetConditionResponse {
+            router_is_outside,
+            manager_waits,
             index,
             outbox,
             passed_on,

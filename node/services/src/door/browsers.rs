@@ -74,13 +74,16 @@ impl Door {
     }
 
     /// Somebody has signed in with this browser at this node's page.
-    pub(crate) async fn note_browser(&self, id: Tag, kind: String) -> Result<(), Error> {
+    pub(crate) async fn note_browser(&self, id: Tag, kind: String, person: ActorId) -> Result<(), Error> {
         let (requests, now) = (self.requests(), self.requests().time_of_day()?);
         let is_fresh = |known: &Browser| {
             known.node == requests.node() && now.millis() - known.signed_in_at.millis() < SIGN_IN_NOTED_EVERY_MS
         };
-        if !self.browser(&id)?.is_some_and(|(known, _)| is_fresh(&known)) {
-            self.propose_as_node(Command::NoteBrowser(NoteBrowser { id, kind })).await?;
+        let view = requests.view();
+        if !self.browser(&id)?.is_some_and(|(known, _)| is_fresh(&known))
+            || !plantao_domain::door::rows::has_used_inside(view, &id, person)?
+        {
+            self.propose_as_node(Command::NoteBrowser(NoteBrowser::new(view, id, kind, person)?)).await?;
         }
         Ok(())
     }

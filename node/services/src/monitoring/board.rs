@@ -2,7 +2,7 @@
 
 use plantao_client_core::identity::Identity;
 use plantao_domain::notices::{Incident, QueueNotice};
-use plantao_domain::{ClusterTime, Command, NodeId, View, ViewFault, rows};
+use plantao_domain::{ActorId, ClusterTime, Command, NodeId, View, ViewFault, rows};
 use plantao_node_data::requests::{Error, Requests, propose_as_node};
 
 #[derive(Clone, Copy)]
@@ -19,6 +19,8 @@ pub(crate) enum Fact {
     PortableRouter(NodeId),
     /// The checksum of the inventory on the printed runbooks.
     Printed,
+    /// The address of the router or of a server, from which this person has signed in without a code.
+    RouterUser(ActorId),
 }
 
 impl Fact {
@@ -31,6 +33,7 @@ impl Fact {
             Self::Page(node) => format!("~page-{node}"),
             Self::PortableRouter(node) => format!("~router-{node}"),
             Self::Printed => "~printed".to_owned(),
+            Self::RouterUser(person) => format!("~user-{person}"),
         }
     }
 

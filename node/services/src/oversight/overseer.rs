@@ -7,6 +7,7 @@ use super::duties::{Duty, DutyKind, duties};
 use super::tally::{HOUR_MS, Limits, Tally};
 use crate::door::USE_NOTED_EVERY;
 use plantao_client_core::identity::Identity;
+use plantao_domain::archive::active_mail;
 use plantao_domain::door;
 use plantao_domain::notices::{Incident, Notice, QueueNotice};
 use plantao_domain::oversight::{self, Alert, AlertKind, NoteUse, Peak, Use};
@@ -167,7 +168,7 @@ impl Overseer {
     /// One e-mail a day while a legal deadline runs, and one a week while only a recurring duty is due.
     async fn remind(&self) -> Result<(), Error> {
         let (view, now) = (self.requests.view(), self.requests.consensus().time());
-        if !self.requests.consensus().leads() || rows::mail(view)?.server.is_empty() {
+        if !self.requests.consensus().leads() || active_mail(view)?.server.is_empty() {
             return Ok(());
         }
         let lines = Vec::from_iter(duties(view, &self.zone, now)?.iter().filter_map(reminder));

@@ -137,6 +137,7 @@ impl<'a> Walk<'a> {
         self.sources()?;
         self.found.counts.patients = self.each(prefix::PATIENT, Self::patient)?;
         self.found.without_label += self.unlisted_labels()?;
+        self.erasure_tokens()?;
         // An import makes the later of two overlapping bookings the encaixe.
         for is_encaixe in [false, true] {
             let is_due = |row: &AppointmentRow| row.encaixe.is_some() == is_encaixe;

@@ -24,7 +24,7 @@ pub(super) fn address_at_router() -> Option<Ipv4Addr> {
 }
 
 fn nearest_to_router(own: &[Ipv4Addr], routes: &str) -> Option<Ipv4Addr> {
-    let router = crate::cmd::key_box::routers::gateways(routes).next()?;
+    let router = plantao_client::routes::gateways(routes).next()?;
     own.iter().copied().min_by_key(|address| address.to_bits() ^ router.to_bits())
 }
 

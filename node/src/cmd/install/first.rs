@@ -61,7 +61,10 @@ pub(in crate::cmd) struct Setup {
     /// An erasure list from an e-mail or from `plantao erasure save-list`. The patients on it stay erased.
     #[arg(long, value_name = "FILE", requires = "restore")]
     erasures: Vec<PathBuf>,
-    /// For a rehearsal: turn e-mail off in the restored cluster, so that the clinic's recipients get nothing from it.
+    /// The login of a manager who still works at the clinic. Nobody else can sign in until this manager confirms them.
+    #[arg(long, value_name = "LOGIN", requires = "restore")]
+    manager: Option<String>,
+    /// Forget the e-mail settings. Otherwise they stay, and nothing is sent until `plantao todo done real-cluster`.
     #[arg(long, requires = "restore")]
     no_mail: bool,
     /// Skip the images, so that the clinic can work sooner. Restore them later with `plantao backup restore-images`.
@@ -114,7 +117,7 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
     let now = unix_seconds(SystemTime::now());
     date::question(now, now)?;
 
-    machine.ask_lock(Purpose::Unit, arguments.recovery_file.as_deref())?;
+    machine.decide_lock(Purpose::Unit, arguments.recovery_file.as_deref())?;
 
     let phrase = match &archive {
         Some(archive) => archive.paper()?,
@@ -124,9 +127,10 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
     let authority = certify(&mut machine, &config, &network, &medium, &phrase)?;
     match &archive {
         Some(archive) => {
-            let mailing = if arguments.no_mail { restore::Mailing::End } else { restore::Mailing::Keep };
+            let mailing = if arguments.no_mail { restore::Mailing::End } else { restore::Mailing::Hold };
             let images = if arguments.images_later { restore::Images::Later } else { restore::Images::Now };
-            restore::restore(&config, (archive, &phrase), restore::Choices { mailing, images }, Output::Text, runtime)?;
+            let choices = restore::Choices { manager: arguments.manager.as_deref(), mailing, images };
+            restore::restore(&config, (archive, &phrase), choices, Output::Text, runtime)?;
         }
         None => {
             runtime.block_on(init::begin_with(&config, network.as_str(), (&phrase, None), &Platform::default()))?;

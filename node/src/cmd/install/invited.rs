@@ -82,7 +82,7 @@ pub(super) async fn join_through(
     let ports = machine.ask_address()?;
     let why = "no unit is left to hand over the root key: add --recovery-file FILE";
     let phrase = offer.needs_paper.then(|| paper(recovery_file, why, console)).transpose()?;
-    machine.ask_lock(purpose, recovery_file)?;
+    machine.decide_lock(purpose, recovery_file)?;
     let config = machine.prepare(&invitation.name, &ports, purpose)?;
     let found = match invitation.is_called || stand_in.is_some() {
         true => Found::Us,

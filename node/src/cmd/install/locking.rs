@@ -1,4 +1,4 @@
-//! The steps of locking that an installation shares with `plantaod lock`, and the installation's question.
+//! The steps of locking that an installation shares with `plantaod lock`, and the installation's flags for it.
 
 use super::service::{Service, Started, is_under_systemd};
 use crate::cmd::console::Console;
@@ -8,10 +8,8 @@ use anyhow::Context as _;
 use plantao_node_app::config::Config;
 use plantao_text::Lang;
 use plantao_text::lock::{Closure, machine as say};
-use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::str::FromStr;
 use std::time::{Duration, Instant};
 
 pub(in crate::cmd) const OFF_SITE: &str =
@@ -21,46 +19,27 @@ const KEEPER_TIME_MAX: Duration = Duration::from_secs(20);
 
 #[derive(Debug, clap::Args)]
 pub(super) struct LockArguments {
-    /// Lock this server against theft: keep its keys in memory only. Default: ask on a terminal, else no.
+    /// Keep the keys in memory only, so that a thief reads nothing. This is the default for a unit, except in a trial.
     #[arg(long, conflicts_with_all = ["no_lock", "keys"])]
     pub(super) lock: bool,
-    /// Leave the keys on the disk without asking.
+    /// Leave the keys on the disk, where a thief of this server finds them unless the disk is encrypted.
     #[arg(long)]
     no_lock: bool,
     /// Write the unlock code to this file instead of showing it.
-    #[arg(long, value_name = "FILE", requires = "lock")]
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["no_lock", "keys"])]
     pub(super) card_file: Option<PathBuf>,
 }
 
-struct Agrees(bool);
-
-impl FromStr for Agrees {
-    type Err = &'static str;
-
-    fn from_str(answer: &str) -> Result<Self, Self::Err> {
-        match answer.to_lowercase().as_str() {
-            "s" | "sim" | "y" | "yes" => Ok(Self(true)),
-            "n" | "não" | "nao" | "no" => Ok(Self(false)),
-            _ => Err("answer y or n"),
-        }
-    }
-}
-
 impl LockArguments {
-    /// Whether to lock. `possible` says why this machine cannot be locked; nobody is asked then. It writes nothing.
-    pub(super) fn decide(&self, possible: anyhow::Result<()>, console: Console) -> anyhow::Result<bool> {
-        if !self.lock {
-            if self.no_lock || possible.is_err() || !std::io::stdin().is_terminal() {
-                return Ok(false);
-            }
-            console.say(say::recommendation(console.lang));
-            if let Agrees(false) = console.ask(("--lock / --no-lock", None), &say::ask_lock(console.lang), None)? {
-                return Ok(false);
-            }
+    /// Whether to lock a unit. Refuses if that would fail later, and writes nothing.
+    pub(super) fn decide(&self, is_trial: bool) -> anyhow::Result<bool> {
+        if self.no_lock || is_trial && !self.lock && self.card_file.is_none() {
+            return Ok(false);
         }
-        possible?;
-        check_swap()?;
-        card::check_place(self.card_file.as_deref()).map(|()| true)
+        let possible = check_swap().and_then(|()| card::check_place(self.card_file.as_deref()));
+        possible
+            .context("this server cannot be locked against theft, and only --no-lock installs it without the lock")?;
+        Ok(true)
     }
 }
 

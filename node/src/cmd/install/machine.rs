@@ -49,7 +49,7 @@ pub(in crate::cmd) struct MachineArguments {
     /// The country in which this server is, such as BR. Without it, `setup` asks on a terminal.
     #[arg(long, value_name = "COUNTRY")]
     country: Option<Country>,
-    /// Directory for this server's keys. Default: /media/chave if a drive is mounted there, else beside the configuration.
+    /// A key drive for this server's keys, instead of the lock. With --no-lock: /media/chave, if a drive is mounted there.
     #[arg(long, value_name = "DIR")]
     keys: Option<PathBuf>,
     /// Trial without root or USB drives: all files go into this directory, and the node listens only at --host.
@@ -228,12 +228,10 @@ impl Machine<'_> {
     }
 
     /// Decides whether this machine is locked. `paper` is the file of the paper passphrase, which opens the machine's archive.
-    pub(super) fn ask_lock(&mut self, purpose: Purpose, paper: Option<&Path>) -> anyhow::Result<()> {
-        let possible = match purpose {
-            Purpose::Unit => Ok(()),
-            Purpose::OffSite => Err(anyhow::anyhow!(locking::OFF_SITE)),
-        };
-        self.is_to_lock = self.arguments.keys.is_none() && self.arguments.locking.decide(possible, self.console)?;
+    pub(super) fn decide_lock(&mut self, purpose: Purpose, paper: Option<&Path>) -> anyhow::Result<()> {
+        let MachineArguments { locking, keys, .. } = self.arguments;
+        ensure!(purpose == Purpose::Unit || !locking.lock, locking::OFF_SITE);
+        self.is_to_lock = purpose == Purpose::Unit && keys.is_none() && locking.decide(self.is_trial())?;
         if !self.is_to_lock {
             return Ok(());
         }
@@ -453,7 +451,6 @@ impl Machine<'_> {
             ("tls.certificate", tls("node.crt")),
             ("tls.key", tls("node.key")),
             ("tls.roots", tls("ca.crt")),
-            ("members.replace_silent_after", "10min".into()),
         ];
         for (slot, file) in ["slots.storage", "slots.root"].into_iter().zip(self.key_files(purpose)) {
             values.push((slot, toml::Table::from_iter([("key_file".to_owned(), path(&file))]).into()));

@@ -11,7 +11,7 @@
 pub(super) mod card;
 mod files;
 mod memory;
-pub(super) mod routers;
+mod routers;
 mod sealed;
 
 pub(super) use files::Owner;

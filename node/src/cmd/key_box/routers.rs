@@ -1,11 +1,9 @@
 //! The hardware addresses of this computer's routers. Keepers compare them, and this computer never stores them.
 
 use super::KeyBox;
+use plantao_client::routes::{DISCARD_PORT, gateways};
 use std::fs;
 use std::net::{Ipv4Addr, UdpSocket};
-
-/// Nothing answers there.
-const DISCARD_PORT: u16 = 9;
 
 impl KeyBox {
     /// In a virtual machine the gateway may be the host, and behind a USB port it may be a modem.
@@ -41,17 +39,6 @@ impl KeyBox {
         }
         found
     }
-}
-
-/// Of the default routes in `/proc/net/route`, where the lowest metric comes first. A tunnel's route has no gateway.
-pub(in crate::cmd) fn gateways(routes: &str) -> impl Iterator<Item = Ipv4Addr> {
-    routes.lines().filter_map(|route| {
-        let [_, "00000000", gateway, _, _, _, _, "00000000", ..] = route.split_whitespace().collect::<Vec<_>>()[..]
-        else {
-            return None;
-        };
-        u32::from_str_radix(gateway, 16).ok().filter(|ip| *ip != 0).map(|ip| Ipv4Addr::from(ip.to_ne_bytes()))
-    })
 }
 
 fn hardware_address(neighbours: &str, gateway: Ipv4Addr) -> Option<String> {

@@ -1,13 +1,14 @@
-//! Who can sign in to a restored network. An archive does not know who left after it was written, so the report lists everybody.
+//! Who can sign in to a restored network. An archive does not know who left after it was written, so only the manager whom the operator
+//! names can, and that manager confirms the others.
 
 use crate::cmd::console::Console;
+use anyhow::Context as _;
 use plantao_client::identity::Kind;
-use plantao_domain::{View, rows};
+use plantao_domain::{ActorId, View, rows};
 use plantao_node_data::archive::Sources;
 use plantao_node_data::requests::{Plaintext, role_of};
+use plantao_text::disks as say;
 use serde::Serialize;
-
-const END: &str = "`plantao person end LOGIN`";
 
 /// A person whose access has not ended.
 #[derive(Serialize)]
@@ -16,6 +17,10 @@ pub(super) struct Person {
     name: String,
     /// The strictest one.
     role: &'static str,
+    /// The person cannot sign in before a confirmation.
+    unconfirmed: bool,
+    #[serde(skip)]
+    id: ActorId,
 }
 
 /// By login.
@@ -26,26 +31,34 @@ pub(super) fn people(sources: &Sources, view: &dyn View) -> anyhow::Result<Vec<P
         // A name that does not open must not stop a restore.
         let (login, name) = plain.profile(row).map_or((row.id.to_string(), String::new()), |one| (one.login, one.name));
         let role = Kind::ALL.into_iter().find(|kind| role_of(*kind) == Some(row.role)).map_or("", Kind::as_str);
-        people.push(Person { login, name, role });
+        people.push(Person { login, name, role, unconfirmed: row.awaits_second_to.is_some(), id: row.id });
     }
     people.sort_by(|one, other| one.login.cmp(&other.login));
     Ok(people)
 }
 
-/// `time` is that of the last restored change, in RFC 3339.
-pub(super) fn report(people: &[Person], time: &str) {
-    if people.is_empty() {
+pub(super) fn find_manager(sources: &Sources, view: &dyn View, login: &str) -> anyhow::Result<ActorId> {
+    let mut managers = people(sources, view)?;
+    managers.retain(|person| person.role == Kind::Manager.as_str());
+    let logins = Vec::from_iter(managers.iter().map(|person| person.login.as_str())).join(", ");
+    let found = managers.iter().find(|person| person.login.eq_ignore_ascii_case(login.trim()));
+    Ok(found.with_context(|| format!("--manager names no manager of this backup, whose managers are: [{logins}]"))?.id)
+}
+
+pub(super) fn report(people: &[Person]) {
+    let (console, waiting) = (Console::current(), Vec::from_iter(people.iter().filter(|person| person.unconfirmed)));
+    if !people.is_empty() {
+        console.say(say::authenticators_of_then(console.lang));
+    }
+    if waiting.is_empty() {
         return;
     }
-    let console = Console::current();
-    let say = |english: String| console.say(console.translate(english));
-    say(format!("access is as it was on {time}: anybody who left the clinic after that can sign in again"));
-    console.say(plantao_text::disks::authenticators_of_then(console.lang));
-    say(format!("people whose access is due for review ({}):", people.len()));
-    for Person { login, name, role } in people {
+    console.say(say::await_readmission(console.lang, waiting.len()));
+    for Person { login, name, role, .. } in &waiting {
         console.say(format_args!("  {login}  {name} ({})", plantao_text::audit::told(console.lang, role)));
     }
-    say(format!(
-        "end the access of those who left with {END}, and ask a manager to review the others on the web app's Pessoas page"
-    ));
+    console.say(match people.iter().find(|person| !person.unconfirmed) {
+        Some(manager) => say::manager_readmits(console.lang, &manager.login),
+        None => say::no_manager_named(console.lang),
+    });
 }

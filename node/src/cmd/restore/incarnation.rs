@@ -9,7 +9,7 @@ use crate::cmd::init::first_node;
 use anyhow::{Context, ensure};
 use plantao_client::identity::Identity;
 use plantao_domain::archive::{
-    FirstNode, begin_image_wait, give_up, prepare_restore, without_image_wait, without_mail,
+    FirstNode, begin_image_wait, give_up, hold_mail, prepare_restore, without_image_wait, without_mail,
 };
 use plantao_domain::audit::{Action, Object};
 use plantao_domain::layout::{self, Standing};
@@ -17,7 +17,7 @@ use plantao_domain::recovery::Recovery;
 use plantao_domain::rows::{self, ConsentRow, prefix};
 use plantao_domain::upgrade::level;
 use plantao_domain::{Actor, Command, ConsentId, Envelope, LogId, NodeId, Outcome, Overlay, PatientId, View, digest};
-use plantao_domain::{Changes, ChunkId, ClusterTime, Interval, computers, privacy};
+use plantao_domain::{ActorId, Changes, ChunkId, ClusterTime, Interval, computers, people, privacy};
 use plantao_node_app::app::Platform;
 use plantao_node_app::config::Config;
 use plantao_node_data::archive::{Replayed, Sources, replay, scratch_state, tag_of_restore};
@@ -33,7 +33,8 @@ use std::path::Path;
 /// What becomes of the restored mail settings.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(in crate::cmd) enum Mailing {
-    Keep,
+    /// They stay, and nothing is sent until the operator says that this is the real cluster.
+    Hold,
     End,
 }
 
@@ -46,7 +47,9 @@ pub(in crate::cmd) enum Images {
 
 /// What the operator wants of the restored network.
 #[derive(Clone, Copy)]
-pub(in crate::cmd) struct Choices {
+pub(in crate::cmd) struct Choices<'a> {
+    /// The login of the only person who can sign in without a confirmation.
+    pub(in crate::cmd) manager: Option<&'a str>,
     pub(in crate::cmd) mailing: Mailing,
     pub(in crate::cmd) images: Images,
 }
@@ -103,6 +106,14 @@ impl Later {
         Ok(())
     }
 
+    pub(super) fn await_readmission(&mut self, restored: &dyn View, manager: Option<ActorId>) -> anyhow::Result<()> {
+        let mut rows = Overlay::new(restored);
+        rows.write(std::mem::take(&mut self.ended));
+        rows.write(people::await_readmission(&rows, manager)?);
+        self.ended = rows.into_changes();
+        Ok(())
+    }
+
     /// Cancels the erasures that wait, notes the sources for their reports, and hides the patients of lists that cannot be
     /// verified. Gives their number.
     pub(super) fn keep_erasures(
@@ -148,7 +159,7 @@ pub(super) fn begin(
     state: &dyn StateStore,
     replayed: Replayed,
     later: Later,
-    choices: Choices,
+    choices: Choices<'_>,
     platform: &Platform,
 ) -> anyhow::Result<u64> {
     let (node, at) = (identity.node, platform.clock.now().max(replayed.time));
@@ -169,7 +180,7 @@ pub(super) fn begin(
     let cluster = rows::cluster(&state)?.context("the archive holds no cluster")?;
     let mut rows = Overlay::new(state);
     rows.write(later.ended);
-    rows.write(plantao_domain::people::programs::without_secrets(&rows)?);
+    rows.write(people::programs::without_secrets(&rows)?);
     rows.write(privacy::replace_computer(&rows, node, at)?);
     rows.write(prepare_restore(
         &state,
@@ -178,9 +189,7 @@ pub(super) fn begin(
     )?);
 
     rows.write(if choices.images == Images::Later { begin_image_wait(&rows)? } else { without_image_wait() });
-    if choices.mailing == Mailing::End {
-        rows.write(without_mail(&state)?);
-    }
+    rows.write(if choices.mailing == Mailing::End { without_mail(&state)? } else { hold_mail(&state, at)? });
     let revocations = later.revocations.len() as u64;
     let mut applied =
         EntryId { term: replayed.last.term + 1, node: node.0, ..state.meta().applied.unwrap_or_default() };

@@ -23,7 +23,7 @@ use incarnation::Later;
 pub(super) use incarnation::{Choices, Images, Mailing};
 use plantao_client::identity::Identity;
 use plantao_client::time::format_rfc3339;
-use plantao_domain::{ChunkId, NodeId, View, computers, rows, upgrade};
+use plantao_domain::{ChunkId, NodeId, View, computers, upgrade};
 use plantao_node_app::app::{Platform, certificates, log_identity, owner};
 use plantao_node_app::config::Config;
 use plantao_node_data::archive::{Replayed, Sources, replay};
@@ -52,7 +52,10 @@ pub struct Restore {
     config: ConfigArguments,
     #[command(flatten)]
     archive: ArchiveArguments,
-    /// For a rehearsal: turn e-mail off in the restored cluster, so that the clinic's recipients get nothing from it.
+    /// The login of a manager who still works at the clinic. Nobody else can sign in until this manager confirms them.
+    #[arg(long, value_name = "LOGIN")]
+    manager: Option<String>,
+    /// Forget the e-mail settings. Otherwise they stay, and nothing is sent until `plantao todo done real-cluster`.
     #[arg(long)]
     no_mail: bool,
     /// Skip the images, so that the clinic can work sooner. Restore them later with `plantao backup restore-images`.
@@ -69,10 +72,11 @@ pub struct Restore {
 /// The directory is not empty, or the archives do not give what was asked for. It holds no node then.
 pub fn run(arguments: &Restore, runtime: &Handle) -> anyhow::Result<()> {
     plantao_node_store::crypto::process::close_to_others().context("core dumps cannot be turned off")?;
-    let mailing = if arguments.no_mail { Mailing::End } else { Mailing::Keep };
+    let mailing = if arguments.no_mail { Mailing::End } else { Mailing::Hold };
     let images = if arguments.images_later { Images::Later } else { Images::Now };
     let (config, archive) = (arguments.config.load()?, &arguments.archive);
-    restore(&config, (archive, &archive.paper()?), Choices { mailing, images }, arguments.output, runtime)?;
+    let choices = Choices { manager: arguments.manager.as_deref(), mailing, images };
+    restore(&config, (archive, &archive.paper()?), choices, arguments.output, runtime)?;
     if arguments.output == Output::Text {
         writeln!(Translated::default(), "next: plantaod run; then plantao member add NAME for each other server")?;
     }
@@ -83,7 +87,7 @@ pub fn run(arguments: &Restore, runtime: &Handle) -> anyhow::Result<()> {
 pub(super) fn restore(
     config: &Config,
     (archive, paper): (&ArchiveArguments, &RecoveryPhrase),
-    choices: Choices,
+    choices: Choices<'_>,
     output: Output,
     runtime: &Handle,
 ) -> anyhow::Result<()> {
@@ -103,7 +107,7 @@ pub(super) fn restore(
     let hidden = node.hidden_patients;
     let computers = Vec::from_iter(computers::rows::computers(&node.state)?.into_iter().map(|row| row.name));
     let people = access::people(&sources, &node.state)?;
-    let recipients = rows::mail(&node.state)?.to.len();
+    let is_mail_held = plantao_domain::archive::is_mail_held(&node.state)?;
     let identity = node.finish(runtime)?;
 
     let (time, mut out) = (format_rfc3339(replayed.time.millis()).unwrap_or_default(), Translated::default());
@@ -148,7 +152,7 @@ pub(super) fn restore(
         None => {}
     }
     lacks.print(&sources)?;
-    access::report(&people, &time);
+    access::report(&people);
     if choices.images == Images::Later {
         writeln!(
             out,
@@ -162,12 +166,8 @@ pub(super) fn restore(
     }
     if choices.mailing == Mailing::End {
         writeln!(out, "e-mail is off in the restored cluster")?;
-    } else if recipients > 0 {
-        writeln!(
-            out,
-            "warning: the restored cluster sends e-mail to the clinic's real recipients ({recipients})\n\
-             if this is only a rehearsal, stop this node, and restore again with --no-mail"
-        )?;
+    } else if is_mail_held {
+        writeln!(out, "e-mail is held; if this is the real cluster and no rehearsal: plantao todo done real-cluster")?;
     }
     writeln!(out, "this is node {node} ({name}), the only server of the restored cluster until you add the others")?;
     Ok(())
@@ -194,7 +194,7 @@ impl NewNode {
         config: &Config,
         sources: &Sources,
         at_ms: Option<i64>,
-        choices: Choices,
+        choices: Choices<'_>,
         bring_chunks: impl FnOnce(&dyn View) -> anyhow::Result<Vec<ChunkId>>,
     ) -> anyhow::Result<Self> {
         let (platform, head) = (Platform::default(), sources.newest());
@@ -238,6 +238,8 @@ impl NewNode {
             Some(_) => Later::find(sources, &directory.scratch(), &state, &progress)?,
             None => Later::default(),
         };
+        let manager = choices.manager.map(|login| access::find_manager(sources, &state, login)).transpose()?;
+        later.await_readmission(&state, manager)?;
         later.give_up(&state, &bring_chunks(&state)?)?;
         let hidden_patients = later.keep_erasures(sources, &*state, platform.clock.now().max(replayed.time))?;
         let consents_revoked = incarnation::begin(config, &identity, &*state, replayed, later, choices, &platform)?;

@@ -66,7 +66,7 @@ fn rehearse(mut order: Order, root: RootKey, runtime: &Handle) -> anyhow::Result
         &machine.config,
         &sources,
         None,
-        Choices { mailing: Mailing::Keep, images: Images::Now },
+        Choices { manager: None, mailing: Mailing::Hold, images: Images::Now },
         |_| Ok(Vec::new()),
     )?;
     let (view, last_index): (&dyn View, _) = (&node.state, node.replayed.last.index);

@@ -97,11 +97,8 @@ impl Tile {
             name: computer.name.clone(),
             tone: if state == LockState::Locked && !computer.is_blocked && !computer.has_moved {
                 "good"
-            } else if has_lock {
-                "warn"
             } else {
-                // What a clinic has not set up is a stated limit.
-                "mute"
+                "warn"
             },
             word: if computer.is_blocked { format!("Desbloqueio suspenso · {word}") } else { word },
             facts,

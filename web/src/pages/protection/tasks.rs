@@ -94,7 +94,7 @@ impl Task {
 fn button(id: &str) -> Option<Button> {
     Some(match id.split('-').next()? {
         "emergencies" => ("Ler os motivos", "/pessoas"),
-        "reviews" => ("Revisar os acessos", "/pessoas"),
+        "reviews" | "readmission" => ("Revisar os acessos", "/pessoas"),
         "backup" => ("Ver como", "/ajuda/equipe/disco-de-backup.html"),
         "silent" => ("Ver o que fazer", "/ajuda/equipe/computador-parou.html"),
         "browser" => ("Ver os navegadores", "#door"),
@@ -138,6 +138,13 @@ fn of_id(id: &str) -> Words {
             "Se ele foi furtado, a TI precisa trocar as chaves. Se foi destruído, diga isso a ela.",
         ),
         ("door", _) => ("Se o computador de uma unidade parar, a equipe dela não continua", TELL_IT),
+        ("unlocked", _) => (AS_LISTED, "Peça à TI para trancá-lo."),
+        ("key", _) => ("Um ex-operador pode ter a chave de um programa", TELL_IT),
+        ("program", "secrets") => (AS_LISTED, "Gere um novo segredo para cada um em Pessoas, Programas."),
+        ("manager", _) => (AS_LISTED, "Se ninguém pediu isso, ligue para a TI e avise o encarregado de dados."),
+        ("real", _) => ("Os avisos por e-mail estão retidos desde a restauração", TELL_IT),
+        ("readmission", _) => (AS_LISTED, "Confirme quem ainda trabalha na clínica."),
+        ("router", _) => (AS_LISTED, TELL_IT),
         ("new", _) => ("Faltam certificados novos depois da restauração", TELL_IT),
         ("former", _) => ("A restauração pode ter trazido de volta chaves antigas", TELL_IT),
         ("cancelled", _) => (AS_LISTED, "Avise o encarregado de dados, que precisa pedi-la de novo."),

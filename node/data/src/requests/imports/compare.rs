@@ -4,7 +4,7 @@ use super::write::Booking;
 use super::{Kind, Rights};
 use crate::requests::clinic::hidden::hide_columns;
 use crate::requests::people::or_erased;
-use crate::requests::{Error, Requests};
+use crate::requests::{DemographicsContent, Error, Requests};
 use plantao_client_words::columns::booking_details;
 use plantao_domain::agenda::{self, Slot, takes_slot};
 use plantao_domain::audit::{Action, Module, Object};
@@ -33,10 +33,12 @@ pub struct Query {
 
 /// The kind of an item, and what is compared besides its digest.
 pub enum Wanted {
-    /// Either may be empty.
+    /// Each may be empty.
     Patient {
         cpf: String,
         phone: String,
+        name: String,
+        birth_date: String,
     },
     Record {
         /// Whose it would be, if the caller says so.
@@ -84,6 +86,7 @@ pub struct Finding {
     pub named: Named,
     pub has_phone: Option<bool>,
     pub is_dismissed: bool,
+    pub is_erased_person: bool,
     /// Each with whether it has the query's essence.
     pub alike: Vec<(RecordId, bool)>,
 }
@@ -174,12 +177,19 @@ impl Comparer {
         }
         let mut module = module;
         match (subject, &query.wanted) {
-            (Subject::Patient(id), Wanted::Patient { cpf, phone }) => {
+            (Subject::Patient(id), Wanted::Patient { cpf, phone, name, birth_date }) => {
                 finding.has_phone = or_erased(self.has_phone(id, now.version, phone))?;
                 self.patient(id, &now, query, &mut finding)?;
                 finding.is_same |= was_brought;
                 finding.named = named(self.view(), id)?;
                 finding.cpf_holder = self.cpf_holder(id, cpf)?;
+                let is_new = !finding.exists && !finding.named.is_erased && finding.named.others.is_empty();
+                if is_new && !name.is_empty() && !cpf.is_empty() {
+                    let (name, cpf, birth_date) = (name.clone(), cpf.clone(), birth_date.clone());
+                    let person = DemographicsContent { name, cpf, birth_date, ..DemographicsContent::default() };
+                    finding.is_erased_person = self.requests.is_erased_person(&person, Some(id))?;
+                    finding.named.is_erased = finding.is_erased_person;
+                }
                 // Patients belong to all units.
                 return Ok(finding);
             }

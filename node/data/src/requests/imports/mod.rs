@@ -12,7 +12,7 @@ pub use compare::{Comparison, Finding, Holder, Nameless, Query, Wanted};
 pub use held::{HeldDraft, OpenHeld, PlainRecord};
 pub use memory::{OpenSource, SourceOf};
 pub(super) use origins::masked;
-pub use origins::{OriginDraft, essence_in_chart};
+pub use origins::{ErasedElsewhere, OriginDraft, essence_in_chart};
 pub use undo::{Step, Tally, UndoMode, UndoPart};
 pub use write::{Booking, ImportDraft};
 

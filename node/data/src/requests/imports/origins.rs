@@ -5,6 +5,7 @@ use crate::requests::{Error, Requests};
 use data_encoding::HEXLOWER;
 use plantao_domain::command::Tag;
 use plantao_domain::imports::{NoteErasedLabel, NoteOrigin, Origin, Standing, Subject};
+use plantao_domain::privacy::NoteForeignTokens;
 use plantao_domain::{Actor, Command, ImportId, PatientId, RecordId, codec, rows};
 use plantao_node_store::crypto::{KeyError, Keyring};
 use sha2::{Digest as _, Sha256};
@@ -18,6 +19,13 @@ pub struct OriginDraft {
     pub is_changed_by_staff: bool,
     pub is_withdrawn: bool,
     pub is_superseded: bool,
+}
+
+/// How to recognise erased patients of whom this cluster has no registration.
+pub struct ErasedElsewhere<'a> {
+    pub labels: &'a [String],
+    pub keys: Vec<Tag>,
+    pub tokens: Vec<Tag>,
 }
 
 impl Booking {
@@ -34,7 +42,7 @@ impl Requests {
         &self,
         (actor, import): (&Actor, ImportId),
         drafts: Vec<OriginDraft>,
-        erased_labels: &[String],
+        erased: ErasedElsewhere<'_>,
     ) -> Result<(), Error> {
         let _permit = self.admit()?;
         self.importer(actor).await?;
@@ -58,7 +66,11 @@ impl Requests {
                 is_superseded,
             }));
         }
-        for label in erased_labels {
+        if !erased.keys.is_empty() || !erased.tokens.is_empty() {
+            let keys = erased.keys.into_iter().map(|key| self.seal_erasure_key(key)).collect::<Result<_, _>>()?;
+            commands.push(Command::NoteForeignTokens(NoteForeignTokens { import, keys, tokens: erased.tokens }));
+        }
+        for label in erased.labels {
             commands.push(Command::NoteErasedLabel(NoteErasedLabel { import, label: self.patient_of_label(label)? }));
         }
         self.propose_about_held(actor, commands).await

@@ -141,7 +141,7 @@ impl Requests {
             _ => Answer::Changed,
         };
         // Delivery believes a sign-in, so one that the rules refused here must arrive as a failure.
-        if let (Answer::SignInRefused, Draft::Plain(Command::Authenticate(Authenticate(_, step)))) =
+        if let (Answer::SignInRefused, Draft::Plain(Command::Authenticate(Authenticate(_, step, _)))) =
             (&answer, &mut draft)
         {
             *step = Step::Fail;

@@ -92,7 +92,7 @@ impl Queue {
             self.files.insert(waiting.place(), Arc::clone(waiting));
             return;
         }
-        if let Some(Draft::Plain(Command::Authenticate(Authenticate(_, Step::Extend { term_ms, .. })))) =
+        if let Some(Draft::Plain(Command::Authenticate(Authenticate(_, Step::Extend { term_ms, .. }, _)))) =
             waiting.entry.draft()
             && matches!(waiting.entry.answer, Answer::Changed)
         {

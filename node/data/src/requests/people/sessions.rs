@@ -4,6 +4,7 @@ use crate::requests::outbox::Offer;
 use crate::requests::people::SECRETS;
 use crate::requests::{Caller, Draft, Error, Header, Requests, Written};
 use plantao_domain::command::Tag;
+use plantao_domain::door::rows::has_used_inside;
 use plantao_domain::people::{Authenticate, Factor, Step, is_staff};
 use plantao_domain::rows::{self, PersonRow, Ticket};
 use plantao_domain::{ActorId, Command, Outcome, Rejection, digest};
@@ -61,6 +62,8 @@ pub struct Attempt {
     pub claim: Claim,
     pub password: Zeroizing<String>,
     pub is_outside: bool,
+    /// The browser, if it comes through the gateway from a foreign address.
+    pub away_browser: Option<Tag>,
     /// The person also wants to extend provisional work.
     pub extends: bool,
 }
@@ -81,7 +84,7 @@ pub struct Call<'a> {
 impl Requests {
     pub fn session(&self, token: &Token) -> Result<(PersonRow, Ticket), Error> {
         let is_in_time = self.data_age_ms() <= CUT_OFF_MS_MAX || self.is_local();
-        let row = rows::person(self.view(), token.person)?.filter(|_| is_in_time);
+        let row = rows::person(self.view(), token.person)?.filter(|row| is_in_time && !row.awaits_readmission());
         let now = self.time_of_day()?;
         row.and_then(|row| row.session(&token.digest, now).map(|session| (row, session))).ok_or(Error::NoSession)
     }
@@ -116,7 +119,8 @@ impl Requests {
             .map(|code| self.recovery_digest(code))
             .collect::<Result<_, _>>()?;
         let secrets = self.seal_person(row.id, SECRETS, &secrets)?;
-        self.authenticate(call, row.id, Step::Enrol { invitation: token.digest, secrets, recovery_codes, step }).await
+        self.authenticate(call, row.id, Step::Enrol { invitation: token.digest, secrets, recovery_codes, step }, false)
+            .await
     }
 
     /// Every attempt costs one hash and one log entry, whatever is wrong with it.
@@ -134,7 +138,7 @@ impl Requests {
     }
 
     async fn check_sign_in(&self, call: Call<'_>, attempt: Attempt) -> Result<(Written, ActorId), Error> {
-        let Attempt { claim, password, is_outside, extends } = attempt;
+        let Attempt { claim, password, is_outside, away_browser, extends } = attempt;
         let id = match &claim {
             Claim::New { login, .. } => self.catch_up().await.and_then(|_| self.person_id("login", login))?,
             Claim::Unlock(token) => self.session(token)?.0.id,
@@ -147,7 +151,10 @@ impl Requests {
             Claim::Unlock(token) => {
                 ((!is_outside || self.session(token)?.1.has_second_factor).then_some(Factor::Session), token.digest)
             }
-            Claim::New { code, session, .. } if code.is_empty() => ((!is_outside).then_some(Factor::None), *session),
+            Claim::New { code, session, .. } if code.is_empty() => {
+                let is_own = away_browser.map_or(Ok(true), |browser| has_used_inside(self.view(), &browser, id))?;
+                ((is_own && !is_outside).then_some(Factor::None), *session)
+            }
             Claim::New { code, session, .. } => {
                 let step = secrets.step_of(code, self.consensus().clock_time().millis());
                 (Some(step.map_or(Factor::Recovery(self.recovery_digest(code)?), Factor::Code)), *session)
@@ -155,7 +162,14 @@ impl Requests {
         };
         let fits = self.run_password_hash(move || secrets.fits(&password)).await?;
         let checked = Tag(digest::of_bytes(&sealed.0));
-        let step = match (factor.filter(|_| fits), &row) {
+        // The rules below level 8 know no readmission. A right password must not count as a failure here, or staff would be locked
+        // out at the moment of their confirmation.
+        let is_inside = !is_outside && away_browser.is_none();
+        let waiting = row.as_ref().filter(|row| row.awaits_readmission());
+        if fits && is_inside && waiting.is_some_and(|row| self.time_of_day().is_ok_and(|now| !row.is_locked(now))) {
+            return Ok((Written::new(Outcome::Rejected(Rejection::NeedsManager), 0), id));
+        }
+        let step = match (factor.filter(|_| fits && waiting.is_none()), &row) {
             (Some(factor), _) if !extends => Step::SignIn { checked, factor, session },
             (Some(factor @ (Factor::Code(_) | Factor::Recovery(_))), Some(row)) => match self.extension_by(row) {
                 // Another answer would confirm the password, also during a lockout.
@@ -169,7 +183,7 @@ impl Requests {
         if let Some(row) = unlocking.as_ref().filter(|_| is_read_only && !self.is_local()) {
             return Ok((self.unlock_alone(row, &step), id));
         }
-        match (self.authenticate(call, id, step.clone()).await, unlocking) {
+        match (self.authenticate(call, id, step.clone(), !is_inside).await, unlocking) {
             (Err(Error::OutboxFull { .. }), Some(row)) => Ok((self.unlock_alone(&row, &step), id)),
             (written, _) => Ok((written?, id)),
         }
@@ -193,7 +207,7 @@ impl Requests {
             },
             None => Step::Fail,
         };
-        match self.authenticate(call, row.id, step).await {
+        match self.authenticate(call, row.id, step, false).await {
             Err(Error::Rejected(rejection, index)) => Ok(Written::new(Outcome::Rejected(rejection), index)),
             other => other,
         }
@@ -208,7 +222,7 @@ impl Requests {
     }
 
     pub async fn sign_out(&self, call: Call<'_>, token: Token) -> Result<Written, Error> {
-        self.authenticate(call, token.person, Step::SignOut(token.digest)).await
+        self.authenticate(call, token.person, Step::SignOut(token.digest), false).await
     }
 
     fn unlock_alone(&self, row: &PersonRow, step: &Step) -> Written {
@@ -225,9 +239,10 @@ impl Requests {
         Written::new(Outcome::Rejected(Rejection::SignInRefused), 0)
     }
 
-    async fn authenticate(&self, call: Call<'_>, id: ActorId, step: Step) -> Result<Written, Error> {
+    async fn authenticate(&self, call: Call<'_>, id: ActorId, step: Step, is_outside: bool) -> Result<Written, Error> {
         let tag = self.tag_of(call)?;
-        let (actor, draft) = (self.own_actor(call.caller), Draft::Plain(Command::Authenticate(Authenticate(id, step))));
+        let command = Command::Authenticate(Authenticate::new(self.view(), id, step, is_outside)?);
+        let (actor, draft) = (self.own_actor(call.caller), Draft::Plain(command));
         let _permit = self.admit()?;
         self.send_or_keep(call.caller, Offer { header: call.header, tag, actor, draft }).await
     }

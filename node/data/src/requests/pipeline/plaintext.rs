@@ -61,6 +61,11 @@ impl<'a> Plaintext<'a> {
         decoded(&self.keyring.open(&key, &context, frame).map_err(|_| Error::Damaged)?)
     }
 
+    /// The keys of the tokens by which erased patients are recognised.
+    pub fn erasure_keys(&self) -> Result<Vec<plantao_domain::command::Tag>, Error> {
+        crate::requests::privacy::tokens::erasure_keys(self.keyring, self.view())
+    }
+
     /// Why a booking may overlap others.
     pub fn encaixe_reason(&self, unit: UnitId, id: AppointmentId, frame: &Sealed) -> Result<Zeroizing<Vec<u8>>, Error> {
         self.open(KeyOwner::Unit(unit), id.as_bytes(), ENCAIXE_VERSION, Kind::Reason, frame)

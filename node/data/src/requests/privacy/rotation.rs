@@ -3,8 +3,9 @@
 
 use crate::requests::{Error, Requests, Written};
 use plantao_client_core::archive::PublicKey;
+use plantao_domain::people::{Change, Manage};
 use plantao_domain::rotation::{Cause, NotePaper, Propose, Stage};
-use plantao_domain::{Actor, Command, KeyId, NodeId, Rejection, Sealed, rows};
+use plantao_domain::{Actor, ActorId, Command, KeyId, NodeId, Rejection, Sealed, rows};
 use plantao_node_base::work::blocking;
 use plantao_node_store::crypto::{PassphraseCost, RecoveryPhrase, RootKey, Slot};
 use zeroize::Zeroizing;
@@ -64,6 +65,15 @@ impl Requests {
     /// As [`Requests::write`].
     pub async fn note_paper(&self, operator: Actor, proposed: Option<KeyId>) -> Result<Written, Error> {
         self.propose_once(operator, Command::NotePaper(NotePaper { proposed })).await
+    }
+
+    /// Confirms a person in the place of a second person, after [`Self::open_paper`] has succeeded.
+    ///
+    /// # Errors
+    /// As [`Requests::write`].
+    pub async fn vouch_for(&self, operator: Actor, person: ActorId) -> Result<Written, Error> {
+        let change = Change::by_recovery_key(self.view())?;
+        self.propose_once(operator, Command::ManagePerson(Manage(person, change))).await
     }
 
     /// How many rotations led to this key of the network.

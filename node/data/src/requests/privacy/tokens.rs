@@ -1,18 +1,19 @@
-//! Keeps programs from registering an erased patient again (docs/decisions/privacy.md).
+//! Keeps programs and imports from registering an erased patient again (docs/decisions/privacy.md).
 
+use crate::requests::people::{binding, people_key};
 use crate::requests::pipeline::{content, seal::of_patient};
-use crate::requests::programs::{identifier_values, is_in_trail};
+use crate::requests::programs::identifier_values;
 use crate::requests::{DemographicsContent, Error, Requests};
 use plantao_client_core::words::fold;
 use plantao_domain::command::Tag;
-use plantao_domain::imports::is_erased_or_hidden;
 use plantao_domain::people::programs::program;
-use plantao_domain::privacy::{NoteErasureTokens, with_erasure_token};
-use plantao_domain::{Actor, PatientId, Rejection, View, ViewFault, rows};
+use plantao_domain::privacy::{NoteErasureTokens, foreign_erasure_keys, is_erased_person, with_erasure_token};
+use plantao_domain::{Actor, ActorId, PatientId, Rejection, Sealed, View, ViewFault, digest, rows};
 use plantao_node_store::crypto::{DataKey, KeyError, Keyring, Kind};
 
-/// The digits of a CPF and of a CNS.
-const NATIONAL_DIGITS: [usize; 2] = [11, 15];
+/// The keys of other clusters are sealed like the data of people. No person has this id, and no part of a person this number.
+const NOBODY: ActorId = ActorId::from_bytes([0; 16]);
+const FOREIGN_KEY: u32 = 0x36;
 
 impl Requests {
     /// What the rows still lack to recognise this registration after its erasure.
@@ -34,16 +35,28 @@ impl Requests {
         if program(self.view(), actor.id)?.is_none() {
             return Err(Error::Rejected(Rejection::Denied, self.consensus().progress().index));
         }
-        for number in numbers(content) {
-            for token in self.with_keys(|| tokens_of_number(self.keyring(), &number, content))? {
-                for patient in with_erasure_token(self.view(), token)? {
-                    if is_erased_or_hidden(self.view(), patient)? {
-                        return Err(Error::Erased);
-                    }
-                }
-            }
+        if self.is_erased_person(content, None)? { Err(Error::Erased) } else { Ok(()) }
+    }
+
+    /// Whether this person was erased, here or in a cluster from which the clinic has moved. An import gives the id of its label.
+    pub(in crate::requests) fn is_erased_person(
+        &self,
+        person: &DemographicsContent,
+        label: Option<PatientId>,
+    ) -> Result<bool, Error> {
+        let (keys, mut tokens) = (erasure_keys(self.keyring(), self.view())?, Vec::new());
+        for text in texts(person) {
+            tokens.extend(keys.iter().map(|key| token(key, &text)));
+            // The form in which 0.4.0 has stored them.
+            tokens.push(self.with_keys(|| self.keyring().people_digest("erased", text.as_bytes()))?);
         }
-        Ok(())
+        Ok(is_erased_person(self.view(), &tokens, label)?)
+    }
+
+    /// The name and the sealed form of another cluster's key.
+    pub(in crate::requests) fn seal_erasure_key(&self, key: Tag) -> Result<(Tag, Sealed), Error> {
+        let name = self.with_keys(|| self.keyring().people_digest("foreign erasure key", &key.0))?;
+        Ok((name, self.seal_person(NOBODY, FOREIGN_KEY, &key)?))
     }
 }
 
@@ -55,7 +68,7 @@ pub(crate) fn missing_erasure_tokens(
     key: &DataKey,
 ) -> Result<Option<NoteErasureTokens>, ViewFault> {
     let Some(row) = rows::patient(view, patient)?.filter(|row| row.withdrawn_at.is_none()) else { return Ok(None) };
-    let is_shared = is_in_trail(view, patient, &|entry| Ok(program(view, entry.actor.id)?.is_some()))?;
+    let Ok(own_key) = own_erasure_key(keyring) else { return Ok(None) };
     let (mut tokens, mut is_missing) = (Vec::new(), false);
     for version in (1..=row.version).rev() {
         let context = of_patient(patient, patient.as_bytes(), version, Kind::Demographics).context(keyring.cluster());
@@ -66,32 +79,43 @@ pub(crate) fn missing_erasure_tokens(
         else {
             continue;
         };
-        for number in numbers(&person).iter().filter(|number| is_shared || !is_national(number)) {
-            for token in tokens_of_number(keyring, number, &person).unwrap_or_default() {
-                if tokens.len() < NoteErasureTokens::TOKENS_MAX && !tokens.contains(&token) {
-                    is_missing |= !with_erasure_token(view, token)?.contains(&patient);
-                    tokens.push(token);
-                }
+        for token in texts(&person).iter().map(|text| token(&own_key, text)) {
+            if tokens.len() < NoteErasureTokens::TOKENS_MAX && !tokens.contains(&token) {
+                is_missing |= !with_erasure_token(view, token)?.contains(&patient);
+                tokens.push(token);
             }
         }
     }
     Ok(is_missing.then_some(NoteErasureTokens { patient, tokens, is_listed: false }))
 }
 
-/// A number alone may be a family's, or mean another person in another system.
-fn tokens_of_number(keyring: &Keyring, number: &str, person: &DemographicsContent) -> Result<Vec<Tag>, KeyError> {
+/// This cluster's key, and those that imports have brought. They serve nothing else, so an extract may carry them.
+pub(in crate::requests) fn erasure_keys(keyring: &Keyring, view: &dyn View) -> Result<Vec<Tag>, Error> {
+    let mut keys = vec![own_erasure_key(keyring).map_err(|_| Error::Sealed)?];
+    for sealed in foreign_erasure_keys(view)? {
+        let (key, context) = (people_key(keyring), binding(&NOBODY, FOREIGN_KEY).context(keyring.cluster()));
+        let opened = key.ok().and_then(|key| keyring.open(&key, &context, &sealed).ok());
+        keys.push(opened.and_then(|plain| content::decode(&plain)).ok_or(Error::Damaged)?);
+    }
+    Ok(keys)
+}
+
+fn own_erasure_key(keyring: &Keyring) -> Result<Tag, KeyError> {
+    keyring.people_digest("erasure key", &[])
+}
+
+fn token(key: &Tag, text: &str) -> Tag {
+    Tag(digest::of_bytes(&[&key.0, text.as_bytes()].concat()))
+}
+
+/// Each number with the whole name, and with the first name and the birth date. A number alone may be a family's, or mean another
+/// person in another system. The systems are left out, because an imported table names none.
+fn texts(person: &DemographicsContent) -> Vec<String> {
     let (name, born) = (fold(&person.name), &person.birth_date);
     let words = Vec::from_iter(name.split_whitespace());
     let by_birth = words.first().filter(|_| !born.is_empty()).map(|first| format!("{first}\t{born}"));
-    let texts = [words.join(" ")].into_iter().chain(by_birth).map(|who| format!("{who}\n{number}"));
-    texts.map(|text| keyring.people_digest("erased", text.as_bytes())).collect()
-}
-
-/// Without their systems, because an imported table names none.
-fn numbers(person: &DemographicsContent) -> Vec<String> {
-    identifier_values(&person.document).chain((!person.cpf.is_empty()).then(|| person.cpf.clone())).collect()
-}
-
-fn is_national(number: &str) -> bool {
-    !number.contains(char::is_alphabetic) && NATIONAL_DIGITS.contains(&number.matches(char::is_numeric).count())
+    let names = Vec::from_iter([words.join(" ")].into_iter().chain(by_birth));
+    let numbers =
+        (!person.cpf.is_empty()).then(|| person.cpf.clone()).into_iter().chain(identifier_values(&person.document));
+    numbers.flat_map(|number| names.iter().map(move |who| format!("{who}\n{number}"))).collect()
 }

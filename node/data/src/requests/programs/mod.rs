@@ -15,7 +15,6 @@ mod walk;
 pub(in crate::requests) use document::{
     ALLERGY, identifier_values, indexed_identifiers, is_chart_member, replaced_files,
 };
-pub(in crate::requests) use reach::is_in_trail;
 pub use selection::{Bookings, Chart, Content, Cursor, Extent, Page, Patients, SearchToken, Selected, Selection, Type};
 
 use crate::requests::people::caller::Named;

@@ -84,7 +84,7 @@ pub(super) fn has_known(view: &dyn View, actor: &Actor, patient: PatientId) -> R
 }
 
 /// Whether such an access to the patient has succeeded.
-pub(in crate::requests) fn is_in_trail(
+fn is_in_trail(
     view: &dyn View,
     patient: PatientId,
     fits: &dyn Fn(&AuditEntry) -> Result<bool, ViewFault>,

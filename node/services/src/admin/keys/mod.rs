@@ -5,7 +5,7 @@ mod warnings;
 
 pub(super) use warnings::warnings;
 
-use crate::api::convert::{key_id, optional, status};
+use crate::api::convert::{actor_id, key_id, optional, status};
 use crate::keys::RootSlots;
 use plantao_node_base::work::blocking;
 use plantao_node_data::requests::{Error, Requests};
@@ -65,6 +65,7 @@ impl rpc::admin::KeyService for KeyServices {
         let operator = self.requests.operator(&peer_identity(&request)?.identity).map_err(refuse)?;
         let (asked, slots) = (request.get_ref(), self.slots().map_err(refuse)?);
         let proposed = optional(&asked.rotation_id, |id| key_id("rotation_id", id)).map_err(refuse)?;
+        let person = optional(&asked.confirm_person_id, |id| actor_id("confirm_person_id", id)).map_err(refuse)?;
         let _turn = self.turn.acquire().await;
         let root = self.requests.open_paper(&asked.paper, proposed).await.map_err(refuse)?;
         if proposed.is_some() {
@@ -75,6 +76,9 @@ impl rpc::admin::KeyService for KeyServices {
             })?;
         }
         self.requests.note_paper(operator, proposed).await.and_then(|noted| noted.confirmed()).map_err(refuse)?;
+        if let Some(person) = person.filter(|_| proposed.is_none()) {
+            self.requests.vouch_for(operator, person).await.and_then(|done| done.confirmed()).map_err(refuse)?;
+        }
         Ok(Response::new(v1::CheckPaperResponse {}))
     }
 }

@@ -39,8 +39,9 @@ impl rpc::public::DoorPageService for Door {
     ) -> Result<Response<v1::NoteBrowserResponse>, Status> {
         check_is_own_page(&request)?;
         let message = request.into_inner();
-        token(&message.token).and_then(|token| self.requests().session(&token)).map_err(refuse)?;
-        Door::note_browser(self, convert::id(&message.browser).map_err(refuse)?, message.kind).await.map_err(refuse)?;
+        let (person, _) = token(&message.token).and_then(|token| self.requests().session(&token)).map_err(refuse)?;
+        let browser = convert::id(&message.browser).map_err(refuse)?;
+        Door::note_browser(self, browser, message.kind, person.id).await.map_err(refuse)?;
         Ok(Response::new(v1::NoteBrowserResponse {}))
     }
 

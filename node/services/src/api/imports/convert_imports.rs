@@ -108,7 +108,9 @@ pub(super) fn queries(request: &v1::CompareItemsRequest) -> Checked<(String, Vec
 fn query(item: &v1::ItemQuery) -> Checked<Query> {
     let wanted = match item.kind() {
         v1::ItemKind::Patient => {
-            Wanted::Patient { cpf: cpf("items.cpf", &item.cpf)?, phone: line("items.phone", &item.phone, 0, 64)? }
+            let (name, birth_date) = (item.name.clone(), item.birth_date.clone());
+            let (cpf, phone) = (cpf("items.cpf", &item.cpf)?, line("items.phone", &item.phone, 0, 64)?);
+            Wanted::Patient { cpf, phone, name, birth_date }
         }
         v1::ItemKind::Record => {
             let patient = Some(&item.patient_id).filter(|id| !id.is_empty());
@@ -198,6 +200,7 @@ fn finding(found: Finding) -> v1::ItemFinding {
         slot: found.slot.as_ref().map(convert::wire_slot),
         holders: holders.collect(),
         is_erased: found.named.is_erased,
+        is_erased_person: found.is_erased_person,
         noted_patient_ids: found.named.others.iter().map(|id| wire(id.as_bytes())).collect(),
         is_shared: found.named.is_shared,
         has_phone: found.has_phone,

@@ -1,15 +1,26 @@
 //! Origins on the wire.
 
 use crate::api::convert::{Checked, invalid};
+use plantao_domain::command::Tag;
 use plantao_domain::imports::Subject;
 use plantao_domain::{AppointmentId, ConsentId, ImageId, PatientId, RecordId};
 use plantao_node_data::requests::Error;
-use plantao_node_data::requests::imports::OriginDraft;
+use plantao_node_data::requests::imports::{ErasedElsewhere, OriginDraft};
 use plantao_proto::imports::COMPARED_MAX;
 use plantao_proto::public::v1::{self, ItemKind};
 
 /// A source's name, a colon and an id of 64 bytes fit.
 const LABEL_BYTES_MAX: usize = 256;
+
+pub(super) fn erased(request: &v1::NoteOriginsRequest) -> Checked<ErasedElsewhere<'_>> {
+    let tag =
+        |bytes: &bytes::Bytes| bytes[..].try_into().map(Tag).or_else(|_| invalid("erasure_tokens", "must be 32 bytes"));
+    Ok(ErasedElsewhere {
+        labels: &request.erased_labels,
+        keys: request.erasure_keys.iter().map(tag).collect::<Checked<_>>()?,
+        tokens: request.erasure_tokens.iter().map(tag).collect::<Checked<_>>()?,
+    })
+}
 
 pub(super) fn drafts(request: &v1::NoteOriginsRequest) -> Checked<Vec<OriginDraft>> {
     if request.origins.len() + request.erased_labels.len() > COMPARED_MAX {

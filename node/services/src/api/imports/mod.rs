@@ -84,8 +84,9 @@ writes! {
         let message = request.get_ref();
         let import = convert::import_id("import_id", &message.import_id).map_err(refuse)?;
         let drafts = convert_origins::drafts(message).map_err(refuse)?;
+        let erased = convert_origins::erased(message).map_err(refuse)?;
         let (actor, _) = self.begin(&request, None).await?;
-        Box::pin(self.0.note_origins((&actor, import), drafts, &message.erased_labels)).await.map_err(refuse)?;
+        Box::pin(self.0.note_origins((&actor, import), drafts, erased)).await.map_err(refuse)?;
         Ok(Response::new(v1::NoteOriginsResponse {}))
     }
 

@@ -6,6 +6,7 @@ use crate::api::convert::{self, Checked, copy_id, invalid, optional, wire};
 use crate::oversight::duties::{Duty, DutyKind, duties};
 use crate::oversight::{calendar, places};
 use bytes::Bytes;
+use plantao_domain::archive::active_mail;
 use plantao_domain::audit::Action;
 use plantao_domain::oversight::{self as rules, AlertKind, AlertRow, Holiday, Matter, Settings};
 use plantao_domain::privacy::Holder;
@@ -93,7 +94,7 @@ pub(super) async fn desk(desk: &Desk, actor: &Actor, _: &v1::GetDeskRequest) -> 
             small_business: set.is_small_business,
             holidays: set.holidays.iter().map(holiday).collect(),
         }),
-        sends_mail: !rows::mail(view)?.server.is_empty(),
+        sends_mail: !active_mail(view)?.server.is_empty(),
     })
 }
 

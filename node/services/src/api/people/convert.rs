@@ -6,11 +6,15 @@ use crate::api::convert::{
     actor_id, former_names, invalid, patient_id, practitioner_id, retired_ms, role, time, unit_id, wire,
 };
 pub(super) use crate::api::convert::{consistency, header, outcome, outcome_comparing};
+use crate::monitoring::board::Fact;
+use plantao_client_core::identity::Identity;
 use plantao_client_core::words::compose;
 use plantao_domain::command::Tag;
-use plantao_domain::people::{Amend, Change, Column, Duties, Invite, Manage, ReviewEmergency, Settle, is_staff};
+use plantao_domain::people::{
+    Amend, Change, Column, Duties, Invite, Manage, ReviewEmergency, Settle, is_staff, trusts_router, waiting_managers,
+};
 use plantao_domain::rows::{self, PersonRow};
-use plantao_domain::{ActorId, Command, Outcome, Role, Sealed};
+use plantao_domain::{ActorId, Command, Outcome, Role, Sealed, View, waits};
 use plantao_node_data::requests::people::caller::Named;
 use plantao_node_data::requests::people::sessions::{Attempt, Claim, Enrolment, PasswordChange, Token};
 use plantao_node_data::requests::people::{OpenEmergency, Profile};
@@ -219,6 +223,8 @@ pub(super) fn attempt(request: &v1::SignInRequest) -> Result<Attempt, Error> {
         claim,
         password: request.password.clone().into(),
         is_outside: request.outside,
+        away_browser: (!request.away_browser.is_empty())
+            .then(|| Tag(request.away_browser[..].try_into().unwrap_or_default())),
         extends: request.extend,
     })
 }
@@ -260,11 +266,37 @@ pub(super) fn person(row: &PersonRow, profile: Profile, requests: &Requests) -> 
         practitioner_id: row.practitioner.map(|id| wire(id.as_bytes())).unwrap_or_default(),
         proposed: row.proposal.as_ref().map(|proposal| wire_duties(&proposal.duties)),
         proposed_by: row.proposal.as_ref().map(|proposal| wire(proposal.by.id.as_bytes())).unwrap_or_default(),
+        awaits_readmission: row.awaits_readmission(),
+        wait_minutes: wait_minutes(requests.view(), row)?,
         has_authenticator: row.access.has_authenticator(),
         state: state.into(),
         reviewed_ms: row.reviewed_at.millis(),
         review_due: row.needs_review(now, plantao_domain::archive::restored_at(&**requests.state())?),
     })
+}
+
+/// Whether the router's address counts as outside, and whether a manager's link waits.
+pub(in crate::api) fn condition(requests: &Requests) -> Result<(bool, bool), Error> {
+    Ok((!trusts_router(requests.view())?, !waiting_managers(requests.view())?.is_empty()))
+}
+
+fn wait_minutes(view: &dyn View, row: &PersonRow) -> Result<u64, Error> {
+    if row.awaits_second_to.is_none() {
+        return Ok(0);
+    }
+    let due = waiting_managers(view)?.into_iter().find(|(person, _)| *person == row.id).map_or(0, |(_, due)| due);
+    Ok(due.saturating_sub(waits::minute(view)?))
+}
+
+/// Notes a sign-in that will need a code after the upgrade, for `plantao todo`. A failure must not fail the sign-in.
+pub(super) async fn note_router_user(requests: &Requests, caller: &Caller, person: ActorId, address: &str) {
+    if let Ok(address) = address.parse::<std::net::IpAddr>()
+        && requests.require_majority(caller).is_ok()
+        && trusts_router(requests.view()).unwrap_or(false)
+    {
+        let own = Identity::Node { cluster: caller.leaf.identity.cluster().clone(), id: requests.node().0 };
+        drop(Fact::RouterUser(person).post(address.to_string(), requests, &own).await);
+    }
 }
 
 pub(super) fn invitation(requests: &Requests, row: &PersonRow) -> Result<v1::GetInvitationResponse, Error> {

@@ -82,7 +82,11 @@ impl rpc::public::SessionService for PublicServices {
             canonical: &message.encode_to_vec(),
         };
         let (written, id) = self.0.sign_in(call, convert::attempt(message).map_err(refuse)?).await.map_err(refuse)?;
-        Ok(Response::new(convert::signed_in(message, written, id)))
+        let answer = convert::signed_in(message, written, id);
+        if !answer.token.is_empty() && message.code.is_empty() {
+            convert::note_router_user(&self.0, call.caller, id, &message.router_address).await;
+        }
+        Ok(Response::new(answer))
     }
 
     async fn change_password(

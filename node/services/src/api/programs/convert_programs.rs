@@ -68,6 +68,7 @@ pub(super) fn program(OpenProgram { row, name, proposer, has_access }: OpenProgr
         grant: Some(wire_grant(row.grant)),
         proposal,
         has_access,
+        needs_new_secret: has_access && row.is_exposed.is_some(),
         ended: row.is_ended,
         used_ms: row.used_at.millis(),
     }

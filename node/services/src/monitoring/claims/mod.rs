@@ -21,6 +21,7 @@ use crate::monitoring::outages::{Outages, earlier};
 use crate::monitoring::pages::{Pages, Reach};
 use crate::monitoring::signs::{Sign, Signs};
 use computer::{Computer, Network};
+use plantao_domain::archive::active_mail;
 use plantao_domain::notices::Notice;
 use plantao_domain::rows;
 use plantao_node_data::images::LocalChunks;
@@ -110,7 +111,7 @@ impl Claims {
             has_majority: self.0.outages.condition().is_confirmed
                 || (status.leader.is_some() && !consensus.writes_stall()),
             has_full_disks: consensus.disks_stop_writes().is_some(),
-            has_mail: !rows::mail(self.0.requests.view())?.server.is_empty(),
+            has_mail: !active_mail(self.0.requests.view())?.server.is_empty(),
             has_stuck_mail: self.has_stuck_mail()?,
             now_ms: consensus.time().millis(),
         };

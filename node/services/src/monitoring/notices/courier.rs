@@ -5,6 +5,7 @@ use super::smtp::{self, Refusal};
 use super::{Notices, wording};
 use crate::monitoring::mail_check::Attempt;
 use futures_util::FutureExt as _;
+use plantao_domain::archive::is_mail_held;
 use plantao_domain::notices::{Mail, Notice};
 use std::panic::AssertUnwindSafe;
 use std::time::Duration;
@@ -21,6 +22,10 @@ pub(super) struct Courier {
 impl Courier {
     /// Starts what is due for these notices.
     pub(super) fn start(&mut self, notices: &Notices, waiting: &[&Notice], current: &Mail) {
+        // Some notices carry mail settings of their own.
+        if is_mail_held(notices.requests.view()).unwrap_or(true) {
+            return;
+        }
         for (delivery, notice) in self.attempts.due(waiting, current, Instant::now()) {
             self.attempts.begin(delivery.clone(), Instant::now());
             let (mail, network) = (notice.mail(current).clone(), notices.identity.cluster().as_str().to_owned());

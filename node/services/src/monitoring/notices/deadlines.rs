@@ -6,6 +6,7 @@ use super::courier::Courier;
 use super::{LOOK_EVERY, Notices};
 use crate::monitoring::deadlines::Deadline;
 use plantao_client_core::archive::DAY_MS;
+use plantao_domain::archive::active_mail;
 use plantao_domain::notices::Notice;
 use plantao_domain::{ClusterTime, NodeId, codec, rows};
 use plantao_node_data::requests::Error;
@@ -30,7 +31,7 @@ impl Notices {
         loop {
             courier.collect(LOOK_EVERY * 3, self.retry_pause()).await;
             // Rows that cannot be read stop the node.
-            let Some(mail) = rows::mail(self.requests.view()).ok().filter(|mail| !mail.server.is_empty()) else {
+            let Some(mail) = active_mail(self.requests.view()).ok().filter(|mail| !mail.server.is_empty()) else {
                 continue;
             };
             let unsent =

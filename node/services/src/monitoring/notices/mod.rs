@@ -35,6 +35,7 @@ use crate::monitoring::pages::Pages;
 use crate::monitoring::todo::Todo;
 use downtime::{Downtime, Seen};
 use plantao_client_core::identity::Identity;
+use plantao_domain::archive::active_mail;
 use plantao_domain::notices::{Incident, Notice, QueueNotice, Turn};
 use plantao_domain::{ClusterTime, Command, Interval, rows};
 use plantao_node_data::requests::{Error, Requests, propose_as_node};
@@ -100,7 +101,7 @@ impl Notices {
         delivery: &mut DeliveryWatch,
     ) -> Result<(), Error> {
         let view = &**self.requests.state();
-        if rows::mail(view)?.server.is_empty() {
+        if active_mail(view)?.server.is_empty() {
             seen.clear();
             return Ok(());
         }

@@ -2,7 +2,7 @@
 
 use super::courier::Courier;
 use super::{LOOK_EVERY, Notices};
-use plantao_domain::rows;
+use plantao_domain::archive::active_mail;
 use tokio::time::Instant;
 
 impl Notices {
@@ -12,7 +12,7 @@ impl Notices {
             courier.collect(LOOK_EVERY, self.retry_pause()).await;
             let unsent = self.locks.unsent();
             courier.attempts.follow(&unsent, Instant::now());
-            let Some(Ok(mail)) = unsent.first().map(|_| rows::mail(&**self.requests.state())) else { continue };
+            let Some(Ok(mail)) = unsent.first().map(|_| active_mail(&**self.requests.state())) else { continue };
             let is_done =
                 |notice: &&_| mail.server.is_empty() || courier.attempts.progress(notice, &mail, self.now()).is_done;
             let (done, waiting): (Vec<_>, Vec<_>) = unsent.iter().partition(is_done);

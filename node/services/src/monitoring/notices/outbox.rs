@@ -3,6 +3,7 @@
 use super::courier::Courier;
 use super::{LOOK_EVERY, Notices};
 use crate::monitoring::outages::earlier;
+use plantao_domain::archive::active_mail;
 use plantao_domain::notices::{NoteSent, NoteServed, Notice};
 use plantao_domain::{ClusterTime, Command, rows};
 use plantao_node_data::requests::{Error, Requests, propose_as_node};
@@ -27,7 +28,7 @@ impl Notices {
 
     async fn record(&self, courier: &mut Courier) -> Result<(), Error> {
         let view = &**self.requests.state();
-        let (outbox, current) = (rows::outbox(view)?, rows::mail(view)?);
+        let (outbox, current) = (rows::outbox(view)?, active_mail(view)?);
         courier.attempts.follow(&outbox, Instant::now());
         for notice in outbox {
             let progress = courier.attempts.progress(&notice, &current, self.now());
@@ -50,12 +51,12 @@ impl Notices {
     async fn start_due(&self, courier: &mut Courier) -> Result<(), Error> {
         let view = &**self.requests.state();
         let own = self.own_notices(courier)?;
-        if courier.attempts.due(&own.iter().collect::<Vec<_>>(), &rows::mail(view)?, Instant::now()).is_empty() {
+        if courier.attempts.due(&own.iter().collect::<Vec<_>>(), &active_mail(view)?, Instant::now()).is_empty() {
             return Ok(());
         }
         // A deposed leader must not send what the new one sends.
         self.requests.up_to_date().await?;
-        let (current, own) = (rows::mail(view)?, self.own_notices(courier)?);
+        let (current, own) = (active_mail(view)?, self.own_notices(courier)?);
         courier.start(self, &own.iter().collect::<Vec<_>>(), &current);
         Ok(())
     }
@@ -64,7 +65,7 @@ impl Notices {
     /// turn only with overdue notices that nobody has received.
     fn own_notices(&self, courier: &Courier) -> Result<Vec<Notice>, Error> {
         let (view, status) = (&**self.requests.state(), self.requests.consensus().status());
-        let (mut outbox, current) = (rows::outbox(view)?, rows::mail(view)?);
+        let (mut outbox, current) = (rows::outbox(view)?, active_mail(view)?);
         let members: Vec<u64> = status.members.iter().map(|member| member.id).collect();
         let is_blocked = status.leader.is_some_and(|leader| self.claims.lacks_mail_server(&status, leader));
         let deputy = self.claims.first_sender(&status).filter(|_| is_blocked);
@@ -84,7 +85,7 @@ impl Notices {
 pub(crate) fn overdue(requests: &Requests) -> Option<usize> {
     let view = &**requests.state();
     let mut outbox =
-        rows::mail(view).ok().filter(|mail| !mail.server.is_empty()).and_then(|_| rows::outbox(view).ok())?;
+        active_mail(view).ok().filter(|mail| !mail.server.is_empty()).and_then(|_| rows::outbox(view).ok())?;
     // The usual reason to replace a server is that it is gone.
     outbox.retain(|notice| notice.former_mail.is_none());
     is_overdue(outbox.first()?, requests.consensus().time()).then_some(outbox.len())

@@ -7,8 +7,9 @@ use crate::monitoring::mail_check::Attempt;
 use anyhow::{anyhow, ensure};
 use futures_util::{FutureExt as _, StreamExt as _, stream};
 use plantao_client_core::transport::{Network, provider};
+use plantao_domain::Interval;
+use plantao_domain::archive::{active_mail, is_mail_held};
 use plantao_domain::notices::Notice;
-use plantao_domain::{Interval, rows};
 use plantao_node_base::config::address::is_loopback;
 use plantao_text::claims::causes;
 use plantao_text::notices as say;
@@ -39,7 +40,11 @@ impl Notices {
             true => self.report(Interval { start: self.month_start(now), end: now }).await?,
             false => say::test(&links::name(&status, status.node)),
         };
-        let mail = rows::mail(self.requests.view())?;
+        let mail = active_mail(self.requests.view())?;
+        ensure!(
+            !is_mail_held(self.requests.view())?,
+            "a restored cluster sends no e-mail; if this is the real one: plantao todo done real-cluster"
+        );
         ensure!(!mail.server.is_empty(), "no mail server is set: plantao notice set --help");
         let id = format!("test-{}.{}", status.node, now.millis());
         let (notice, network) = (Notice { id, at: now, subject, body, ..Notice::default() }, self.identity.cluster());
@@ -73,7 +78,7 @@ impl Notices {
     pub(super) async fn check_mail_server(&self) {
         let (check, has_line) = (self.claims.mail(), || self.outages.condition().is_confirmed);
         // Rows that cannot be read stop the node.
-        let settings = || rows::mail(self.requests.view()).unwrap_or_default();
+        let settings = || active_mail(self.requests.view()).unwrap_or_default();
         loop {
             sleep(LOOK_EVERY).await;
             let mail = settings();
@@ -105,7 +110,7 @@ impl Notices {
     pub(super) async fn check_line(&self) {
         let is_cut_off = || self.requests.outbox_report().is_ok_and(|report| report.cut_off_since.is_some());
         loop {
-            let server = rows::mail(self.requests.view()).unwrap_or_default().server;
+            let server = active_mail(self.requests.view()).unwrap_or_default().server;
             if !server.is_empty() && !is_loopback(&server) && is_cut_off() {
                 let called = timeout(CALL_TIME_MAX, Network::System.connect(&server, None)).await;
                 let is_reached =
@@ -127,7 +132,7 @@ impl Notices {
         let (mut called, mut due, mut failures) = (None, Instant::now(), 0);
         loop {
             sleep(LOOK_EVERY).await;
-            let url = rows::mail(self.requests.view())
+            let url = active_mail(self.requests.view())
                 .ok()
                 .and_then(|mail| mail.monitor)
                 .filter(|_| self.requests.consensus().leads());

@@ -8,6 +8,7 @@ use super::Notices;
 use super::courier::Courier;
 use crate::monitoring::claims::steadiness::Recent;
 use crate::monitoring::outages::earlier;
+use plantao_domain::archive::active_mail;
 use plantao_domain::notices::{Incident, Notice};
 use plantao_domain::{codec, rows};
 use plantao_node_data::requests::Error;
@@ -79,7 +80,7 @@ impl MinorityNotifier {
                 .map(|(incident, notice)| (incident, Some(notice)));
         }
         if let Some((_, Some(notice))) = &self.unlogged {
-            self.courier.start(notices, &[notice], &rows::mail(view)?);
+            self.courier.start(notices, &[notice], &active_mail(view)?);
         }
         Ok(())
     }
@@ -90,7 +91,8 @@ impl MinorityNotifier {
         let Some((_, unsent)) = &mut self.unlogged else { return Ok(()) };
         self.courier.attempts.follow(unsent.as_slice(), Instant::now());
         let Some(notice) = unsent else { return Ok(()) };
-        let progress = self.courier.attempts.progress(notice, &rows::mail(&**notices.requests.state())?, notices.now());
+        let progress =
+            self.courier.attempts.progress(notice, &active_mail(&**notices.requests.state())?, notices.now());
         if progress.is_done {
             *unsent = None;
         } else if !progress.served.is_empty() {

@@ -65,16 +65,23 @@ pub(crate) fn for_owner(item: &Item) -> (String, String) {
     (heading(Lang::PtBr), place + &item.what)
 }
 
-/// The beginning of the ids of items that name a member of staff. No e-mail repeats them.
 pub(super) const OF_BROWSER: &str = "browser-";
+
+/// No e-mail repeats an item that names a member of staff.
+pub(super) fn names_a_person(item: &Item) -> bool {
+    item.id.starts_with(OF_BROWSER) || item.id == say::ROUTER_USERS
+}
 
 /// A known risk waits for the monthly report, and a passing state needs no e-mail.
 pub(crate) fn needs_reminder(item: &Item) -> bool {
     let is_told = match item.code {
-        0 => ["silent-", "claim-", OF_BROWSER, "emergencies", "incomplete"]
+        0 => ["silent-", "claim-", "emergencies", "incomplete", "manager-waits"]
             .iter()
             .any(|start| item.id.starts_with(start)),
         code => Kind::of_code(code).mail != Mail::Reminded,
     };
-    !is_told && item.accepted_until_ms == 0 && matches!(item.urgency(), Urgency::Today | Urgency::Soon)
+    !is_told
+        && !names_a_person(item)
+        && item.accepted_until_ms == 0
+        && matches!(item.urgency(), Urgency::Today | Urgency::Soon)
 }

@@ -6,6 +6,7 @@
 //!                                          accepted risks ───┴─────► status, doctor and e-mails leave them out
 //! ```
 
+mod access;
 pub(crate) mod changes;
 mod duties;
 mod findings;
@@ -133,6 +134,7 @@ impl Todo {
         duties::add(&mut list, view, now, facts)?;
         duties::add_deadlines(&mut list, &self.deadlines, now)?;
         duties::add_door(&mut list, &self.door)?;
+        access::add(&mut list, &self.requests)?;
         changes::add(&mut list, &self.requests)?;
         for remark in remarks(view)? {
             if let Some((reason, until)) = remark.acceptance(now) {
@@ -146,12 +148,10 @@ impl Todo {
 impl OwnersReport {
     pub(crate) fn monthly_lines(self) -> Vec<Line> {
         let open = self.items.iter().filter(|item| item.accepted_because.is_empty()).count();
-        let told = self.items.iter().filter(|item| !item.id.starts_with(list::OF_BROWSER)).take(MAILED_ITEMS_MAX).map(
-            |item| {
-                let (heading, what) = list::for_owner(item);
-                format!("{heading}: {what:.200}. {}", item.accepted_because)
-            },
-        );
+        let told = self.items.iter().filter(|item| !list::names_a_person(item)).take(MAILED_ITEMS_MAX).map(|item| {
+            let (heading, what) = list::for_owner(item);
+            format!("{heading}: {what:.200}. {}", item.accepted_because)
+        });
         std::iter::once(left_to_do(open, told.collect()))
             .chain(Claim::ALL.iter().filter_map(|claim| self.line_of(*claim)))
             .chain(self.facts.lines())

@@ -172,6 +172,13 @@ impl Walk<'_> {
         Ok(unfound.len() as u64)
     }
 
+    pub(super) fn erasure_tokens(&mut self) -> Result<()> {
+        let tokens = plantao_domain::privacy::erased_tokens(self.plain.view())?;
+        let keys = if tokens.is_empty() { Vec::new() } else { self.plain.erasure_keys()? };
+        keys.iter().try_for_each(|key| self.carry(&Carried::ErasureKey { key: HEXLOWER.encode(&key.0) }))?;
+        tokens.iter().try_for_each(|token| self.carry(&Carried::ErasureToken { token: HEXLOWER.encode(&token.0) }))
+    }
+
     pub(super) fn sources(&mut self) -> Result<()> {
         for (name, memory) in rows::source_memories(self.plain.view())? {
             let notes =

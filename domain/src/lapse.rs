@@ -1,0 +1,113 @@
+//! Nothing outlives the right that made it (docs/decisions/people.md). `apply` asks this after every command that succeeded, so the
+//! entry that ends a right also ends what its holder had begun.
+//!
+//! ```text
+//! a person's access ends, is reset or is narrowed ─┬► every step of `OPEN_STEPS` that this actor began ends
+//! a certificate is revoked ────────────────────────┘
+//! a person stops being a manager ─► the programs' secrets that they saw are marked for replacement
+//! ```
+
+use crate::certificates::rows::CertificateRow;
+use crate::id::ActorId;
+use crate::level::{LEVEL_6, LEVEL_8, level};
+use crate::people::rows::PersonRow;
+use crate::row::{Edit, Prefix, decode, prefix, read};
+use crate::rule::{Case, Done, Right};
+use crate::terms::Role;
+use crate::trail::{Action, Module, Object};
+use crate::view::{Changes, View, ViewFault};
+use crate::{computers, members, people, privacy, rotation};
+use minicbor::Decode;
+use std::collections::BTreeSet;
+
+/// Ends the open steps of one kind that an actor has begun.
+type Ending = fn(&Case<'_>, &mut Edit<'_>, ActorId) -> Result<(), ViewFault>;
+
+/// Every kind of step that takes effect later, or gives its author a secret to use later.
+const OPEN_STEPS: [Ending; 9] = [
+    people::end_invitations_by,
+    people::end_proposals_by,
+    people::programs::end_proposals_by,
+    rotation::end_rotation_by,
+    privacy::end_erasures_by,
+    privacy::end_cancellations_by,
+    privacy::end_liftings_by,
+    computers::end_handovers_by,
+    members::cluster::end_join_tokens_by,
+];
+
+pub(crate) fn end_open_steps(case: &Case<'_>, right: &Right, done: &mut Done) -> Result<(), ViewFault> {
+    let people = changed_rows::<PersonRow>(case.view, &done.changes, prefix::PERSON)?;
+    let certificates = changed_rows::<CertificateRow>(case.view, &done.changes, prefix::CERTIFICATE)?;
+    if people.is_empty() && certificates.is_empty() && right.module != Module::People {
+        return Ok(());
+    }
+    let mut edit = Edit::new(case.view);
+    edit.write(std::mem::take(&mut done.changes));
+    if level(case.view)? < LEVEL_8 {
+        end_below_level_8(case, (right, done.changed), &people, &mut edit)?;
+    } else {
+        let mut authors = BTreeSet::new();
+        for (before, after) in &people {
+            let Some(before) = before.as_ref().filter(|before| has_lost_a_right(before, after)) else { continue };
+            authors.insert(after.id);
+            people::remember_manager(&mut edit, before, after);
+            if is_manager_of(before, before) && !is_manager_of(after, before) {
+                people::programs::expose_secrets(&mut edit, after.id)?;
+            }
+        }
+        let is_revoked = |row: &CertificateRow| row.revoked_at.is_some();
+        for (before, after) in &certificates {
+            authors.extend((is_revoked(after) && !before.as_ref().is_some_and(is_revoked)).then(|| after.actor()));
+        }
+        for author in authors {
+            OPEN_STEPS.iter().try_for_each(|end| end(case, &mut edit, author))?;
+        }
+    }
+    done.changes = edit.into_changes();
+    Ok(())
+}
+
+/// A reset counts, because somebody else may have used the login. So does a return, because the person may have left below level 8.
+fn has_lost_a_right(before: &PersonRow, after: &PersonRow) -> bool {
+    let is_reset = before.access.is_enrolled() && !after.access.is_enrolled();
+    is_reset || before.ended_at != after.ended_at || !after.duties().covers(&before.duties())
+}
+
+/// Whether `row` is a manager of all the units that `former` had.
+fn is_manager_of(row: &PersonRow, former: &PersonRow) -> bool {
+    row.ended_at.is_none() && row.role == Role::Manager && people::includes(&row.units, &former.units)
+}
+
+/// Old logs must replay, and their levels end only three kinds of steps.
+fn end_below_level_8(
+    case: &Case<'_>,
+    (right, is_changed): (&Right, bool),
+    people: &[(Option<PersonRow>, PersonRow)],
+    edit: &mut Edit<'_>,
+) -> Result<(), ViewFault> {
+    for (before, after) in people {
+        if before.as_ref().is_some_and(|before| before.ended_at.is_none()) && after.ended_at.is_some() {
+            people::end_proposals_by(case, edit, after.id)?;
+        }
+    }
+    let (Module::People, Object::Person(person)) = (right.module, right.object) else { return Ok(()) };
+    if matches!(right.action, Action::Reset | Action::Revoke) && is_changed && case.actor.role != Role::Node {
+        privacy::end_erasures_by(case, edit, person)?;
+    }
+    if matches!(right.action, Action::Create | Action::Reset | Action::Revoke) && level(case.view)? >= LEVEL_6 {
+        privacy::end_liftings_by(case, edit, person)?;
+    }
+    Ok(())
+}
+
+/// The rows of one kind that `changes` write, each after the row that it replaces.
+fn changed_rows<T: for<'b> Decode<'b, ()>>(
+    view: &dyn View,
+    changes: &Changes,
+    kind: Prefix,
+) -> Result<Vec<(Option<T>, T)>, ViewFault> {
+    let written = changes.iter().filter_map(|(key, value)| Some((key, value.as_ref()?)));
+    let of_kind = written.filter(|(key, _)| key.first() == Some(&kind.byte()));
+    of_kind.map(|(key, value)| Ok((read(view, key)?, decode(key, value)?))).collect()
+}

@@ -1,0 +1,130 @@
+//! A manager can admit a clinician, so the holder of a manager's link can read charts. From format level 8 on, once the clinic has
+//! had a manager, such a link works only after one of these:
+//!
+//! ```text
+//! a manager has invited or confirmed in their own session │ the recovery key has confirmed │ three days have passed
+//!
+//! ee person[16]     u64: the minute of the wait clock at which the link begins to work
+//! ```
+//! The wait runs only if no manager could confirm. After a restore, every login waits for a manager or the recovery key too.
+
+use super::approval::is_signed_in;
+use super::manage::ticket;
+use super::rows::{self, Access, PersonRow};
+use crate::id::ActorId;
+use crate::level::{LEVEL_8, level};
+use crate::outcome::Rejection;
+use crate::row::{Edit, KeyRange, decode, each, key, last_id, prefix};
+use crate::rule::{Case, Stop};
+use crate::terms::{Actor, Role, Through};
+use crate::view::{Changes, View, ViewFault};
+use crate::waits;
+
+/// The first person of a confirmation after a restore. It looks like a person whom a program names, because the rules below level 8
+/// then let the operator confirm, who has the recovery key on that day.
+pub(super) const RESTORE: Actor = {
+    let nobody = ActorId::from_bytes([0; 16]);
+    Actor { id: nobody, role: Role::Node, unit: None, through: Some(Through { program: nobody, is_asserted: true }) }
+};
+
+/// Whether a link to a login of this role needs more than an operator.
+pub(super) fn is_guarded(view: &dyn View, role: Role) -> Result<bool, ViewFault> {
+    Ok(role == Role::Manager && level(view)? >= LEVEL_8 && rows::people(view)?.iter().any(has_managed))
+}
+
+fn has_managed(row: &PersonRow) -> bool {
+    row.was_manager.is_some() || row.role == Role::Manager && (row.access.is_enrolled() || row.signed_in_at.is_some())
+}
+
+/// Otherwise an operator could end the only manager, and invite a "first" one.
+pub(crate) fn remember_manager(edit: &mut Edit<'_>, before: &PersonRow, after: &PersonRow) {
+    if has_managed(before) {
+        edit.put(rows::person_key(after.id), &PersonRow { was_manager: Some(true), ..after.clone() });
+    }
+}
+
+/// Refuses the confirmation of a login of this role, if it needs a manager and neither of the two people is one.
+pub(super) fn check_manager_agrees(case: &Case<'_>, first: Actor, role: Role) -> Result<(), Stop> {
+    let is_needed = is_guarded(case.view, role)? || first == RESTORE && level(case.view)? >= LEVEL_8;
+    if is_needed && !is_manager(&first) && !is_manager(&case.actor) {
+        return Err(Rejection::NeedsManager.into());
+    }
+    Ok(())
+}
+
+fn is_manager(actor: &Actor) -> bool {
+    actor.role == Role::Manager && is_signed_in(actor)
+}
+
+/// Begins the wait of a new link if it needs one, and returns whether it does.
+pub(super) fn begin_wait(case: &Case<'_>, edit: &mut Edit<'_>, row: &PersonRow) -> Result<bool, ViewFault> {
+    let could_confirm = |other: &PersonRow| other.id != row.id && other.role == Role::Manager && other.is_admitted();
+    let waits = is_guarded(case.view, row.role)? && !rows::people(case.view)?.iter().any(could_confirm);
+    if waits {
+        edit.put(wait_key(row.id), &waits::due_after(case.view, waits::ANNOUNCED_DAYS)?);
+    }
+    Ok(waits)
+}
+
+pub(super) fn cancel_wait(edit: &mut Edit<'_>, person: ActorId) -> Result<(), ViewFault> {
+    if edit.get(&wait_key(person))?.is_some() {
+        edit.delete(wait_key(person));
+    }
+    Ok(())
+}
+
+/// Lets the links work whose wait is over at this minute.
+pub(crate) fn finish_waits(case: &Case<'_>, edit: &mut Edit<'_>, minute: u64) -> Result<(), ViewFault> {
+    for (person, _) in waiting_managers(case.view)?.into_iter().filter(|(_, due)| *due <= minute) {
+        edit.delete(wait_key(person));
+        let Some(row) = rows::person(case.view, person)?.filter(|row| row.role == Role::Manager) else { continue };
+        let invitation = row.access.invitation.map(|waiting| ticket(waiting.digest, case.at));
+        let access = Access { invitation, ..row.access.clone() };
+        edit.put(rows::person_key(person), &PersonRow { awaits_second_to: None, access, ..row });
+    }
+    Ok(())
+}
+
+/// The managers whose links wait, each with the minute at which its wait ends.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn waiting_managers(view: &dyn View) -> Result<Vec<(ActorId, u64)>, ViewFault> {
+    let mut found = Vec::new();
+    each(view, KeyRange::with_start(waits::clock_key()).after(&waits::clock_key()), &mut |key, due| {
+        found.push((ActorId::from_bytes(last_id(key)?), decode(key, due)?));
+        Ok(())
+    })?;
+    Ok(found)
+}
+
+fn wait_key(person: ActorId) -> Vec<u8> {
+    key(prefix::WAIT_CLOCK, &[person.as_bytes()])
+}
+
+/// For a restore. A backup does not know who left after it was made, so everybody but `manager` awaits a confirmation.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn await_readmission(restored: &dyn View, manager: Option<ActorId>) -> Result<Changes, ViewFault> {
+    let mut edit = Edit::new(restored);
+    for row in rows::people(restored)? {
+        cancel_wait(&mut edit, row.id)?;
+        let first = row.awaits_second_to.filter(|first| *first != RESTORE);
+        let awaits_second_to = first.or((row.ended_at.is_none() && Some(row.id) != manager).then_some(RESTORE));
+        edit.put(rows::person_key(row.id), &PersonRow { awaits_second_to, ..row });
+    }
+    Ok(edit.into_changes())
+}
+
+impl PersonRow {
+    /// Whether nobody has confirmed since the last restore that this person still works at the clinic.
+    #[must_use]
+    pub fn awaits_readmission(&self) -> bool {
+        self.ended_at.is_none() && self.awaits_second_to == Some(RESTORE)
+    }
+
+    fn is_admitted(&self) -> bool {
+        self.access.is_enrolled() && self.awaits_second_to.is_none()
+    }
+}

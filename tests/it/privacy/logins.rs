@@ -1,0 +1,63 @@
+//! Who gets in after a reset, a dismissal and a restore.
+
+use super::{PASSWORD, People, is_listed};
+use crate::archive::Clinic;
+use crate::support::world::code;
+use plantao_client::{Cluster, Error};
+use plantao_proto::public::v1 as wire;
+
+const NO_LINK: u32 = 1803;
+const NEEDS_MANAGER: u32 = 1813;
+
+/// The token of a receptionist's link.
+async fn invite(manager: &Cluster, clinic: &Clinic, login: &str) -> String {
+    let (name, role, unit_ids) = (login.into(), "reception".into(), vec![clinic.world.centro.unit.to_wire()]);
+    let request = wire::InvitePersonRequest { login: login.into(), name, role, unit_ids, ..Default::default() };
+    manager.invite(request).await.unwrap().token
+}
+
+async fn enrol(page: &Cluster, token: String) -> Result<(), Error> {
+    page.enrol(wire::EnrolRequest { token, password: PASSWORD.into(), ..Default::default() }).await.map(drop)
+}
+
+async fn sign_in(page: &Cluster, login: &str) -> Result<String, Error> {
+    page.sign_in(wire::SignInRequest { login: login.into(), password: PASSWORD.into(), ..Default::default() }).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn no_login_outlives_the_right_that_made_it() {
+    let mut clinic = Clinic::start(&[]).await;
+    let people = People::of(&clinic.world).await;
+    let person = format!("plantao --endpoint {} person", clinic.world.network.node("centro").public());
+    let (page, manager) = (&people.page, people.manager().await);
+    for login in ["julia", "paulo"] {
+        enrol(page, invite(&manager, &clinic, login).await).await.unwrap();
+    }
+    clinic.world.network.digests_agree().await;
+    clinic.output(0, "plantao backup attach disco --node centro");
+
+    // The backup does not know that Paulo leaves.
+    clinic.output(0, &format!("{person} end paulo --yes"));
+    clinic.world.network.kill_all().await;
+    clinic.says(1, &clinic.restore("engano", "--from disco --manager julia"), "[gerente]");
+    clinic.output(0, &format!("rm -r centro/data && {}", clinic.restore("centro/data", "--from disco")));
+    clinic.world.network.run_node("centro").await;
+    assert!(is_listed(&clinic, "readmission"));
+    assert_eq!(code(sign_in(page, "julia").await), NEEDS_MANAGER);
+    clinic.says(6, &format!("{person} confirm paulo"), "PLT-1813");
+    clinic.output(0, &format!("{person} confirm gerente --recovery-file papel.txt"));
+    people.readmit(|one| one.login != "paulo").await;
+    sign_in(page, "julia").await.unwrap();
+    assert_eq!(code(sign_in(page, "paulo").await), NEEDS_MANAGER);
+
+    // The only manager loses her phone. The link that she had made ends, and her new one waits for the recovery key.
+    let unused = invite(&people.manager().await, &clinic, "lucia").await;
+    let reset = clinic.json(0, &format!("{person} reset gerente"));
+    let token = reset["link"].as_str().unwrap().rsplit('/').next().unwrap().to_owned();
+    let open = || page.get_invitation(wire::GetInvitationRequest { token: token.clone() });
+    assert_eq!(code(enrol(page, unused).await), NO_LINK);
+    assert!(open().await.is_err() && is_listed(&clinic, "manager-waits"));
+    clinic.says(6, &format!("{person} confirm gerente"), "PLT-1813");
+    clinic.output(0, &format!("{person} confirm gerente --recovery-file papel.txt"));
+    assert!(open().await.is_ok() && !is_listed(&clinic, "manager-waits"));
+}
