@@ -123,7 +123,7 @@ lists! {
         list_files(ListFilesRequest { of: Some(of.clone()), withdrawn: withdrawn, newest_first: newest_first })
         -> File in files;
     /// A patient's consents, without documents.
-    consents(patient: Id): list_consents(ListConsentsRequest { patient_id: patient.to_wire() }) -> Consent in consents;
+    consents(patient: Id): list_consents(ListConsentsRequest { patient_id: patient.to_wire(), to_revoke: false }) -> Consent in consents;
     /// All erasures, the newest first.
     erasures(): list_erasures(ListErasuresRequest {}) -> Erasure in erasures;
     /// The people whose term is over.

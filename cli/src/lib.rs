@@ -16,6 +16,7 @@ mod escape;
 mod examples;
 mod exit;
 mod failure;
+mod gaps;
 #[cfg(test)]
 mod golden;
 mod help;

@@ -5,6 +5,7 @@
 
 pub mod bench;
 pub mod desk;
+pub mod exams;
 pub mod fhir;
 pub mod import;
 pub mod patients;

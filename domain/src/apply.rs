@@ -218,7 +218,7 @@ fn rule(
 
 fn ruling(view: &dyn View, at: ClusterTime, envelope: &Envelope, right: &Right) -> Result<Ruling, ViewFault> {
     let Envelope { actor, via, ref command, .. } = *envelope;
-    Ok(if !has(&actor, right) {
+    Ok(if !has(view, &actor, right)? {
         Err(Rejection::Denied.into())
     } else if let Err(rejection) = level::admits(view, command)? {
         Err(rejection.into())
@@ -281,14 +281,17 @@ pub fn stays_in(view: &dyn View, command: &Command, unit: UnitId) -> Result<bool
 /// # Errors
 /// The rows cannot be read.
 pub fn is_allowed(view: &dyn View, envelope: &Envelope) -> Result<bool, ViewFault> {
-    Ok(has(&envelope.actor, &envelope.command.right(view)?))
+    has(view, &envelope.actor, &envelope.command.right(view)?)
 }
 
 /// What is not known is nowhere: whoever has the right at all learns that from the rule, nobody else learns it.
-fn has(actor: &Actor, right: &Right) -> bool {
+fn has(view: &dyn View, actor: &Actor, right: &Right) -> Result<bool, ViewFault> {
     let allowed = |unit: Option<UnitId>| decide(actor, right.module, right.action, unit) == Decision::Allowed;
-    allowed(right.unit.filter(|_| !right.is_for_any_unit).or(actor.unit))
+    let is_revocation = (right.module, right.action) == (crate::trail::Module::Consents, Action::Revoke);
+    // A patient may walk into any unit, so whoever may do this in their own unit may do it for all.
+    Ok(allowed(right.unit.filter(|_| !right.is_for_any_unit).or(actor.unit))
         && (right.also.is_none() || allowed(right.also))
+        || is_revocation && crate::consents::takes_revocations(view, actor)?)
 }
 
 /// What the trail says of a command; its place in the chain is filled in there.

@@ -78,7 +78,7 @@ const table = [
   [`/arquivo?id=${term}`, "termo firmado", "(clinician|reception|dpo).centro"],
   ["/documentos?unidade=centro", "aluguel.txt", "manager.centro"],
   [`/arquivo?id=${contract}`, "aluguel da sala", "manager.centro"],
-  [`/termos?paciente=${patient}`, "Fotos para o tratamento", "(clinician|dpo).centro"],
+  [`/termos?paciente=${patient}`, "Fotos para o tratamento", "clinician|dpo|reception|manager"],
   [`/revogar?paciente=${patient}`, "Termo revogado", "^$"],
   ["/certificado", "Impressão digital", "."],
   ["/ajuda", "Manual do Plantão", "."],

@@ -251,6 +251,8 @@ await Promise.all([
 ]);
 assert.equal(await forms.block.inputValue("[name=motivo]"), "Reunião");
 await Promise.all(Object.values(forms).map((page) => page.close()));
+// The next tab would take over their unconfirmed texts.
+await room.evaluate(`import("/disk.js").then((disk) => disk.transact(["drafts", "items"], (store) => store.clear()))`);
 await go(room, chart);
 assert.deepEqual([await notes(room, "Segunda evolução"), await notes(room, "lote H78")], [1, 1]);
 await go(room, agenda);

@@ -128,7 +128,7 @@ await until(async () => (await page.innerText("#unsaved")) === "");
 
 // A tab that dies takes its sessionStorage along, as a power cut does. The next one finds the note, until that is saved.
 /** @type {(at: import("playwright-core").Page) => Promise<number>} */
-const copies = (at) => at.evaluate(async () => (await import("/disk.js")).transact(["drafts", "items"], (store) => store.count()));
+const copies = (at) => at.evaluate(`import("/disk.js").then((disk) => disk.transact(["drafts", "items"], (store) => store.count()))`);
 const desk = await browser.newContext({ locale: "pt-BR" });
 const [dying, next] = [await desk.newPage(), await desk.newPage()];
 await dying.goto(`${origin("centro")}/entrar`);

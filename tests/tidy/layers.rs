@@ -29,9 +29,10 @@ fn allowed_arrows() -> BTreeMap<&'static str, Vec<&'static str>> {
         ("domain", vec![]),
         ("text", vec![]),
         ("text/help", vec!["text"]),
-        ("client/core", vec!["proto"]),
+        ("client/dicom", vec![]),
+        ("client/core", vec!["client/dicom", "proto"]),
         ("client/words", vec![]),
-        ("client/intake", vec!["client/words"]),
+        ("client/intake", vec!["client/dicom", "client/words"]),
         ("client", vec!["client/core", "client/intake", "client/words", "proto", "text"]),
         ("node/local", vec!["client/core", "proto"]),
         ("node", [&NODE_LAYERS[..], &["node/local", "client", "domain", "proto", "text", "text/help"]].concat()),
@@ -95,6 +96,7 @@ fn testing_one_crate_compiles_no_dependency_again() {
     let mut found = Vec::new();
     // These have few dependencies, and should not wait for those of the others.
     let apart = [
+        "plantao-client-dicom",
         "plantao-client-intake",
         "plantao-client-words",
         "plantao-domain",

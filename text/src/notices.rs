@@ -388,6 +388,12 @@ pub const MANAGER_WAITS: Step = [
      depois do pedido. Quem o tiver poderá dar acesso aos prontuários.",
     "Se nenhum gestor pediu isso, cancele antes do prazo com plantao person end, e fale com o encarregado de dados.",
 ];
+/// The recovery key has confirmed a manager.
+pub const MANAGER_VOUCHED: Step = [
+    "a chave de recuperação liberou um acesso de gestor",
+    "A TI confirmou um gestor com a chave de recuperação, e esse acesso já vale. Ele pode dar acesso aos prontuários.",
+    "Se nenhum gestor pediu isso, encerre o acesso com plantao person end, e fale com o encarregado de dados.",
+];
 /// A learner has replaced a silent voter.
 pub const VOTE_MOVED: Step = [
     "o voto de um computador passou para outro",

@@ -69,6 +69,9 @@ crate::sentences::sentences! {
          plantao person confirm {login} --ask-paper",
         "First another manager must confirm, on the page Pessoas. If none can sign in, use the recovery key: plantao person \
          confirm {login} --ask-paper";
+    link_has_ended(login) =
+        "O convite de {login} não vale mais. Para um link novo: plantao person reset {login}",
+        "The invitation of {login} no longer works. For a new link: plantao person reset {login}";
     link_waits(login, hours) =
         "Nenhum gestor pode confirmar {login}, por isso o link só vale daqui a {hours} h. Com a chave de recuperação, vale \
          já: plantao person confirm {login} --ask-paper",
@@ -81,6 +84,11 @@ crate::sentences::sentences! {
         "Daqui em diante, quem chega ao sistema web com o endereço do roteador ou do próprio servidor precisa do código.",
         "From then on, staff who reach the web app with the address of the router or of the server itself need a code.";
     end_person(name) = "Encerrar o acesso de {name}? [s/N]", "End the access of {name}? [y/N]";
+    may_be_incomplete() = "Esta resposta pode estar incompleta.", "This answer may be incomplete.";
+    access_goes_on() =
+        "Em uma unidade sem contato, a pessoa continua entrando até a conexão voltar, a menos que um gestor encerre o acesso lá.",
+        "In a unit without contact, the person can sign in until its link returns, unless a manager ends the access there.";
+    repeated(what, count, since) = "{what} ({count}× desde {since})", "{what} ({count}× since {since})";
     named_then(name, then) = "{name} (na época, {then})", "{name} (then {then})";
     former_names(login, names) =
         "O usuário {login} já teve estes nomes: {names}. As ações feitas com qualquer desses nomes são desse \

@@ -123,6 +123,8 @@ async function take(input) {
     const values = Object.entries({ ...typed, tipo: input.dataset.kind ?? "", agora: String(chosenAt.get(same)) });
     return add({ name: newName(patient), file, values }, false);
   });
+  // A date or a remark is about the photographs that were chosen with it, and never about the next ones.
+  for (const name of ["data", "observacao"]) field(`[name=${name}]`).value = "";
   if (!hasConsent()) field(".waiting").scrollIntoView({ block: "nearest" });
   await Promise.all(photos.map(async (photo) => (photo.isHeld = await hold(photo, notice))));
   if (!hasConsent() && photos.some(({ isHeld }) => !isHeld)) {

@@ -136,9 +136,9 @@ function expectAnswer() {
 /** Replaces only the parts that differ, so a date that somebody is typing stays. @returns {Promise<void>} */
 async function refresh() {
   const answer = await ask(location.href);
-  // The person is locked or no node is left; the next pulse tells which.
-  if (answer.type === "opaqueredirect") return;
-  if (!answer.ok) throw new Error(answer.statusText);
+  // The person is locked, no node is left, or this address cannot be loaded again. Only a pulse tells whether the server is down.
+  if (answer.status >= 500) throw new Error(answer.statusText);
+  if (!answer.ok) return;
   const page = new DOMParser().parseFromString(await answer.text(), "text/html");
   const [old, fresh] = [part("content"), part("content", page)];
   followContent(page);

@@ -11,6 +11,12 @@ pub(crate) fn as_reported(visit: &Visit, gaps: &[Gap]) -> Vec<String> {
     gap_sentences(Lang::PtBr, gaps, &|ms| visit.zone.moment(ms))
 }
 
+/// For a count, a list or a report that any other unit could change. A unit that is cut off says so in its banner.
+pub(crate) fn of_other_units(visit: &Visit) -> Option<String> {
+    let gaps = Vec::from_iter(visit.call.sight.gaps.iter().filter(|gap| gap.kind() != GapKind::CutOff).cloned());
+    Some(as_reported(visit, &gaps).join(" ")).filter(|sentences| !sentences.is_empty())
+}
+
 /// With what the unit's browsers know of their own work. Empty only if nothing is known to be in doubt.
 pub(crate) fn for_staff(visit: &Visit, gaps: &[Gap]) -> Vec<String> {
     let Some(through) = visit.call.through() else {

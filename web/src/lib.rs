@@ -11,6 +11,7 @@
 //! While this computer is locked, `lock` answers all requests instead.
 
 mod banner;
+mod blocked_tasks;
 mod call;
 mod copy_tasks;
 mod desks;
@@ -78,6 +79,7 @@ struct App {
     handovers: per_person::PerPerson<usize>,
     copy_requests: per_person::PerPerson<Option<usize>>,
     held_records: per_person::PerPerson<usize>,
+    blocked: blocked_tasks::Counts,
     restic: restic::Memory,
     /// Apart from `attempts`, so that a script with an old password keeps nobody from signing in at that computer.
     restic_attempts: guard::Attempts,
@@ -106,6 +108,7 @@ impl App {
             handovers: per_person::PerPerson::default(),
             copy_requests: per_person::PerPerson::default(),
             held_records: per_person::PerPerson::default(),
+            blocked: blocked_tasks::Counts::default(),
             restic: restic::Memory::default(),
             restic_attempts: guard::Attempts::default(),
             root_pem,

@@ -15,7 +15,6 @@ use plantao_client::retry::RetryPolicy;
 use plantao_client::transport::{ClientTls, Credentials, CredentialsError, CredentialsPaths, Distrust, TlsVersions};
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_proto::public::v1::{BackupDisk, GetConditionRequest, GetConditionResponse};
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -81,11 +80,12 @@ impl Monitor {
             has_bad_disk: false,
             is_date_unchecked: false,
             manager_waits: false,
+            gaps: Vec::new(),
             node_id: 0,
             nodes: connect(&tls, &options.node)?,
             own_node: connect_for_backups(&tls, &options.node)?,
             best: 0,
-            changes: BTreeMap::new(),
+            changes: Arc::default(),
         });
         let mut monitor = Self {
             sight,
@@ -272,14 +272,12 @@ impl Monitor {
                 sight.writes_stall = answer.writes_stall || (sight.writes_stall && !is_new);
             }
             (sight.has_bad_disk, sight.is_date_unchecked) = (answer.own_disk_fails, answer.date_unchecked);
-            sight.manager_waits = answer.manager_waits;
+            (sight.manager_waits, sight.gaps) = (answer.manager_waits, answer.gaps.clone());
             let has_new_outbox = sight.outbox != answer.outbox;
             (sight.outbox, sight.node_id) = (answer.outbox.clone(), answer.node_id);
             (sight.standing, sight.best, sight.data_ms) =
                 (standing, at, now_ms.saturating_sub_unsigned(answer.data_age_ms));
-            for changed in answer.changed_unit_ids.iter().map(|unit| &unit[..]).chain(answer.changed_charts.chunks(1)) {
-                *sight.changes.entry(changed.to_vec()).or_default() += 1;
-            }
+            sight.count_changes(answer);
             is_new || has_new_outbox || !answer.changed_unit_ids.is_empty()
         });
     }

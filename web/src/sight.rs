@@ -2,10 +2,22 @@
 
 use crate::standing::Standing;
 use crate::when;
+use axum::body::Bytes;
 use plantao_client::Cluster;
 use plantao_client::config::Ports;
+use plantao_proto::public::v1::GetConditionResponse;
 use plantao_proto::public::v1::{BackupDisk, OutboxCondition};
 use std::collections::BTreeMap;
+use std::ops::Range;
+use std::sync::Arc;
+
+/// Beyond so many counts of changes, those of hours are forgotten, and every agenda loads again once.
+const COUNTS_MAX: usize = 4_096;
+
+/// The keys of one unit sort by their hour.
+fn hour_key(unit: &[u8], hour: i64) -> Vec<u8> {
+    [unit, &(hour ^ i64::MIN).to_be_bytes()].concat()
+}
 
 #[derive(Clone)]
 pub(crate) struct Sight {
@@ -29,6 +41,8 @@ pub(crate) struct Sight {
     pub(crate) is_date_unchecked: bool,
     /// A manager's new link will work after a wait.
     pub(crate) manager_waits: bool,
+    /// The units whose work the node may lack.
+    pub(crate) gaps: Vec<plantao_proto::public::v1::Gap>,
     pub(crate) node_id: u64,
     /// The own node comes first.
     pub(crate) nodes: Cluster,
@@ -36,8 +50,9 @@ pub(crate) struct Sight {
     pub(crate) own_node: Cluster,
     /// The place in `nodes` of the one that answers the pages.
     pub(crate) best: usize,
-    /// Counts changes for each unit; the empty id counts those that concern all. A single byte counts those of some charts.
-    pub(crate) changes: BTreeMap<Vec<u8>, u64>,
+    /// Counts changes for each unit; the empty id counts those that concern all. A single byte counts those of some charts,
+    /// and a unit's id with an hour those of that hour.
+    pub(crate) changes: Arc<BTreeMap<Vec<u8>, u64>>,
 }
 
 /// The page of another unit, as this computer reaches it.
@@ -158,7 +173,38 @@ impl Sight {
         format!("{}-{changes}-{}", self.since_ms, self.waiting())
     }
 
-    /// Differs whenever an open page of this unit is outdated.
+    pub(crate) fn count_changes(&mut self, answer: &GetConditionResponse) {
+        let is_whole = |unit: &&Bytes| answer.changed_hours.iter().all(|some| some.unit_id != *unit);
+        let units = answer.changed_unit_ids.iter().filter(is_whole).map(|unit| unit.to_vec());
+        let hours =
+            answer.changed_hours.iter().flat_map(|some| some.hours.iter().map(|at| hour_key(&some.unit_id, *at)));
+        for key in units.chain(hours).chain(answer.changed_charts.chunks(1).map(Vec::from)) {
+            *Arc::make_mut(&mut self.changes).entry(key).or_default() += 1;
+        }
+        if self.changes.len() > COUNTS_MAX {
+            let all = self.changes.values().sum::<u64>() + 1;
+            let changes = Arc::make_mut(&mut self.changes);
+            changes.retain(|key, _| key.len() <= size_of::<plantao_client::Id>());
+            changes.insert(Vec::new(), all);
+        }
+    }
+
+    /// As [`Self::version`], for an agenda that shows these milliseconds. The version names them, so a pulse need not.
+    pub(crate) fn version_of_days(&self, unit: &[u8], days: &Range<i64>) -> String {
+        let [from, to] = [days.start, days.end.max(days.start)].map(|ms| hour_key(unit, ms.div_euclid(3_600_000)));
+        let changes: u64 = self.changes.range(from..to).map(|(_, count)| count).sum();
+        format!("{}-{changes}_{}_{}", self.version(Some(unit)), days.start, days.end)
+    }
+
+    /// Today's version of the page that has the version `seen`.
+    pub(crate) fn version_like(&self, unit: Option<&[u8]>, seen: &str) -> String {
+        match (unit, &Vec::from_iter(seen.split('_').skip(1).flat_map(str::parse))[..]) {
+            (Some(unit), &[start, end]) => self.version_of_days(unit, &(start..end)),
+            _ => self.version(unit),
+        }
+    }
+
+    /// Differs whenever an open page of this unit is outdated, whichever days it shows.
     pub(crate) fn version(&self, unit: Option<&[u8]>) -> String {
         let changes: u64 = unit.into_iter().flat_map(|unit| [unit, &[]]).filter_map(|id| self.changes.get(id)).sum();
         // "For 3 min" ages too, but an agenda that works shows no such words.

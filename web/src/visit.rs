@@ -12,7 +12,7 @@ use crate::problem::{NO_SESSION, Problem};
 use crate::standing::Standing;
 use crate::unit_links;
 use crate::when::Zone;
-use crate::{copy_tasks, import_tasks};
+use crate::{blocked_tasks, copy_tasks, import_tasks};
 use askama::Template;
 use axum::extract::{FromRequest, Request};
 use axum::response::{IntoResponse, Redirect, Response};
@@ -61,6 +61,10 @@ pub(crate) struct Visit {
     pub(crate) copy_tasks: Option<usize>,
     /// Why the agenda on this page may be incomplete, for the banner.
     pub(crate) agenda_gaps: Vec<String>,
+    /// The milliseconds that the agenda shows. Changes at other times do not load it again.
+    pub(crate) agenda_days: Option<std::ops::Range<i64>>,
+    /// The unit's coming bookings that lie under a block.
+    blocked: usize,
     token: String,
     /// One of this request's writes only waits in the node's outbox.
     wrote_provisionally: AtomicBool,
@@ -132,14 +136,17 @@ impl Visit {
             import_tasks: 0,
             copy_tasks: None,
             agenda_gaps: Vec::new(),
+            agenda_days: None,
+            blocked: 0,
             token: desk.token,
             wrote_provisionally: AtomicBool::new(false),
         };
-        (visit.privacy_tasks, visit.handover_tasks, visit.import_tasks, visit.copy_tasks) = tokio::join!(
+        (visit.privacy_tasks, visit.handover_tasks, visit.import_tasks, visit.copy_tasks, visit.blocked) = tokio::join!(
             privacy_tasks::count(&visit),
             handover_tasks::count(&visit),
             import_tasks::count(&visit),
-            copy_tasks::count(&visit)
+            copy_tasks::count(&visit),
+            blocked_tasks::count(&visit)
         );
         Ok(Some(visit))
     }
@@ -210,7 +217,7 @@ impl Visit {
 
     /// The pending items that wait for this person, in all of their units.
     pub(crate) fn pending(&self) -> u32 {
-        self.units.iter().map(|unit| unit.pending).sum()
+        self.units.iter().map(|unit| unit.pending).chain(u32::try_from(self.blocked)).sum()
     }
 
     /// Stays in this unit, unless the address names another.
@@ -325,7 +332,8 @@ impl Visit {
     }
 
     pub(crate) fn version(&self) -> String {
-        self.call.sight.version(Some(&self.unit.id))
+        let (sight, unit) = (&self.call.sight, &self.unit.id);
+        self.agenda_days.as_ref().map_or_else(|| sight.version(Some(unit)), |days| sight.version_of_days(unit, days))
     }
 }
 

@@ -5,6 +5,7 @@ mod view;
 use crate::cluster::ClusterCalls;
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::gaps;
 use crate::ids;
 use crate::session::Session;
 use clap::{ArgGroup, Args, Subcommand};
@@ -142,6 +143,7 @@ pub(crate) async fn run(command: PersonCommand, session: &Session) -> Result<Exi
                 return Ok(session.provisional(written.request_id));
             }
             name_exposed_programs(&calls, session).await;
+            gaps::advise_with(session, &gaps::of_cluster(session).await, remarks::access_goes_on);
             (vec![person], None)
         }
     };

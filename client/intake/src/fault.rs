@@ -31,6 +31,8 @@ pub enum Fault {
     Control { field: &'static str },
     #[error("{field} is not a date and time of the years 1900 to 9999")]
     BadTime { field: &'static str },
+    #[error("the event's time zone is not known, and the calendar does not define it")]
+    UnknownZone,
     #[error("{field} refers to something that is neither in these files nor in the cluster")]
     UnknownReference { field: &'static str },
     #[error("the import does not recognise this status")]
@@ -271,6 +273,7 @@ impl Fault {
             Self::Duplicate { .. } => (9210, "keep one of the two; the first was taken"),
             Self::Control { .. } => (9211, "remove the character at the source"),
             Self::BadTime { .. } => (9212, "write it as 24/11/2026 14:45, or as 2026-11-24T14:45:00-03:00"),
+            Self::UnknownZone => (9344, "export the calendar with a usual time zone, such as America/Sao_Paulo, or in UTC"),
             Self::UnknownReference { .. } => (9213, "import the file that it is in too, or correct the reference"),
             Self::Status => (9214, "map it under statuses in the --columns file, or write booked, confirmed, arrived, fulfilled, cancelled or noshow"),
             Self::DocumentTooLarge { .. } => (9215, "split the document, or keep its attachment apart"),

@@ -32,7 +32,7 @@ pub use fhir::{CONFIRMED_URL, PURPOSE_SYSTEM, WRITTEN_URL, is_cpf_system, is_fhi
 pub use folders::is_common_name;
 pub use item::*;
 pub use limits::Limits;
-pub use media::examine;
+pub use media::{examine, patient_in_header};
 pub use outline::*;
 pub use scratch::scratch_directory;
 pub use table::{

@@ -263,6 +263,11 @@ pub(super) async fn has_objection(network: &Network, patient_id: &Bytes, unit_id
 }
 
 pub(super) async fn consents_of(network: &Network, patient_id: &Bytes) -> Result<Vec<v1::Consent>, Trouble> {
-    let request = v1::ListConsentsRequest { read: Some(network.read), patient_id: patient_id.clone(), page: None };
+    let request = v1::ListConsentsRequest {
+        read: Some(network.read),
+        patient_id: patient_id.clone(),
+        page: None,
+        to_revoke: false,
+    };
     network.ask(Box::pin(network.cluster.consents(request).try_collect())).await
 }

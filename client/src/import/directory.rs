@@ -329,6 +329,10 @@ impl Run<'_> {
                 network.create(|cluster| cluster.register_unit(v1::RegisterUnitRequest { header: None, unit })).await
             }
         };
+        let new_places = &mut self.ledger.report.new_places;
+        if matches!(outcome, Ok(Change::New)) && new_places.len() < super::ISSUES_MAX {
+            new_places.push(listed.name.clone());
+        }
         if matches!(outcome, Ok(_) | Err(Trouble::Different(_))) {
             self.directory.list(kind).insert(id, listed);
         }

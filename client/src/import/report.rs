@@ -294,6 +294,9 @@ pub struct ImportReport {
     /// The first [`ISSUES_MAX`] of their names.
     #[serde(skip)]
     pub new_names: Vec<String>,
+    /// The first [`ISSUES_MAX`] names of new units, professionals and rooms. A booking without a room gets one of its professional.
+    #[serde(skip)]
+    pub new_places: Vec<String>,
     /// The first [`ISSUES_MAX`] different reasons of the new blocks. A calendar's title that names nobody is one.
     #[serde(skip)]
     pub block_reasons: Vec<String>,

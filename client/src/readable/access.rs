@@ -21,6 +21,9 @@ pub fn row(access: &v1::Access, zone: &TimeZone) -> [String; COLUMNS.len()] {
     if entry.made_ms != 0 {
         outcome += &format!(" · sem internet, enviado em {}", moment(entry.at_ms, zone));
     }
+    if access.repetitions > 0 {
+        outcome += &format!(" · {} vezes, desde {}", access.repetitions + 1, moment(access.first_ms, zone));
+    }
     [
         moment(done_ms(&entry), zone),
         who(access, &entry),

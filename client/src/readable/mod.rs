@@ -3,6 +3,7 @@
 pub mod access;
 mod allergies;
 mod gaps;
+mod medicines;
 mod patient;
 mod record;
 #[cfg(test)]
@@ -11,6 +12,7 @@ mod words;
 
 pub use allergies::AllergyAnswer;
 pub use gaps::gap_sentences;
+pub use medicines::{MEDICINE_KINDS, Medicine};
 pub use patient::{column_key, contacts, death, other_data};
 pub use plantao_client_words::columns::is_plain_column;
 pub use record::{Fact, File, Summary, as_text};

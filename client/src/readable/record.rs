@@ -7,7 +7,9 @@ use data_encoding::BASE64;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use plantao_proto::fhir::ALLERGY;
+use serde_json::value::RawValue;
 use serde_json::{Map, Value};
+use std::collections::BTreeMap;
 
 /// Bookkeeping at any depth.
 const TECHNICAL: [&str; 14] = [
@@ -127,7 +129,7 @@ impl Summary {
         let summary = Self { kind: words::kind(kind).to_owned(), ..Self::default() };
         let mut reader = Reader { summary, zone };
         let text = decoded(document);
-        match (serde_json::from_str(&text), as_text(text.as_bytes())) {
+        match (serde_json::from_str(&text).and_then(|value| with_digits(value, &text)), as_text(text.as_bytes())) {
             (Ok(Value::Object(resource)), _) => reader.read_resource(resource, authored_ms),
             (_, Some(text)) => reader.add("", text.trim().to_owned()),
             _ => reader.summary.files.push(File { title: "Documento".to_owned(), bytes: document.to_vec() }),
@@ -143,6 +145,29 @@ impl Summary {
         }
         summary
     }
+}
+
+/// Replaces each fraction in `value` by the digits that its text has. A result of `0.010` is more exact than one of `0.01`.
+fn with_digits(mut value: Value, text: &str) -> serde_json::Result<Value> {
+    match &mut value {
+        Value::Number(number) if number.is_f64() => value = text.trim().replace('.', ",").into(),
+        Value::Array(all) => {
+            for (one, text) in all.iter_mut().zip(serde_json::from_str::<Vec<&RawValue>>(text)?) {
+                *one = with_digits(one.take(), text.get())?;
+            }
+        }
+        Value::Object(fields) => {
+            for (name, text) in serde_json::from_str::<BTreeMap<String, &RawValue>>(text)? {
+                fields[&name] = with_digits(fields[&name].take(), text.get())?;
+            }
+        }
+        _ => {}
+    }
+    Ok(value)
+}
+
+fn is_number(value: &Value) -> bool {
+    value.is_number() || value.as_str().is_some_and(|digits| digits.replace(',', ".").parse::<f64>().is_ok())
 }
 
 /// Programs on Windows begin with a byte order mark, or write Latin-1. An allergy must be readable all the same.
@@ -275,7 +300,7 @@ impl Reader<'_> {
         match value {
             Value::Null => String::new(),
             Value::Bool(is_so) => if *is_so { "sim" } else { "não" }.to_owned(),
-            Value::Number(number) => number.to_string().replace('.', ","),
+            Value::Number(number) => number.to_string(),
             Value::String(text) => self.describe_text(field, text),
             Value::Array(all) => joined(all.iter().map(|one| self.describe(field, one)), "; "),
             Value::Object(fields) => {
@@ -305,7 +330,7 @@ impl Reader<'_> {
 
     /// Removes and describes the fields that read as one: a concept, a quantity, an attachment, the name of an extension.
     fn take_data_type(&mut self, field: &str, fields: &mut Map<String, Value>) -> String {
-        if fields.get("value").is_some_and(Value::is_number) {
+        if fields.get("value").is_some_and(is_number) {
             let amount = self.describe("value", &fields.remove("value").unwrap_or_default());
             let [comparator, unit, code] = ["comparator", "unit", "code"].map(|name| take_text(fields, name));
             // `code` is the unit once more, for programs.

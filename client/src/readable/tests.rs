@@ -130,3 +130,29 @@ fn no_text_of_any_resource_is_lost_and_no_bytes_cause_a_panic() {
         summary(&bytes);
     }
 }
+
+#[test]
+fn a_result_keeps_its_digits() {
+    let facts = summary(br#"{"valueQuantity": {"value": 0.010, "unit": "mg"}}"#).facts;
+    assert_eq!(facts[0].value, "0,010 mg");
+}
+
+#[test]
+fn the_newest_record_of_a_medicine_decides_and_a_disagreement_is_said() {
+    let decided = |ended_oldest_first: &[bool]| {
+        let records = (0..).zip(ended_oldest_first).map(|(authored_ms, has_ended)| {
+            let head = plantao_proto::public::v1::RecordHead {
+                kind: "MedicationStatement".into(),
+                authored_ms,
+                ..Default::default()
+            };
+            (head, Summary { title: "Varfarina".into(), has_ended: *has_ended, ..Summary::default() })
+        });
+        let found = super::Medicine::all(records.collect(), |(head, summary)| (head, summary)).pop();
+        found.map(|it| (it.word, it.newest.0.authored_ms, it.remark.contains("divergem")))
+    };
+    assert_eq!(decided(&[false, false]), Some(("Em uso", 1, false)));
+    assert_eq!(decided(&[false, true]), Some(("Suspenso", 1, true)));
+    assert_eq!(decided(&[true, false]), Some(("Em uso", 1, true)));
+    assert_eq!(decided(&[true, true]), None);
+}

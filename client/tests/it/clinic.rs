@@ -419,6 +419,8 @@ impl v1::agenda_service_server::AgendaService for Clinic {
         change_appointment_state(ChangeAppointmentStateRequest) -> ChangeAppointmentStateResponse;
         amend_appointment(AmendAppointmentRequest) -> AmendAppointmentResponse;
         list_blocks(ListBlocksRequest) -> ListBlocksResponse;
+        find_free_times(FindFreeTimesRequest) -> FindFreeTimesResponse;
+        list_blocked_bookings(ListBlockedBookingsRequest) -> ListBlockedBookingsResponse;
         get_appointment(GetAppointmentRequest) -> GetAppointmentResponse;
         list_appointments(ListAppointmentsRequest) -> ListAppointmentsResponse;
     }

@@ -3,6 +3,7 @@
 use super::rows::{self, AppointmentRow, AppointmentVersionRow};
 use crate::id::AppointmentId;
 use crate::terms::AppointmentState::{Arrived, Closed};
+use crate::time::ClusterTime;
 use crate::view::{View, ViewFault};
 
 /// The version with which the patient arrived. `None` if the patient has not, if the check-in was undone, or if that version
@@ -24,4 +25,9 @@ pub fn check_in(
         }
     }
     Ok(None)
+}
+
+/// Whether a patient who has arrived for one of these times is still waiting at the other.
+pub const fn is_same_visit(one: ClusterTime, other: ClusterTime) -> bool {
+    one.millis().abs_diff(other.millis()) < 12 * 3_600_000
 }

@@ -128,9 +128,9 @@ impl Rule for BlockTime {
         all.retain(|block| block.id != self.block.id && !block.is_outdated(today));
         if !self.remove {
             if self.keep_bookings != Some(true)
-                && let Some(holder) = first_overlap(case.view, self.resource, self.block.during, None)?
+                && let Some(booking) = first_overlap(case.view, self.resource, self.block.during, None)?
             {
-                return Err(Rejection::SlotTaken { resource: self.resource, holder }.into());
+                return Err(Rejection::SlotTaken { resource: self.resource, holder: booking.appointment }.into());
             }
             hold(all.len() < BLOCKS_MAX, Field::Content)?;
             all.push(self.block.clone());

@@ -6,7 +6,7 @@ use super::vacancy::{check_places, check_vacancy};
 use crate::bounds::{contents, ids};
 use crate::id::{AppointmentId, PatientId};
 use crate::identifiers::{self, Tokens};
-use crate::level::{LEVEL_4, LEVEL_7, level};
+use crate::level::{LEVEL_4, LEVEL_7, LEVEL_8, level};
 use crate::outcome::{Rejection, What};
 use crate::patients;
 use crate::planted::{Bug, planted};
@@ -114,8 +114,11 @@ impl Rule for MoveAppointment<'_> {
         }
         check_places(case.view, self.slot)?;
         check_vacancy(case.view, self.slot, before.patient, self.overlap, Some(id))?;
+        let has_left =
+            level(case.view)? >= LEVEL_8 && !super::is_same_visit(before.slot.interval.start, self.slot.interval.start);
         let after = AppointmentRow {
             slot: *self.slot,
+            state: if has_left { AppointmentState::Booked } else { before.state },
             encaixe: self.overlap.reason().cloned(),
             confirmed_at: before.confirmed_at.filter(|_| before.slot.interval.start == self.slot.interval.start),
             version: before.version.saturating_add(1),

@@ -31,10 +31,10 @@ pub(crate) use rights::scope;
 pub(crate) use unit_blocks::{OpenRoom, join_unit_blocks};
 
 pub use amend::{AmendAppointment, Amendment};
-pub use arrival::check_in;
+pub use arrival::{check_in, is_same_visit};
 pub use blocks::{Block, BlockTime, blocks};
 pub use commands::is_step;
 pub use put::{PutAppointment, takes_slot};
 pub use restore::{Earlier, GivenBooking, RETURNED_MAX, Returned};
 pub use slot::{LENGTH_MS_MAX, Overlap, Slot};
-pub use vacancy::{first_overlap, holders, is_retired};
+pub use vacancy::{Obstacle, first_overlap, free_starts, holders, is_retired, obstacle};

@@ -1,15 +1,31 @@
 //! Whether a slot is there and free.
 
-use super::rows::{self, AgendaCursor, AppointmentVersionRow, Occupancy};
+use super::rows::{self, AgendaCursor, AgendaEntry, AppointmentVersionRow, Occupancy};
 use super::slot::{Overlap, Slot};
 use crate::directory::{Entry, EntryId};
 use crate::id::{AppointmentId, PatientId};
+use crate::level::{LEVEL_8, level};
 use crate::outcome::{Rejection, Resource};
 use crate::patients;
 use crate::planted::{Bug, planted};
 use crate::rule::Stop;
 use crate::time::{ClusterTime, Interval};
 use crate::view::{View, ViewFault};
+
+/// Free times are offered on the half hour, and wherever a gap begins.
+const STEP_MS: i64 = 30 * MINUTE_MS;
+const MINUTE_MS: i64 = 60_000;
+
+/// The booking or the block that stands in the way of a slot.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Obstacle {
+    /// Whose time it holds.
+    pub resource: Resource,
+    /// Its id.
+    pub holder: AppointmentId,
+    /// When it ends.
+    pub until: ClusterTime,
+}
 
 /// The earliest held booking of a resource that overlaps an interval, other than `except`. Of two that start together,
 /// that with the smaller id.
@@ -18,14 +34,14 @@ pub fn first_overlap(
     resource: Resource,
     interval: Interval,
     except: Option<AppointmentId>,
-) -> Result<Option<AppointmentId>, ViewFault> {
+) -> Result<Option<AgendaEntry>, ViewFault> {
     let interval = match planted(Bug::ClosedInterval) {
         true => Interval { end: ClusterTime::saturating_from_millis(interval.end.millis() + 1), ..interval },
         false => interval,
     };
     // `except` may be the first of them.
     let first = rows::agenda_entries(view, resource.into(), Occupancy::Held, interval, None, 2)?;
-    Ok(first.iter().map(|entry| entry.appointment).find(|id| Some(*id) != except))
+    Ok(first.into_iter().find(|entry| Some(entry.appointment) != except))
 }
 
 /// Whether the unit, the professional or the room of a slot was retired before the slot's end.
@@ -62,7 +78,6 @@ fn places(view: &dyn View, slot: &Slot) -> Result<[(EntryId, Option<Entry>); 3],
     ])
 }
 
-/// The professional is asked first, then the room, then the patient, so that every replica names the same holder.
 pub(super) fn check_vacancy(
     view: &dyn View,
     slot: &Slot,
@@ -70,9 +85,27 @@ pub(super) fn check_vacancy(
     overlap: &Overlap,
     except: Option<AppointmentId>,
 ) -> Result<(), Stop> {
+    match obstacle(view, slot, Some(patient), overlap, except)? {
+        Some(Obstacle { resource, holder, .. }) => Err(Rejection::SlotTaken { resource, holder }.into()),
+        None => Ok(()),
+    }
+}
+
+/// What refuses a booking. The professional is asked first, then the room, then the patient, so that every replica names the same holder.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn obstacle(
+    view: &dyn View,
+    slot: &Slot,
+    patient: Option<PatientId>,
+    overlap: &Overlap,
+    except: Option<AppointmentId>,
+) -> Result<Option<Obstacle>, ViewFault> {
     let shared = [Resource::Practitioner(slot.practitioner), Resource::Room(slot.room)];
     let shared = shared.into_iter().filter(|_| *overlap == Overlap::Refuse);
-    for resource in shared.chain(patients::rows::same_person(view, patient)?.into_iter().map(Resource::Patient)) {
+    let registrations = patient.map(|patient| patients::rows::same_person(view, patient)).transpose()?;
+    for resource in shared.chain(registrations.into_iter().flatten().map(Resource::Patient)) {
         let is_spared = match resource {
             Resource::Room(_) => planted(Bug::OverlapRoom),
             Resource::Practitioner(_) => planted(Bug::OverlapProfessional),
@@ -81,12 +114,43 @@ pub(super) fn check_vacancy(
         if is_spared {
             continue;
         }
-        let block = super::blocks(view, resource, slot.interval)?.first().map(|block| block.id);
-        if let Some(holder) = first_overlap(view, resource, slot.interval, except)?.or(block) {
-            return Err(Rejection::SlotTaken { resource, holder }.into());
+        let block = super::blocks(view, resource, slot.interval)?.first().map(|block| (block.id, block.during.end));
+        let booking = first_overlap(view, resource, slot.interval, except)?.map(|entry| (entry.appointment, entry.end));
+        if let Some((holder, until)) = booking.or(block) {
+            return Ok(Some(Obstacle { resource, holder, until }));
         }
     }
-    Ok(())
+    Ok(None)
+}
+
+/// When a booking like `slot`, in its room and of its length, could begin and end within `hours`.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn free_starts(
+    view: &dyn View,
+    slot: &Slot,
+    hours: Interval,
+    patient: Option<PatientId>,
+    except: Option<AppointmentId>,
+) -> Result<Vec<ClusterTime>, ViewFault> {
+    let multiple_from = |ms: i64, step: i64| (ms + step - 1).div_euclid(step) * step;
+    let (length_ms, mut start_ms, mut free) = (slot.interval.length_ms(), hours.start.millis(), Vec::new());
+    while start_ms + length_ms <= hours.end.millis() {
+        let [start, end] = [start_ms, start_ms + length_ms].map(ClusterTime::saturating_from_millis);
+        let tried = Slot { interval: Interval { start, end }, ..*slot };
+        if is_retired(view, &tried)? {
+            break;
+        }
+        start_ms = match obstacle(view, &tried, patient, &Overlap::Refuse, except)? {
+            Some(Obstacle { until, .. }) => multiple_from(until.millis().max(start_ms + 1), MINUTE_MS),
+            None => {
+                free.push(start);
+                multiple_from(start_ms + 1, STEP_MS)
+            }
+        };
+    }
+    Ok(free)
 }
 
 /// Bookings that one search for holders reads at a time.
@@ -96,6 +160,7 @@ const HOLDERS_PAGE: usize = 64;
 /// back. Professional first, then room, then patient, each by start.
 ///
 /// An *encaixe* stands in the way of its patient alone. It was allowed to share that time, perhaps with this very booking.
+/// From level 8 on, blocks and the patient's other registrations count too, unless the booking has that slot already.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -107,10 +172,17 @@ pub fn holders(
 ) -> Result<Vec<(Resource, AppointmentId)>, ViewFault> {
     let Slot { practitioner, room, interval, .. } = then.slot;
     let mut found = Vec::new();
-    for resource in [Resource::Practitioner(practitioner), Resource::Room(room), Resource::Patient(patient)] {
+    let is_new_slot =
+        level(view)? >= LEVEL_8 && super::takes_slot(rows::appointment(view, id)?.as_ref(), &then.slot, then.state);
+    let registrations = if is_new_slot { patients::rows::same_person(view, patient)? } else { vec![patient] };
+    let shared = [Resource::Practitioner(practitioner), Resource::Room(room)];
+    for resource in shared.into_iter().chain(registrations.into_iter().map(Resource::Patient)) {
         let is_shared = !matches!(resource, Resource::Patient(_));
         if is_shared && then.encaixe.is_some() {
             continue;
+        }
+        if is_new_slot {
+            found.extend(super::blocks(view, resource, interval)?.iter().map(|block| (resource, block.id)));
         }
         let mut after = None;
         loop {

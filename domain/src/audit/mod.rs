@@ -20,5 +20,5 @@ pub(crate) use rights::scope;
 pub use crate::trail::{Action, AuditEntry, Module, Object};
 pub use chain::{ChainFault, entry_digest, verify_chain};
 pub use commands::{READS_MAX, ReadNote};
-pub use opened::{OPENED_MS_MAX, agendas_showing};
+pub use opened::{OPENED_MS_MAX, trail_of};
 pub use run::AuditRun;

@@ -69,7 +69,7 @@ pub fn audit_by_patient_key(patient: PatientId, place: AuditPlace) -> Vec<u8> {
     key(prefix::AUDIT_BY_PATIENT, &[patient.as_bytes(), &place.index.to_be_bytes(), &place.ordinal.to_be_bytes()])
 }
 
-fn place_of(key: &[u8]) -> Result<AuditPlace, ViewFault> {
+pub(super) fn place_of(key: &[u8]) -> Result<AuditPlace, ViewFault> {
     let fault = || ViewFault::Row { prefix: prefix_of(key) };
     let (rest, ordinal) = key.split_last_chunk::<2>().ok_or_else(fault)?;
     let index = rest.last_chunk::<8>().ok_or_else(fault)?;
@@ -149,16 +149,21 @@ fn entries_from(view: &dyn View, first: AuditPlace, index_end: u64, limit: usize
 }
 
 /// The entry whose place ends the key of a mark.
-pub(super) fn marked_entry(view: &dyn View, mark: &[u8]) -> Result<Placed, ViewFault> {
+fn marked_entry(view: &dyn View, mark: &[u8]) -> Result<Placed, ViewFault> {
     let wanted = place_of(mark)?;
+    let found = run_with(view, wanted)?.into_iter().find(|(place, _)| *place == wanted);
+    found.ok_or(ViewFault::Row { prefix: prefix_of(mark) })
+}
+
+/// All entries of the row that has this place.
+pub(super) fn run_with(view: &dyn View, wanted: AuditPlace) -> Result<Vec<Placed>, ViewFault> {
     for key in [wanted, wanted.run_start()].map(audit_key) {
-        if let Some(value) = view.get(&key)?
-            && let Some(found) = entries_of(&key, &value)?.into_iter().find(|(place, _)| *place == wanted)
-        {
-            return Ok(found);
+        let run = view.get(&key)?.map(|value| entries_of(&key, &value)).transpose()?.unwrap_or_default();
+        if run.iter().any(|(place, _)| *place == wanted) {
+            return Ok(run);
         }
     }
-    Err(ViewFault::Row { prefix: prefix_of(mark) })
+    Err(ViewFault::Row { prefix: prefix::AUDIT.byte() })
 }
 
 /// The trail in order, at most `limit` entries (and [`PAGE_ROWS_MAX`]) of log indexes below `index_end`.

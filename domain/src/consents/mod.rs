@@ -7,6 +7,7 @@ pub(crate) mod rows;
 
 pub(crate) use commands::{GrantConsent, RevokeConsent};
 pub(crate) use rights::scope;
+pub use rights::takes_revocations;
 
 pub use commands::{PURPOSES_MAX, covers, covers_now};
 pub use objection::NoteObjection;

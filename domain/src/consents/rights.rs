@@ -1,8 +1,10 @@
 //! Who may read, take and revoke consents.
 
+use crate::level::{LEVEL_8, level};
 use crate::rule::Scope;
-use crate::terms::Role;
+use crate::terms::{Actor, Role};
 use crate::trail::Action;
+use crate::view::{View, ViewFault};
 
 pub(crate) const fn scope(role: Role, action: Action) -> Scope {
     match (role, action) {
@@ -10,4 +12,13 @@ pub(crate) const fn scope(role: Role, action: Action) -> Scope {
         (Role::Dpo, Action::Read) => Scope::OwnUnit,
         _ => Scope::Nowhere,
     }
+}
+
+/// A patient may withdraw a consent with anybody at the clinic. From level 8 on, these people record that without the chart.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn takes_revocations(view: &dyn View, actor: &Actor) -> Result<bool, ViewFault> {
+    let is_asked = matches!(actor.role, Role::Reception | Role::Clinician | Role::Manager | Role::Dpo);
+    Ok(is_asked && actor.through.is_some() && level(view)? >= LEVEL_8)
 }

@@ -124,6 +124,9 @@ pub enum Sensitive {
     /// A manager's new link will work after a wait, because no manager can confirm it. Repeated daily.
     #[n(27)]
     ManagerWaits,
+    /// The recovery key has confirmed a manager.
+    #[n(28)]
+    ManagerVouched,
 }
 
 /// As [`announce`], after the changes of `rows`.

@@ -102,13 +102,37 @@ pub fn affected(view: &dyn View, scope: &Scope) -> Result<BTreeSet<PatientId>, V
     Ok(people)
 }
 
+/// Whether an entry of the trail after the sequence `seen` may have changed what [`affected`] finds.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn may_affect_others(view: &dyn View, scope: &Scope, seen: u64) -> Result<bool, ViewFault> {
+    let mut before = None;
+    loop {
+        let page = audit_newest(view, before, PAGE_ROWS_MAX)?;
+        let Some((last, oldest)) = page.last() else { return Ok(false) };
+        let is_news = |entry: &AuditEntry| {
+            let changes_people = matches!(entry.action, Action::Merge | Action::Separate | Action::Erase);
+            entry.sequence > seen && (changes_people || entry.made_at.unwrap_or(entry.at) < scope.end())
+        };
+        let has_news = page.iter().any(|(_, entry)| is_news(entry));
+        if has_news || oldest.sequence <= seen {
+            return Ok(has_news);
+        }
+        before = Some(*last);
+    }
+}
+
 fn registered_before(view: &dyn View, until: ClusterTime) -> Result<BTreeSet<PatientId>, ViewFault> {
     let (mut found, mut after) = (BTreeSet::new(), None);
     loop {
-        let page = patients::patients(view, after, PAGE_ROWS_MAX)?;
-        let Some((last, _)) = page.last() else { return Ok(found) };
+        // The patients of an undone import are still stored.
+        let page = patients::every_patient(view, after, PAGE_ROWS_MAX)?;
+        let Some(last) = page.last() else { return Ok(found) };
         after = Some(*last);
-        found.extend(page.iter().filter(|(_, row)| row.registered_at < until).map(|(id, _)| *id));
+        for id in page {
+            found.extend(patients::patient(view, id)?.filter(|row| row.registered_at < until).map(|_| id));
+        }
     }
 }
 

@@ -26,7 +26,7 @@ mod residency;
 mod reviews;
 mod settings;
 
-pub use affected::{Scope, affected};
+pub use affected::{Scope, affected, may_affect_others};
 pub use alerts::{
     Alert, AlertKind, AlertRow, NoteUse, Peak, ReviewAlert, Use, Watch, is_raised, outgrown, peak_before, watch,
 };

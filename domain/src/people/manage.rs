@@ -168,7 +168,8 @@ impl Rule for Manage {
                     check_another_person(case, Party::Caller(first))?;
                     check_first_person(case.view, &first)?;
                 }
-                (PersonRow { awaits_second_to: None, ..row }, None)
+                let is_news = is_manager && self.1 == Change::Vouch && row.awaits_second_to.is_some();
+                (PersonRow { awaits_second_to: None, ..row }, is_news.then_some(Sensitive::ManagerVouched))
             }
             Change::End => (
                 PersonRow { ended_at: Some(case.at), access: Access::default(), proposal: None, ..row },

@@ -111,7 +111,8 @@ pub fn await_readmission(restored: &dyn View, manager: Option<ActorId>) -> Resul
     for row in rows::people(restored)? {
         cancel_wait(&mut edit, row.id)?;
         let first = row.awaits_second_to.filter(|first| *first != RESTORE);
-        let awaits_second_to = first.or((row.ended_at.is_none() && Some(row.id) != manager).then_some(RESTORE));
+        let has_way_in = row.access.is_enrolled() || row.access.invitation.is_some();
+        let awaits_second_to = first.or((has_way_in && Some(row.id) != manager).then_some(RESTORE));
         edit.put(rows::person_key(row.id), &PersonRow { awaits_second_to, ..row });
     }
     Ok(edit.into_changes())

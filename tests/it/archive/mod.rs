@@ -27,7 +27,7 @@ use serde_json::Value;
 use std::path::PathBuf;
 use std::process::{Child, Output};
 
-const START: i64 = NOON + 400 * DAY;
+pub(crate) const START: i64 = NOON + 400 * DAY;
 const RECORD_TEXT: &str = "evolução sigilosa da paciente";
 
 /// A network with a day of bookings, a record and an image, and an operator's shell.

@@ -140,7 +140,12 @@ pub(crate) async fn everything_burns_and_returns_to_before_the_attack(clinic: &m
     assert_eq!((agenda(world, START).await, record(world, clinic.record).await), (before, RECORD_TEXT.into()));
     gallery::reads_back(world, clinic.image.0, &clinic.image.1, &["centro", "jardins"]).await;
     gallery::protected(world, clinic.image.0).await;
-    let request = wire::ListConsentsRequest { read: Some(LINEARIZABLE), patient_id: patient.to_wire(), page: None };
+    let request = wire::ListConsentsRequest {
+        read: Some(LINEARIZABLE),
+        patient_id: patient.to_wire(),
+        page: None,
+        to_revoke: false,
+    };
     let consents: Vec<_> = world.through("jardins").consents(request).try_collect().await.unwrap();
     assert!(consents.len() == 1 && consents[0].revoked, "{consents:?}");
     let list = clinic.json(0, "plantao todo");

@@ -5,6 +5,7 @@ pub(crate) mod agenda;
 pub(crate) mod bad_input;
 pub(crate) mod batches;
 pub(crate) mod fhir;
+mod free_times;
 pub(crate) mod import;
 pub(crate) mod import_service;
 pub(crate) mod pages;

@@ -59,6 +59,8 @@ impl Clinic {
 
     pub(super) fn with_locks(life_seconds: u32, locked: &[&'static str]) -> Option<Self> {
         let mut clinic = Self::empty(life_seconds, locked)?;
+        // A tunnel brings the scenes' browsers to the second unit, under that server's own address.
+        clinic.site.environment.push(("PLANTAO_WEB_INSIDE", "local,router".into()));
         clinic.site.follow(super::nat::BEHIND_NAT);
         clinic.site.run(
             OFFICE,
@@ -309,6 +311,14 @@ fn a_stock_client_that_knows_only_the_door_loses_and_doubles_no_write_and_a_new_
     site.adopt("cofre2", &mut relaying);
     inviting.succeed();
     clinic.serial();
+}
+
+#[test]
+#[ignore = "tier long"]
+fn every_link_and_form_works_through_the_gateway_and_just_after_the_return() {
+    if let Some(clinic) = has_tools(BROWSER).then(|| Clinic::new(3_600)).flatten() {
+        clinic.play("everything.js");
+    }
 }
 
 #[test]

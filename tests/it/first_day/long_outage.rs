@@ -42,6 +42,8 @@ impl Chain {
             ("LD_PRELOAD", FAKETIME.into()),
             ("FAKETIME_TIMESTAMP_FILE", site.path("clock").display().to_string()),
             ("FAKETIME_CACHE_DURATION", "1".into()),
+            // Each desk is the server itself.
+            ("PLANTAO_WEB_INSIDE", "local,router".into()),
             ("FAKETIME_DONT_FAKE_MONOTONIC", "1".into()),
             ("PLANTAO_NOTICES_AFTER", "3s".into()),
         ];

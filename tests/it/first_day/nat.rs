@@ -392,7 +392,8 @@ fn one_forwarded_port_replaces_a_lost_hub(site: &mut Site, software: &str) {
 
 fn a_disk_brings_all_back(site: &mut Site) {
     ["centro", "novo"].into_iter().for_each(|machine| site.stop(machine, Signal::KILL));
-    site.follow(include_str!("../../../docs/operacao/tudo-perdido.md"));
+    // The disk is older than this clinic's first manager.
+    site.follow(&include_str!("../../../docs/operacao/tudo-perdido.md").replace(" --manager renata", ""));
     site.run("reserva", "plantao pki issue --name software --out . --role integration");
     site.run("reserva", "mkdir fotos && plantao --cert software.crt --key software.key image get exame --out fotos");
 }

@@ -96,7 +96,7 @@ pub(crate) async fn a_consent_that_is_revoked_closes_the_image(world: &World) {
     let patient = world.patients[1];
     let agreed = consent(world, patient).await;
     // Those of the tests before would cover it too.
-    let all = wire::ListConsentsRequest { read: None, patient_id: patient.to_wire(), page: None };
+    let all = wire::ListConsentsRequest { read: None, patient_id: patient.to_wire(), page: None, to_revoke: false };
     let centro = world.through("centro");
     let bytes = dicom(3, 5_000);
     let new = image(world, patient, agreed, MediaType::Dicom);

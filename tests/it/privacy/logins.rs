@@ -1,10 +1,12 @@
-//! Who gets in after a reset, a dismissal and a restore.
+//! Who gets in after a reset, a dismissal and a restore, and what a login at the desk may do.
 
 use super::{PASSWORD, People, is_listed};
 use crate::archive::Clinic;
-use crate::support::world::code;
+use crate::support::world::{DAY, code};
+use plantao_client::services::Acting;
 use plantao_client::{Cluster, Error};
 use plantao_proto::public::v1 as wire;
+use plantao_tests::wait::until;
 
 const NO_LINK: u32 = 1803;
 const NEEDS_MANAGER: u32 = 1813;
@@ -60,4 +62,45 @@ async fn no_login_outlives_the_right_that_made_it() {
     clinic.says(6, &format!("{person} confirm gerente"), "PLT-1813");
     clinic.output(0, &format!("{person} confirm gerente --recovery-file papel.txt"));
     assert!(open().await.is_ok() && !is_listed(&clinic, "manager-waits"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn reception_revokes_a_consent_without_the_chart_and_its_agendas_are_one_access() {
+    let clinic = Clinic::start(&[]).await;
+    let (people, patient_id) = (People::of(&clinic.world).await, clinic.world.patients[0].to_wire());
+    enrol(&people.page, invite(&people.manager().await, &clinic, "julia").await).await.unwrap();
+    let token = sign_in(&people.page, "julia").await.unwrap();
+    clinic.world.network.digests_agree().await;
+    let desk = people.page.acting_for(&Acting::Session { token: &token, unit: "centro" }).unwrap();
+    let list = |to_revoke| {
+        desk.list_consents(wire::ListConsentsRequest {
+            patient_id: patient_id.clone(),
+            to_revoke,
+            ..Default::default()
+        })
+    };
+    assert_eq!(code(list(false).await), 1001);
+    let consent_id = list(true).await.unwrap().consents.remove(0).id;
+    assert_eq!(
+        code(desk.get_consent(wire::GetConsentRequest { read: None, consent_id: consent_id.clone() }).await),
+        1001
+    );
+    desk.revoke_consent(wire::RevokeConsentRequest { consent_id, seen_version: 1, ..Default::default() })
+        .await
+        .unwrap();
+    assert!(list(true).await.unwrap().consents[0].revoked);
+
+    let (unit_id, from_ms) = (clinic.world.centro.unit.to_wire(), crate::archive::START);
+    for _ in 0..150 {
+        let day = wire::OpenAgendaRequest { read: None, unit_id: unit_id.clone(), from_ms, to_ms: from_ms + DAY };
+        desk.open_agenda(day).await.unwrap();
+    }
+    let officer = people.officer().await;
+    let views = until("the reads to reach the trail", || async {
+        let request = wire::ListAccessesRequest { patient_id: patient_id.clone(), ..Default::default() };
+        let mut views = officer.accesses(request).await.unwrap();
+        views.retain(|access| access.entry.as_ref().unwrap().object_kind == "agenda");
+        if views.iter().map(|access| access.repetitions + 1).sum::<u32>() == 150 { Ok(views) } else { Err(views) }
+    });
+    assert!(views.await.len() <= 2, "one for each day, and midnight may fall between them");
 }

@@ -130,7 +130,8 @@ impl World {
         for patient in self.patients {
             let records = ListRecordsRequest { patient_id: patient.to_wire(), ..Default::default() };
             lines.push(format!("{:?}", software.list_records(records).await.unwrap().records));
-            let consents = ListConsentsRequest { read: None, patient_id: patient.to_wire(), page: None };
+            let consents =
+                ListConsentsRequest { read: None, patient_id: patient.to_wire(), page: None, to_revoke: false };
             lines.push(format!("{:?}", software.list_consents(consents).await.unwrap().consents));
         }
         lines

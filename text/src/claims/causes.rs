@@ -144,7 +144,7 @@ table! {
     BROWSERS_UNREADY(ready, all) = Remark, "navegadores prontos: {ready} de {all}", "browsers that are ready: {ready} of {all}";
 
     // It can send e-mail.
-    NO_MAIL() = Limit, "não configurado", "not set up";
+    NO_MAIL() = Limit, "não configurado, ou retido desde uma restauração", "not set up, or held since a restore";
     MAIL_RETRIED() = Task,
         "a última conversa com o servidor de e-mail falhou\nveja o motivo: plantao notice test",
         "its last contact with the mail server failed\nsee why: plantao notice test";

@@ -36,6 +36,7 @@ crate::sentences::sentences! {
         "Registros que esperam um profissional de saúde na página Importar, se ainda não estão no prontuário: {count}",
         "Records that wait for a clinician on the page Importar, unless the chart has them: {count}";
     new_names() = "Nomes que ganhariam um cadastro:", "Names that would be registered:";
+    new_places() = "Profissionais, salas e unidades novos:", "New professionals, rooms and units:";
     block_reasons() = "Títulos que virariam bloqueio:", "Titles that would become blocked time slots:";
     stored_in_doubt(count) =
         "Itens que uma importação anterior gravou, e que hoje ficariam retidos: {count}. Confira cada um, e retire o que estiver errado.",

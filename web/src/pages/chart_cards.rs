@@ -42,7 +42,8 @@ struct Newest {
 impl<'a> Cards<'a> {
     pub(super) async fn of(visit: &'a Visit, found: &super::patients::Found) -> Self {
         let (patient, duplicates) = (&found.stored.id, found.duplicates());
-        let consents = v1::ListConsentsRequest { read: Some(LOCAL), patient_id: patient.clone(), page: None };
+        let consents =
+            v1::ListConsentsRequest { read: Some(LOCAL), patient_id: patient.clone(), page: None, to_revoke: false };
         let (photographs, documents, consents) = tokio::join!(
             newest(visit, Of::ImagesOfPatientId(patient.clone())),
             newest(visit, Of::DocumentsOfPatientId(patient.clone())),

@@ -1,7 +1,6 @@
 //! The top of a chart: the answer about allergies, what the chart may lack, and the medicines in one line.
 
 use super::held::Held;
-use super::notes::Note;
 use super::other_data::{InChart, is_mark};
 use super::record::Entry;
 use crate::fields::id_text;
@@ -11,7 +10,7 @@ use data_encoding::HEXLOWER;
 use plantao_client::clinical::Allergy;
 use plantao_client::images::sha256_of;
 use plantao_client::import::intake::values::{key, may_name_allergy, may_name_medicine};
-use plantao_client::readable::{AllergyAnswer, Fact};
+use plantao_client::readable::{AllergyAnswer, Fact, MEDICINE_KINDS, Medicine};
 use plantao_client::services::LOCAL;
 use plantao_proto::fhir::ALLERGY;
 use plantao_proto::public::v1::{self, GapKind};
@@ -19,7 +18,7 @@ use std::collections::BTreeSet;
 
 /// The kinds of records that stand at the top whatever their age, each with its word. If a chart has too many, the last kinds are cut.
 pub(super) const PINNED: [(&str, &str); 4] =
-    [(ALLERGY, "Alergia"), ("Flag", "Atenção"), (Note::Medicine.kind(), "Em uso"), ("MedicationRequest", "Prescrito")];
+    [(ALLERGY, "Alergia"), ("Flag", "Atenção"), MEDICINE_KINDS[0], MEDICINE_KINDS[1]];
 const HEADS_PER_PAGE: u32 = 500;
 
 #[derive(Default)]
@@ -39,8 +38,9 @@ pub(super) struct Top {
     pub(super) has_pending: bool,
     /// The other reasons why the chart may be incomplete.
     pub(super) gaps: Vec<String>,
-    /// The word and the newest record of each, and how many other records name it.
-    pub(super) medicines: Vec<(&'static str, Entry, usize)>,
+    pub(super) medicines: Vec<Medicine<Entry>>,
+    /// Those that their newest record has stopped, while an older one still has them in use.
+    pub(super) stopped: Vec<Medicine<Entry>>,
     pub(super) possible_medicines: Vec<String>,
     pub(super) is_whole: bool,
     /// See [`digest`]. Empty if the top is cut short.
@@ -79,7 +79,11 @@ impl Top {
             gaps,
             ..Self::default()
         };
-        pinned.into_iter().filter(|entry| !entry.summary.has_ended).for_each(|entry| top.add(entry));
+        let (medicines, others): (Vec<_>, Vec<_>) =
+            pinned.into_iter().partition(|entry| MEDICINE_KINDS.iter().any(|(kind, _)| *kind == entry.head.kind));
+        let medicines = Medicine::all(medicines, |entry| (&entry.head, &entry.summary));
+        (top.stopped, top.medicines) = medicines.into_iter().partition(|medicine| medicine.is_stopped);
+        others.into_iter().filter(|entry| !entry.summary.has_ended).for_each(|entry| top.add(entry));
         top.add_possible(held, kept);
         if !top.alerts.iter().any(|(_, entry)| entry.head.kind == ALLERGY) {
             let may_have =
@@ -101,21 +105,10 @@ impl Top {
     }
 
     fn add(&mut self, entry: Entry) {
-        let Some((kind, word)) = PINNED.into_iter().find(|(kind, _)| *kind == entry.head.kind) else { return };
+        let Some((_, word)) = PINNED.into_iter().find(|(kind, _)| *kind == entry.head.kind) else { return };
         match entry.summary.allergy {
             Some(Allergy::Denied) => {}
             Some(Allergy::Remark) => self.remarks.push(entry),
-            _ if kind.starts_with("Medication") => {
-                let name = key(&entry.summary.title);
-                match self
-                    .medicines
-                    .iter_mut()
-                    .find(|(_, known, _)| !name.is_empty() && key(&known.summary.title) == name)
-                {
-                    Some((.., others)) => *others += 1,
-                    None => self.medicines.push((word, entry, 0)),
-                }
-            }
             _ => self.alerts.push((word, entry)),
         }
     }
@@ -125,7 +118,7 @@ impl Top {
         let summaries = held.items.iter().filter_map(|item| item.summary.as_ref());
         let allergies = summaries.filter(|summary| summary.allergy == Some(Allergy::Present));
         self.possible_allergies.extend(allergies.map(|summary| (summary.title.clone(), "retidos")));
-        let recorded = self.alerts.iter().map(|it| &it.1).chain(self.medicines.iter().map(|it| &it.1));
+        let recorded = self.alerts.iter().map(|it| &it.1).chain(self.medicines.iter().map(|it| &it.newest));
         let shown = recorded.map(|it| &it.summary.title).chain(self.possible_allergies.iter().map(|(text, _)| text));
         let shown = Vec::from_iter(shown.flat_map(|text| text.split(" · ").chain([text.as_str()])).map(key));
         let mut of_columns = Vec::new();

@@ -1,21 +1,24 @@
-//! *Termos*: a patient's consents with their signed terms. Professionals take and revoke them, and the officer reads them.
+//! *Termos*: a patient's consents with their signed terms. Professionals take them, and the officer reads them.
+//! Whoever the patient may tell can revoke one, and sees for that only its purposes and dates.
 
 use super::files::{self, Shown};
 use super::patient_header::{Header, Tab};
 use super::patients;
 use crate::call::Answer;
 use crate::fields::{Fields, id_text};
-use crate::problem::Problem;
+use crate::problem::{ID_IN_USE, Problem};
 use crate::upload::{self, Files, Received, Upload};
 use crate::visit::Visit;
 use crate::when::{add_days, now_ms};
 use askama::Template;
 use axum::body::Bytes;
+use axum::http::StatusCode;
 use futures_util::TryStreamExt as _;
 use jiff::civil::{Date, Time};
 use plantao_client::Id;
 use plantao_client::clinical::file_named_by;
 use plantao_client::id::{LabelKind, id_for_label};
+use plantao_client::identity::Kind;
 use plantao_client::images::{KIND_OF_TERM, NewDocument};
 use plantao_client::readable::Summary;
 use plantao_client::services::{FRESHEST, LOCAL};
@@ -59,11 +62,13 @@ struct Page<'a> {
     address: String,
     duplicates: String,
     rows: Vec<Row>,
+    /// The chart is closed to this person, who can only revoke.
+    is_brief: bool,
 }
 
 impl Page<'_> {
     fn may_add(&self) -> bool {
-        self.visit.is_clinician() && self.visit.can_write()
+        !self.is_brief && self.visit.is_clinician() && self.visit.can_write()
     }
 
     /// Any one of them keeps all photographs open.
@@ -140,7 +145,7 @@ impl Row {
                 .into_iter()
                 .map(|it| it.title)
                 .collect(),
-            may_revoke: !consent.revoked && visit.is_clinician() && visit.can_write(),
+            may_revoke: !consent.revoked && visit.can_write(),
             may_attach: !consent.revoked && visit.is_clinician() && files::may_write_in(visit, &consent.unit_id),
             period,
             state,
@@ -150,8 +155,13 @@ impl Row {
     }
 }
 
-async fn list(visit: &Visit, patient_id: Bytes, read: v1::ReadOptions) -> Result<Vec<v1::Consent>, Problem> {
-    let request = v1::ListConsentsRequest { read: Some(read), patient_id, page: None };
+async fn list(
+    visit: &Visit,
+    patient_id: Bytes,
+    read: v1::ReadOptions,
+    to_revoke: bool,
+) -> Result<Vec<v1::Consent>, Problem> {
+    let request = v1::ListConsentsRequest { read: Some(read), patient_id, page: None, to_revoke };
     let mut all: Vec<v1::Consent> = visit.cluster.consents(request).try_collect().await?;
     all.sort_by_key(|consent| (consent.revoked, std::cmp::Reverse(consent.valid_from_ms)));
     Ok(all)
@@ -161,7 +171,11 @@ async fn list(visit: &Visit, patient_id: Bytes, read: v1::ReadOptions) -> Result
 pub(super) async fn for_images(visit: &Visit, patient_id: Bytes) -> Result<Option<Id>, Problem> {
     // The form before this one may have granted it a moment ago, through a node that has failed since.
     let read = if visit.call.head.method.is_safe() || !visit.can_write() { LOCAL } else { FRESHEST };
-    Ok(list(visit, patient_id, read).await?.into_iter().find(covers_images).and_then(|it| Id::from_wire(&it.id).ok()))
+    Ok(list(visit, patient_id, read, false)
+        .await?
+        .into_iter()
+        .find(covers_images)
+        .and_then(|it| Id::from_wire(&it.id).ok()))
 }
 
 pub(super) fn ticked(fields: &Fields) -> BTreeSet<Purpose> {
@@ -169,17 +183,41 @@ pub(super) fn ticked(fields: &Fields) -> BTreeSet<Purpose> {
     PURPOSES.iter().filter(|(_, value, _)| is_ticked(value)).map(|(purpose, ..)| *purpose).collect()
 }
 
-/// Registers a consent that was signed on paper. The same form grants the same consent once.
+/// The same form grants one consent. After each revocation, the form beside the photographs can grant another.
+pub(super) fn id_of_form(fields: &Fields, revoked: usize) -> Result<Id, Problem> {
+    Ok(id_for_label(LabelKind::Consent, &format!("{} {revoked}", fields.parsed::<Id>("novo")?)))
+}
+
+pub(super) async fn revoked_count(visit: &Visit) -> Result<usize, Problem> {
+    let read = if visit.can_write() { FRESHEST } else { LOCAL };
+    Ok(list(visit, visit.call.fields.id("paciente")?, read, false).await?.iter().filter(|one| one.revoked).count())
+}
+
+/// Adds to the failure of a form that its consent holds nevertheless.
+pub(super) async fn with_what_was_saved(visit: &Visit, consent: Id, problem: Problem) -> Problem {
+    visit.catch_up().await;
+    if document(visit, consent.to_wire()).await.is_err() {
+        return problem;
+    }
+    let saved = "O termo já foi registrado, e vale. Se ele saiu errado, revogue-o em Termos.";
+    match problem.code {
+        Some(ID_IN_USE) => {
+            Problem::new(problem.status, "Este formulário já tinha sido salvo, com outras opções.", saved)
+        }
+        _ => Problem { fix: format!("{} {saved}", problem.fix), ..problem },
+    }
+}
+
+/// Registers a consent that was signed on paper.
 pub(super) async fn grant(
     visit: &Visit,
+    id: Id,
     purposes: BTreeSet<Purpose>,
     signed: Date,
     last_day: Option<Date>,
 ) -> Result<Id, Problem> {
     let fields = &visit.call.fields;
     let start_of = |day| visit.zone.instant(day, Time::midnight());
-    let form: Id = fields.parsed("novo")?;
-    let id = id_for_label(LabelKind::Consent, &format!("{form} {purposes:?} {signed} {last_day:?}"));
     let request = v1::GrantConsentRequest {
         header: None,
         consent_id: id.to_wire(),
@@ -219,19 +257,16 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
 
 async fn page(visit: &Visit) -> Answer {
     let (fields, patient_id) = (&visit.call.fields, visit.call.fields.id("paciente")?);
-    let mut consents = list(visit, patient_id.clone(), LOCAL).await?;
-    for consent in &mut consents {
-        match document(visit, consent.id.clone()).await {
-            // Another unit keeps it.
-            Err(problem) if problem.status == axum::http::StatusCode::FORBIDDEN => {}
-            found => consent.document = found?,
-        }
-    }
-    let patient = patients::get(visit, patient_id.clone()).await?;
-    let of = Some(Of::DocumentsOfPatientId(patient_id));
-    let request = v1::ListFilesRequest { read: Some(LOCAL), of, ..Default::default() };
-    let documents: Vec<v1::File> = visit.cluster.files(request).try_collect().await?;
+    let whole = match visit.has_any_role(&[Kind::Clinician, Kind::Dpo]) {
+        true => Box::pin(with_documents(visit, &patient_id)).await,
+        false => Err(Problem::denied()),
+    };
+    let is_brief = whole.as_ref().is_err_and(|problem| problem.status == StatusCode::FORBIDDEN);
+    let (consents, documents) =
+        if is_brief { (list(visit, patient_id.clone(), LOCAL, true).await?, Vec::new()) } else { whole? };
+    let patient = patients::get(visit, patient_id).await?;
     let page = Page {
+        is_brief,
         visit,
         fields,
         header: Header::new(visit, &patient, Tab::Consents).render()?,
@@ -240,6 +275,20 @@ async fn page(visit: &Visit) -> Answer {
         rows: consents.into_iter().map(|consent| Row::of(visit, consent, &documents)).collect(),
     };
     visit.page("Pacientes", &page)
+}
+
+async fn with_documents(visit: &Visit, patient_id: &Bytes) -> Result<(Vec<v1::Consent>, Vec<v1::File>), Problem> {
+    let mut consents = list(visit, patient_id.clone(), LOCAL, false).await?;
+    for consent in &mut consents {
+        match document(visit, consent.id.clone()).await {
+            // Another unit keeps it.
+            Err(problem) if problem.status == StatusCode::FORBIDDEN => {}
+            found => consent.document = found?,
+        }
+    }
+    let of = Some(Of::DocumentsOfPatientId(patient_id.clone()));
+    let request = v1::ListFilesRequest { read: Some(LOCAL), of, ..Default::default() };
+    Ok((consents, visit.cluster.files(request).try_collect().await?))
 }
 
 async fn document(visit: &Visit, consent_id: Bytes) -> Result<Bytes, Problem> {
@@ -272,13 +321,26 @@ pub(super) async fn add(Upload(mut visit, body): Upload) -> Answer {
 async fn store(visit: &Visit, sent: &Files) -> Result<String, Problem> {
     Box::pin(super::separation::check_form(visit)).await?;
     let fields = &visit.call.fields;
-    let (consent, done) =
-        if fields.has("id") { (fields.parsed("id")?, "documento") } else { (take(visit).await?, "termo") };
-    attach(visit, consent, &sent.of("arquivo"), visit.call.fields.parsed("agora")?).await?;
-    Ok(format!("/termos?paciente={}&feito={done}", fields.parsed::<Id>("paciente")?))
+    let (is_new, terms) = (!fields.has("id"), sent.of("arquivo"));
+    let consent = if is_new { id_of_form(fields, 0)? } else { fields.parsed("id")? };
+    let saving = async {
+        for term in &terms {
+            term.check(visit, false).await?;
+        }
+        let (patient, date_ms) = (fields.parsed::<Id>("paciente")?, fields.parsed("agora")?);
+        if is_new {
+            take(visit, consent).await?;
+        }
+        attach(visit, consent, &terms, date_ms).await?;
+        Ok(format!("/termos?paciente={patient}&feito={}", if is_new { "termo" } else { "documento" }))
+    };
+    match Box::pin(saving).await {
+        Err(problem) if is_new => Err(with_what_was_saved(visit, consent, problem).await),
+        done => done,
+    }
 }
 
-async fn take(visit: &Visit) -> Result<Id, Problem> {
+async fn take(visit: &Visit, id: Id) -> Result<Id, Problem> {
     let fields = &visit.call.fields;
     let (purposes, signed) = (ticked(fields), visit.zone.day(files::typed_date(visit)?));
     let last_day: Option<Date> = fields.has("validade").then(|| fields.parsed("validade")).transpose()?;
@@ -288,7 +350,7 @@ async fn take(visit: &Visit) -> Result<Id, Problem> {
     if last_day.is_some_and(|day| day < signed) {
         return Err(Problem::invalid("A validade termina antes da assinatura."));
     }
-    grant(visit, purposes, signed, last_day).await
+    grant(visit, id, purposes, signed, last_day).await
 }
 
 pub(super) async fn revoke(visit: Visit) -> Answer {

@@ -12,6 +12,8 @@ use askama::Template;
 use plantao_client::Id;
 use plantao_client::identity::Kind;
 use plantao_client::images::{KIND_OF_TERM, NewDocument};
+use plantao_client::services::LOCAL;
+use plantao_proto::public::v1::GetImageRequest;
 use plantao_proto::public::v1::list_files_request::Of;
 
 /// Key and caption. The first is the default, under which the node refuses a photograph of a patient.
@@ -96,19 +98,41 @@ async fn store(visit: &Visit, sent: &Files) -> Result<String, Problem> {
     if papers.is_empty() {
         return Err(Problem::invalid("Nenhum arquivo foi escolhido."));
     }
+    let mut headers = Vec::new();
     for paper in &papers {
+        headers.push(paper.check(visit, false).await?);
+    }
+    for (saved, (paper, header)) in papers.iter().zip(headers).enumerate() {
+        let [id, others @ ..] = &paper
+            .ids(visit, [kind].into_iter().chain(KINDS.map(|(key, _)| key)).map(|kind| format!("{kind} {date_ms}")))
+            .await?[..]
+        else {
+            continue;
+        };
+        // The person changes the kind after a later file was refused, and sends all again.
+        if is_stored(visit, others.iter().filter(|other| *other != id)).await {
+            continue;
+        }
         let document = NewDocument {
-            id: paper.id(visit, &format!("{kind} {date_ms}")).await?,
+            id: *id,
             patient_id,
             unit_id: files::own_unit(visit)?,
             consent_id: None,
             kind: kind.to_owned(),
             date_ms,
             name: paper.name.clone(),
-            remarks: fields.get("observacao").to_owned(),
+            remarks: upload::remarks(fields, header),
         };
-        paper.store_as_document(visit, &document).await?;
+        paper
+            .store_as_document(visit, &document)
+            .await
+            .map_err(|problem| upload::after_saving(saved, papers.len(), problem))?;
     }
     let whose = patient_id.map(|patient| format!("paciente={patient}&")).unwrap_or_default();
     Ok(format!("/documentos?{whose}feito=documento&quantos={}", papers.len()))
+}
+
+async fn is_stored(visit: &Visit, ids: impl Iterator<Item = &Id>) -> bool {
+    let get = |id: &Id| visit.cluster.get_image(GetImageRequest { read: Some(LOCAL), image_id: id.to_wire() });
+    futures_util::future::join_all(Vec::from_iter(ids.map(get))).await.iter().any(Result::is_ok)
 }

@@ -49,6 +49,11 @@ impl Comparison {
         ]
     }
 
+    fn has_two_cpfs(&self) -> bool {
+        let (one, other) = (&self.main.who.cpf, &self.other.who.cpf);
+        !one.is_empty() && !other.is_empty() && one != other
+    }
+
     fn has_two_birth_dates(&self) -> bool {
         let (one, other) = (&self.main.who.birth_date, &self.other.who.birth_date);
         !one.is_empty() && !other.is_empty() && one != other

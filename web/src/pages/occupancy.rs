@@ -6,12 +6,10 @@ use crate::problem::Problem;
 use crate::visit::Visit;
 use axum::body::Bytes;
 use axum::http::StatusCode;
-use futures_util::future::join_all;
 use futures_util::{StreamExt as _, TryStreamExt as _};
+use plantao_client::Error;
 use plantao_client::services::{FRESHEST, LOCAL};
-use plantao_client::{Cluster, Error};
 use plantao_proto::public::v1;
-use plantao_proto::public::v1::AppointmentState::{Cancelled, NoShow};
 use std::ops::Range;
 
 /// Months of a busy unit. Beyond them, the node still refuses a conflict.
@@ -34,15 +32,20 @@ pub(super) async fn conflict(visit: &Visit, kind: v1::ResourceKind, holder_id: B
         _ => "O profissional está ocupado",
     };
     let blocks = blocks(visit, during).await.unwrap_or_default();
-    let holder = match blocks.iter().find(|block| block.id == holder_id) {
-        Some(block) => format!("bloqueio “{}” até {}", block.reason, visit.zone.moment(block.end_ms)),
-        None => holder(visit, holder_id).await,
-    };
-    format!("{busy} neste horário: {holder}")
+    let is_closed = |directory| super::blocks::of_whole_unit(&blocks, &directory).contains(&holder_id);
+    let busy = if Directory::of(visit).await.is_ok_and(is_closed) { "A unidade está fechada" } else { busy };
+    format!("{busy} neste horário: {}", holder(visit, holder_id, &blocks).await)
 }
 
-/// The patient, time and place of a booking that stands in the way.
-pub(super) async fn holder(visit: &Visit, appointment_id: Bytes) -> String {
+/// The reason and the end of one of the blocks, or the patient, time and place of a booking that stands in the way.
+pub(super) async fn holder(visit: &Visit, appointment_id: Bytes, blocks: &[v1::Block]) -> String {
+    if let Some(block) = blocks.iter().find(|block| block.id == appointment_id) {
+        let end = match visit.zone.clock(block.end_ms).as_str() {
+            "00:00" => format!("o fim de {}", visit.zone.day(block.end_ms - 1).strftime("%d/%m/%Y")),
+            _ => visit.zone.moment(block.end_ms),
+        };
+        return format!("bloqueio “{}” até {end}", block.reason);
+    }
     let described = async {
         let request = v1::GetAppointmentRequest { read: Some(FRESHEST), appointment_id, content: false };
         let booking = visit.cluster.get_appointment(request).await?.appointment.unwrap_or_default();
@@ -61,36 +64,14 @@ pub(super) async fn blocks(visit: &Visit, during: Range<i64>) -> Result<Vec<v1::
     Ok(visit.cluster.list_blocks(request).await?.blocks)
 }
 
-/// The unit's bookings that hold an instant of `during`, without names.
-pub(super) async fn bookings(visit: &Visit, during: Range<i64>) -> Result<Vec<v1::Appointment>, Error> {
-    let mut all = all_bookings(visit, during).await?;
-    all.retain(|booking| !matches!(booking.state(), Cancelled | NoShow));
-    Ok(all)
-}
-
-/// Also those of the person's other units, where a professional or a patient may be.
-pub(super) async fn bookings_in_all_units(visit: &Visit, during: Range<i64>) -> Result<Vec<v1::Appointment>, Error> {
-    let others = visit.units.iter().filter(|unit| unit.id != visit.unit.id);
-    let others = others.map(|unit| async { list(&visit.acting_in(unit)?, &unit.id, during.clone()).await });
-    // A unit that is cut off reads no other agenda.
-    let mut all = Vec::from_iter(join_all(Vec::from_iter(others)).await.into_iter().flatten().flatten());
-    all.retain(|booking| !matches!(booking.state(), Cancelled | NoShow));
-    all.extend(bookings(visit, during).await?);
-    Ok(all)
-}
-
-/// Also those that have freed their time.
+/// The unit's bookings that share an instant with `during`, without names, also those that have freed their time.
 pub(super) async fn all_bookings(visit: &Visit, during: Range<i64>) -> Result<Vec<v1::Appointment>, Error> {
-    list(&visit.cluster, &visit.unit.id, during).await
-}
-
-async fn list(cluster: &Cluster, unit: &Bytes, during: Range<i64>) -> Result<Vec<v1::Appointment>, Error> {
     let request = v1::ListAppointmentsRequest {
         read: Some(LOCAL),
-        of: Some(v1::list_appointments_request::Of::UnitId(unit.clone())),
+        of: Some(v1::list_appointments_request::Of::UnitId(visit.unit.id.clone())),
         from_ms: during.start,
         to_ms: during.end,
         page: None,
     };
-    cluster.appointments(request).take(BOOKINGS_MAX).try_collect().await
+    visit.cluster.appointments(request).take(BOOKINGS_MAX).try_collect().await
 }

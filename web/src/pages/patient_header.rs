@@ -22,7 +22,7 @@ const TABS: [(Tab, &str, &str, &[Kind]); 5] = [
     (Tab::Chart, "/prontuario?paciente=", "Prontuário", &[Clinician]),
     (Tab::Photos, "/fotos?paciente=", "Fotos", &[Clinician]),
     (Tab::Documents, "/documentos?paciente=", "Documentos", &[Clinician, Reception, Dpo]),
-    (Tab::Consents, "/termos?paciente=", "Termos", &[Clinician, Dpo]),
+    (Tab::Consents, "/termos?paciente=", "Termos", &[Clinician, Dpo, Kind::Reception, Kind::Manager]),
     (Tab::Registration, "/paciente?id=", "Cadastro", &[Clinician, Reception, Manager, Dpo]),
 ];
 

@@ -2,7 +2,7 @@
 
 use super::patient_list::READS_AT_ONCE;
 use super::places::Places;
-use super::{history, words};
+use super::{history, pending, words};
 use crate::fields::id_text;
 use crate::problem::Problem;
 use crate::visit::Visit;
@@ -38,6 +38,9 @@ pub(super) struct Visits {
     pub(super) more_coming: usize,
     /// Names the person's units, if the network has others.
     pub(super) only_in: String,
+    /// Why some may be missing.
+    pub(super) gaps: Option<String>,
+    pub(super) undecided: Vec<pending::Undecided>,
     /// The page that cancels several of them.
     pub(super) cancelling: Option<String>,
 }
@@ -91,6 +94,8 @@ impl Visits {
         Ok(Self {
             past: rows.split_off(coming.len().min(wanted.coming)),
             coming: rows,
+            gaps: crate::gaps::of_other_units(visit),
+            undecided: pending::bookings(visit, |whose, _| whose == patient).await,
             cancelling: (coming.len() > 1 && visit.can_book())
                 .then(|| format!("/agendamento/cancelar?paciente={}", id_text(patient))),
             more_coming: coming.len().saturating_sub(wanted.coming),

@@ -222,7 +222,7 @@ impl People<'_> {
 
     fn proposer(&self, person: &v1::Person) -> &str {
         let known = self.people.iter().chain(&self.ended).find(|one| one.id == person.proposed_by);
-        known.map_or("a TI ou um gestor da rede", |one| &one.name)
+        known.map_or("alguém da TI ou da gestão da rede", |one| &one.name)
     }
 }
 
@@ -232,6 +232,7 @@ fn state(person: &v1::Person) -> (&'static str, &'static str) {
         PersonState::Ended => ("Encerrado", "mute"),
         PersonState::Unconfirmed => ("Aguarda confirmação", "warn"),
         PersonState::Locked => ("Bloqueado por 15 min", "bad"),
+        _ if person.link_has_ended => ("Convite sem validade: redefina o acesso", "warn"),
         _ if person.review_due => ("Revisão trimestral pendente", "warn"),
         PersonState::Invited => ("Convidado", "booked"),
         PersonState::Active | PersonState::Unspecified => ("Ativo", "good"),

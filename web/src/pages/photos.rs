@@ -137,12 +137,20 @@ async fn store(visit: &Visit, sent: &Files) -> Result<String, Problem> {
     if photos.is_empty() {
         return Err(Problem::invalid("Nenhuma foto foi escolhida."));
     }
-    let consent_id = match consents::for_images(visit, patient_id.to_wire()).await? {
-        Some(consent) => consent,
+    let mut headers = Vec::new();
+    for photo in &photos {
+        headers.push(photo.check(visit, true).await?);
+    }
+    for term in sent.of("termo") {
+        term.check(visit, false).await?;
+    }
+    let (consent_id, is_new) = match consents::for_images(visit, patient_id.to_wire()).await? {
+        Some(consent) => (consent, false),
         None if fields.has("assinado") => {
+            let id = consents::id_of_form(fields, consents::revoked_count(visit).await?)?;
             let mut purposes = consents::ticked(fields);
             purposes.insert(Purpose::ClinicalImages);
-            consents::grant(visit, purposes, visit.zone.today(), None).await?
+            (consents::grant(visit, id, purposes, visit.zone.today(), None).await?, true)
         }
         None => {
             let what = "Não há termo válido para fotos deste paciente.";
@@ -152,29 +160,37 @@ async fn store(visit: &Visit, sent: &Files) -> Result<String, Problem> {
             });
         }
     };
-    // After a refused photograph the term comes again with the next, so it cannot take a photograph's time.
-    let signed_ms = visit.zone.instant(visit.zone.today(), Time::midnight())?;
-    consents::attach(visit, consent_id, &sent.of("termo"), signed_ms).await?;
-    for photo in &photos {
-        let taken_ms = match typed_ms {
-            Some(typed_ms) => typed_ms,
-            None => photo.taken_ms(visit).await?.unwrap_or(opened_ms),
-        };
-        let image_id = photo.id(visit, &format!("{kind} {taken_ms} {consent_id}")).await?;
-        let image = NewImage {
-            upload_id: upload_id(image_id),
-            image_id,
-            patient_id,
-            unit_id: files::own_unit(visit)?,
-            visit_id: None,
-            consent_id,
-            kind: kind.to_owned(),
-            media_type: MediaType::Unspecified,
-            taken_ms,
-            name: String::new(),
-            remarks: fields.get("observacao").to_owned(),
-        };
-        photo.store_as_image(visit, &image).await?;
+    let mut saved = 0;
+    let saving = async {
+        // After a refused photograph the term comes again with the next, so it cannot take a photograph's time.
+        let signed_ms = visit.zone.instant(visit.zone.today(), Time::midnight())?;
+        consents::attach(visit, consent_id, &sent.of("termo"), signed_ms).await?;
+        for (photo, header) in photos.iter().zip(headers) {
+            let taken_ms = match typed_ms {
+                Some(typed_ms) => typed_ms,
+                None => photo.taken_ms(visit).await?.unwrap_or(opened_ms),
+            };
+            let image_id = photo.id(visit, &format!("{kind} {taken_ms} {consent_id}")).await?;
+            let image = NewImage {
+                upload_id: upload_id(image_id),
+                image_id,
+                patient_id,
+                unit_id: files::own_unit(visit)?,
+                visit_id: None,
+                consent_id,
+                kind: kind.to_owned(),
+                media_type: MediaType::Unspecified,
+                taken_ms,
+                name: String::new(),
+                remarks: upload::remarks(fields, header),
+            };
+            photo.store_as_image(visit, &image).await?;
+            saved += 1;
+        }
+        Ok(format!("/fotos?paciente={patient_id}&feito=foto&quantos={}", photos.len()))
+    };
+    match Box::pin(saving).await.map_err(|problem| upload::after_saving(saved, photos.len(), problem)) {
+        Err(problem) if is_new => Err(consents::with_what_was_saved(visit, consent_id, problem).await),
+        done => done,
     }
-    Ok(format!("/fotos?paciente={patient_id}&feito=foto&quantos={}", photos.len()))
 }

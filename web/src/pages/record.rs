@@ -238,7 +238,9 @@ fn typed_reason(fields: &Fields, name: &'static str) -> Result<String, Problem> 
 
 pub(super) fn within_limit(document: Vec<u8>) -> Result<Bytes, Problem> {
     if document.len() > DOCUMENT_BYTES_MAX {
-        return Err(Problem::invalid("O texto é longo demais. Divida-o em partes de até 40 mil letras."));
+        return Err(Problem::invalid(
+            "O texto é longo demais. Divida-o em partes menores: cabem cerca de 40 mil letras, e as acentuadas contam em dobro.",
+        ));
     }
     Ok(document.into())
 }

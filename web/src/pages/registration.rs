@@ -254,6 +254,9 @@ fn check(who: &v1::Demographics, stored: &v1::Demographics, today: Date) -> Resu
     if who.birth_date != stored.birth_date && who.birth_date.parse().is_ok_and(|born: Date| born > today) {
         return Err(Problem::invalid("A data de nascimento está no futuro."));
     }
+    if who.phones.iter().any(|phone| phone.contains(char::is_alphabetic)) {
+        return Err(Problem::invalid("Em Telefones, digite só os números, separados por vírgula."));
+    }
     if who.email != stored.email && !who.email.is_empty() && !is_email(&who.email) {
         return Err(Problem::invalid("O e-mail está incompleto. Ele deve ser como maria@exemplo.com.br."));
     }
@@ -268,10 +271,13 @@ fn is_email(text: &str) -> bool {
 
 /// Where the text of a search belongs in the form. Bare digits may be a CPF or part of a phone number, so they go nowhere.
 fn field_of_search(text: &str) -> Option<(&'static str, String)> {
+    let digits = text.matches(|c: char| c.is_ascii_digit()).count();
     if text.contains('@') {
         Some(("email", text.to_owned()))
     } else if let Ok(born) = Date::strptime("%d/%m/%Y", text) {
         Some(("nascimento", born.to_string()))
+    } else if (8..=10).contains(&digits) || digits == 11 && plantao_client::import::intake::values::cpf(text).is_err() {
+        Some(("telefones", text.to_owned()))
     } else {
         (!text.contains(|c: char| c.is_ascii_digit())).then(|| ("nome", text.to_owned()))
     }

@@ -14,6 +14,8 @@ use plantao_client::services::secret;
 use plantao_proto::public::v1;
 use std::collections::BTreeSet;
 
+const AWAITS_READMISSION: u32 = 1813;
+
 const PEOPLE_MAX: usize = 8;
 
 #[derive(Template)]
@@ -33,7 +35,12 @@ pub(super) async fn form(call: Call) -> Answer {
 
 pub(super) async fn enter(mut call: Call) -> Answer {
     match open_desk(&call).await {
-        Err(problem) => {
+        Err(mut problem) => {
+            if problem.code == Some(AWAITS_READMISSION) {
+                "Os dados vieram de um backup, e o seu acesso ainda não foi liberado.".clone_into(&mut problem.what);
+                "Peça a um gestor que o confirme na página Pessoas. A senha continua a mesma."
+                    .clone_into(&mut problem.fix);
+            }
             call.problem = Some(problem);
             form(call).await
         }

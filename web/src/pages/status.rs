@@ -121,7 +121,8 @@ pub(super) async fn pulse_of_person(call: Call) -> Answer {
         return Ok(StatusCode::UNAUTHORIZED.into_response());
     };
     visit.call.sight = next_sight(&visit.call, Some(&visit.unit.id)).await;
-    let mut beat = beat(&visit.call, &visit.version(), visit.standing());
+    let version = visit.call.sight.version_like(Some(&visit.unit.id), visit.call.fields.get("versao"));
+    let mut beat = beat(&visit.call, &version, visit.standing());
     if visit.standing() != Standing::Down {
         let banner =
             Banner::of(&visit.call, Some(&visit)).shown.iter().map(Template::render).collect::<Result<_, _>>()?;
@@ -145,8 +146,8 @@ pub(super) async fn pulse_of_person(call: Call) -> Answer {
 
 /// Returns as soon as the page's version is outdated.
 async fn next_sight(call: &Call, unit: Option<&[u8]>) -> Sight {
-    let mut sight = call.app.sight.clone();
-    drop(tokio::time::timeout(PULSE, sight.wait_for(|sight| sight.version(unit) != call.fields.get("versao"))).await);
+    let (mut sight, seen) = (call.app.sight.clone(), call.fields.get("versao"));
+    drop(tokio::time::timeout(PULSE, sight.wait_for(|sight| sight.version_like(unit, seen) != seen)).await);
     sight.borrow().clone()
 }
 

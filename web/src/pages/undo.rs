@@ -42,13 +42,13 @@ pub(super) async fn last_change(visit: &Visit) -> Result<String, Problem> {
     view.confirm(visit, Receipt { deed, detail, undo: Some(undo), ..Receipt::default() })
 }
 
-/// Takes each step that is still possible. The receipt says how many were not.
+/// Takes each step that is still possible. The receipt names those that were not.
 pub(super) async fn bookings(visit: &Visit, steps: &[Step]) -> Result<String, Problem> {
     let (mut done, mut refusals) = (Vec::new(), Vec::new());
     for step in steps {
         match take(visit, step).await {
             Ok(now) => done.push((step, now)),
-            Err(problem) if problem.status.is_client_error() => refusals.push(problem),
+            Err(problem) if problem.status.is_client_error() => refusals.push((step, problem)),
             Err(problem) if done.is_empty() => return Err(problem),
             Err(_) => {
                 let what = "Só uma parte das sessões foi desfeita";
@@ -61,7 +61,7 @@ pub(super) async fn bookings(visit: &Visit, steps: &[Step]) -> Result<String, Pr
         }
     }
     let Some((first, now)) = done.first() else {
-        return Err(refusals.into_iter().next().unwrap_or_else(Problem::not_found));
+        return Err(refusals.into_iter().next().map_or_else(Problem::not_found, |(_, problem)| problem));
     };
     let slot = now.slot.clone().unwrap_or_default();
     let state = words::state(now.state()).0;
@@ -74,8 +74,16 @@ pub(super) async fn bookings(visit: &Visit, steps: &[Step]) -> Result<String, Pr
         undo: Some(Undo::Bookings(redo.collect())),
         ..Receipt::default()
     };
-    if !refusals.is_empty() {
-        receipt.caveat = format!("Sessões que ficaram como estavam, porque algo mudou depois: {}.", refusals.len());
+    let mut left = Vec::new();
+    for (step, problem) in refusals {
+        let slot =
+            History::read(visit, step.booking.clone(), FRESHEST).await.map(|found| found.slot()).unwrap_or_default();
+        // A receipt names no patient.
+        let cause = problem.what.split(" por ").next().unwrap_or_default().to_owned();
+        left.push(format!("{} ({cause})", visit.zone.day(slot.start_ms).strftime("%d/%m/%Y")));
+    }
+    if !left.is_empty() {
+        receipt.caveat = format!("Sessões que ficaram como estavam: {}.", left.join(", "));
     }
     View::of(&visit.call.fields, visit.zone.day(slot.start_ms)).confirm(visit, receipt)
 }
@@ -99,10 +107,11 @@ async fn take(visit: &Visit, step: &Step) -> Result<v1::AppointmentVersion, Prob
         let what = "Este agendamento ainda está sendo enviado";
         return Err(Problem::new(StatusCode::CONFLICT, what, "Nada foi desfeito. Tente de novo em instantes."));
     }
-    let at_ms = found.earlier.iter().find(|one| one.version == step.to).ok_or_else(Problem::not_found)?.at_ms;
+    let then = found.earlier.into_iter().find(|one| one.version == step.to).ok_or_else(Problem::not_found)?;
+    let (at_ms, slot) = (then.at_ms, then.slot.clone().unwrap_or_default());
     let scope = Some(v1::RestoreScope { appointment_id: step.booking.clone(), ..Default::default() });
     let plan = visit.cluster.plan_restore(v1::PlanRestoreRequest { scope: scope.clone(), at_ms }).await?;
-    check_nothing_stays(visit, &plan).await?;
+    check_nothing_stays(visit, &plan, &slot).await?;
     match plan.items.first() {
         // It is as it was already.
         None => return Ok(found.now),
@@ -113,8 +122,7 @@ async fn take(visit: &Visit, step: &Step) -> Result<v1::AppointmentVersion, Prob
     let plan_digest = plan.summary.plan_digest;
     let request = v1::ApplyRestoreRequest { scope, at_ms, reason: REASON.to_owned(), restore_id, plan_digest };
     let (_, left) = apply(visit, request).await?;
-    check_nothing_stays(visit, &left).await?;
-    let then = found.earlier.into_iter().find(|one| one.version == step.to).unwrap_or_default();
+    check_nothing_stays(visit, &left, &slot).await?;
     Ok(v1::AppointmentVersion { version: step.seen + 1, ..then })
 }
 
@@ -143,14 +151,15 @@ pub(super) async fn apply(visit: &Visit, request: v1::ApplyRestoreRequest) -> Re
     }
 }
 
-async fn check_nothing_stays(visit: &Visit, plan: &RestorePlan) -> Result<(), Problem> {
+async fn check_nothing_stays(visit: &Visit, plan: &RestorePlan, slot: &v1::Slot) -> Result<(), Problem> {
     if !plan.summary.denied.is_empty() {
         return Err(Problem::denied());
     }
     let Some(item) = plan.items.iter().find(|item| item.action() == v1::RestoreAction::Leave) else { return Ok(()) };
     let mut why = obstacle(item).to_owned();
     if item.obstacle() == RestoreObstacle::SlotTaken {
-        why = format!("{why} por {}", occupancy::holder(visit, item.holder_appointment_id.clone()).await);
+        let blocks = occupancy::blocks(visit, slot.start_ms..slot.end_ms).await.unwrap_or_default();
+        why = format!("{why} por {}", occupancy::holder(visit, item.holder_appointment_id.clone(), &blocks).await);
     }
     let what = format!("Não dá para desfazer: {why}");
     Err(Problem::new(StatusCode::CONFLICT, &what, "Nada foi alterado. Se precisar, agende em outro horário."))

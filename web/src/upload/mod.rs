@@ -21,10 +21,12 @@ use axum::extract::{FromRequest, Request};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use plantao_client::Id;
+use plantao_client::exams::{self, Likeness};
 use plantao_client::id::{LabelKind, id_for_label};
-use plantao_client::images::{self, IMAGE_BYTES_MAX, NewDocument, NewImage, PutError, PutOptions};
+use plantao_client::images::{self, IMAGE_BYTES_MAX, NewDocument, NewImage, PutError, PutOptions, SourceError};
 use plantao_client::import::intake::Moment;
-use plantao_proto::public::v1::ImageCommitted;
+use plantao_client::services::LOCAL;
+use plantao_proto::public::v1::{GetPatientRequest, ImageCommitted};
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
@@ -44,6 +46,7 @@ const STORING_AT_ONCE: usize = 3;
 const PATIENCE: Duration = Duration::from_secs(45);
 /// The node refuses a picture as a document without a kind of paper.
 const PHOTOGRAPH: u32 = 1313;
+pub(crate) const OTHER_PATIENT: u32 = 9122;
 
 /// What all uploads share.
 pub(crate) struct Limits {
@@ -140,10 +143,52 @@ impl Received {
     /// The id follows from the form's random id, the content and `description`. So sending a form again stores nothing twice,
     /// and sending it with another file stores that file.
     pub(crate) async fn id(&self, visit: &Visit, description: &str) -> Result<Id, Problem> {
+        Ok(self.ids(visit, [description.to_owned()]).await?[0])
+    }
+
+    /// The id for each of these descriptions.
+    pub(crate) async fn ids(
+        &self,
+        visit: &Visit,
+        descriptions: impl IntoIterator<Item = String>,
+    ) -> Result<Vec<Id>, Problem> {
+        let descriptions = Vec::from_iter(descriptions);
         let form: Id = visit.call.fields.parsed("novo")?;
         let _turn = turn(visit).await?;
         let digest = images::digest(&self.source).await.map_err(PutError::from)?;
-        Ok(id_for_label(LabelKind::Image, &format!("{form} {digest:?} {description}")))
+        Ok(descriptions.iter().map(|it| id_for_label(LabelKind::Image, &format!("{form} {digest:?} {it}"))).collect())
+    }
+
+    /// Refuses what storing it would refuse, and another patient's exam, so that a form can check all its files before it saves
+    /// anything. Returns the name in a DICOM header that does not confirm the patient.
+    pub(crate) async fn check(&self, visit: &Visit, is_image: bool) -> Result<Option<String>, Problem> {
+        let (_turn, source) = (turn(visit).await?, Arc::clone(&self.source));
+        let read = move || -> Result<_, PutError> {
+            let head =
+                source.read(0, source.bytes().min(images::HEAD_BYTES as u64) as usize).map_err(SourceError::from)?;
+            match images::guess(&head) {
+                _ if head.is_empty() => Err(PutError::Empty),
+                None if is_image => Err(PutError::UnknownType),
+                _ if images::is_cut_short(&*source).map_err(SourceError::from)? => Err(PutError::CutShort),
+                _ => Ok(exams::patient_in(&*source)),
+            }
+        };
+        let header = tokio::task::spawn_blocking(read).await.map_err(form::incomplete)??;
+        let (Some(header), Ok(patient_id)) = (header, visit.call.fields.id("paciente")) else { return Ok(None) };
+        let request = GetPatientRequest { read: Some(LOCAL), patient_id, version: 0 };
+        let patient = visit.cluster.get_patient(request).await?.patient.unwrap_or_default();
+        match Likeness::of(&header, &patient.combined.or(patient.demographics).unwrap_or_default()) {
+            Likeness::Same => Ok(None),
+            Likeness::Unconfirmed => Ok(Some(header.name).filter(|name| !name.is_empty())),
+            Likeness::Other => {
+                let what = format!(
+                    "O cabeçalho deste exame é de outra pessoa: {}",
+                    if header.name.is_empty() { "o CPF é outro" } else { &header.name }
+                );
+                let fix = "O exame não foi guardado. Confira o paciente. Se é mesmo dele, corrija os dados no aparelho, ou peça à TI.";
+                Err(Problem { code: Some(OTHER_PATIENT), ..Problem::new(StatusCode::UNPROCESSABLE_ENTITY, &what, fix) })
+            }
+        }
     }
 
     /// When the camera or the device made it. A clock without a zone is taken to show the unit's time.
@@ -168,6 +213,22 @@ impl Received {
         let stored = visit.cluster.put_document(document, Arc::clone(&self.source), &options(), |_| {}).await?;
         visit.note_provisional(only_waits(&stored));
         Ok(())
+    }
+}
+
+/// The form's remark, with the name that [`Received::check`] has found in the file's header.
+pub(crate) fn remarks(fields: &Fields, header: Option<String>) -> String {
+    let header = header.map(|name| format!("Nome no cabeçalho do exame: {name}"));
+    let typed = Some(fields.get("observacao").to_owned()).filter(|text| !text.is_empty());
+    Vec::from_iter(header.into_iter().chain(typed)).join(" · ").chars().take(500).collect()
+}
+
+/// Adds to a failure how many files of its form were saved before it.
+pub(crate) fn after_saving(saved: usize, all: usize, problem: Problem) -> Problem {
+    if saved == 0 {
+        problem
+    } else {
+        Problem { fix: format!("{} Já guardados: {saved} de {all}.", problem.fix), ..problem }
     }
 }
 
@@ -212,7 +273,7 @@ impl From<PutError> for Problem {
             ),
             PutError::Call(error) => error.into(),
             PutError::Empty => refused("O arquivo está vazio.", "Escolha outro."),
-            PutError::CutShort => refused("A foto está incompleta.", "Tire ou copie a foto de novo."),
+            PutError::CutShort => refused("A imagem está incompleta.", "Tire a foto ou copie o arquivo de novo."),
             PutError::UnknownType => refused(
                 "Este arquivo não é uma foto nem um exame de imagem em um formato aceito.",
                 "Escolha JPEG, PNG, WebP, HEIC, TIFF, BMP ou DICOM. Converta GIF e AVIF em JPEG. Outros arquivos entram em \

@@ -26,10 +26,11 @@ pub(crate) struct WhoArgs {
 pub(super) async fn run(args: WhoArgs, session: &Session) -> Result<Exit, Failure> {
     let (since_ms, cluster) = (args.since.map_or(Ok(0), |text| session.zone.ago(&text))?, session.decided_cluster()?);
     let patient_id = ids::patient(&cluster, &args.patient).await?.to_wire();
-    let accesses = cluster
+    let (accesses, gaps) = cluster
         .client()
-        .accesses(ListAccessesRequest { read: Some(cluster.read()), patient_id, since_ms, after_sequence: 0 })
+        .accesses_with_gaps(ListAccessesRequest { read: Some(cluster.read()), patient_id, since_ms, after_sequence: 0 })
         .await?;
+    crate::gaps::advise(session, &gaps);
     let has_provisional = accesses.iter().flat_map(|access| &access.entry).any(|entry| entry.made_ms != 0);
     let (items, rows) = accesses.into_iter().map(|access| view(access, session)).unzip();
     let columns = [
@@ -51,13 +52,15 @@ pub(super) async fn run(args: WhoArgs, session: &Session) -> Result<Exit, Failur
     })
 }
 
-fn view(Access { entry, name, name_then, program, unit }: Access, session: &Session) -> (Value, Vec<Cell>) {
+fn view(access: Access, session: &Session) -> (Value, Vec<Cell>) {
+    let Access { entry, name, name_then, program, unit, repetitions, first_ms } = access;
     let (entry, lang) = (entry.unwrap_or_default(), session.out.lang);
     let item = json!({
         "sequence": entry.sequence, "at": when::rfc3339(entry.at_ms), "actor_id": ids::text(&entry.actor_id),
         "name": name, "role": entry.role, "unit": unit, "program": program, "asserted": entry.asserted,
         "module": module_name(entry.module()), "action": entry.action, "object_kind": entry.object_kind,
         "object_id": ids::text(&entry.object_id), "refused": entry.refusal != 0,
+        "count": repetitions + 1, "first_at": when::rfc3339(first_ms),
         "made": when::rfc3339_if_set(entry.made_ms),
         "name_then": (!name_then.is_empty()).then_some(&name_then),
     });
@@ -65,6 +68,10 @@ fn view(Access { entry, name, name_then, program, unit }: Access, session: &Sess
     let name = if name_then.is_empty() { name } else { remarks::named_then(lang, name, name_then) };
     let name = if entry.asserted { remarks::asserted(lang, name) } else { name };
     let [role, action, object] = [&entry.role, &entry.action, &entry.object_kind].map(|key| told(lang, key).to_owned());
+    let object = match repetitions {
+        0 => object,
+        _ => remarks::repeated(lang, object, repetitions + 1, session.zone.second(first_ms, lang)),
+    };
     let refusal = if entry.refusal == 0 { String::new() } else { format!("PLT-{}", entry.refusal) };
     let (at, made) = (session.zone.second(entry.at_ms, lang), session.zone.minute_if_set(entry.made_ms, lang));
     (item, [at, name, role, unit, action, object, program, refusal, made].map(Cell::from).into())

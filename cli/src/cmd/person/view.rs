@@ -29,8 +29,10 @@ pub(super) async fn report(
         footer = words.invitation(person, link.insert(format!("https://{address}/convite/{token}")), &pages);
     }
     footer.extend(people.iter().filter_map(|one| words.proposal(one)));
+    let unlinked = people.iter().filter(|one| one.link_has_ended);
+    footer.extend(unlinked.map(|one| remarks::link_has_ended(words.lang, &one.login)));
     let waiting = people.iter().filter(|one| one.wait_minutes > 0);
-    footer.extend(waiting.map(|one| remarks::link_waits(words.lang, &one.login, one.wait_minutes.div_ceil(60))));
+    footer.extend(waiting.map(|one| remarks::link_waits(words.lang, &one.login, (one.wait_minutes / 60).max(1))));
     let columns = [Word::Name, Word::Identity, Word::AccessRole, Word::Unit, Word::State].map(Column::of).into();
     Report {
         kind: "person_list",

@@ -18,6 +18,7 @@ mod view;
 use crate::cluster::ClusterCalls;
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::gaps;
 use crate::session::Session;
 use clap::{Args, Subcommand};
 use futures_util::future::LocalBoxFuture;
@@ -69,7 +70,9 @@ pub(crate) async fn run(args: PrivacyArgs, session: &Session) -> Result<Exit, Fa
         PrivacyCommand::Statistics(args) => Box::pin(statistics::run(args, session)),
         PrivacyCommand::Review(args) => Box::pin(review::run(args, session)),
     };
-    running.await
+    let exit = running.await?;
+    gaps::advise(session, &gaps::of_cluster(session).await);
+    Ok(exit)
 }
 
 async fn desk(cluster: &ClusterCalls) -> Result<GetDeskResponse, Error> {

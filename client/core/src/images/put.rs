@@ -130,6 +130,9 @@ impl Cluster {
         tell: impl FnMut(Progress),
     ) -> Result<v1::ImageCommitted, PutError> {
         let source = sized(source)?;
+        if !options.is_there && source.is_cut_short().await? {
+            return Err(PutError::CutShort);
+        }
         let description = v1::BeginUploadRequest {
             patient_id: document.patient_id.map(Id::to_wire).unwrap_or_default(),
             unit_id: document.unit_id.to_wire(),

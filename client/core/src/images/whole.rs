@@ -6,13 +6,15 @@
 //! WebP   "RIFF", the length of the rest
 //! HEIC   boxes with lengths; the pixels are in "mdat"
 //! TIFF   a chain of directories, one for each page, with the offsets and lengths of its strips or tiles
+//! DICOM  elements with lengths, up to the pixels; compressed pixels are items with lengths, and a delimiter
 //! BMP    the offset of the pixels, and their width, height and depth
 //! ```
 //! Phones append videos and further pictures after the end marker, so the last bytes of a file tell nothing.
 //! A copy that was allocated first and filled later ends in zeros; in a JPEG or PNG these hold no end marker either.
-//! DICOM has no end marker, and is not judged. Neither are BigTIFF and compressed bitmaps.
+//! BigTIFF, compressed bitmaps and a deflated DICOM file are not judged.
 
 use super::{HEAD_BYTES, ImageSource, guess};
+use plantao_client_dicom::{DEFLATED, DELIMITERS, Syntax, TRANSFER_SYNTAX, UNDEFINED_LENGTH};
 use plantao_proto::public::v1::MediaType;
 use std::io;
 
@@ -44,7 +46,8 @@ pub fn is_cut_short(source: &dyn ImageSource) -> io::Result<bool> {
         Some(MediaType::Heic) => is_whole_heic(&mut file)?,
         Some(MediaType::Tiff) => is_whole_tiff(&mut file)?,
         Some(MediaType::Bmp) => is_whole_bmp(&mut file)?,
-        Some(MediaType::Dicom | MediaType::Document | MediaType::Unspecified) | None => true,
+        Some(MediaType::Dicom) => is_whole_dicom(&mut file)?,
+        Some(MediaType::Document | MediaType::Unspecified) | None => true,
     };
     Ok(!is_whole)
 }
@@ -90,6 +93,36 @@ fn is_whole_heic(file: &mut Blocks<'_>) -> io::Result<bool> {
         }
     }
     Ok(offset == file.source.bytes())
+}
+
+/// What does not read as DICOM counts as whole, so that no unusual device is shut out.
+fn is_whole_dicom(file: &mut Blocks<'_>) -> io::Result<bool> {
+    const PIXELS: u32 = 0x7fe0_0010;
+    let (mut offset, end) = (if file.at(128)? == Some(*b"DICM") { 132 } else { 0 }, file.source.bytes());
+    let (mut syntax, mut last, mut depth) = (None, 0, 0_u32);
+    while offset < end && (depth > 0 || last < PIXELS) {
+        let Some(start) = file.at::<8>(offset)? else { return Ok(last == 0) };
+        let is_meta = last >> 16 <= 2 && start.starts_with(&[2, 0]);
+        let syntax = if is_meta { Syntax::of(&start) } else { *syntax.get_or_insert(Syntax::of(&start)) };
+        let length = file.at::<4>(offset + 8)?;
+        let mut rest = length.as_ref().map_or(&[][..], |bytes| bytes);
+        let Ok((tag, bytes)) = syntax.element(start, &mut rest) else { return Ok(last == 0) };
+        offset += if length.is_some() && rest.is_empty() { 12 } else { 8 };
+        if depth == 0 && (tag <= last || last >> 16 <= 2 && !matches!(tag >> 16, 2..=0x10)) || tag == 0 {
+            // Only a copy that was allocated first has zeros where the next piece of the pixels should begin.
+            return Ok(tag != 0 || depth == 0);
+        }
+        if tag == TRANSFER_SYNTAX && file.at::<22>(offset)?.is_some_and(|name| name == DEFLATED.as_bytes()) {
+            return Ok(true);
+        }
+        last = if depth == 0 { tag } else { last };
+        match bytes {
+            _ if DELIMITERS.contains(&tag) => depth = depth.saturating_sub(1),
+            UNDEFINED_LENGTH => depth += 1,
+            _ => offset += u64::from(bytes),
+        }
+    }
+    Ok(offset <= end && depth == 0)
 }
 
 fn is_whole_tiff(file: &mut Blocks<'_>) -> io::Result<bool> {
@@ -265,6 +298,19 @@ mod tests {
             }
         }
         assert!(!is_cut(&[b"II*\0\x08\0\0\0\0\0\x08\0\0\0"]), "a directory that is its own successor");
+    }
+
+    #[test]
+    fn a_dicom_file_that_ends_inside_an_element_does_not_pass_and_an_unknown_one_does() {
+        let head: &[&[u8]] = &[&[0; 128], b"DICM\x02\0\x10\0UI\x02\x001\0\x08\0\x20\0DA\x08\x0020260105"];
+        let plain: &[u8] = b"\xe0\x7f\x10\0OW\0\0\x04\0\0\0abcd";
+        let packed: &[u8] = b"\xe0\x7f\x10\0OB\0\0\xff\xff\xff\xff\xfe\xff\0\xe0\x02\0\0\0ab\xfe\xff\xdd\xe0\0\0\0\0";
+        for pixels in [plain, packed] {
+            assert!(!is_cut(&[&head.concat(), pixels]) && !is_cut(&[&head.concat(), pixels, b"padding"]));
+            assert!((1..pixels.len()).all(|end| is_cut(&[&head.concat(), &pixels[..end]])));
+        }
+        assert!(is_cut(&[&head.concat(), &packed[..22], &[0; 8]]));
+        assert!(!is_cut(&[&[0; 128], b"DICM of a device that follows no rule"]));
     }
 
     #[test]

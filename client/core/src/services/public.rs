@@ -144,6 +144,10 @@ reads! {
     list_appointments(ListAppointmentsRequest) -> v1::ListAppointmentsResponse;
     /// The blocked times of a unit.
     list_blocks(ListBlocksRequest) -> v1::ListBlocksResponse;
+    /// When and where a booking would be accepted.
+    find_free_times(FindFreeTimesRequest) -> v1::FindFreeTimesResponse;
+    /// The bookings of a unit that lie under blocks.
+    list_blocked_bookings(ListBlockedBookingsRequest) -> v1::ListBlockedBookingsResponse;
     /// What people changed in a unit since a time.
     list_unit_changes(ListUnitChangesRequest) -> v1::ListUnitChangesResponse;
     /// The versions of one booking, with reasons; audited.

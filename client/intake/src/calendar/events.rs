@@ -1,11 +1,15 @@
 //! The events of an iCalendar file, one at a time. This module unfolds lines and follows `BEGIN` and `END`; the crate `icalendar`
 //! parses each property.
 
+use super::zones::Definition;
 use crate::LINE_BYTES_MAX;
 use crate::fault::Fault;
 use crate::values::{self, NAME_CHARS_MAX};
 use icalendar::parser;
+use jiff::tz::TimeZone;
+use std::collections::BTreeMap;
 use std::io::{self, BufRead};
+use std::sync::Arc;
 
 /// The properties that are read. Others, such as an attachment or Outlook's copy of the description in HTML, may be large.
 #[rustfmt::skip]
@@ -16,6 +20,8 @@ const READ: [&str; 19] = [
 ];
 /// What a parsed property or parameter takes in memory besides its text.
 const OVERHEAD_BYTES: usize = 128;
+/// More than Windows has.
+const ZONES_MAX: usize = 200;
 
 pub(super) struct Property {
     /// In capitals.
@@ -91,6 +97,8 @@ impl Event {
 pub(super) struct Header {
     pub(super) name: String,
     pub(super) zone: String,
+    /// The zones that it defines, by their names.
+    pub(super) defined: Arc<BTreeMap<String, TimeZone>>,
 }
 
 pub(super) struct Events<'a> {
@@ -114,7 +122,7 @@ impl<'a> Events<'a> {
         let mut event = self.begun.take();
         // How deep the line stands in alarms, time zones or tasks.
         let mut depth = 0_u32;
-        let mut bytes = Vec::new();
+        let (mut bytes, mut zone) = (Vec::new(), None::<Definition>);
         while let Some(line) = self.unfolded_line(&mut bytes)? {
             let (name, rest) = bytes.split_at(bytes.iter().position(|byte| b":;".contains(byte)).unwrap_or(0));
             let is = |word: &str| name.eq_ignore_ascii_case(word.as_bytes());
@@ -132,6 +140,14 @@ impl<'a> Events<'a> {
                 (self.header, self.is_open, depth) = (Header::default(), true, 0);
             } else if is("END") && is_of("VCALENDAR") {
                 self.is_open = false;
+            } else if is("BEGIN") && is_of("VTIMEZONE") {
+                zone = Some(Definition::default());
+            } else if let Some(ended) = zone.take_if(|_| is("END") && is_of("VTIMEZONE")) {
+                let found = ended.zone().filter(|_| self.header.defined.len() < ZONES_MAX);
+                Arc::make_mut(&mut self.header.defined).extend(found.map(|found| (ended.name, found)));
+            } else if let Some(zone) = zone.as_mut().filter(|_| event.is_none()) {
+                let value = String::from_utf8_lossy(rest.splitn(2, |byte| *byte == b':').last().unwrap_or_default());
+                zone.add(&String::from_utf8_lossy(name).to_ascii_uppercase(), values::line(&value, NAME_CHARS_MAX));
             } else if is("BEGIN") {
                 depth = depth.saturating_add(1);
             } else if is("END") {

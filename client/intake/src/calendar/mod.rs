@@ -10,6 +10,7 @@ mod subject;
 #[cfg(test)]
 mod tests;
 mod times;
+mod zones;
 
 pub use known::{Named, named_in};
 pub(crate) use subject::{CALLED_OFF, Subject};

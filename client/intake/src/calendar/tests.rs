@@ -130,6 +130,22 @@ fn every_way_to_write_a_zone_gives_the_same_instant() {
 }
 
 #[test]
+fn a_calendars_own_zone_counts_and_an_unknown_one_holds_the_event() {
+    let observance = |kind, offset, month| {
+        format!(
+            "BEGIN:{kind}\nDTSTART:16010101T020000\nTZOFFSETTO:{offset}\nRRULE:FREQ=YEARLY;BYDAY=-1SU;BYMONTH={month}\nEND:{kind}"
+        )
+    };
+    let (standard, daylight) = (observance("STANDARD", "-0330", 10), observance("DAYLIGHT", "-0230", 3));
+    let header = format!("BEGIN:VTIMEZONE\nTZID:Customized Time Zone\n{standard}\n{daylight}\nEND:VTIMEZONE");
+    let event = |day| format!("UID:u\nSUMMARY:Ana Reis\nDTSTART;TZID=Customized Time Zone:2024{day}T090000");
+    for (day, expected) in [("0330", "2024-03-30T12:30Z"), ("0401", "2024-04-01T11:30Z")] {
+        assert_eq!(bookings(&header, &[&event(day)])[0].start, instant(expected));
+    }
+    assert!(matches!(read_all(&calendar("", &[&event("0330")]))[..], [Err((Fault::UnknownZone, _))]));
+}
+
+#[test]
 fn a_vacation_blocks_each_day_and_a_birthday_nothing() {
     let all_day = |rest| format!("UID:u\nDTSTART;VALUE=DATE:20240304\nDTEND;VALUE=DATE:20240306\n{rest}");
     let midnight = |day| Moment::Local(date(2024, 3, day).into());

@@ -36,8 +36,9 @@ const WINDOWS_ZONES: [(&str, &str); 16] = [
     ("romance", "Europe/Paris"),
 ];
 
-/// An IANA name, also behind a vendor's prefix; a Windows name; or a label with an offset, such as `(UTC-04:00) Manaus`.
-fn zone_named(name: &str) -> Option<TimeZone> {
+/// An IANA name, also behind a vendor's prefix; a Windows name; the calendar's own definition; or a label with an offset, such as
+/// `(UTC-04:00) Manaus`. A known name comes first, because Outlook's definitions keep rules that no longer hold.
+fn zone_named(name: &str, header: &Header) -> Option<TimeZone> {
     let mut endings = std::iter::once(name).chain(name.rmatch_indices('/').take(3).map(|(at, _)| &name[at + 1..]));
     if let Some(zone) = endings.find_map(|ending| TimeZone::get(ending).ok()) {
         return Some(zone);
@@ -46,6 +47,9 @@ fn zone_named(name: &str) -> Option<TimeZone> {
     let is_named = |words: &str| key.starts_with(words) || key.ends_with(words);
     if let Some((_, iana)) = WINDOWS_ZONES.iter().find(|(words, _)| is_named(words)) {
         return TimeZone::get(iana).ok();
+    }
+    if let Some(zone) = header.defined.get(name) {
+        return Some(zone.clone());
     }
     let offset =
         name.trim_start_matches('(').strip_prefix("UTC").or(name.trim_start_matches('(').strip_prefix("GMT"))?;
@@ -70,10 +74,13 @@ impl When {
 
     fn read(text: &str, zone_name: &str, header: &Header) -> Option<Self> {
         let is_date = !text.contains(['T', 't']);
-        let calendars_zone = || zone_named(&header.zone);
+        let calendars_zone = || zone_named(&header.zone, header);
         let (clock, zone) = match values::moment(text, DateOrder::DayFirst)? {
             Moment::Local(clock) if is_date => (clock, None),
-            Moment::Local(clock) => (clock, zone_named(zone_name).or_else(calendars_zone)),
+            Moment::Local(clock) => match [zone_name, &header.zone].into_iter().find(|name| !name.is_empty()) {
+                Some(name) => (clock, Some(zone_named(name, header)?)),
+                None => (clock, None),
+            },
             // A series keeps its hour on the calendar's clock when daylight saving time begins.
             Moment::Instant(ms) => {
                 let zone = calendars_zone().unwrap_or(TimeZone::UTC);
@@ -134,7 +141,12 @@ pub(super) struct Period {
 impl Period {
     pub(super) fn of(event: &Event, header: &Header) -> Result<Self, Fault> {
         let start = event.get("DTSTART").ok_or(Fault::Missing { field: "start" })?;
-        let start = When::of(start, header).ok_or(Fault::BadTime { field: "start" })?;
+        let is_time = values::moment(&start.value, DateOrder::DayFirst).is_some();
+        let start = When::of(start, header).ok_or(if is_time {
+            Fault::UnknownZone
+        } else {
+            Fault::BadTime { field: "start" }
+        })?;
         let length = match (event.get("DTEND"), event.get("DURATION")) {
             (Some(end), _) => When::of(end, header).map(|end| end.on_clock_of(&start).duration_since(start.clock)),
             (None, Some(duration)) => duration.value.parse::<Span>().and_then(|it| it.to_duration(start.clock)).ok(),

@@ -1,10 +1,4 @@
-//! The dates and the patient in the header of a DICOM file (PS3.5, 7; PS3.10, 7.1).
-//!
-//! ```text
-//! [128 bytes] ["DICM"] [elements of group 0002] elements, in the order of their tags
-//! element     tag  [two letters]  length  value        a sequence of undefined length ends with a delimiter
-//! ```
-//! It keeps a dozen short values and skips all others. The libraries for DICOM allocate whatever length an element claims.
+//! The dates and the patient in the header of a DICOM file. It keeps a dozen short values, and skips all others.
 
 use super::plausible;
 use crate::inventory::source::Source;
@@ -13,10 +7,10 @@ use crate::values::{self, DateOrder};
 use encoding_rs::WINDOWS_1252;
 use flate2::bufread::DeflateDecoder;
 use jiff::civil::{Date, Time};
+use plantao_client_dicom::{DEFLATED, DELIMITERS, Syntax, TRANSFER_SYNTAX, UNDEFINED_LENGTH, read_array};
 use std::collections::BTreeMap;
 use std::io::{self, BufReader, Cursor, Read};
 
-const TRANSFER_SYNTAX: u32 = 0x0002_0010;
 const ACQUISITION_DATE_TIME: u32 = 0x0008_002a;
 /// The dates of acquisition, content, series and study. The time of each stands [`TIME_AFTER_DATE`] tags later.
 const DATES: [u32; 4] = [0x0008_0022, 0x0008_0023, 0x0008_0021, 0x0008_0020];
@@ -25,22 +19,20 @@ const ZONE_OFFSET: u32 = 0x0008_0201;
 const PATIENT_NAME: u32 = 0x0010_0010;
 const PATIENT_ID: u32 = 0x0010_0020;
 const BIRTH_DATE: u32 = 0x0010_0030;
-const DELIMITERS: [u32; 2] = [0xfffe_e00d, 0xfffe_e0dd];
-const UNDEFINED_LENGTH: u32 = u32::MAX;
 
-const DEFLATED: &str = "1.2.840.10008.1.2.1.99";
-/// The representations whose length has four bytes.
-const LONG_VALUES: [&[u8; 2]; 13] =
-    [b"OB", b"OD", b"OF", b"OL", b"OV", b"OW", b"SQ", b"SV", b"UC", b"UN", b"UR", b"UT", b"UV"];
 /// The patient stands within the first few KiB, unless the file lists thousands of other images.
 const HEADER_BYTES_MAX: u64 = 16 << 20;
 const VALUE_BYTES_MAX: u64 = 1 << 10;
 /// What devices and programs write in place of a name, as [`values::key`] gives it.
 const NO_NAMES: [&str; 6] = ["unknown", "desconhecido", "none", "no name", "noname", "sem nome"];
 
-/// Whom a DICOM file names.
 pub(crate) fn patient_of(source: &Source) -> Option<Who> {
-    Header::read(source.stream().ok()?).patient()
+    patient_in_header(source.stream().ok()?)
+}
+
+/// Whom a DICOM file names.
+pub fn patient_in_header(file: impl Read) -> Option<Who> {
+    Header::read(file).patient()
 }
 
 /// The values that were found, by their tags.
@@ -140,45 +132,6 @@ impl Header {
         let name = person_name(self.text(PATIENT_NAME));
         (!name.is_empty() || !cpf.is_empty()).then(|| Who { name, cpf, birth_date, ..Who::default() })
     }
-}
-
-#[derive(Clone, Copy)]
-struct Syntax {
-    is_explicit: bool,
-    is_big_endian: bool,
-}
-
-impl Syntax {
-    /// The first element shows it more reliably than the declared transfer syntax does. Its group is a small number.
-    fn of(start: &[u8; 8]) -> Self {
-        Self { is_explicit: has_representation(start), is_big_endian: start[0] == 0 && start[1] != 0 }
-    }
-
-    /// The tag and the length of the element that begins with `start`.
-    fn element(self, start: [u8; 8], rest: &mut dyn Read) -> io::Result<(u32, u32)> {
-        let short = if self.is_big_endian { u16::from_be_bytes } else { u16::from_le_bytes };
-        let long = if self.is_big_endian { u32::from_be_bytes } else { u32::from_le_bytes };
-        let [g0, g1, e0, e1, a, b, c, d] = start;
-        let (group, element) = (short([g0, g1]), short([e0, e1]));
-        // Items and delimiters have no representation, and neither has the content of a sequence of unknown type.
-        let bytes = if !self.is_explicit || group == 0xfffe || !has_representation(&start) {
-            long([a, b, c, d])
-        } else if LONG_VALUES.contains(&&[a, b]) {
-            long(read_array(rest)?)
-        } else {
-            short([c, d]).into()
-        };
-        Ok((u32::from(group) << 16 | u32::from(element), bytes))
-    }
-}
-
-const fn has_representation(start: &[u8; 8]) -> bool {
-    start[4].is_ascii_uppercase() && start[5].is_ascii_uppercase()
-}
-
-fn read_array<const N: usize>(from: &mut dyn Read) -> io::Result<[u8; N]> {
-    let mut bytes = [0; N];
-    from.read_exact(&mut bytes).map(|()| bytes)
 }
 
 /// `SILVA^MARIA^JOSE` as `MARIA JOSE SILVA`; empty for an anonymous file.

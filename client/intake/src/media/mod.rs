@@ -5,6 +5,7 @@ mod exif;
 #[cfg(test)]
 pub(crate) mod tests;
 
+pub use dicom::patient_in_header;
 pub(crate) use dicom::patient_of;
 
 use crate::fault::Fault;

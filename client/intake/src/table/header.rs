@@ -119,6 +119,14 @@ pub(super) fn find(rows: &[Row], corrections: &Section) -> Option<usize> {
     (likeness.known > 0 || likeness.filled > 1 || corrections.kind.is_some()).then_some(at)
 }
 
+/// Whether the row has no title that is known, and has a date, a long number or an e-mail address. Then its table has no header.
+pub(super) fn is_data(row: &Row) -> bool {
+    let is_value = |cell: &str| {
+        cell.contains('@') || !cell.contains(char::is_alphabetic) && cell.matches(char::is_numeric).count() >= 6
+    };
+    row.fault.is_none() && row.filled().any(is_value) && !row.filled().any(|cell| titles::is_known(cell.trim()))
+}
+
 /// Whether the row is the header once more, as reports print it on each page.
 pub(super) fn is_repeated(headings: &[Heading], row: &Row) -> bool {
     let titled = || headings.iter().enumerate().filter(|(_, heading)| !heading.key.is_empty() && !heading.is_ours);

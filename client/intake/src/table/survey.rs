@@ -42,10 +42,16 @@ pub(crate) fn survey(name: &str, rows: &mut dyn Rows, corrections: &Corrections)
         Fault::Empty if origin != Origin::Text => Verdict::Ignored(fault.into()),
         _ => Verdict::Unread(fault.into(), line),
     };
-    let Some(at) = header::find(&first, &corrections) else {
+    let Some(mut at) = header::find(&first, &corrections) else {
         let fault = if first.is_empty() { Fault::Empty } else { Fault::UnknownTable };
         return Ok(Survey::without_header(without_kind(fault, 0)));
     };
+    if let Some(data) = first.iter().position(header::is_data).filter(|_| header::is_data(&first[at])) {
+        let width = first.iter().map(|row| row.cells.len()).max().unwrap_or_default();
+        let cells = (1..=width).map(|nth| format!("Coluna {nth}")).collect();
+        first.insert(data, Row { line: first[data].line.saturating_sub(1), cells, ..Row::default() });
+        at = data;
+    }
     let mut samples = first.split_off(at + 1);
     let header = &first[at];
     let mut headings: Vec<Heading> = header.cells.iter().map(|cell| Heading::new(cell)).collect();

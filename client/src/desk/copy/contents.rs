@@ -61,6 +61,8 @@ pub(super) struct Contents {
     pub(super) denial: Option<v1::AllergyDenial>,
     /// The titles of those that apply, by record.
     allergies: BTreeMap<Bytes, String>,
+    /// The current version of each record that names a medicine.
+    medicines: BTreeMap<Bytes, (v1::RecordHead, readable::Summary)>,
     has_possible_allergy: bool,
 }
 
@@ -94,6 +96,7 @@ impl Contents {
             gaps: Vec::new(),
             denial: None,
             allergies: BTreeMap::new(),
+            medicines: BTreeMap::new(),
             has_possible_allergy: false,
         }
     }
@@ -126,6 +129,7 @@ impl Contents {
             return Err(OUT_OF_ORDER.into());
         }
         self.end_record(archive)?;
+        let medicines = self.about_medicines();
         let allergies = self.about_allergies();
         let mut sections = [self.registrations, self.bookings, self.chart, self.consents, self.files, self.accesses];
         sections.iter_mut().try_for_each(|section| section.write(&self.about, archive))?;
@@ -136,8 +140,13 @@ impl Contents {
         let may_be_mixed = self.gaps.iter().any(|gap| gap.kind() == v1::GapKind::Separated);
         archive.add(
             "index.html",
-            [pages::index(&self.about, (&self.summary, &gaps), (&allergies, may_be_mixed), sections.each_ref())
-                .as_bytes()],
+            [pages::index(
+                &self.about,
+                (&self.summary, &gaps),
+                (&[vec![allergies], medicines].concat(), may_be_mixed),
+                sections.each_ref(),
+            )
+            .as_bytes()],
         )?;
         for (list, resource) in self.directory.resources() {
             self.lists.add(list, resource, archive)?;
@@ -155,6 +164,19 @@ impl Contents {
             false => AllergyAnswer::of(self.denial.as_ref(), &self.directory.home_zone),
         };
         format!("{} · {}", answer.title, answer.detail)
+    }
+
+    fn about_medicines(&self) -> Vec<String> {
+        let all = readable::Medicine::all(self.medicines.values().collect(), |(head, summary)| (head, summary));
+        let line = |readable::Medicine { newest: (_, summary), word, remark, .. }: readable::Medicine<&(
+            _,
+            readable::Summary,
+        )>| {
+            let facts = summary.facts.iter().map(|fact| fact.lead() + &fact.value);
+            let parts = [format!("{word}: {}", summary.title)].into_iter().chain(facts).chain([remark]);
+            Vec::from_iter(parts.filter(|part| !part.is_empty())).join(" · ")
+        };
+        all.into_iter().map(line).collect()
     }
 
     fn own(&self, patient: &[u8]) -> Result<Id, Error> {
@@ -270,6 +292,12 @@ impl Contents {
         let unit = self.directory.unit(&head.unit_id)?;
         let summary = readable::Summary::of(&head.kind, &document, head.authored_ms, self.directory.place(unit).zone);
         let body = body(&summary, &format!("{}-v{}", id(&head.id)?, head.version), archive)?;
+        self.medicines.remove(&head.id);
+        if !head.withdrawn && readable::MEDICINE_KINDS.iter().any(|(kind, _)| *kind == head.kind) {
+            let (title, has_ended) = (summary.title.clone(), summary.has_ended);
+            let brief = readable::Summary { title, has_ended, facts: summary.facts.clone(), ..Default::default() };
+            self.medicines.insert(head.id.clone(), (head.clone(), brief));
+        }
         self.allergies.remove(&head.id);
         if summary.allergy == Some(Allergy::Present) && !head.withdrawn {
             let title = Some(summary.title).filter(|title| !title.is_empty());

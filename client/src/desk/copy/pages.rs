@@ -82,7 +82,7 @@ impl Place<'_> {
 pub(super) fn index(
     about: &str,
     (summary, gaps): (&Summary, &[String]),
-    (allergies, may_be_mixed): (&str, bool),
+    (allergies_and_medicines, may_be_mixed): (&[String], bool),
     sections: [&Section; 6],
 ) -> Html {
     let Summary { registrations, bookings, records, consents, images, documents, accesses, .. } = *summary;
@@ -95,7 +95,9 @@ pub(super) fn index(
              deve conferir o prontuário, e a clínica deve fazer uma nova cópia.</b></p>\n",
         );
     }
-    html.element("p", allergies);
+    for line in allergies_and_medicines {
+        html.element("p", line);
+    }
     if !gaps.is_empty() {
         html.markup(
             "<p><b>Esta cópia pode estar incompleta. Veja “O que não está aqui”, no fim desta página.</b></p>\n",

@@ -54,6 +54,33 @@ writes! {
         Ok(Response::new(v1::ListBlocksResponse { as_of: convert::as_of(&reading, self.0.node()), blocks }))
     }
 
+    async fn find_free_times(
+        &self,
+        request: Request<v1::FindFreeTimesRequest>,
+    ) -> Result<Response<v1::FindFreeTimesResponse>, Status> {
+        let (requests, (actor, reading)) = self.open(&request, request.get_ref().read.as_ref()).await?;
+        let wish = convert::wish(request.get_ref()).map_err(refuse)?;
+        let found = requests.free_times(&actor, wish).await.map_err(refuse)?;
+        Ok(Response::new(convert::free_times(found, convert::as_of(&reading, requests.node()))))
+    }
+
+    async fn list_blocked_bookings(
+        &self,
+        request: Request<v1::ListBlockedBookingsRequest>,
+    ) -> Result<Response<v1::ListBlockedBookingsResponse>, Status> {
+        let (requests, (actor, reading)) = self.open(&request, request.get_ref().read.as_ref()).await?;
+        let message = request.get_ref();
+        let unit = convert::unit_id("unit_id", &message.unit_id).map_err(refuse)?;
+        let blocks = message.blocks.iter().map(|block| convert::block_parts(Some(block)).map(|(of, during, _)| (of, during)));
+        let blocks = blocks.collect::<Result<Vec<_>, _>>().map_err(refuse)?;
+        let (found, elsewhere) = requests.blocked_bookings(&actor, unit, &blocks).await.map_err(refuse)?;
+        Ok(Response::new(v1::ListBlockedBookingsResponse {
+            as_of: convert::as_of(&reading, requests.node()),
+            appointments: found.iter().map(|(id, row)| convert::appointment(&requests, *id, row, Vec::new())).collect(),
+            elsewhere: u32::try_from(elsewhere).unwrap_or(u32::MAX),
+        }))
+    }
+
     async fn open_agenda(
         &self,
         request: Request<v1::OpenAgendaRequest>,

@@ -40,8 +40,13 @@ impl rpc::public::ConditionService for ConditionServices {
             consensus.status().members.into_iter().filter(|one| one.member.keyed && one.id != self.node.node.0);
         let (after, index) = (request.get_ref().changes_after, consensus.progress().index);
         let follows = (1..index).contains(&after) && caller(&request)?.check_is_page().is_ok();
-        let (changed, charts) =
+        let mut outdated =
             follows.then(|| self.requests.changed_pages(after, index)).transpose().map_err(refuse)?.unwrap_or_default();
+        outdated.hours.retain(|unit, _| outdated.units.insert(Some(*unit)));
+        let changed_hours = outdated.hours.into_iter().map(|(unit, hours)| v1::ChangedHours {
+            unit_id: unit.as_bytes().to_vec().into(),
+            hours: hours.into_iter().collect(),
+        });
         let (passed_on, own_disk) = (self.pages.is_none(), consensus.disk_fault(self.node.node.0));
         let removed = !passed_on && self.todo.deadlines.locks.has_left();
         let mut outbox = super::outbox::condition(&self.requests).map_err(refuse)?;
@@ -54,6 +59,8 @@ impl rpc::public::ConditionService for ConditionServices {
         Ok(Response::new(v1::GetConditionResponse {
             router_is_outside,
             manager_waits,
+            // A node without the root key knows no names of units.
+            gaps: super::convert::gaps(self.requests.gaps_of_network(None).unwrap_or_default()),
             index,
             outbox,
             passed_on,
@@ -66,11 +73,13 @@ impl rpc::public::ConditionService for ConditionServices {
             date_unchecked: self.requests.is_date_unchecked(),
             watches_pages: self.pages.is_some(),
             page_address: self.pages.as_ref().and_then(|pages| pages.own_address(self.node.node.0)).unwrap_or_default(),
-            changed_unit_ids: changed
+            changed_hours: changed_hours.collect(),
+            changed_unit_ids: outdated
+                .units
                 .into_iter()
                 .map(|unit| unit.map(|id| id.as_bytes().to_vec()).unwrap_or_default().into())
                 .collect(),
-            changed_charts: charts.into_iter().collect(),
+            changed_charts: outdated.charts.into_iter().collect(),
             data_age_ms: u64::try_from(self.requests.data_age_ms()).unwrap_or(0),
             node_id: self.node.node.0,
             node_name: self.node.name.clone(),

@@ -29,7 +29,7 @@ writes! {
         let (size, token) = convert::page(message.page.as_ref()).map_err(refuse)?;
         let after = convert::optional(&token, |t| convert::consent_id("page.token", t)).map_err(refuse)?;
         let patient = convert::patient_id("patient_id", &message.patient_id).map_err(refuse)?;
-        let found = requests.consents(&actor, patient, after, size).await.map_err(refuse)?;
+        let found = requests.consents(&actor, patient, message.to_revoke, after, size).await.map_err(refuse)?;
         let next_page_token = convert::next(&found, size, |(id, _)| id.as_bytes().to_vec().into());
         let consents = found.iter().map(|(id, row)| convert::consent(&requests, *id, row, Vec::new())).collect();
         let as_of = convert::as_of(&reading, requests.node());

@@ -37,8 +37,7 @@ impl LockArguments {
             return Ok(false);
         }
         let possible = check_swap().and_then(|()| card::check_place(self.card_file.as_deref()));
-        possible
-            .context("this server cannot be locked against theft, and only --no-lock installs it without the lock")?;
+        possible.context("nothing was installed, because the lock against theft is not ready")?;
         Ok(true)
     }
 }

@@ -82,6 +82,7 @@ pub fn is_guessable(password: &str, about_owner: &str) -> bool {
     distinct.len() < 5
         || folded.bytes().all(|byte| byte.is_ascii_digit())
         || COMMON_WORDS.split(' ').chain(owner.split(|c: char| !c.is_alphabetic())).any(|word| word == letters)
+        || letters.len() > 4 && owner.replace(|c: char| !c.is_alphabetic(), "").contains(&letters)
         || passwords::analyzer::is_common_password(&folded)
 }
 

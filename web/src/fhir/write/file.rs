@@ -10,6 +10,7 @@ use axum::body::Bytes;
 use data_encoding::BASE64;
 use plantao_client::Id;
 use plantao_client::clinical::file_named_by;
+use plantao_client::exams::{self, Likeness};
 use plantao_client::fhir::served::{self, DOCUMENT_TYPES, Members};
 use plantao_client::id::{LabelKind, id_for_label};
 use plantao_client::images::{self, KIND_OF_TERM, NewDocument, NewImage, PutOptions};
@@ -209,6 +210,18 @@ fn describe(sent: &Members, attachment: &Value, data: String) -> Result<(v1::Ima
 }
 
 async fn store(program: &Program, id: Id, patient: Id, file: &v1::Image, bytes: Bytes) -> Result<(), Issue> {
+    if let Some(header) = exams::patient_in(&bytes) {
+        let request = v1::GetPatientRequest { patient_id: patient.to_wire(), ..Default::default() };
+        let found = program.cluster.get_patient(request).await.map_err(|error| Issue::from(error).of_reference())?;
+        let found = found.patient.unwrap_or_default();
+        if Likeness::of(&header, &found.combined.or(found.demographics).unwrap_or_default()) == Likeness::Other {
+            return Err(Issue::new(
+                422,
+                "the DICOM header names another person",
+                "check the subject, or correct the header",
+            ));
+        }
+    }
     let unit_id = Id::from_wire(&program.unit_of_chart(patient).await?).map_err(|_| Issue::unavailable())?;
     let v1::Image { kind, name, remarks, taken_ms, .. } = file.clone();
     let (media_type, source, options) =

@@ -50,6 +50,7 @@ struct Agenda<'a> {
     columns: Vec<Column<'a>>,
     hours: Range<i64>,
     has_more: bool,
+    undecided: Vec<super::pending::Undecided>,
     receipt: Option<Arc<Receipt>>,
     /// Id and patient of the receipt's booking.
     changed: (String, String),
@@ -79,6 +80,9 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
     // The banner says that already, and paper has the age of the data.
     open.gaps.retain(|gap| gap.kind() != v1::GapKind::CutOff);
     visit.agenda_gaps = crate::gaps::for_staff(&visit, &open.gaps);
+    let days = visit.zone.days(view.first(), view.length())?;
+    let undecided = super::pending::bookings(&visit, |_, slot| days.contains(&slot.start_ms)).await;
+    visit.agenda_days = Some(days);
     let mut directory = Directory::of(&visit).await?;
     let closures = super::blocks::of_whole_unit(&open.blocks, &directory);
     let slots: Vec<_> = open.items.iter().filter_map(|item| item.appointment.as_ref()?.slot.as_ref()).collect();
@@ -106,8 +110,19 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
         None => entries.iter().map(|entry| column(entry, day)).collect(),
     };
     let (hours, changed) = (hours_of(&columns), changed.unwrap_or_default());
-    let agenda =
-        Agenda { visit: &visit, view, entries, chosen, cards: &cards, columns, hours, has_more, receipt, changed };
+    let agenda = Agenda {
+        visit: &visit,
+        view,
+        entries,
+        chosen,
+        cards: &cards,
+        columns,
+        hours,
+        has_more,
+        undecided,
+        receipt,
+        changed,
+    };
     visit.page("Agenda", &agenda)
 }
 

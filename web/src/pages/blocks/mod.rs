@@ -25,6 +25,7 @@ use askama::Template;
 use axum::body::Bytes;
 use axum::http::StatusCode;
 use jiff::civil::Date;
+use plantao_client::services::LOCAL;
 use plantao_proto::public::v1;
 use std::collections::BTreeSet;
 
@@ -45,6 +46,8 @@ struct Form<'a> {
     existing: Option<Existing>,
     odd_day: Option<OddDay>,
     in_the_way: Vec<InTheWay>,
+    /// Those in units where this person does not work.
+    unseen: usize,
     /// Bookings have refused the block, also some that this person cannot see.
     offers_to_keep: bool,
     back: String,
@@ -57,11 +60,11 @@ struct Existing {
     days: usize,
 }
 
-struct InTheWay {
-    id: String,
-    patient: String,
-    phones: String,
-    place: String,
+pub(super) struct InTheWay {
+    pub(super) id: String,
+    pub(super) patient: String,
+    pub(super) phones: String,
+    pub(super) place: String,
 }
 
 pub(super) async fn form(mut visit: Visit) -> Answer {
@@ -73,7 +76,7 @@ pub(super) async fn form(mut visit: Visit) -> Answer {
     }
     fields.suggest_new_id()?;
     let (fields, directory) = (&visit.call.fields, Directory::of(&visit).await?);
-    let (mut existing, mut in_the_way) = (None, Vec::new());
+    let (mut existing, mut in_the_way, mut unseen) = (None, Vec::new(), 0);
     if fields.has("id") {
         let (blocks, series) = find(&visit).await?;
         let (reason, summary) = (blocks[0].reason.clone(), describe(&visit, &directory, &blocks));
@@ -83,11 +86,14 @@ pub(super) async fn form(mut visit: Visit) -> Answer {
     let odd_day = odd_day_of(&visit).and_then(|day| odd_day::of(&visit, day)).filter(|_| visit.call.problem.is_some());
     let offers_to_keep = is_conflict && odd_day.as_ref().is_none_or(|day| day.is_confirmed) && existing.is_none();
     if offers_to_keep {
-        in_the_way = name_bookings(&visit, &bookings_under(&visit, &typed(&visit, &directory)?).await?).await?;
+        let (seen, count) = bookings_under(&visit, &typed(&visit, &directory)?).await?;
+        (in_the_way, unseen) = (name_bookings(&visit, &seen).await?, count.saturating_sub(seen.len()));
     }
     let back = View::of(fields, fields.parsed("dia").unwrap_or_else(|_| visit.zone.today())).href();
-    visit
-        .page("Agenda", &Form { visit: &visit, fields, directory, existing, odd_day, in_the_way, offers_to_keep, back })
+    visit.page(
+        "Agenda",
+        &Form { visit: &visit, fields, directory, existing, odd_day, in_the_way, unseen, offers_to_keep, back },
+    )
 }
 
 pub(super) async fn save(visit: Visit) -> Answer {
@@ -114,7 +120,7 @@ async fn block(visit: &Visit) -> Result<String, Problem> {
     }
     let directory = Directory::of(visit).await?;
     let blocks = typed(visit, &directory)?;
-    let count = bookings_under(visit, &blocks).await?.len();
+    let (_, count) = bookings_under(visit, &blocks).await?;
     let bookings = if fields.has("manter") { Bookings::Keep } else { Bookings::Refuse };
     if count > 0 && bookings == Bookings::Refuse {
         return Err(Problem::new(
@@ -132,7 +138,10 @@ async fn block(visit: &Visit) -> Result<String, Problem> {
     }
     let mut receipt = Receipt { deed: "Bloqueado", detail: describe(visit, &directory, &blocks), ..Receipt::default() };
     if count > 0 {
-        receipt.caveat = format!("Falta remarcar ou cancelar {} nesse período.", bookings_text(count));
+        receipt.caveat = format!(
+            "Falta remarcar ou cancelar {} nesse período. Cada unidade vê os seus em Pendências.",
+            bookings_text(count)
+        );
     }
     view.confirm(visit, Receipt { undo: Some(Undo::RemoveBlocks(blocks)), ..receipt })
 }
@@ -190,21 +199,27 @@ async fn find(visit: &Visit) -> Result<(Vec<v1::Block>, Vec<v1::Block>), Problem
     Ok((blocks, series))
 }
 
-/// `blocks` are in the order of time.
-async fn bookings_under(visit: &Visit, blocks: &[v1::Block]) -> Result<Vec<v1::Appointment>, Problem> {
-    let (Some(first), Some(last)) = (blocks.first(), blocks.last()) else { return Ok(Vec::new()) };
-    let mut bookings = occupancy::bookings(visit, first.start_ms..last.end_ms).await?;
-    bookings.retain(|booking| booking.slot.as_ref().is_some_and(|slot| blocks.iter().any(|block| covers(block, slot))));
-    Ok(bookings)
+/// The bookings in this person's units, and the number of those in all units.
+async fn bookings_under(visit: &Visit, blocks: &[v1::Block]) -> Result<(Vec<v1::Appointment>, usize), Problem> {
+    let request = |unit: &v1::SessionUnit| v1::ListBlockedBookingsRequest {
+        read: Some(LOCAL),
+        unit_id: unit.id.clone(),
+        blocks: blocks.to_vec(),
+    };
+    let here = visit.cluster.list_blocked_bookings(request(&visit.unit)).await?;
+    let (count, mut seen) = (here.appointments.len() + here.elsewhere as usize, here.appointments);
+    for unit in visit.units.iter().filter(|unit| unit.id != visit.unit.id) {
+        if seen.len() < count {
+            seen.extend(visit.acting_in(unit)?.list_blocked_bookings(request(unit)).await?.appointments);
+        }
+    }
+    Ok((seen, count))
 }
 
-fn covers(block: &v1::Block, slot: &v1::Slot) -> bool {
-    block.start_ms < slot.end_ms
-        && slot.start_ms < block.end_ms
-        && block.resource.as_ref().is_some_and(|of| of.id == slot.practitioner_id || of.id == slot.room_id)
-}
-
-async fn name_bookings(visit: &Visit, bookings: &[v1::Appointment]) -> Result<Vec<InTheWay>, Problem> {
+pub(super) async fn name_bookings(visit: &Visit, bookings: &[v1::Appointment]) -> Result<Vec<InTheWay>, Problem> {
+    if bookings.is_empty() {
+        return Ok(Vec::new());
+    }
     let mut directory = Directory::of(visit).await?;
     let slots: Vec<&v1::Slot> = bookings.iter().filter_map(|booking| booking.slot.as_ref()).collect();
     directory.add_guests(visit, &slots).await?;

@@ -64,6 +64,10 @@ pub(in crate::pages) async fn form(visit: Visit) -> Answer {
 }
 
 pub(in crate::pages) async fn save(visit: Visit) -> Answer {
+    // The page of a booking posts its reason here, to keep it out of the address.
+    if visit.call.fields.has("abrir") {
+        return form(visit).await;
+    }
     match visit.change(cancel(&visit)).await {
         Err(problem) => form(visit.with(problem)).await,
         done => done,

@@ -1,14 +1,12 @@
 //! What the form of a booking offers beyond the unit's own directory: visiting professionals, a room, and free times.
 
-pub(in crate::pages) use super::vacancy::Around;
-use super::vacancy::Vacancy;
+use super::vacancy::{Vacancy, Whom, is_free, nearest};
 use crate::fields::id_text;
 use crate::pages::directory::{Directory, Entry};
-use crate::pages::occupancy;
 use crate::pages::places::Places;
+use crate::pages::{history, occupancy};
 use crate::problem::Problem;
 use crate::visit::Visit;
-use crate::when;
 use futures_util::TryStreamExt as _;
 use jiff::civil::{Date, Time};
 use plantao_client::services::LOCAL;
@@ -24,8 +22,6 @@ pub(in crate::pages) struct Choices {
     /// "Eduardo Rocha, terça, 22 de dezembro"; empty until a professional is chosen.
     pub(in crate::pages) free_of: String,
     pub(in crate::pages) free: Vec<String>,
-    /// The form may leave the room open.
-    pub(in crate::pages) finds_room: bool,
     /// After a conflict: the id and the name of each other room that is free at the typed time.
     pub(in crate::pages) other_rooms: Vec<(String, String)>,
 }
@@ -36,72 +32,60 @@ impl Choices {
         visit: &mut Visit,
         directory: &Directory,
         day: Date,
-        around: &Around,
+        whom: &Whom,
     ) -> Result<Self, Problem> {
-        let finds_room = !visit.call.fields.has("id");
-        let mut choices = Self { guests: guests(visit).await?, finds_room, ..Self::default() };
-        // A year that the node refuses must not cost the person the form.
-        let Ok(vacancy) = Vacancy::of(visit, day, around).await else { return Ok(choices) };
-        let fields = &mut visit.call.fields;
+        let mut choices = Self { guests: guests(visit).await?, ..Self::default() };
         if let [only] = directory.professionals.as_slice()
-            && !fields.has("profissional")
+            && !visit.call.fields.has("profissional")
         {
-            fields.replace("profissional", &only.id);
+            visit.call.fields.replace("profissional", &only.id);
         }
-        let professional = fields.get("profissional").to_owned();
-        let length = i64::from(fields.parsed::<u16>("minutos").unwrap_or(30));
-        let start =
-            fields.parsed("hora").map_or(0, |time: Time| i64::from(time.hour()) * 60 + i64::from(time.minute()));
-        let typed = start..start + length;
-        let rooms = vacancy.ranked(&directory.rooms, &professional, &typed);
-        if !directory.rooms.iter().any(|room| room.has_id(fields.get("sala"))) {
-            fields.replace("sala", rooms.first().filter(|_| !finds_room).map_or("", |room| &room.id));
-        }
-        let Some(entry) = directory.professionals.iter().chain(&choices.guests).find(|one| one.id == professional)
+        let fields = &visit.call.fields;
+        let mut everybody = directory.professionals.iter().chain(&choices.guests);
+        let professional = everybody.find(|one| one.has_id(fields.get("profissional")));
+        // A year that the node refuses must not cost the person the form.
+        let (Some(professional), Ok(start_ms)) =
+            (professional, visit.zone.instant(day, fields.parsed("hora").unwrap_or(Time::MIN)))
         else {
             return Ok(choices);
         };
-        choices.free_of = format!("{}, {}", entry.name, visit.zone.spoken(day));
-        let (people, room) = ([professional.as_str(), fields.get("paciente")], fields.get("sala"));
-        let allowed =
-            Vec::from_iter(rooms.iter().map(|one| one.id.as_str()).filter(|id| room.is_empty() || *id == room));
-        let mut starts = vacancy.starts(&people, &allowed, length);
-        if let Some(problem) = visit.call.problem.as_mut().filter(|problem| problem.fix == occupancy::OTHER_TIME) {
-            let is_free = |id: &str| vacancy.holder(id, &typed).is_none();
-            let others =
-                rooms.iter().filter(|other| !is_free(room) && people.into_iter().all(is_free) && is_free(&other.id));
-            choices.other_rooms = others.map(|other| (other.id.clone(), other.name.clone())).collect();
-            starts.retain(|other| *other != start);
-            problem.fix = remedy(&choices.other_rooms, starts.clone(), start);
+        let room = directory.rooms.iter().find(|room| room.has_id(fields.get("sala")));
+        let mut wanted = v1::Slot {
+            unit_id: visit.unit.id.clone(),
+            practitioner_id: professional.resource.id.clone(),
+            room_id: room.map(|room| room.resource.id.clone()).unwrap_or_default(),
+            start_ms,
+            end_ms: start_ms + i64::from(fields.parsed::<u16>("minutos").unwrap_or(30)) * 60_000,
+        };
+        let Ok(vacancy) = Vacancy::of(visit, &wanted, whom).await else { return Ok(choices) };
+        let is_taken = vacancy.rooms.iter().any(|room| room.room_id == wanted.room_id && !is_free(room));
+        // Nobody has chosen the room of a booking that is moved, so a full one does not hide the others.
+        if fields.has("id") && vacancy.starts_ms(&wanted.room_id).is_empty() {
+            wanted.room_id.clear();
+            visit.call.fields.replace("sala", "");
         }
-        choices.free = starts.into_iter().map(when::clock).collect();
+        choices.free_of = history::joined(&[
+            &format!("{}, {}", professional.name, visit.zone.spoken(day)),
+            room.filter(|_| !wanted.room_id.is_empty()).map_or("", |room| &room.name),
+        ]);
+        let starts_ms = vacancy.starts_ms(&wanted.room_id);
+        let clocks = |starts_ms: Vec<i64>| Vec::from_iter(starts_ms.into_iter().map(|ms| visit.zone.clock(ms)));
+        if let Some(problem) = visit.call.problem.as_mut().filter(|problem| problem.fix == occupancy::OTHER_TIME) {
+            let others = vacancy.rooms.iter().filter(|room| is_taken && is_free(room));
+            choices.other_rooms =
+                others.map(|room| (id_text(&room.room_id), directory.name(&room.room_id).to_owned())).collect();
+            problem.fix = remedy(&choices.other_rooms, &clocks(nearest(starts_ms.clone(), start_ms, NEAREST_MAX)));
+        }
+        choices.free = clocks(starts_ms);
         Ok(choices)
     }
 }
 
-/// The minutes of `day` at which a booking can begin that has the professional, the room and the length of `like`.
-pub(in crate::pages) async fn free_starts(
-    visit: &Visit,
-    like: &v1::Slot,
-    day: Date,
-    around: &Around,
-) -> Result<Vec<i64>, Problem> {
-    let (professional, room) = (id_text(&like.practitioner_id), id_text(&like.room_id));
-    Ok(Vacancy::of(visit, day, around).await?.starts(
-        &[&professional],
-        &[&room],
-        (like.end_ms - like.start_ms) / 60_000,
-    ))
-}
-
-fn remedy(rooms: &[(String, String)], mut starts: Vec<i64>, wanted: i64) -> String {
-    starts.sort_by_key(|start| start.abs_diff(wanted));
-    starts.truncate(NEAREST_MAX);
-    starts.sort_unstable();
-    match (rooms.first(), Vec::from_iter(starts.into_iter().map(when::clock)).join(", ")) {
+fn remedy(rooms: &[(String, String)], times: &[String]) -> String {
+    match (rooms.first(), times) {
         (Some((_, room)), _) => format!("Nada foi alterado. {room} está livre neste horário."),
-        (None, times) if times.is_empty() => "Nada foi alterado. Escolha outro dia ou outro profissional.".to_owned(),
-        (None, times) => format!("Nada foi alterado. Horários livres mais próximos: {times}."),
+        (None, []) => "Nada foi alterado. Escolha outro dia ou outro profissional.".to_owned(),
+        (None, _) => format!("Nada foi alterado. Horários livres mais próximos: {}.", times.join(", ")),
     }
 }
 

@@ -3,7 +3,7 @@
 pub(super) mod cancel;
 pub(super) mod choices;
 mod series;
-mod vacancy;
+pub(super) mod vacancy;
 pub(super) mod write;
 
 use super::agenda_view::View;
@@ -21,7 +21,7 @@ use askama::Template;
 use axum::body::Bytes;
 use axum::http::{Method, StatusCode};
 use axum::response::IntoResponse as _;
-use choices::{Around, Choices};
+use choices::Choices;
 use jiff::civil::Date;
 use plantao_client::Error;
 use plantao_client::services::LOCAL;
@@ -29,6 +29,7 @@ use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::AppointmentState::{self, Arrived, Booked, Cancelled, Closed, NoShow};
 use series::Series;
+use vacancy::Whom;
 
 /// What a form says about a booking. After a colleague's change, none of it may be sent again.
 const TYPED: [&str; 8] = ["dia", "hora", "minutos", "profissional", "sala", "servico", "encaixe", "livre"];
@@ -81,12 +82,12 @@ async fn show(mut visit: Visit, series: Option<Series>) -> Answer {
     suggest_rest(&mut visit)?;
     let day: Date = visit.call.fields.parsed("dia").unwrap_or_else(|_| visit.zone.today());
     let mut directory = Directory::of(&visit).await?;
-    let moved = visit.call.fields.id("id").unwrap_or_default();
-    let choices = Choices::suggest(&mut visit, &directory, day, &Around { moved, elsewhere: None }).await?;
-    let silent = Warning::about_form(&visit).await;
     let patient_id =
         found.as_ref().map_or_else(|| visit.call.fields.id("paciente"), |one| Ok(one.patient_id.clone()))?;
-    let patient = patients::get(&visit, patient_id).await?;
+    let whom = Whom { patient: patient_id, moved: visit.call.fields.id("id").unwrap_or_default() };
+    let choices = Choices::suggest(&mut visit, &directory, day, &whom).await?;
+    let silent = Warning::about_form(&visit).await;
+    let patient = patients::get(&visit, whom.patient).await?;
     // The browser's Back leads here again after the booking.
     let is_new_patient =
         follows_registration && patient_visits::in_unit(&visit, &visit.unit, &patient.stored.id).await?.is_empty();

@@ -1,19 +1,17 @@
 //! The sessions that a new booking's form asks for, each with a room. A person sees a series before it is booked.
 
-use super::vacancy::{Around, Vacancy};
+use super::vacancy::{Vacancy, Whom, is_free};
 use super::write::typed_slot;
-use crate::pages::directory::{Directory, Entry};
+use crate::pages::directory::Directory;
 use crate::pages::{occupancy, odd_day};
 use crate::problem::Problem;
 use crate::visit::Visit;
-use crate::when;
 use axum::body::Bytes;
 use data_encoding::HEXLOWER;
 use jiff::Span;
 use jiff::civil::Date;
 use plantao_client::images::sha256_of;
-use plantao_proto::public::v1::{self, ResourceKind};
-use std::ops::Range;
+use plantao_proto::public::v1;
 
 /// A year of weekly sessions.
 const SESSIONS_MAX: u8 = 52;
@@ -30,6 +28,8 @@ pub(super) struct Session {
     pub(super) day: Date,
     pub(super) slot: v1::Slot,
     pub(super) room: String,
+    /// The room that the person has chosen is taken.
+    pub(super) has_other_room: bool,
     /// Why the form's time is taken on this day; empty if it is free.
     pub(super) conflict: String,
     pub(super) substitutes: Vec<String>,
@@ -55,21 +55,13 @@ impl Series {
                 room,
                 conflict,
                 substitutes,
+                has_other_room: false,
                 stays_out: false,
                 exists: false,
                 is_encaixe: nth == 0 && fields.has("encaixe"),
             };
             if days.len() > 1 || !fields.has("sala") {
-                let vacancy = Vacancy::of(visit, day, &Around { moved: session.id.clone(), elsewhere: None }).await?;
-                if days.len() > 1 {
-                    session.look_for_conflict(visit, &vacancy, &directory.rooms).await?;
-                }
-                // The first session shows whether the form was changed since. The others stay as they were booked.
-                if let Some(own) = vacancy.own.clone().filter(|_| nth > 0) {
-                    (session.slot, session.stays_out) = (own, false);
-                }
-                session.exists = vacancy.own.is_some();
-                session.choose_room(visit, &vacancy, &directory.rooms)?;
+                session.place(visit, &directory, nth, days.len() > 1).await?;
             }
             shown += &format!(" {day} {}", if session.conflict.is_empty() { &session.room } else { "" });
             sessions.push(session);
@@ -96,42 +88,33 @@ impl Session {
         format!("hora-{}", self.day)
     }
 
-    fn minutes(&self, visit: &Visit) -> Range<i64> {
-        visit.zone.minute(self.day, self.slot.start_ms)..visit.zone.minute(self.day, self.slot.end_ms)
-    }
-
-    async fn look_for_conflict(&mut self, visit: &Visit, vacancy: &Vacancy, rooms: &[Entry]) -> Result<(), Problem> {
-        let (fields, minutes) = (&visit.call.fields, self.minutes(visit));
-        let people = [fields.get("profissional"), fields.get("paciente")];
-        let rooms = Vec::from_iter(vacancy.ranked(rooms, people[0], &minutes).into_iter().map(|room| room.id.as_str()));
-        let mut needed = [ResourceKind::Practitioner, ResourceKind::Patient, ResourceKind::Room]
-            .into_iter()
-            .zip(people.iter().chain(&rooms));
-        let Some((kind, holder)) = needed.find_map(|(kind, id)| Some((kind, vacancy.holder(id, &minutes)?.clone())))
-        else {
-            return Ok(());
-        };
-        let length_ms = self.slot.end_ms - self.slot.start_ms;
-        self.conflict = occupancy::conflict(visit, kind, holder, self.slot.start_ms..self.slot.end_ms).await;
-        self.substitutes = vacancy.starts(&people, &rooms, length_ms / 60_000).into_iter().map(when::clock).collect();
-        match fields.find(&self.field()).and_then(|time| time.parse().ok()) {
-            Some(time) => self.slot.start_ms = visit.zone.instant(self.day, time)?,
-            None => self.stays_out = !self.is_encaixe,
+    /// Finds the room, and for a series the conflict and its substitutes.
+    async fn place(&mut self, visit: &Visit, directory: &Directory, nth: u8, is_series: bool) -> Result<(), Problem> {
+        let (fields, chosen) = (&visit.call.fields, self.slot.room_id.clone());
+        let whom = Whom { patient: fields.id("paciente")?, moved: self.id.clone() };
+        let mut vacancy = Vacancy::of(visit, &self.slot, &whom).await?;
+        let best = vacancy.room(&chosen)?;
+        if is_series && !is_free(best) {
+            let during = self.slot.start_ms..self.slot.end_ms;
+            self.conflict = occupancy::conflict(visit, best.busy(), best.holder_id.clone(), during).await;
+            self.substitutes = vacancy.starts_ms(&Bytes::new()).into_iter().map(|ms| visit.zone.clock(ms)).collect();
+            self.stays_out = !self.is_encaixe;
+            if let Some(time) = fields.find(&self.field()).and_then(|time| time.parse().ok()) {
+                let start_ms = visit.zone.instant(self.day, time)?;
+                (self.slot.start_ms, self.slot.end_ms) = (start_ms, start_ms + self.slot.end_ms - self.slot.start_ms);
+                (vacancy, self.stays_out) = (Vacancy::of(visit, &self.slot, &whom).await?, false);
+            }
         }
-        self.slot.end_ms = self.slot.start_ms + length_ms;
-        Ok(())
-    }
-
-    /// A session that is sent again keeps its room, or it would count as another booking.
-    fn choose_room(&mut self, visit: &Visit, vacancy: &Vacancy, rooms: &[Entry]) -> Result<(), Problem> {
-        let (fields, minutes) = (&visit.call.fields, self.minutes(visit));
-        let rank = |room: &&Entry| {
-            let is_own = vacancy.own.as_ref().is_some_and(|own| own.room_id == room.resource.id);
-            (!is_own, vacancy.holder(&room.id, &minutes).is_some(), !room.has_id(fields.get("sala")))
-        };
-        let room = vacancy.ranked(rooms, fields.get("profissional"), &minutes).into_iter().min_by_key(rank);
-        let room = room.ok_or_else(|| Problem::field("sala"))?;
-        (self.slot.room_id, self.room) = (room.resource.id.clone(), room.name.clone());
+        self.slot.room_id = vacancy.room(&chosen)?.room_id.clone();
+        self.exists = vacancy.own.is_some();
+        // A session that is sent again stays as it was booked. Only the first one shows whether the form was changed since.
+        match vacancy.own {
+            Some(own) if nth > 0 => (self.slot, self.stays_out) = (own, false),
+            Some(own) => self.slot.room_id = own.room_id,
+            None => {}
+        }
+        self.has_other_room = !chosen.is_empty() && chosen != self.slot.room_id;
+        directory.name(&self.slot.room_id).clone_into(&mut self.room);
         Ok(())
     }
 }

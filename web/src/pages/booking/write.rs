@@ -1,6 +1,7 @@
 //! The changes that the page of a booking makes. Each ends at the agenda, with a receipt.
 
 use super::series::Series;
+use super::vacancy::{Whom, with_room};
 use crate::pages::agenda_view::View;
 use crate::pages::{history, occupancy, odd_day, undo, words};
 use crate::problem::{Problem, STALE_VERSION};
@@ -25,8 +26,9 @@ pub(super) async fn change(visit: &Visit) -> Result<String, Problem> {
     }
     let request =
         v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: appointment_id.clone(), content: false };
-    let mut slot =
-        visit.cluster.get_appointment(request).await?.appointment.unwrap_or_default().slot.unwrap_or_default();
+    let v1::Appointment { slot, patient_id, .. } =
+        visit.cluster.get_appointment(request).await?.appointment.unwrap_or_default();
+    let mut slot = slot.unwrap_or_default();
     let id = appointment_id.clone();
     let (deed, written) = if fields.has("passo") {
         let (state, reason) = (fields.parsed("passo")?, fields.get("motivo").to_owned());
@@ -41,7 +43,7 @@ pub(super) async fn change(visit: &Visit) -> Result<String, Problem> {
         if day != visit.zone.day(slot.start_ms) {
             odd_day::check(visit, day)?;
         }
-        slot = typed_slot(visit, day)?;
+        slot = with_room(visit, typed_slot(visit, day)?, &Whom { patient: patient_id, moved: id.clone() }).await?;
         let (slot, encaixe_reason) = (Some(slot.clone()), fields.get("encaixe").to_owned());
         let request = v1::MoveAppointmentRequest { header: None, appointment_id, seen_version, slot, encaixe_reason };
         ("Remarcado", visit.cluster.move_appointment(request).await)

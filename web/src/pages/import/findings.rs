@@ -102,6 +102,7 @@ impl<'a> Findings<'a> {
     fn guesses(&self) -> Vec<(&'static str, &'a [String])> {
         let all = [
             ("Nomes que ganham um cadastro", &self.report.new_names),
+            ("Profissionais, salas e unidades novos", &self.report.new_places),
             ("Títulos que viram bloqueio", &self.report.block_reasons),
         ];
         all.into_iter().filter(|(_, texts)| !texts.is_empty()).map(|(title, texts)| (title, texts.as_slice())).collect()

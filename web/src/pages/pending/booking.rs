@@ -2,13 +2,13 @@
 
 use super::card::{APPLY, Card, Case, Discard, Side};
 use crate::fields::id_text;
-use crate::pages::booking::choices::{Around, free_starts};
+use crate::pages::booking::vacancy::{Vacancy, Whom, nearest};
 use crate::pages::directory::Directory;
 use crate::pages::{history, words};
 use crate::problem::Problem;
 use crate::visit::Visit;
 use crate::when;
-use jiff::civil::{Date, Time, Weekday};
+use jiff::civil::{Date, Weekday};
 use plantao_proto::public::v1::AppointmentState::{Booked, Cancelled, NoShow};
 use plantao_proto::public::v1::{self, ResourceKind};
 
@@ -102,7 +102,7 @@ pub(super) async fn card(case: &Case<'_>) -> Result<Card, Problem> {
             ("minutos", minutes(&slot).to_string()),
         ];
         let times =
-            if is_taken && !is_over { suggested_times(visit, &slot, &around(content)).await? } else { Vec::new() };
+            if is_taken && !is_over { suggested_times(visit, &slot, &whom(content)).await? } else { Vec::new() };
         card.rebooking = Some(Rebooking {
             fields,
             times,
@@ -121,11 +121,9 @@ fn given_up(wanted: &v1::Appointment, current: &v1::Appointment) -> Option<i64> 
     (current.state() == Booked && wanted_ms != current_ms && is_about_its_time).then_some(current_ms)
 }
 
-pub(super) fn around(content: &v1::PendingContent) -> Around {
-    Around {
-        moved: content.current.as_ref().map(|current| current.id.clone()).unwrap_or_default(),
-        elsewhere: content.holder.as_ref().and_then(|holder| holder.slot.clone()),
-    }
+pub(super) fn whom(content: &v1::PendingContent) -> Whom {
+    let moved = content.current.as_ref().map(|current| current.id.clone()).unwrap_or_default();
+    Whom { patient: content.patient_id.clone(), moved }
 }
 
 /// Fills in the form for another time with all of the wanted slot but its hour.
@@ -215,29 +213,16 @@ const fn discard(content: &v1::PendingContent) -> Discard {
 }
 
 /// The free times nearest to the wanted one.
-async fn suggested_times(visit: &Visit, slot: &v1::Slot, around: &Around) -> Result<Vec<(i64, String)>, Problem> {
+async fn suggested_times(visit: &Visit, slot: &v1::Slot, whom: &Whom) -> Result<Vec<(i64, String)>, Problem> {
     let wanted_day = visit.zone.day(slot.start_ms);
-    let (wanted, first) = (visit.zone.minute(wanted_day, slot.start_ms), wanted_day.max(visit.zone.today()));
-    let mut times = Vec::new();
+    let (first, mut times) = (wanted_day.max(visit.zone.today()), Vec::new());
     for (day, count) in [(first, SAME_DAY_MAX), (next_working_day(first), 1)] {
-        let mut starts = free_starts(visit, slot, day, around).await?;
-        // A block has no slot, and one of another unit is not in this unit's agenda.
-        starts.retain(|start| (day, *start) != (wanted_day, wanted));
-        for start in nearest(starts, wanted, count) {
-            let time: Time = when::clock(start).parse().map_err(|_| Problem::field("hora"))?;
-            let start_ms = visit.zone.instant(day, time)?;
-            times.push((start_ms, visit.zone.short_moment(start_ms)));
-        }
+        let shift_ms = visit.zone.days(day, 1)?.start - visit.zone.days(wanted_day, 1)?.start;
+        let wanted = v1::Slot { start_ms: slot.start_ms + shift_ms, end_ms: slot.end_ms + shift_ms, ..slot.clone() };
+        let free = Vacancy::of(visit, &wanted, whom).await.map(|day| day.starts_ms(&slot.room_id)).unwrap_or_default();
+        times.extend(nearest(free, wanted.start_ms, count).into_iter().map(|ms| (ms, visit.zone.short_moment(ms))));
     }
     Ok(times)
-}
-
-/// In the order of time.
-fn nearest(mut starts: Vec<i64>, wanted: i64, count: usize) -> Vec<i64> {
-    starts.sort_by_key(|start| start.abs_diff(wanted));
-    starts.truncate(count);
-    starts.sort_unstable();
-    starts
 }
 
 fn next_working_day(day: Date) -> Date {

@@ -8,13 +8,14 @@ mod topics;
 
 use super::agenda_view;
 use super::booking::choices::Choices;
+use super::booking::vacancy::with_room;
 use super::booking::write::typed_slot;
 use super::directory::Directory;
 use super::odd_day::{self, OddDay};
 use super::silent_units::{self, Warning};
-use super::{history, occupancy, words};
+use super::{blocks, history, occupancy, words};
 use crate::call::Answer;
-use crate::fields::Fields;
+use crate::fields::{Fields, id_text};
 use crate::problem::Problem;
 use crate::receipts::Receipt;
 use crate::visit::Visit;
@@ -26,6 +27,7 @@ use data_encoding::HEXLOWER;
 use plantao_client::identity::Kind::{Clinician, Dpo, Manager, Operator, Reception};
 use plantao_client::services::LOCAL;
 use plantao_proto::public::v1;
+use plantao_proto::public::v1::AppointmentState::{Cancelled, NoShow};
 use plantao_proto::public::v1::PendingTopic::{Chart, File};
 use std::sync::Arc;
 
@@ -38,6 +40,8 @@ struct List<'a> {
     visit: &'a Visit,
     receipt: Option<Arc<Receipt>>,
     cards: Vec<Card>,
+    /// The bookings under a block.
+    in_the_way: Vec<blocks::InTheWay>,
     /// Items that this person cannot decide.
     for_others: usize,
     /// Some of those are about a chart that is closed to this professional.
@@ -62,6 +66,30 @@ struct Item<'a> {
     silent: Option<Warning>,
 }
 
+/// A booking that waits in an item, and so is in no agenda.
+pub(super) struct Undecided {
+    pub(super) address: String,
+    pub(super) patient: String,
+    pub(super) time: String,
+    pub(super) state: &'static str,
+}
+
+/// Those of this unit whose patient and slot are wanted. The menu counts them too, so a failure here does not fail a page.
+pub(super) async fn bookings(visit: &Visit, is_wanted: impl Fn(&Bytes, &v1::Slot) -> bool) -> Vec<Undecided> {
+    if visit.unit.pending == 0 {
+        return Vec::new();
+    }
+    let items = Box::pin(read(visit, Bytes::new(), Bytes::new())).await.unwrap_or_default().items;
+    let undecided = items.into_iter().filter_map(|item| {
+        let content = item.content?;
+        let wanted = content.wanted.filter(|wanted| !matches!(wanted.state(), Cancelled | NoShow))?;
+        let slot = wanted.slot.as_ref().filter(|slot| is_wanted(&content.patient_id, slot))?;
+        let (address, time) = (format!("/pendencia?id={}", id_text(&item.id)), history::time(visit, slot));
+        Some(Undecided { address, patient: content.patient_name, time, state: words::state(wanted.state()).0 })
+    });
+    undecided.collect()
+}
+
 pub(super) async fn list(visit: Visit) -> Answer {
     let token = HEXLOWER.decode(visit.call.fields.get("depois").as_bytes()).map_err(|_| Problem::not_found())?;
     let found = read(&visit, Bytes::new(), token.into()).await?;
@@ -76,6 +104,7 @@ pub(super) async fn list(visit: Visit) -> Answer {
         visit: &visit,
         receipt: agenda_view::receipt(&visit),
         cards,
+        in_the_way: blocks::name_bookings(&visit, &crate::blocked_tasks::list(&visit).await?).await?,
         for_others: others.len(),
         has_closed_charts: visit.is_clinician() && others.iter().any(|item| matches!(item.topic(), Chart | File)),
         elsewhere: visit.units.iter().filter(is_elsewhere).collect(),
@@ -85,6 +114,10 @@ pub(super) async fn list(visit: Visit) -> Answer {
 }
 
 pub(super) async fn show(mut visit: Visit) -> Answer {
+    // A refused decision shows the list at this address, and the list loads itself again.
+    if !visit.call.fields.has("id") {
+        return list(visit).await;
+    }
     let found = read(&visit, visit.call.fields.id("id")?, Bytes::new()).await?;
     let Some(item) = found.items.first() else {
         // After an unknown outcome, the person must still hear that it is unknown.
@@ -100,7 +133,7 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
         booking::suggest_fields(&mut visit, content);
         let day = visit.call.fields.parsed("dia").unwrap_or_else(|_| visit.zone.today());
         directory = Directory::of(&visit).await?;
-        choices = Choices::suggest(&mut visit, &directory, day, &booking::around(content)).await?;
+        choices = Choices::suggest(&mut visit, &directory, day, &booking::whom(content)).await?;
         odd_day = odd_day::of(&visit, day).filter(|_| visit.call.head.method == Method::POST);
         silent = Warning::about_form(&visit).await;
     }
@@ -152,7 +185,9 @@ async fn write(visit: &Visit) -> Result<String, Problem> {
         card::OTHER_TIME => {
             let day = fields.parsed("dia")?;
             odd_day::check(visit, day)?;
-            let slot = request.slot.insert(typed_slot(visit, day)?);
+            let items = read(visit, request.pending_id.clone(), Bytes::new()).await?.items;
+            let content = items.first().and_then(|item| item.content.as_ref()).ok_or_else(closed)?;
+            let slot = request.slot.insert(with_room(visit, typed_slot(visit, day)?, &booking::whom(content)).await?);
             detail = format!("o novo horário é {}", history::time(visit, slot));
         }
         card::ENCAIXE if !fields.has("encaixe") => return Err(Problem::invalid("Falta o motivo do encaixe.")),

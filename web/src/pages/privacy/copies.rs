@@ -98,8 +98,12 @@ pub(super) async fn open(visit: &Visit) -> Result<String, Problem> {
 
 pub(super) async fn lines(visit: &Visit, requests: &[v1::CopyRequest]) -> Result<Vec<Line>, Problem> {
     let patients = PatientList::read(visit, requests.iter().map(|one| one.patient_id.clone()).collect()).await?;
+    // A clinician may not list people, and sees only their own requests.
+    let is_known = !visit.is_clinician() || visit.offers("/privacidade");
+    let people = if is_known { super::actors::all(visit).await.unwrap_or_default() } else { Vec::new() };
     let zone = &visit.zone;
     let line = |one: &v1::CopyRequest| {
+        let has_left = people.iter().any(|person| person.id == one.clinician_id && person.ended);
         let (name, about) = expired::name_and_birth(&patients, &one.patient_id);
         let (received, due) = (zone.date(one.received_ms), words::day(zone, &one.due_day));
         Line {
@@ -108,7 +112,7 @@ pub(super) async fn lines(visit: &Visit, requests: &[v1::CopyRequest]) -> Result
             name,
             about,
             dates: format!("Pedido nº {}, recebido em {received} · prazo: {due}", one.number),
-            progress: progress(zone, one),
+            progress: progress(zone, one, has_left),
             state: match one.stage() {
                 CopyRequestStage::Delivered => ("Entregue".to_owned(), "good"),
                 CopyRequestStage::Cancelled => ("Cancelado".to_owned(), "mute"),
@@ -121,9 +125,14 @@ pub(super) async fn lines(visit: &Visit, requests: &[v1::CopyRequest]) -> Result
     Ok(requests.iter().map(line).collect())
 }
 
-fn progress(zone: &Zone, request: &v1::CopyRequest) -> String {
+fn progress(zone: &Zone, request: &v1::CopyRequest, has_left: bool) -> String {
     let clinician = &request.clinician;
     match request.stage() {
+        CopyRequestStage::AwaitsExport if has_left => {
+            format!(
+                "O acesso de {clinician} foi encerrado antes de a cópia ser baixada. Cancele este pedido e abra outro."
+            )
+        }
         CopyRequestStage::AwaitsExport if request.permitted_until_ms <= when::now_ms() => {
             format!(
                 "A permissão de {clinician} terminou sem que a cópia fosse baixada. Cancele este pedido e abra outro."

@@ -38,7 +38,7 @@ pub(super) struct Line {
     units: BTreeSet<String>,
     first_ms: i64,
     last_ms: i64,
-    counts: BTreeMap<(Weight, String), usize>,
+    counts: BTreeMap<(Weight, String), u32>,
     time: String,
 }
 
@@ -119,7 +119,10 @@ impl Line {
         self.weight = self.weight.min(weight);
         // Reads enter the trail in batches, so its order is not quite that of time.
         (self.first_ms, self.last_ms) = (self.first_ms.min(done_ms(entry)), self.last_ms.max(done_ms(entry)));
-        *self.counts.entry((weight, deed(entry))).or_default() += 1;
+        if access.repetitions > 0 {
+            self.first_ms = self.first_ms.min(access.first_ms);
+        }
+        *self.counts.entry((weight, deed(entry))).or_default() += access.repetitions + 1;
         self.roles.insert(entry.role.clone());
         self.units.insert(access.unit.clone());
     }

@@ -70,7 +70,12 @@ impl Outcome<'_> {
         let list = |title, texts: &[String]| {
             titled(title, texts.iter().filter(|_| report.is_dry_run).map(|text| format!("  {text}")))
         };
-        [list(say::new_names(lang), &report.new_names), list(say::block_reasons(lang), &report.block_reasons)].concat()
+        [
+            list(say::new_names(lang), &report.new_names),
+            list(say::new_places(lang), &report.new_places),
+            list(say::block_reasons(lang), &report.block_reasons),
+        ]
+        .concat()
     }
 
     fn stored_in_doubt(&self) -> Vec<String> {

@@ -123,3 +123,11 @@ fn a_mistake_in_the_corrections_has_its_line() {
         );
     }
 }
+
+#[test]
+fn a_first_row_that_is_data_is_not_taken_for_titles() {
+    let corrections =
+        Corrections::parse("['a.csv']\ntipo = 'pacientes'\ncolunas = { '#1' = 'nome', '#2' = 'nascimento' }");
+    let read = read_corrected("a.csv", "Vitor Amaral;01/02/1980\nWanda Teixeira;03/04/1975\n", &corrections.unwrap());
+    assert_eq!(read.summary(), ["1 Vitor Amaral", "2 Wanda Teixeira"]);
+}

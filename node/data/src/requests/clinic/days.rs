@@ -3,7 +3,7 @@
 use crate::requests::people::or_erased;
 use crate::requests::pipeline::read::{Booking, sees_agenda_texts};
 use crate::requests::{Error, Gap, Requests};
-use plantao_domain::agenda::{Block, blocks, check_in};
+use plantao_domain::agenda::{Block, Slot, blocks, check_in};
 use plantao_domain::audit::{Action, Module, OPENED_MS_MAX, Object};
 use plantao_domain::command::AppointmentState;
 use plantao_domain::outcome::Resource;
@@ -24,6 +24,25 @@ pub struct Days {
     pub blocks: Vec<(Resource, Block, String)>,
     pub has_more: bool,
     pub gaps: Vec<Gap>,
+}
+
+/// The open pages that must load again.
+#[derive(Default)]
+pub struct Outdated {
+    /// Every page of these units. `None` stands for all units.
+    pub units: BTreeSet<Option<UnitId>>,
+    /// The agendas that show one of these hours, counted from 1970.
+    pub hours: BTreeMap<UnitId, BTreeSet<i64>>,
+    /// The last byte of a patient's id stands for a chart: it identifies nobody, and bounds what a web app counts.
+    pub charts: BTreeSet<u8>,
+}
+
+impl Outdated {
+    fn add(&mut self, slot: &Slot) {
+        let Interval { start, end } = slot.interval;
+        let hours = [start.millis(), end.millis() - 1].map(|ms| ms.div_euclid(3_600_000));
+        self.hours.entry(slot.unit).or_default().extend(hours);
+    }
 }
 
 /// What staff need before they telephone a patient.
@@ -113,37 +132,53 @@ impl Requests {
         Ok(found)
     }
 
-    /// The units and the charts whose open pages are outdated by the entries after `after` up to `index`. `None` stands for all
-    /// units. The last byte of a patient's id stands for a chart: it identifies nobody, and bounds what a web app counts.
-    pub fn changed_pages(&self, after: u64, index: u64) -> Result<(BTreeSet<Option<UnitId>>, BTreeSet<u8>), Error> {
+    /// Which open pages the entries after `after` up to `index` have outdated.
+    pub fn changed_pages(&self, after: u64, index: u64) -> Result<Outdated, Error> {
+        let (view, mut outdated) = (self.view(), Outdated::default());
         let entries =
-            rows::audit(self.view(), AuditFrom::Index(after.saturating_add(1)), index.saturating_add(1), CHANGES_MAX)?;
-        let changed = entries.iter().filter(|(_, entry)| entry.refusal == 0).filter_map(|(_, entry)| {
-            match (entry.module, entry.action) {
-                (_, Action::Read) => None,
-                (Module::Agenda | Module::Directory | Module::Pending, _) => Some(entry.unit),
-                (Module::Patients, Action::Amend | Action::Merge | Action::Separate)
-                | (Module::People, Action::Revoke | Action::Reset | Action::ChangeState | Action::Confirm) => {
-                    Some(None)
-                }
-                // An erasure, a list that erases or hides patients, and the end of their hiding.
-                (Module::Privacy, Action::Erase | Action::Restore | Action::Discard) => entry.patient.map(|_| None),
-                _ => None,
-            }
-        });
-        let is_cut_short = entries.len() == CHANGES_MAX;
-        let (units, mut charts) = (changed.chain(is_cut_short.then_some(None)).collect(), BTreeSet::new());
+            rows::audit(view, AuditFrom::Index(after.saturating_add(1)), index.saturating_add(1), CHANGES_MAX)?;
         let writes = entries.iter().map(|(_, entry)| entry).filter(|it| it.refusal == 0 && it.action != Action::Read);
         // After a separation, one registration no longer leads to the other.
-        if is_cut_short || writes.clone().any(|it| it.action == Action::Separate) {
-            return Ok((units, (0..=u8::MAX).collect()));
+        if entries.len() == CHANGES_MAX || writes.clone().any(|it| it.action == Action::Separate) {
+            return Ok(Outdated { units: [None].into(), charts: (0..=u8::MAX).collect(), ..outdated });
         }
-        for patient in BTreeSet::from_iter(writes.filter(|it| it.module != Module::Agenda).filter_map(|it| it.patient))
-        {
-            charts
-                .extend(rows::same_person(self.view(), patient)?.iter().filter_map(|id| id.as_bytes().last().copied()));
+        for entry in writes {
+            let registrations = entry.patient.map(|id| rows::same_person(view, id)).transpose()?.unwrap_or_default();
+            if entry.module != Module::Agenda {
+                outdated.charts.extend(registrations.iter().filter_map(|id| id.as_bytes().last().copied()));
+            }
+            match (entry.module, entry.action, entry.object) {
+                (Module::Agenda, _, Object::Appointment(id)) => {
+                    for number in entry.version.saturating_sub(1).max(1)..=entry.version.max(1) {
+                        match rows::appointment_version(view, id, number)? {
+                            Some(version) => outdated.add(&version.slot),
+                            None => outdated.units.extend([entry.unit]),
+                        }
+                    }
+                }
+                (Module::Patients, Action::Amend, _) => {
+                    let ever = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
+                    for patient in registrations {
+                        let of = AgendaOf::Patient(patient);
+                        let bookings = rows::agenda(view, of, ever, AgendaShow::All, None, PAGE_ROWS_MAX)?;
+                        bookings.iter().for_each(|(_, row)| outdated.add(&row.slot));
+                    }
+                }
+                // A professional's block holds in every unit.
+                (Module::Agenda, Action::Block, Object::Practitioner(_))
+                | (Module::Patients, Action::Merge, _)
+                | (Module::People, Action::Revoke | Action::Reset | Action::ChangeState | Action::Confirm, _) => {
+                    outdated.units.insert(None);
+                }
+                (Module::Agenda | Module::Directory | Module::Pending, ..) => outdated.units.extend([entry.unit]),
+                // An erasure, a list that erases or hides patients, and the end of their hiding.
+                (Module::Privacy, Action::Erase | Action::Restore | Action::Discard, _) => {
+                    outdated.units.extend(entry.patient.map(|_| None));
+                }
+                _ => {}
+            }
         }
-        Ok((units, charts))
+        Ok(outdated)
     }
 }
 

@@ -16,3 +16,4 @@ pub(super) mod merges;
 pub(super) mod patient_labels;
 pub(super) mod phones;
 pub mod unit_changes;
+pub mod vacancies;

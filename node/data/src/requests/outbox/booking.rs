@@ -11,8 +11,6 @@ use plantao_domain::outcome::Resource;
 use plantao_domain::rows::{self, AppointmentRow, Occupancy, PendingRow};
 use plantao_domain::{AppointmentId, ClusterTime, Command, PatientId, RequestId};
 
-const SAME_VISIT_MS: u64 = 12 * 3_600_000;
-
 /// A booking after all requests of its item.
 #[derive(Clone)]
 pub struct Wanted {
@@ -51,6 +49,11 @@ impl Wanted {
     fn step(&mut self, draft: &Draft) {
         match draft {
             Draft::Book { slot, encaixe_reason, .. } | Draft::Move { slot, encaixe_reason, .. } => {
+                if self.state == AppointmentState::Arrived
+                    && !agenda::is_same_visit(self.slot.interval.start, slot.interval.start)
+                {
+                    (self.state, self.sets.state) = (AppointmentState::Booked, false);
+                }
                 self.is_confirmed &= self.slot.interval.start == slot.interval.start;
                 (self.slot, self.encaixe_reason, self.sets.slot) = (*slot, encaixe_reason.clone(), true);
             }
@@ -98,7 +101,7 @@ impl Wanted {
     /// waiting in the unit for a later turn.
     pub(super) fn rebook(&mut self, slot: Option<Slot>, encaixe_reason: Option<String>, now: ClusterTime) {
         if let Some(slot) = slot.filter(|slot| *slot != self.slot) {
-            let is_near = |slot: Slot| slot.interval.start.millis().abs_diff(now.millis()) < SAME_VISIT_MS;
+            let is_near = |slot: Slot| agenda::is_same_visit(slot.interval.start, now);
             let is_waiting = self.state == AppointmentState::Arrived && is_near(slot) && is_near(self.slot);
             if slot.interval.start != self.slot.interval.start && !is_waiting {
                 (self.state, self.is_confirmed, self.sets.state) = (AppointmentState::Booked, false, false);
@@ -196,7 +199,7 @@ impl Requests {
         let resources = patients.chain([Resource::Practitioner(slot.practitioner), Resource::Room(slot.room)]);
         for resource in resources.filter(|_| wanted.holds_slot()) {
             let other = agenda::first_overlap(view, resource, slot.interval, Some(wanted.id))?;
-            if let Some(row) = other.map(|id| rows::appointment(view, id)).transpose()?.flatten() {
+            if let Some(row) = other.map(|entry| rows::appointment(view, entry.appointment)).transpose()?.flatten() {
                 let is_own = row.slot.unit == item.unit;
                 let name = is_own.then(|| or_erased(self.contact_of(row.patient))).transpose()?;
                 return Ok(Some(Holder {

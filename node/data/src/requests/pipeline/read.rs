@@ -180,7 +180,12 @@ impl Requests {
     }
 
     /// A list without content still tells a program that this patient was treated, and when. An incident must find that.
-    async fn note_list_of_program(&self, actor: &Actor, object: Object, patient: PatientId) -> Result<(), Error> {
+    pub(in crate::requests) async fn note_list_of_program(
+        &self,
+        actor: &Actor,
+        object: Object,
+        patient: PatientId,
+    ) -> Result<(), Error> {
         if actor.through.is_some() {
             return Ok(());
         }
@@ -543,11 +548,17 @@ impl Requests {
         &self,
         actor: &Actor,
         patient: PatientId,
+        to_revoke: bool,
         after: Option<ConsentId>,
         limit: usize,
     ) -> Result<Vec<(ConsentId, rows::ConsentRow)>, Error> {
         let unit = rows::patient(self.view(), patient)?.map(|row| row.unit);
-        self.may_read(actor, Module::Consents, unit, Object::Patient(patient), Some(patient)).await?;
+        if to_revoke && consents::takes_revocations(self.view(), actor)? {
+            self.may_read(actor, Module::Patients, unit, Object::Patient(patient), Some(patient)).await?;
+            self.note(actor, Object::Patient(patient), Some(patient), Some(0)).await?;
+        } else {
+            self.may_read(actor, Module::Consents, unit, Object::Patient(patient), Some(patient)).await?;
+        }
         unit.ok_or(Error::NotFound(What::Patient))?;
         self.check_not_erased(patient)?;
         let list = |id| rows::consents_of_patient(self.view(), id, after, limit);

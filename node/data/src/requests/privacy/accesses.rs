@@ -3,9 +3,12 @@
 use crate::requests::clinic::former_names::name_at;
 use crate::requests::undo::authors::{certificates, short_name};
 use crate::requests::{Error, Gap, Requests};
-use plantao_domain::audit::{Action, AuditEntry, Module, Object, agendas_showing};
-use plantao_domain::{Actor, ActorId, ClusterTime, PatientId, UnitId, rows};
+use plantao_client_core::time::ZONE_DEFAULT;
+use plantao_domain::audit::{Action, AuditEntry, Module, Object, trail_of};
+use plantao_domain::{Actor, ActorId, ClusterTime, PatientId, UnitId, View, rows};
+use plantao_node_store::chunks::zone::Zone;
 use std::collections::BTreeMap;
+use std::ops::ControlFlow;
 
 pub const PAGE_MAX: usize = 2_000;
 
@@ -16,8 +19,15 @@ pub struct Question {
     pub after_sequence: u64,
 }
 
-pub struct Access {
+/// One entry, or the last of all times that one person had an agenda with the patient's name on the screen on one day.
+pub struct Deed {
     pub entry: AuditEntry,
+    pub count: u32,
+    pub first_at: ClusterTime,
+}
+
+pub struct Access {
+    pub deed: Deed,
     pub name: String,
     /// Empty unless the person had another name at that time.
     pub name_then: String,
@@ -58,41 +68,43 @@ impl Requests {
         Ok(only_in)
     }
 
-    pub(in crate::requests) fn entries(&self, actor: &Actor, question: Question) -> Result<Vec<AuditEntry>, Error> {
-        let (view, mut page) = (&**self.state(), BTreeMap::new());
+    /// One page, in the order of the trail.
+    pub(in crate::requests) fn entries(&self, actor: &Actor, question: Question) -> Result<Vec<Deed>, Error> {
+        let view = &**self.state();
         let registrations = rows::same_person(view, question.patient)?;
         let only_in = self.limit_of(actor, &registrations)?;
-        let mut keep = |entry: AuditEntry| {
-            if entry.sequence > question.after_sequence
-                && entry.at >= question.since
-                && only_in.is_none_or(|own| entry.unit == Some(own))
-            {
-                page.insert(entry.sequence, entry);
-                if page.len() > PAGE_MAX {
-                    page.pop_last();
-                }
-            }
+        let Some(first) = rows::audit_place_of(view, question.after_sequence.saturating_add(1))? else {
+            return Ok(Vec::new());
         };
-        for patient in registrations {
-            agendas_showing(view, patient, &mut keep)?;
-            let mut after = None;
-            loop {
-                let entries = rows::audit_of_patient(view, patient, after, rows::PAGE_ROWS_MAX)?;
-                let Some((last, _)) = entries.last() else { break };
-                after = Some(*last);
-                entries.into_iter().for_each(|(_, entry)| keep(entry));
+        let (mut page, mut zones) = (BTreeMap::new(), BTreeMap::new());
+        trail_of(view, &registrations, first, &mut |entry| {
+            if entry.at < question.since || only_in.is_some_and(|own| entry.unit != Some(own)) {
+                return ControlFlow::Continue(());
             }
-        }
-        Ok(page.into_values().collect())
+            let key = match entry.object {
+                Object::Agenda { unit, .. } if entry.refusal == 0 => {
+                    let zone = zones.entry(unit).or_insert_with(|| zone_of(view, unit));
+                    Err((entry.actor.id, unit, zone.as_ref().map(|zone| zone.local(entry.at).date())))
+                }
+                _ => Ok(entry.sequence),
+            };
+            let (count, first_at) = page.get(&key).map_or((0, entry.at), |deed: &Deed| (deed.count, deed.first_at));
+            page.insert(key, Deed { count: count.saturating_add(1), first_at: first_at.min(entry.at), entry });
+            if page.len() < PAGE_MAX { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+        })?;
+        let mut page = Vec::from_iter(page.into_values());
+        page.sort_by_key(|deed| deed.entry.sequence);
+        Ok(page)
     }
 
-    pub(in crate::requests) fn named(&self, entries: Vec<AuditEntry>) -> Result<Vec<Access>, Error> {
+    pub(in crate::requests) fn named(&self, entries: Vec<Deed>) -> Result<Vec<Access>, Error> {
         let view = &**self.state();
         let certificates = certificates(view)?;
         let name = |id: ActorId| certificates.get(&id).map(short_name).map_or_else(|| self.name_of(id), Ok);
         entries
             .into_iter()
-            .map(|entry| {
+            .map(|deed| {
+                let entry = &deed.entry;
                 let former_names = self.profile_of(entry.actor.id)?.unwrap_or_default().former_names;
                 Ok(Access {
                     name: name(entry.actor.id)?,
@@ -104,9 +116,13 @@ impl Requests {
                         .map_or(Ok(None), |unit| rows::unit(view, unit))?
                         .map(|row| row.slug)
                         .unwrap_or_default(),
-                    entry,
+                    deed,
                 })
             })
             .collect()
     }
+}
+
+fn zone_of(view: &dyn View, unit: UnitId) -> Option<Zone> {
+    Zone::parse(rows::unit_zone(view, unit).ok()?.as_deref().unwrap_or(ZONE_DEFAULT)).ok()
 }

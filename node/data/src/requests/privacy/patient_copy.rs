@@ -205,7 +205,7 @@ impl Requests {
             let patient = *people.first().ok_or(Error::Erased)?;
             let question = Question { patient, since: ClusterTime::MIN, after_sequence };
             let found = self.named(self.entries(&Actor { unit: None, ..*actor }, question)?)?;
-            let last = found.last().filter(|_| found.len() == PAGE_MAX).map(|last| last.entry.sequence);
+            let last = found.last().filter(|_| found.len() == PAGE_MAX).map(|last| last.deed.entry.sequence);
             return Ok((
                 found.into_iter().map(CopyItem::Access).collect(),
                 last.map(|last| (u128::from(last).to_be_bytes(), 0)),

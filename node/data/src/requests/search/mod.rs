@@ -19,7 +19,7 @@ use names::Name;
 use plantao_client_core::words::fold;
 use plantao_domain::audit::{Module, Object};
 use plantao_domain::imports::is_erased_or_hidden;
-use plantao_domain::{Actor, PatientId, rows};
+use plantao_domain::{Actor, PatientId, Role, rows};
 use plantao_node_store::crypto::SearchTerm;
 
 const FOUND_MAX: usize = 50;
@@ -70,7 +70,7 @@ impl Requests {
     async fn open_matches(&self, actor: &Actor, search: &Search, most: usize) -> Result<Matches, Error> {
         self.may_read(actor, Module::Patients, None, Object::Many, None).await?;
         let mut is_approximate = false;
-        let found = match search {
+        let mut found = match search {
             Search::Cpf(cpf) => self.with_cpf(cpf)?,
             Search::Phone(digits) => self.find(Criterion::Phone(digits.clone())).await?,
             Search::CpfOrPhone(digits) => {
@@ -94,6 +94,11 @@ impl Requests {
                 [self.with_cpf(&who.cpf)?, self.find(Criterion::Like(Traits::of(who))).await?].concat()
             }
         };
+        if self.in_other_roles(actor)?.iter().chain([actor]).any(|actor| actor.role == Role::Dpo) {
+            let (requests, criterion, cpf) = (self.clone(), exactly(search), search.cpf().to_owned());
+            let withdrawn = plantao_node_base::work::blocking(move || requests.withdrawn(&criterion, &cpf));
+            found.extend(withdrawn.await.map_err(|_| Error::Busy)??);
+        }
         let (view, mut patients) = (self.view(), Vec::<OpenPatient>::new());
         for id in found.iter().take(most) {
             let main = rows::same_person(view, *id)?.first().copied().unwrap_or(*id);
@@ -106,6 +111,21 @@ impl Requests {
         }
         patients.sort_by_cached_key(|one| fold(one.combined.as_ref().unwrap_or(&one.content).called()));
         Ok(Matches { patients, has_more: found.len() > most, is_approximate })
+    }
+
+    /// The patients of undone imports are in no index, but their data is stored, and the officer answers for it. Blocks.
+    fn withdrawn(&self, criterion: &Criterion, cpf: &str) -> Result<Vec<PatientId>, Error> {
+        let (view, mut found, mut after) = (self.view(), Vec::new(), None);
+        loop {
+            let page = rows::every_patient(view, after, rows::PAGE_ROWS_MAX)?;
+            let Some(last) = page.last().filter(|_| found.len() <= FOUND_MAX) else { return Ok(found) };
+            after = Some(*last);
+            for id in page {
+                let Some(row) = rows::patient(view, id)?.filter(|row| row.withdrawn_at.is_some()) else { continue };
+                let who = or_erased(self.open_patient(id, &row, row.version).map(|open| open.content))?;
+                found.extend((criterion.fits(&Traits::of(&who)) || !cpf.is_empty() && who.cpf == cpf).then_some(id));
+            }
+        }
     }
 
     async fn with_words(&self, words: &str, born: &str, spelling: Spelling) -> Result<Vec<PatientId>, Error> {
@@ -142,6 +162,32 @@ impl Requests {
     /// One more than an answer shows, which tells that there are more.
     async fn find(&self, criterion: Criterion) -> Result<Vec<PatientId>, Error> {
         self.fitting(criterion, FOUND_MAX + 1).await
+    }
+}
+
+impl Search {
+    fn cpf(&self) -> &str {
+        match self {
+            Self::Cpf(digits) | Self::CpfOrPhone(digits) => digits,
+            _ => "",
+        }
+    }
+}
+
+/// What a search asks for beside a CPF, without typing errors.
+fn exactly(search: &Search) -> Criterion {
+    let words = |words: &str| Criterion::Words(Name::new(words), Spelling::Exact);
+    match search {
+        Search::Cpf(_) | Search::Like(_) => Criterion::Any(Vec::new()),
+        Search::Phone(digits) | Search::CpfOrPhone(digits) => Criterion::Phone(digits.clone()),
+        Search::BirthDateOrPhone { birth_date, digits } => {
+            Criterion::Any(vec![born_on(birth_date), Criterion::Phone(digits.clone())])
+        }
+        Search::Email(address) => Criterion::Email(address.to_lowercase()),
+        Search::Typed { words: typed, birth_date } if !birth_date.is_empty() => {
+            Criterion::All(vec![words(typed), born_on(birth_date)])
+        }
+        Search::Name(typed) | Search::Typed { words: typed, .. } => words(typed),
     }
 }
 

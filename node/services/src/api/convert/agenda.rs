@@ -5,6 +5,7 @@ use plantao_domain::agenda::{AmendAppointment, Amendment, Block, BlockTime, Slot
 use plantao_domain::outcome::Resource;
 use plantao_node_data::requests::clinic::booking_service::SERVICE_CHARS_MAX;
 use plantao_node_data::requests::clinic::days::Days;
+use plantao_node_data::requests::clinic::vacancies::{FreeRoom, Wish};
 
 pub(crate) fn agenda_cursor(token: &[u8]) -> Checked<Option<AgendaCursor>> {
     Ok(place(token)?.map(|(start, id)| AgendaCursor { start, appointment: AppointmentId::from_bytes(id) }))
@@ -145,6 +146,30 @@ pub(crate) fn agenda_of(of: Option<&v1::list_appointments_request::Of>) -> Check
 }
 
 /// Whose time a block takes, when, and why.
+pub(crate) fn wish(request: &v1::FindFreeTimesRequest) -> Checked<Wish> {
+    // The room does not count, so any id stands in for it.
+    let wanted = request.slot.clone().map(|slot| v1::Slot { room_id: slot.unit_id.clone(), ..slot });
+    Ok(Wish {
+        slot: slot(wanted.as_ref())?,
+        patient: optional(&request.patient_id, |id| patient_id("patient_id", id))?,
+        moved: optional(&request.appointment_id, |id| appointment_id("appointment_id", id))?,
+        hours: Interval { start: super::time("from_ms", request.from_ms)?, end: super::time("to_ms", request.to_ms)? },
+    })
+}
+
+pub(crate) fn free_times(
+    (rooms, own): (Vec<FreeRoom>, Option<Slot>),
+    as_of: Option<v1::AsOf>,
+) -> v1::FindFreeTimesResponse {
+    let rooms = rooms.into_iter().map(|FreeRoom { room, starts, obstacle }| v1::FreeRoom {
+        room_id: wire(room.as_bytes()),
+        starts_ms: starts.into_iter().map(ClusterTime::millis).collect(),
+        busy: obstacle.map_or(0, |it| super::resource(it.resource).kind),
+        holder_id: obstacle.map(|it| wire(it.holder.as_bytes())).unwrap_or_default(),
+    });
+    v1::FindFreeTimesResponse { as_of, rooms: rooms.collect(), own: own.as_ref().map(wire_slot) }
+}
+
 pub(crate) fn block_parts(block: Option<&v1::Block>) -> Checked<(Resource, Interval, String)> {
     let v1::Block { resource, start_ms, end_ms, reason, .. } = block.cloned().unwrap_or_default();
     let resource = resource.unwrap_or_default();

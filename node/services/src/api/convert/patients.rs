@@ -52,6 +52,7 @@ pub(crate) fn patient(requests: &Requests, open: OpenPatient) -> v1::Patient {
         duplicate_ids: duplicates.iter().map(|duplicate| wire(duplicate.as_bytes())).collect(),
         demographics: Some(demographics(content)),
         combined: combined.map(demographics),
+        withdrawn: rows::is_withdrawn(requests.view(), id).unwrap_or(false),
     }
 }
 

@@ -144,8 +144,9 @@ pub fn audit_entry(entry: &AuditEntry) -> v1::AuditEntry {
 }
 
 pub(crate) fn access(access: plantao_node_data::requests::privacy::accesses::Access) -> v1::Access {
-    let plantao_node_data::requests::privacy::accesses::Access { entry, name, name_then, program, unit } = access;
-    v1::Access { entry: Some(audit_entry(&entry)), name, name_then, program, unit }
+    let plantao_node_data::requests::privacy::accesses::Access { deed, name, name_then, program, unit } = access;
+    let (repetitions, first_ms) = (deed.count - 1, deed.first_at.millis());
+    v1::Access { entry: Some(audit_entry(&deed.entry)), name, name_then, program, unit, repetitions, first_ms }
 }
 
 pub(crate) fn change(entry: &AuditEntry) -> v1::Change {

@@ -129,7 +129,7 @@ pub(super) async fn page_of_copy(
 fn named_by(item: &CopyItem) -> Vec<EntryId> {
     match item {
         CopyItem::Patient(open) => vec![EntryId::Unit(open.unit)],
-        CopyItem::Access(access) => Vec::from_iter(access.entry.actor.unit.map(EntryId::Unit)),
+        CopyItem::Access(access) => Vec::from_iter(access.deed.entry.actor.unit.map(EntryId::Unit)),
         CopyItem::Booking(_, row, ..) => named_by_slot(&row.slot),
         CopyItem::Consent(_, row, _) => vec![EntryId::Unit(row.unit)],
         CopyItem::Record(record) => vec![EntryId::Unit(record.open.row.unit)],

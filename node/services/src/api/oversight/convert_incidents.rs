@@ -9,10 +9,16 @@ use crate::oversight::duties::Deadlines;
 use plantao_domain::audit::Action;
 use plantao_domain::outcome::What;
 use plantao_domain::oversight::{self as rules, Affected, Decision, EntryRow, IncidentRow, Phase, Scope, Step};
+use plantao_domain::rows;
 use plantao_domain::{Actor, ClusterTime, Command};
 use plantao_node_data::requests::{Draft, Error};
 use plantao_proto::public::v1::{self, IncidentDecision, IncidentPhase, incident_entry};
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
+
+const COUNT_IN_DOUBT: &str =
+    "[PREENCHER: uma unidade está sem contato, e o número de titulares ainda pode aumentar]\n\n";
 
 const TITLE_CHARS_MAX: usize = 200;
 const TEXT_CHARS_MAX: usize = 4_000;
@@ -131,6 +137,21 @@ fn count(desk: &Desk, scope: &Scope) -> Checked<Affected> {
     Ok(counted)
 }
 
+/// For each open incident: its scope, the last entry of the trail that was looked at, and the count then.
+pub(super) type Counts = Arc<Mutex<BTreeMap<u32, (Scope, u64, Affected)>>>;
+
+/// A unit that was cut off brings its reads later, so an open incident is counted again whenever the trail has news for it. Blocks.
+fn count_again(desk: &Desk, number: u32, scope: Scope) -> Checked<Affected> {
+    let (view, counts) = (desk.requests().view(), || desk.counts.lock().unwrap_or_else(PoisonError::into_inner));
+    let (head, known) = (rows::trail_head(view)?.sequence, counts().get(&number).cloned());
+    let counted = match known {
+        Some((former, seen, counted)) if former == scope && !rules::may_affect_others(view, &scope, seen)? => counted,
+        _ => count(desk, &scope)?,
+    };
+    counts().insert(number, (scope, head, counted));
+    Ok(counted)
+}
+
 pub(super) async fn incidents(
     desk: &Desk,
     actor: &Actor,
@@ -152,7 +173,13 @@ pub(super) async fn file(
     request: &v1::GetIncidentRequest,
 ) -> Checked<v1::GetIncidentResponse> {
     desk.requests().may_in_privacy(actor, Action::Review).await?;
-    let row = row_of(desk, request.number)?;
+    let mut row = row_of(desk, request.number)?;
+    let (is_open, mut gaps) = (row.decided(Decision::Closed).is_none(), Vec::new());
+    if let Some((scope @ Scope::Actors { .. }, counted)) = row.scope.as_mut().filter(|_| is_open) {
+        let (number, scope) = (request.number, scope.clone());
+        *counted = desk.scan(move |desk| count_again(desk, number, scope)).await?;
+        gaps = desk.requests().gaps_of_network(None)?;
+    }
     let entries = rules::entries(desk.requests().view(), row.number)?;
     let entries = entries.iter().map(|row| entry(desk, row)).collect::<Checked<Vec<_>>>()?;
     let incident = incident(desk, &row)?;
@@ -164,7 +191,7 @@ pub(super) async fn file(
         as_of: None,
         report: desk.sign("signed_incident", report)?,
         theft,
-        authority_draft: facts.authority_draft(),
+        authority_draft: [if gaps.is_empty() { "" } else { COUNT_IN_DOUBT }, &facts.authority_draft()].concat(),
         patients_draft: facts.patients_draft(),
         declaration_draft: convert_letters::declaration(desk, &facts, &incident, &entries),
         missing: convert_letters::missing(&incident, &entries).into_iter().map(Into::into).collect(),

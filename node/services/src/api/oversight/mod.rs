@@ -31,11 +31,12 @@ pub struct OversightServices {
     zone: Zone,
     /// One call at a time reads all patients, so that reports leave a core for the clinic.
     scans: Arc<Semaphore>,
+    counts: convert_incidents::Counts,
 }
 
 impl OversightServices {
     pub fn new(common: PublicServices, zone: Zone) -> Self {
-        Self { common, zone, scans: Arc::new(Semaphore::new(1)) }
+        Self { common, zone, scans: Arc::new(Semaphore::new(1)), counts: Arc::default() }
     }
 
     fn requests(&self) -> &Requests {

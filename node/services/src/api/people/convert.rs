@@ -248,7 +248,9 @@ pub(super) fn person(row: &PersonRow, profile: Profile, requests: &Requests) -> 
         _ => PersonState::Active,
     };
     let v1::Duties { roles, unit_ids } = wire_duties(&row.duties());
+    let has_link = row.access.invitation.as_ref().is_some_and(|link| row.is_invited(&link.digest, now));
     Ok(v1::Person {
+        link_has_ended: state == PersonState::Invited && !has_link,
         id: wire(row.id.as_bytes()),
         login: profile.login,
         invited_by: row

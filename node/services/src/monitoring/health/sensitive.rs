@@ -29,6 +29,7 @@ pub(super) fn recent(requests: &Requests) -> BTreeMap<u64, (u32, &'static str)> 
     let told = |kind| match kind {
         Sensitive::ManagerEnded => (MANAGER_ENDED, "the access of a manager was ended"),
         Sensitive::ManagerReset => (MANAGER_RESET, "a manager's password and authenticator were reset"),
+        Sensitive::ManagerVouched => (MANAGER_RESET, "the recovery key has confirmed a manager's login"),
         Sensitive::ManagerWaits => (MANAGER_RESET, "a manager's new link will work after its waiting period"),
         Sensitive::OwnDutiesChanged => (DUTIES_CHANGED, "a person changed their own roles or units"),
         Sensitive::ManagerDutiesChanged => (DUTIES_CHANGED, "the roles or units of a manager were changed"),

@@ -36,6 +36,7 @@ pub(crate) fn written(notice: Notice, zone: &Zone) -> Notice {
         Sensitive::PruningAllowed => say::step(say::PRUNING_ALLOWED, &at),
         Sensitive::PruningUndone => say::step(say::PRUNING_UNDONE, &at),
         Sensitive::WorkExtended => say::step(say::WORK_EXTENDED, &at),
+        Sensitive::ManagerVouched => say::step(say::MANAGER_VOUCHED, &at),
         Sensitive::ManagerWaits => say::step(say::MANAGER_WAITS, &at),
         Sensitive::VoteMoved => say::step(say::VOTE_MOVED, &at),
         Sensitive::DoorOpened => say::step(say::DOOR_OPENED, &at),

@@ -54,7 +54,7 @@ pub(super) fn href(number: u32) -> String {
 pub(super) async fn show(mut visit: Visit) -> Answer {
     check_role(&visit)?;
     let request = v1::GetIncidentRequest { read: freshest(&visit), number: visit.call.fields.parsed("id")? };
-    let mut answer = visit.cluster.get_incident(request).await.map_err(problem)?;
+    let mut answer = visit.cluster.patiently().get_incident(request).await.map_err(problem)?;
     let (incident, is_officer) = (answer.incident.take().unwrap_or_default(), acts_as_officer(&visit));
     let mut places = Vec::new();
     visit.call.fields.suggest_new_id()?;

@@ -1,0 +1,123 @@
+//! Whose exam a DICOM file is. The CLI, the web app and `/fhir` ask here before they store one.
+//!
+//! A header is typed at the device, often abbreviated or replaced by a code. So only a full name or a CPF proves that an exam is
+//! another person's.
+
+use crate::images::ImageSource;
+use crate::import::intake::{self, Who, values};
+use plantao_proto::public::v1::Demographics;
+
+/// They stand between the names of almost everybody.
+const PARTICLES: [&str; 6] = ["da", "das", "de", "do", "dos", "e"];
+/// The patient stands before the pixels.
+const HEAD_BYTES_MAX: u64 = 2 << 20;
+
+/// What a header says about a person.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Likeness {
+    /// It names them.
+    Same,
+    /// It neither proves nor excludes that.
+    Unconfirmed,
+    /// It names somebody else.
+    Other,
+}
+
+impl Likeness {
+    /// By the patient's civil or social name, whichever fits better.
+    pub fn of(header: &Who, patient: &Demographics) -> Self {
+        let (cpf, birth_date) = (values::cpf(&patient.cpf).unwrap_or_default(), &patient.birth_date);
+        let called = |name: &str| Who {
+            name: name.to_owned(),
+            birth_date: birth_date.clone(),
+            cpf: cpf.clone(),
+            ..Who::default()
+        };
+        let names = [&patient.name, patient.social_name()].into_iter().filter(|name| !name.is_empty());
+        names.map(|name| likeness(header, &called(name))).min().unwrap_or(Self::Unconfirmed)
+    }
+}
+
+/// Whom the header names, if the file is DICOM and names anybody. Blocks.
+pub fn patient_in(source: &dyn ImageSource) -> Option<Who> {
+    let head = source.read(0, source.bytes().min(HEAD_BYTES_MAX) as usize).ok()?;
+    let is_dicom = crate::images::guess(&head) == Some(plantao_proto::public::v1::MediaType::Dicom);
+    is_dicom.then(|| intake::patient_in_header(&head[..])).flatten()
+}
+
+/// Whether a header names this person.
+pub fn likeness(header: &Who, person: &Who) -> Likeness {
+    let has_cpfs = !header.cpf.is_empty() && !person.cpf.is_empty();
+    if has_cpfs && header.cpf != person.cpf {
+        return Likeness::Other;
+    }
+    // Children are often registered under their mother's CPF, so a name decides where there is one.
+    if has_cpfs && header.name.is_empty() {
+        return Likeness::Same;
+    }
+    let (header_key, person_key) = (values::key(&header.name), values::key(&person.name));
+    let (typed, known) = (words(&header_key), words(&person_key));
+    // Devices cut names off and keep initials, and they disagree about the order of the parts.
+    let is_among = |word: &str, all: &[&str]| all.iter().any(|one| one.starts_with(word) || word.starts_with(one));
+    let shared = typed.iter().filter(|word| is_among(word, &known)).count();
+    let has_first_name = known.first().is_some_and(|first| is_among(first, &typed));
+    let is_one_name = has_first_name && shared >= typed.len().min(known.len());
+
+    let births = Some([&header.birth_date, &person.birth_date]).filter(|both| both.iter().all(|date| !date.is_empty()));
+    let is_other_birth = births.is_some_and(|[one, other]| one != other);
+    let is_other_year = births.is_some_and(|[one, other]| one.get(..4) != other.get(..4));
+    // A marriage changes the surnames, but neither the first name nor the birth date.
+    let may_be_renamed = has_first_name && !is_other_birth && (births.is_some() || shared > 1);
+
+    if is_one_name && !is_other_birth {
+        Likeness::Same
+    } else if is_full_name(&typed) && (is_other_year || !(is_one_name || may_be_renamed)) {
+        Likeness::Other
+    } else {
+        Likeness::Unconfirmed
+    }
+}
+
+/// A name may be spelt in two ways, but a code may not.
+pub fn is_other_code(one: &Who, other: &Who) -> bool {
+    let (one, other) = (values::key(&one.name), values::key(&other.name));
+    let are_names = is_full_name(&words(&one)) && is_full_name(&words(&other));
+    !are_names && !one.is_empty() && !other.is_empty() && one != other
+}
+
+fn words(key: &str) -> Vec<&str> {
+    key.split_whitespace().filter(|word| !PARTICLES.contains(word)).collect()
+}
+
+/// At least two words that are no initials, and no number.
+fn is_full_name(words: &[&str]) -> bool {
+    words.iter().filter(|word| word.len() > 1).count() > 1
+        && words.iter().all(|word| word.chars().all(char::is_alphabetic))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_full_name_proves_that_an_exam_is_another_persons() {
+        let who = |name: &str, born: &str| Who { name: name.to_owned(), birth_date: born.to_owned(), ..Who::default() };
+        let patient = who("Débora Conceição da Silva", "1980-03-04");
+        for (name, born, expected) in [
+            ("DEBORA CONCEICAO DA SILVA", "1980-03-04", Likeness::Same),
+            ("SILVA DEBORA C", "", Likeness::Same),
+            ("Debora Conceicao Silva Prado", "", Likeness::Same),
+            ("Debora Prado", "1980-03-04", Likeness::Unconfirmed),
+            ("Debora Silva", "1980-04-03", Likeness::Unconfirmed),
+            ("US1 CompressedSamples", "1979-04-08", Likeness::Unconfirmed),
+            ("G Lestrade", "", Likeness::Unconfirmed),
+            ("", "", Likeness::Unconfirmed),
+            ("Debora Prado", "", Likeness::Other),
+            ("Debora Conceicao da Silva", "1955-03-04", Likeness::Other),
+            ("Marta Conceicao da Silva", "1980-03-04", Likeness::Other),
+            ("Peter Doe", "", Likeness::Other),
+        ] {
+            assert_eq!(likeness(&who(name, born), &patient), expected, "{name} {born}");
+        }
+    }
+}

@@ -1,0 +1,53 @@
+//! What the records of a chart say about each medicine. The newest record decides.
+
+use super::Summary;
+use crate::import::intake::values::key;
+use plantao_proto::public::v1::RecordHead;
+use std::cmp::Reverse;
+
+/// The kinds of records that name a medicine, each with the word for one that has not ended.
+pub const MEDICINE_KINDS: [(&str, &str); 2] = [("MedicationStatement", "Em uso"), ("MedicationRequest", "Prescrito")];
+
+/// A medicine that is in use, or whose records disagree about that.
+pub struct Medicine<T> {
+    /// The record that decides.
+    pub newest: T,
+    /// "Em uso", "Prescrito" or "Suspenso".
+    pub word: &'static str,
+    /// The newest record has ended, and an older one has not.
+    pub is_stopped: bool,
+    /// What the other records say; empty if there are none.
+    pub remark: String,
+}
+
+impl<T> Medicine<T> {
+    /// Groups the records of [`MEDICINE_KINDS`] by name, the newest first, and drops all others.
+    pub fn all(mut records: Vec<T>, of: impl Fn(&T) -> (&RecordHead, &Summary)) -> Vec<Self> {
+        records.sort_by_key(|record| Reverse(of(record).0.authored_ms));
+        // The name, the word, the newest record, and whether each older one has ended.
+        let mut groups: Vec<(String, &str, T, Vec<bool>)> = Vec::new();
+        for record in records {
+            let (head, summary) = of(&record);
+            let Some((_, word)) = MEDICINE_KINDS.into_iter().find(|(kind, _)| *kind == head.kind) else { continue };
+            let name = key(&summary.title);
+            match groups.iter_mut().find(|(known, ..)| !name.is_empty() && *known == name) {
+                Some((.., older)) => older.push(summary.has_ended),
+                None => groups.push((name, word, record, Vec::new())),
+            }
+        }
+        let medicines = groups.into_iter().filter_map(|(_, word, newest, older)| {
+            let (is_stopped, open) = (of(&newest).1.has_ended, older.iter().filter(|has_ended| !**has_ended).count());
+            let remark = match (is_stopped, open) {
+                (true, 0) => return None,
+                (true, _) => "os registros divergem: um mais antigo ainda o dá como em uso".to_owned(),
+                _ if open < older.len() => "os registros divergem: um mais antigo o dá como suspenso".to_owned(),
+                (false, 0) => String::new(),
+                (false, _) => {
+                    format!("e mais {open} registro{}, talvez com outra dose", if open > 1 { "s" } else { "" })
+                }
+            };
+            Some(Self { newest, word: if is_stopped { "Suspenso" } else { word }, is_stopped, remark })
+        });
+        medicines.collect()
+    }
+}

@@ -1,0 +1,43 @@
+//! The unit's coming bookings that lie under a block, perhaps one that another unit has made. The menu counts them as *Pendências*.
+
+use crate::visit::Visit;
+use axum::body::Bytes;
+use plantao_client::Error;
+use plantao_client::services::LOCAL;
+use plantao_proto::public::v1;
+use std::collections::HashMap;
+use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
+
+/// The count is not worth a slow page.
+const PATIENCE: Duration = Duration::from_secs(1);
+
+/// For each unit, the last count and the version of its pages then.
+#[derive(Default)]
+pub(crate) struct Counts(Mutex<HashMap<Bytes, (usize, String)>>);
+
+pub(crate) async fn list(visit: &Visit) -> Result<Vec<v1::Appointment>, Error> {
+    if !visit.can_book() {
+        return Ok(Vec::new());
+    }
+    let request =
+        v1::ListBlockedBookingsRequest { read: Some(LOCAL), unit_id: visit.unit.id.clone(), blocks: Vec::new() };
+    Ok(visit.cluster.list_blocked_bookings(request).await?.appointments)
+}
+
+/// Only a new block adds to them, so a unit without any is not asked again after each booking.
+pub(crate) async fn count(visit: &Visit) -> usize {
+    let (sight, unit) = (&visit.call.sight, &visit.unit.id);
+    let counts = || visit.call.app.blocked.0.lock().unwrap_or_else(PoisonError::into_inner);
+    let version = |count| match count {
+        0 => sight.version(Some(unit)),
+        _ => sight.version_of_days(unit, &(0..i64::MAX)) + &(crate::when::now_ms() / 60_000).to_string(),
+    };
+    let known = counts().get(unit).filter(|(count, seen)| *seen == version(*count)).map(|(count, _)| *count);
+    if !visit.can_book() || known.is_some() {
+        return known.filter(|_| visit.can_book()).unwrap_or(0);
+    }
+    let Ok(Ok(found)) = tokio::time::timeout(PATIENCE, Box::pin(list(visit))).await else { return 0 };
+    counts().insert(unit.clone(), (found.len(), version(found.len())));
+    found.len()
+}
