@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { browser, choosePhotos, portrait, sees, submit } from "./chromium.js";
-import { Client, TODAY, managersLink, run, seats, software } from "./clinic.js";
+import { Client, TODAY, managersLink, run, seats, software, world } from "./clinic.js";
 import { AT_THE_DOOR, lead, powerOn, pullPlug, ready } from "./computer.js";
 import { HOME, enter, go, step } from "./locked.js";
 
@@ -21,7 +21,7 @@ const patient = await renata.register("Ana Prado");
 for (const more of [{ dia: TODAY }, {}]) await renata.book(patient, seats("centro", [])[0], "23:00", more);
 run("printf '%%PDF-1.4 laudo' >laudo.pdf");
 software(`consent grant --patient ${patient} --unit centro --purpose clinical-images --from 2020-01-01 --document laudo.pdf`);
-software(`document put --patient ${patient} --unit centro --kind report laudo.pdf`);
+run(`${world.software} file put laudo.pdf --patient ${patient}`);
 await denise.post("/privacidade/incidentes/novo", { novo: randomUUID(), titulo: "Senha exposta", quando: `${TODAY}T00:00` });
 const people = {
   eduardo: await enter("eduardo"),

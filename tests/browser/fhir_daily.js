@@ -136,14 +136,14 @@ const [zilda] = await app.all("Patient?name=Zilda Mota");
 await erased(zilda);
 for (const again of forms.slice(0, 3)) assert.equal((await again({ ...zilda, ...numbered("later") })).status, 410, `${again}`);
 assert.equal((await forms[0](zilda)).status, 410);
-// A CPF leaves a token only if a program has had the patient.
-for (const [name, value, status] of [["Olga", "52998224725", 410], ["Rute", "46258753906", 201]]) {
+// A CPF leaves a token, whether or not a program has had the patient.
+for (const [name, value] of [["Olga", "52998224725"], ["Rute", "46258753906"]]) {
   const stored = { resourceType: "Patient", id: randomUUID() };
   register(`${name} Dias`, `--cpf ${value} --id ${stored.id}`);
-  if (status === 410) await app.get(path(stored));
+  if (name === "Olga") await app.get(path(stored));
   await erase(stored);
   await until(async () => (await eduardo.get(`/prontuario?paciente=${stored.id}`)).status === 410);
-  await app.expect(status, "POST", "Patient", patient(name, "Dias", { identifier: [{ system: "https://saude.gov.br/fhir/sid/cpf", value }] }));
+  await app.expect(410, "POST", "Patient", patient(name, "Dias", { identifier: [{ system: "https://saude.gov.br/fhir/sid/cpf", value }] }));
 }
 // Of different people who race for one number, only the winner has a note.
 await Promise.all(["Caio", "Davi", "Eva", "Flora", "Gil", "Hugo"].map((name) => forms[2](patient(name, name, numbered("race")), [entry(note("urn:uuid:1", name))])));

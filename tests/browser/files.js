@@ -89,7 +89,7 @@ await choosePhotos(page, "Antes", { "2.jpg": after.subarray(0, 3_000), "1.jpg": 
 await page.check("[name=assinado]");
 await choose("termo", { "termo.pdf": PDF });
 await click(page, "Salvar fotos");
-await sees(page, "2.jpg: A foto está incompleta.");
+await sees(page, "2.jpg: A imagem está incompleta.");
 await sees(page, "Foto guardada em dois locais.");
 await inspect("adicionar-fotos");
 await page.getByLabel("Descartar 2.jpg").click();

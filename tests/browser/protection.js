@@ -59,5 +59,5 @@ await audit(page, "protecao-sem-maioria");
 // The outage stays in the bar.
 for (const node of ["centro", "cofre"]) process.kill(world.nodes[node], "SIGCONT");
 await says(/assume em segundos[^]*últimos 30 dias\s+centro unidade\s+[^;\n]+ fora; última vez/);
-await sees(page, /pedem? atenção/);
+await says(/pedem? atenção/);
 await browser.close();

@@ -86,6 +86,9 @@ export async function sendFile(form, body, file, which) {
 async function send(form) {
   const body = new FormData(form);
   const files = /** @type {File[]} */ (body.getAll("arquivo"));
+  // The files go one by one, and the first may save a consent.
+  const empty = files.find((file) => file.name && file.size === 0);
+  if (empty) return { what: `${empty.name}: O arquivo está vazio.`, fix: "Nada foi guardado. Escolha outro." };
   let next = "";
   for (const [at, file] of files.entries()) {
     const answer = await sendFile(form, body, file, files.length > 1 ? ` ${at + 1} de ${files.length}` : "");

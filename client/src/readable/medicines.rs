@@ -8,6 +8,8 @@ use std::cmp::Reverse;
 /// The kinds of records that name a medicine, each with the word for one that has not ended.
 pub const MEDICINE_KINDS: [(&str, &str); 2] = [("MedicationStatement", "Em uso"), ("MedicationRequest", "Prescrito")];
 
+const UNITS: [&str; 7] = ["mg", "g", "mcg", "ml", "ui", "gotas", "comprimidos"];
+
 /// A medicine that is in use, or whose records disagree about that.
 pub struct Medicine<T> {
     /// The record that decides.
@@ -29,7 +31,7 @@ impl<T> Medicine<T> {
         for record in records {
             let (head, summary) = of(&record);
             let Some((_, word)) = MEDICINE_KINDS.into_iter().find(|(kind, _)| *kind == head.kind) else { continue };
-            let name = key(&summary.title);
+            let name = without_dose(&summary.title);
             match groups.iter_mut().find(|(known, ..)| !name.is_empty() && *known == name) {
                 Some((.., older)) => older.push(summary.has_ended),
                 None => groups.push((name, word, record, Vec::new())),
@@ -50,4 +52,14 @@ impl<T> Medicine<T> {
         });
         medicines.collect()
     }
+}
+
+/// "Sertralina 50 mg" is the medicine "sertralina". A number without a unit belongs to the name, as in "Ômega 3".
+fn without_dose(title: &str) -> String {
+    let (key, is_number) = (key(title), |word: &&str| word.starts_with(|c: char| c.is_ascii_digit()));
+    let words = Vec::from_iter(key.split(' '));
+    let is_unit = |word: &str| UNITS.contains(&word.trim_start_matches(|c: char| c.is_ascii_digit()));
+    let unit = (1..words.len()).find(|at| is_unit(words[*at]) && words[at - 1..=*at].iter().any(is_number));
+    let numbers = |end: usize| words[1..end].iter().rev().take_while(|word| is_number(word)).count();
+    words[..unit.map_or(words.len(), |at| at - numbers(at))].join(" ")
 }

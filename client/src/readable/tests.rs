@@ -146,7 +146,14 @@ fn the_newest_record_of_a_medicine_decides_and_a_disagreement_is_said() {
                 authored_ms,
                 ..Default::default()
             };
-            (head, Summary { title: "Varfarina".into(), has_ended: *has_ended, ..Summary::default() })
+            (
+                head,
+                Summary {
+                    title: ["Varfarina 10mg", "varfarina 2,5 mg"][authored_ms as usize].into(),
+                    has_ended: *has_ended,
+                    ..Summary::default()
+                },
+            )
         });
         let found = super::Medicine::all(records.collect(), |(head, summary)| (head, summary)).pop();
         found.map(|it| (it.word, it.newest.0.authored_ms, it.remark.contains("divergem")))

@@ -99,6 +99,11 @@ fn state(consent: &v1::Consent) -> (&'static str, &'static str) {
     }
 }
 
+fn captions(consent: &v1::Consent) -> String {
+    let named = PURPOSES.iter().filter(|(purpose, ..)| consent.purposes().any(|given| given == *purpose));
+    Vec::from_iter(named.map(|(.., caption)| *caption)).join(" · ")
+}
+
 fn names_images(consent: &v1::Consent) -> bool {
     consent.purposes().any(|purpose| purpose == Purpose::ClinicalImages)
 }
@@ -121,7 +126,6 @@ impl Row {
     }
 
     fn of(visit: &Visit, consent: v1::Consent, documents: &[v1::File]) -> Self {
-        let named = PURPOSES.iter().filter(|(purpose, ..)| consent.purposes().any(|given| given == *purpose));
         let mut period = format!("Desde {}", files::day(visit, consent.valid_from_ms));
         if consent.valid_until_ms != 0 {
             period += &format!(" até {}", files::day(visit, consent.valid_until_ms - 1));
@@ -138,7 +142,7 @@ impl Row {
         let (state, tone) = state(&consent);
         Self {
             id: id_text(&consent.id),
-            purposes: named.map(|(.., caption)| *caption).collect::<Vec<_>>().join(" · "),
+            purposes: captions(&consent),
             terms: documents.iter().filter(is_its_term).map(|file| Shown::of(visit, file.clone())).collect(),
             inline_terms: Summary::of("", &consent.document, 0, &visit.zone)
                 .files
@@ -196,14 +200,14 @@ pub(super) async fn revoked_count(visit: &Visit) -> Result<usize, Problem> {
 /// Adds to the failure of a form that its consent holds nevertheless.
 pub(super) async fn with_what_was_saved(visit: &Visit, consent: Id, problem: Problem) -> Problem {
     visit.catch_up().await;
-    if document(visit, consent.to_wire()).await.is_err() {
-        return problem;
-    }
-    let saved = "O termo já foi registrado, e vale. Se ele saiu errado, revogue-o em Termos.";
+    let request = v1::GetConsentRequest { read: Some(LOCAL), consent_id: consent.to_wire() };
+    let Ok(Some(stored)) = visit.cluster.get_consent(request).await.map(|found| found.consent) else { return problem };
+    let saved = format!(
+        "Este termo já foi registrado, e vale para: {}. Se saiu errado, revogue-o em Termos e registre outro.",
+        captions(&stored)
+    );
     match problem.code {
-        Some(ID_IN_USE) => {
-            Problem::new(problem.status, "Este formulário já tinha sido salvo, com outras opções.", saved)
-        }
+        Some(ID_IN_USE) => Problem::new(problem.status, "As novas opções não foram salvas.", &saved),
         _ => Problem { fix: format!("{} {saved}", problem.fix), ..problem },
     }
 }

@@ -9,11 +9,12 @@ use crate::problem::Problem;
 use crate::upload::{self, Files, Upload};
 use crate::visit::Visit;
 use askama::Template;
+use futures_util::TryStreamExt as _;
 use plantao_client::Id;
 use plantao_client::identity::Kind;
 use plantao_client::images::{KIND_OF_TERM, NewDocument};
 use plantao_client::services::LOCAL;
-use plantao_proto::public::v1::GetImageRequest;
+use plantao_proto::public::v1::ListFilesRequest;
 use plantao_proto::public::v1::list_files_request::Of;
 
 /// Key and caption. The first is the default, under which the node refuses a photograph of a patient.
@@ -102,19 +103,20 @@ async fn store(visit: &Visit, sent: &Files) -> Result<String, Problem> {
     for paper in &papers {
         headers.push(paper.check(visit, false).await?);
     }
+    let of =
+        patient_id.map_or(Of::DocumentsOfUnitId(visit.unit.id.clone()), |id| Of::DocumentsOfPatientId(id.to_wire()));
+    let request = ListFilesRequest { read: Some(LOCAL), of: Some(of), ..Default::default() };
+    let stored: Vec<_> = visit.cluster.files(request).try_collect().await?;
+    let stored = Vec::from_iter(stored.into_iter().filter_map(|file| Some(file.stored?.id)));
     for (saved, (paper, header)) in papers.iter().zip(headers).enumerate() {
-        let [id, others @ ..] = &paper
-            .ids(visit, [kind].into_iter().chain(KINDS.map(|(key, _)| key)).map(|kind| format!("{kind} {date_ms}")))
-            .await?[..]
-        else {
-            continue;
-        };
+        let id_as = paper.id_by_description(visit).await?;
+        let id_as = |kind| id_as(&format!("{kind} {date_ms}"));
         // The person changes the kind after a later file was refused, and sends all again.
-        if is_stored(visit, others.iter().filter(|other| *other != id)).await {
+        if KINDS.into_iter().any(|(other, _)| other != kind && stored.contains(&id_as(other).to_wire())) {
             continue;
         }
         let document = NewDocument {
-            id: *id,
+            id: id_as(kind),
             patient_id,
             unit_id: files::own_unit(visit)?,
             consent_id: None,
@@ -130,9 +132,4 @@ async fn store(visit: &Visit, sent: &Files) -> Result<String, Problem> {
     }
     let whose = patient_id.map(|patient| format!("paciente={patient}&")).unwrap_or_default();
     Ok(format!("/documentos?{whose}feito=documento&quantos={}", papers.len()))
-}
-
-async fn is_stored(visit: &Visit, ids: impl Iterator<Item = &Id>) -> bool {
-    let get = |id: &Id| visit.cluster.get_image(GetImageRequest { read: Some(LOCAL), image_id: id.to_wire() });
-    futures_util::future::join_all(Vec::from_iter(ids.map(get))).await.iter().any(Result::is_ok)
 }

@@ -103,6 +103,7 @@ fn deed(version: &v1::AppointmentVersion, before: Option<&v1::AppointmentVersion
         Cancelled => "cancelou",
         NoShow => "registrou a falta",
         Booked if before.state() == Cancelled => "desfez o cancelamento",
+        Booked if before.state() == Arrived => "remarcou",
         Booked | Unspecified => "desfez a falta",
     }
 }

@@ -54,7 +54,7 @@ pub(super) async fn holder(visit: &Visit, appointment_id: Bytes, blocks: &[v1::B
         let patient = patients::get(visit, booking.patient_id).await?;
         Ok::<_, Problem>(format!("{}, {}", patient.name, history::place(visit, &directory, &slot)))
     };
-    described.await.unwrap_or_else(|_| "outro compromisso, talvez em outra unidade".to_owned())
+    described.await.unwrap_or_else(|_| "outro compromisso ou um bloqueio, talvez em outra unidade".to_owned())
 }
 
 /// The unit's blocks that share an instant with `during`.

@@ -143,20 +143,15 @@ impl Received {
     /// The id follows from the form's random id, the content and `description`. So sending a form again stores nothing twice,
     /// and sending it with another file stores that file.
     pub(crate) async fn id(&self, visit: &Visit, description: &str) -> Result<Id, Problem> {
-        Ok(self.ids(visit, [description.to_owned()]).await?[0])
+        Ok(self.id_by_description(visit).await?(description))
     }
 
-    /// The id for each of these descriptions.
-    pub(crate) async fn ids(
-        &self,
-        visit: &Visit,
-        descriptions: impl IntoIterator<Item = String>,
-    ) -> Result<Vec<Id>, Problem> {
-        let descriptions = Vec::from_iter(descriptions);
+    /// As [`Self::id`], for trying several descriptions.
+    pub(crate) async fn id_by_description(&self, visit: &Visit) -> Result<impl Fn(&str) -> Id + use<>, Problem> {
         let form: Id = visit.call.fields.parsed("novo")?;
         let _turn = turn(visit).await?;
         let digest = images::digest(&self.source).await.map_err(PutError::from)?;
-        Ok(descriptions.iter().map(|it| id_for_label(LabelKind::Image, &format!("{form} {digest:?} {it}"))).collect())
+        Ok(move |description: &str| id_for_label(LabelKind::Image, &format!("{form} {digest:?} {description}")))
     }
 
     /// Refuses what storing it would refuse, and another patient's exam, so that a form can check all its files before it saves

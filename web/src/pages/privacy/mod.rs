@@ -215,7 +215,9 @@ async fn export_turn(visit: &Visit) -> Result<OwnedSemaphorePermit, Problem> {
     })
 }
 
-fn spreadsheet(name: &str, csv: String) -> Response {
+fn spreadsheet(visit: &Visit, name: &str, mut csv: String) -> Response {
+    let warning = crate::gaps::of_other_units(visit).map(|why| format!("Esta lista pode estar incompleta. {why}"));
+    csv.extend(warning.map(|line| plantao_client::desk::sheets::quoted(&line) + "\r\n"));
     let disposition = format!("attachment; filename=\"{name}.csv\"");
     ([("content-type", "text/csv; charset=utf-8".to_owned()), ("content-disposition", disposition)], csv)
         .into_response()

@@ -30,7 +30,7 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
         match read(&visit, year_max).await {
             Ok((_, cells)) if cells.is_empty() => is_empty = true,
             Ok((year, cells)) => {
-                return Ok(spreadsheet(&format!("estatisticas-{year}"), sheets::statistics(year, &cells)));
+                return Ok(spreadsheet(&visit, &format!("estatisticas-{year}"), sheets::statistics(year, &cells)));
             }
             Err(problem) => visit = visit.with(problem),
         }

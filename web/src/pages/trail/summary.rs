@@ -71,6 +71,7 @@ impl Weight {
             _ if entry.action == "emergency" => Self::Emergency,
             _ if entry.object_kind == "agenda" => Self::Agenda,
             Module::Patients | Module::Agenda | Module::People => Self::Registration,
+            Module::Consents if entry.action == "revoke" => Self::Registration,
             // Only professionals open the pending items of a chart.
             Module::Pending if entry.role != "clinician" => Self::Registration,
             // Every other area that names a patient holds clinical content, and so will the next one.

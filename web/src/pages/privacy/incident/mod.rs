@@ -91,7 +91,7 @@ pub(super) async fn affected(visit: Visit) -> Answer {
         visit.check_network()?;
         let (number, _turn) = (visit.call.fields.parsed("id")?, export_turn(&visit).await?);
         let patients = desk::all_affected(&visit.in_whole_network()?.patiently(), number).await.map_err(problem)?;
-        Ok(spreadsheet(&format!("afetados-{number}"), desk::sheets::affected(&patients)))
+        Ok(spreadsheet(&visit, &format!("afetados-{number}"), desk::sheets::affected(&patients)))
     };
     match download.await {
         Err(problem) => show(visit.with(problem)).await,
