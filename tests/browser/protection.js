@@ -2,7 +2,7 @@
 // PLANTAO_SCREENSHOTS names a directory for pictures.
 
 import assert from "node:assert/strict";
-import { audit, browser, inspectAll, open, sees, submit } from "./chromium.js";
+import { audit, browser, inspectAll, open, submit } from "./chromium.js";
 import { Client, PASSWORD, managersLink, origin, run, succeeds, until, world } from "./clinic.js";
 
 const renata = await new Client("centro").accept(managersLink, "renata", true);

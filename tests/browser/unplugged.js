@@ -60,7 +60,7 @@ assert.match(run("plantao status"), /\(centro\), a equipe continua/);
 step("a browser that does not reach the door does not call itself ready");
 const filtered = await require("playwright-core").chromium.launch({ ...LAUNCH, args: LAUNCH.args.map((flag) => flag.replace(`, EXCLUDE ${DOOR}`, "")) });
 const behindFilter = await (await enter(await filtered.newContext(), "julia")).context().newPage();
-await until(async () => (await behindFilter.goto(HOME), await sleep(1_000), find(behindFilter, "não alcança o acesso de contingência").isVisible()));
+await until(async () => (await behindFilter.goto(HOME), await sleep(5_000), find(behindFilter, "não alcança o acesso de contingência").isVisible()));
 assert.equal(JSON.parse(run("plantao gateway show -o json")).door.units.find(({ node }) => node === "centro").browsers, 3);
 await filtered.close();
 
