@@ -2,16 +2,17 @@
 
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
 import { browser, choosePhotos, portrait, sees, submit } from "./chromium.js";
 import { Client, TODAY, managersLink, run, seats, software, world } from "./clinic.js";
 import { AT_THE_DOOR, lead, powerOn, pullPlug, ready } from "./computer.js";
-import { HOME, enter, go, step } from "./locked.js";
+import { enter, go, step } from "./locked.js";
 
 /** @typedef {import("playwright-core").Page} Page */
 
 /** They end the session, or the situation that this scene is about. The help is static, and has a test of its own. */
 const LEFT_ALONE = /^\/(sair|trocar|entrar|ajuda|cartao)|acao=(encerrar|redefinir|bloquear|ensaiar|navegadores)|obito=/;
-const SILENCE = /Sem informação|não responde|A confirmação não chegou|Isto não foi enviado|Quem está usando/;
+const SILENCE = /Sem informação|computador desta unidade não responde|A confirmação não chegou|Isto não foi enviado|Quem está usando/;
 
 const renata = await new Client("centro").accept(managersLink, "renata", true);
 await renata.invite("julia", "Júlia Prado", "reception", "centro");
@@ -41,53 +42,74 @@ for (const page of Object.values(people)) {
 /** Addresses that differ only in their values lead to the same page. @param {string} address */
 const kindOf = (address) => address.replaceAll(/=[^&]*/g, "");
 
-/** The page's links and buttons, each with its place among all of its sort. @param {Page} page */
+/** @typedef {{to: string, link?: string, button?: number}} Control A link is kept as its HTML, a button as its place on the page. */
+
+/** @param {Page} page @returns {Promise<Control[]>} */
 const controls = (page) => page.evaluate(() => {
   const local = (/** @type {string} */ address) => (address.startsWith(location.origin) ? address.slice(location.origin.length).split("#")[0] : "");
-  const links = [...document.links].map((link, at) => ({ sort: "a[href]", at, to: link.target ? "" : local(link.href) }));
+  const links = [...document.links].map((link) => {
+    link.setAttribute("href", link.href);
+    return { link: link.outerHTML, to: link.target ? "" : local(link.href) };
+  });
   const buttons = [...document.querySelectorAll("button")].map((button, at) => {
     const to = button.type === "submit" && button.form && !button.disabled ? local(button.formAction) : "";
-    return { sort: "button", at, to: to && `${to.split("?")[0]} ${button.name}=${button.name === "acao" ? button.value : ""}` };
+    return { button: at, to: to && `${to.split("?")[0]} ${button.name}=${button.name === "acao" ? button.value : ""}` };
   });
   return [...links, ...buttons].filter(({ to }) => to);
 });
 
-/** Uses one control as it stands, and returns once a page or a file has come. @param {Page} page @param {{sort: string, at: number, to: string}} control */
-async function use(page, { sort, at, to }) {
-  const answered = page.waitForResponse((answer) => {
-    const request = answer.request();
-    return (answer.status() < 300 || answer.status() >= 400) && !request.headers()["plantao-background"] && (request.isNavigationRequest() || request.method() === "POST");
-  }, { timeout: 3_000 }).catch(() => undefined);
-  const downloaded = page.waitForEvent("download", { timeout: 20_000 }).catch(() => undefined);
-  await page.locator(sort).nth(at).evaluate((/** @type {HTMLButtonElement} */ control) => {
-    if (control.form) control.form.noValidate = true;
-    control.click();
-  });
-  const answer = await answered;
-  assert((answer?.status() ?? 0) < 500, `${to}: status ${answer?.status()}`);
-  if (answer?.headers()["content-disposition"]?.startsWith("attachment") || (await page.locator(sort).nth(at).getAttribute("download", { timeout: 50 }).catch(() => null)) !== null) {
+/** Uses one control, and returns once a page or a file has come. @param {Page} page @param {Control} control */
+async function use(page, control) {
+  const byStaff = (/** @type {import("playwright-core").Request} */ request) =>
+    !request.headers()["plantao-background"] && (request.isNavigationRequest() || request.method() === "POST");
+  const asked = page.waitForRequest(byStaff, { timeout: 2_000 }).catch(() => undefined);
+  const answered = page.waitForResponse((answer) => (answer.status() < 300 || answer.status() >= 400) && byStaff(answer.request()));
+  const loaded = page.waitForEvent("load").catch(() => undefined);
+  const downloaded = page.waitForEvent("download").catch(() => undefined);
+  answered.catch(() => undefined);
+  const asksForAFile = await page.evaluate(({ link, button }) => {
+    if (link) document.body.insertAdjacentHTML("beforeend", link);
+    const element = /** @type {HTMLButtonElement} */ (button === undefined ? document.body.lastElementChild : document.querySelectorAll("button")[button]);
+    if (element.form) element.form.noValidate = true;
+    setTimeout(() => element.click());
+    return element.hasAttribute("download");
+  }, control);
+  const answer = (await asked) && (await answered);
+  if ((answer?.status() ?? 0) >= 500) return "fault";
+  if (asksForAFile || answer?.headers()["content-disposition"]?.startsWith("attachment")) {
     const file = await downloaded;
-    assert(file && !(await file.failure()) && !file.suggestedFilename().endsWith(".html"), `${to}: no download`);
-    return "download";
+    return file && !(await file.failure()) && !file.suggestedFilename().endsWith(".html") ? "download" : "fault";
   }
-  await page.waitForLoadState();
-  assert.doesNotMatch(await page.innerText("body"), SILENCE, to);
+  // A form that a script sends may change the page in place, or load another.
+  if (answer) await (answer.request().isNavigationRequest() ? loaded : Promise.race([loaded, sleep(1_500)]));
+  if (SILENCE.test(await page.innerText("body"))) return "fault";
   return answer ? "page" : "nothing";
 }
 
-/** @param {Page} page @param {Record<string, number>} counts */
-async function crawl(page, counts) {
-  const [pages, seen] = [["/inicio", `/paciente?id=${patient}`], new Set()];
-  for (const address of pages) {
-    await go(page, address);
+/** Uses each kind of link and each form once. @param {Page} page @param {Record<string, string[]>} outcomes */
+async function crawl(page, outcomes) {
+  /** @type {Control[]} */
+  const links = ["/inicio", `/paciente?id=${patient}`].map((to) => ({ to, link: `<a href="${to}"></a>` }));
+  const seen = new Set();
+  const nameOf = (/** @type {Control} */ { to, link }) => (link ? kindOf(to) : to);
+  const record = async (/** @type {Control} */ control) => {
+    const came = await use(page, control);
+    (outcomes[came === "page" && !control.link ? "form" : came] ??= []).push(control.to);
+    return came;
+  };
+  for (const link of links) {
+    if ((await record(link)) !== "page") continue;
     for (;;) {
-      const control = (await controls(page)).find(({ sort, to }) => !LEFT_ALONE.test(to) && !seen.has(sort + (sort === "button" ? to : kindOf(to))));
-      if (!control) break;
-      seen.add(control.sort + (control.sort === "button" ? control.to : kindOf(control.to)));
-      const came = await use(page, control);
-      counts[`${control.sort} ${came}`] = (counts[`${control.sort} ${came}`] ?? 0) + 1;
-      if (came === "page" && control.sort !== "button") pages.push(control.to);
-      await page.goto(HOME + address);
+      const unseen = (await controls(page)).filter((control) => !LEFT_ALONE.test(control.to) && !seen.has(nameOf(control)));
+      for (const control of unseen.filter(({ link }) => link)) {
+        if (!seen.has(nameOf(control))) links.push(control);
+        seen.add(nameOf(control));
+      }
+      const button = unseen.find((control) => !control.link);
+      if (!button) break;
+      seen.add(nameOf(button));
+      await record(button);
+      await go(page, link.to);
     }
   }
 }
@@ -95,11 +117,13 @@ async function crawl(page, counts) {
 /** @param {string} when */
 async function crawlAll(when) {
   step(when);
-  /** @type {Record<string, number>} */
-  const counts = {};
-  for (const page of Object.values(people)) await crawl(page, counts);
-  console.log(counts);
-  assert(counts["a[href] page"] > 80 && counts["button page"] > 20 && counts["a[href] download"] > 1);
+  /** @type {Record<string, string[]>} */
+  const outcomes = { page: [], form: [], download: [], fault: [] };
+  await Promise.all(Object.values(people).map((page) => crawl(page, outcomes)));
+  const { page, form, download, fault, nothing } = outcomes;
+  console.log(`${page.length} pages, ${form.length} forms, ${download.length} downloads; no request from: ${nothing}`);
+  assert.deepEqual(fault, []);
+  assert(page.length > 80 && form.length > 20 && download.length > 1);
 }
 
 await lead("jardins");

@@ -34,7 +34,8 @@ plug() { echo 'hand: plug'; until blkid -p /dev/sda >/dev/null 2>&1; do sleep 1;
 unplug() { echo 'hand: unplug'; while [ -e /dev/sda ]; do sleep 1; done; }
 if [ ! -e /etc/plantao/plantaod.toml ]; then
     mkdir -p /media/autoridade /media/backup && mount -t tmpfs stick /media/autoridade
-    retry plantaod setup --network clinica --name centro --host localhost --recovery-file /papel --no-lock
+    retry plantaod setup --network clinica --name centro --host localhost --no-lock \\
+        --recovery-file /papel
     cat /papel
     plantao unit add centro --name Centro --timeout 120
     plug
