@@ -35,7 +35,7 @@ type Visit = (ActorId, ClusterTime);
 #[derive(Default)]
 pub(super) struct Tally {
     minutes: BTreeMap<(Series, i64), Minute>,
-    /// The minutes that have grown since the last judgement.
+    /// The minutes whose past hour has grown since the last judgement.
     grown: BTreeSet<(Series, i64)>,
     /// For each person: the current visit, and the one before.
     visits: BTreeMap<ActorId, (Visit, Option<Visit>)>,
@@ -93,7 +93,9 @@ impl Tally {
         if minute.patients.len() < PATIENTS_MAX {
             minute.patients.extend(entry.patient);
         }
-        self.grown.insert(place);
+        // A read that is reported late also counts for the later minutes that were already judged.
+        let hour = self.minutes.range(place..(series, place.1 + HOUR_MS / MINUTE_MS));
+        self.grown.extend(hour.map(|(place, _)| *place));
         Ok(true)
     }
 
@@ -217,6 +219,19 @@ mod tests {
             [],
             "searches"
         );
+    }
+
+    #[test]
+    fn reads_that_arrive_after_later_ones_still_add_up() {
+        let (view, zone, mut tally) = (MemView::default(), Zone::parse("America/Sao_Paulo").unwrap(), Tally::default());
+        let limits = Limits { view: &view, settings: Settings::default(), zone: &zone, now: read(1, 0, 602).at };
+        let counts = [(30..51, 601), (0..30, 600)].map(|(patients, minute)| {
+            for patient in patients {
+                tally.add(&read(1, patient, minute), &limits).unwrap();
+            }
+            Vec::from_iter(tally.judge(&limits).unwrap().iter().map(|one| one.count))
+        });
+        assert_eq!(counts, [vec![], vec![51]]);
     }
 
     #[test]
