@@ -183,6 +183,15 @@ impl Command {
         if !matches!(self, Self::Context(_) | Self::Completion(_) | Self::Man(_) | Self::Explain(_) | Self::Version) {
             crate::context::follow_members(&session.global).await;
         }
+        if matches!(
+            self,
+            Self::Status(_)
+                | Self::Todo(_)
+                | Self::Compliance(_)
+                | Self::Archive(cmd::archive::ArchiveCommand::Status | cmd::archive::ArchiveCommand::Attach(_))
+        ) {
+            Box::pin(cmd::archive::departures::report(session)).await;
+        }
         cause::run(self.needs(session), session, self.dispatch(session)).await
     }
 

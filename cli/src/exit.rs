@@ -132,7 +132,7 @@ impl Exit {
             9017 | 9023 => Self::NoLeader,
             9020 | 9050 | 9053 => Self::Unknown,
             9021 | 9071..=9076 | 9091 => Self::Partial,
-            9024..=9026 | 9036 | 9081 => Self::Integrity,
+            9024..=9026 | 9036 | 9081 | 9086 | 9087 => Self::Integrity,
             9035 => Self::GoalNotMet,
             // One node cannot, now: what a command ends with when no other could either.
             2001..=3999 => Self::NoLeader,

@@ -484,6 +484,8 @@ impl Failure {
             Self::Archive(archive::Error::OtherHistory { .. }) => 9046,
             Self::Archive(archive::Error::Rewound { .. }) => 9047,
             Self::NoReplay(_) => 9048,
+            Self::Archive(archive::Error::NotKept { .. }) => 9086,
+            Self::Archive(archive::Error::TrialFailed { .. }) => 9087,
             Self::Archive(_) => 9080,
             Self::NoArchive => 9085,
             Self::NoDisk { .. } => 9101,

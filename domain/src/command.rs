@@ -977,4 +977,7 @@ pub enum Command {
     /// How to recognise the patients whom another cluster has erased.
     #[n(208)]
     NoteForeignTokens(#[n(0)] privacy::NoteForeignTokens),
+    /// Which installation of a computer's script makes its backups.
+    #[n(209)]
+    NoteInstallation(#[n(0)] computers::NoteInstallation),
 }

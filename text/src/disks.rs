@@ -2,8 +2,8 @@
 
 crate::sentences::sentences! {
     plain_folder(place) =
-        "{place} é uma pasta comum no disco deste computador. Ela não conta como cópia offline: um ransomware a alcança.",
-        "{place} is a plain folder on this computer's own disk. It is not an offline copy: ransomware can reach it.";
+        "{place} é uma pasta comum no disco ou na memória deste computador. Ela não conta como cópia offline: um ransomware a alcança.",
+        "{place} is a plain folder on this computer's own disk, or in its memory. It is not an offline copy: ransomware can reach it.";
     shared_folder(place) =
         "{place} é uma pasta em um servidor de arquivos. Ela não conta como cópia offline: um ransomware a alcança.",
         "{place} is a folder on a file server. It is not an offline copy: ransomware can reach it.";
@@ -27,12 +27,17 @@ crate::sentences::sentences! {
         "confirm a manager who still works at the clinic, who then confirms the others on the page Pessoas: plantao person \
          confirm LOGIN --ask-paper";
     outbox_left(count, place) =
-        "A caixa de saída desta cópia tem {count} pedidos de trabalho provisório, que não foram conferidos. Depois de restaurar, entregue-os: plantao outbox import {place}",
-        "This copy's outbox has {count} requests of provisional work, which were not checked. After a restore, deliver them: plantao outbox import {place}";
+        "A caixa de saída desta cópia tem {count} pedidos de trabalho provisório. Depois de restaurar, entregue-os: plantao outbox import {place}",
+        "This copy's outbox has {count} requests of provisional work. After a restore, deliver them: plantao outbox import {place}";
     all_written() = "Nenhuma gravação está em andamento.", "Nothing is being written.";
     clone_found() =
-        "Esta cópia foi duplicada de outra. O cluster passa a acompanhar as duas, cada uma com o seu id.",
-        "This copy and another one had the same id. The cluster tracks both, each under an id of its own.";
+        "Esta cópia não é a que o cluster registrou com o id dela, e por isso ganhou um id próprio.",
+        "This copy is not the one that the cluster has recorded under its id, so it now has an id of its own.";
+    backup_lost(name) =
+        "aviso: este disco não tem o último backup registrado para {name}, que agora conta como falho. Se ele não é um clone \
+         daquele disco, perdeu dados: troque-o, e aposente o id antigo com plantao backup forget",
+        "warning: this disk lacks the last backup that was recorded for {name}, which now counts as failed. Unless it is a clone \
+         of that disk, it has lost data: replace it, and retire the former id with plantao backup forget";
     starts_by_itself() =
         "Para o próximo backup, basta conectar este disco ao servidor de uma unidade.",
         "For the next backup, just plug this disk into a unit's server.";
@@ -42,6 +47,42 @@ crate::sentences::sentences! {
     failure_not_noted() =
         "O cluster não registrou esta falha, e só vai avisar quando a cópia estiver atrasada.",
         "The cluster did not record this failure, and will warn only when the copy is overdue.";
+
+    report_the_departure() =
+        "Depois de desconectá-lo, execute plantao backup status neste computador. Só então ele conta como cópia offline.",
+        "Once it is unplugged, run plantao backup status on this computer. Only then does it count as an offline copy.";
+    clocks_differ() =
+        "Nenhum histórico vencido foi apagado, porque o relógio deste computador e o do cluster diferem em mais de um dia.",
+        "No expired history was deleted, because the clocks of this computer and of the cluster differ by more than a day.";
+
+    rereading() = "conferindo", "rereading";
+    copying_files() = "copiando", "copying";
+    reading_back() = "relendo", "reading back";
+    restoring_on_trial() = "restaurando em teste", "restoring on trial";
+    trial_passed() =
+        "Um teste restaurou os dados desta cópia. Ele não usa a chave de recuperação, e não a prova.",
+        "A trial has restored the data from this copy. It does not use the recovery key, and does not prove it.";
+    trial_postponed(why) =
+        "A restauração de teste ficou para o próximo backup, e nenhum histórico vencido foi apagado:\n{why}",
+        "The trial restore waits for the next backup, and no expired history was deleted:\n{why}";
+    trial_needs_images() = "faltam imagens na cópia", "the copy lacks images";
+    trial_needs_a_unit() = "nenhum nó de unidade alcança a maioria", "no unit's node reaches a majority";
+    trial_not_noted() =
+        "O cluster não registrou esta restauração de teste. Repita-a quando ele voltar a gravar, com o certificado de um operador.",
+        "The cluster did not record this trial restore. Repeat it when the cluster accepts writes, with an operator's certificate.";
+    never() = "nunca", "never";
+    evidence(name, tried, with_key, read) =
+        "{name}: restauração de teste: {tried}; com a chave de recuperação: {with_key}; leitura mais antiga: {read}.",
+        "{name}: trial restore: {tried}; with the recovery key: {with_key}; oldest read: {read}.";
+    own_archive() =
+        "Este simulado leu o histórico de um nó, e não prova nenhum backup.",
+        "This drill read a node's own archive, and proves no backup.";
+    total_loss(age, until) =
+        "Perder todos os nós hoje custaria {age} de trabalho: o backup offline vai até {until}.",
+        "Losing every node today would cost {age} of work: the offline backup ends at {until}.";
+    total_loss_of_all() =
+        "Perder todos os nós hoje poderia custar todos os dados: nenhum backup está offline e foi restaurado em teste.",
+        "Losing every node today could cost all data: no backup is both offline and restored on trial.";
 
     chunks_in_use(chunks, size) = "Blocos em uso: {chunks} ({size}).", "Chunks in use: {chunks} ({size}).";
     chunks_waiting(chunks, size, days) =

@@ -118,10 +118,12 @@ impl HistorySay<'_> {
             ),
             Self::DamageRemains { files, place } => (
                 format!(
-                    "Arquivos antigos danificados que este nó não tem mais: {files}. Para listá-los: plantao backup verify {place}"
+                    "O backup deixou arquivos danificados que nenhum nó tem mais: {files}. Comece um disco novo, e guarde este. \
+                     Para listá-los: plantao backup verify {place}"
                 ),
                 format!(
-                    "Older damaged files that this node does not have: {files}. To list them: plantao backup verify {place}"
+                    "The backup has left damaged files that no node has any more: {files}. Start a new disk, and keep this one. \
+                     To list them: plantao backup verify {place}"
                 ),
             ),
             Self::LacksImages { chunks, place } => (

@@ -24,8 +24,10 @@ pub struct Facts {
     pub hubs: Vec<Hub>,
     /// How far back the archive reaches without a gap; `None` if it does not run.
     pub archived_ms: Option<i64>,
-    /// The age of the youngest offline copy.
+    /// The age of the youngest offline copy. One that can be restored comes before one that may not.
     pub attached_ms_ago: Option<i64>,
+    /// The age of that copy's trial restore, unless it is too old to count.
+    pub tried_ms_ago: Option<i64>,
     pub has_plugged_disk: bool,
     /// A copy lies on a computer's own disk or on a file server.
     pub has_folder: bool,
@@ -129,6 +131,8 @@ pub struct Copies {
 #[derive(Clone, Copy, Debug)]
 pub struct Drill {
     pub ms_ago: i64,
+    /// It restored from a disk or a bucket, and not from a node's own archive.
+    pub is_of_backup: bool,
     pub has_restored: bool,
     /// Measured, and the goal.
     pub rpo_ms: (i64, i64),
@@ -258,13 +262,15 @@ impl Facts {
             line(
                 "Último simulado",
                 self.drill.map_or("Nenhum", |drill| if drill.has_restored { "Os dados voltaram" } else { "Falhou" }),
-                self.drill.map(|drill| format!("Há {}.", duration(drill.ms_ago))).unwrap_or_default(),
+                self.drill
+                    .map(|drill| format!("Há {}. {}", duration(drill.ms_ago), source_of_drill(drill.is_of_backup)))
+                    .unwrap_or_default(),
                 restored
                     .is_none_or(|drill| !drill.is_recent_proof())
                     .then_some("Peça à TI um simulado: plantao drill run deletion"),
             ),
             goal(
-                "Perda em um desastre (RPO)",
+                "Perda no simulado (RPO)",
                 restored.map(|drill| drill.rpo_ms),
                 "Atualize o backup com mais frequência.",
             ),
@@ -350,15 +356,20 @@ impl Facts {
         };
         let folder = if self.has_folder { " Uma pasta em um computador não protege contra ransomware." } else { "" };
         let advice = match self.attached_ms_ago {
-            Some(..=OVERDUE_MS) => None,
+            Some(..=OVERDUE_MS) if self.tried_ms_ago.is_some() => None,
+            Some(..=OVERDUE_MS) => Some("Falta restaurar esse backup em teste. A TI vê como em: plantao todo"),
             _ if self.has_plugged_disk => Some("Quando o backup terminar, desconecte o disco e guarde-o."),
             Some(_) => Some("Conecte o disco de backup ao computador da unidade, ou peça à TI: plantao backup status"),
             None => Some("Peça à TI para fazer um backup: plantao backup attach /media/backup"),
         };
+        let tried = self.attached_ms_ago.zip(self.tried_ms_ago).map(|(attached, tried)| {
+            let (loss, tried) = (duration(attached), duration(tried));
+            format!(" Restaurado em teste há {tried}. Perder todos os computadores hoje custaria {loss} de trabalho.")
+        });
         line(
             "Backup fora da rede",
             self.attached_ms_ago.map_or("Nenhum".into(), |ago| format!("Atualizado há {}", duration(ago))),
-            format!("Disco ou bucket, contra ransomware.{plugged}{folder}"),
+            format!("Disco ou bucket, contra ransomware.{}{plugged}{folder}", tried.unwrap_or_default()),
             advice,
         )
     }
@@ -390,6 +401,16 @@ impl Facts {
             (true, false) => "Cumprida",
         };
         line(topic, answer, format!("Em {}.", names.join(", ")), (!holds).then_some(advice))
+    }
+}
+
+/// What a drill has read.
+#[must_use]
+pub const fn source_of_drill(is_of_backup: bool) -> &'static str {
+    if is_of_backup {
+        "Leu um backup."
+    } else {
+        "Leu o histórico dos próprios computadores, e não prova nenhum backup."
     }
 }
 
@@ -488,6 +509,7 @@ mod tests {
         assert!(crate::notices::report("maio", &restored.lines()).1.contains("– Minutos sem gravar: Sem informação"));
         assert_eq!(in_order(&Facts { stoppages_ms: vec![600_000; 2], ..Facts::default() }), ["Em dia"]);
         let drill = Some(Drill {
+            is_of_backup: false,
             ms_ago: 40 * DAY_MS,
             has_restored: true,
             rpo_ms: (901_000, 900_000),

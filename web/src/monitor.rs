@@ -75,6 +75,7 @@ impl Monitor {
                 .map(|named| OtherPage { address: named.trim_end_matches('/').to_owned(), needs_code: false }),
             other_units: Vec::new(),
             disk: BackupDisk::Unspecified,
+            progress: Default::default(),
             outbox: None,
             writes_stall: false,
             has_bad_disk: false,
@@ -156,7 +157,11 @@ impl Monitor {
         self.log_fault(own.as_ref().err()).await;
         let mut answers = vec![own.ok()];
         let disk = answers[0].as_ref().map(GetConditionResponse::backup_disk).unwrap_or_default();
-        self.sight.send_if_modified(|sight| std::mem::replace(&mut sight.disk, disk) != disk);
+        let progress = answers[0].as_ref().and_then(|own| own.backup_progress).unwrap_or_default();
+        self.sight.send_if_modified(|sight| {
+            (std::mem::replace(&mut sight.disk, disk), std::mem::replace(&mut sight.progress, progress))
+                != (disk, progress)
+        });
         if let Some(own) = answers[0].as_ref().filter(|own| !own.passed_on) {
             self.remember(own);
             if own.removed {

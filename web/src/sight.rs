@@ -6,7 +6,7 @@ use axum::body::Bytes;
 use plantao_client::Cluster;
 use plantao_client::config::Ports;
 use plantao_proto::public::v1::GetConditionResponse;
-use plantao_proto::public::v1::{BackupDisk, OutboxCondition};
+use plantao_proto::public::v1::{BackupDisk, BackupProgress, OutboxCondition};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
@@ -31,6 +31,8 @@ pub(crate) struct Sight {
     pub(crate) other_units: Vec<Ports>,
     /// At the computer of this unit, whichever node answers the pages.
     pub(crate) disk: BackupDisk,
+    /// Of the backup to that disk.
+    pub(crate) progress: BackupProgress,
     /// Of the node that answers the pages. `None` if it never takes provisional work.
     pub(crate) outbox: Option<OutboxCondition>,
     /// The current or last outage is one of the network's disks, not of this unit's line.
@@ -210,7 +212,11 @@ impl Sight {
         // "For 3 min" ages too, but an agenda that works shows no such words.
         let works = matches!(self.standing, Standing::Works | Standing::Provisional);
         let minutes = if unit.is_some() && works { 0 } else { (when::now_ms() - self.since_ms) / 60_000 };
-        let disk = if unit.is_some() { 0 } else { i32::from(self.disk) };
+        let disk = if unit.is_some() {
+            String::new()
+        } else {
+            format!("{}-{}-{}", i32::from(self.disk), self.progress.step, self.progress.percent)
+        };
         let forecast = self.outbox.as_ref().filter(|_| self.waiting() > 0).map_or(0, |outbox| outbox.revision);
         format!("{}-{changes}-{minutes}-{disk}-{}-{forecast}", self.since_ms, self.waiting())
     }

@@ -1,7 +1,9 @@
-//! `plantao compliance 321`: asks a node for a proof of 3-2-1, shows it, writes it down and signs it.
+//! `plantao compliance 321`: asks a node for a proof of 3-2-1, adds the state of the backups, shows it, writes it down and signs it.
 //!
 //! What is signed is the JSON document as it is written, byte by byte, so that nobody needs our code to verify it.
 
+use super::archive::Archives;
+use super::archive::view::{Reader, copy_value};
 use crate::exit::Exit;
 use crate::failure::{Failure, chain};
 use crate::ids;
@@ -12,9 +14,10 @@ use clap::{Args, Subcommand};
 use indicatif::{ProgressBar, ProgressStyle};
 use plantao_client::pki::ReportKey;
 use plantao_proto::admin::v1::{
-    FindingKind, HolderAnswer, Proof, ProofFinding, ProofHolder, ProofProgress, ProofStep, ProveRequest, Verdict,
+    ArchiveCopy, FindingKind, HolderAnswer, Proof, ProofFinding, ProofHolder, ProofProgress, ProofStep, ProveRequest,
+    Verdict,
 };
-use plantao_text::{Finding, Lang, ProvedKind, Say, Word, remarks, size};
+use plantao_text::{Finding, Lang, ProvedKind, Say, Word, disks, remarks, size, span};
 use serde_json::{Map, Value, json};
 use std::path::{Path, PathBuf};
 
@@ -52,7 +55,7 @@ pub(crate) async fn run(command: ComplianceCommand, session: &Session) -> Result
     let key = args.sign.as_deref().map(ReportKey::read).transpose();
     let key = key.map_err(|error| Failure::Authority { why: chain(&error) })?;
     let proof = prove(&args, session).await?;
-    let report = view(&proof, session.out.lang);
+    let report = view(&proof, &Archives::ask(session).await?.best_informed().copies, &Reader::of(session));
     if let Some(path) = &args.report {
         let lang = session.out.lang;
         let out = Out { format: Format::Json, lang, style: session.out.style, quiet: true };
@@ -224,7 +227,8 @@ fn alike(findings: &[ProofFinding]) -> Vec<(&ProofFinding, u64)> {
     alike
 }
 
-fn view(proof: &Proof, lang: Lang) -> Report {
+fn view(proof: &Proof, backups: &[ArchiveCopy], reader: &Reader<'_>) -> Report {
+    let lang = reader.lang;
     let rows = proof.holders.iter().map(|holder| {
         let missing = holder.lost_chunks + holder.awaited_chunks;
         let proved = Cell {
@@ -310,6 +314,14 @@ fn view(proof: &Proof, lang: Lang) -> Report {
         let has_nodes = proof.holders.len() >= 3 && proof.holders.iter().any(|holder| holder.off_site);
         footer.push(if has_nodes { remarks::too_few_copies(lang) } else { remarks::too_few_nodes(lang) });
     }
+    let until_ms = |copy: &ArchiveCopy| copy.period.unwrap_or_default().to_ms;
+    let offline = backups.iter().filter(|copy| copy.offline && copy.restorable).max_by_key(|copy| until_ms(copy));
+    let loss_ms = |copy| u64::try_from(proof.made_ms - until_ms(copy)).unwrap_or(0);
+    footer.extend(backups.iter().map(|copy| reader.evidence(copy)));
+    footer.push(match offline {
+        Some(copy) => disks::total_loss(lang, span(loss_ms(copy)), reader.time(until_ms(copy))),
+        None => disks::total_loss_of_all(lang),
+    });
     footer.push(format!("3-2-1: {}", lang.word(word)));
     Report {
         kind: "compliance_321",
@@ -325,6 +337,9 @@ fn view(proof: &Proof, lang: Lang) -> Report {
             ("check_age_max_ms".to_owned(), proof.check_age_ms_max.into()),
             ("took_ms".to_owned(), proof.took_ms.into()),
             ("objects".to_owned(), objects.collect::<Vec<_>>().into()),
+            ("backups".to_owned(), backups.iter().map(copy_value).collect()),
+            ("offline_backup_id".to_owned(), json!(offline.map(|copy| ids::hex(&copy.id)))),
+            ("total_loss_ms".to_owned(), json!(offline.map(loss_ms))),
             ("findings_total".to_owned(), proof.findings_total.into()),
             ("findings".to_owned(), findings.collect::<Vec<_>>().into()),
         ]),
@@ -358,6 +373,8 @@ fn view(proof: &Proof, lang: Lang) -> Report {
 pub(crate) mod samples {
     //! Fixed proofs for golden files.
     use super::*;
+    use crate::cmd::archive::view::samples::disk;
+    use crate::golden::zone;
     use crate::golden::{MOMENT, id};
     use plantao_proto::admin::v1::ProofObjects;
 
@@ -414,7 +431,7 @@ pub(crate) mod samples {
     }
 
     pub(crate) fn holds(lang: Lang) -> Report {
-        view(&proof(), lang)
+        view(&proof(), &[disk(3)], &Reader { lang, zone: &zone() })
     }
 
     pub(crate) fn does_not_hold(lang: Lang) -> Report {
@@ -436,6 +453,6 @@ pub(crate) mod samples {
         proof.findings = vec![finding(FindingKind::Lost, 2, id(4))];
         proof.findings.extend((0..12).map(|_| finding(FindingKind::Refuted, 3, Default::default())));
         proof.findings_total = 13;
-        view(&proof, lang)
+        view(&proof, &[disk(0)], &Reader { lang, zone: &zone() })
     }
 }

@@ -81,16 +81,11 @@ pub(crate) async fn run(args: MonthlyArgs, session: &Session) -> Result<Exit, Fa
     for scenario in overdue_drills(session).await? {
         routine.take(&["drill", "run", &scenario]).await;
     }
-    // A proof that fails has its own item on the list.
-    let has_backup = routine.has_passed();
     let flags = [("--report", &args.report), ("--sign", &args.sign)].into_iter();
     let flags = flags.filter_map(|(flag, value)| Some([flag, value.as_deref()?])).flatten();
     routine.take(&Vec::from_iter(["compliance", "321"].into_iter().chain(flags))).await;
 
     let is_done = routine.has_passed();
-    if has_backup {
-        todo::tick_off(say::MONTHLY, session).await?;
-    }
     if routine.session.out.format != Format::Nothing {
         session.out.remark("\n$ plantao todo");
         todo::run(todo::TodoArgs::default(), session).await?;
@@ -134,7 +129,7 @@ impl Routine {
     }
 }
 
-/// Nodes run these by themselves, so usually there is none. The drill `ransomware` needs the disk in a unit.
+/// Nodes run these by themselves, so usually there is none. The backup has run the drill `ransomware`.
 async fn overdue_drills(session: &Session) -> Result<Vec<String>, Failure> {
     let (node, _) = Archives::ask(session).await?.best_unit();
     let scenarios = node.list_drills(ListDrillsRequest {}).await?.scenarios.into_iter();

@@ -20,6 +20,7 @@ pub mod id;
 pub mod identity;
 pub mod images;
 pub mod lock;
+pub mod medium;
 mod network_clock;
 pub mod pki;
 pub mod process;

@@ -40,6 +40,8 @@ pub struct Volume {
     pub folder: PathBuf,
     /// `None` for memory and for shares.
     pub device: Option<BlockDevice>,
+    /// Its files end with its mount.
+    pub is_memory: bool,
     disks: BTreeSet<String>,
 }
 
@@ -69,15 +71,16 @@ impl Volume {
         let pool = mount.source.split('/').next().filter(|_| mount.kind == "zfs").map(|pool| format!("zfs {pool}"));
         let mut disks: BTreeSet<String> = number.into_iter().chain(pool).collect();
         disks.extend(device.iter().flat_map(|device| physical_disks(&device.0)));
+        let is_memory = matches!(mount.kind.as_str(), "tmpfs" | "ramfs" | "devtmpfs");
         let kind = match mount.kind.as_str() {
             // The automounter found nothing to mount.
             "autofs" => VolumeKind::Own,
-            "tmpfs" | "ramfs" | "devtmpfs" if is_system_folder(&mount.point) => VolumeKind::Own,
+            _ if is_memory && is_system_folder(&mount.point) => VolumeKind::Own,
             kind if SHARES.contains(&kind) || (kind.starts_with("fuse") && device.is_none()) => VolumeKind::Share,
             _ => VolumeKind::Disk,
         };
         let folder = mount.root.join(path.strip_prefix(&mount.point).unwrap_or(&path)).components().collect();
-        Self { kind, path, mount_point: mount.point, folder, device, disks }
+        Self { kind, path, mount_point: mount.point, folder, device, is_memory, disks }
     }
 }
 
@@ -128,6 +131,26 @@ impl BlockDevice {
         let Some((sequence, boot)) = sequence.zip(boot) else { return 0 };
         let digest = blake3::hash(format!("{boot} {sequence}").as_bytes());
         digest.as_bytes().first_chunk().map_or(0, |bytes| u64::from_le_bytes(*bytes))
+    }
+
+    /// Its size and the UUID of its content, by which [`Self::is_plugged_in`] knows it also after a restart. For an encrypted
+    /// volume, they are those of the partition below it.
+    pub fn fingerprint(&self) -> String {
+        if let Some(part) = parts(&self.0).pop() {
+            return Self(part).fingerprint();
+        }
+        format!("{}/{}", self.attribute("size").unwrap_or_default(), self.uuid().unwrap_or_default())
+    }
+
+    /// Whether this computer has a device with this fingerprint. A UUID that cannot be read may be the same.
+    pub fn is_plugged_in(fingerprint: &str) -> bool {
+        let (size, uuid) = fingerprint.split_once('/').unwrap_or_default();
+        let mut alike = Self::all().into_iter().filter(|device| device.attribute("size").as_deref() == Some(size));
+        alike.any(|device| uuid.is_empty() || device.uuid().is_none_or(|found| found == uuid))
+    }
+
+    fn uuid(&self) -> Option<String> {
+        probed(&self.probe()?, "ID_FS_UUID=").map(str::to_owned)
     }
 
     /// Whether it is mounted anywhere, also in another mount namespace. Only root gets a true answer.

@@ -1,14 +1,15 @@
-//! What happens to a copy: it is brought up to date, its backup fails, or its disk is plugged in and unplugged.
+//! What happens to a copy: it is brought up to date or checked, its backup fails, or its disk is plugged in and unplugged.
 
 use super::commands::{check_content, check_path};
-use super::rows::{self, COPIES_MAX, CopyContent, CopyMedium, CopyRow};
+use super::rows::{self, COPIES_MAX, CopyChecks, CopyContent, CopyMedium, CopyRow};
 use crate::bounds::{hold, ids};
 use crate::id::CopyId;
-use crate::level::{LEVEL_5, LEVEL_6};
+use crate::level::{LEVEL_5, LEVEL_6, LEVEL_8, level};
 use crate::members::rows::cluster;
 use crate::outcome::{Field, Rejection};
 use crate::row::put;
 use crate::rule::{Case, Done, Right, Rule, Ruling};
+use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
@@ -45,6 +46,46 @@ pub enum CopyEvent {
     /// Its disk has left that computer.
     #[n(3)]
     Unplugged,
+    /// A backup or a check has left no damage.
+    #[n(4)]
+    Checked(#[n(0)] Check),
+    /// An operator's computer has its disk plugged in again.
+    #[n(5)]
+    Returned,
+}
+
+/// What a backup or a check has shown.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Check {
+    /// Every file was read within so many milliseconds.
+    #[n(0)]
+    pub oldest_read_age_ms: u64,
+    /// Set if it has restored from the copy.
+    #[n(1)]
+    pub trial: Option<Trial>,
+    /// It found damaged files, and replaced them.
+    #[n(2)]
+    pub has_repaired: bool,
+}
+
+/// What opened a copy in a trial restore.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+#[cbor(index_only)]
+pub enum Trial {
+    /// The root key of a node, which does not prove the printed key.
+    #[n(0)]
+    RootKey,
+    /// The recovery key.
+    #[n(1)]
+    RecoveryKey,
+}
+
+/// Whether the cluster records the checks of its copies.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn records_checks(view: &dyn View) -> Result<bool, ViewFault> {
+    Ok(level(view)? >= LEVEL_8)
 }
 
 impl Rule for ReportCopy {
@@ -57,6 +98,7 @@ impl Rule for ReportCopy {
     fn level(&self) -> u32 {
         match &self.event {
             CopyEvent::Attached(_, medium) if medium.name.is_some() || medium.paper.is_some() => LEVEL_6,
+            CopyEvent::Checked(_) | CopyEvent::Returned => LEVEL_8,
             _ => LEVEL_5,
         }
     }
@@ -91,7 +133,14 @@ impl Rule for ReportCopy {
                 let stayed = before.filter(|_| has_stayed);
                 // A report may carry no name.
                 let name = medium.name.clone().or(before.and_then(CopyRow::name).map(str::to_owned));
+                // A trial says nothing about data of another timeline, or under another recovery key.
+                let is_continued = |row: &CopyRow| {
+                    row.confirmed_in == Some(incarnation)
+                        && row.medium.as_ref().is_some_and(|it| it.paper == medium.paper)
+                };
+                let untried = |checks| CopyChecks { tried_at: None, tried_with_key_at: None, ..checks };
                 CopyRow {
+                    checks: before.and_then(|row| if is_continued(row) { row.checks } else { row.checks.map(untried) }),
                     medium: Some(CopyMedium { name, ..medium.clone() }),
                     confirmed_in: Some(incarnation),
                     connected_since: stayed.and_then(|row| row.connected_since).or(Some(case.at)),
@@ -100,6 +149,24 @@ impl Rule for ReportCopy {
                 }
             }
             (CopyEvent::Failed(code), Some(row)) => CopyRow { failure: Some(*code), ..row },
+            (CopyEvent::Checked(check), Some(row)) => {
+                let has_key = check.trial == Some(Trial::RecoveryKey);
+                if has_key && self.is_unattended {
+                    return Err(Rejection::Denied.into());
+                }
+                let read_ms = case.at.millis().saturating_sub_unsigned(check.oldest_read_age_ms);
+                let before = row.checks.unwrap_or_default();
+                let checks = CopyChecks {
+                    read_since: ClusterTime::saturating_from_millis(read_ms).max(before.read_since),
+                    tried_at: check.trial.map(|_| case.at).or(before.tried_at),
+                    tried_with_key_at: has_key.then_some(case.at).or(before.tried_with_key_at),
+                    repairs: before.repairs.saturating_add(check.has_repaired.into()),
+                };
+                CopyRow { checks: Some(checks), ..row }
+            }
+            (CopyEvent::Returned, Some(row)) => {
+                CopyRow { connected_since: row.connected_since.or(Some(case.at)), ..row }
+            }
             (CopyEvent::PluggedIn, Some(row)) if !is_here => {
                 CopyRow { plugged_into: Some(case.via), connected_since: Some(case.at), ..row }
             }

@@ -70,7 +70,7 @@ pub struct CopyRow {
     /// The incarnation in which an operator last attached it. In any other one, nothing writes to it unattended.
     #[n(3)]
     pub confirmed_in: Option<u32>,
-    /// Since when its disk is known to have stayed connected.
+    /// Since when its disk is connected. `None` once it was seen to leave.
     #[n(4)]
     pub connected_since: Option<ClusterTime>,
     /// The node whose computer has the disk plugged in, and will report when it is unplugged.
@@ -79,6 +79,26 @@ pub struct CopyRow {
     /// The error code of the last backup, if that failed.
     #[n(6)]
     pub failure: Option<u32>,
+    /// What checks have shown; from format level 8 on.
+    #[n(7)]
+    pub checks: Option<CopyChecks>,
+}
+
+/// The checks of a copy that left no damage.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct CopyChecks {
+    /// Every file has been read from the medium since then.
+    #[n(0)]
+    pub read_since: ClusterTime,
+    /// When it was last restored on trial.
+    #[n(1)]
+    pub tried_at: Option<ClusterTime>,
+    /// When the recovery key last opened it in such a trial.
+    #[n(2)]
+    pub tried_with_key_at: Option<ClusterTime>,
+    /// How many backups had to replace damaged files.
+    #[n(3)]
+    pub repairs: u32,
 }
 
 impl CopyRow {
@@ -92,6 +112,7 @@ impl CopyRow {
             connected_since: None,
             plugged_into: None,
             failure: None,
+            checks: None,
         }
     }
 
@@ -185,6 +206,11 @@ impl Scenario {
     /// Each of them.
     pub const ALL: [Self; 5] =
         [Self::Deletion, Self::Corruption, Self::Ransomware, Self::NetworkLoss, Self::StorageFailure];
+
+    /// Whether it restores from a disk or a bucket. The others read the archive of a node, and prove no backup.
+    pub const fn reads_a_backup(self) -> bool {
+        matches!(self, Self::Ransomware)
+    }
 
     /// As commands and reports name it.
     pub const fn name(self) -> &'static str {

@@ -216,6 +216,7 @@ impl Command {
             Self::StoreBackupFile(command) => ask(&**command),
             Self::DeleteBackupFile(command) => ask(command),
             Self::ReportBackupFailure(command) => ask(command),
+            Self::NoteInstallation(command) => ask(command),
             Self::AllowPruning(command) => ask(command),
             Self::RestoreDeleted(command) => ask(command),
             Self::ExpireBackupFiles(command) => ask(command),

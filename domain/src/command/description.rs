@@ -261,6 +261,7 @@ impl Command {
             | Self::NoteLabel(_)
             | Self::NoteSource(_)
             | Self::ReportBackupComplete(_)
+            | Self::NoteInstallation(_)
             | Self::GiveUpChunks(_)
             | Self::DeclareStolen(_)
             | Self::ProposeRotation(_)

@@ -194,7 +194,9 @@ impl Rule for Renew {
         if self.account.version != row.account.version.saturating_add(1) {
             return Err(Rejection::StaleVersion { current: row.account.version }.into());
         }
-        Ok(save(&row, &ComputerRow { account: self.account.clone(), ..row.clone() }))
+        // The former password has ended, and with it every installation.
+        let (account, installation, second_writer_at) = (self.account.clone(), None, None);
+        Ok(save(&row, &ComputerRow { account, installation, second_writer_at, ..row.clone() }))
     }
 }
 

@@ -14,6 +14,7 @@ mod copies;
 mod deletion;
 mod files;
 mod handover;
+mod installation;
 mod rights;
 pub mod rows;
 mod servers;
@@ -28,6 +29,7 @@ pub use copies::{LOST_MAX, NoteCopied, NoteLost, can_advance, copied_below, wait
 pub use deletion::{AllowPruning, DeleteFile, ExpireFiles, PRUNING_MS_MAX, RestoreDeleted, is_expiry_due};
 pub use files::{Admission, FILE_BYTES_MAX, NewContent, SMALL_FILE_BYTES_MAX, StoreFile, admit, first_key_number};
 pub use handover::{AskHandover, CollectSecrets, DecideHandover};
+pub use installation::{NoteInstallation, records_installations};
 pub use rows::{Account, Arrival, ComputerRow, Content, FileKind, FileName, FileRow, Flaw, Handover, ServerRow};
 pub use servers::NoteServer;
 pub use snapshots::{ReportComplete, ReportFailure, Snapshot, snapshots};

@@ -95,6 +95,12 @@ pub struct ComputerRow {
     /// Set while the files come back that restic has deleted since this time.
     #[n(22)]
     pub undoing_since: Option<ClusterTime>,
+    /// The digest of the one installation of its script whose backups count; from format level 8 on.
+    #[n(23)]
+    pub installation: Option<u64>,
+    /// When another installation last reported a backup under this name.
+    #[n(24)]
+    pub second_writer_at: Option<ClusterTime>,
 }
 
 /// restic takes a pack out of its index before it deletes that pack. So packs that go while every index file stays may be needed.

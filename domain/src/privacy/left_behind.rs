@@ -75,7 +75,7 @@ pub fn note_oldest_keys(view: &dyn View, copy: CopyId, keys_from: ClusterTime) -
 pub fn note_last_update(view: &dyn View, copy: CopyId, at: ClusterTime) -> Result<Changes, ViewFault> {
     let mut edit = Edit::new(view);
     if let Some((_, mut row)) = archive_copies(view)?.into_iter().find(|(id, row)| *id == copy && row.seen_at < at) {
-        (row.seen_at, row.content.period.end, row.connected_since, row.failure) = (at, at, None, None);
+        (row.seen_at, row.content.period.end, row.connected_since, row.failure) = (at, at, Some(at), None);
         edit.put(archive_copy_key(copy), &row);
     }
     Ok(edit.into_changes())

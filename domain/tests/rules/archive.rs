@@ -129,6 +129,39 @@ fn a_failure_lasts_until_a_success_and_a_connection_until_the_next_one() {
     assert_eq!(send(CopyEvent::Unplugged, true), (None, None, false));
 }
 
+fn checked(hours_ago: u64, trial: Trial) -> CopyEvent {
+    CopyEvent::Checked(Check { oldest_read_age_ms: hours_ago * HOUR as u64, trial: Some(trial), has_repaired: true })
+}
+
+pub(crate) fn checks() -> (World, Vec<Command>) {
+    let events = [attached("1f", 1), checked(5, Trial::RecoveryKey), CopyEvent::Returned];
+    (at_level(8), events.map(|event| report(1, event, false)).into())
+}
+
+#[test]
+fn a_trial_counts_from_level_8_until_the_recovery_key_changes() {
+    let (mut world, commands) = checks();
+    assert_eq!(at_level(7).send(commands[1].clone()), rejected(Rejection::LevelTooLow { needs: 8, level: 7 }));
+    let mut send = |event, is_unattended| {
+        world.now += HOUR;
+        world.send(report(1, event, is_unattended));
+        let hours_ago = |at: ClusterTime| (world.now - at.millis()) / HOUR;
+        let checks = rows::archive_copies(&world.rows).unwrap().pop().unwrap().1.checks?;
+        Some((hours_ago(checks.read_since), checks.tried_at.map(hours_ago), checks.tried_with_key_at.map(hours_ago)))
+    };
+    assert_eq!(send(attached("1f", 1), false), None);
+    assert_eq!(send(checked(0, Trial::RecoveryKey), true), None, "a service has no recovery key");
+    assert_eq!(send(checked(0, Trial::RecoveryKey), false), Some((0, Some(0), Some(0))));
+    assert_eq!(send(attached("1f", 2), true), Some((1, Some(1), Some(1))));
+    assert_eq!(send(checked(9, Trial::RootKey), true), Some((2, Some(0), Some(2))));
+    let CopyEvent::Attached(content, medium) = attached("1f", 3) else { unreachable!() };
+    assert_eq!(
+        send(CopyEvent::Attached(content, CopyMedium { paper: Some(2), ..medium }), true),
+        Some((3, None, None))
+    );
+    assert_eq!(rows::archive_copies(&world.rows).unwrap()[0].1.checks.unwrap().repairs, 2);
+}
+
 pub(crate) fn reports() -> (World, Vec<Command>) {
     let events = [attached("1f", 1), CopyEvent::Unplugged, CopyEvent::PluggedIn, CopyEvent::Failed(9080)];
     (at_level(5), events.map(|event| report(1, event, false)).into())

@@ -131,6 +131,8 @@ pub(crate) fn stories() -> Vec<(World, Vec<Command>)> {
             (World::begun_at(7), vec![crate::erasure::note_tokens(1)]),
             layout::departure(),
             crate::takeover::story(),
+            crate::archive::checks(),
+            crate::computers::complete::installations(),
         ])
         .collect()
 }

@@ -218,7 +218,11 @@ pub(crate) fn entitled(command: &Command) -> Actor {
         AskHandover(_) | CollectSecrets(_) | AllowPruning(_) | RestoreDeleted(_) => Role::Operator,
         ExpireBackupFiles(_) | NoteBackupCopied(_) | NoteBackupLost(_) | NoteBackupServer(_) => Role::Node,
         DecideHandover(_) => return signed_in(1, Role::Manager),
-        StoreBackupFile(_) | DeleteBackupFile(_) | ReportBackupFailure(_) | ReportBackupComplete(_) => {
+        StoreBackupFile(_)
+        | DeleteBackupFile(_)
+        | ReportBackupFailure(_)
+        | ReportBackupComplete(_)
+        | NoteInstallation(_) => {
             return computer_actor();
         }
         SetDeskSettings(_) | SetStatement(_) | OpenCopy(_) | EndCopy(_) | ReviewAlert(_) | SignReview(_) => Role::Dpo,

@@ -27,7 +27,7 @@ pub(crate) fn the_page_works_as_printed(clinic: &Clinic) {
         }
     }
     let drills = clinic.json(0, "plantao drill list");
-    assert_eq!(drills["drills"].as_array().unwrap().len(), 5);
+    assert_eq!(drills["drills"].as_array().unwrap().len(), 6, "the backup has run one too");
     for drill in drills["drills"].as_array().unwrap() {
         let figures = |key: &str| [0, 1, 2].map(|module| drill["measures"][module][key].as_u64().unwrap());
         assert_eq!((figures("restored"), figures("compared")), (figures("live"), [6, 50, 1]), "{drill}");
@@ -85,7 +85,7 @@ pub(crate) async fn a_full_disk_keeps_what_it_had(clinic: &Clinic) {
     clinic.add_records(20).await;
     clinic.says(1, "plantao backup attach pequeno --lang en", "No space left");
     clinic.says(1, &clinic.restore("pequeno/dados", "--from disco"), "No space left");
-    assert_eq!(clinic.json(0, "plantao backup verify pequeno"), before);
+    assert_eq!(clinic.json(0, "plantao backup verify pequeno")["check"]["restore"], before["check"]["restore"]);
     std::fs::remove_file(filler).unwrap();
     clinic.output(0, "plantao backup attach pequeno");
     clinic.output(0, &clinic.restore("pequeno/dados", "--from disco --set 'chunks.reserve=0 B'"));

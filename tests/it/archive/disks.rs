@@ -123,6 +123,34 @@ fn a_backup_goes_to_a_known_disk_and_to_nothing_that_stands_in_for_it() {
     assert!(usb.visit("a", &spare, "Backup concluído"));
 }
 
+#[test]
+fn a_disk_that_loses_a_folder_or_its_id_or_keeps_rotting_is_no_backup() {
+    let mut site = Site::new();
+    let prepare = "mkdir -p /media/cofre && truncate -s 24M a && mkfs.ext4 -q a && mount -o loop a /media/cofre && umount /media/cofre";
+    if let (1.., why) = site.spawn("centro", prepare).end() {
+        return skip(&format!("no ext4 disk can be mounted here: {why}"));
+    }
+    set_up(&mut site, "centro", "");
+    let (usb, restorable) =
+        (port(&site), || Vec::from_iter(copies(&site, "disk").iter().map(|copy| copy["restorable"] == true)));
+    usb.by_hand(
+        "a",
+        &format!("{ATTACH} && for _ in 1 2; do echo x >/media/cofre/plantao/label.json && {ATTACH}; done"),
+    );
+    assert!(site.run("centro", "plantao todo").contains("2 backups tiveram de substituir"));
+    assert_eq!(restorable(), [true]);
+
+    assert!(
+        usb.by_hand("a", &format!("echo x >/media/cofre/plantao/copy.id && {ATTACH}"))
+            .contains("agora conta como falho")
+    );
+    assert_eq!(restorable().iter().filter(|is_restorable| **is_restorable).count(), 1, "the former id has failed");
+
+    site.run("centro", "debugfs -w -R 'zap_block -f plantao/archive -p 7 0' a");
+    assert!(usb.by_hand("a", "! plantao backup verify /media/cofre/plantao").contains("PLT-9083"));
+    assert_eq!(restorable(), [false; 2]);
+}
+
 fn a_folder_is_named_and_a_missing_disk_is_refused(site: &Site) {
     let said =
         site.run("centro", "plantao backup attach pasta && plantao backup detach pasta && plantao backup status");
@@ -132,6 +160,15 @@ fn a_folder_is_named_and_a_missing_disk_is_refused(site: &Site) {
 
     let said = port(site).by_hand("a", &format!("{ATTACH} && plantao backup detach /media/cofre/plantao"));
     assert!(said.contains("basta conectar este disco") && said.contains("Pode ejetar"), "{said}");
+    assert!(said.contains("Um teste restaurou os dados"), "{said}");
+    let said = port(site).by_hand("a", &format!("{ATTACH} && plantao todo && plantao compliance 321; true"));
+    assert!(
+        !said.contains("Um teste restaurou") && said.contains("ransomware") && said.contains("todos os dados"),
+        "{said}"
+    );
+    assert!(!site.run("centro", "plantao todo").contains("ransomware"));
+    assert!(site.run("centro", "plantao compliance 321; true").contains("o backup offline vai até"));
+    assert!(port(site).by_hand("a", "plantao todo").contains("ransomware"), "it is back, without a backup");
     for place in ["cofre", "cofre/plantao", "cofre/outra", "cofer"] {
         site.until("centro", &format!("plantao backup attach /media/{place}"), 6, "PLT-9101");
     }
@@ -169,14 +206,19 @@ fn the_socket_only_copies(site: &Site) {
 
 fn plugging_in_a_known_disk_starts_its_backup(site: &Site, host: &str) {
     let usb = port(site);
-    // `attach` would prune this file. The operator of this disk is not root.
+    // This file has expired. The operator of this disk is not root.
     let old = "$(echo /media/cofre/plantao/archive/node-*)/log/20200101T000000.000Z-000000000001-000000000001-00000-00000000.plt";
     usb.by_hand("a", &format!("mkdir -p $(dirname {old}) && echo x >{old} && touch -d 2020-01-01 {old} && chown -R 1234 /media/cofre/plantao"));
+    usb.by_hand("a", "shred -x -n 1 /media/cofre/plantao/archive/*/snapshots/*.plt");
     site.run("centro", "plantao unit add nova --name 'Unidade Nova'");
     let service = usb.serve("centro");
+    // A repair makes the trial due.
+    let drills = || site.json("centro", "plantao drill list")["drills"].as_array().unwrap().len();
+    let before = drills();
     usb.plug("a");
     site.until("centro", &format!("curl -sS http://{host}:7480/"), 0, "Pode desconectar o disco");
     site.until("centro", "plantao backup status", 0, "disco ainda conectado");
+    assert_eq!(drills(), before + 1);
     site.run("centro", "! mountpoint -q /media/auto");
     usb.unplug();
     site.until("centro", "plantao backup status | grep -c 'ainda conectado'", 1, "0");
@@ -184,7 +226,7 @@ fn plugging_in_a_known_disk_starts_its_backup(site: &Site, host: &str) {
     site.run("centro", "mkfs.ext4 -qF -U $(blkid -p -s UUID -o value a) foreign");
     assert!(!usb.visit("foreign", host, "O backup falhou"), "it has only the UUID of a known disk");
     drop(service);
-    usb.by_hand("a", &format!("test -e {old} && test -z \"$(find /media/cofre/plantao -user root)\" && rm {old}"));
+    usb.by_hand("a", &format!("test ! -e {old} && test -z \"$(find /media/cofre/plantao -user root)\""));
 }
 
 /// The first disk at this path has failed already, and is not repaired.

@@ -299,6 +299,13 @@ impl Life {
         self.disks[disk].writers.insert(history);
         let told = match self.told(&self.office(role), &format!("plantao backup attach /media/{disk} {flags}")) {
             Ok(told) => told,
+            // No node has the spoiled files any more, so the operator starts a new disk.
+            Err(why) if before.is_spoiled && why.is_empty() => {
+                self.site.until(LAPTOP, &format!("plantao backup verify /media/{disk}"), 9, "");
+                self.site.run(LAPTOP, &format!("rm -r /media/{disk}"));
+                self.disks[disk] = Disk::default();
+                return;
+            }
             Err(why) => {
                 let has_others = before.writers.iter().any(|writer| *writer != history);
                 assert!(
@@ -494,7 +501,10 @@ fn attach_names_no_time_that_rests_on_a_rotten_file_of_an_earlier_history() {
     use {Role::*, Step::*};
     let mut life = live(&[Write(Real), Attach(Real, 0), Attach(Real, 1), Restore(Real, 1, When::Newest)]);
     life.site.run(LAPTOP, "shred -x -n 1 /media/0/archive/*/snapshots/*.plt");
-    let told = life.told(&life.office(Real), "plantao backup attach /media/0").unwrap();
+    let office = life.office(Real);
+    life.told(&office, "plantao backup attach /media/0").unwrap_err();
+    let told: Value = serde_json::from_slice(&fs::read(life.site.path(&office).join("told.json")).unwrap()).unwrap();
+    assert!(told["damaged_files"].as_u64() > Some(0) && told["copy"]["state"] == "failing", "{told}");
     let (named, timeline) = (periods(&told["restore"]["periods"]), life.histories[1].clone());
     for (ms, state) in timeline.0.into_iter().filter(|(ms, _)| holds(&named, *ms)) {
         assert_eq!(life.read(0, Some(ms)), Ok(state), "attach named {told}");

@@ -54,7 +54,7 @@ fn a_unit_moves_is_sold_and_closes_and_the_list_knows_what_remains() {
     // A member without a majority asks too, and must stay.
     site.signal("centro", Signal::STOP);
     site.signal("jardins", Signal::STOP);
-    let moema = format!("curl -s --noproxy '*' http://{PRIVATE}:7480/");
+    let moema = format!("curl -s --noproxy '*' --cacert web/raiz.crt https://{PRIVATE}:7443/");
     site.until("moema", &moema, 0, "SÓ CONSULTA");
     site.signal("centro", Signal::CONT);
     site.signal("jardins", Signal::CONT);

@@ -63,6 +63,15 @@ async fn databases_that_the_script_backed_up_come_back_after_they_were_dropped()
     })
     .await;
 
+    host.mariadb("mysql", "create user copia@localhost; grant select, show view on `clínica 1`.* to copia@localhost");
+    let as_reader = format!("echo user=copia >> {CONFIG}/mariadb.cnf && {PROGRAM} backup");
+    assert!(host.run(3, &as_reader).contains("lacks these rights: TRIGGER, EVENT, SELECT ON mysql.proc"));
+    host.mariadb(
+        "mysql",
+        "revoke all privileges, grant option from copia@localhost; grant all on `cl%`.* to copia@localhost; grant select on mysql.proc to copia@localhost",
+    );
+    host.run(0, &format!("{PROGRAM} backup && cp .my.cnf {CONFIG}/mariadb.cnf"));
+
     let empty = host.file("vazia.fdb");
     for (source, why) in [
         ("postgres nenhuma".to_owned(), "the dump of nenhuma failed"),
@@ -165,6 +174,49 @@ async fn the_script_reports_each_failure_keeps_its_list_when_renewed_and_prunes_
     }
 }
 
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
+async fn a_database_in_use_and_a_second_computer_never_count_as_a_complete_backup() {
+    let (restics, mut host, old) = (restics(), Host::new(), Host::new());
+    if restics.is_empty() || !host.has("curl flock sqlite3") {
+        return;
+    }
+    let office = Office::start(&[NO_MANAGER]).await;
+    for computer in [&old, &host] {
+        computer.use_restic(restics.last().unwrap());
+        computer.run(0, "mkdir exames && sqlite3 exames/indice 'create table exames (dados blob)'");
+        computer.print(
+            &office,
+            "install.sh",
+            r#"add servidor --unit centro --lang en --folder "$1""#,
+            &[computer.file("exames").to_str().unwrap()],
+        );
+        computer.run(0, &format!("sh install.sh && {PROGRAM} backup"));
+    }
+    assert!(old.run(1, &format!("{PROGRAM} backup")).contains("PLT-1913"));
+    let complete = host.run(0, "cat raiz/var/lib/plantao-protect/servidor/complete");
+    assert!(office.protect_json("restore servidor")["snapshot"].as_str().unwrap().starts_with(complete.trim()));
+    assert_eq!(state(&office).await.failed_at_ms, 0);
+    until("the warning of a second computer", || async {
+        let mut codes = Vec::new();
+        for node in ["centro", "jardins", "cofre"] {
+            codes.extend(
+                office.clinic.world.network.admin(node).get_status().await.unwrap().warnings.iter().map(|one| one.code),
+            );
+        }
+        if codes.contains(&2366) { Ok(()) } else { Err(codes) }
+    })
+    .await;
+
+    let insert = "while sqlite3 exames/indice '.timeout 9000' 'insert into exames values (randomblob(900))'; do sleep 0.05; done";
+    host.servers.push(Process(host.shell(insert).spawn().unwrap()));
+    assert!(host.run(3, &format!("{PROGRAM} backup")).contains("exames/indice (it is a database that changed"));
+    host.run(0, &format!("echo sqlite $PWD/exames/indice >> {CONFIG}/sources && {PROGRAM} backup"));
+    host.print(&office, "restore.sh", "restore servidor --lang en", &[]);
+    host.run(0, "sh restore.sh files && cmp plantao-restore-servidor/$PWD/exames/indice $(find plantao-restore-servidor -name dump)");
+    assert_eq!(host.run(0, "sqlite3 plantao-restore-servidor/$PWD/exames/indice 'pragma integrity_check'"), "ok\n");
+}
+
 /// PowerShell 7 on Linux. Small stand-ins replace what only Windows has: the scheduler, `icacls` and the shadow copy.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
@@ -191,6 +243,16 @@ async fn the_scripts_for_windows_back_up_and_restore_in_powershell() {
     let config = "programas/plantao-protect/servidor";
     let backup = format!("windows {config}/protect.ps1 backup");
     host.run(0, &format!("cp .my.cnf {config}/mariadb.cnf && {backup}"));
+
+    host.mariadb(
+        "mysql",
+        "create user copia@localhost; grant select, show view, event, execute on clinica.* to copia@localhost",
+    );
+    assert!(
+        host.run(1, &format!("echo user=copia >> {config}/mariadb.cnf && {backup}"))
+            .contains("lacks these rights: TRIGGER\n")
+    );
+    host.run(0, &format!("cp .my.cnf {config}/mariadb.cnf"));
 
     host.run(0, "mkdir fora && ln -s ../fora exames/imagens && touch sem-sombra");
     let said = host.run(1, &backup);

@@ -156,6 +156,7 @@ table! {
     NO_COPY() = Limit, "nenhum backup foi feito", "no backup was made";
     COPY_LATE() = Remark, "a cópia passou do prazo", "the copy is overdue";
     COPY_FAILED() = Remark, "a última cópia não deu certo", "the last copy did not succeed";
+    COPY_UNTRIED() = Remark, "nenhum teste recente restaurou esta cópia", "no recent trial has restored this copy";
     COPY_LACKS(count) = Remark, "partes que faltam na cópia: {count}", "parts that the copy lacks: {count}";
     COPY_UNPROTECTED() = Remark, "nenhuma cópia inteira está em dois locais", "no whole copy is at two sites";
 }

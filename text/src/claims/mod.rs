@@ -70,12 +70,18 @@ pub fn title(lang: Lang, name: &str) -> &str {
     Claim::named(name).map_or(name, |claim| claim.title(lang))
 }
 
-/// The answer to a claim with its age, such as "yes, checked 2 s ago". `standing` is that of the message `Claim`.
+/// The answer to a claim with its age, such as "yes, checked 2 s ago". The figures are those of the message `Claim`.
 #[must_use]
-pub fn answer(lang: Lang, standing: &str, age_ms: u64, left_ms: u64, why: &str) -> String {
+pub fn answer(
+    lang: Lang,
+    standing: &str,
+    (age_ms, read_age_ms): (u64, Option<u64>),
+    left_ms: u64,
+    why: &str,
+) -> String {
     let age = span(age_ms);
     let text = match standing {
-        "holds" => holds(lang, age),
+        "holds" => read_age_ms.map_or_else(|| holds(lang, &age), |read_ms| restored(lang, &age, span(read_ms))),
         "limit" => limit(lang, why),
         "fails" => fails(lang, age, why),
         _ => unknown(lang, age, why),
@@ -88,6 +94,8 @@ crate::sentences::sentences! {
     network() = "cluster", "cluster";
     many(count) = "{count} ao todo", "{count} in all";
     holds(age) = "sim, conferido há {age}", "yes, checked {age} ago";
+    restored(age, read) =
+        "sim, restaurado em teste há {age}; leitura mais antiga há {read}", "yes, restored on trial {age} ago; oldest read {read} ago";
     fails(age, why) = "NÃO, há {age}: {why}", "NO, for {age}: {why}";
     unknown(age, why) = "não se sabe, há {age}: {why}", "unknown, for {age}: {why}";
     limit(why) = "sem garantia: {why}", "not assured: {why}";

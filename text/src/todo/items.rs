@@ -116,9 +116,9 @@ crate::sentences::sentences! {
          plantao notice set --help";
     no_backup() =
         "não há backup fora do alcance de um ransomware; uma pasta ou um disco sempre conectado não conta\n\
-         monte um disco externo, execute plantao backup attach /media/backup e desconecte-o",
+         monte um disco externo, execute plantao backup attach /media/backup, desconecte-o e execute plantao backup status no mesmo computador",
         "no backup is out of the reach of ransomware; a folder or a disk that stays plugged in does not count\n\
-         mount an external disk, run plantao backup attach /media/backup, and unplug it";
+         mount an external disk, run plantao backup attach /media/backup, unplug it, and run plantao backup status on that computer";
     no_backup_since_restore() =
         "o cluster restaurado ainda não tem um backup fora do alcance de um ransomware\n\
          guarde como está o disco do qual você restaurou; monte um disco vazio, execute plantao backup attach \
@@ -132,18 +132,26 @@ crate::sentences::sentences! {
         "the computer {name} has no protected backup yet\n\
          plantao computer list says what is missing: a manager releases the passwords, and you install and run the script";
     no_drill() =
-        "nenhum simulado recente provou que o backup pode ser restaurado\nplantao drill run network-loss",
-        "no recent drill has proved that the backup can be restored\nplantao drill run network-loss";
+        "nenhum simulado recente restaurou o histórico dos próprios nós\nplantao drill run network-loss",
+        "no recent drill has restored from the nodes' own archive\nplantao drill run network-loss";
+    untried_disk(name, place) =
+        "nenhum teste recente restaurou o backup {name}\n\
+         conecte o disco ao servidor de uma unidade, ou monte-o e execute: plantao backup attach {place}",
+        "no recent trial has restored the backup {name}\n\
+         plug the disk into a unit's server, or mount it and run: plantao backup attach {place}";
+    worn_disk(name, count, id) =
+        "{count} backups tiveram de substituir arquivos danificados em {name}\n\
+         faça o backup em um disco novo e aposente este: plantao backup forget {id}",
+        "{count} backups had to replace damaged files on {name}\n\
+         make the backup on a new disk, and retire this one: plantao backup forget {id}";
+    untried_bucket(name, place) =
+        "nenhum teste recente restaurou o backup {name}\nplantao backup verify {place} --ask-paper",
+        "no recent trial has restored the backup {name}\nplantao backup verify {place} --ask-paper";
     slow_drill() =
         "o último simulado trouxe os dados de volta, mas demorou mais que a meta\n\
          veja as medidas em plantao drill list; use um disco ou servidor mais rápido e repita o simulado",
         "the last drill brought the data back, but took longer than its goal\n\
          see the figures in plantao drill list; use a faster disk or server, and repeat the drill";
-    monthly() =
-        "a rotina do mês está pendente\n\
-         monte o disco de backup e execute: plantao monthly /media/backup",
-        "the monthly routine is due\n\
-         mount the backup disk and run: plantao monthly /media/backup";
     certificates(count) =
         "certificados no fim da validade: {count}\n\
          veja quais são e como renová-los: plantao pki list --due",

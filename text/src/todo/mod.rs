@@ -6,8 +6,6 @@ pub mod items;
 pub const STICK: &str = "stick";
 /// The item that `plantao runbook` ends.
 pub const RUNBOOKS: &str = "runbooks";
-/// The id of the step that `plantao monthly` ticks off.
-pub const MONTHLY: &str = "monthly";
 /// The item that `plantao upgrade finalize` shows before it asks.
 pub const ROUTER_USERS: &str = "router-users";
 

@@ -397,6 +397,12 @@ table! {
         id "thelastbackupof{name}failed",
         pt "o último backup de {name} falhou\nleia o log do script nesse computador",
         en "the last backup of {name} failed\nread the log of the script on that computer";
+    COMPUTER_TWICE(name) = 2366, Today, Sent, None, COMPUTER,
+        id "twocomputersbackupas{name}",
+        pt "dois computadores fazem backup como {name}, e só contam os daquele em que o script foi instalado por último\n\
+            desligue o backup do outro, ou adicione-o com outro nome: plantao computer add",
+        en "two computers back up as {name}, and only the one on which the script was installed last counts\n\
+            turn off the backup of the other, or add it under another name: plantao computer add";
     QUOTA_NEARLY_USED(name) = 2364, Risk, Sent, None, COMPUTER,
         id "thebackupsof{name}haveusedninetenthsoftheirquota",
         pt "os backups de {name} já usam nove décimos da cota\n\

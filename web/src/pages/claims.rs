@@ -24,7 +24,8 @@ impl Shown {
             "fails" => ("warn", "não".to_owned()),
             _ => ("mute", "não se sabe".to_owned()),
         };
-        let answer = claims::answer(Lang::PtBr, claim.standing(), claim.age_ms, claim.left_ms, &why);
+        let answer =
+            claims::answer(Lang::PtBr, claim.standing(), (claim.age_ms, claim.read_age_ms), claim.left_ms, &why);
         Some(Self { tone, label: kind.label(), title: kind.title(Lang::PtBr), answer, brief })
     }
 }

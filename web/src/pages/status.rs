@@ -12,7 +12,7 @@ use crate::{unit_links, when};
 use askama::Template;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
-use plantao_proto::public::v1::{BackupDisk, CheckBrowserRequest};
+use plantao_proto::public::v1::{BackupDisk, CheckBrowserRequest, backup_progress::Step};
 use plantao_text::Lang;
 use plantao_text::claims::Claim;
 use std::time::Duration;
@@ -37,6 +37,18 @@ impl Status<'_> {
         let is_shown = self.sight.works_fully() && self.call.through().is_none() && !self.call.is_outside();
         let all = self.call.app.address.claims();
         all.iter().filter(|claim| is_shown && claim.kind != Claim::Mail.name()).filter_map(Shown::of).collect()
+    }
+
+    /// How far the running backup has come.
+    fn progress(&self) -> Option<String> {
+        let step = match self.sight.progress.step() {
+            Step::Unspecified => return None,
+            Step::Rereading => "Conferindo o que o disco já tem",
+            Step::Copying => "Copiando",
+            Step::ReadingBack => "Conferindo o que foi copiado",
+            Step::Trial => return Some("Restaurando em teste.".to_owned()),
+        };
+        Some(format!("{step}: {} %.", self.sight.progress.percent))
     }
 
     /// Tone, state and advice.

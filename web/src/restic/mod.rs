@@ -70,7 +70,10 @@ async fn answer(app: &App, request: Request) -> Result<Response, Refusal> {
     let (path, reports) = request::without_promise(&path);
     let (repository, target) = request::target(&path).ok_or(Refusal::NO_SUCH_PATH)?;
     let (user, password) = request::login(&head.headers).ok_or(Refusal::NO_LOGIN)?;
-    let access = v1::RepositoryAccess { repository: repository.to_owned(), user, password, as_of_ms, reports };
+    let installation =
+        head.headers.get("plantao-installation").map(|id| id.as_bytes().to_vec()).unwrap_or_default().into();
+    let access =
+        v1::RepositoryAccess { repository: repository.to_owned(), user, password, as_of_ms, reports, installation };
     let repository = Repository { node: app.sight.borrow().own_node.clone(), access };
     match (head.method, target) {
         (Method::GET, Target::List(kind)) => return repository.list(kind, &head.headers).await,
@@ -85,6 +88,12 @@ async fn answer(app: &App, request: Request) -> Result<Response, Refusal> {
         (Method::POST, Target::Root) => drop(repository.page(v1::RepositoryFileKind::Lock, Default::default()).await?),
         (Method::POST, Target::Failure) => return repository.report_failure(&head.headers).await,
         (Method::POST, Target::Complete(snapshot)) => repository.report_complete(snapshot).await?,
+        (Method::POST, Target::Installation) => {
+            repository
+                .node
+                .report_installation(v1::ReportInstallationRequest { access: Some(repository.access) })
+                .await?;
+        }
         (Method::DELETE, Target::Root) => return Err(Refusal::WHOLE_REPOSITORY),
         _ => return Err(Refusal::OTHER_METHOD),
     }

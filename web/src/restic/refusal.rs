@@ -49,7 +49,7 @@ impl From<Error> for Refusal {
         // Only the node's word makes a 404: restic takes it to mean that the file, or the repository, does not exist.
         let status = match error.code() {
             Some(1901 | 1907) => StatusCode::UNAUTHORIZED,
-            Some(1902 | 1904 | 1906 | 1908 | 1912) => StatusCode::FORBIDDEN,
+            Some(1902 | 1904 | 1906 | 1908 | 1912 | 1913) => StatusCode::FORBIDDEN,
             Some(1905 | 2410) => StatusCode::INSUFFICIENT_STORAGE,
             Some(1401 | 1903) => StatusCode::BAD_REQUEST,
             Some(1911) => StatusCode::NOT_FOUND,

@@ -12,6 +12,8 @@ pub(super) enum Target {
     Root,
     /// Our own addition, for the scripts.
     Failure,
+    /// Ours too.
+    Installation,
     /// Ours too. It has the start of a snapshot's id.
     Complete(Vec<u8>),
     List(Kind),
@@ -45,6 +47,7 @@ pub(super) fn target(path: &str) -> Option<(&str, Target)> {
     let kind = match directory {
         "" if rest.is_empty() => return Some((repository, Target::Root)),
         "failed" if rest == directory => return Some((repository, Target::Failure)),
+        "installed" if rest == directory => return Some((repository, Target::Installation)),
         "complete" => return Some((repository, Target::Complete(HEXLOWER.decode(name.as_bytes()).ok()?))),
         "config" if rest == directory => {
             return Some((

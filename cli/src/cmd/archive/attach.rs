@@ -1,11 +1,18 @@
-//! `plantao backup attach`: opens the copy, has it fed, and tells the network and the operator what it holds.
+//! `plantao backup attach`, and the same routine for a disk that is plugged in.
+//!
+//! ```text
+//! reread what is due ─► copy ─► read back ─► restore on trial, if due ─► delete expired history ─► tell the cluster
+//! ```
 
-use super::feed::feed_from_any;
+use super::feed::{Fed, feed_from_any, judge};
+use super::gauge::Gauge;
 use super::identity::{self, Identity};
 use super::outboxes::{self, Outboxes};
 use super::target::{self, Remembered};
+use super::trial::Trial;
 use super::view::Reader;
-use super::{Archives, PlaceArgs, naming, record};
+use super::{Archives, PlaceArgs, departures, naming, record};
+use crate::escape::shell_word;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::names::Subject;
@@ -15,14 +22,18 @@ use crate::session::Session;
 use crate::when;
 use clap::Args;
 use plantao_client::AdminNode;
-use plantao_client::archive::{ArchiveCopy, Error, Label, OtherHistories, Place, Recheck};
+use plantao_client::archive::{ArchiveCopy, DAY_MS, Error, Label, OtherHistories, Place, Recheck};
 use plantao_client::country::Country;
 use plantao_proto::admin::v1::{self, CopyKind, GetArchiveResponse};
 use plantao_proto::public::v1::declare_country_request::Place as Declared;
+use plantao_proto::public::v1::{BackupProgress, backup_progress::Step};
+use plantao_text::Lang;
 use plantao_text::archive::ArchiveSay;
 use plantao_text::disks as say;
+use plantao_text::histories::HistorySay;
 use serde_json::json;
 use std::path::Path;
+use tokio::sync::watch;
 
 /// Where to, and from where.
 #[derive(Debug, Args)]
@@ -58,16 +69,10 @@ pub(super) struct Job<'a> {
     pub(super) name: Option<&'a str>,
     pub(super) recheck: Recheck,
     pub(super) others: OtherHistories,
-    pub(super) pruning: Pruning,
+    /// Where the unit's page learns the progress.
+    pub(super) page: Option<&'a watch::Sender<BackupProgress>>,
     /// The answer of the node that knows most.
     pub(super) network: &'a GetArchiveResponse,
-}
-
-/// Whether a run removes old history from the copy.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Pruning {
-    Expired,
-    Never,
 }
 
 /// A run that reached its end.
@@ -94,7 +99,7 @@ pub(super) async fn run(args: AttachArgs, session: &Session) -> Result<Exit, Fai
     let recheck = if args.verify { Recheck::Content } else { Recheck::Names };
     let others = if args.take_over { OtherHistories::SetAside } else { OtherHistories::Refuse };
     let (place, name) = (&args.to.place, args.name.as_deref());
-    let job = Job { place, target, name, recheck, others, pruning: Pruning::Expired, network: &network };
+    let job = Job { place, target, name, recheck, others, page: None, network: &network };
     let Updated { held, is_recorded, exit } = update(job, nodes, session).await?;
     if held.kind() == CopyKind::Folder {
         remembered.remove(|disk| Path::new(&held.place).starts_with(&disk.mount_point));
@@ -102,6 +107,9 @@ pub(super) async fn run(args: AttachArgs, session: &Session) -> Result<Exit, Fai
         remembered.remove(|disk| disk.id == held.id);
     } else {
         remembered.add(&held);
+    }
+    if is_recorded && held.kind() == CopyKind::Disk {
+        departures::expect(&held, session);
     }
     match &country {
         Some(country) if is_recorded => residence::confirm(Declared::CopyId(held.id), country, session).await,
@@ -141,24 +149,30 @@ pub(super) async fn update(
     // A bucket that does not answer cannot give its id.
     let has_this_name = |copy: &&v1::ArchiveCopy| copy.place.trim_end_matches('/') == job.place.trim_end_matches('/');
     let buckets = known.iter().filter(|copy| copy.kind() == CopyKind::Bucket);
-    let mut tracked = buckets.filter(has_this_name).max_by_key(|copy| copy.seen_ms);
+    let mut tracked = Vec::from_iter(buckets.filter(has_this_name).max_by_key(|copy| copy.seen_ms));
     let updating = async {
         let place = Place::open(job.place)?;
-        // Names and lengths would call it whole again.
-        let recheck = if record::is_damaged(&place, known).await { Recheck::Content } else { job.recheck };
-        let opened = match ArchiveCopy::open(place.clone(), recheck).await {
-            Err(error) if place.is_bucket() => return Err(Failure::from(error)),
-            // A disk that cannot be opened may still give its id.
-            opened => opened,
-        };
+        if !place.is_bucket() {
+            tracked = identity::records_of(&place, &job.target, known).await;
+        }
         let identity = identity::recognise(&place, &job.target, known).await?;
         if let Identity::Same(id) = identity {
-            tracked = known.iter().find(|copy| copy.id == id.to_wire());
+            tracked = Vec::from_iter(known.iter().find(|copy| copy.id == id.to_wire()));
+        } else {
+            // Either this disk has lost the backup that was recorded for its file system, or that backup is on a clone.
+            for lost in tracked.iter().filter(|copy| !copy.volume.is_empty()) {
+                record::failed(&writers, lost, &record::damage(), session).await;
+                session.out.line(&say::backup_lost(session.out.lang, naming::called(&lost.name, &lost.id)));
+            }
+            tracked.retain(|copy| copy.kind() == CopyKind::Bucket);
         }
-        write(&job, &place, opened?, identity, nodes, session).await
+        // A clone has the record of another disk's reads, and a check may have found damage in a quarter that is not due.
+        let is_suspect = identity == Identity::Duplicate || tracked.iter().copied().any(record::is_damaged);
+        let copy = ArchiveCopy::open(place.clone(), if is_suspect { Recheck::Content } else { job.recheck }).await?;
+        write(&job, &place, copy, identity, nodes, session).await
     };
     let updated = Box::pin(updating).await;
-    match (&updated, tracked) {
+    match (&updated, tracked.first()) {
         // These say nothing about the copy.
         (Err(Failure::Archive(Error::InUse { .. }) | Failure::Output(_) | Failure::OutputClosed), _) => {}
         (Err(Failure::BadValue { field: "--name", .. }), _) => {}
@@ -170,6 +184,41 @@ pub(super) async fn update(
     updated
 }
 
+/// What a run has found on the copy after its last write.
+struct Checked {
+    /// Damaged files that no node could replace.
+    damaged: usize,
+    /// Every file of the disk was read since then. `None` for a bucket, and if damage remains.
+    read_since_ms: Option<i64>,
+    trial: Trial,
+}
+
+/// Checks the copy, restores from it if that is due, and deletes expired history only if both went well.
+async fn check_and_prune(
+    copy: &ArchiveCopy,
+    fed: &mut Fed,
+    (known, nodes): (Option<&v1::ArchiveCopy>, &[(AdminNode, GetArchiveResponse)]),
+    gauge: &Gauge<'_>,
+    lang: Lang,
+) -> Result<Checked, Error> {
+    let (place, (found, read_since_ms)) = (copy.place(), copy.finish().await?);
+    let damaged = judge(place, found, &fed.catalog)?.1.len();
+    let is_due = fed.progress.repaired_files > 0
+        || known.is_none_or(|known| known.trial_due || known.paper != fed.catalog.head.paper());
+    let mut trial = Trial::NotDue;
+    if is_due && damaged == 0 && !place.is_bucket() {
+        gauge.show(Step::Trial, 0, 0);
+        trial = Trial::run(place, fed, nodes, lang).await?;
+    }
+    let (now_ms, until_ms) = (when::now_ms(), fed.catalog.head.until_ms);
+    if (now_ms - until_ms).abs() > DAY_MS {
+        fed.remarks.push(say::clocks_differ(lang));
+    } else if damaged == 0 && !matches!(trial, Trial::Postponed(_)) {
+        copy.prune(&fed.catalog, now_ms.min(until_ms)).await?;
+    }
+    Ok(Checked { damaged, read_since_ms, trial })
+}
+
 async fn write(
     job: &Job<'_>,
     place: &Place,
@@ -178,29 +227,26 @@ async fn write(
     nodes: Vec<(AdminNode, GetArchiveResponse)>,
     session: &Session,
 ) -> Result<Updated, Failure> {
-    let (before, known_id) = (place.label().await?, if let Identity::Same(id) = identity { Some(id) } else { None });
+    let (lang, before) = (session.out.lang, place.label().await?);
+    let known_id = if let Identity::Same(id) = identity { Some(id) } else { None };
+    let known = job.network.copies.iter().find(|copy| known_id.is_some_and(|id| copy.id == id.to_wire()));
     let name = naming::choose((known_id, &job.target), (job.name, before.name.clone()), &job.network.copies)?;
     let asked = Vec::from_iter(nodes.iter().map(|(node, _)| node.clone()));
     let delivered = outboxes::delivered(place, &asked).await?;
-    let bar = session.out.progress(0, "{wide_bar} {bytes}/{total_bytes} {eta}");
-    let fed = feed_from_any(&mut copy, nodes, job.others, &bar, session).await;
-    bar.finish_and_clear();
-    let fed = fed?;
-    let (node, catalog, progress) = (&fed.node, &fed.catalog, fed.progress);
-    let id = match identity {
-        Identity::Same(id) => id,
-        Identity::New | Identity::Duplicate => place.assign_copy_id().await?,
-    };
+
+    let gauge = Gauge::new(session, job.page);
+    let found_damaged = copy.reread(when::now_ms(), &|done, total| gauge.show(Step::Rereading, done, total)).await?;
+    let mut fed = feed_from_any(&mut copy, nodes.clone(), job.others, &gauge, session).await?;
+    fed.progress.repaired_files = fed.progress.repaired_files.max(found_damaged as u64);
+    let (id, progress) = (place.put_copy_id(known_id).await?, fed.progress);
     let papers = job.network.papers.iter().map(|paper| (paper.number, paper.made_ms)).collect();
     place.put_label(&Label { name: name.clone(), papers }).await?;
-    if job.pruning == Pruning::Expired {
-        // The earlier of two clocks, so that neither can make young files look old.
-        copy.prune(catalog, when::now_ms().min(catalog.head.until_ms)).await?;
-    }
-    let keys_from_ms = copy.keys_from_ms().await?;
-    let holding = fed.check(place, session.out.lang).await?;
     let delivered = if progress.missing_chunks == 0 { delivered.as_slice() } else { &[] };
-    let outboxes = Outboxes::update(place, &asked, delivered, session.out.lang).await?;
+    let outboxes = Outboxes::update(place, &asked, delivered, lang).await?;
+    let warnings = place.protect(when::now_ms().min(fed.catalog.head.until_ms)).await?;
+    let checked = check_and_prune(&copy, &mut fed, (known, &nodes), &gauge, lang).await?;
+    let (mut holding, _) = judge(place, copy.check().await?, &fed.catalog)?;
+    drop(gauge);
 
     let mut held = v1::ArchiveCopy {
         id: id.to_wire(),
@@ -208,35 +254,61 @@ async fn write(
         bytes: progress.held_bytes,
         missing_chunks: progress.missing_chunks,
         seen_ms: when::now_ms(),
-        keys_from_ms: keys_from_ms.unwrap_or_default(),
+        keys_from_ms: place.keys_from_ms().await?.unwrap_or_default(),
         name: name.clone().unwrap_or_default(),
-        paper: catalog.head.paper(),
+        paper: fed.catalog.head.paper(),
         ..job.target.clone()
     };
     // A network without a majority needs its copy most.
-    let recorded = record::attached(node, &held).await;
+    let recorded = record::attached(&fed.node, &held).await;
     let is_outage = recorded.as_ref().is_err_and(|failure| matches!(failure.exit(), Exit::NoLeader | Exit::Unknown));
-    if is_outage {
-        session.out.line(&say::not_noted_in_outage(session.out.lang));
-    } else if let Err(failure) = &recorded {
-        let why = told(failure, session.out.lang, &Subject::default());
-        session.out.line(&ArchiveSay::NotNoted { why: why.trim_end() }.say(session.out.lang));
+    match &recorded {
+        Ok(()) if checked.damaged > 0 => {
+            record::failed(std::slice::from_ref(&fed.node), &held, &record::damage(), session).await
+        }
+        Ok(()) => {
+            let event = if matches!(checked.trial, Trial::Passed) { v1::CopyEvent::Tried } else { v1::CopyEvent::Read };
+            if let Some(read_since_ms) = checked.read_since_ms {
+                record::checked(&fed.node, &held, event, (read_since_ms, progress.repaired_files > 0), session).await;
+            }
+        }
+        Err(_) if is_outage => session.out.line(&say::not_noted_in_outage(lang)),
+        Err(failure) => {
+            session
+                .out
+                .line(&ArchiveSay::NotNoted { why: told(failure, lang, &Subject::default()).trim_end() }.say(lang));
+        }
     }
-    held.automatic = recorded.is_ok() && !held.volume.is_empty();
-    super::bucket::warn(&place.protect(when::now_ms().min(catalog.head.until_ms)).await, session);
+    if recorded.is_ok() {
+        held = record::as_judged(&fed.node, held).await;
+    }
+    super::bucket::warn(&warnings, session);
+
     let reader = Reader::of(session);
     let mut report = reader.attached(&held, progress, job.network);
-    if (is_outage || !outboxes.lacking.is_empty()) && progress.missing_chunks == 0 {
-        report.table.footer[0] = plantao_text::outbox::written_without_all(session.out.lang);
+    if checked.damaged > 0 {
+        report.table.footer[0] =
+            HistorySay::DamageRemains { files: checked.damaged, place: &shell_word(job.place) }.say(lang);
+    } else if (is_outage || !outboxes.lacking.is_empty()) && progress.missing_chunks == 0 {
+        report.table.footer[0] = plantao_text::outbox::written_without_all(lang);
     }
     report.table.footer.splice(..0, outboxes.lines);
     report.head.insert("outbox_requests".to_owned(), outboxes.copied.into());
     report.head.insert("outboxes_lacking".to_owned(), json!(outboxes.lacking));
+    report.head.insert("damaged_files".to_owned(), checked.damaged.into());
+    report.head.insert("trial".to_owned(), checked.trial.key().into());
+    let repaired = progress.repaired_files.saturating_sub(checked.damaged as u64);
+    let repaired = (repaired > 0).then(|| HistorySay::Repaired(repaired).say(lang));
+    holding.remarks = fed.remarks.into_iter().chain(repaired).chain(checked.trial.line(lang)).collect();
     let mut report = holding.added_to(report, &reader);
-    report.table.footer.extend((identity == Identity::Duplicate).then(|| say::clone_found(session.out.lang)));
+    report.table.footer.extend((identity == Identity::Duplicate).then(|| say::clone_found(lang)));
     let is_newly_named = name != before.name && held.kind() == CopyKind::Disk;
-    report.table.footer.extend(is_newly_named.then(|| say::write_on_disk(session.out.lang, &held.name)));
+    report.table.footer.extend(is_newly_named.then(|| say::write_on_disk(lang, &held.name)));
     session.out.report(&report)?;
-    let exit = if progress.missing_chunks == 0 && !outboxes.is_partial { Exit::Done } else { Exit::Partial };
+    let exit = match checked.damaged {
+        0 if progress.missing_chunks == 0 && !outboxes.is_partial => Exit::Done,
+        0 => Exit::Partial,
+        _ => Exit::Integrity,
+    };
     Ok(Updated { held, is_recorded: recorded.is_ok(), exit })
 }

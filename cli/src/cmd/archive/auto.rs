@@ -1,12 +1,12 @@
 //! `plantao backup auto`: plugging in a known disk starts its backup. The service `plantao-backup` runs it beside a node.
 //!
 //! ```text
-//! new device ─► UUID known and confirmed? ─► mount read-only ─► our id and key? ─► mount ─► copy ─► check ─► unmount ─► page
+//! new device ─► UUID known and confirmed? ─► mount read-only ─► our id and key? ─► mount ─► as `attach` ─► unmount ─► page
 //! ```
 //! Each disk gets one try each time it is plugged in. Any other disk is never mounted.
 //! The only way to the network is the node's socket, which serves nothing but the calls of a copy.
 
-use super::attach::{self, Job, Pruning};
+use super::attach::{self, Job};
 use super::mount::{self, Access};
 use super::record;
 use crate::exit::Exit;
@@ -18,6 +18,7 @@ use plantao_client::archive::{self, OtherHistories, Place, Recheck, Survey};
 use plantao_client::process::program;
 use plantao_client::volume::BlockDevice;
 use plantao_proto::admin::v1::{self, ArchiveCopy, CopyEvent, DiskState, GetArchiveResponse};
+use plantao_proto::public::v1::BackupProgress;
 use plantao_text::disks as say;
 use std::path::{Component, Path, PathBuf};
 use std::time::Duration;
@@ -74,6 +75,7 @@ struct Service<'a> {
     session: &'a Session,
     node: AdminNode,
     shown: watch::Sender<DiskState>,
+    progress: watch::Sender<BackupProgress>,
 }
 
 pub(super) async fn run(mut args: AutoArgs, session: &Session) -> Result<Exit, Failure> {
@@ -81,15 +83,21 @@ pub(super) async fn run(mut args: AutoArgs, session: &Session) -> Result<Exit, F
         .and_then(|()| args.mount_point.canonicalize())
         .map_err(|source| Failure::Work { why: format!("{}: {source}", args.mount_point.display()) })?;
     let (node, (shown, state)) = (AdminNode::at_socket(&args.socket), watch::channel(DiskState::Unspecified));
+    let progress = watch::Sender::default();
     // A task of its own, because looking at a slow disk blocks.
-    tokio::spawn(keep_showing(node.clone(), state));
+    tokio::spawn(keep_showing(node.clone(), state, progress.subscribe()));
     session.out.remark(&say::waiting(session.out.lang));
-    Service { args: &args, session, node, shown }.watch().await
+    Service { args: &args, session, node, shown, progress }.watch().await
 }
 
-async fn keep_showing(node: AdminNode, mut state: watch::Receiver<DiskState>) {
+async fn keep_showing(
+    node: AdminNode,
+    mut state: watch::Receiver<DiskState>,
+    progress: watch::Receiver<BackupProgress>,
+) {
     loop {
-        let request = v1::ShowDiskRequest { state: (*state.borrow_and_update()).into() };
+        let request =
+            v1::ShowDiskRequest { state: (*state.borrow_and_update()).into(), progress: Some(*progress.borrow()) };
         // A node that is down hears it later.
         let _ = node.show_disk(request).await;
         if matches!(timeout(LOOK_EVERY, state.changed()).await, Ok(Err(_))) {
@@ -170,7 +178,8 @@ impl Service<'_> {
                 return Err(Failure::NoLeader);
             }
             let event = if is_here { CopyEvent::PluggedIn } else { CopyEvent::Unplugged };
-            let request = v1::NoteCopyEventRequest { copy_id: copy.id.clone(), event: event.into(), failure_code: 0 };
+            let request =
+                v1::NoteCopyEventRequest { copy_id: copy.id.clone(), event: event.into(), ..Default::default() };
             self.node.note_copy_event(request).await?;
         }
         Ok(())
@@ -269,7 +278,7 @@ impl Service<'_> {
             name: None,
             recheck: Recheck::Names,
             others: OtherHistories::Refuse,
-            pruning: Pruning::Never,
+            page: Some(&self.progress),
             network,
         };
         let updated = attach::update(job, vec![(self.node.clone(), network.clone())], self.session).await;

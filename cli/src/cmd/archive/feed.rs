@@ -4,16 +4,17 @@
 //! the first node that works ─► each other node that can fill a gap or repair its own files ─► check the copy
 //! ```
 
+use super::gauge::Gauge;
 use super::holding::{Holding, summaries};
 use super::view::Reader;
-use crate::escape::shell_word;
 use crate::failure::Failure;
 use crate::session::Session;
-use indicatif::ProgressBar;
 use plantao_client::AdminNode;
-use plantao_client::archive::{self, ArchiveCopy, Catalog, Error, Head, History, OtherHistories, Place, Progress};
+use plantao_client::archive::{
+    ArchiveCopy, Catalog, Error, Head, History, OtherHistories, Place, Progress, Verification,
+};
 use plantao_proto::admin::v1::{self, ArchiveState, GetArchiveResponse};
-use plantao_text::Lang;
+use plantao_proto::public::v1::backup_progress::Step;
 use plantao_text::archive::ArchiveSay;
 use plantao_text::histories::HistorySay;
 use std::collections::BTreeSet;
@@ -36,7 +37,7 @@ pub(super) struct Fed {
     pub(super) catalog: Catalog,
     pub(super) progress: Progress,
     /// Sentences for the report.
-    remarks: Vec<String>,
+    pub(super) remarks: Vec<String>,
 }
 
 /// Each node has a series of its own, so another node than last time means copying all rows again.
@@ -44,12 +45,12 @@ pub(super) async fn feed_from_any(
     copy: &mut ArchiveCopy,
     mut nodes: Vec<(AdminNode, GetArchiveResponse)>,
     others: OtherHistories,
-    bar: &ProgressBar,
+    gauge: &Gauge<'_>,
     session: &Session,
 ) -> Result<Fed, Failure> {
     let last = copy.newest().map(|catalog| catalog.head.grant.node);
     nodes.sort_by_key(|(_, one)| (!one.has_leader, Some(one.node_id) != last, !one.unsealed));
-    let (mut run, mut first_error) = (Run { copy, others, bar, session }, None);
+    let (mut run, mut first_error) = (Run { copy, others, gauge, session }, None);
     for (nth, (node, archive)) in nodes.iter().enumerate() {
         match run.feed_with_retries(node, archive).await {
             Ok(Some((catalog, progress))) => {
@@ -91,7 +92,7 @@ fn may_hold(archive: &GetArchiveResponse, gap: &v1::ArchivePeriod) -> bool {
 struct Run<'a> {
     copy: &'a mut ArchiveCopy,
     others: OtherHistories,
-    bar: &'a ProgressBar,
+    gauge: &'a Gauge<'a>,
     session: &'a Session,
 }
 
@@ -104,11 +105,11 @@ impl Run<'_> {
         for (node, archive) in nodes {
             let (holding, damaged) = match &found {
                 Some(found) => found,
-                None => &*found.insert(read_back(self.copy.place(), &fed.catalog).await?),
+                None => &*found.insert(judge(self.copy.place(), self.copy.check().await?, &fed.catalog)?),
             };
             let fills_a_gap = holding.gaps.iter().any(|gap| may_hold(archive, gap));
             let has_damage = damaged.iter().any(|path| path.starts_with(&format!("archive/node-{}-", archive.node_id)));
-            if !(fills_a_gap || has_damage || self.copy.rereads(archive.node_id)) {
+            if !(fills_a_gap || has_damage) {
                 continue;
             }
             match self.feed_with_retries(node, archive).await {
@@ -131,14 +132,13 @@ impl Run<'_> {
         node: &AdminNode,
         archive: &GetArchiveResponse,
     ) -> Result<Option<(Catalog, Progress)>, Error> {
-        self.bar.set_length(archive.bytes + archive.image_bytes);
-        let first = self.feed(node, &archive.node_name).await;
+        let first = self.feed(node, archive).await;
         let must_retry = |fed: &Result<_, Error>| matches!(fed, Err(Error::Damaged { .. } | Error::Node(_)));
         if !must_retry(&first) {
             return first;
         }
         for _ in 1..TRIES_PER_NODE {
-            let fed = self.feed(node, &archive.node_name).await;
+            let fed = self.feed(node, archive).await;
             if !must_retry(&fed) {
                 return fed;
             }
@@ -147,12 +147,16 @@ impl Run<'_> {
     }
 
     /// `None` if the node's archive does not follow its log.
-    async fn feed(&mut self, node: &AdminNode, name: &str) -> Result<Option<(Catalog, Progress)>, Error> {
-        let Some(flushed) = flush(node, name, self.session).await? else { return Ok(None) };
+    async fn feed(
+        &mut self,
+        node: &AdminNode,
+        archive: &GetArchiveResponse,
+    ) -> Result<Option<(Catalog, Progress)>, Error> {
+        let Some(flushed) = flush(node, &archive.node_name, self.session).await? else { return Ok(None) };
         let catalog = Catalog::load(node, &flushed.series, &flushed.head).await?;
         self.copy.admit(&catalog, self.others)?;
-        let bar = self.bar;
-        let on_progress = |progress: Progress| bar.set_position(progress.held_bytes);
+        let (gauge, total) = (self.gauge, archive.bytes + archive.image_bytes);
+        let on_progress = |progress: Progress| gauge.show(Step::Copying, progress.held_bytes, total);
         self.copy.add_files(&catalog, node, &on_progress).await?;
         // Listed after the head was made, so they include every image of its rows.
         let (mut request, mut of_backups) = (v1::ListImageChunksRequest::default(), Vec::new());
@@ -172,9 +176,10 @@ impl Run<'_> {
             }
             request = v1::ListImageChunksRequest { page_token: page.next_page_token };
         }
-        bar.inc_length(of_backups.len() as u64 * CHUNK_BYTES);
+        let total = total + of_backups.len() as u64 * CHUNK_BYTES;
+        let on_progress = |progress: Progress| gauge.show(Step::Copying, progress.held_bytes, total);
         self.copy.add_chunks_after_head(&catalog, &of_backups, node, &on_progress).await?;
-        let progress = self.copy.commit(&catalog).await?;
+        let progress = self.copy.commit(&catalog, &|done, total| gauge.show(Step::ReadingBack, done, total)).await?;
         self.copy.note_unnamed(&named, crate::when::now_ms()).await?;
         if self.others == OtherHistories::SetAside {
             self.copy.set_others_aside(&catalog).await?;
@@ -183,23 +188,9 @@ impl Run<'_> {
     }
 }
 
-impl Fed {
-    /// Reads the copy back as a restore would find it, after the last change to it. Only this says that a run succeeded.
-    pub(super) async fn check(&self, place: &Place, lang: Lang) -> Result<Holding, Error> {
-        let (mut holding, damaged) = read_back(place, &self.catalog).await?;
-        let quoted = shell_word(&place.to_string());
-        let remains = HistorySay::DamageRemains { files: damaged.len(), place: &quoted };
-        holding.remarks =
-            self.remarks.iter().cloned().chain((!damaged.is_empty()).then(|| remains.say(lang))).collect();
-        let repaired = self.progress.repaired_files;
-        holding.remarks.extend((repaired > 0).then(|| HistorySay::Repaired(repaired).say(lang)));
-        Ok(holding)
-    }
-}
-
-/// What the copy restores, and the damaged files that the state of `catalog` does not need.
-async fn read_back(place: &Place, catalog: &Catalog) -> Result<(Holding, Vec<String>), Error> {
-    let (found, series) = (archive::verify_after_run(place, catalog).await?, catalog.head.series());
+/// What the copy restores, and the damaged files that the rows of `catalog` do not need. Only this says that a run succeeded.
+pub(super) fn judge(place: &Place, found: Verification, catalog: &Catalog) -> Result<(Holding, Vec<String>), Error> {
+    let series = catalog.head.series();
     let is_ours = |one: &&History| one.catalogs.iter().any(|ours| ours.head == catalog.head);
     let lost_head = || Error::Damaged { path: format!("{series}/{}", catalog.head.path()) };
     let ours = found.histories.all().iter().find(is_ours).ok_or_else(lost_head)?;

@@ -30,6 +30,24 @@ pub(super) async fn recognise(place: &Place, target: &ArchiveCopy, known: &[Arch
     Ok(if is_duplicate { Identity::Duplicate } else { Identity::Same(id) })
 }
 
+/// The records that describe the medium of `place`, also if it has lost its id or its files. Damage there is theirs.
+pub(super) async fn records_of<'a>(
+    place: &Place,
+    target: &ArchiveCopy,
+    known: &'a [ArchiveCopy],
+) -> Vec<&'a ArchiveCopy> {
+    let id = place.copy_id().await.ok().flatten();
+    let by_id = known.iter().find(|noted| id.is_some_and(|id| id.to_wire() == noted.id));
+    let is_here = |noted: &&ArchiveCopy| {
+        !noted.volume.is_empty() && (&noted.volume, &noted.folder) == (&target.volume, &target.folder)
+    };
+    match by_id {
+        Some(noted) if is_other_medium(noted, target) || is_also_elsewhere(noted, target) => Vec::new(),
+        Some(noted) => vec![noted],
+        None => known.iter().filter(is_here).collect(),
+    }
+}
+
 /// Whether the network knows no copy at `target`. A place that cannot be read counts as new.
 pub(super) async fn is_new(target: &ArchiveCopy, known: &[ArchiveCopy]) -> bool {
     let Ok(place) = Place::open(&target.place) else { return true };
@@ -41,12 +59,15 @@ pub(super) async fn is_new(target: &ArchiveCopy, known: &[ArchiveCopy]) -> bool 
 
 /// A place that is ahead of the network's note is the same copy: only that note was lost.
 fn is_another(noted: &ArchiveCopy, target: &ArchiveCopy, newest_ms: Option<i64>) -> bool {
-    let lacks_head = newest_ms < noted.period.map(|period| period.to_ms);
+    newest_ms < noted.period.map(|period| period.to_ms) || is_other_medium(noted, target)
+}
+
+fn is_other_medium(noted: &ArchiveCopy, target: &ArchiveCopy) -> bool {
     let has_other_volume = !noted.volume.is_empty() && !target.volume.is_empty() && noted.volume != target.volume;
     let kinds = [noted.kind(), target.kind()];
     let has_other_kind = (kinds.contains(&CopyKind::Disk) && kinds.contains(&CopyKind::Folder))
         || (kinds.contains(&CopyKind::Bucket) && kinds[0] != kinds[1]);
-    lacks_head || has_other_volume || has_other_kind
+    has_other_volume || has_other_kind
 }
 
 /// Whether the noted place is another folder of this computer that still has the id.

@@ -3,7 +3,9 @@
 mod attach;
 mod auto;
 mod bucket;
+pub(crate) mod departures;
 mod feed;
+mod gauge;
 mod holding;
 mod identity;
 mod mount;
@@ -13,6 +15,7 @@ pub(crate) mod prune;
 mod record;
 pub(crate) mod restore_images;
 mod target;
+mod trial;
 mod verify;
 pub(crate) mod view;
 
@@ -118,7 +121,7 @@ impl Archives {
     }
 
     /// The answer with the newest list of copies.
-    fn best_informed(&self) -> &GetArchiveResponse {
+    pub(crate) fn best_informed(&self) -> &GetArchiveResponse {
         let answers = self.nodes.iter().map(|(_, archive)| archive);
         answers.max_by_key(|one| one.applied_index).expect("`ask` fails without an answer")
     }

@@ -3,7 +3,7 @@
 use crate::failure::Failure;
 use futures_util::future::join_all;
 use plantao_client::AdminNode;
-use plantao_client::archive::{Files as _, Place};
+use plantao_client::archive::Place;
 use plantao_proto::admin::v1::{ExportOutboxRequest, ExportOutboxResponse, FindDeliveredRequest, GetOutboxResponse};
 use plantao_text::{Lang, outbox as say};
 use std::collections::BTreeSet;
@@ -16,7 +16,9 @@ const REQUESTS_MAX: usize = 200_000;
 /// The files on the copy whose work every one of these nodes has. Asked before one of them feeds the copy.
 pub(super) async fn delivered(place: &Place, nodes: &[AdminNode]) -> Result<Vec<String>, Failure> {
     let paths = if place.is_bucket() { Default::default() } else { place.list(FOLDER).await? };
-    let all = Vec::from_iter(paths.keys().filter_map(|path| path.rsplit('/').next()).map(str::to_owned));
+    // A file that is gone may have left its checksum.
+    let paths = BTreeSet::from_iter(paths.into_keys().chain(place.paths_with_sum().await?));
+    let all = Vec::from_iter(paths.iter().filter_map(|path| path.strip_prefix("outbox/")).map(str::to_owned));
     let mut delivered = BTreeSet::new();
     for mut names in all.chunks(NAMES_AT_ONCE).map(<[String]>::to_vec) {
         for node in nodes {
@@ -49,7 +51,7 @@ impl Outboxes {
         lang: Lang,
     ) -> Result<Self, Failure> {
         for name in delivered {
-            place.remove(&format!("{FOLDER}/{name}")).await?;
+            place.remove_with_sum(&format!("{FOLDER}/{name}")).await?;
         }
         let answers = nodes.iter().zip(join_all(nodes.iter().map(AdminNode::outbox)).await);
         let answers = Vec::from_iter(answers.filter_map(|(node, answer)| Some((node, answer.ok()?))));
@@ -103,11 +105,5 @@ async fn write(
     place: &Place,
     ExportOutboxResponse { name, content, .. }: &ExportOutboxResponse,
 ) -> Result<bool, Failure> {
-    let (path, stem) = (format!("{FOLDER}/{name}"), name.strip_suffix(".request").or(name.strip_suffix(".part")));
-    let is_good =
-        !content.is_empty() && stem.is_some_and(|stem| stem.chars().all(|c| c.is_ascii_hexdigit() || c == '-'));
-    if is_good && place.read(&path).await?.as_ref() != Some(content) {
-        place.write(&path, content.clone()).await?;
-    }
-    Ok(is_good)
+    Ok(!content.is_empty() && place.write_with_sum(&format!("{FOLDER}/{name}"), content.clone()).await?)
 }

@@ -1,7 +1,9 @@
 //! What the network is told about a copy.
 
+use super::identity::{self, Identity};
 use crate::failure::Failure;
 use crate::session::Session;
+use crate::when;
 use plantao_client::AdminNode;
 use plantao_client::archive::names_a_bucket;
 use plantao_client::archive::{Error, Place};
@@ -27,30 +29,67 @@ pub(super) async fn attached(node: &AdminNode, held: &ArchiveCopy) -> Result<(),
     node.note_copy(request).await.map(drop).map_err(Failure::of_order)
 }
 
-/// Ends the network's claim that this copy can be restored. A check also works without a network.
-pub(super) async fn damaged(place: &Place, session: &Session) {
-    let (Ok(Some(id)), Ok(archives)) = (place.copy_id().await, super::Archives::ask(session).await) else { return };
+/// `held` with the cluster's judgement of it, such as whether it is offline.
+pub(super) async fn as_judged(node: &AdminNode, held: ArchiveCopy) -> ArchiveCopy {
+    let copies = node.get_archive(v1::GetArchiveRequest {}).await.unwrap_or_default().copies;
+    copies.into_iter().find(|copy| copy.id == held.id).unwrap_or(held)
+}
+
+/// Records a check that found no damage. Every file was read since `read_since_ms`.
+pub(super) async fn checked(
+    node: &AdminNode,
+    copy: &ArchiveCopy,
+    event: v1::CopyEvent,
+    (read_since_ms, repaired): (i64, bool),
+    session: &Session,
+) {
+    let oldest_read_age_ms = u64::try_from(when::now_ms() - read_since_ms).unwrap_or(0);
+    let request = v1::NoteCopyEventRequest {
+        copy_id: copy.id.clone(),
+        event: event.into(),
+        oldest_read_age_ms,
+        repaired,
+        failure_code: 0,
+    };
+    if node.note_copy_event(request).await.is_err() && event != v1::CopyEvent::Read {
+        session.out.line(&say::trial_not_noted(session.out.lang));
+    }
+}
+
+/// Records a `verify` that began at `began_ms` and found no damage. A check also works without a cluster.
+pub(super) async fn intact(place: &Place, event: v1::CopyEvent, began_ms: i64, session: &Session) {
+    let Ok(archives) = super::Archives::ask(session).await else { return };
     let (node, archive) = archives.best_unit();
-    if let Some(copy) = archive.copies.iter().find(|copy| copy.id == id.to_wire()) {
-        failed(&[node], copy, &damage(), session).await;
+    // The check of a clone says nothing about its original.
+    let identity = identity::recognise(place, &super::target::describe(&place.to_string()), &archive.copies).await;
+    let is_this = |copy: &&ArchiveCopy| matches!(identity, Ok(Identity::Same(id)) if id.to_wire() == copy.id);
+    if let Some(copy) = archive.copies.iter().find(is_this).filter(|_| archive.has_leader) {
+        checked(&node, copy, event, (began_ms, false), session).await;
+    }
+}
+
+/// Ends the cluster's claim that this copy can be restored. A check also works without a cluster.
+pub(super) async fn damaged(place: &Place, failure: &Failure, session: &Session) {
+    let Ok(archives) = super::Archives::ask(session).await else { return };
+    let (node, archive) = archives.best_unit();
+    for copy in identity::records_of(place, &super::target::describe(&place.to_string()), &archive.copies).await {
+        failed(std::slice::from_ref(&node), copy, failure, session).await;
     }
 }
 
 /// Whether a check has found this copy damaged since its last update.
-pub(super) async fn is_damaged(place: &Place, known: &[ArchiveCopy]) -> bool {
-    let mut damaged = known.iter().filter(|copy| copy.failure_code == damage().code()).peekable();
-    damaged.peek().is_some()
-        && place.copy_id().await.ok().flatten().is_some_and(|id| damaged.any(|copy| copy.id == id.to_wire()))
+pub(super) fn is_damaged(copy: &ArchiveCopy) -> bool {
+    copy.failure_code == damage().code()
 }
 
-fn damage() -> Failure {
+pub(super) fn damage() -> Failure {
     Error::Damaged { path: String::new() }.into()
 }
 
 /// Records that the backup to a known copy failed. A timer shows its exit code to nobody.
 pub(super) async fn failed(nodes: &[AdminNode], copy: &ArchiveCopy, failure: &Failure, session: &Session) {
     let (event, failure_code) = (v1::CopyEvent::Failed.into(), failure.code());
-    let request = v1::NoteCopyEventRequest { copy_id: copy.id.clone(), event, failure_code };
+    let request = v1::NoteCopyEventRequest { copy_id: copy.id.clone(), event, failure_code, ..Default::default() };
     for node in nodes {
         if node.note_copy_event(request.clone()).await.is_ok() {
             return;

@@ -26,11 +26,12 @@ pub(super) fn describe(name: &str) -> ArchiveCopy {
     let text = |path: &Path| path.display().to_string();
     let mut copy = ArchiveCopy { place: text(&volume.path), ..ArchiveCopy::default() };
     copy.set_kind(match volume.kind {
+        _ if volume.is_memory => CopyKind::Folder,
         VolumeKind::Own => CopyKind::Folder,
         VolumeKind::Disk => CopyKind::Disk,
         VolumeKind::Share => CopyKind::Share,
     });
-    if volume.kind != VolumeKind::Own {
+    if copy.kind() != CopyKind::Folder {
         copy.mount_point = text(&volume.mount_point);
         copy.connection = volume.device.as_ref().map_or(0, BlockDevice::connection);
         let file_system = volume.device.as_ref().and_then(BlockDevice::file_system);

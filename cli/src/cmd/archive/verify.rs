@@ -5,14 +5,15 @@
 
 use super::holding::{self, Holding, summaries};
 use super::view::{Reader, periods};
-use super::{PlaceArgs, naming};
+use super::{PlaceArgs, naming, record};
 use crate::escape::shell_word;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::{Items, Report};
 use crate::session::Session;
 use clap::Args;
-use plantao_client::archive::{self, History, Label, Place, Recheck, Undecided, Verification};
+use plantao_client::archive::{self, History, Label, Place, Recheck, Undecided, Unfit, Verification};
+use plantao_proto::admin::v1::CopyEvent;
 use plantao_text::archive::ArchiveSay;
 use plantao_text::histories::HistorySay;
 use plantao_text::{Lang, Word, disks, reasons};
@@ -81,9 +82,18 @@ impl Beside {
 
 pub(super) async fn run(args: VerifyArgs, session: &Session) -> Result<Exit, Failure> {
     let place = Place::open(&args.copy.place)?;
+    let began_ms = crate::when::now_ms();
     let found = read(&place, Recheck::Content, session).await;
-    if found.as_ref().map_or_else(|failure| failure.exit() == Exit::Integrity, |found| !found.damaged.is_empty()) {
-        Box::pin(super::record::damaged(&place, session)).await;
+    match &found {
+        Err(failure @ Failure::Archive(archive::Error::Unfit { why: Unfit::ColdStorage, .. })) => {
+            Box::pin(record::damaged(&place, failure, session)).await;
+        }
+        Err(Failure::Archive(archive::Error::Empty { .. })) => {
+            Box::pin(record::damaged(&place, &record::damage(), session)).await
+        }
+        Err(failure) if failure.exit() != Exit::Integrity => {}
+        Ok(found) if found.damaged.is_empty() => {}
+        _ => Box::pin(record::damaged(&place, &record::damage(), session)).await,
     }
     let found = found?;
     let chosen = match found.histories.choose(args.history.as_deref()) {
@@ -96,7 +106,15 @@ pub(super) async fn run(args: VerifyArgs, session: &Session) -> Result<Exit, Fai
         Some(history) => replay(&place, args.recovery_file.as_deref(), history, session.out.lang).await?,
         None => Depth::Content,
     };
-    Check { place: place.to_string(), found: &found, chosen, depth, beside: Beside::of(&place).await? }.finish(session)
+    // Another timeline than the default one is not the cluster's.
+    let is_trial = matches!(depth, Depth::Replayed(_)) && args.history.is_none();
+    let check = Check { place: place.to_string(), found: &found, chosen, depth, beside: Beside::of(&place).await? };
+    let exit = check.finish(session)?;
+    if exit == Exit::Done {
+        let event = if is_trial { CopyEvent::TriedWithKey } else { CopyEvent::Read };
+        Box::pin(record::intact(&place, event, began_ms, session)).await;
+    }
+    Ok(exit)
 }
 
 /// Checks names and lengths only.
@@ -201,14 +219,15 @@ impl Check<'_> {
             Depth::Names => ArchiveSay::SafeToUnplug.say(lang),
             _ => ArchiveSay::Intact { files: *files }.say(lang),
         });
-        if let Some(holding) = holding.filter(|_| is_whole && !matches!(self.depth, Depth::ReplayFailed(_))) {
+        // Names and lengths do not show what a restore gives.
+        let is_read = matches!(self.depth, Depth::Content | Depth::Replayed(_));
+        if let Some(holding) = holding.filter(|_| is_whole && is_read) {
             // The wait for a restore is no gap, but it separates two periods.
-            let is_whole_time = holding.gaps.is_empty() && holding.periods.len() == 1;
-            let is_continuous = is_whole_time && !matches!(self.depth, Depth::Names);
+            let is_continuous = holding.gaps.is_empty() && holding.periods.len() == 1;
             lines.extend(is_continuous.then(|| HistorySay::Continuous.say(lang)));
             let time = holding.periods.last().map(|last| reader.time(last.to_ms));
             lines.extend(time.map(|time| HistorySay::Gives { time: &time }.say(lang)));
-            lines.extend(holding.origin_line(reader).filter(|_| !matches!(self.depth, Depth::Names)));
+            lines.extend(holding.origin_line(reader));
         }
         let waiting = self.beside.waiting_requests;
         lines.extend((waiting > 0).then(|| disks::outbox_left(lang, waiting, place)));

@@ -5,7 +5,7 @@ use crate::escape::shell_word;
 use crate::ids;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::Session;
-use crate::when::{Zone, rfc3339};
+use crate::when::{Zone, rfc3339, rfc3339_if_set};
 use plantao_client::archive::Progress;
 use plantao_proto::admin::v1::{ArchiveCopy, ArchivePeriod, ArchiveState, CopyKind, GetArchiveResponse};
 use plantao_text::archive::{ArchiveSay, ArchiveWord};
@@ -66,6 +66,7 @@ impl<'a> Reader<'a> {
                 "periods": periods(&node.periods), "bytes": node.bytes, "seen_at": rfc3339(node.now_ms),
                 "image_backlog_bytes": node.image_backlog_bytes, "image_backlog_ms": node.image_backlog_ms,
                 "offline": false, "automatic": false, "failure_code": null, "name": null, "paper": null,
+                "restorable": null, "tried_at": null, "tried_with_recovery_key_at": null, "oldest_read_at": null,
             }));
             footer.extend(self.remarks(node, nodes));
         }
@@ -84,6 +85,7 @@ impl<'a> Reader<'a> {
             rows.push(self.row(&place, id, state, copy.period.as_slice(), copy.bytes, now_ms));
             values.push(copy_value(copy));
         }
+        footer.extend(copies.iter().map(|copy| self.evidence(copy)));
         footer.extend(copies.iter().all(is_folder).then(|| ArchiveSay::NoCopies.say(self.lang)));
         let key = nodes.iter().map(|node| &node.network_key).find(|key| !key.is_empty());
         let words = [ArchiveWord::Place.into(), Word::Id, Word::State, ArchiveWord::Since.into(), Word::Until];
@@ -95,6 +97,13 @@ impl<'a> Reader<'a> {
             items: Items::Many("copies", values),
             table: Table { footer, ..Table::new(columns.collect(), rows) },
         }
+    }
+
+    /// When a copy was last restored on trial, and when its files were read.
+    pub(crate) fn evidence(&self, copy: &ArchiveCopy) -> String {
+        let time = |ms| if ms == 0 { say::never(self.lang) } else { self.zone.minute(ms, self.lang) };
+        let name = naming::called(if copy.name.is_empty() { &copy.place } else { &copy.name }, &copy.id);
+        say::evidence(self.lang, name, time(copy.tried_ms), time(copy.tried_with_key_ms), time(copy.read_since_ms))
     }
 
     fn row(
@@ -159,6 +168,8 @@ impl<'a> Reader<'a> {
                 ("written_bytes".to_owned(), json!(bytes)),
                 ("outbox_requests".to_owned(), json!(0)),
                 ("outboxes_lacking".to_owned(), json!([])),
+                ("damaged_files".to_owned(), json!(0)),
+                ("trial".to_owned(), json!("not_due")),
             ]),
             items: Items::One("copy", copy_value(copy)),
             table,
@@ -171,6 +182,7 @@ impl<'a> Reader<'a> {
         if let Some(line) = footer.iter_mut().find(|line| **line == eject && place.kind() != CopyKind::Disk) {
             *line = say::all_written(self.lang);
         }
+        footer.extend(footer.contains(&eject).then(|| say::report_the_departure(self.lang)));
         footer.extend(self.folder_warning(place));
     }
 
@@ -228,7 +240,8 @@ fn copy_state(copy: &ArchiveCopy) -> (&'static str, ArchiveWord, Tone) {
         ArchiveCopy { missing_chunks: 1.., .. } => ("incomplete", ArchiveWord::Incomplete, Tone::Bad),
         _ if copy.kind() == CopyKind::Folder => ("stored", ArchiveWord::Folder, Tone::Plain),
         _ if copy.kind() == CopyKind::Share => ("stored", ArchiveWord::Share, Tone::Plain),
-        _ if is_plugged_in(copy) => ("stored", ArchiveWord::PluggedIn, Tone::Bad),
+        ArchiveCopy { plugged_node_id: 1.., .. } => ("stored", ArchiveWord::PluggedIn, Tone::Bad),
+        ArchiveCopy { offline: false, .. } => ("stored", ArchiveWord::NotSeenLeaving, Tone::Bad),
         _ => ("stored", ArchiveWord::Stored, Tone::Plain),
     }
 }
@@ -246,26 +259,13 @@ fn is_folder(copy: &ArchiveCopy) -> bool {
     matches!(copy.kind(), CopyKind::Folder | CopyKind::Share)
 }
 
-const fn is_plugged_in(copy: &ArchiveCopy) -> bool {
-    copy.plugged_node_id != 0 || copy.stays_plugged
-}
-
-/// `None` for a copy that was recorded without its kind.
-fn is_offline(copy: &ArchiveCopy) -> Option<bool> {
-    match copy.kind() {
-        CopyKind::Unspecified => None,
-        CopyKind::Folder | CopyKind::Share => Some(false),
-        CopyKind::Bucket => Some(copy.failure_code == 0 && !copy.overdue),
-        CopyKind::Disk => Some(!is_plugged_in(copy)),
-    }
-}
-
-fn copy_value(copy: &ArchiveCopy) -> Value {
+pub(crate) fn copy_value(copy: &ArchiveCopy) -> Value {
     json!({
         "medium": medium(copy), "id": ids::hex(&copy.id), "place": copy.place, "state": copy_state(copy).0,
         "periods": periods(copy.period.as_slice()), "bytes": copy.bytes, "seen_at": rfc3339(copy.seen_ms),
         "image_backlog_bytes": null, "image_backlog_ms": null,
-        "offline": is_offline(copy), "automatic": copy.automatic,
+        "offline": copy.offline, "automatic": copy.automatic, "restorable": copy.restorable, "tried_at": rfc3339_if_set(copy.tried_ms),
+        "tried_with_recovery_key_at": rfc3339_if_set(copy.tried_with_key_ms), "oldest_read_at": rfc3339_if_set(copy.read_since_ms),
         "name": Some(&copy.name).filter(|name| !name.is_empty()), "paper": Some(copy.paper).filter(|paper| *paper != 0),
         "failure_code": (copy.failure_code != 0).then(|| format!("PLT-{:04}", copy.failure_code)),
     })
@@ -289,7 +289,7 @@ pub(crate) mod samples {
         ArchivePeriod { from_ms: MOMENT - from * DAY_MS, to_ms: MOMENT - to * DAY_MS - 4_000 }
     }
 
-    fn disk(days: i64) -> ArchiveCopy {
+    pub(crate) fn disk(days: i64) -> ArchiveCopy {
         ArchiveCopy {
             id: vec![0x3f; 16].into(),
             place: "/media/HD externo".into(),
@@ -301,6 +301,11 @@ pub(crate) mod samples {
             kind: CopyKind::Disk.into(),
             name: "Azul".into(),
             paper: 1,
+            offline: days > 0,
+            restorable: true,
+            tried_ms: MOMENT - (days + 14) * DAY_MS,
+            tried_with_key_ms: MOMENT - 200 * DAY_MS,
+            read_since_ms: MOMENT - (days + 21) * DAY_MS,
             ..ArchiveCopy::default()
         }
     }

@@ -53,6 +53,7 @@ fn value(drill: &Drill) -> Value {
         "number": drill.number,
         "scenario": scenario(drill.scenario()),
         "node": drill.node_name,
+        "source": if drill.scenario() == DrillScenario::Ransomware { "backup" } else { "node_archive" },
         "started_at": rfc3339(drill.started_ms),
         "ended_at": (drill.ended_ms != 0).then(|| rfc3339(drill.ended_ms)),
         "verdict": verdict(drill).0,
@@ -79,6 +80,7 @@ pub(super) fn one(lang: Lang, drill: &Drill) -> Report {
     let footer = [
         Some(ArchiveSay::DrillTitle { number, scenario, node: &drill.node_name, verdict: verdict(drill).1 }.say(lang)),
         finding(lang, drill),
+        (drill.scenario() != DrillScenario::Ransomware).then(|| plantao_text::disks::own_archive(lang)),
         (!drill.measures.is_empty())
             .then(|| ArchiveSay::Goals { rpo_ms: drill.rpo_goal_ms, rto_ms: drill.rto_goal_ms }.say(lang)),
         drill.measures.iter().any(|one| one.estimated).then(|| ArchiveSay::Estimated.say(lang)),

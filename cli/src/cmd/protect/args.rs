@@ -119,7 +119,10 @@ pub(crate) struct Sources {
     /// A Firebird database to dump, by its path or alias; may be repeated
     #[arg(long, value_name = "DATABASE")]
     pub(super) firebird: Vec<String>,
-    /// A link or a mount point whose files a complete backup may lack; may be repeated
+    /// A SQLite file that is in use during the backup, with its whole path; may be repeated
+    #[arg(long, value_name = "FILE")]
+    pub(super) sqlite: Vec<String>,
+    /// A link, a mount point or a changing database file that a complete backup may lack; may be repeated
     #[arg(long, value_name = "PATH")]
     pub(super) omit: Vec<String>,
 }

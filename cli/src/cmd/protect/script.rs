@@ -119,7 +119,7 @@ fn is_made_of(text: &str, signs: &str) -> bool {
 
 /// One line for each source. It begins with its kind, so no line can end the block that holds the list.
 pub(super) fn list(sources: &Sources, os: Os) -> Result<String, Failure> {
-    let Sources { folder, postgres, mariadb, firebird, omit } = sources;
+    let Sources { folder, postgres, mariadb, firebird, sqlite, omit } = sources;
     if !omit.is_empty() && folder.is_empty() {
         let why = "the script replaces the computer's whole list, so name its folders and databases too";
         return Err(Failure::BadValue { field: "--omit", why: why.to_owned() });
@@ -130,6 +130,7 @@ pub(super) fn list(sources: &Sources, os: Os) -> Result<String, Failure> {
         ("--postgres", postgres),
         ("--mariadb", mariadb),
         ("--firebird", firebird),
+        ("--sqlite", sqlite),
         ("--omit", omit),
     ] {
         let kind = field.trim_start_matches('-');
@@ -157,6 +158,8 @@ fn objection(kind: &str, name: &str, os: Os) -> Option<&'static str> {
         ("folder" | "omit", Os::Linux) if !name.starts_with('/') => {
             "a folder on Linux needs its whole path, such as /srv/exames; for Windows, add --os windows"
         }
+        ("sqlite", Os::Windows) => "on Windows, name its folder instead, because the shadow copy covers it",
+        ("sqlite", Os::Linux) if !name.starts_with('/') => "a SQLite file needs its whole path",
         ("folder", Os::Windows) if !is_whole_on_windows => {
             "a folder on Windows needs its whole path, with its drive or its server"
         }

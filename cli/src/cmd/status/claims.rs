@@ -47,6 +47,7 @@ impl Status {
                 "subject": text(&claim.subject),
                 "state": claim.standing(),
                 "age_ms": claim.age_ms,
+                "oldest_read_age_ms": claim.read_age_ms,
                 "left_ms": (claim.left_ms != 0).then_some(claim.left_ms),
                 "alarm": claim.weight() == Weight::Alarm,
                 "why": text(&why),
@@ -102,6 +103,12 @@ fn row(group: &[&Claim], lang: Lang) -> Vec<String> {
     vec![
         format!("{mark} {}", say::title(lang, &first.kind)),
         about,
-        say::answer(lang, first.standing(), age_ms, first.left_ms, &why),
+        say::answer(
+            lang,
+            first.standing(),
+            (age_ms, group.iter().filter_map(|claim| claim.read_age_ms).max()),
+            first.left_ms,
+            &why,
+        ),
     ]
 }

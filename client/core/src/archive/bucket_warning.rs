@@ -35,6 +35,11 @@ pub enum BucketWarning {
     )]
     RuleExpiresEarly { rule: String },
     #[error(
+        "the lifecycle rule {rule} moves files of the copy to cold storage, where a restore cannot read them; \
+         remove the transition from that rule"
+    )]
+    RuleFreezesFiles { rule: String },
+    #[error(
         "the lifecycle rules of the bucket were not checked ({why}), and one may make images expire; \
          allow the key s3:GetLifecycleConfiguration"
     )]

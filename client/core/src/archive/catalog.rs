@@ -222,6 +222,14 @@ impl Catalog {
         files
     }
 
+    /// The paths of the files from which a restore rebuilds the newest rows, without the history before the last snapshot.
+    pub fn newest_paths(&self) -> Vec<String> {
+        let snapshot = self.files.keys().rfind(|name| name.kind == FileKind::Snapshot).map_or(0, |name| name.last);
+        let named = self.files.keys().zip(self.content_files());
+        let needed = named.filter(|(name, _)| name.last >= snapshot || name.kind == FileKind::Keys);
+        needed.map(|(_, (path, _))| path).chain(self.index_files().into_iter().map(|(path, _)| path)).collect()
+    }
+
     /// The path of every file that belongs to it.
     pub fn paths(&self) -> impl Iterator<Item = String> {
         let index = self.index_files().into_iter().map(|(path, _)| path);

@@ -53,6 +53,24 @@ impl ChunkListing {
     }
 }
 
+impl Place {
+    /// The paths of the lists that name the chunks of this copy.
+    ///
+    /// # Errors
+    /// The place fails.
+    pub async fn chunk_lists(&self) -> Result<Vec<String>, Error> {
+        Ok(self.list(FOLDER).await?.into_keys().filter(|path| super::is_read_by_a_restore(path)).collect())
+    }
+
+    /// The chunks that those lists name.
+    ///
+    /// # Errors
+    /// The place fails.
+    pub async fn chunks_in_lists(&self) -> Result<Vec<[u8; 32]>, Error> {
+        Ok(ChunkListing::of(self).await?.chunks.into_keys().collect())
+    }
+}
+
 /// The lines of a chunk in a list.
 pub(super) fn lines(id: &[u8; 32], chunk: &[u8]) -> String {
     sums::lines(&sha256(chunk), &chunk_path(id), Some(chunk.len() as u64))

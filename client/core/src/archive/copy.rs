@@ -1,7 +1,7 @@
 //! Brings a disk or a bucket up to date with a node's archive.
 //!
 //! ```text
-//! open ─► admit ─► add_files ─► add_chunks … ─► commit: lists, then the head ─► prune
+//! open ─► reread ─► admit ─► add_files ─► add_chunks … ─► commit: read back, lists, head ─► finish: read back, check ─► prune
 //! ```
 //! Until the head is written, the copy restores what it restored before, and the next run keeps every file that arrived.
 //! The node may be in an attacker's hands, so nothing that it sends replaces or removes a young file.
@@ -9,12 +9,13 @@
 use super::catalog::Catalog;
 use super::chunk_lists::{self, ChunkCount, ChunkListing, Lengths};
 use super::history::{Histories, History};
-use super::name::{FileKind, FileName, chunk_path};
-use super::place::{Files, Place};
+use super::name::{FileKind, FileName, chunk_path, parse_chunk_path};
+use super::place::{Files, OnBytes, Place};
+use super::reads::{self, Reads};
 use super::sums::{Digest, sha256};
 use super::survey::{Survey, split_head, split_series};
+use super::verify::{self, Verification};
 use super::{DAY_MS, Error, KEPT_DAYS_MIN};
-use crate::Id;
 use bytes::Bytes;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,13 +27,13 @@ const LISTED_CHUNKS_MAX: usize = 1_000;
 /// Heads that stay at any age: a disk from the drawer keeps what it had when it is attached to a damaged network.
 const HEADS_MIN: usize = 2;
 
-/// Of the chunks that a disk has already, a run reads about this much: ten seconds of a USB disk.
-const SCRUB_BYTES: u64 = 1 << 30;
+/// Each run reads all chunks of a disk that has no more than this: ten seconds of a USB disk.
+const SMALL_DISK_BYTES: u64 = 1 << 30;
 
 /// How to check the files that a copy already has.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Recheck {
-    /// They count by their names and lengths. A run on a disk still reads all rows and a sample of the chunks.
+    /// They count by their names and lengths. A run on a disk still reads all rows and a quarter of the chunks.
     Names,
     /// They are read, and damaged ones are copied again.
     Content,
@@ -69,32 +70,30 @@ pub struct ArchiveCopy {
     /// Chunks that are in a list.
     chunks: BTreeMap<[u8; 32], Lengths>,
     damaged_lists: Vec<String>,
-    sample: Sample,
+    /// Files that failed their checksums in this run, and were not replaced yet.
+    damaged: BTreeSet<String>,
+    /// The record of reads that the disk gets if this run leaves no damage. A bucket has none.
+    reads: Option<Reads>,
+    /// [`SMALL_DISK_BYTES`], except in tests.
+    pub(super) small_disk_bytes: u64,
     recheck: Recheck,
     progress: Progress,
     _lock: Option<std::fs::File>,
 }
 
-/// The chunks that a run reads although their lengths are right. Each run draws anew, so rot is found sooner or later.
-#[derive(Clone, Copy)]
-struct Sample {
-    parts: u64,
-    part: u64,
+/// How to tell whether a file is intact.
+enum Checksum {
+    Sha256(Digest),
+    /// A chunk is named by its digest.
+    Chunk([u8; 32]),
 }
 
-impl Sample {
-    fn draw(chunk_bytes: u64) -> Result<Self, Error> {
-        let parts = chunk_bytes.div_ceil(SCRUB_BYTES).max(1);
-        let chance = Id::random().map_err(crate::Error::Randomness)?;
-        Ok(Self { parts, part: Self::number(chance.as_bytes()) % parts })
-    }
-
-    fn has(self, id: &[u8; 32]) -> bool {
-        Self::number(id) % self.parts == self.part
-    }
-
-    fn number(bytes: &[u8]) -> u64 {
-        bytes.iter().take(6).fold(0, |number, byte| (number << 8) | u64::from(*byte))
+impl Checksum {
+    fn fits(&self, bytes: &[u8]) -> bool {
+        match self {
+            Self::Sha256(digest) => sha256(bytes) == *digest,
+            Self::Chunk(id) => blake3::hash(bytes) == *id,
+        }
     }
 }
 
@@ -107,7 +106,7 @@ enum Transfer {
 }
 
 impl Place {
-    /// As [`ArchiveCopy::keys_from_ms`], for a place that is only read.
+    /// The time of the oldest file with patients' keys that lies here now, whether a head names it or not.
     ///
     /// # Errors
     /// The place fails.
@@ -127,8 +126,58 @@ impl ArchiveCopy {
         let lock = place.backend.claim().await?;
         let survey = Survey::of(&place).await?;
         let ChunkListing { chunks, damaged_lists } = ChunkListing::of(&place).await?;
-        let sample = Sample::draw(chunks.values().filter_map(|lengths| lengths.found).sum())?;
-        Ok(Self { place, survey, chunks, damaged_lists, sample, recheck, progress: Progress::default(), _lock: lock })
+        let (damaged, progress) = (BTreeSet::new(), Progress::default());
+        Ok(Self {
+            place,
+            survey,
+            chunks,
+            damaged_lists,
+            damaged,
+            reads: None,
+            small_disk_bytes: SMALL_DISK_BYTES,
+            recheck,
+            progress,
+            _lock: lock,
+        })
+    }
+
+    /// Reads the files that are due, so that the run replaces the damaged ones. On a disk, those are all rows, because one flipped
+    /// bit can cost the whole restore, and a quarter of the chunks. The first damaged file makes all chunks due.
+    /// Gives the number of damaged files.
+    ///
+    /// # Errors
+    /// The place fails.
+    pub async fn reread(&mut self, now_ms: i64, on_bytes: OnBytes<'_>) -> Result<usize, Error> {
+        let (is_disk, is_asked) = (!self.place.is_bucket(), self.recheck == Recheck::Content);
+        if !is_disk && !is_asked {
+            return Ok(0);
+        }
+        let is_small = self.chunks.values().filter_map(|lengths| lengths.found).sum::<u64>() <= self.small_disk_bytes;
+        let before = if is_asked || is_small { None } else { Reads::of(&self.place).await? };
+        let is_due = |id: &[u8; 32]| before.is_none_or(|reads| reads.is_due(id));
+        let rows = self.survey.catalogs.iter().flat_map(Catalog::content_files).map(|(path, digest)| {
+            let bytes = self.survey.entries.get(&path).map_or(0, |entry| entry.bytes);
+            (path, Checksum::Sha256(digest), bytes)
+        });
+        let chunks = |is_wanted: &dyn Fn(&[u8; 32]) -> bool| {
+            let wanted = self.chunks.iter().filter(|(id, _)| is_wanted(id));
+            Vec::from_iter(
+                wanted.map(|(id, lengths)| (chunk_path(id), Checksum::Chunk(*id), lengths.found.unwrap_or(0))),
+            )
+        };
+        let due = Vec::from_iter(rows.chain(chunks(&is_due)));
+        let mut damaged = find_damaged(&self.place, due, on_bytes).await?;
+        // A check finds damaged heads and lists, and files that are short or gone. It fails for a copy without a head.
+        let checked = self.check().await.map(|found| found.damaged);
+        let has_damage = !damaged.is_empty() || !checked.as_ref().is_ok_and(Vec::is_empty);
+        if has_damage {
+            let rest = chunks(&|id| !is_due(id));
+            damaged.append(&mut find_damaged(&self.place, rest, on_bytes).await?);
+        }
+        let found = damaged.len() + checked.iter().flatten().filter(|path| !damaged.contains(*path)).count();
+        let after = before.filter(|_| !has_damage).map_or(Reads::all_at(now_ms), |reads| reads.advanced(now_ms));
+        (self.damaged, self.reads) = (damaged, is_disk.then_some(after));
+        Ok(found)
     }
 
     /// Its most recent catalog.
@@ -136,25 +185,9 @@ impl ArchiveCopy {
         self.survey.catalogs.last()
     }
 
-    /// Whether this run reads the files that the copy has, and the copy has some of this node.
-    pub fn rereads(&self, node: u64) -> bool {
-        self.recheck == Recheck::Content && self.survey.catalogs.iter().any(|ours| ours.head.grant.node == node)
-    }
-
     /// Where it lies.
     pub fn place(&self) -> &Place {
         &self.place
-    }
-
-    /// The id by which the network knows this copy, wherever it is mounted. The first call makes it.
-    ///
-    /// # Errors
-    /// The place fails.
-    pub async fn id(&self) -> Result<Id, Error> {
-        match self.place.copy_id().await? {
-            Some(id) => Ok(id),
-            None => self.place.assign_copy_id().await,
-        }
     }
 
     /// Checks that a restore from this copy would give the state of `catalog` once it is committed.
@@ -209,27 +242,30 @@ impl ArchiveCopy {
         if let Some(path) = catalog.lost_lists.first() {
             return Err(Error::Damaged { path: path.clone() });
         }
+        if self.reads.is_some() {
+            self.place.remove_with_sum(reads::FILE).await?;
+        }
         let ours: BTreeMap<String, Digest> = self.survey.catalogs.iter().flat_map(Catalog::content_files).collect();
         (self.progress.held_bytes, self.progress.missing_chunks) = (0, 0);
         let mut wanted = Vec::new();
         for (path, digest, listed) in catalog.content_lengths() {
             let found = self.survey.entries.get(&path).map(|entry| entry.bytes);
-            match (ours.get(&path), self.trusted_bytes(Lengths { listed, found })) {
+            match (ours.get(&path), self.trusted_bytes(&path, Lengths { listed, found })) {
                 (Some(ours), _) if *ours != digest => return Err(Error::Damaged { path }),
-                // One flipped bit in these files can cost the whole restore, and they are small beside the images.
-                (Some(_), Some(bytes)) if self.place.is_bucket() => self.progress.held_bytes += bytes,
+                (Some(_), Some(bytes)) => self.progress.held_bytes += bytes,
                 _ => wanted.push((path, digest)),
             }
         }
         let place = &self.place;
         let copy = |(path, digest): (String, Digest)| async move {
-            match transfer(place, from, &path, |bytes| sha256(bytes) == digest).await? {
+            match transfer(place, from, &path, Checksum::Sha256(digest)).await? {
                 Transfer::Unavailable => Err(Error::Damaged { path }),
-                done => Ok(done),
+                done => Ok((path, done)),
             }
         };
         let mut transfers = stream::iter(wanted).map(copy).buffered(TRANSFERS_MAX);
-        while let Some(done) = transfers.try_next().await? {
+        while let Some((path, done)) = transfers.try_next().await? {
+            self.damaged.remove(&path);
             self.progress.count(&done);
             on_progress(self.progress);
         }
@@ -238,9 +274,9 @@ impl ArchiveCopy {
 
     /// The length of a file that need not be read. A file of unknown length is read, because a pulled disk or a copy by
     /// hand leaves short files. A bucket stores each object whole or not at all.
-    fn trusted_bytes(&self, Lengths { listed, found }: Lengths) -> Option<u64> {
+    fn trusted_bytes(&self, path: &str, Lengths { listed, found }: Lengths) -> Option<u64> {
         let is_whole = |found: &u64| listed.map_or(*found > 0 && self.place.is_bucket(), |listed| listed == *found);
-        found.filter(|found| self.recheck == Recheck::Names && is_whole(found))
+        found.filter(|found| is_whole(found) && !self.damaged.contains(path))
     }
 
     /// Copies some chunks and lists them. A chunk that `from` lacks is counted, and does not keep the others from safety.
@@ -260,18 +296,19 @@ impl ArchiveCopy {
         // Two images may share a chunk, and two transfers of one chunk would share their temporary file.
         let (mut wanted, mut seen) = (Vec::new(), BTreeSet::new());
         for id in ids.iter().filter(|id| seen.insert(**id)) {
-            match self.chunks.get(id).and_then(|lengths| self.trusted_bytes(*lengths)) {
-                Some(bytes) if self.place.is_bucket() || !self.sample.has(id) => self.progress.held_bytes += bytes,
-                _ => wanted.push(*id),
+            match self.chunks.get(id).and_then(|lengths| self.trusted_bytes(&chunk_path(id), *lengths)) {
+                Some(bytes) => self.progress.held_bytes += bytes,
+                None => wanted.push(*id),
             }
         }
         let place = &self.place;
         let copy = |id: [u8; 32]| async move {
-            transfer(place, from, &chunk_path(&id), |bytes| blake3::hash(bytes) == id).await.map(|done| (id, done))
+            transfer(place, from, &chunk_path(&id), Checksum::Chunk(id)).await.map(|done| (id, done))
         };
         let (mut transfers, mut list) = (stream::iter(wanted).map(copy).buffered(TRANSFERS_MAX), String::new());
         while let Some((id, done)) = transfers.try_next().await? {
             if let Transfer::Kept(chunk) | Transfer::Written(chunk) | Transfer::Repaired(chunk) = &done {
+                self.damaged.remove(&chunk_path(&id));
                 let bytes = Some(chunk.len() as u64);
                 let before = self.chunks.insert(id, Lengths { listed: bytes, found: bytes });
                 if before.is_none_or(|before| before.listed.is_none()) {
@@ -313,7 +350,7 @@ impl ArchiveCopy {
         let lacking = ids.iter().filter(|id| !self.chunks.contains_key(*id)).count() as u64;
         if lacking > 0 {
             self.progress.missing_chunks += lacking;
-            let committed = self.commit(catalog).await;
+            let committed = self.commit(catalog, &|_, _| ()).await;
             self.progress.missing_chunks -= lacking;
             committed?;
         }
@@ -323,11 +360,12 @@ impl ArchiveCopy {
         Ok(())
     }
 
-    /// Writes lists and head. From then on a restore finds the new files.
+    /// Reads the new files back, and then writes lists and head. From then on a restore finds the new files.
     ///
     /// # Errors
-    /// The place fails, or the node sent a second head under the name of one that is here.
-    pub async fn commit(&mut self, catalog: &Catalog) -> Result<Progress, Error> {
+    /// The place fails or has not kept a file, or the node sent a second head under the name of one that is here.
+    pub async fn commit(&mut self, catalog: &Catalog, on_bytes: OnBytes<'_>) -> Result<Progress, Error> {
+        self.place.backend.read_back(on_bytes).await?;
         let (series, head) = (catalog.head.series(), catalog.head.path());
         if Catalog::load(&self.place, &series, &head).await.is_ok_and(|ours| !ours.has_same_head(catalog)) {
             return Err(Error::Damaged { path: format!("{series}/{head}") });
@@ -346,6 +384,30 @@ impl ArchiveCopy {
         Ok(self.progress)
     }
 
+    /// The copy as a restore would find it, with the damage that this run has not repaired.
+    ///
+    /// # Errors
+    /// As [`verify::verify`].
+    pub async fn check(&self) -> Result<Verification, Error> {
+        let is_read = !self.place.is_bucket() || self.recheck == Recheck::Content;
+        // `reread` and `commit` have read the others.
+        let must_read = |path: &str| is_read && !path.ends_with(".plt") && parse_chunk_path(path).is_none();
+        verify::check(&self.place, &must_read, &self.damaged, &|_, _| ()).await
+    }
+
+    /// After the last write: reads it back, and checks the copy. Also gives the time since which every file of a disk was read.
+    ///
+    /// # Errors
+    /// As [`Self::check`], or the disk has not kept a file.
+    pub async fn finish(&self) -> Result<(Verification, Option<i64>), Error> {
+        self.place.backend.read_back(&|_, _| ()).await?;
+        let found = self.check().await?;
+        let Some(reads) = self.reads.filter(|_| found.damaged.is_empty()) else { return Ok((found, None)) };
+        reads.save(&self.place).await?;
+        self.place.backend.read_back(&|_, _| ()).await?;
+        Ok((found, Some(reads.oldest_ms())))
+    }
+
     /// After [`Self::commit`]: notes on a disk since when the network has not named each of its other chunks.
     ///
     /// # Errors
@@ -355,14 +417,6 @@ impl ArchiveCopy {
             return Ok(());
         }
         super::forgetting::note_unnamed(&self.place, &self.survey.catalogs, named, now_ms).await
-    }
-
-    /// The time of the oldest file with patients' keys that lies here now, whether a head names it or not.
-    ///
-    /// # Errors
-    /// The place fails.
-    pub async fn keys_from_ms(&self) -> Result<Option<i64>, Error> {
-        self.place.keys_from_ms().await
     }
 
     /// Sets aside every history that the committed `catalog` does not continue. No file is removed.
@@ -381,12 +435,16 @@ impl ArchiveCopy {
     }
 
     /// Removes files older than 30 days that neither `current` nor a head of the last 30 days names.
-    /// Chunks stay, and so do other histories: they are not this network's to remove.
+    /// Chunks stay, and so do other histories: they are not this network's to remove. A history removes nothing in its
+    /// first 30 days, because it may be a rehearsal, or a restore of the wrong time.
     ///
     /// # Errors
     /// The place fails.
     pub async fn prune(&self, current: &Catalog, now_ms: i64) -> Result<(), Error> {
         let young_ms = now_ms - i64::from(KEPT_DAYS_MIN) * DAY_MS;
+        if Histories::of([current.clone()]).all().iter().any(|ours| ours.began_ms() > Some(young_ms)) {
+            return Ok(());
+        }
         let entries = &self.survey.entries;
         let mut unused: BTreeSet<&str> =
             entries.iter().filter(|(_, entry)| entry.written_ms < young_ms).map(|(path, _)| path.as_str()).collect();
@@ -444,18 +502,34 @@ impl Progress {
     }
 }
 
-async fn transfer(
-    to: &Place,
-    from: &dyn Files,
-    path: &str,
-    is_good: impl Fn(&Bytes) -> bool,
-) -> Result<Transfer, Error> {
+/// Reads these files, each with its checksum and its length, and gives the paths of those that differ.
+async fn find_damaged(
+    place: &Place,
+    files: Vec<(String, Checksum, u64)>,
+    on_bytes: OnBytes<'_>,
+) -> Result<BTreeSet<String>, Error> {
+    let (total, mut done, mut damaged) = (files.iter().map(|(_, _, bytes)| bytes).sum(), 0, BTreeSet::new());
+    let read = |(path, checksum, bytes): (String, Checksum, u64)| async move {
+        let is_intact = place.read(&path).await?.is_some_and(|found| checksum.fits(&found));
+        Ok::<_, Error>(((!is_intact).then_some(path), bytes))
+    };
+    let mut reads = stream::iter(files).map(read).buffered(TRANSFERS_MAX);
+    while let Some((path, bytes)) = reads.try_next().await? {
+        damaged.extend(path);
+        done += bytes;
+        on_bytes(done, total);
+    }
+    Ok(damaged)
+}
+
+async fn transfer(to: &Place, from: &dyn Files, path: &str, checksum: Checksum) -> Result<Transfer, Error> {
+    let is_good = |bytes: &Bytes| checksum.fits(bytes);
     let found = to.read(path).await?;
     let was_there = found.is_some();
-    if let Some(bytes) = found.filter(&is_good) {
+    if let Some(bytes) = found.filter(is_good) {
         return Ok(Transfer::Kept(bytes));
     }
-    let Some(bytes) = from.read(path).await?.filter(&is_good) else { return Ok(Transfer::Unavailable) };
+    let Some(bytes) = from.read(path).await?.filter(is_good) else { return Ok(Transfer::Unavailable) };
     to.write(path, bytes.clone()).await?;
     Ok(if was_there { Transfer::Repaired(bytes) } else { Transfer::Written(bytes) })
 }

@@ -16,13 +16,13 @@ impl Place {
         Ok(self.read(COPY_ID_FILE).await?.and_then(|bytes| std::str::from_utf8(&bytes).ok()?.trim().parse().ok()))
     }
 
-    /// Gives the copy a new id.
+    /// Gives the copy this id, or a new one, and returns it.
     ///
     /// # Errors
     /// The place fails.
-    pub async fn assign_copy_id(&self) -> Result<Id, Error> {
-        let id = Id::random().map_err(crate::Error::Randomness)?;
-        self.write(COPY_ID_FILE, format!("{id}\n").into()).await?;
+    pub async fn put_copy_id(&self, id: Option<Id>) -> Result<Id, Error> {
+        let id = id.map_or_else(Id::random, Ok).map_err(crate::Error::Randomness)?;
+        self.write_with_sum(COPY_ID_FILE, format!("{id}\n").into()).await?;
         Ok(id)
     }
 }

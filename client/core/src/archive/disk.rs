@@ -1,16 +1,22 @@
-//! A directory as a place. Its disk may be pulled out at any moment.
+//! A directory as a place. Its disk may be pulled out at any moment, or lose what it has acknowledged, so no read comes from memory.
 
-use super::place::{Backend, Entry, Files};
+use super::place::{Backend, Entry, Files, OnBytes};
 use super::{Error, FILE_BYTES_MAX, Unfit};
 use crate::files::{self, Readers};
+use crate::medium;
 use crate::time::unix_ms;
 use crate::volume::Mount;
 use bytes::Bytes;
+use rustix::io::Errno;
 use std::collections::BTreeMap;
 use std::fs::{self, DirBuilder, File, TryLockError};
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+/// The digest and the length of each file, by its path.
+type Written = BTreeMap<String, (blake3::Hash, u64)>;
 
 #[derive(Clone)]
 pub(super) struct Disk {
@@ -18,6 +24,8 @@ pub(super) struct Disk {
     /// An unplugged disk leaves an empty mount point on another device, which must not get the rest of the files.
     device: u64,
     readers: Readers,
+    /// What the holder of the claim has written and not read back yet. `None` without a claim.
+    written: Arc<Mutex<Option<Written>>>,
 }
 
 impl Disk {
@@ -25,13 +33,17 @@ impl Disk {
         let open = || {
             let root = path.canonicalize()?;
             fs::read_dir(&root)?;
-            Ok(Self { device: root.metadata()?.dev(), root, readers })
+            Ok(Self { device: root.metadata()?.dev(), root, readers, written: Arc::default() })
         };
         open().map_err(|source| Error::Io { path: path.display().to_string(), source })
     }
 
     pub(super) fn name(&self) -> String {
         self.root.display().to_string()
+    }
+
+    fn written(&self) -> MutexGuard<'_, Option<Written>> {
+        self.written.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Does blocking `work` on a path, if the disk is there before and after it.
@@ -73,9 +85,9 @@ impl Disk {
     fn walk(&self, folder: &Path) -> io::Result<BTreeMap<String, Entry>> {
         let (mut found, mut folders) = (BTreeMap::new(), vec![folder.to_owned()]);
         while let Some(folder) = folders.pop() {
-            for entry in if_there(fs::read_dir(folder))?.into_iter().flatten() {
-                let entry = entry?;
-                let (path, Some(about)) = (entry.path(), if_there(entry.metadata())?) else { continue };
+            for entry in if_readable(fs::read_dir(folder))?.into_iter().flatten() {
+                let Some(entry) = if_readable(entry)? else { break };
+                let (path, Some(about)) = (entry.path(), if_readable(entry.metadata())?) else { continue };
                 if about.is_dir() {
                     // Such as .Trashes, @eaDir and $RECYCLE.BIN, which only another system may be able to read.
                     let is_foreign = entry.file_name().to_string_lossy().starts_with(['.', '@', '$']);
@@ -100,19 +112,28 @@ fn if_there<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     }
 }
 
+/// A bad sector or a damaged folder costs the files in it, and the others may be good.
+fn if_readable<T>(result: io::Result<T>) -> io::Result<Option<T>> {
+    match result.as_ref().err().and_then(Errno::from_io_error) {
+        Some(Errno::IO | Errno::BADMSG | Errno::UCLEAN) => Ok(None),
+        _ => if_there(result),
+    }
+}
+
 #[tonic::async_trait]
 impl Files for Disk {
     async fn read(&self, path: &str) -> Result<Option<Bytes>, Error> {
-        /// What a bad sector gives. It costs one file, and the others may be good.
-        const EIO: i32 = 5;
         self.with(path, |_, path| {
             // Opening a pipe would wait for ever.
             if path.metadata().is_ok_and(|found| !found.is_file()) {
                 return Ok(None);
             }
-            match files::read(path, FILE_BYTES_MAX) {
-                Err(error) if error.kind() == ErrorKind::InvalidData || error.raw_os_error() == Some(EIO) => Ok(None),
-                other => if_there(other.map(Bytes::from)),
+            match File::open(path)
+                .inspect(medium::forget_cached)
+                .and_then(|file| files::read_open(&file, FILE_BYTES_MAX))
+            {
+                Err(error) if error.kind() == ErrorKind::InvalidData => Ok(None),
+                other => if_readable(other.map(Bytes::from)),
             }
         })
         .await
@@ -122,6 +143,9 @@ impl Files for Disk {
 #[tonic::async_trait]
 impl Backend for Disk {
     async fn write(&self, path: &str, bytes: Bytes) -> Result<(), Error> {
+        if let Some(written) = &mut *self.written() {
+            written.insert(path.to_owned(), (blake3::hash(&bytes), bytes.len() as u64));
+        }
         self.with(path, move |disk, path| {
             disk.create_parents(path)?;
             files::write(path, &bytes, disk.readers)
@@ -130,6 +154,9 @@ impl Backend for Disk {
     }
 
     async fn remove(&self, path: &str) -> Result<(), Error> {
+        if let Some(written) = &mut *self.written() {
+            written.remove(path);
+        }
         self.with(path, |_, path| if_there(fs::remove_file(path)).map(drop)).await
     }
 
@@ -146,10 +173,24 @@ impl Backend for Disk {
             return Err(Error::Unfit { place: self.name(), why: Unfit::Fat });
         }
         let root = self.with("", |_, root| File::open(root)).await?;
+        *self.written() = Some(Written::new());
         match root.try_lock() {
             Err(TryLockError::WouldBlock) => Err(Error::InUse { place: self.name() }),
             // Some network file systems have no locks.
             Ok(()) | Err(TryLockError::Error(_)) => Ok(Some(root)),
         }
+    }
+
+    async fn read_back(&self, on_bytes: OnBytes<'_>) -> Result<(), Error> {
+        let written = self.written().as_mut().map(std::mem::take).unwrap_or_default();
+        let (total, mut done) = (written.values().map(|(_, bytes)| bytes).sum(), 0);
+        for (path, (digest, bytes)) in written {
+            if self.read(&path).await?.is_none_or(|found| blake3::hash(&found) != digest) {
+                return Err(Error::NotKept { path: format!("{}/{path}", self.name()) });
+            }
+            done += bytes;
+            on_bytes(done, total);
+        }
+        Ok(())
     }
 }

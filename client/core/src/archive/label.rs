@@ -6,7 +6,7 @@ use super::place::{Files as _, Place};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-const FILE: &str = "label.json";
+pub(super) const FILE: &str = "label.json";
 const FILE_BYTES_MAX: usize = 16 << 10;
 /// As the network takes it.
 const NAME_BYTES_MAX: usize = 64;
@@ -43,9 +43,6 @@ impl Place {
     /// # Errors
     /// The place fails.
     pub async fn put_label(&self, label: &Label) -> Result<(), Error> {
-        if self.label().await? == *label {
-            return Ok(());
-        }
-        self.write(FILE, format!("{:#}\n", serde_json::json!(label)).into()).await
+        self.write_with_sum(FILE, format!("{:#}\n", serde_json::json!(label)).into()).await.map(drop)
     }
 }

@@ -8,6 +8,7 @@
 //!           spare/                     heads and lists once more: one bad sector must not cost all files
 //!       chunks/3f/3fa9…                sealed chunks of images, named by their digest
 //!       outbox/                        sealed provisional work that the network lacks; no head names it
+//!       sums/                          a checksum for each file of a disk that no list names
 //! ```
 //! A place is a node's data directory, a removable disk or a bucket. No file ever changes (docs/decisions/backups.md).
 
@@ -29,12 +30,14 @@ mod label;
 mod lineage;
 mod name;
 mod place;
+mod reads;
 mod signature;
 mod sums;
 mod survey;
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests;
+mod unlisted;
 mod verify;
 
 pub use bucket_warning::BucketWarning;
@@ -48,11 +51,11 @@ pub use history::{Gap, Histories, History, Undecided};
 pub use label::Label;
 pub use lineage::{Fork, HistoryId};
 pub use name::{FileKind, FileName, chunk_path, parse_chunk_path};
-pub use place::{Entry, Files, Place, enclosing_copy, names_a_bucket};
+pub use place::{Entry, Files, OnBytes, Place, enclosing_copy, names_a_bucket};
 pub use signature::{PublicKey, Signer};
 pub use sums::{Digest, sha256};
-pub use survey::Survey;
-pub use verify::{Verification, verify, verify_after_run};
+pub use survey::{Survey, is_read_by_a_restore};
+pub use verify::{Verification, verify};
 
 /// No file of an archive is longer, so each is read, verified and written as a whole.
 pub const FILE_BYTES_MAX: u64 = 8 << 20;
@@ -78,6 +81,18 @@ pub enum Error {
     Damaged {
         /// Below the place.
         path: String,
+    },
+    /// A file that was read back differs from what was written.
+    #[error("{path} differs from what was just written to it")]
+    NotKept {
+        /// Of the file.
+        path: String,
+    },
+    /// The files are as they were written, and the data did not come back from them.
+    #[error("{finding}")]
+    TrialFailed {
+        /// What the drill found.
+        finding: String,
     },
     /// Files of two networks are never mixed.
     #[error("{place} holds the archive of another cluster")]
@@ -147,6 +162,11 @@ pub enum Unfit {
     NoCredentials,
     #[error("the bucket needs object lock with a default retention of 30 days or more")]
     NoObjectLock,
+    #[error(
+        "the provider has moved its files to cold storage, where a restore cannot read them; \
+         remove the lifecycle rule that does so, and make a new copy in an empty folder of the bucket, or thaw the files first"
+    )]
+    ColdStorage,
     #[error(
         "chunks cannot be deleted from a bucket; to drop the unused ones, make a new copy in an empty folder of the bucket"
     )]

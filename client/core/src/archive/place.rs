@@ -15,6 +15,9 @@ use std::sync::Arc;
 const FOLDERS_MAX: usize = 1_000;
 const BUCKET_SCHEME: &str = "s3://";
 
+/// Hears how many bytes are done, and how many there are in all.
+pub type OnBytes<'a> = &'a (dyn Fn(u64, u64) + Sync);
+
 /// Whether `name` is that of a bucket and not of a directory.
 pub fn names_a_bucket(name: &str) -> bool {
     name.starts_with(BUCKET_SCHEME)
@@ -55,8 +58,11 @@ pub(super) trait Backend: Files {
     async fn list(&self, folder: &str) -> Result<BTreeMap<String, Entry>, Error>;
     /// Checks that the place suits a copy, and keeps other writers out for as long as the result lives.
     async fn claim(&self) -> Result<Option<std::fs::File>, Error>;
-    async fn protect(&self, _now_ms: i64) -> Vec<BucketWarning> {
-        Vec::new()
+    async fn read_back(&self, _: OnBytes<'_>) -> Result<(), Error> {
+        Ok(())
+    }
+    async fn protect(&self, _now_ms: i64) -> Result<Vec<BucketWarning>, Error> {
+        Ok(Vec::new())
     }
     fn read_warnings(&self) -> Vec<BucketWarning> {
         Vec::new()
@@ -153,7 +159,10 @@ impl Place {
 
     /// Renews the locks of a bucket's images, and says how a stolen key or the provider could still destroy the copy.
     /// A disk has nothing to renew.
-    pub async fn protect(&self, now_ms: i64) -> Vec<BucketWarning> {
+    ///
+    /// # Errors
+    /// The provider has moved files of the copy to cold storage.
+    pub async fn protect(&self, now_ms: i64) -> Result<Vec<BucketWarning>, Error> {
         self.backend.protect(now_ms).await
     }
 

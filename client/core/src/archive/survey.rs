@@ -4,7 +4,7 @@
 use super::Error;
 use super::catalog::{Catalog, SPARE};
 use super::head::Head;
-use super::name::FileName;
+use super::name::{FileName, parse_chunk_path};
 use super::place::{Entry, Place};
 use super::sums::{self, from_hex};
 use std::collections::{BTreeMap, BTreeSet};
@@ -46,6 +46,13 @@ impl Survey {
         survey.catalogs.sort_by_key(|catalog| (catalog.head.incarnation, catalog.head.until_ms));
         Ok(Self { entries, ..survey })
     }
+}
+
+/// Whether a restore may read this path of a copy. No such path leads out of its place.
+pub fn is_read_by_a_restore(path: &str) -> bool {
+    parse_chunk_path(path).is_some()
+        || path.strip_prefix("chunks/").is_some_and(sums::is_list_path)
+        || split_series(path).is_some_and(|(_, within)| is_of_a_series(within))
 }
 
 /// The series of a path in a place, and the path within it.

@@ -63,12 +63,17 @@ async fn attach(
     recheck: Recheck,
     days: i64,
 ) -> Result<Progress, Error> {
-    let mut copy = ArchiveCopy::open(place.clone(), recheck).await?;
+    run(ArchiveCopy::open(place.clone(), recheck).await?, catalog, node, days).await
+}
+
+async fn run(mut copy: ArchiveCopy, catalog: &Catalog, node: &Node, days: i64) -> Result<Progress, Error> {
+    copy.reread(days, &|_, _| ()).await?;
     copy.add_files(catalog, node, &|_| ()).await?;
     copy.add_chunks(&node.0.keys().filter_map(|path| parse_chunk_path(path)).collect::<Vec<_>>(), node, &|_| ())
         .await?;
-    let progress = copy.commit(catalog).await?;
+    let progress = copy.commit(catalog, &|_, _| ()).await?;
     copy.note_unnamed(&node.0.keys().filter_map(|path| parse_chunk_path(path)).collect(), 0).await?;
+    copy.finish().await?;
     copy.prune(catalog, crate::time::unix_ms(SystemTime::now()) + days * DAY_MS).await?;
     Ok(progress)
 }
@@ -82,6 +87,11 @@ async fn disk_with(archive: &(Catalog, Node)) -> (tempfile::TempDir, Place) {
 
 async fn check(place: &Place) -> Verification {
     verify(place, Recheck::Content, &|_, _| ()).await.unwrap()
+}
+
+/// The path by which a check names a damaged file. It cannot tell a file from its own checksum.
+fn named(path: &str) -> String {
+    path.strip_prefix("sums/").map_or(path, |sum| sum.trim_end_matches(".sha256")).to_owned()
 }
 
 /// A disk that fails for good after some writes.
@@ -132,9 +142,9 @@ async fn a_disk_that_is_pulled_at_any_step_holds_the_old_archive_or_the_new_one(
             "after {writes} writes"
         );
         let rest = attach(&place, &new, Recheck::Names, 0).await.unwrap();
-        assert_eq!((rest.written_files == 0, &check(&place).await.newest.files), (is_done, &new.0.files));
+        assert_eq!(check(&place).await.newest.files, new.0.files);
         if is_done {
-            return assert!(writes > 10, "{writes}");
+            return assert!(writes > 10 && rest.written_files == 0, "{writes}");
         }
     }
 }
@@ -150,10 +160,57 @@ async fn damage_to_any_file_is_named_and_repaired_and_hides_no_other_file() {
         bytes[near_the_end] ^= 1;
         place.write(&path, bytes.into()).await.unwrap();
         let found = check(&place).await;
-        assert_eq!((found.damaged, &found.newest.files), (vec![path], &archive.0.files));
+        assert_eq!((found.damaged, &found.newest.files), (vec![named(&path)], &archive.0.files));
         assert_eq!(attach(&place, &archive, Recheck::Names, 0).await.unwrap().repaired_files, u64::from(is_content));
     }
     assert!(check(&place).await.damaged.is_empty());
+}
+
+#[tokio::test]
+async fn a_large_disk_is_read_within_four_runs_and_whole_after_the_first_damage() {
+    let (catalog, node) = archive(1, 1, 40);
+    let chunks = Vec::from_iter(node.0.keys().filter(|path| parse_chunk_path(path).is_some()));
+    let in_quarter = |quarter| chunks.iter().find(|path| parse_chunk_path(path).unwrap()[31] % 4 == quarter).unwrap();
+    for (quarters, expected) in [(&[0][..], [1, 0, 0, 0]), (&[3], [0, 0, 0, 1]), (&[1, 2, 3], [0, 3, 0, 0])] {
+        let (_directory, place) = disk_with(&archive(1, 1, 40)).await;
+        for path in quarters.iter().map(|quarter| in_quarter(*quarter)) {
+            place.write(path, vec![0; node.0[*path].len()].into()).await.unwrap();
+        }
+        let mut repaired = Vec::new();
+        for _ in 0..4 {
+            let mut copy = ArchiveCopy::open(place.clone(), Recheck::Names).await.unwrap();
+            copy.small_disk_bytes = 0;
+            repaired.push(run(copy, &catalog, &node, 0).await.unwrap().repaired_files);
+        }
+        assert_eq!(repaired, expected, "{quarters:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_disk_that_does_not_keep_a_new_file_gets_no_new_head() {
+    let (old, (catalog, node)) = (archive(1, 1, 2), archive(1, 1, 3));
+    let (directory, place) = disk_with(&old).await;
+    let mut copy = ArchiveCopy::open(place.clone(), Recheck::Names).await.unwrap();
+    copy.add_files(&catalog, &node, &|_| ()).await.unwrap();
+    let (path, _) = catalog.content_files().find(|(path, _)| !old.1.0.contains_key(path)).unwrap();
+    std::fs::write(directory.path().join(&path), vec![0; node.0[&path].len()]).unwrap();
+    assert!(matches!(copy.commit(&catalog, &|_, _| ()).await, Err(Error::NotKept { .. })));
+    let found = check(&place).await;
+    assert_eq!((found.damaged.len(), found.newest.files), (0, old.0.files));
+}
+
+#[tokio::test]
+async fn a_file_of_the_outbox_that_is_damaged_or_gone_is_named() {
+    let (_directory, place) = disk_with(&archive(1, 1, 2)).await;
+    let paths = ["outbox/0a-1.request", "outbox/0b-1.request", "outbox/0c-1.request"];
+    for path in paths {
+        assert!(place.write_with_sum(path, "work".into()).await.unwrap());
+    }
+    assert!(!place.write_with_sum("outbox/../0d.request", "work".into()).await.unwrap());
+    place.write(paths[0], "worm".into()).await.unwrap();
+    place.remove(paths[1]).await.unwrap();
+    place.remove_with_sum(paths[2]).await.unwrap();
+    assert_eq!(check(&place).await.damaged, paths[..2]);
 }
 
 #[tokio::test]
@@ -166,7 +223,10 @@ async fn a_short_file_is_noticed_by_its_length_and_copied_again() {
         let (_directory, place) = disk_with(&archive).await;
         for (path, length) in place.list("").await.unwrap().into_keys().zip(lengths.into_iter().cycle()) {
             place.write(&path, place.read(&path).await.unwrap().unwrap().slice(..length)).await.unwrap();
-            assert_eq!(verify(&place, Recheck::Names, &|_, _| ()).await.unwrap().damaged, std::slice::from_ref(&path));
+            assert_eq!(
+                verify(&place, Recheck::Names, &|_, _| ()).await.unwrap().damaged.is_empty(),
+                named(&path) == "reads.json"
+            );
             attach(&place, &archive, Recheck::Names, 0).await.unwrap();
             assert_eq!(check(&place).await.damaged, [""; 0], "{path}");
         }
@@ -211,7 +271,7 @@ async fn files_of_other_systems_are_no_damage_and_stay() {
     let (_directory, place) = disk_with(&archive).await;
     let mut strays = Vec::new();
     for path in place.list("").await.unwrap().into_keys() {
-        let (folder, name) = path.rsplit_once('/').unwrap();
+        let (folder, name) = path.rsplit_once('/').unwrap_or((".", &path));
         strays.extend([
             format!("{folder}/._{name}"),
             format!("{folder}/@eaDir/{name}"),

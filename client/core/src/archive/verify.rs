@@ -8,8 +8,8 @@ use super::history::Histories;
 use super::name::chunk_path;
 use super::place::{Files as _, Place};
 use super::sums::sha256;
-use super::survey::{Survey, split_series};
-use std::collections::BTreeMap;
+use super::survey::Survey;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// What a check found.
 #[derive(Debug)]
@@ -35,23 +35,14 @@ pub async fn verify(
     recheck: Recheck,
     on_file: &(dyn Fn(u64, u64) + Sync),
 ) -> Result<Verification, Error> {
-    check(place, &|_| recheck == Recheck::Content, on_file).await
+    check(place, &|_| recheck == Recheck::Content, &BTreeSet::new(), on_file).await
 }
 
-/// Checks a copy that was just brought up to `fed`. On a disk, that run has read the series of `fed`, and this reads the other
-/// series, because the periods of a replaced machine or an earlier history rest on them. All else counts by name and length.
-///
-/// # Errors
-/// As [`verify`].
-pub async fn verify_after_run(place: &Place, fed: &Catalog) -> Result<Verification, Error> {
-    let ours = fed.head.series();
-    let must_read = |path: &str| !place.is_bucket() && split_series(path).is_some_and(|(series, _)| series != ours);
-    check(place, &must_read, &|_, _| ()).await
-}
-
-async fn check(
+/// A file that need not be read counts by its name and its length, unless it is among `found_damaged`.
+pub(super) async fn check(
     place: &Place,
     must_read: &(dyn Fn(&str) -> bool + Sync),
+    found_damaged: &BTreeSet<String>,
     on_file: &(dyn Fn(u64, u64) + Sync),
 ) -> Result<Verification, Error> {
     let Survey { mut catalogs, damaged_heads: mut damaged, entries } = Survey::of(place).await?;
@@ -87,9 +78,10 @@ async fn check(
     let has_lost_lists = damaged_lists.is_empty() && (chunks.len() as u64) < chunks_min;
     damaged.extend(damaged_lists.into_iter().chain(has_lost_lists.then(|| chunk_lists::FOLDER.to_owned())));
 
-    let (total, mut files) = ((listed.len() + chunks.len()) as u64, 0);
+    let unlisted = Vec::from_iter(place.paths_with_sum().await?.into_iter().filter(|path| must_read(path)));
+    let (total, mut files) = ((listed.len() + chunks.len() + unlisted.len()) as u64, 0);
     let mut note = |path: String, is_good: bool| {
-        damaged.extend((!is_good).then_some(path));
+        damaged.extend((!is_good || found_damaged.contains(&path)).then_some(path));
         files += 1;
         on_file(files, total);
     };
@@ -103,6 +95,10 @@ async fn check(
         let path = chunk_path(&id);
         let is_good = !must_read(&path) && looks_whole(lengths)
             || place.read(&path).await?.is_some_and(|bytes| blake3::hash(&bytes) == id);
+        note(path, is_good);
+    }
+    for path in unlisted {
+        let is_good = place.read_with_sum(&path).await?.is_some();
         note(path, is_good);
     }
     let mut histories = Histories::of(catalogs);

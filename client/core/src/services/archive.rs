@@ -1,7 +1,7 @@
 //! A node's archive, its copies and the drills. Each call asks one node, once.
 
 use super::once::admin_calls;
-use crate::archive::{self, FILE_BYTES_MAX, Files};
+use crate::archive::{self, Catalog, FILE_BYTES_MAX, Files, Place, chunk_path};
 use crate::connect::AdminNode;
 use crate::error::Error;
 use bytes::{Bytes, BytesMut};
@@ -10,7 +10,9 @@ use futures_util::{Stream, TryStreamExt as _};
 use plantao_proto::admin::v1;
 use plantao_proto::admin::v1::archive_service_client::ArchiveServiceClient;
 use std::time::Duration;
+use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, timeout};
+use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Code, Status};
 
 const LOOK_EVERY: Duration = Duration::from_millis(250);
@@ -20,6 +22,7 @@ const LOOK_TIMEOUT: Duration = Duration::from_secs(3);
 const ORDER_TIMEOUT: Duration = Duration::from_secs(25);
 /// Longer than a node lets a piece wait for its turn on a capped link.
 const PIECE_TIMEOUT: Duration = Duration::from_secs(150);
+const PIECE_BYTES: usize = 256 << 10;
 
 admin_calls! {
     /// What this node has archived, and the copies that the network knows.
@@ -51,6 +54,37 @@ admin_calls! {
 }
 
 impl AdminNode {
+    /// Reads from `place` what a restore of `catalog` needs, has this node restore from those files, and gives the result.
+    ///
+    /// # Errors
+    /// The place fails, or the node cannot run a drill now.
+    pub async fn restore_on_trial(&self, place: &Place, catalog: &Catalog) -> Result<v1::Drill, archive::Error> {
+        let (mut client, (sender, pieces)) = (ArchiveServiceClient::new(self.channel()), mpsc::channel(8));
+        let beginning = async {
+            let mut answers = client.restore_on_trial(ReceiverStream::new(pieces)).await?.into_inner();
+            let number = answers.message().await?.unwrap_or_default().number;
+            let samples = answers.message().await?.unwrap_or_default().chunk_ids;
+            Ok((answers, number, samples))
+        };
+        let begun = timeout(PIECE_TIMEOUT, beginning).await.unwrap_or_else(|_| Err(late()));
+        let (_open_call, number, samples) = begun.map_err(|status| self.error(&status))?;
+        let samples = samples.iter().filter_map(|id| Some(chunk_path(id.as_ref().try_into().ok()?)));
+        // If the node has ended the drill, its result says why.
+        let send = async |request| timeout(PIECE_TIMEOUT, sender.send(request)).await.is_ok_and(|sent| sent.is_ok());
+        'files: for path in catalog.newest_paths().into_iter().chain(place.chunk_lists().await?).chain(samples) {
+            let Some(mut rest) = place.read(&path).await? else { continue };
+            while !rest.is_empty() {
+                let piece = rest.split_to(rest.len().min(PIECE_BYTES));
+                let path = if rest.is_empty() { path.clone() } else { String::new() };
+                if !send(v1::RestoreOnTrialRequest { piece, path, done: false }).await {
+                    break 'files;
+                }
+            }
+        }
+        send(v1::RestoreOnTrialRequest { done: true, ..Default::default() }).await;
+        Ok(self.wait_for_drill(number).await?)
+    }
+
     /// The result of a drill, once it has one. The network gives a drill up after some hours.
     pub async fn wait_for_drill(&self, number: u32) -> Result<v1::Drill, Error> {
         let mut answered = Instant::now();
@@ -87,7 +121,7 @@ impl Files for AdminNode {
 pub async fn receive_file<S: Stream<Item = Result<Bytes, Status>> + Unpin>(
     call: impl Future<Output = Result<S, Status>>,
 ) -> Result<Option<Bytes>, Status> {
-    let late = |_| Status::deadline_exceeded("no answer in time");
+    let late = |_| late();
     let (mut pieces, mut file) = (timeout(ORDER_TIMEOUT, call).await.map_err(late)??, BytesMut::new());
     while file.len() as u64 <= FILE_BYTES_MAX {
         match timeout(PIECE_TIMEOUT, pieces.try_next()).await.map_err(late)? {
@@ -98,4 +132,8 @@ pub async fn receive_file<S: Stream<Item = Result<Bytes, Status>> + Unpin>(
         }
     }
     Ok(None)
+}
+
+fn late() -> Status {
+    Status::deadline_exceeded("no answer in time")
 }

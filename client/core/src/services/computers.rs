@@ -50,6 +50,8 @@ reads! {
     report_failed_backup(ReportFailedBackupRequest) -> v1::ReportFailedBackupResponse;
     /// Reports that a snapshot leaves nothing out.
     report_complete_backup(ReportCompleteBackupRequest) -> v1::ReportCompleteBackupResponse;
+    /// Reports that a computer's script was installed.
+    report_installation(ReportInstallationRequest) -> v1::ReportInstallationResponse;
 }
 
 impl Cluster {

@@ -52,6 +52,24 @@ fn office_at(level: u32) -> World {
     world
 }
 
+pub(crate) fn installations() -> (World, Vec<Command>) {
+    let note = |installation| Command::NoteInstallation(NoteInstallation { computer: NAME.into(), installation });
+    (office_at(8), vec![note(Some(7)), note(None)])
+}
+
+#[test]
+fn a_second_writer_is_noted_until_the_next_installation_and_a_renewal_ends_both() {
+    let ((mut world, commands), state) =
+        (installations(), |row: ComputerRow| (row.installation, row.second_writer_at.is_some()));
+    assert_eq!(office_at(7).send(commands[0].clone()), rejected(Rejection::LevelTooLow { needs: 8, level: 7 }));
+    done(&mut world, commands.clone());
+    assert_eq!(state(row(&world)), (Some(7), true));
+    done(&mut world, [commands[0].clone()]);
+    assert_eq!(state(row(&world)), (Some(7), false));
+    done(&mut world, [commands[1].clone(), renew(2, 1)]);
+    assert_eq!(state(row(&world)), (None, false));
+}
+
 #[test]
 fn nothing_of_this_is_written_below_level_6() {
     let mut world = office_at(5);

@@ -291,6 +291,18 @@ impl Sources {
         Ok(ids)
     }
 
+    /// The chunks that the lists of some place name, whether it has their files or not.
+    ///
+    /// # Errors
+    /// A place fails.
+    pub fn chunks_in_lists(&self) -> Result<BTreeSet<ChunkId>, ReadError> {
+        let mut ids = BTreeSet::new();
+        for place in &self.places {
+            ids.extend(self.runtime.block_on(place.chunks_in_lists())?.into_iter().map(ChunkId::from_bytes));
+        }
+        Ok(ids)
+    }
+
     /// The most recent list of revoked certificates, if the network had one.
     ///
     /// # Errors

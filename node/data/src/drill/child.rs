@@ -23,6 +23,8 @@ pub struct Order {
     pub samples: Samples,
     /// Whether the places must have a file for each chunk of every image.
     pub has_all_images: bool,
+    /// Whether the lists of chunks stand for those files, because the backup has checked them and sent only the samples.
+    pub is_handed_over: bool,
     /// Whether it cancels a day of the restored agenda and undoes that.
     pub undoes_a_day: bool,
     /// The network's erasure list, as key ids and times. An older copy still has those patients.

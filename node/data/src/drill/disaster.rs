@@ -5,19 +5,28 @@
 //! |---|---|---|
 //! | deletion | this node's archive | any node |
 //! | corruption | a copy of it with a flipped bit, then the archive itself | any node |
-//! | ransomware | the disk or bucket | the same |
+//! | ransomware | the disk or bucket, or the files that a backup has read from it | the same |
 //! | network-loss | this node's archive | this node |
 //! | storage-failure | another node's archive | other nodes |
 
-use super::DrillError;
+use super::{DrillError, Handover};
 use crate::archive::{ArchivePeers, ArchiveSender};
 use plantao_client_core::archive::{self, Catalog, FileKind, Files, Place, chunk_path};
 use plantao_domain::ChunkId;
 use plantao_domain::archive::Scenario;
+use std::collections::BTreeMap;
 use std::time::Duration;
+use tokio::time::Instant;
 
 /// Long enough for a snapshot that is being written.
 const FLUSH_TIME_MAX: Duration = Duration::from_secs(600);
+
+/// The backup from which the scenario `ransomware` restores.
+pub(super) enum Backup {
+    /// A directory or a bucket that the node reads itself.
+    Place(String),
+    HandedOver(Box<Handover>),
+}
 
 pub(super) struct Disaster<'a> {
     pub(super) giver: &'a ArchiveSender,
@@ -27,18 +36,38 @@ pub(super) struct Disaster<'a> {
 }
 
 impl Disaster<'_> {
-    /// The places of the rows. `copy` is the disk or bucket.
-    pub(super) async fn rows(&self, scenario: Scenario, copy: Option<String>) -> Result<Vec<String>, DrillError> {
+    /// Brings the surviving files within reach, and gives their places and the time that the `chunks` of the samples took.
+    pub(super) async fn prepare(
+        &self,
+        scenario: Scenario,
+        backup: Option<Backup>,
+        chunks: &[ChunkId],
+    ) -> Result<(Vec<String>, Duration), DrillError> {
+        match backup {
+            Some(Backup::Place(place)) => Ok((vec![place], Duration::ZERO)),
+            Some(Backup::HandedOver(handover)) => {
+                let ids = chunks.iter().map(|id| *id.as_bytes()).collect();
+                Ok((vec![self.stage.to_string()], handover.receive(&self.stage, ids).await?))
+            }
+            None => {
+                let (places, began) = (self.rows(scenario).await?, Instant::now());
+                self.images(scenario, chunks).await?;
+                Ok((places, began.elapsed()))
+            }
+        }
+    }
+
+    /// The places of the rows in the archives of nodes.
+    async fn rows(&self, scenario: Scenario) -> Result<Vec<String>, DrillError> {
         let (archiver, stage) = (self.giver.archiver(), self.stage.to_string());
         match scenario {
-            Scenario::Ransomware => Ok(copy.into_iter().collect()),
             Scenario::StorageFailure => {
                 let other = self.peers.another_archive().await;
                 let (catalog, from) = other.ok_or(DrillError::Stopped("no other node offers an archive"))?;
                 self.fetch_newest(&catalog, &from).await?;
                 Ok(vec![stage])
             }
-            Scenario::Deletion | Scenario::Corruption | Scenario::NetworkLoss => {
+            _ => {
                 archiver.flush(FLUSH_TIME_MAX).await;
                 if let Some(head) = archiver.status().head.filter(|_| scenario == Scenario::Corruption) {
                     self.damage(&Catalog::load(self.giver, &head.series(), &head.path()).await?).await?;
@@ -49,14 +78,13 @@ impl Disaster<'_> {
     }
 
     /// Brings the chunks of the samples to the stage. The restore reports those that are missing.
-    pub(super) async fn images(&self, scenario: Scenario, chunks: &[ChunkId]) -> Result<(), DrillError> {
+    async fn images(&self, scenario: Scenario, chunks: &[ChunkId]) -> Result<(), DrillError> {
         for id in chunks {
             let path = chunk_path(id.as_bytes());
             let chunk = match scenario {
-                Scenario::Ransomware => return Ok(()),
-                Scenario::Deletion | Scenario::Corruption => self.giver.read(&path).await?,
                 Scenario::NetworkLoss => self.giver.own_chunk(*id).await,
                 Scenario::StorageFailure => self.giver.others_chunk(*id).await,
+                _ => self.giver.read(&path).await?,
             };
             if let Some(chunk) = chunk {
                 self.stage.write(&path, chunk).await?;
@@ -67,16 +95,13 @@ impl Disaster<'_> {
 
     /// Only what the newest rows need: a month of history would keep a thin line busy for days.
     async fn fetch_newest(&self, catalog: &Catalog, from: &dyn Files) -> Result<(), archive::Error> {
-        let snapshot = catalog.files.keys().rfind(|name| name.kind == FileKind::Snapshot).map_or(0, |name| name.last);
-        let mut needed = catalog.clone();
-        needed.files.retain(|name, _| name.last >= snapshot || name.kind == FileKind::Keys);
-        for (path, _) in needed.content_files().collect::<Vec<_>>() {
-            if let Some(file) = from.read(&path).await? {
+        // The other node may have replaced its head meanwhile.
+        let mut index = BTreeMap::from_iter(catalog.index_files());
+        for path in catalog.newest_paths() {
+            let file = if index.contains_key(&path) { index.remove(&path) } else { from.read(&path).await? };
+            if let Some(file) = file {
                 self.stage.write(&path, file).await?;
             }
-        }
-        for (path, file) in catalog.index_files() {
-            self.stage.write(&path, file).await?;
         }
         Ok(())
     }

@@ -9,6 +9,7 @@
 
 mod child;
 mod disaster;
+mod handover;
 mod judge;
 mod report;
 mod runner;
@@ -17,6 +18,7 @@ mod schedule;
 mod settings;
 
 pub use child::{Findings, Order, Served};
+pub use handover::Handover;
 pub use judge::backup_files;
 pub use report::{module_name, signed_report};
 pub use runner::{DrillOptions, Drills};

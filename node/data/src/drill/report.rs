@@ -37,6 +37,7 @@ pub fn signed_report(requests: &Requests, number: u32) -> Result<(String, Vec<u8
         "network_key": keys.signer().public().to_string(),
         "number": number,
         "scenario": drill.scenario.name(),
+        "source": if drill.scenario.reads_a_backup() { "backup" } else { "node_archive" },
         "node": rows::node(view, drill.node)?.map(|row| row.description.name),
         "started_at": format_rfc3339(drill.started_at.millis()),
         "ended_at": format_rfc3339(ended_at.millis()),

@@ -1,11 +1,11 @@
 //! The task that runs this node's drills, one after the other, and its handle.
 
 use super::child::{self, Order};
-use super::disaster::Disaster;
+use super::disaster::{Backup, Disaster};
 use super::judge::{self, Stopwatch};
 use super::samples::Samples;
 use super::schedule::{DRILLS_READ_MAX, Record};
-use super::{DrillError, DrillSettings};
+use super::{DrillError, DrillSettings, Handover};
 use crate::archive::{ArchivePeers, ArchiveSender, State};
 use crate::images::Images;
 use crate::requests::{Error, Plaintext, Requests};
@@ -13,7 +13,7 @@ use plantao_client_core::archive::Place;
 use plantao_domain::archive::{
     BeginDrill, DRILL_MS_MAX, DrillResult, EndDrill, FINDING_BYTES_MAX, Measure, Scenario, Verdict,
 };
-use plantao_domain::{Actor, Command, rows};
+use plantao_domain::{Actor, ChunkId, Command, rows};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_base::memory;
 use plantao_node_base::work::blocking;
@@ -65,7 +65,7 @@ struct Inner {
 struct Begun {
     number: u32,
     scenario: Scenario,
-    copy: Option<String>,
+    backup: Option<Backup>,
 }
 
 impl Drills {
@@ -100,14 +100,32 @@ impl Drills {
     /// # Errors
     /// This node has no root key or cannot reach the copy, or the log refuses.
     pub async fn start(&self, actor: Actor, scenario: Scenario, copy: Option<String>) -> Result<u32, Error> {
-        if self.requests().keyring().is_sealed() {
-            return Err(Error::Sealed);
-        }
-        let copy = if scenario == Scenario::Ransomware { Some(self.reachable_copy(copy).await?) } else { None };
+        self.check_unsealed()?;
+        let copy = if scenario.reads_a_backup() { Some(self.reachable_copy(copy).await?) } else { None };
+        self.begin(actor, scenario, copy.map(Backup::Place)).await
+    }
+
+    /// Begins the trial restore of a backup whose files arrive through `handover`.
+    ///
+    /// # Errors
+    /// This node has no root key, or the log refuses.
+    pub async fn start_trial(&self, actor: Actor, handover: Handover) -> Result<(), Error> {
+        self.check_unsealed()?;
+        self.begin(actor, Scenario::Ransomware, Some(Backup::HandedOver(Box::new(handover)))).await.map(drop)
+    }
+
+    fn check_unsealed(&self) -> Result<(), Error> {
+        if self.requests().keyring().is_sealed() { Err(Error::Sealed) } else { Ok(()) }
+    }
+
+    async fn begin(&self, actor: Actor, scenario: Scenario, backup: Option<Backup>) -> Result<u32, Error> {
         let mut begun = self.0.begun.lock().await;
         let number =
             self.requests().propose_once(actor, Command::BeginDrill(BeginDrill { scenario })).await?.confirmed()?;
-        *begun = Some(Begun { number, scenario, copy });
+        if let Some(Backup::HandedOver(handover)) = &backup {
+            handover.announce(number);
+        }
+        *begun = Some(Begun { number, scenario, backup });
         self.0.wanted.notify_one();
         Ok(number)
     }
@@ -195,8 +213,10 @@ impl Drills {
         let (images, stage) = (self.0.images.clone(), directory.join("stage"));
         let preparing = blocking(move || {
             let (requests, store) = (images.requests(), images.chunks().store());
-            let is_reachable = |id: &_| {
-                scenario != Scenario::NetworkLoss || store.is_some_and(|store| store.directory().held(id).is_some())
+            let is_reachable = |id: &ChunkId| {
+                let is_held = || store.is_some_and(|store| store.directory().held(id).is_some());
+                rows::is_given_up(requests.state(), *id).is_ok_and(|is_lost| !is_lost)
+                    && (scenario != Scenario::NetworkLoss || is_held())
             };
             let plain = Plaintext::new(requests.keyring(), requests.state())?;
             create_dir_durably(&stage)?;
@@ -208,15 +228,16 @@ impl Drills {
         let ((samples, chunks), stage) = preparing.await??;
 
         let (scene, began) = (Disaster { giver: &self.0.giver, peers: &self.0.peers, stage }, Instant::now());
-        let places = scene.rows(scenario, begun.copy).await?;
-        let rows_ms = millis(began.elapsed());
-        scene.images(scenario, &chunks).await?;
-        let watch = Stopwatch { started_at, rows_ms, chunks_ms: millis(began.elapsed()) - rows_ms };
-        let (has_all_images, undoes_a_day) = (scenario == Scenario::Ransomware, scenario == Scenario::Deletion);
+        let is_handed_over = matches!(begun.backup, Some(Backup::HandedOver(_)));
+        let (places, chunks_time) = scene.prepare(scenario, begun.backup, &chunks).await?;
+        let watch =
+            Stopwatch { started_at, rows_ms: millis(began.elapsed() - chunks_time), chunks_ms: millis(chunks_time) };
+        let (has_all_images, undoes_a_day) = (scenario.reads_a_backup(), scenario == Scenario::Deletion);
         let erased =
             rows::erased_keys(requests.state())?.iter().map(|(key, at)| (*key.as_bytes(), at.millis())).collect();
         let is_rotated = !rows::network_keys(requests.state())?.is_empty();
-        let order = Order { directory, places, samples, has_all_images, undoes_a_day, erased, is_rotated };
+        let order =
+            Order { directory, places, samples, has_all_images, is_handed_over, undoes_a_day, erased, is_rotated };
         let found = child::run(&order, requests.keyring(), child).await?;
         if scenario == Scenario::Corruption && found.damaged_files == 0 {
             return Err(DrillError::Failed("the restore did not notice the damaged file".to_owned()));

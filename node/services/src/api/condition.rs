@@ -89,6 +89,7 @@ impl rpc::public::ConditionService for ConditionServices {
             unsealed: !removed && !self.requests.keyring().is_sealed(),
             disks_full: consensus.disks_stop_writes().is_some(),
             backup_disk: self.todo.protection.disk().get().into(),
+            backup_progress: self.todo.protection.disk().progress(),
             contact: self.requests.contact().map_err(refuse)?,
             other_units: others
                 .map(|one| OtherUnit { name: one.member.name, peer_address: one.member.peer_address })

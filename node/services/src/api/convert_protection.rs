@@ -42,6 +42,7 @@ pub(super) fn protection(todo: &Todo, report: &OwnersReport) -> Checked<v1::GetP
         drill: facts.drill.map(|drill| v1::ProtectionDrill {
             ended_ms: now.millis() - drill.ms_ago,
             restored: drill.has_restored,
+            of_backup: drill.is_of_backup,
             recent_proof: drill.is_recent_proof(),
             rto_ms: drill.rto_ms.0,
             rto_goal_ms: drill.rto_ms.1,
@@ -188,6 +189,10 @@ fn backup(one: &Backup, all: &[Backup]) -> v1::ProtectionBackup {
         due_ms: one.due_ms(),
         failed: one.row.failure.is_some(),
         plugged_in: one.is_plugged_in(),
+        tried_ms: one
+            .recent_trial_age_ms()
+            .and(one.row.checks.and_then(|checks| checks.tried_at))
+            .map_or(0, ClusterTime::millis),
         missing_chunks: one.row.content.missing_chunks,
     }
 }

@@ -1,4 +1,4 @@
-//! Judges the copies of the archive: which are offline, and which need attention. `status`, e-mail and the page share this.
+//! Judges the copies of the archive: which are offline, which can be restored, and which need attention. `status`, e-mail and the page share this.
 
 use plantao_client_core::archive::{DAY_MS, names_a_bucket};
 use plantao_domain::archive::{CopyKind, CopyRow, restored_at};
@@ -10,8 +10,12 @@ pub(crate) const HOUR_MS: i64 = DAY_MS / 24;
 const DISK_AGE_MS_MAX: i64 = 31 * DAY_MS;
 /// A timer feeds a bucket daily. The e-mail about one that stopped arrives within two days.
 const BUCKET_AGE_MS_MAX: i64 = 46 * HOUR_MS;
-/// Longer than a night at the clinic, and shorter than the time between two runs of a nightly timer.
+/// Longer than a night at the clinic.
 const PLUGGED_MS_MAX: i64 = 20 * HOUR_MS;
+/// Every fourth weekly backup restores on trial, also if it comes a day early.
+const TRIAL_EVERY_MS: i64 = 27 * DAY_MS;
+/// The trial of a bucket needs the recovery key, which the clinic fetches once a year.
+const BUCKET_TRIAL_AGE_MS_MAX: i64 = 366 * DAY_MS;
 
 /// A copy at one moment.
 pub(crate) struct Backup {
@@ -76,17 +80,21 @@ impl Backup {
         self.row.plugged_into.filter(|_| self.is_automatic())
     }
 
-    /// For how long its disk has stayed connected, if that is too long.
+    /// For how long its disk has stayed in a unit's server, if that is too long.
     pub(crate) fn plugged_too_long_ms(&self) -> Option<i64> {
-        let until = if self.plugged_into().is_some() { self.now } else { self.row.seen_at };
-        Some(until.millis() - self.row.connected_since?.millis()).filter(|ms| *ms > PLUGGED_MS_MAX)
+        let since = self.plugged_into().and(self.row.connected_since)?;
+        Some(self.now.millis() - since.millis()).filter(|ms| *ms > PLUGGED_MS_MAX)
     }
 
+    /// Whether it is a disk that was not seen to leave since its last backup. Memory and internal disks never leave.
     pub(crate) fn is_plugged_in(&self) -> bool {
-        self.plugged_into().is_some() || self.plugged_too_long_ms().is_some()
+        match self.kind() {
+            Some(CopyKind::Disk) => self.row.connected_since.is_some(),
+            kind => kind.is_none(),
+        }
     }
 
-    /// Whether it is out of the reach of ransomware. A copy of unknown kind counts until it is attached again.
+    /// Whether there is evidence that it is out of the reach of ransomware. Every backup to a bucket checks its lock.
     pub(crate) fn is_offline(&self) -> bool {
         match self.kind() {
             Some(CopyKind::Folder | CopyKind::Share) => false,
@@ -94,13 +102,39 @@ impl Backup {
             Some(CopyKind::Disk) | None => !self.is_plugged_in(),
         }
     }
+
+    fn trial_age_ms(&self) -> Option<i64> {
+        Some(self.now.millis() - self.row.checks?.tried_at?.millis())
+    }
+
+    /// The age of its last trial restore, unless that is too old to count.
+    pub(crate) fn recent_trial_age_ms(&self) -> Option<i64> {
+        let is_bucket = self.kind() == Some(CopyKind::Bucket);
+        let age_ms_max = if is_bucket { BUCKET_TRIAL_AGE_MS_MAX } else { TRIAL_EVERY_MS + DISK_AGE_MS_MAX };
+        self.trial_age_ms().filter(|age_ms| *age_ms <= age_ms_max)
+    }
+
+    pub(crate) fn oldest_read_age_ms(&self) -> Option<i64> {
+        Some(self.now.millis() - self.row.checks?.read_since.millis())
+    }
+
+    pub(crate) fn is_trial_due(&self) -> bool {
+        self.row.failure.is_some()
+            || self.row.confirmed_in != Some(self.incarnation)
+            || self.trial_age_ms().is_none_or(|age_ms| age_ms >= TRIAL_EVERY_MS)
+    }
+
+    /// Whether its last backup was complete, and a recent trial has restored from it.
+    pub(crate) fn is_restorable(&self) -> bool {
+        self.row.failure.is_none() && self.row.content.missing_chunks == 0 && self.recent_trial_age_ms().is_some()
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use plantao_domain::Interval;
-    use plantao_domain::archive::{CopyContent, CopyMedium};
+    use plantao_domain::archive::{CopyChecks, CopyContent, CopyMedium};
 
     fn hour(hours: i64) -> ClusterTime {
         ClusterTime::saturating_from_millis(hours * HOUR_MS)
@@ -120,13 +154,13 @@ mod tests {
         assert_eq!(judge(backup("s3://b", 125, |_| {})), (false, true));
         assert_eq!(judge(backup("s3://b", 147, |_| {})), (true, false));
         assert_eq!(judge(backup("s3://b", 101, |row| row.failure = Some(9080))), (false, false));
-        assert_eq!(judge(backup("/media/cofre", 147, |_| {})), (false, true));
+        assert_eq!(judge(backup("/media/cofre", 147, |_| {})), (false, false));
         assert_eq!(judge(backup("/srv/pasta/.", 101, |_| {})), (false, false));
     }
 
     #[test]
-    fn a_disk_that_stays_plugged_in_is_not_offline() {
-        let judge = |now, since, plugged_into: Option<u64>, confirmed_in| {
+    fn a_disk_is_offline_only_once_it_was_seen_to_leave() {
+        let judge = |now, since: Option<i64>, plugged_into: Option<u64>, confirmed_in| {
             let disk = backup("/media/cofre", now, |row| {
                 let (mount_point, volume, folder) = ("/media/cofre".into(), "1f".into(), "/".into());
                 row.medium = Some(CopyMedium {
@@ -139,15 +173,33 @@ mod tests {
                     name: None,
                     paper: None,
                 });
-                (row.connected_since, row.plugged_into) = (Some(hour(since)), plugged_into.map(NodeId));
+                (row.connected_since, row.plugged_into) = (since.map(hour), plugged_into.map(NodeId));
                 row.confirmed_in = Some(confirmed_in);
             });
             (disk.is_offline(), disk.plugged_too_long_ms().is_some())
         };
-        assert_eq!(judge(200, 100, None, 1), (true, false), "attached once, by hand");
-        assert_eq!(judge(101, 76, None, 1), (false, true), "a nightly timer found it still connected");
-        assert_eq!(judge(101, 100, Some(2), 1), (false, false));
-        assert_eq!(judge(121, 100, Some(2), 1), (false, true));
-        assert_eq!(judge(121, 100, Some(2), 0), (true, false), "the rows were restored from it");
+        assert_eq!(judge(200, Some(100), None, 1), (false, false), "an operator's computer has it");
+        assert_eq!(judge(200, None, None, 1), (true, false));
+        assert_eq!(judge(101, Some(100), Some(2), 1), (false, false));
+        assert_eq!(judge(121, Some(100), Some(2), 1), (false, true));
+        assert_eq!(judge(121, Some(100), Some(2), 0), (false, false), "the rows were restored from it");
+    }
+
+    #[test]
+    fn a_trial_is_due_after_four_weeks_and_counts_until_the_next_backup_is_overdue() {
+        let judge = |place, days: i64, failure| {
+            let copy = backup(place, 100 + 24 * days, |row| {
+                row.checks = Some(CopyChecks { tried_at: Some(hour(100)), ..CopyChecks::default() });
+                (row.confirmed_in, row.failure) = (Some(1), failure);
+            });
+            (copy.is_trial_due(), copy.is_restorable())
+        };
+        assert_eq!(
+            [21, 28, 59].map(|days| judge("/media/cofre", days, None)),
+            [(false, true), (true, true), (true, false)]
+        );
+        assert_eq!(judge("/media/cofre", 1, Some(9081)), (true, false));
+        assert_eq!([300, 400].map(|days| judge("s3://b", days, None).1), [true, false]);
+        assert!(!backup("/media/cofre", 100, |_| {}).is_restorable());
     }
 }

@@ -15,6 +15,9 @@ use plantao_node_data::requests::Requests;
 use plantao_text::todo::renewal_id;
 use plantao_text::warnings as table;
 
+/// A second writer that stays silent for this long, or for two periods of its backups, was turned off.
+const SECOND_WRITER_MS: u64 = 2 * 86_400_000;
+
 /// Judges each of these computers as of now.
 pub(crate) fn standings(
     requests: &Requests,
@@ -56,6 +59,10 @@ pub(crate) fn warnings(requests: &Requests, raised: &mut Raised) {
         if !standing.is_expired && standing.last_protected < exposure_ended_at(&**requests.state()).unwrap_or_default()
         {
             raised.add_explained(table::COMPUTER_EXPIRED.with([name]));
+        }
+        let age_ms = row.second_writer_at.map(|at| at.millis().abs_diff(requests.consensus().time().millis()));
+        if age_ms.is_some_and(|age_ms| age_ms < SECOND_WRITER_MS.max(2 * row.every_ms)) {
+            raised.add(table::COMPUTER_TWICE.with([name]));
         }
         if row.used_bytes > row.quota_bytes / 10 * 9 {
             raised.add(table::QUOTA_NEARLY_USED.with([name]));

@@ -1,7 +1,7 @@
 //! What the backup service of this computer last said about its disk. The unit's page shows it.
 
-use plantao_proto::admin::v1::DiskState;
-use plantao_proto::public::v1::BackupDisk;
+use plantao_proto::admin::v1::{DiskState, ShowDiskRequest};
+use plantao_proto::public::v1::{BackupDisk, BackupProgress};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -11,16 +11,24 @@ const SILENCE_MAX: Duration = Duration::from_secs(10);
 
 /// Clones share their state.
 #[derive(Clone, Default)]
-pub struct PluggedDisk(Arc<Mutex<Option<(Instant, DiskState)>>>);
+pub struct PluggedDisk(Arc<Mutex<Option<(Instant, ShowDiskRequest)>>>);
 
 impl PluggedDisk {
-    pub(crate) fn set(&self, state: DiskState) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some((Instant::now(), state));
+    pub(crate) fn set(&self, said: ShowDiskRequest) {
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some((Instant::now(), said));
+    }
+
+    fn said(&self) -> ShowDiskRequest {
+        let said = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        said.filter(|(at, _)| at.elapsed() < SILENCE_MAX).map(|(_, said)| said).unwrap_or_default()
+    }
+
+    pub(crate) fn progress(&self) -> Option<BackupProgress> {
+        self.said().progress
     }
 
     pub(crate) fn get(&self) -> BackupDisk {
-        let said = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        match said.filter(|(at, _)| at.elapsed() < SILENCE_MAX).map(|(_, state)| state).unwrap_or_default() {
+        match self.said().state() {
             DiskState::Unspecified => BackupDisk::Unspecified,
             DiskState::Done => BackupDisk::Done,
             DiskState::Unconfirmed => BackupDisk::Unconfirmed,

@@ -68,6 +68,8 @@ impl Protection {
             emergencies: self.requests.unreviewed_emergencies()?.len(),
         };
         let backups = Backup::all(view, now)?;
+        let offline =
+            backups.iter().filter(|one| one.is_offline()).min_by_key(|one| (!one.is_restorable(), one.age_ms()));
         let mut computers = computers::standings(&self.requests, computer_rows::computers(view)?)?;
         computers.retain(|(_, standing)| standing.state != BackupState::Removed);
         let status = self.requests.consensus().status();
@@ -80,7 +82,8 @@ impl Protection {
                 .last()
                 .filter(|_| archive.state == State::Running)
                 .map(|last| now.millis() - last.from_ms),
-            attached_ms_ago: backups.iter().filter(|one| one.is_offline()).map(Backup::age_ms).min(),
+            attached_ms_ago: offline.map(Backup::age_ms),
+            tried_ms_ago: offline.and_then(Backup::recent_trial_age_ms),
             has_plugged_disk: backups.iter().any(Backup::is_plugged_in),
             has_folder: backups.iter().any(|one| matches!(one.kind(), Some(CopyKind::Folder | CopyKind::Share))),
             backup_faults: backups.iter().filter_map(|one| Some((one.called(&backups), fault(one)?))).collect(),
@@ -171,11 +174,12 @@ fn computer(view: &dyn View, row: ComputerRow, standing: Standing, now: ClusterT
 }
 
 fn last_drill(view: &dyn View, now: ClusterTime) -> Result<Option<Drill>, Error> {
-    let mut ended = rows::drills(view, DRILLS_READ_MAX)?.into_iter().filter_map(|row| row.end);
-    Ok(ended.find(|(_, result)| result.verdict != Verdict::Stopped).map(|(at, result)| {
+    let mut ended = rows::drills(view, DRILLS_READ_MAX)?.into_iter().filter_map(|row| Some((row.scenario, row.end?)));
+    Ok(ended.find(|(_, (_, result))| result.verdict != Verdict::Stopped).map(|(scenario, (at, result))| {
         let worst = |of: fn(&rows::Measure) -> u64| result.measures.iter().map(of).max().unwrap_or(0).cast_signed();
         Drill {
             ms_ago: now.millis() - at.millis(),
+            is_of_backup: scenario.reads_a_backup(),
             has_restored: result.verdict != Verdict::Failed,
             rpo_ms: (worst(|one| one.rpo_ms), result.rpo_goal_ms.cast_signed()),
             rto_ms: (worst(|one| one.rto_ms), result.rto_goal_ms.cast_signed()),

@@ -80,7 +80,7 @@ fn rehearse(mut order: Order, root: RootKey, runtime: &Handle) -> anyhow::Result
     let backups = read_backups(&order.samples.backups, &sources, view)?;
     let backup_files = backup_files(view)?.unwrap_or(0);
     if order.has_all_images {
-        let listed = sources.listed_chunks()?;
+        let listed = if order.is_handed_over { sources.chunks_in_lists()? } else { sources.listed_chunks()? };
         Walked::all(&sources, view, &mut |chunk| Ok(listed.contains(&chunk)))?;
     }
     Lacks::of(&sources, &node.replayed, &sampled)?;

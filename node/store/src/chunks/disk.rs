@@ -1,7 +1,8 @@
 //! The system calls that this folder makes on chunk files, in one place so that a test can make one fail. This module
 //! does not interpret the bytes.
 
-use rustix::fs::{Advice, Mode, OFlags};
+use plantao_client_core::medium;
+use rustix::fs::{Mode, OFlags};
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read, Write};
 use std::os::unix::fs::OpenOptionsExt;
@@ -151,20 +152,18 @@ impl Disk {
         if length == 0 || length > bytes_max {
             return Err(ReadFailure::Length);
         }
-        forget_cached(&file, source);
+        if source == Source::Disk {
+            medium::forget_cached(&file);
+        }
         let mut bytes = Vec::with_capacity(length + 1);
         self.ask(Call::Read).map_err(failure)?;
         // The length can change after it was asked for, so the reader is bounded too.
         (&file).take(bytes_max as u64 + 1).read_to_end(&mut bytes).map_err(failure)?;
-        forget_cached(&file, source);
+        if source == Source::Disk {
+            // A check of all images must not push the rows out of memory.
+            medium::forget_cached(&file);
+        }
         if bytes.is_empty() || bytes.len() > bytes_max { Err(ReadFailure::Length) } else { Ok(bytes) }
-    }
-}
-
-/// Advice only: a system that does not take it reads from memory.
-fn forget_cached(file: &File, source: Source) {
-    if source == Source::Disk {
-        let _ = rustix::fs::fadvise(file, 0, None, Advice::DontNeed);
     }
 }
 

@@ -106,6 +106,7 @@ impl VerifiedSnapshot {
     /// the digest of all before it. The rows in them were checked when they were taken, and are again when they are installed.
     fn verify(path: &Path, seal: &Arc<dyn RowSeal>) -> Result<Self, Error> {
         let file = File::open(path).map_err(failed("open", path))?;
+        plantao_client_core::medium::forget_cached(&file);
         let length = file.metadata().map_err(failed("read", path))?.len();
         let id = read_id(&file).map_err(failed("read", path))?.ok_or(Error::Damaged { part: 0 })?;
         let mut frames = Frames { file: &file, at: FRAMES_AT, next: 0 };

@@ -8,7 +8,7 @@ use serde_json::Value;
 use std::collections::BTreeSet;
 
 /// Reads disks, and is no part of any network.
-const LAPTOP: &str = "laptop";
+pub(super) const LAPTOP: &str = "laptop";
 
 impl Year {
     /// Waits for a majority.
@@ -34,6 +34,7 @@ impl Year {
     }
 
     pub(super) fn check_disks(&self) {
+        self.mount_anew();
         for (number, disk) in self.disks.iter().enumerate().filter_map(|(at, disk)| Some((at, disk.as_ref()?))) {
             (0..self.papers.0).for_each(|paper| self.check_disk(number, disk, paper));
         }
@@ -67,8 +68,9 @@ impl Year {
     pub(super) fn lose_all(&mut self, number: usize, hub: HubDisk) {
         let Some(disk) = self.disks[number].clone() else { return };
         self.power_all_off();
+        self.mount_anew();
         let data = self.site.path(&self.machines["centro"]).join("data").display().to_string();
-        let mut flags = format!("--restore /media/{number}");
+        let mut flags = format!("--restore /media/{number} --manager gerente");
         match hub {
             HubDisk::Readable => flags += &format!(" --restore {data}"),
             HubDisk::Lost => self.papers.1 = disk.paper,
@@ -89,9 +91,10 @@ impl Year {
             self.ledger.patients.extend(disk.provisional);
         }
         self.reach_page();
+        self.runtime.block_on(self.people().readmit(|_| true));
         self.check_network();
         // The manual asks for empty disks after a restore.
-        self.site.run(LAPTOP, "rm -rf /media/[0-9]");
+        self.site.run(LAPTOP, "rm -rf /media/[0-9]/*");
         self.disks = Default::default();
         self.attach(number);
     }

@@ -6,6 +6,7 @@
 
 mod checks;
 mod machines;
+mod media;
 mod power;
 mod work;
 
@@ -36,8 +37,16 @@ enum Event {
     /// One folder of the computer is unreadable.
     FailBackup,
     RestoreComputer,
+    /// The disks are real ones from here on, and no folders.
+    Format,
     Attach(usize),
-    /// Every disk is checked with every paper.
+    /// A file is lost on the medium, and memory still has it.
+    Rot(usize),
+    /// The disk acknowledges the writes of one backup, and does not keep them.
+    DropWrites(usize),
+    /// The disks are unplugged, and change places.
+    Swap,
+    /// Every disk is mounted anew, and checked with every paper.
     Check,
     Rotate,
     /// The second unit is switched off.
@@ -90,6 +99,8 @@ struct Disk {
 }
 
 struct Year {
+    /// First, so that the disks are unmounted before their directory goes.
+    ports: Vec<media::Port>,
     site: Site,
     runtime: Runtime,
     people: Option<People>,
@@ -131,6 +142,7 @@ impl Year {
 
     fn with_units(units: usize, keys: Keys, events: &[Event]) -> Self {
         let mut year = Self {
+            ports: Vec::new(),
             site: site_with_programs(),
             runtime: Runtime::new().unwrap(),
             people: None,
@@ -200,7 +212,11 @@ impl Year {
             Event::Backup => self.back_up(),
             Event::FailBackup => self.fail_backup(),
             Event::RestoreComputer => self.restore_computer(),
-            Event::Attach(disk) => self.attach(disk),
+            Event::Format => self.format_disks(),
+            Event::Attach(disk) => drop(self.attach(disk)),
+            Event::Rot(disk) => self.rot(disk),
+            Event::DropWrites(disk) => self.drop_writes(disk),
+            Event::Swap => self.swap_disks(),
             Event::Check => self.check_disks(),
             Event::Rotate => self.rotate(),
             Event::Absence => self.switch_off("jardins"),
@@ -230,7 +246,8 @@ fn draw(chance: &mut Chance) -> Event {
     let (disk, hub) = (chance.below(DISKS), [HubDisk::Lost, HubDisk::Readable][chance.below(2)]);
     let work = [Write, Import, Incident, Erase, Backup, FailBackup, RestoreComputer, Attach(disk), Attach(disk), Check];
     let trouble = [Rotate, Absence, CutOff, Theft, LoseHub, PowerCut, Blackout, LoseAll(disk, hub)];
-    [&work[..], &trouble].concat()[chance.below(work.len() + trouble.len())]
+    let all = [&work[..], &trouble, &[Rot(disk), DropWrites(disk), Swap]].concat();
+    all[chance.below(all.len())]
 }
 
 #[test]
@@ -238,7 +255,7 @@ fn draw(chance: &mut Chance) -> Event {
 #[ignore = "tier long"]
 fn whatever_a_year_brings_each_entry_comes_back_or_is_named() {
     use Event::*;
-    if !has_tools("restic curl flock setpriv") || !has_faketime() {
+    if !has_tools("restic curl flock setpriv cc filefrag") || !has_faketime() {
         return;
     }
     let mut pairs = BTreeSet::new();
@@ -252,13 +269,22 @@ fn whatever_a_year_brings_each_entry_comes_back_or_is_named() {
             &mut Year::with_units(
                 [4, 2, 1][(seed % 3) as usize],
                 keys,
-                &[&[Write, Import, Backup, Attach(0), Attach(1)], &drawn[..], &end].concat(),
+                &[&[Format, Write, Import, Backup, Attach(0), Attach(1)], &drawn[..], &end].concat(),
             )
             .pairs,
         );
     }
     for pairs in Vec::from_iter(pairs).chunk_by(|one, next| one.0 == next.0) {
         println!("while {}: {}", pairs[0].0, Vec::from_iter(pairs.iter().map(|pair| pair.1.as_str())).join(", "));
+    }
+}
+
+#[test]
+#[ignore = "tier long"]
+fn disks_that_rot_drop_writes_or_stay_plugged_in_are_found_out_and_then_restore() {
+    use Event::*;
+    if has_tools("cc filefrag") {
+        Year::with_units(1, Keys::OnDisk, &[Format, Rot(0), DropWrites(0), Swap, Attach(1), LoseAll(1, HubDisk::Lost)]);
     }
 }
 

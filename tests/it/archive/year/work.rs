@@ -102,10 +102,11 @@ impl Year {
         self.is_last_backup_failed = true;
     }
 
-    pub(super) fn attach(&mut self, disk: usize) {
+    pub(super) fn attach(&mut self, disk: usize) -> String {
         self.note_erasures();
-        self.site.run(&self.office, &format!("plantao backup attach /media/{disk}"));
+        let said = self.site.run(&self.office, &format!("plantao backup attach /media/{disk}"));
         self.disks[disk] =
             Some(Disk { ledger: self.ledger.clone(), paper: self.papers.1, provisional: self.provisional.clone() });
+        said
     }
 }

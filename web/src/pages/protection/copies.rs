@@ -52,6 +52,7 @@ fn of_backup<'a>(zone: &Zone, backup: &'a v1::ProtectionBackup, now_ms: i64) -> 
         v1::ProtectionBackup { failed: true, .. } => ("bad", "o último backup falhou".to_owned()),
         _ if is_late => ("warn", format!("atrasada desde {}", zone.short_day(backup.due_ms))),
         v1::ProtectionBackup { plugged_in: true, .. } => ("warn", "continua conectado".to_owned()),
+        v1::ProtectionBackup { tried_ms: 0, folder: false, .. } => ("warn", "falta restaurar em teste".to_owned()),
         _ if backup.bucket || backup.folder => ("", when::ago(backup.updated_ms)),
         _ => ("booked", format!("conecte até {}", zone.short_day(backup.due_ms))),
     };

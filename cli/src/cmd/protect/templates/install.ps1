@@ -56,6 +56,7 @@ Save 'repository' '@REPOSITORY@'
 Save 'repository.reported' '@REPOSITORY@reported/'
 Save 'password' '@PASSWORD@'
 Save 'curl.conf' 'user = "@NAME@:@ACCOUNT_PASSWORD@"'
+if (-not (Test-Path -LiteralPath (Join-Path $config 'installation'))) { Save 'installation' "$([guid]::NewGuid())" }
 Save 'ca.pem' @'
 @CA_PEM@
 '@
@@ -87,7 +88,7 @@ $settings = New-ScheduledTaskSettingsSet -StartWhenAvailable -AllowStartIfOnBatt
 $principal = New-ScheduledTaskPrincipal -UserId 'S-1-5-18' -LogonType ServiceAccount -RunLevel Highest
 Register-ScheduledTask -TaskName $task -Action $action -Trigger $trigger -Settings $settings -Principal $principal -Force | Out-Null
 
-& $program init
+& $program installed
 if ($LASTEXITCODE -ne 0) { exit 1 }
 Write-Host "{{Instalado. O backup inclui|Installed. The backup covers}} (${list}):"
 [IO.File]::ReadAllLines($list) | ForEach-Object { Write-Host "  $_" }

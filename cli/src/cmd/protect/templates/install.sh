@@ -12,7 +12,8 @@ set -eu
 #   postgres clinica
 #   mariadb clinica
 #   firebird /var/lib/firebird/3.0/data/clinica.fdb
-#   omit /srv/exames/atalho    {{(um link ou ponto de montagem que pode ficar de fora)|(a link or a mount point that may be left out)}}
+#   sqlite /srv/exames/indice.db
+#   omit /srv/exames/atalho    {{(um link, ponto de montagem ou arquivo em uso que pode ficar de fora)|(a link, a mount point or a file in use that may be left out)}}
 # {{Sem nenhuma linha, o computador mantém a lista que já tem.|Without any line, the computer keeps the list that it has.}}
 sources() {
     cat <<'END_OF_SOURCES'
@@ -95,6 +96,7 @@ END_OF_FILE
 cat >"$config/ca.pem" <<'END_OF_FILE'
 @CA_PEM@
 END_OF_FILE
+[ -s "$config/installation" ] || od -An -N16 -tx1 /dev/urandom >"$config/installation"
 # {{O PATH do systemd pode não ter o restic.|The PATH of systemd may not have restic.}}
 ln -sf "$(command -v restic)" "$config/restic"
 
@@ -134,7 +136,7 @@ if [ -z "$prefix" ]; then
     { systemctl daemon-reload && systemctl enable "$unit.timer" && systemctl restart "$unit.timer"; } ||
         fail "{{os arquivos foram instalados, mas o systemd não agendou o backup; agende de outra forma|the files are installed, but systemd did not schedule the backup; schedule this in another way}}: $program backup"
 fi
-"$program" init
+"$program" installed
 
 echo "{{Instalado. O backup inclui|Installed. The backup covers}} ($config/sources):"
 sed -n 's/^[a-z]/  &/p' "$config/sources"

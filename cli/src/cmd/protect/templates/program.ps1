@@ -16,6 +16,8 @@ $trust = @(if ([IO.File]::ReadAllText($ca).Trim()) { '--cacert', $ca })
 # {{O certificado da página não tem lista de revogação que o Windows possa consultar.|The certificate of the page has no revocation list that Windows could fetch.}}
 $page = @('-q', '--config', (Join-Path $config 'curl.conf'), '--ssl-no-revoke', '--globoff', '--silent', '--show-error', '--max-time', '60') + $trust
 $page += '--retry', '5', '--retry-connrefused', '--header', 'Accept-Language: {{pt-BR|en}}'
+# {{Só contam os backups da última instalação.|Only the backups of the last installation count.}}
+$page += '--header', "Plantao-Installation: $([IO.File]::ReadAllText((Join-Path $config 'installation')).Trim())"
 $pageUrl = $url
 # {{Antes da versão 8.11, o curl do Windows ignora os endereços IP de um certificado. O da página também vale para localhost.|Before 8.11, the curl of Windows ignores the IP addresses in a certificate. That of the page names localhost too.}}
 if ($trust) {
@@ -88,6 +90,21 @@ function Get-Folder($name) {
     $name
 }
 
+# {{Sem um desses direitos, o dump omite tabelas, gatilhos ou funções sem avisar. Um GRANT pode ter curingas no nome.|Without one of these rights, the dump silently omits tables, triggers or functions. A GRANT may have wildcards in its name.}}
+function Get-LackingRights($name) {
+    $ErrorActionPreference = 'Continue'
+    $grants = & (Find-Tool mariadb, mysql) "--defaults-extra-file=$(Join-Path $config 'mariadb.cnf')" --batch --raw --skip-column-names '--execute=show grants' 2>$null
+    if ($LASTEXITCODE -ne 0) { return }
+    $rights = foreach ($grant in $grants) {
+        if ($grant -cnotmatch '^GRANT ([A-Z_, ]+) ON `?([^`]+)`?\.(\*|`proc`) TO ') { continue }
+        $granted, $database, $table = $Matches[1], $Matches[2], $Matches[3]
+        if ($database -in '*', 'mysql' -and $granted -match 'SELECT') { 'PROC' }
+        if ($table -eq '*' -and $name -like ($database -replace '(?<!\\)%', '*' -replace '(?<!\\)_', '?' -replace '\\')) { $granted }
+    }
+    'SELECT', 'SHOW VIEW', 'TRIGGER', 'EVENT', 'EXECUTE|ROUTINE|PROC' | Where-Object { "$rights" -notmatch "ALL PRIVILEGES|$_" } |
+        ForEach-Object { $_ -replace 'EXECUTE.*', 'SELECT ON mysql.proc' }
+}
+
 # {{Cada programa grava o próprio arquivo, pois o > do PowerShell estraga dados binários.|Each program writes its own file, because the > of PowerShell damages binary data.}}
 function Save-Dump($kind, $name, $folder) {
     New-Item -ItemType Directory -Path $folder | Out-Null
@@ -102,7 +119,13 @@ function Save-Dump($kind, $name, $folder) {
         $hasData = @(& (Find-Tool pg_restore) --list $dump) -cmatch ' TABLE DATA '
     } elseif ($kind -eq 'mariadb') {
         $options = "--defaults-extra-file=$(Join-Path $config 'mariadb.cnf')", '--comments', '--max-allowed-packet=1G', '--single-transaction', '--routines', '--events', '--hex-blob'
-        if (-not (Invoke-Tool (Find-Tool mariadb-dump, mysqldump) ($options + "--result-file=$dump", '--databases', $name))) { throw $failed }
+        $lacking = @(Get-LackingRights $name) -join ', '
+        if ($lacking) {
+            $script:partialDump = "{{o snapshot não tem parte de $name, porque a conta de mariadb.cnf não tem estes direitos|the snapshot lacks a part of $name, because the account in mariadb.cnf lacks these rights}}: $lacking"
+            Write-Log $script:partialDump
+            $options += '--force'
+        }
+        if (-not ((Invoke-Tool (Find-Tool mariadb-dump, mysqldump) ($options + "--result-file=$dump", '--databases', $name)) -or $lacking)) { throw $failed }
         $hasData = (Select-String -LiteralPath $dump -Pattern '^CREATE TABLE' -Quiet) -and
             ((Get-Content -LiteralPath $dump -Tail 1) -match '^-- Dump completed')
     } else {
@@ -132,6 +155,7 @@ function Save-Snapshot([string[]]$options) {
     $null = Invoke-Page "${pageUrl}reported/config" '200'
     $script:reported = 'reported/'
     $env:RESTIC_REPOSITORY_FILE = Join-Path $config 'repository.reported'
+    $script:partialDump = $null
     Remove-Dumps
     New-Item -ItemType Directory -Path $dumps | Out-Null
     Copy-Item -LiteralPath (Join-Path $config 'sources.txt') -Destination $dumps
@@ -157,6 +181,7 @@ function Save-Snapshot([string[]]$options) {
     $omissions = @($omissions | Where-Object { -not (Test-Inside $_ $accepted) } | Select-Object -Unique)
     $omissions | ForEach-Object { Write-Log "{{fica de fora|left out}}: $_; {{para aceitar isso, acrescente esta linha a|to accept that, add this line to}} sources.txt: omit $_" }
     if ($omissions) { throw '{{o snapshot está incompleto; inclua o destino de cada link com uma linha folder, ou conserte a cópia de sombra|the snapshot is incomplete; add the target of each link with a line folder, or repair the shadow copy}}' }
+    if ($script:partialDump) { throw $script:partialDump }
     $null = Invoke-Page ($post + "${pageUrl}reported/complete/$id") '200'
     [IO.File]::WriteAllText((Join-Path $config 'complete'), $id)
 }
@@ -192,6 +217,8 @@ try {
         'backup' { Start-Backup @() }
         'scheduled' { Start-Scheduled }
         'init' { Initialize-Repository }
+        # {{Uma página da versão 0.4.0 responde 404.|A page of version 0.4.0 answers 404.}}
+        'installed' { Initialize-Repository; $null = Invoke-Page ($post + "${pageUrl}installed") '200', '404' }
         'repair' {
             Invoke-Restic 'unlock'
             if (@(& $restic help) -match '^ *repair ') { Invoke-Restic 'repair', 'index', '--read-all-packs' }

@@ -26,8 +26,12 @@ fail() {
 
 restic() { "$config/restic" ${ca:+--cacert "$ca"} "$@"; }
 
+# {{Só contam os backups da última instalação. Uma cópia deste disco em outro computador tem outro machine-id.|Only the backups of the last installation count. A copy of this disk in another computer has another machine-id.}}
+installation=$(cat "$config/installation" /etc/machine-id 2>/dev/null | cksum)
+
 page() {
     curl -q --config "$config/curl.conf" ${ca:+--cacert "$ca"} --globoff --silent --show-error --max-time 60 \
+        --header "Plantao-Installation: $installation" \
         --retry 5 --retry-connrefused --header 'Accept-Language: {{pt-BR|en}}' "$@"
 }
 
@@ -46,6 +50,12 @@ init() {
     404) restic init ;;
     *) refused ;;
     esac
+}
+
+# {{Uma página da versão 0.4.0 responde 404.|A page of version 0.4.0 answers 404.}}
+take_over() {
+    ask --data '' "${url}installed"
+    [ "$answer" = 200 ] || [ "$answer" = 404 ] || refused
 }
 
 # {{Neste endereço, um snapshot só conta depois do aviso de que é completo.|At this address, a snapshot counts only once it is reported as complete.}}
@@ -120,6 +130,24 @@ check_mounts() {
     mv "$state/mounts.new" "$state/mounts"
 }
 
+is_database() {
+    case $(printf %s "${1##*/}" | tr '[:upper:]' '[:lower:]') in
+    *.fdb | *.gdb | *.mdb | *.accdb | *.dbf | *.mdf | *.ibd | *.myd | ibdata[0-9]*) ;;
+    *) [ -e "${1%/*}/PG_VERSION" ] || [ "$(head -c 15 -- "$1" 2>/dev/null | tr -d '\000')" = 'SQLite format 3' ] ;;
+    esac
+}
+
+# {{O restic lê um arquivo aos poucos. Se um banco de dados muda nesse tempo, a cópia mistura dois estados e não abre.|restic reads a file bit by bit. If a database changes meanwhile, its copy mixes two states and does not open.}}
+check_databases() {
+    while IFS= read -r folder; do
+        find "$folder" -type f -newer "$state/began" 2>/dev/null || true
+    done <"$state/paths" >"$state/changed"
+    while IFS= read -r file; do
+        ! is_database "$file" ||
+            leave_out "$file" "{{é um banco de dados que mudou enquanto era lido; inclua-o com uma linha sqlite, firebird, mariadb ou postgres|it is a database that changed while it was read; add it with a line sqlite, firebird, mariadb or postgres}}"
+    done <"$state/changed"
+}
+
 as_postgres() {
     if [ -z "${PGUSER-}" ] && [ "$(id -u)" = 0 ] && id postgres >/dev/null 2>&1; then
         runuser -u postgres -- "$@"
@@ -142,10 +170,46 @@ dump_postgres() {
         dump_failed "$1"
 }
 
+# {{Escreve os direitos da conta sobre o banco $1, e PROC se ela lê todas as rotinas. Um GRANT pode ter curingas no nome.|Prints the rights of the account on the database $1, and PROC if it reads all routines. A GRANT may have wildcards in its name.}}
+mariadb_rights() {
+    "$(command -v mariadb || echo mysql)" --defaults-extra-file="$config/mariadb.cnf" --batch --raw --skip-column-names \
+        --execute='show grants' >"$state/grants" || dump_failed "$1"
+    # shellcheck disable=SC2016
+    sed -nE 's/^GRANT ([A-Z_, ]+) ON `?([^`]+)`?\.(\*|`proc`) TO .*/\1:\3:\2/p' "$state/grants" | while IFS=: read -r rights table database; do
+        case $database:$rights in '*:'*SELECT* | mysql:*SELECT*) echo PROC ;; esac
+        pattern=$(printf %s "$database" | sed -E 's/(^|[^\\])%/\1*/g; s/(^|[^\\])_/\1?/g')
+        # shellcheck disable=SC2254
+        case $table$1 in '*'$pattern) printf '%s\n' "$rights" ;; esac
+    done
+    rm "$state/grants"
+}
+
+# {{Sem um desses direitos, o dump omite tabelas, gatilhos ou funções sem avisar. O que a conta consegue ler é guardado mesmo assim.|Without one of these rights, the dump silently omits tables, triggers or functions. What the account can read is stored all the same.}}
 dump_mariadb() {
-    "$(command -v mariadb-dump || echo mysqldump)" --defaults-extra-file="$config/mariadb.cnf" --comments \
-        --max-allowed-packet=1G --single-transaction --routines --events --hex-blob --databases -- "$1" >"$2/dump" || dump_failed "$1"
+    rights=$(mariadb_rights "$1") lacking=
+    for right in SELECT 'SHOW VIEW' TRIGGER EVENT 'EXECUTE|ROUTINE|PROC'; do
+        printf %s "$rights" | grep -Eq "ALL PRIVILEGES|$right" || lacking="$lacking, ${right%%|*}"
+    done
+    lacking=$(printf %s "${lacking#, }" | sed 's/EXECUTE/SELECT ON mysql.proc/')
+    if [ -n "$lacking" ]; then
+        printf '{{fica de fora|left out}}: {{parte de %s, porque a conta de %s não tem estes direitos|a part of %s, because the account in %s lacks these rights}}: %s\n' "$1" "$config/mariadb.cnf" "$lacking" >&2
+        is_complete=
+    fi
+    "$(command -v mariadb-dump || echo mysqldump)" --defaults-extra-file="$config/mariadb.cnf" --comments ${lacking:+--force} \
+        --max-allowed-packet=1G --single-transaction --routines --events --hex-blob --databases -- "$1" >"$2/dump" ||
+        [ -n "$lacking" ] || dump_failed "$1"
     { grep -q '^CREATE TABLE' "$2/dump" && tail -n 1 "$2/dump" | grep -q '^-- Dump completed'; } || dump_is_empty "$1"
+}
+
+# {{A transação aberta fixa um estado; sem ela, a cópia recomeça a cada gravação do programa da clínica.|The open transaction fixes one state; without it, the copy starts again at each write of the clinic's software.}}
+dump_sqlite() {
+    command -v sqlite3 >/dev/null || fail "{{falta o programa sqlite3; instale-o e repita|the program sqlite3 is missing; install it, and repeat}}"
+    file=$(readlink -e -- "$1") || dump_failed "$1"
+    (cd "$2" && sqlite3 -bail "$file" '.timeout 60000' 'begin; select count(*) from sqlite_master;' '.backup dump' >tables) || dump_failed "$1"
+    ! grep -qx 0 "$2/tables" || dump_is_empty "$1"
+    chmod --reference="$file" "$2/dump"
+    chown --reference="$file" "$2/dump" 2>/dev/null || true
+    printf '%s\n' "$file" | tee "$2/name" >>"$state/accepted"
 }
 
 run_gbak() (
@@ -171,6 +235,7 @@ dump_firebird() {
         dump_failed "$1"
     fi
     { [ -s "$2/dump" ] && grep -q 'writing data for table' "$2/log"; } || dump_is_empty "$1"
+    readlink -e -- "${1#localhost:}" >>"$state/accepted" || true
 }
 
 # {{Toda falha é avisada à rede. A resposta explica uma cota cheia, um disco cheio ou uma conta vencida.|The network hears of every failure. Its answer explains a full quota, a full disk or an expired account.}}
@@ -198,7 +263,7 @@ backup() {
     cp "$config/sources" "$dumps/sources"
     printf '%s\n' "$dumps" >"$state/paths"
     : >"$state/accepted"
-    count=0
+    count=0 is_complete=yes
     while IFS= read -r line <&3 || [ -n "$line" ]; do
         kind=${line%% *} name=${line#* }
         case $line in
@@ -208,7 +273,7 @@ backup() {
             continue
             ;;
         'folder '?*) add_folder "$name" ;;
-        'postgres '?* | 'mariadb '?* | 'firebird '?*)
+        'postgres '?* | 'mariadb '?* | 'firebird '?* | 'sqlite /'*)
             mkdir "$dumps/$count-$kind"
             printf '%s\n' "$name" >"$dumps/$count-$kind/name"
             "dump_$kind" "$name" "$dumps/$count-$kind"
@@ -218,7 +283,6 @@ backup() {
         count=$((count + 1))
     done 3<"$dumps/sources"
     [ "$count" != 0 ] || fail "{{não há nada para o backup; preencha $config/sources|there is nothing to back up; fill in $config/sources}}"
-    is_complete=yes
     check_links
     check_mounts
     # {{Isto remove só as travas de execuções interrompidas.|This removes only the locks of interrupted runs.}}
@@ -229,7 +293,7 @@ backup() {
 # {{O código 3 (arquivos ilegíveis) deixa um snapshot incompleto, e também é uma falha. O que fica de fora dá o mesmo código.|Exit code 3 (unreadable files) leaves an incomplete snapshot, and is a failure too. An omission gives the same code.}}
 save_snapshot() {
     [ ! -t 1 ] || export RESTIC_PROGRESS_FPS=0.1
-    echo 1 >"$state/status"
+    echo 1 | tee "$state/began" >"$state/status"
     {
         code=0
         restic backup --host @NAME@ --files-from-verbatim "$state/paths" "$@" || code=$?
@@ -237,6 +301,7 @@ save_snapshot() {
     } | tee "$state/said"
     code=$(cat "$state/status")
     [ "$code" = 0 ] || exit "$code"
+    check_databases
     [ -n "$is_complete" ] || {
         echo '{{O snapshot está incompleto; veja acima o que ficou de fora.|The snapshot is incomplete; see above what was left out.}}' >&2
         exit 3
@@ -252,6 +317,8 @@ restore() {
     [ -s "$state/complete" ] ||
         fail "{{esta instalação ainda não fez um backup completo; escolha um snapshot com|this installation has made no complete backup yet; choose a snapshot with}}: $0 restic snapshots"
     restic --no-lock restore "$(cat "$state/complete")" "$@"
+    ! grep -q '^sqlite ' "$config/sources" ||
+        echo "{{Use a cópia de cada arquivo SQLite que fica abaixo de $dumps, e não a da pasta dele.|Use the copy of each SQLite file below $dumps, and not the one in its folder.}}"
 }
 
 repair() {
@@ -270,6 +337,10 @@ action=${1-}
 case $action in
 backup) backup ;;
 init) init ;;
+installed)
+    init
+    take_over
+    ;;
 repair) repair ;;
 restore) restore "$@" ;;
 restic) restic "$@" ;;

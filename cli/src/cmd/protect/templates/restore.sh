@@ -61,6 +61,15 @@ files() {
         fail "{{$target já tem arquivos; apague essa pasta ou escolha outra com PLANTAO_TARGET|$target has files already; delete that folder, or choose another with PLANTAO_TARGET}}"
     mkdir -p "$target"
     run_restic restore "$1" --target "$target" --verify
+    # {{Um arquivo SQLite em uso só vale na cópia que o próprio SQLite fez.|A SQLite file in use is sound only in the copy that SQLite itself has made.}}
+    for dump in "$dumps"/*-sqlite; do
+        [ -d "$dump" ] || continue
+        file=$(readlink -m -- "$target$(cat "$dump/name")")
+        case $file in "$(readlink -m -- "$target")"/*) ;; *) fail "{{$dump/name aponta para fora de $target|$dump/name leads out of $target}}" ;; esac
+        mkdir -p "${file%/*}"
+        rm -f "$file" "$file-wal" "$file-shm" "$file-journal"
+        cp -p "$dump/dump" "$file"
+    done
     echo "{{As pastas estão em $target, com seus caminhos completos. Confira-as e mova-as para o lugar.|The folders are in $target, under their whole paths. Check them, and move them into place.}}"
 }
 

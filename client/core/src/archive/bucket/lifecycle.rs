@@ -1,6 +1,7 @@
 //! Finds the lifecycle rules by which the provider would remove what a restore needs. A stolen key cannot remove a
 //! version, but it can make one noncurrent, and such a rule then does the rest.
 
+use super::versions::names_cold_storage;
 use super::{Bucket, xml};
 use crate::archive::{BucketWarning, KEPT_DAYS_MIN};
 
@@ -30,6 +31,10 @@ fn harmful_rules(rules: &str, prefix: &str) -> Vec<BucketWarning> {
             .any(|when| xml::number(&when, "Days").is_some_and(|days| days > 0) || xml::text(&when, "Date").is_some());
         if expires && (covers(&archive) || covers(&images)) {
             warnings.push(BucketWarning::RuleExpiresFiles { rule: rule() });
+        }
+        let mut moves = xml::elements(&body, "Transition").chain(xml::elements(&body, "NoncurrentVersionTransition"));
+        if moves.any(|to| names_cold_storage(&to)) && (covers(&archive) || covers(&images)) {
+            warnings.push(BucketWarning::RuleFreezesFiles { rule: rule() });
         }
         let Some(noncurrent) = xml::elements(&body, "NoncurrentVersionExpiration").next() else { continue };
         if covers(&images) {
@@ -66,6 +71,20 @@ mod tests {
             let found = warnings("<Prefix>rede/archive/</Prefix>", &format!("<Expiration>{when}</Expiration>"));
             assert_eq!(found, [BucketWarning::RuleExpiresFiles { rule: rule() }]);
         }
+    }
+
+    #[test]
+    fn a_rule_is_named_if_it_moves_files_to_a_class_that_must_be_thawed() {
+        let moves = |action: &str, class: &str| {
+            warnings(
+                "<Prefix>rede/chunks/</Prefix>",
+                &format!("<{action}><StorageClass>{class}</StorageClass></{action}>"),
+            )
+        };
+        let named = [BucketWarning::RuleFreezesFiles { rule: "#1".to_owned() }];
+        assert_eq!(moves("Transition", "DEEP_ARCHIVE"), named);
+        assert_eq!(moves("NoncurrentVersionTransition", "GLACIER"), named);
+        assert_eq!(moves("Transition", "GLACIER_IR"), []);
     }
 
     #[test]

@@ -4,7 +4,7 @@
 //! api        the calls that `object_store` lacks
 //! versions   reads past what a stolen key deleted or overwrote
 //! lock       checks the lock, and renews that of the images
-//! lifecycle  finds rules by which the provider would remove what a restore needs
+//! lifecycle  finds rules by which the provider would remove what a restore needs, or put it into cold storage
 //! ```
 //! A program that has claimed the bucket for writing sees only current versions, so it uploads hidden files again.
 
@@ -96,9 +96,16 @@ impl Bucket {
         // The library's message holds the whole answer of the server.
         if matches!(error.downcast_ref(), Some(object_store::Error::PermissionDenied { .. })) {
             let code = xml::label(&error.to_string(), "Code").unwrap_or_default();
+            if code == "InvalidObjectState" {
+                return self.cold_storage();
+            }
             error = CallError::Refused { status: http::StatusCode::FORBIDDEN, code }.into();
         }
         Error::Io { path: format!("{}/{path}", self.name), source: io::Error::other(error) }
+    }
+
+    fn cold_storage(&self) -> Error {
+        Error::Unfit { place: self.name.clone(), why: Unfit::ColdStorage }
     }
 
     /// One version of a file, or the current one.
@@ -173,10 +180,12 @@ impl Backend for Bucket {
         Ok(None)
     }
 
-    async fn protect(&self, now_ms: i64) -> Vec<BucketWarning> {
+    async fn protect(&self, now_ms: i64) -> Result<Vec<BucketWarning>, Error> {
         let mut warnings = self.check_lifecycle().await;
         warnings.extend(self.keep_locked(now_ms).await);
-        warnings
+        // A key that may not list versions has its warning from `keep_locked`.
+        let files = self.histories_if_allowed("").await?.unwrap_or_default();
+        if files.values().any(versions::History::is_cold) { Err(self.cold_storage()) } else { Ok(warnings) }
     }
 
     fn read_warnings(&self) -> Vec<BucketWarning> {

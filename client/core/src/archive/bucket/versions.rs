@@ -30,6 +30,7 @@ const PRUNED_AFTER_MS: i64 = (KEPT_DAYS_MIN as i64 - 1) * DAY_MS;
 pub(super) struct Version {
     pub(super) id: String,
     pub(super) entry: Entry,
+    is_cold: bool,
 }
 
 /// What the bucket has under one path.
@@ -41,6 +42,18 @@ pub(super) struct History {
     deleted_ms: Option<i64>,
     /// The current version is a delete marker.
     is_hidden: bool,
+}
+
+impl History {
+    /// Whether the provider gives the current version only after somebody has thawed it.
+    pub(super) fn is_cold(&self) -> bool {
+        !self.is_hidden && self.versions.first().is_some_and(|current| current.is_cold)
+    }
+}
+
+/// Whether an element names a storage class whose files must be thawed before a read.
+pub(super) fn names_cold_storage(element: &str) -> bool {
+    matches!(xml::text(element, "StorageClass").as_deref(), Some("GLACIER" | "DEEP_ARCHIVE"))
 }
 
 /// What the reads have shown.
@@ -109,7 +122,7 @@ impl Bucket {
     }
 
     /// A key that may not list versions still restores from a bucket that nobody attacked.
-    async fn histories_if_allowed(&self, start: &str) -> Result<Option<BTreeMap<String, History>>, Error> {
+    pub(super) async fn histories_if_allowed(&self, start: &str) -> Result<Option<BTreeMap<String, History>>, Error> {
         if self.findings().refusal.is_some() {
             return Ok(None);
         }
@@ -161,7 +174,8 @@ fn read_page(page: &str, prefix: &str, found: &mut BTreeMap<String, History>) {
             continue;
         };
         let bytes = xml::text(&element, "Size").and_then(|size| size.parse().ok()).unwrap_or(0);
-        found.entry(path).or_default().versions.push(Version { id, entry: Entry { bytes, written_ms } });
+        let version = Version { id, entry: Entry { bytes, written_ms }, is_cold: names_cold_storage(&element) };
+        found.entry(path).or_default().versions.push(version);
     }
     for element in xml::elements(page, "DeleteMarker") {
         let Some((path, deleted_ms)) = path_and_time(&element) else { continue };

@@ -23,6 +23,10 @@ pub enum RepositoryError {
     NoSuchFile,
     #[error("this address is a read-only view of the repository at an earlier time")]
     OnlyReads,
+    #[error(
+        "another computer has installed the backup script under this name, so the backups of this one do not count"
+    )]
+    SecondWriter,
     #[error("the disk of this node has no more room for backups")]
     NoRoom,
 }
@@ -38,6 +42,7 @@ impl RepositoryError {
             Self::OtherDigest => 1903,
             Self::NoSuchFile => 1911,
             Self::OnlyReads => 1912,
+            Self::SecondWriter => 1913,
             Self::NoRoom => 2410,
         }
     }
@@ -52,6 +57,9 @@ impl RepositoryError {
             Self::OtherDigest => "run the backup again; if this repeats, test the computer's memory",
             Self::NoSuchFile => "if restic deleted it, bring it back with `plantao computer undelete`",
             Self::OnlyReads => "run restic with --no-lock",
+            Self::SecondWriter => {
+                "turn this backup off, add this computer under a name of its own, or install the script here again"
+            }
             Self::NoRoom => {
                 "give the node a larger disk, or back up less; chunks.backup_reserve stays free for the clinic's own data"
             }

@@ -43,6 +43,8 @@ pub struct Access {
     pub as_of: Option<ClusterTime>,
     /// The sender reports each complete snapshot.
     pub reports: bool,
+    /// The digest of what the script calls its installation. `None` for restic itself, and for a script without an id.
+    pub installation: Option<u64>,
 }
 
 /// One page of names and sizes.

@@ -4,7 +4,9 @@
 //! the failure belongs to the snapshot that has arrived since then, if there is one.
 
 use super::{Access, Repositories, RepositoryError};
-use plantao_domain::computers::{FileKind, FileName, ReportComplete, ReportFailure, snapshots};
+use plantao_domain::computers::{
+    ComputerRow, FileKind, FileName, NoteInstallation, ReportComplete, ReportFailure, records_installations, snapshots,
+};
 use plantao_domain::{Command, ComputerId};
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -37,13 +39,44 @@ impl Runs {
 }
 
 impl Repositories {
+    /// Records that the sender's script was installed, so that the backups of every other installation stop counting.
+    ///
+    /// # Errors
+    /// See [`RepositoryError`].
+    pub async fn report_installation(&self, access: &Access) -> Result<(), RepositoryError> {
+        let computer = self.current_computer(access).await?;
+        self.count_run(&computer)?;
+        self.adopt(&computer, access).await
+    }
+
+    async fn adopt(&self, computer: &ComputerRow, access: &Access) -> Result<(), RepositoryError> {
+        if access.installation.is_none() || !records_installations(self.requests().view())? {
+            return Ok(());
+        }
+        let note = NoteInstallation { computer: computer.name.clone(), installation: access.installation };
+        self.propose(computer, Command::NoteInstallation(note)).await
+    }
+
+    /// The computer that reports about a run. The report of a second writer is noted as that, and refused.
+    async fn reporting_computer(&self, access: &Access) -> Result<ComputerRow, RepositoryError> {
+        let computer = self.current_computer(access).await?;
+        self.count_run(&computer)?;
+        if computer.installation.is_none() {
+            self.adopt(&computer, access).await?;
+        } else if computer.installation != access.installation {
+            let note = NoteInstallation { computer: computer.name.clone(), installation: None };
+            self.propose(&computer, Command::NoteInstallation(note)).await?;
+            return Err(RepositoryError::SecondWriter);
+        }
+        Ok(computer)
+    }
+
     /// Records that the computer's script has failed.
     ///
     /// # Errors
     /// See [`RepositoryError`].
     pub async fn report_failure(&self, access: &Access) -> Result<(), RepositoryError> {
-        let computer = self.current_computer(access).await?;
-        self.count_run(&computer)?;
+        let computer = self.reporting_computer(access).await?;
         let snapshot = self.runs.snapshot(computer.id).filter(|_| !access.reports);
         let report = ReportFailure { computer: computer.name.clone(), snapshot };
         self.propose(&computer, Command::ReportBackupFailure(report)).await
@@ -54,8 +87,7 @@ impl Repositories {
     /// # Errors
     /// See [`RepositoryError`].
     pub async fn report_complete(&self, access: &Access, start: &[u8]) -> Result<(), RepositoryError> {
-        let computer = self.current_computer(access).await?;
-        self.count_run(&computer)?;
+        let computer = self.reporting_computer(access).await?;
         let all = snapshots(self.requests().view(), &computer, None)?;
         let found = all.iter().find(|one| one.id.starts_with(start)).ok_or(RepositoryError::NoSuchFile)?;
         let snapshot = FileName { kind: FileKind::Snapshot, sha256: found.id };

@@ -5,8 +5,8 @@ use crate::monitoring::backups::Backup;
 use bytes::Bytes;
 pub(super) use plantao_domain::Actor;
 use plantao_domain::archive::{
-    CopyContent, CopyEvent, CopyKind, CopyMedium, DrillRow, GIVEN_UP_MAX, GiveUpChunks, NoteCopy, ReportCopy, Scenario,
-    Verdict,
+    Check, CopyContent, CopyEvent, CopyKind, CopyMedium, DrillRow, GIVEN_UP_MAX, GiveUpChunks, NoteCopy, ReportCopy,
+    Scenario, Trial, Verdict, records_checks,
 };
 use plantao_domain::{ChunkId, ClusterTime, Command, CopyId, Interval, Role, UploadId, rows};
 use plantao_node_data::archive::{ArchiveSender, State, chunks_of_upload};
@@ -83,7 +83,14 @@ fn has_leader(requests: &Requests) -> bool {
 fn copy(backup: &Backup) -> v1::ArchiveCopy {
     let (content, medium) = (&backup.row.content, backup.row.medium.as_ref());
     let text = |of: fn(&CopyMedium) -> &String| medium.map(of).cloned().unwrap_or_default();
+    let checks = backup.row.checks;
     v1::ArchiveCopy {
+        offline: backup.is_offline(),
+        restorable: backup.is_restorable(),
+        trial_due: backup.is_trial_due(),
+        tried_ms: checks.and_then(|checks| checks.tried_at).map_or(0, ClusterTime::millis),
+        tried_with_key_ms: checks.and_then(|checks| checks.tried_with_key_at).map_or(0, ClusterTime::millis),
+        read_since_ms: checks.map_or(0, |checks| checks.read_since.millis()),
         id: Bytes::copy_from_slice(backup.id.as_bytes()),
         place: backup.place().to_owned(),
         period: Some(v1::ArchivePeriod { from_ms: content.period.start.millis(), to_ms: content.period.end.millis() }),
@@ -219,20 +226,32 @@ pub(super) fn note_copy(request: v1::NoteCopyRequest, actor: &Actor) -> Result<C
     }
 }
 
-pub(super) fn note_copy_event(request: &v1::NoteCopyEventRequest, actor: &Actor) -> Result<Command, Error> {
+pub(super) fn note_copy_event(
+    requests: &Requests,
+    request: &v1::NoteCopyEventRequest,
+    actor: &Actor,
+) -> Result<Vec<Command>, Error> {
     let is_unattended = actor.role == Role::Node;
-    let event = match request.event() {
+    let (oldest_read_age_ms, has_repaired) = (request.oldest_read_age_ms, request.repaired);
+    let checked = |trial| vec![CopyEvent::Checked(Check { oldest_read_age_ms, trial, has_repaired })];
+    let events = match request.event() {
         v1::CopyEvent::Unspecified => return Err(Error::Invalid { field: "event", why: "is missing" }),
         v1::CopyEvent::Failed if request.failure_code == 0 => {
             return Err(Error::Invalid { field: "failure_code", why: "is missing" });
         }
-        v1::CopyEvent::Failed => CopyEvent::Failed(request.failure_code),
-        _ if !is_unattended => return Err(Error::Denied),
-        v1::CopyEvent::PluggedIn => CopyEvent::PluggedIn,
-        v1::CopyEvent::Unplugged => CopyEvent::Unplugged,
+        v1::CopyEvent::Failed => vec![CopyEvent::Failed(request.failure_code)],
+        v1::CopyEvent::PluggedIn if is_unattended => vec![CopyEvent::PluggedIn],
+        v1::CopyEvent::Unplugged if is_unattended => vec![CopyEvent::Unplugged],
+        // The rules let a disk leave only the node that has it, so this node stands in for the operator's computer.
+        v1::CopyEvent::Unplugged => vec![CopyEvent::PluggedIn, CopyEvent::Unplugged],
+        _ if !records_checks(requests.view())? => Vec::new(),
+        v1::CopyEvent::PluggedIn => vec![CopyEvent::Returned],
+        v1::CopyEvent::Read => checked(None),
+        v1::CopyEvent::Tried => checked(Some(Trial::RootKey)),
+        v1::CopyEvent::TriedWithKey => checked(Some(Trial::RecoveryKey)),
     };
     let copy = CopyId::from_bytes(id("copy_id", &request.copy_id)?);
-    Ok(Command::ReportCopy(ReportCopy { copy, event, is_unattended }))
+    Ok(events.into_iter().map(|event| Command::ReportCopy(ReportCopy { copy, event, is_unattended })).collect())
 }
 
 fn id(field: &'static str, bytes: &[u8]) -> Result<[u8; 16], Error> {

@@ -14,14 +14,16 @@ use futures_util::{StreamExt as _, TryStreamExt as _};
 use plantao_client_core::identity::Identity;
 use plantao_node_base::work;
 use plantao_node_data::archive::ArchiveSender;
-use plantao_node_data::drill::{Drills, signed_report};
+use plantao_node_data::drill::{Drills, Handover, signed_report};
 use plantao_node_data::images::keeping::Keeper;
 use plantao_node_data::requests::{Error, Requests, node_actor};
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
 use plantao_proto::rpc;
 use std::time::Duration;
-use tonic::{Request, Response, Status};
+use tokio::sync::mpsc;
+use tokio_stream::wrappers::UnboundedReceiverStream;
+use tonic::{Request, Response, Status, Streaming};
 
 /// Shorter than the caller's timeout. The caller retries while the node is still writing a snapshot.
 const FLUSH_TIME_MAX: Duration = Duration::from_secs(15);
@@ -106,7 +108,8 @@ impl rpc::admin::ArchiveService for ArchiveServices {
     async fn note_copy(&self, request: Request<v1::NoteCopyRequest>) -> Answer<v1::NoteCopyResponse> {
         let actor = self.copier(&request)?;
         let noting = async {
-            self.requests.propose_once(actor, convert::note_copy(request.into_inner(), &actor)?).await?.confirmed()?;
+            let written = self.requests.propose_once(actor, convert::note_copy(request.into_inner(), &actor)?).await?;
+            self.requests.applied(written).await?.confirmed()?;
             Ok(v1::NoteCopyResponse {})
         };
         answer(noting.await)
@@ -115,10 +118,10 @@ impl rpc::admin::ArchiveService for ArchiveServices {
     async fn note_copy_event(&self, request: Request<v1::NoteCopyEventRequest>) -> Answer<v1::NoteCopyEventResponse> {
         let actor = self.copier(&request)?;
         let noting = async {
-            self.requests
-                .propose_once(actor, convert::note_copy_event(request.get_ref(), &actor)?)
-                .await?
-                .confirmed()?;
+            for command in convert::note_copy_event(&self.requests, request.get_ref(), &actor)? {
+                let written = self.requests.propose_once(actor, command).await?;
+                self.requests.applied(written).await?.confirmed()?;
+            }
             Ok(v1::NoteCopyEventResponse {})
         };
         answer(noting.await)
@@ -126,7 +129,7 @@ impl rpc::admin::ArchiveService for ArchiveServices {
 
     async fn show_disk(&self, request: Request<v1::ShowDiskRequest>) -> Answer<v1::ShowDiskResponse> {
         let Some((_, disk)) = &self.service else { return answer(Err(Error::Denied)) };
-        disk.set(request.get_ref().state());
+        disk.set(request.into_inner());
         answer(Ok(v1::ShowDiskResponse {}))
     }
 
@@ -181,8 +184,18 @@ impl rpc::admin::ArchiveService for ArchiveServices {
         answer(starting.await)
     }
 
-    async fn list_drills(&self, request: Request<v1::ListDrillsRequest>) -> Answer<v1::ListDrillsResponse> {
-        peer_identity(&request)?;
+    type RestoreOnTrialStream = BoxStream<'static, Result<v1::RestoreOnTrialResponse, Status>>;
+
+    async fn restore_on_trial(
+        &self,
+        request: Request<Streaming<v1::RestoreOnTrialRequest>>,
+    ) -> Answer<Self::RestoreOnTrialStream> {
+        let (actor, (answers, receiver)) = (self.copier(&request)?, mpsc::unbounded_channel());
+        let started = self.drills.start_trial(actor, Handover { pieces: request.into_inner(), answers }).await;
+        answer(started.map(|()| UnboundedReceiverStream::new(receiver).map(Ok).boxed()))
+    }
+
+    async fn list_drills(&self, _: Request<v1::ListDrillsRequest>) -> Answer<v1::ListDrillsResponse> {
         answer(convert::drills(&self.requests))
     }
 

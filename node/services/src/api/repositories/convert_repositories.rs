@@ -13,10 +13,13 @@ use tonic::{Code, Status};
 const USER_BYTES_MAX: usize = 64;
 
 pub(super) fn access(access: Option<v1::RepositoryAccess>) -> Access {
-    let v1::RepositoryAccess { repository, user, password, as_of_ms, reports } = access.unwrap_or_default();
+    let v1::RepositoryAccess { repository, user, password, as_of_ms, reports, installation } =
+        access.unwrap_or_default();
     let as_of = (as_of_ms != 0).then(|| ClusterTime::saturating_from_millis(as_of_ms));
     let user = if user.len() <= USER_BYTES_MAX { user } else { String::new() };
-    Access { as_of, repository, user, password, reports }
+    let digest = (!installation.is_empty()).then(|| plantao_domain::digest::of_bytes(&installation));
+    let installation = digest.and_then(|digest| digest.first_chunk().copied()).map(u64::from_be_bytes);
+    Access { as_of, repository, user, password, reports, installation }
 }
 
 pub(super) fn start_of_id(snapshot: &[u8]) -> Checked<&[u8]> {
@@ -62,6 +65,7 @@ pub(super) fn status(error: RepositoryError) -> Status {
         ) => Code::Unavailable,
         RepositoryError::OtherRepository
         | RepositoryError::OnlyReads
+        | RepositoryError::SecondWriter
         | RepositoryError::Refused(_)
         | RepositoryError::NoRoom => Code::PermissionDenied,
     };

@@ -106,6 +106,14 @@ impl rpc::public::RepositoryService for RepositoryServices {
         Ok(Response::new(v1::ReportFailedBackupResponse {}))
     }
 
+    async fn report_installation(
+        &self,
+        request: Request<v1::ReportInstallationRequest>,
+    ) -> Result<Response<v1::ReportInstallationResponse>, Status> {
+        self.0.report_installation(&access(from_page(request)?.access)).await.map_err(status)?;
+        Ok(Response::new(v1::ReportInstallationResponse {}))
+    }
+
     async fn report_complete_backup(
         &self,
         request: Request<v1::ReportCompleteBackupRequest>,

@@ -1,6 +1,6 @@
 //! Judges the claim that something can be brought back: each disk, bucket, backed-up computer and regular import.
 
-use super::state::State::Fails;
+use super::state::State::{Fails, Unknown};
 use super::state::{Judged, State, duration};
 use crate::monitoring::backups::Backup;
 use crate::monitoring::{computers, sources};
@@ -22,7 +22,16 @@ pub(super) fn judge(requests: &Requests) -> Result<Vec<Judged>, Error> {
             _ if copy.is_overdue() => {
                 Judged { lasting: duration(-left_ms), ..about(&name, Fails(causes::COPY_LATE.with([]))) }
             }
-            0 => Judged { left: duration(left_ms), ..about(&name, whole_at(copy.row.seen_at)) },
+            0 => match copy.recent_trial_age_ms() {
+                Some(age_ms) => Judged {
+                    left: duration(left_ms),
+                    read_age: copy.oldest_read_age_ms().map(duration),
+                    ..about(&name, State::from_evidence(Claim::Restorable, duration(age_ms)))
+                },
+                None => {
+                    Judged { lasting: duration(copy.age_ms()), ..about(&name, Unknown(causes::COPY_UNTRIED.with([]))) }
+                }
+            },
             count => {
                 Judged { lasting: duration(copy.age_ms()), ..about(&name, Fails(causes::COPY_LACKS.with([&count]))) }
             }

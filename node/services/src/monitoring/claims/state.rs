@@ -53,11 +53,21 @@ pub(crate) struct Judged {
     pub(crate) lasting: Duration,
     /// Until this state ends by itself. Zero without a deadline.
     pub(super) left: Duration,
+    /// Of a disk or a bucket: the age of the oldest read of any of its files.
+    pub(super) read_age: Option<Duration>,
 }
 
 impl Judged {
     pub(super) fn new(claim: Claim, node: u64, subject: &str, state: State) -> Self {
-        Self { claim, node, subject: subject.to_owned(), state, lasting: Duration::ZERO, left: Duration::ZERO }
+        Self {
+            claim,
+            node,
+            subject: subject.to_owned(),
+            state,
+            lasting: Duration::ZERO,
+            left: Duration::ZERO,
+            read_age: None,
+        }
     }
 
     pub(super) fn wire(self) -> Wire {
@@ -80,6 +90,7 @@ impl Judged {
             state: state.into(),
             age_ms: millis(age),
             left_ms: millis(self.left),
+            read_age_ms: self.read_age.map(millis),
             cause,
             values,
             weight: weight.into(),

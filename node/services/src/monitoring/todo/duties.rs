@@ -7,7 +7,7 @@ use crate::monitoring::backups::Backup;
 use crate::monitoring::deadlines::Deadlines;
 use crate::privacy::{PlaceState, Report, exposure_ended_at, left_at, rotated_at};
 use plantao_client_core::archive::DAY_MS;
-use plantao_domain::archive::{CopyKind, Verdict, restored_at};
+use plantao_domain::archive::{CopyKind, Verdict, records_checks, restored_at};
 use plantao_domain::people::programs::programs;
 use plantao_domain::privacy::{FORMER_COMPUTER, Holder, Interruption, Stage as ErasureStage};
 use plantao_domain::todo::done_at;
@@ -16,7 +16,7 @@ use plantao_domain::{ClusterTime, View, ViewFault, lock, rows};
 use plantao_node_data::drill::DRILLS_READ_MAX;
 use plantao_node_data::requests::Error;
 use plantao_text::protection::{ComputerFault, Facts};
-use plantao_text::todo::{MONTHLY, STICK, items as say};
+use plantao_text::todo::{STICK, items as say};
 use std::collections::BTreeSet;
 
 pub(crate) const DOOR_CLOSED: &str = "door-closed";
@@ -37,7 +37,10 @@ pub(super) fn add_proof(list: &mut List, facts: &Facts) {
 
 pub(super) fn add(list: &mut List, view: &dyn View, now: ClusterTime, facts: &Facts) -> Result<(), Error> {
     let copies = Backup::all(view, now)?;
-    add_backup(list, facts, &copies, restored_at(view)?);
+    add_backup(list, &copies, restored_at(view)?);
+    if records_checks(view)? {
+        add_checks(list, &copies);
+    }
     add_protection(list, facts);
     add_computers(list, facts);
     if rows::units(view, None, 1)?.is_empty() {
@@ -47,7 +50,7 @@ pub(super) fn add(list: &mut List, view: &dyn View, now: ClusterTime, facts: &Fa
         list.add("mail", Risk, &say::no_mail(list.lang));
     }
     if let Some(since) = reached_at(view, LEVEL_6)? {
-        add_unseen_steps(list, view, since, now)?;
+        add_unseen_steps(list, view, since)?;
         add_restore(list, view, since)?;
         add_cancelled_erasures(list, view)?;
     }
@@ -112,12 +115,28 @@ fn add_questions(list: &mut List, view: &dyn View, now: ClusterTime) -> Result<(
     Ok(())
 }
 
-fn add_backup(list: &mut List, facts: &Facts, copies: &[Backup], restored_at: Option<ClusterTime>) {
-    // A bucket with a fault has a warning, and so has a disk that stays plugged in.
-    let has_bucket = copies.iter().any(|copy| copy.kind() == Some(CopyKind::Bucket));
-    if facts.attached_ms_ago.is_none() && !has_bucket && !facts.has_plugged_disk {
+fn add_backup(list: &mut List, copies: &[Backup], restored_at: Option<ClusterTime>) {
+    // A bucket with a fault has a warning, and so has a disk that stays in a unit's server.
+    let is_watched = |copy: &Backup| copy.kind() == Some(CopyKind::Bucket) || copy.plugged_into().is_some();
+    if !copies.iter().any(|copy| copy.is_offline() || is_watched(copy)) {
         let text = if restored_at.is_some() { say::no_backup_since_restore } else { say::no_backup };
         list.add("backup", Today, &text(list.lang));
+    }
+}
+
+/// A copy whose backup has failed or is overdue has a warning.
+fn add_checks(list: &mut List, copies: &[Backup]) {
+    let counts = |copy: &&Backup| matches!(copy.kind(), Some(CopyKind::Disk | CopyKind::Bucket));
+    for copy in copies.iter().filter(counts).filter(|copy| copy.row.failure.is_none() && !copy.is_overdue()) {
+        if copy.recent_trial_age_ms().is_none() {
+            let text = if copy.kind() == Some(CopyKind::Bucket) { say::untried_bucket } else { say::untried_disk };
+            let text = text(list.lang, copy.called(copies), quoted(copy.place()));
+            list.add(format!("trial-{:.8}", copy.id.to_string()), Soon, &text);
+        }
+        if let Some(repairs) = copy.row.checks.map(|checks| checks.repairs).filter(|repairs| *repairs > 1) {
+            let id = format!("{:.8}", copy.id.to_string());
+            list.add(format!("worn-{id}"), Risk, &say::worn_disk(list.lang, copy.called(copies), repairs, id));
+        }
     }
 }
 
@@ -188,11 +207,8 @@ fn add_removed_units(list: &mut List, view: &dyn View) -> Result<(), ViewFault> 
 }
 
 /// These happen on the operator's computer, or at a provider. Nobody could tick them off before `since`.
-fn add_unseen_steps(list: &mut List, view: &dyn View, since: ClusterTime, now: ClusterTime) -> Result<(), ViewFault> {
+fn add_unseen_steps(list: &mut List, view: &dyn View, since: ClusterTime) -> Result<(), ViewFault> {
     let (Some(network), lang) = (rows::cluster(view)?, list.lang) else { return Ok(()) };
-    if now.millis() - done_at(view, MONTHLY)?.unwrap_or(since).millis() > MONTH_MS {
-        list.add(MONTHLY, Soon, &say::monthly(lang));
-    }
     if let Some(at) = rotated_at(view, network.epoch)?
         && at >= since
         && !is_done_since(view, STICK, at)?

@@ -165,7 +165,7 @@ impl OwnersReport {
         };
         let worst = self.claims.iter().filter(|one| one.kind == claim.name()).max_by_key(rank)?;
         let why = causes::lines(Lang::PtBr, &worst.cause, &worst.values).0;
-        let said = claims::answer(Lang::PtBr, worst.standing(), worst.age_ms, 0, &why);
+        let said = claims::answer(Lang::PtBr, worst.standing(), (worst.age_ms, worst.read_age_ms), 0, &why);
         let detail = format!("{}{}{said}.", worst.subject, if worst.subject.is_empty() { "" } else { ": " });
         let (answer, detail, advice) = match worst.standing() {
             "holds" => (said, String::new(), None),

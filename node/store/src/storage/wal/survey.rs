@@ -48,6 +48,7 @@ pub(super) fn read_steps(directory: &Path, seal: &dyn PayloadSeal, take: &mut dy
     files.sort();
     let mut unread_bytes = 0;
     for path in files {
+        plantao_client_core::medium::forget_cached(&std::fs::File::open(&path)?);
         let bytes = read_bounded(&path, FILE_BYTES_MAX).map_err(|error| match error {
             FsError::Io { source, .. } => source,
             error => io::Error::other(error),

@@ -1,0 +1,89 @@
+//! Tells the cluster that a backup disk has left this computer, which makes it an offline copy, or that it has come back.
+//!
+//! A file beside the contexts lists the disks that had a backup here. The commands that show whether a copy is offline look for
+//! those devices first.
+
+use crate::context;
+use crate::ids;
+use crate::session::Session;
+use futures_util::future::select_ok;
+use plantao_client::volume::{BlockDevice, Volume};
+use plantao_proto::admin::v1::{ArchiveCopy, CopyEvent, GetArchiveRequest, NoteCopyEventRequest};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+/// The command that the operator has typed may be urgent. The next one reports what this one could not.
+const REPORT_TIME_MAX: Duration = Duration::from_secs(2);
+
+#[derive(Serialize, Deserialize)]
+struct Seen {
+    fingerprint: String,
+    /// As in the copy's record after its backup here.
+    connection: u64,
+    /// What the cluster last heard from this computer.
+    is_here: bool,
+}
+
+struct Disks {
+    file: PathBuf,
+    /// By the ids of their copies.
+    seen: BTreeMap<String, Seen>,
+}
+
+impl Disks {
+    fn load(session: &Session) -> Option<Self> {
+        let file = context::path(&session.global).ok()?.with_file_name("backup-devices.json");
+        let seen = fs::read(&file).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
+        Some(Self { file, seen })
+    }
+
+    /// Without this file a disk does not count as offline, which is safe.
+    fn save(&self) {
+        let _ = (
+            self.file.parent().map(fs::create_dir_all),
+            fs::write(&self.file, serde_json::json!(self.seen).to_string()),
+        );
+    }
+}
+
+/// Remembers the device of a disk that has just been recorded.
+pub(super) fn expect(copy: &ArchiveCopy, session: &Session) {
+    let Some((mut disks, device)) = Disks::load(session).zip(Volume::of(Path::new(&copy.place)).device) else { return };
+    let seen = Seen { fingerprint: device.fingerprint(), connection: copy.connection, is_here: true };
+    disks.seen.insert(ids::hex(&copy.id), seen);
+    disks.save();
+}
+
+/// Reports each of those disks that has gone or come back.
+pub(crate) async fn report(session: &Session) {
+    let _ = tokio::time::timeout(REPORT_TIME_MAX, try_report(session)).await;
+}
+
+async fn try_report(session: &Session) -> Option<()> {
+    let mut disks = Disks::load(session)?;
+    let moved = disks.seen.iter().filter(|(_, seen)| seen.is_here != BlockDevice::is_plugged_in(&seen.fingerprint));
+    let moved = Some(Vec::from_iter(moved.map(|(id, _)| id.clone()))).filter(|moved| !moved.is_empty())?;
+    let nodes = Some(Session::nodes(&session.admin().ok()?.0)).filter(|nodes| !nodes.is_empty())?;
+    let asked = nodes.iter().map(|node| {
+        Box::pin(async move {
+            let archive = node.get_archive(GetArchiveRequest {}).await.ok();
+            archive.filter(|archive| archive.has_leader).map(|archive| (node, archive.copies)).ok_or(())
+        })
+    });
+    let ((node, copies), _) = select_ok(asked).await.ok()?;
+    for copy in copies.into_iter().filter(|copy| moved.contains(&ids::hex(&copy.id))) {
+        let seen = disks.seen.get_mut(&ids::hex(&copy.id))?;
+        // If another computer has made a backup since the disk was last seen here, only that one knows where it is.
+        if !seen.is_here || seen.connection == copy.connection {
+            let event = if seen.is_here { CopyEvent::Unplugged } else { CopyEvent::PluggedIn }.into();
+            node.note_copy_event(NoteCopyEventRequest { copy_id: copy.id, event, ..Default::default() }).await.ok()?;
+            seen.connection = copy.connection;
+        }
+        seen.is_here = !seen.is_here;
+        disks.save();
+    }
+    Some(())
+}

@@ -1,0 +1,65 @@
+//! The trial restore at the end of a backup to a disk. A unit's node restores from files that this program reads from the disk.
+
+use super::feed::Fed;
+use crate::failure::Failure;
+use crate::names::Subject;
+use crate::output::told;
+use plantao_client::AdminNode;
+use plantao_client::archive::{Error, Place};
+use plantao_proto::admin::v1::{DrillVerdict, GetArchiveResponse};
+use plantao_text::{Lang, disks as say, reasons};
+
+/// What became of the trial of one run. A trial that fails makes the run fail.
+pub(super) enum Trial {
+    NotDue,
+    Passed,
+    /// It is due, and could not run for this reason.
+    Postponed(String),
+}
+
+impl Trial {
+    pub(super) async fn run(
+        place: &Place,
+        fed: &Fed,
+        nodes: &[(AdminNode, GetArchiveResponse)],
+        lang: Lang,
+    ) -> Result<Self, Error> {
+        if fed.progress.missing_chunks > 0 {
+            return Ok(Self::Postponed(say::trial_needs_images(lang)));
+        }
+        let able = nodes.iter().filter(|(_, one)| one.unsealed && one.has_leader).map(|(node, _)| node);
+        let Some(node) = able.min_by_key(|node| node.address() != fed.node.address()) else {
+            return Ok(Self::Postponed(say::trial_needs_a_unit(lang)));
+        };
+        match node.restore_on_trial(place, &fed.catalog).await {
+            Ok(drill) => match drill.verdict() {
+                DrillVerdict::Passed | DrillVerdict::GoalMissed => Ok(Self::Passed),
+                DrillVerdict::Failed => Err(Error::TrialFailed { finding: drill.finding }),
+                _ if lang == Lang::PtBr => Ok(Self::Postponed(reasons::portuguese(&drill.finding))),
+                _ => Ok(Self::Postponed(drill.finding)),
+            },
+            Err(Error::Node(error)) => {
+                Ok(Self::Postponed(told(&Failure::from(error), lang, &Subject::default()).trim_end().to_owned()))
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    /// The sentence for the report.
+    pub(super) fn line(&self, lang: Lang) -> Option<String> {
+        match self {
+            Self::NotDue => None,
+            Self::Passed => Some(say::trial_passed(lang)),
+            Self::Postponed(why) => Some(say::trial_postponed(lang, why)),
+        }
+    }
+
+    /// Its name in JSON.
+    pub(super) const fn key(&self) -> &'static str {
+        match self {
+            Self::NotDue => "not_due",
+            Self::Passed => "passed",
+            Self::Postponed(_) => "postponed",
+        }
+    }
+}

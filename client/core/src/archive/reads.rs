@@ -1,0 +1,52 @@
+//! Which chunks of a disk a backup reads again. They are divided into quarters, and the disk records when each was last read.
+//!
+//! A run removes the record before its first write, and writes it again only if it leaves no damage. So the run after a failed
+//! or interrupted one reads everything.
+
+use super::Error;
+use super::place::Place;
+use serde::{Deserialize, Serialize};
+
+pub(super) const FILE: &str = "reads.json";
+const QUARTERS: u8 = 4;
+
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+struct Read {
+    quarter: u8,
+    read_ms: i64,
+}
+
+/// The quarters in the order of their turns. The order decides and not the times, so that a wrong clock starves none.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(super) struct Reads([Read; QUARTERS as usize]);
+
+impl Reads {
+    /// The record of a run that reads everything.
+    pub(super) fn all_at(read_ms: i64) -> Self {
+        Self([0, 1, 2, 3].map(|quarter| Read { quarter, read_ms }))
+    }
+
+    pub(super) async fn of(place: &Place) -> Result<Option<Self>, Error> {
+        Ok(place.read_with_sum(FILE).await?.and_then(|bytes| serde_json::from_slice(&bytes).ok()))
+    }
+
+    pub(super) async fn save(self, place: &Place) -> Result<(), Error> {
+        place.write_with_sum(FILE, format!("{}\n", serde_json::json!(self)).into()).await.map(drop)
+    }
+
+    /// Goes by the last byte of the id, so that each quarter has a part of every folder.
+    pub(super) fn is_due(&self, chunk: &[u8; 32]) -> bool {
+        chunk[31] % QUARTERS == self.0[0].quarter
+    }
+
+    /// The record once the quarter that is due has been read.
+    pub(super) fn advanced(mut self, read_ms: i64) -> Self {
+        self.0[0].read_ms = read_ms;
+        self.0.rotate_left(1);
+        self
+    }
+
+    pub(super) fn oldest_ms(&self) -> i64 {
+        self.0[0].read_ms
+    }
+}

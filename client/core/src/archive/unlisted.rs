@@ -1,0 +1,73 @@
+//! Checksums for the files of a disk that no list names: the id, the label, the record of reads and the outbox.
+//!
+//! `sums/PATH.sha256` has one line of `sha256sum` for `PATH`. It is written after its file and removed before it, so an
+//! interrupted run leaves a file without a checksum, and never one that looks damaged. A bucket has the provider's checksums.
+
+use super::place::{Files as _, Place};
+use super::sums::{self, sha256};
+use super::{COPY_ID_FILE, Error, label, reads};
+use bytes::Bytes;
+
+fn sum_path(path: &str) -> String {
+    format!("sums/{path}.sha256")
+}
+
+fn sum(path: &str, bytes: &[u8]) -> Bytes {
+    sums::line(&sha256(bytes), path).into()
+}
+
+/// Whether Plantão writes a file of this name. Other systems leave files of their own in every folder.
+fn is_ours(path: &str) -> bool {
+    let stem =
+        path.strip_prefix("outbox/").and_then(|name| name.strip_suffix(".request").or(name.strip_suffix(".part")));
+    [COPY_ID_FILE, label::FILE, reads::FILE].contains(&path)
+        || stem.is_some_and(|stem| stem.chars().all(|c| c.is_ascii_hexdigit() || c == '-'))
+}
+
+impl Place {
+    /// Writes a file and its checksum, unless the place has both already. Returns `false` for a name that no copy has.
+    ///
+    /// # Errors
+    /// The place fails.
+    pub async fn write_with_sum(&self, path: &str, bytes: Bytes) -> Result<bool, Error> {
+        if !is_ours(path) {
+            return Ok(false);
+        }
+        let (sum_path, sum) = (sum_path(path), sum(path, &bytes));
+        if self.read(path).await?.as_ref() != Some(&bytes) {
+            if !self.is_bucket() {
+                self.remove(&sum_path).await?;
+            }
+            self.write(path, bytes).await?;
+        }
+        if !self.is_bucket() && self.read(&sum_path).await?.as_ref() != Some(&sum) {
+            self.write(&sum_path, sum).await?;
+        }
+        Ok(true)
+    }
+
+    /// Removes a file of a disk and its checksum.
+    ///
+    /// # Errors
+    /// The place fails.
+    pub async fn remove_with_sum(&self, path: &str) -> Result<(), Error> {
+        self.remove(&sum_path(path)).await?;
+        self.remove(path).await
+    }
+
+    /// A file of a disk, if it matches its checksum.
+    pub(super) async fn read_with_sum(&self, path: &str) -> Result<Option<Bytes>, Error> {
+        let expected = self.read(&sum_path(path)).await?;
+        Ok(self.read(path).await?.filter(|bytes| Some(sum(path, bytes)) == expected))
+    }
+
+    /// The paths of the files that have such a checksum, whether they are still there or not.
+    ///
+    /// # Errors
+    /// The place fails.
+    pub async fn paths_with_sum(&self) -> Result<Vec<String>, Error> {
+        let sums = if self.is_bucket() { Default::default() } else { self.list("sums").await? };
+        let paths = sums.keys().filter_map(|sum| sum.strip_prefix("sums/")?.strip_suffix(".sha256"));
+        Ok(paths.filter(|path| is_ours(path)).map(str::to_owned).collect())
+    }
+}

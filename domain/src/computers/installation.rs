@@ -1,0 +1,52 @@
+//! Which installation of a computer's script makes its backups. After a move to a new computer, the old one may go on under
+//! the same name, and a restore must not give its files.
+
+use super::accounts::{save, sender};
+use super::rights::upon;
+use super::rows::ComputerRow;
+use crate::level::{LEVEL_8, level};
+use crate::outcome::Rejection;
+use crate::rule::{Case, Right, Rule, Ruling};
+use crate::trail::Action;
+use crate::view::{View, ViewFault};
+use minicbor::{Decode, Encode};
+
+/// A script was installed, or one that is not the newest installation has reported a backup.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteInstallation {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+    /// The installation whose backups count from now on. `None` notes a second writer.
+    #[n(1)]
+    pub installation: Option<u64>,
+}
+
+/// Whether the cluster records installations.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn records_installations(view: &dyn View) -> Result<bool, ViewFault> {
+    Ok(level(view)? >= LEVEL_8)
+}
+
+impl Rule for NoteInstallation {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        upon(view, &self.computer, if self.installation.is_some() { Action::Commit } else { Action::Hold })
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_8
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, case: &Case<'_>) -> Ruling {
+        let row = sender(case, &self.computer)?;
+        let installation = self.installation.or(row.installation);
+        let second_writer_at = self.installation.is_none().then_some(case.at);
+        Ok(save(&row, &ComputerRow { installation, second_writer_at, ..row.clone() }))
+    }
+}

@@ -1,0 +1,51 @@
+//! The call through which a backup sends the files of its disk for a trial restore. The node need not see that disk.
+
+use super::DrillError;
+use plantao_client_core::archive::{FILE_BYTES_MAX, Place, is_read_by_a_restore, parse_chunk_path};
+use plantao_proto::admin::v1::{RestoreOnTrialRequest, RestoreOnTrialResponse};
+use std::time::Duration;
+use tokio::sync::mpsc;
+use tokio::time::{Instant, timeout};
+use tonic::Streaming;
+
+/// A slow disk may take this long for one piece.
+const PIECE_TIME_MAX: Duration = Duration::from_secs(150);
+const CUT_SHORT: DrillError = DrillError::Stopped("the files of the backup stopped arriving");
+
+/// Both directions of the call, which stays open for as long as this lives.
+pub struct Handover {
+    /// From the backup.
+    pub pieces: Streaming<RestoreOnTrialRequest>,
+    /// To the backup.
+    pub answers: mpsc::UnboundedSender<RestoreOnTrialResponse>,
+}
+
+impl Handover {
+    /// Tells the backup the number of its drill. If the backup has gone, [`Self::receive`] notices that.
+    pub(super) fn announce(&self, number: u32) {
+        let _ = self.answers.send(RestoreOnTrialResponse { number, chunk_ids: Vec::new() });
+    }
+
+    /// Asks for `chunks`, and stores all files in `stage`. Gives the time that the chunks took, which come last.
+    pub(super) async fn receive(mut self, stage: &Place, chunks: Vec<[u8; 32]>) -> Result<Duration, DrillError> {
+        let chunk_ids = chunks.iter().map(|id| id.to_vec().into()).collect();
+        self.answers.send(RestoreOnTrialResponse { number: 0, chunk_ids }).map_err(|_| CUT_SHORT)?;
+        let (mut file, mut rows_ended) = (Vec::new(), Instant::now());
+        while let Ok(Ok(Some(next))) = timeout(PIECE_TIME_MAX, self.pieces.message()).await {
+            if next.done {
+                return Ok(rows_ended.elapsed());
+            }
+            file.extend_from_slice(&next.piece);
+            if file.len() as u64 > FILE_BYTES_MAX || !(next.path.is_empty() || is_read_by_a_restore(&next.path)) {
+                break;
+            }
+            if !next.path.is_empty() {
+                stage.write(&next.path, std::mem::take(&mut file).into()).await?;
+                if parse_chunk_path(&next.path).is_none() {
+                    rows_ended = Instant::now();
+                }
+            }
+        }
+        Err(CUT_SHORT)
+    }
+}
