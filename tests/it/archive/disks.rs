@@ -1,5 +1,6 @@
 //! Backup disks as loop devices: missing, cloned, foreign, and plugged in by somebody who has no terminal.
 
+use crate::cluster::machine::{FAKETIME, has_faketime};
 use crate::first_day::site::{Running, Site};
 use crate::status::alerts::{expect, mail_server};
 use plantao_client::AdminNode;
@@ -208,8 +209,15 @@ fn plugging_in_a_known_disk_starts_its_backup(site: &Site, host: &str) {
     let usb = port(site);
     // This file has expired. The operator of this disk is not root.
     let old = "$(echo /media/cofre/plantao/archive/node-*)/log/20200101T000000.000Z-000000000001-000000000001-00000-00000000.plt";
-    usb.by_hand("a", &format!("mkdir -p $(dirname {old}) && echo x >{old} && touch -d 2020-01-01 {old} && chown -R 1234 /media/cofre/plantao"));
-    usb.by_hand("a", "shred -x -n 1 /media/cofre/plantao/archive/*/snapshots/*.plt");
+    usb.by_hand("a", &format!("mkdir -p $(dirname {old}) && echo x >{old} && touch -d 2020-01-01 {old}"));
+    if has_faketime() {
+        let ahead = format!("LD_PRELOAD={FAKETIME} FAKETIME=+2d FAKETIME_DONT_FAKE_MONOTONIC=1 {ATTACH}");
+        assert!(usb.by_hand("a", &format!("{ahead} && test -e {old}")).contains("relógio deste computador"));
+    }
+    usb.by_hand(
+        "a",
+        "chown -R 1234 /media/cofre/plantao && shred -x -n 1 /media/cofre/plantao/archive/*/snapshots/*.plt",
+    );
     site.run("centro", "plantao unit add nova --name 'Unidade Nova'");
     let service = usb.serve("centro");
     // A repair makes the trial due.

@@ -72,7 +72,8 @@ fn a_unit_moves_is_sold_and_closes_and_the_list_knows_what_remains() {
     assert!(said.contains("can still sign in: 1") && said.contains("member remove jardins"), "{said}");
     assert!(site.run(OFFICE, &remove("jardins")).contains("has confirmed"));
     site.run("jardins", "! cat tls/node.key && test -e data/identity");
-    site.until("jardins", &page, 0, "retirado da rede");
+    // A request from the server itself counts as outside the clinic, and learns no reason.
+    site.until("jardins", &page, 0, "Computador trancado");
 
     let operators = site.run(OFFICE, "plantao pki list | grep -o 'operator/[a-z0-9-]*' | grep -v centro | head -n 1");
     let revoke = format!("plantao pki revoke {} --yes --lang en", operators.trim());

@@ -212,7 +212,8 @@ async fn check_and_prune(
     }
     let (now_ms, until_ms) = (when::now_ms(), fed.catalog.head.until_ms);
     if (now_ms - until_ms).abs() > DAY_MS {
-        fed.remarks.push(say::clocks_differ(lang));
+        // The time of a unit that is cut off stands still.
+        fed.remarks.extend(nodes.iter().any(|(_, one)| one.has_leader).then(|| say::clocks_differ(lang)));
     } else if damaged == 0 && !matches!(trial, Trial::Postponed(_)) {
         copy.prune(&fed.catalog, now_ms.min(until_ms)).await?;
     }

@@ -94,3 +94,19 @@ fn a_branch_reaches_back_through_its_ancestors_and_names_its_gaps() {
     assert_eq!(reach(series((1, 1), 1, &[], 1..=7, 1)).1, [(7, 100), (103, 200)]);
     assert_eq!(reach(series((1, 1), 1, &[], 1..=300, 1)).0[0], (1, 100), "the parent's later life is another branch");
 }
+
+#[tokio::test]
+async fn a_new_history_removes_nothing_of_its_parent_for_thirty_days() {
+    let directory = tempfile::tempdir().unwrap();
+    let (place, now_ms) =
+        (Place::private(directory.path()).unwrap(), crate::time::unix_ms(std::time::SystemTime::now()));
+    let expired = format!("{}/grant.txt", series((1, 1), 1, &[], 1..=9, 0).head.series());
+    place.write(&expired, "x".into()).await.unwrap();
+    let began_ms = now_ms + 20 * DAY_MS;
+    let restored = series((1, 2), 2, &[fork(2, 9, began_ms)], 9..=12, began_ms);
+    for (days, is_kept) in [(29, true), (31, false)] {
+        let copy = ArchiveCopy::open(place.clone(), Recheck::Names).await.unwrap();
+        copy.prune(&restored, began_ms + days * DAY_MS).await.unwrap();
+        assert_eq!(place.read(&expired).await.unwrap().is_some(), is_kept, "after {days} days");
+    }
+}
