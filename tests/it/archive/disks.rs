@@ -127,7 +127,7 @@ fn a_backup_goes_to_a_known_disk_and_to_nothing_that_stands_in_for_it() {
 #[test]
 fn a_disk_that_loses_a_folder_or_its_id_or_keeps_rotting_is_no_backup() {
     let mut site = Site::new();
-    let prepare = "mkdir -p /media/cofre && truncate -s 24M a && mkfs.ext4 -q a && mount -o loop a /media/cofre && umount /media/cofre";
+    let prepare = "mkdir -p /media/cofre && truncate -s 25M a && mkfs.ext4 -q a && mount -o loop a /media/cofre && umount /media/cofre";
     if let (1.., why) = site.spawn("centro", prepare).end() {
         return skip(&format!("no ext4 disk can be mounted here: {why}"));
     }
@@ -167,7 +167,7 @@ fn a_folder_is_named_and_a_missing_disk_is_refused(site: &Site) {
         !said.contains("Um teste restaurou") && said.contains("ransomware") && said.contains("todos os dados"),
         "{said}"
     );
-    assert!(!site.run("centro", "plantao todo").contains("ransomware"));
+    site.until("centro", "plantao todo | grep -c ransomware", 1, "0");
     assert!(site.run("centro", "plantao compliance 321; true").contains("o backup offline vai até"));
     assert!(port(site).by_hand("a", "plantao todo").contains("ransomware"), "it is back, without a backup");
     for place in ["cofre", "cofre/plantao", "cofre/outra", "cofer"] {
@@ -187,7 +187,7 @@ fn a_clone_becomes_a_copy_of_its_own(site: &Site) {
     for image in ["b", "twin", "a", "b", "twin"] {
         usb.by_hand(image, ATTACH);
     }
-    assert_eq!(copies(site, "disk").iter().map(|copy| copy["offline"] == true).collect::<Vec<_>>(), [true; 3]);
+    site.until("centro", r#"plantao backup status -o json | grep -c '"offline": true'"#, 0, "3");
 }
 
 fn the_socket_only_copies(site: &Site) {

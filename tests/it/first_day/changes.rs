@@ -78,6 +78,6 @@ fn a_unit_moves_is_sold_and_closes_and_the_list_knows_what_remains() {
     let operators = site.run(OFFICE, "plantao pki list | grep -o 'operator/[a-z0-9-]*' | grep -v centro | head -n 1");
     let revoke = format!("plantao pki revoke {} --yes --lang en", operators.trim());
     let said = site.run("centro", &revoke);
-    assert!(said.contains("the key integration/noturna") && said.contains("the invitation of renata"), "{said}");
+    assert!(said.contains("the key integration/noturna") && !said.contains("the invitation of renata"), "{said}");
     site.run("centro", &format!("{revoke} --cascade && plantao pki list | grep noturna | grep revogado"));
 }

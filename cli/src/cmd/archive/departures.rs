@@ -15,8 +15,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// The command that the operator has typed may be urgent. The next one reports what this one could not.
-const REPORT_TIME_MAX: Duration = Duration::from_secs(2);
+/// For finding a node that has a leader. The operator's command may be urgent, and the next one reports what this one could not.
+const SEARCH_TIME_MAX: Duration = Duration::from_secs(2);
 
 #[derive(Serialize, Deserialize)]
 struct Seen {
@@ -57,12 +57,8 @@ pub(super) fn expect(copy: &ArchiveCopy, session: &Session) {
     disks.save();
 }
 
-/// Reports each of those disks that has gone or come back.
-pub(crate) async fn report(session: &Session) {
-    let _ = tokio::time::timeout(REPORT_TIME_MAX, try_report(session)).await;
-}
-
-async fn try_report(session: &Session) -> Option<()> {
+/// Reports each of those disks that has gone or come back. `None` if there is none, or if the cluster did not take it.
+pub(crate) async fn report(session: &Session) -> Option<()> {
     let mut disks = Disks::load(session)?;
     let moved = disks.seen.iter().filter(|(_, seen)| seen.is_here != BlockDevice::is_plugged_in(&seen.fingerprint));
     let moved = Some(Vec::from_iter(moved.map(|(id, _)| id.clone()))).filter(|moved| !moved.is_empty())?;
@@ -73,7 +69,7 @@ async fn try_report(session: &Session) -> Option<()> {
             archive.filter(|archive| archive.has_leader).map(|archive| (node, archive.copies)).ok_or(())
         })
     });
-    let ((node, copies), _) = select_ok(asked).await.ok()?;
+    let ((node, copies), _) = tokio::time::timeout(SEARCH_TIME_MAX, select_ok(asked)).await.ok()?.ok()?;
     for copy in copies.into_iter().filter(|copy| moved.contains(&ids::hex(&copy.id))) {
         let seen = disks.seen.get_mut(&ids::hex(&copy.id))?;
         // If another computer has made a backup since the disk was last seen here, only that one knows where it is.
