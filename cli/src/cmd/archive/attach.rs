@@ -184,7 +184,7 @@ pub(super) async fn update(
     updated
 }
 
-/// What a run has found on the copy after its last write.
+/// The result of the checks that follow a backup's last write.
 struct Checked {
     /// Damaged files that no node could replace.
     damaged: usize,

@@ -23,7 +23,7 @@ struct Seen {
     fingerprint: String,
     /// As in the copy's record after its backup here.
     connection: u64,
-    /// What the cluster last heard from this computer.
+    /// Whether this computer last reported the disk as plugged in.
     is_here: bool,
 }
 

@@ -188,7 +188,7 @@ impl Run<'_> {
     }
 }
 
-/// What the copy restores, and the damaged files that the rows of `catalog` do not need. Only this says that a run succeeded.
+/// Gives the restorable periods of the copy, and the damaged files that the rows of `catalog` do not need.
 pub(super) fn judge(place: &Place, found: Verification, catalog: &Catalog) -> Result<(Holding, Vec<String>), Error> {
     let series = catalog.head.series();
     let is_ours = |one: &&History| one.catalogs.iter().any(|ours| ours.head == catalog.head);

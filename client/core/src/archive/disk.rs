@@ -24,7 +24,7 @@ pub(super) struct Disk {
     /// An unplugged disk leaves an empty mount point on another device, which must not get the rest of the files.
     device: u64,
     readers: Readers,
-    /// What the holder of the claim has written and not read back yet. `None` without a claim.
+    /// The files that a backup has written and not read back yet. `None` without a claim.
     written: Arc<Mutex<Option<Written>>>,
 }
 

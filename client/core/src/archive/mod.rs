@@ -85,13 +85,13 @@ pub enum Error {
     /// A file that was read back differs from what was written.
     #[error("{path} differs from what was just written to it")]
     NotKept {
-        /// Of the file.
+        /// The path of the file.
         path: String,
     },
     /// The files are as they were written, and the data did not come back from them.
     #[error("{finding}")]
     TrialFailed {
-        /// What the drill found.
+        /// The reason that the drill gives.
         finding: String,
     },
     /// Files of two networks are never mixed.
