@@ -112,12 +112,16 @@ async fn half(cluster: &Cluster, change: &ChangeMembers<u64, Member>) -> u64 {
         }
         let consensus = &cluster.nodes[&leader].consensus;
         let mut changing = Box::pin(consensus.0.raft.change_membership(change.clone(), true));
-        // The first poll asks for the first entry; the second one is asked for by a later poll.
+        // The first poll asks for the first entry. Raft is held meanwhile, or its answer could carry that poll on to the second.
+        let (release, released) = std::sync::mpsc::channel::<()>();
+        let hold = move |_: &RaftState<TypeConfig>| _ = tokio::task::block_in_place(|| released.recv());
+        consensus.0.raft.external_request(hold).await.unwrap();
         poll_fn(|context| {
             assert!(changing.as_mut().poll(context).is_pending(), "an answer without a question");
             Poll::Ready(())
         })
         .await;
+        drop(release);
         // Raft answers in order, so this sees whether it took the change. A new leader refuses it before its first commit.
         let is_joint = |state: &RaftState<TypeConfig>| state.membership_state.effective().get_joint_config().len() > 1;
         let is_taken = consensus.0.raft.with_raft_state(is_joint).await.unwrap();
