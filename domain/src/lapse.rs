@@ -16,7 +16,7 @@ use crate::rule::{Case, Done, Right};
 use crate::terms::Role;
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
-use crate::{computers, members, people, privacy, rotation};
+use crate::{computers, lead, members, people, privacy, rotation};
 use minicbor::Decode;
 use std::collections::BTreeSet;
 
@@ -24,7 +24,7 @@ use std::collections::BTreeSet;
 type Ending = fn(&Case<'_>, &mut Edit<'_>, ActorId) -> Result<(), ViewFault>;
 
 /// Every kind of step that takes effect later, or gives its author a secret to use later.
-const OPEN_STEPS: [Ending; 9] = [
+const OPEN_STEPS: [Ending; 11] = [
     people::end_invitations_by,
     people::end_proposals_by,
     people::programs::end_proposals_by,
@@ -33,6 +33,8 @@ const OPEN_STEPS: [Ending; 9] = [
     privacy::end_cancellations_by,
     privacy::end_liftings_by,
     computers::end_handovers_by,
+    computers::end_pruning_by,
+    lead::end_schedule_by,
     members::cluster::end_join_tokens_by,
 ];
 

@@ -9,8 +9,9 @@ use super::rows::{self, ComputerRow, Content, Damage, Deletions, FileKind, FileN
 use super::snapshots::last_complete;
 use crate::archive;
 use crate::bounds::hold;
+use crate::id::ActorId;
 use crate::images::{self, RESTORABLE_MS};
-use crate::level::{LEVEL_6, LEVEL_7, level};
+use crate::level::{LEVEL_6, LEVEL_7, LEVEL_8, level};
 use crate::notices::{Sensitive, announce_in};
 use crate::outcome::{Field, Rejection, What};
 use crate::row::{Edit, prefix};
@@ -54,6 +55,7 @@ impl Rule for AllowPruning {
             row.pruning_since = Some(case.at);
         }
         row.pruning_until = (self.for_ms > 0).then_some(until);
+        row.pruning_by = (self.for_ms > 0 && level(case.view)? >= LEVEL_8).then_some(case.actor.id);
         let mut edit = Edit::new(case.view);
         if self.for_ms > 0 && level(case.view)? >= LEVEL_6 {
             // Whatever restic deletes from now on, those packs stay missing.
@@ -70,6 +72,15 @@ impl Rule for AllowPruning {
         edit.put(rows::computer_key(&row.name), &row);
         Ok(Done::changed(1, edit.into_changes()))
     }
+}
+
+pub(crate) fn end_pruning_by(case: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+    for row in rows::computers(edit)? {
+        if row.pruning_by == Some(author) && row.may_prune(case.at) {
+            edit.put(rows::computer_key(&row.name), &ComputerRow { pruning_until: None, ..row });
+        }
+    }
+    Ok(())
 }
 
 /// Ends the damage once restic has deleted every index file that may name a lost pack.

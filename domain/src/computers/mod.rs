@@ -21,6 +21,7 @@ mod servers;
 mod snapshots;
 mod standing;
 
+pub(crate) use deletion::end_pruning_by;
 pub(crate) use handover::end_handovers_by;
 pub(crate) use rights::scope;
 

@@ -101,6 +101,9 @@ pub struct ComputerRow {
     /// When another installation last reported a backup under this name.
     #[n(24)]
     pub second_writer_at: Option<ClusterTime>,
+    /// The operator who last allowed pruning; from format level 8 on.
+    #[n(25)]
+    pub pruning_by: Option<ActorId>,
 }
 
 /// restic takes a pack out of its index before it deletes that pack. So packs that go while every index file stays may be needed.

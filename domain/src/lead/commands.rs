@@ -2,10 +2,10 @@
 
 use super::rows::{self, HandoverRow, LeadCause, LeadKind, LeadPolicy, Leadership, LeadershipRow, Pause, Schedule};
 use crate::bounds::{reason, times};
-use crate::id::NodeId;
+use crate::id::{ActorId, NodeId};
 use crate::members;
 use crate::outcome::{Field, Rejection, What};
-use crate::row::{delete, put};
+use crate::row::{Edit, delete, put};
 use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
 use crate::terms::Actor;
 use crate::time::ClusterTime;
@@ -203,6 +203,14 @@ impl Rule for SetLead<'_> {
         put(&mut changes, rows::lead_policy_key(), &after);
         Ok(Done::changed(0, changes))
     }
+}
+
+pub(crate) fn end_schedule_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+    let mut policy = rows::lead_policy(edit)?;
+    if policy.schedule.take_if(|schedule| schedule.by == author).is_some() {
+        edit.put(rows::lead_policy_key(), &policy);
+    }
+    Ok(())
 }
 
 /// A node that is known and not drained.

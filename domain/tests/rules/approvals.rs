@@ -7,6 +7,7 @@ use crate::world::*;
 use crate::{computers, oversight, rotation};
 use plantao_domain::Role::{Clinician, Dpo, Manager, Operator, Reception};
 use plantao_domain::certificates::Revoke;
+use plantao_domain::lead::LeadChange;
 use plantao_domain::oversight::ReviewAlert;
 use plantao_domain::people::{BreakGlass, Change, Manage, ReviewEmergency};
 use plantao_domain::privacy::{self, Basis, LiftHold};
@@ -145,7 +146,7 @@ fn from_level_8_every_first_step_ends_with_its_authors_right() {
 }
 
 #[test]
-fn revoking_an_operator_ends_the_links_tokens_and_rotation_of_that_operator_alone() {
+fn revoking_an_operator_ends_the_open_steps_of_that_operator_alone() {
     let mut world = clinic(8);
     let certificate = |name: &str| rows::Certificate {
         serial: format!("{:x}", name.len()),
@@ -163,13 +164,22 @@ fn revoking_an_operator_ends_the_links_tokens_and_rotation_of_that_operator_alon
             Command::CreateJoinToken { token: tag(n), not_after: time(START + HOUR), keyed: true, voter: false };
         if n == 8 {
             world.send_as(operator, rotation::propose(2, Cause::Exposed));
+            world.send_as(operator, computers::allow_pruning(60_000));
+            let change = LeadChange::Schedule { at: time(START + HOUR), to: None };
+            world.send_as(operator, Command::SetLead { change, reason: "obra".into() });
         }
         for command in [invite(n, &[Reception], &[1]), token] {
             assert!(matches!(world.send_as(operator, command), Outcome::Confirmed { changed: true, .. }));
         }
     }
     assert!(rows::rotation(&world.rows).unwrap().unwrap().is_under_way());
+    let prunes_and_switches = |world: &World| {
+        [computers::row(world).pruning_until.is_some(), rows::lead_policy(&world.rows).unwrap().schedule.is_some()]
+    };
+    done(&mut world, [Command::RevokeCertificates(Revoke(vec![certificate("visitante")]))]);
+    assert_eq!(prunes_and_switches(&world), [true; 2]);
     done(&mut world, [Command::RevokeCertificates(Revoke(vec![certificate("notebook")]))]);
+    assert_eq!(prunes_and_switches(&world), [false; 2]);
     let is_open = |n| {
         let link = rows::person(&world.rows, person(n)).unwrap().unwrap().access.invitation;
         (link.is_some(), rows::join_token(&world.rows, &tag(n)).unwrap().is_some())

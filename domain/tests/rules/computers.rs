@@ -90,7 +90,7 @@ fn delete(kind: FileKind, serial: u16) -> Command {
     Command::DeleteBackupFile(DeleteFile { computer: NAME.into(), file: name(kind, serial) })
 }
 
-fn allow_pruning(for_ms: u32) -> Command {
+pub(crate) fn allow_pruning(for_ms: u32) -> Command {
     Command::AllowPruning(AllowPruning { computer: NAME.into(), for_ms })
 }
 
@@ -149,7 +149,7 @@ pub(crate) fn office() -> World {
     world
 }
 
-fn row(world: &World) -> ComputerRow {
+pub(crate) fn row(world: &World) -> ComputerRow {
     repositories::computer(&world.rows, NAME).unwrap().unwrap()
 }
 
