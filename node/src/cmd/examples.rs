@@ -28,7 +28,7 @@ Exit codes: 0 done, 1 failed, 2 usage or configuration";
 /// Of `plantaod join`.
 pub const JOIN: &str = "Examples:
   plantaod join jardins@centro.example:7402/MZXW6YTBOI --host jardins.example
-  plantaod join --peer cofre.example:7402 --token-file token --certificate new.crt --key new.key --recovery-file papel.txt
+  plantaod join --peer cofre.example:7402 --token-file token --certificate new.crt --key new.key --no-lock
 Exit codes: 0 done, 1 refused or failed, 2 usage or configuration";
 
 /// Of `plantaod relay`.

@@ -40,7 +40,7 @@ pub struct Join {
     #[command(flatten)]
     config: ConfigArguments,
     /// Peer listener of any member, host:port.
-    #[arg(long, value_name = "HOST:PORT", requires = "token_file", conflicts_with = "lock")]
+    #[arg(long, value_name = "HOST:PORT", requires = "token_file", conflicts_with_all = ["lock", "card_file"])]
     peer: Option<String>,
     /// File with the token; it is not an argument, because other users could read that.
     #[arg(long, value_name = "FILE", requires = "peer")]
@@ -73,6 +73,7 @@ pub async fn run(arguments: &Join, console: Console) -> anyhow::Result<()> {
     if !config.doubts.is_empty() {
         return Err(LoadError::Faults { faults: config.doubts }.into());
     }
+    arguments.machine.check_for_token(&config, &arguments.config.config)?;
     address::check(peer).context("--peer is not the address of a member's peer listener")?;
     let paths = CredentialsPaths {
         certificate: arguments.certificate.clone().unwrap_or_else(|| config.tls.certificate.clone()),

@@ -4,10 +4,14 @@ use super::service::{Service, Started, is_under_systemd};
 use crate::cmd::console::Console;
 use crate::cmd::key_box::{KeyBox, card, check_swap};
 use crate::cmd::unlock::asker;
-use anyhow::Context as _;
+use anyhow::{Context as _, ensure};
+use plantao_client::lock::KeyFolder;
+use plantao_client::volume::Volume;
 use plantao_node_app::config::Config;
+use plantao_node_store::crypto::SlotSource;
 use plantao_text::Lang;
 use plantao_text::lock::{Closure, machine as say};
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -40,6 +44,31 @@ impl LockArguments {
         possible.context("nothing was installed, because the lock against theft is not ready")?;
         Ok(true)
     }
+
+    /// A token joins with keys that the operator has put in place, so it cannot lock. It refuses a unit whose root key a thief would get.
+    pub(super) fn check_for_token(&self, config: &Config, config_file: &Path) -> anyhow::Result<()> {
+        let root = config.slots.root.as_ref().and_then(SlotSource::file).filter(|_| !is_trial(config));
+        let is_safe =
+            |key: &PathBuf| KeyFolder::of(key).is_some() || is_on_key_drive(key, [config_file, &config.node.data_dir]);
+        ensure!(
+            self.no_lock || root.is_none_or(is_safe),
+            "nothing was written, because this unit's keys are on its disk, where a thief finds them: join with an invitation \
+             from plantao member add, which locks the server; or add --no-lock, and run plantaod lock once the node has started"
+        );
+        Ok(())
+    }
+}
+
+/// Whether it is one of several nodes on one computer.
+pub(in crate::cmd) fn is_trial(config: &Config) -> bool {
+    config.chunks.simulated_media || config.listen.peer.ip().is_loopback()
+}
+
+/// Whether a key file is on another disk than the server's `own` paths.
+pub(in crate::cmd) fn is_on_key_drive(file: &Path, own: [&Path; 2]) -> bool {
+    let (volume, device) = (Volume::of(file), |path: &Path| path.metadata().map(|found| found.dev()).ok());
+    let is_beside = |own: &Path| device(own) == device(file) || Volume::of(own).shares_a_disk_with(&volume);
+    KeyFolder::of(file).is_none() && !own.into_iter().any(is_beside)
 }
 
 /// Starts `plantaod unlock`, unless it runs.

@@ -126,6 +126,10 @@ impl MachineArguments {
         !self.host.is_empty()
     }
 
+    pub(in crate::cmd) fn check_for_token(&self, config: &Config, config_file: &Path) -> anyhow::Result<()> {
+        self.locking.check_for_token(config, config_file)
+    }
+
     /// Refuses a machine that has a node already.
     pub(in crate::cmd) fn inspect<'a>(
         &'a self,

@@ -6,12 +6,11 @@
 //! A slot always opens with one of the two, so every step can be repeated.
 
 use super::{Unit, load};
-use crate::cmd::install::Service;
+use crate::cmd::install::{Service, locking};
 use crate::cmd::key_box::{KeyBox, Owner};
 use crate::cmd::ownership::KeepOwner;
 use anyhow::{Context as _, ensure};
-use plantao_client::lock::{KeyFolder, place_of};
-use plantao_client::volume::Volume;
+use plantao_client::lock::place_of;
 use plantao_node_app::app::{passphrase_cost, slot_secret};
 use plantao_node_base::entropy::{SystemEntropy, random};
 use plantao_node_store::crypto::slots::SlotPlace;
@@ -21,7 +20,6 @@ use plantao_node_store::storage::identity::NodeIdentity;
 use plantao_text::lock::machine as say;
 use std::collections::BTreeSet;
 use std::fs;
-use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use zeroize::Zeroizing;
 
@@ -38,9 +36,7 @@ impl Unit<'_> {
     }
 
     pub(super) fn is_on_stick(&self, file: &Path) -> bool {
-        let (volume, device) = (Volume::of(file), |path: &Path| path.metadata().map(|found| found.dev()).ok());
-        let is_beside = |own: &&Path| device(own) == device(file) || Volume::of(own).shares_a_disk_with(&volume);
-        KeyFolder::of(file).is_none() && !self.own_paths().iter().any(is_beside)
+        locking::is_on_key_drive(file, self.own_paths())
     }
 
     /// A file on a stick gets a new place beside the configuration, so that the stick can go.
